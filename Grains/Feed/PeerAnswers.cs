@@ -6,7 +6,7 @@ namespace Cloud.Grains.Feed;
 internal sealed class PeerAnswers(TimeSpan interval, TimeSpan patience)
 {
     // Where living silos are silent for a while, the machines are busy, and so is a process that has just started: then silence says less, and a silo that has to start again would make them busier.
-    private const double HiccupPart = 0.5;
+    private const double HiccupPart = 0.7;
     private const double RestlessFactor = 4;
     private static readonly TimeSpan RestlessFor = TimeSpan.FromSeconds(10);
     private static readonly TimeSpan WarmAfter = TimeSpan.FromSeconds(30);
@@ -51,7 +51,7 @@ internal sealed class PeerAnswers(TimeSpan interval, TimeSpan patience)
         {
             if (_last.TryGetValue(peer, out DateTimeOffset last))
             {
-                _restlessAt = now - last > patience * HiccupPart ? now : _restlessAt;
+                _restlessAt = now - last > patience * HiccupPart && IsWarm(peer, now) ? now : _restlessAt;
                 _last[peer] = now;
             }
         }
@@ -71,9 +71,11 @@ internal sealed class PeerAnswers(TimeSpan interval, TimeSpan patience)
     {
         lock (_gate)
         {
-            bool isBusy = now - _restlessAt < RestlessFor || (_since.TryGetValue(peer, out DateTimeOffset since) && now - since < WarmAfter);
+            bool isBusy = now - _restlessAt < RestlessFor || !IsWarm(peer, now);
             TimeSpan allowed = isBusy ? patience * RestlessFactor : patience;
             return _last.TryGetValue(peer, out DateTimeOffset last) && now - last >= allowed && _last.All(other => other.Key == peer || now - other.Value <= interval * 2);
         }
     }
+
+    private bool IsWarm(string peer, DateTimeOffset now) => _since.TryGetValue(peer, out DateTimeOffset since) && now - since >= WarmAfter;
 }
