@@ -7,6 +7,11 @@ namespace Cloud.Protocol.Crypto;
 /// <remarks>Call <see cref="EnsureLoaded"/> first.</remarks>
 internal static unsafe partial class Blst
 {
+    public const int Success = 0;
+    public const int PointNotInGroup = 3;
+    public const int VerifyFail = 5;
+    public const int PublicKeyIsInfinity = 6;
+
     private const string Library = NativeLibraries.KzgName;
     private static bool s_loaded;
 
@@ -29,6 +34,12 @@ internal static unsafe partial class Blst
 
     [LibraryImport(Library, EntryPoint = "blst_scalar_from_bendian")]
     public static partial void ScalarFromBigEndian(Scalar* result, byte* bytes32);
+
+    [LibraryImport(Library, EntryPoint = "blst_bendian_from_scalar")]
+    public static partial void BigEndianFromScalar(byte* bytes32, Scalar* scalar);
+
+    [LibraryImport(Library, EntryPoint = "blst_sk_check")]
+    public static partial byte SecretKeyCheck(Scalar* scalar);
 
     [LibraryImport(Library, EntryPoint = "blst_p1_affine_on_curve")]
     public static partial byte P1OnCurve(P1Affine* point);
@@ -53,6 +64,12 @@ internal static unsafe partial class Blst
 
     [LibraryImport(Library, EntryPoint = "blst_p1s_mult_pippenger")]
     public static partial void P1sMultiply(P1* result, P1Affine** points, nuint count, byte** scalars, nuint bits, ulong* scratch);
+
+    [LibraryImport(Library, EntryPoint = "blst_p1_uncompress")]
+    public static partial int P1Uncompress(P1Affine* result, byte* bytes48);
+
+    [LibraryImport(Library, EntryPoint = "blst_p1_affine_compress")]
+    public static partial void P1Compress(byte* bytes48, P1Affine* point);
 
     [LibraryImport(Library, EntryPoint = "blst_map_to_g1")]
     public static partial void MapToG1(P1* result, Fp* u, Fp* v);
@@ -81,11 +98,38 @@ internal static unsafe partial class Blst
     [LibraryImport(Library, EntryPoint = "blst_p2s_mult_pippenger")]
     public static partial void P2sMultiply(P2* result, P2Affine** points, nuint count, byte** scalars, nuint bits, ulong* scratch);
 
+    [LibraryImport(Library, EntryPoint = "blst_p2_uncompress")]
+    public static partial int P2Uncompress(P2Affine* result, byte* bytes96);
+
+    [LibraryImport(Library, EntryPoint = "blst_p2_compress")]
+    public static partial void P2Compress(byte* bytes96, P2* point);
+
     [LibraryImport(Library, EntryPoint = "blst_map_to_g2")]
     public static partial void MapToG2(P2* result, Fp2* u, Fp2* v);
 
+    [LibraryImport(Library, EntryPoint = "blst_hash_to_g2")]
+    public static partial void HashToG2(P2* result, byte* message, nuint length, byte* tag, nuint tagLength, byte* augmentation, nuint augmentationLength);
+
+    [LibraryImport(Library, EntryPoint = "blst_keygen")]
+    public static partial void KeyGen(Scalar* result, byte* seed, nuint length, byte* info, nuint infoLength);
+
+    [LibraryImport(Library, EntryPoint = "blst_sk_to_pk2_in_g1")]
+    public static partial void SecretToPublicKey(byte* serialized, P1Affine* result, Scalar* secretKey);
+
     [LibraryImport(Library, EntryPoint = "blst_sign_pk_in_g1")]
     public static partial void Sign(P2* result, P2* hash, Scalar* secretKey);
+
+    [LibraryImport(Library, EntryPoint = "blst_core_verify_pk_in_g1")]
+    public static partial int CoreVerify(
+        P1Affine* publicKey,
+        P2Affine* signature,
+        byte hash,
+        byte* message,
+        nuint length,
+        byte* tag,
+        nuint tagLength,
+        byte* augmentation,
+        nuint augmentationLength);
 
     [LibraryImport(Library, EntryPoint = "blst_miller_loop_n")]
     public static partial void MillerLoop(Fp12* result, P2Affine** q, P1Affine** p, nuint count);

@@ -41,4 +41,19 @@ public enum MessageKind : byte
 
     /// <summary>A member's word that it has entered a slot.</summary>
     SlotEntry = 13,
+
+    /// <summary>A <see cref="Batches.Batch"/>.</summary>
+    Batch = 14,
+
+    /// <summary>A <see cref="Batches.BatchProposal"/>.</summary>
+    BatchProposal = 15,
+
+    /// <summary>A <see cref="Batches.BatchCertificate"/>.</summary>
+    BatchCertificate = 16,
+
+    /// <summary>A <see cref="Batches.ListedFlashblock"/>.</summary>
+    ListedFlashblock = 17,
+
+    /// <summary>A <see cref="Batches.BlsKey"/>.</summary>
+    BlsKey = 18,
 }

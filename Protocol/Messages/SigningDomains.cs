@@ -111,6 +111,10 @@ public sealed class SigningDomains
     /// <returns>hashStruct of the domain.</returns>
     public Hash256 SeparatorOf(MessageKind kind) => _separators[IndexOf(kind)];
 
+    /// <summary>A struct that is no statement, in the domain of its kind.</summary>
+    internal static TypedMessage MessageOf(SigningContext context, MessageKind kind, in Hash256 hashOfStruct) =>
+        TypedMessage.Of([0x19, 0x01, .. Separator(context, kind).ToArray(), .. hashOfStruct.ToArray()]);
+
     private static int IndexOf(MessageKind kind) =>
         kind is >= MessageKind.Flashblock and <= MessageKind.CheckpointAttestation ? kind - MessageKind.Flashblock
             : kind == MessageKind.FlashblockAttestation ? SignedKinds.Length - 2

@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using Cloud.Protocol.Batches;
 using Cloud.Protocol.Blocks;
 using Cloud.Protocol.Flashblocks;
 using Cloud.Protocol.Locks;
@@ -19,6 +20,16 @@ public abstract record ProofRung
 
     /// <summary>When the status was reached here; null where it is not known. Nothing proves it.</summary>
     public DateTimeOffset? At { get; init; }
+
+    /// <summary>The transaction is in a batch that a quorum has stored. A proof of its own: the batch may be of another committee than the block.</summary>
+    /// <param name="Certificate">The quorum's word.</param>
+    /// <param name="Transactions">Hashes of all transactions of the batch.</param>
+    /// <param name="Keys">The signers' keys, where the certificate is an aggregate.</param>
+    public sealed record Stored(BatchCertificate Certificate, ImmutableArray<Hash256> Transactions, ImmutableArray<BlsKey> Keys) : ProofRung
+    {
+        /// <inheritdoc/>
+        public override string Status => "stored";
+    }
 
     /// <summary>The transaction is in a flashblock that its producer signed.</summary>
     /// <param name="Flashblock">The flashblock.</param>

@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using Cloud.Protocol.Batches;
 using Cloud.Protocol.Blocks;
 using Cloud.Protocol.Committees;
 using Cloud.Protocol.Crypto;
@@ -56,6 +57,7 @@ public sealed class ProofVerifier
 
     private static ulong? SlotOf(ProofRung rung) => rung switch
     {
+        ProofRung.Stored stored => stored.Certificate.Header.Round.Slot,
         ProofRung.Preconfirmed preconfirmed => preconfirmed.Flashblock.Payload.Slot,
         ProofRung.Proposed proposed => proposed.Chunk.Header.Slot,
         ProofRung.Attested attested => attested.Certificate.Slot,
@@ -78,6 +80,7 @@ public sealed class ProofVerifier
 
         public RungVerdict Check(ProofRung rung) => rung switch
         {
+            ProofRung.Stored stored => Check(stored),
             ProofRung.Preconfirmed preconfirmed => Check(preconfirmed),
             ProofRung.Proposed proposed => Check(proposed),
             ProofRung.Attested attested => Check(attested),
@@ -112,6 +115,25 @@ public sealed class ProofVerifier
                 : committee.ProposerAt(slot) != producer
                     ? Fail(rung, ProofFault.NotTheProposer, $"the proposer of slot {slot} was {committee.ProposerAt(slot)}, not {producer}")
                     : null;
+        }
+
+        private RungVerdict Check(ProofRung.Stored rung)
+        {
+            BatchHeader header = rung.Certificate.Header;
+            if (proof.Rungs.Length > 1)
+            {
+                return Fail(rung, ProofFault.OtherPlace, "stored is a proof of its own");
+            }
+
+            if (!rung.Transactions.Contains(proof.Transaction) || Batch.HashOf(rung.Transactions.AsSpan()) != header.TransactionsHash)
+            {
+                return Fail(rung, ProofFault.TransactionMissing, "the batch does not hold the transaction");
+            }
+
+            return CheckCommittee(rung, out Committee committee)
+                ?? (rung.Certificate.Check(domains, committee, new BlsAggregation(domains, rung.Keys)) is { } refusal
+                    ? Fail(rung, ProofFault.NoQuorum, $"the certificate is not valid: {refusal.Detail}")
+                    : new RungVerdict(rung.Status, ProofFault.None, $"{Members(rung.Certificate.Signers().Length, committee)} stored batch {header.Hash} of {header.Producer}", null));
         }
 
         private RungVerdict Check(ProofRung.Preconfirmed rung)
@@ -288,17 +310,22 @@ public sealed class ProofVerifier
             return new RungVerdict(rung.Status, ProofFault.None, $"to be confirmed in L1 block {anchor.BlockNumber}", anchor);
         }
 
+        private static string Members(int signers, Committee committee) => $"{signers} of {committee.Size} members of the committee (quorum {committee.Quorum})";
+
+        private RungVerdict? CheckCommittee(ProofRung rung, out Committee committee)
+        {
+            committee = proof.Committee!;
+            return committee is null ? Fail(rung, ProofFault.NoCommittee, "the committee is not shown")
+                : committeeFault is not null ? Fail(rung, ProofFault.OtherCommittee, committeeFault)
+                : null;
+        }
+
         private RungVerdict? CheckQuorum(ProofRung rung, Func<SigningDomains, Committee, CertificateCheck> check, out string detail)
         {
             detail = "";
-            if (proof.Committee is not { } committee)
+            if (CheckCommittee(rung, out Committee committee) is { } fault)
             {
-                return Fail(rung, ProofFault.NoCommittee, "the committee is not shown");
-            }
-
-            if (committeeFault is not null)
-            {
-                return Fail(rung, ProofFault.OtherCommittee, committeeFault);
+                return fault;
             }
 
             CertificateCheck outcome = check(domains, committee);
@@ -307,7 +334,7 @@ public sealed class ProofVerifier
                 return Fail(rung, ProofFault.NoQuorum, $"the certificate is not valid: {outcome}");
             }
 
-            detail = $"{valid.Signers} of {committee.Size} members of the committee (quorum {committee.Quorum})";
+            detail = Members(valid.Signers, committee);
             return null;
         }
     }

@@ -3,6 +3,7 @@ using System.Collections.Immutable;
 using System.Globalization;
 using System.Text.Encodings.Web;
 using System.Text.Json;
+using Cloud.Protocol.Batches;
 using Cloud.Protocol.Blocks;
 using Cloud.Protocol.Committees;
 using Cloud.Protocol.Flashblocks;
@@ -118,6 +119,17 @@ public static class TransactionProofJson
 
         switch (rung)
         {
+            case ProofRung.Stored stored:
+                writer.WriteString("certificate"u8, Hex.Encode(stored.Certificate.Encode()));
+                WriteHashes(writer, "transactions"u8, stored.Transactions);
+                writer.WriteStartArray("keys"u8);
+                foreach (BlsKey key in stored.Keys)
+                {
+                    writer.WriteStringValue(Hex.Encode(key.Encode()));
+                }
+
+                writer.WriteEndArray();
+                break;
             case ProofRung.Preconfirmed preconfirmed:
                 writer.WriteString("flashblock"u8, Hex.Encode(preconfirmed.Flashblock.Encode()));
                 break;
@@ -288,6 +300,7 @@ public static class TransactionProofJson
 
             ProofRung? rung = status switch
             {
+                "stored" => ParseStored(element),
                 "preconfirmed" => Message<Flashblock>(element, "flashblock") is { } flashblock ? new ProofRung.Preconfirmed(flashblock) : null,
                 "proposed" => ParseProposed(element),
                 "attested" when element.TryGetProperty("header", out _) => ParseAttestedFlashblock(element),
@@ -306,6 +319,19 @@ public static class TransactionProofJson
             }
 
             return _fault is null ? rung! with { At = at } : null;
+        }
+
+        private ProofRung.Stored? ParseStored(JsonElement element)
+        {
+            BatchCertificate? certificate = Message<BatchCertificate>(element, "certificate");
+            ImmutableArray<Hash256> transactions = Hashes(element, "transactions", Batch.MaxTransactions);
+            ImmutableArray<BlsKey>.Builder keys = ImmutableArray.CreateBuilder<BlsKey>();
+            foreach (JsonElement key in Items(element, "keys", Committee.MaxSize))
+            {
+                keys.Add(Message<BlsKey>(ToBytes(key, "keys"), "keys")!);
+            }
+
+            return _fault is null ? new ProofRung.Stored(certificate!, transactions, keys.DrainToImmutable()) : null;
         }
 
         private ProofRung.Proposed? ParseProposed(JsonElement element)
@@ -387,9 +413,11 @@ public static class TransactionProofJson
         }
 
         private T? Message<T>(JsonElement element, string key)
+            where T : class, IMessage<T> => Message<T>(ByteString(element, key), key);
+
+        private T? Message<T>(Bytes encoded, string key)
             where T : class, IMessage<T>
         {
-            Bytes encoded = ByteString(element, key);
             if (_fault is not null)
             {
                 return null;

@@ -1,3 +1,4 @@
+import { bls12_381 } from '@noble/curves/bls12-381.js';
 import { secp256k1 } from '@noble/curves/secp256k1.js';
 import { keccak_256 } from '@noble/hashes/sha3.js';
 import { bytesToHex, concatBytes, hexToBytes, utf8ToBytes } from '@noble/hashes/utils.js';
@@ -42,10 +43,11 @@ export interface Verdict {
   proven: string | null;
 }
 
-const order = ['preconfirmed', 'proposed', 'attested', 'locked', 'checkpointed', 'proven', 'finalized'];
-const kinds = { Flashblock: 1, ChunkProposal: 2, ChunkCertificate: 6, CheckpointCertificate: 7, FlashblockCertificate: 11, LockCertificate: 12 } as const;
+const order = ['stored', 'preconfirmed', 'proposed', 'attested', 'locked', 'checkpointed', 'proven', 'finalized'];
+const kinds = { Flashblock: 1, ChunkProposal: 2, ChunkCertificate: 6, CheckpointCertificate: 7, FlashblockCertificate: 11, LockCertificate: 12, BatchCertificate: 16, BlsKey: 18 } as const;
 const stored = 1n;
 const locked = 3n;
+const schemes = { ecdsa: 1n, bls: 2n } as const;
 
 /** The EIP-712 types of what is signed; each has a domain of its own. */
 const types = {
@@ -54,6 +56,7 @@ const types = {
   ChunkAttestation: 'ChunkAttestation(uint64 slot,address producer,uint32 index,uint8 kind,bytes32 payloadHash)',
   CheckpointAttestation: 'CheckpointAttestation(uint64 slot,uint8 kind,bytes32 payloadHash)',
   FlashblockAttestation: 'FlashblockAttestation(uint64 slot,address producer,uint32 chunk,uint32 index,bytes32 blockHash)',
+  BlsKey: 'BlsKey(bytes publicKey)',
 } as const;
 const domainType = 'EIP712Domain(string name,string version,uint256 chainId,address verifyingContract,bytes32 salt)';
 
@@ -100,6 +103,9 @@ export function verify(document: unknown, trust: Trust = {}): Verdict {
         throw new Fault('unknown-rung', place < 0 ? `status "${status}" is not known` : `${status} is not above the rung before it`);
       }
       highest = place;
+      if (status === 'stored' && given.length > 1) {
+        throw new Fault('other-place', 'stored is a proof of its own');
+      }
       if ((trust.chainId !== undefined && trust.chainId !== chainId) || (trust.rollup !== undefined && trust.rollup.toLowerCase() !== rollup)) {
         throw new Fault('other-rollup', `the proof is of chain ${chainId}, rollup ${rollup}`);
       }
@@ -128,6 +134,7 @@ class Walk {
 
   check(status: string, rung: Record<string, unknown>): { detail: string; toConfirm: L1Anchor | null } {
     switch (status) {
+      case 'stored': return { detail: this.#stored(rung), toConfirm: null };
       case 'preconfirmed': return { detail: this.#preconfirmed(rung), toConfirm: null };
       case 'proposed': return { detail: this.#proposed(rung), toConfirm: null };
       case 'locked': return { detail: this.#locked(rung), toConfirm: null };
@@ -135,6 +142,39 @@ class Walk {
       case 'checkpointed': return this.#checkpointed(rung);
       default: return this.#anchored(status, rung);
     }
+  }
+
+  /** A quorum has a batch with the transaction on disk. That says nothing of whether it is valid. */
+  #stored(rung: Record<string, unknown>): string {
+    const [header, scheme, bitmap, combined] = this.#message(rung['certificate'], 'certificate', kinds.BatchCertificate, 4);
+    const field = fields(header, 7);
+    const [slot, round, producer, hash] = [number(field[0]), number(field[1]), address(field[2]), keccak_256(header!.raw)];
+    const transactions = array(rung['transactions'], 'transactions', 4096).map((item) => hex(item, 'transactions', 32));
+    if (!transactions.includes(this.transaction) || toHex(keccak_256(concatBytes(...transactions.map(fromHex)))) !== toHex(bytes(field[5], 32))) {
+      throw new Fault('transaction-missing', 'the batch does not hold the transaction');
+    }
+    const { signers, words } = this.#signers(bytes(bitmap), slot);
+    const digest = this.#digest('ChunkAttestation', [word(slot), word(BigInt(producer)), word(round), word(stored), hash]);
+    const signatures = bytes(combined);
+    const isSigned = number(scheme) === schemes.bls
+      ? verifyBls('SIG', signatures, digest, this.#blsKeys(rung, signers))
+      : number(scheme) === schemes.ecdsa && signatures.length === 65 * signers.length && signers.every((signer, i) => recover(digest, signatures.subarray(65 * i, 65 * (i + 1))) === signer);
+    if (!isSigned) {
+      throw new Fault('no-quorum', 'the signatures are not those of the members in the bitmap');
+    }
+    return `${words} stored batch ${toHex(hash)} of ${producer}`;
+  }
+
+  /** The signers' keys for aggregates: each signed by its validator, and with the proof that its secret is known. */
+  #blsKeys(rung: Record<string, unknown>, signers: string[]): Uint8Array[] {
+    const given = array(rung['keys'], 'keys', 1024).map((key) => this.#message(key, 'keys', kinds.BlsKey, 4));
+    return signers.map((signer) => {
+      const [, key, possession, signature] = given.find(([validator]) => address(validator) === signer) ?? [];
+      if (key === undefined || recover(this.#digest('BlsKey', [keccak_256(bytes(key, 48))]), bytes(signature, 65)) !== signer || !verifyBls('POP', bytes(possession), bytes(key), [bytes(key)])) {
+        throw new Fault('no-quorum', `the BLS key of ${signer} is missing or not its own`);
+      }
+      return bytes(key);
+    });
   }
 
   #preconfirmed(rung: Record<string, unknown>): string {
@@ -325,34 +365,58 @@ class Walk {
     }
   }
 
-  #quorum(type: keyof typeof types, values: Uint8Array[], signers: Item | undefined, slot: bigint): string {
+  #quorum(type: keyof typeof types, values: Uint8Array[], set: Item | undefined, slot: bigint): string {
+    const [scheme, bitmap, list] = fields(set, 3);
+    const signatures = fields(list);
+    if (number(scheme) !== schemes.ecdsa) {
+      throw new Error('certificate: unknown signature scheme');
+    }
+    const { signers, words } = this.#signers(bytes(bitmap), slot);
+    const digest = this.#digest(type, values);
+    if (signatures.length !== signers.length) {
+      throw new Fault('no-quorum', `${signers.length} members are named, and there are ${signatures.length} signatures`);
+    }
+    const wrong = signers.find((signer, i) => recover(digest, bytes(signatures[i], 65)) !== signer);
+    if (wrong !== undefined) {
+      throw new Fault('no-quorum', `the signature of member ${wrong} is not its own`);
+    }
+    return words;
+  }
+
+  /** The members that a bitmap names, where they are a quorum of the slot's committee. */
+  #signers(bits: Uint8Array, slot: bigint): { signers: string[]; words: string } {
     const { committee } = this;
     if (committee === null) {
       throw new Fault('no-committee', 'the committee is not shown');
     }
     this.#trusted(committee, slot);
-    const [scheme, bitmap, list] = fields(signers, 3);
-    const bits = bytes(bitmap);
-    const signatures = fields(list);
-    if (number(scheme) !== 1n || bits.at(-1) === 0) {
-      throw new Error('certificate: unknown signature scheme, or a bitmap that is too long');
+    if (bits.at(-1) === 0) {
+      throw new Error('certificate: a bitmap that is too long');
     }
-    const digest = this.#digest(type, values);
-    let next = 0;
+    const signers: string[] = [];
     for (let position = 0; position < bits.length * 8; position++) {
       if ((bits[position >> 3]! & (1 << (position & 7))) === 0) {
         continue;
       }
       const member = committee.members[position];
-      const signature = signatures[next++];
-      if (member === undefined || signature === undefined || recover(digest, bytes(signature, 65)) !== member) {
-        throw new Fault('no-quorum', `the signature of member ${position} is missing or not its own`);
+      if (member === undefined) {
+        throw new Fault('no-quorum', `the committee has no member ${position}`);
       }
+      signers.push(member);
     }
-    if (next !== signatures.length || next < committee.quorum) {
-      throw new Fault('no-quorum', `${next} signed, the quorum is ${committee.quorum}`);
+    if (signers.length < committee.quorum) {
+      throw new Fault('no-quorum', `${signers.length} signed, the quorum is ${committee.quorum}`);
     }
-    return `${next} of ${committee.members.length} members of the committee (quorum ${committee.quorum})`;
+    return { signers, words: `${signers.length} of ${committee.members.length} members of the committee (quorum ${committee.quorum})` };
+  }
+}
+
+/** Whether all keys signed a message together, or one proves that its secret is known; as in Ethereum's consensus layer. */
+function verifyBls(purpose: 'SIG' | 'POP', signature: Uint8Array, message: Uint8Array, keys: Uint8Array[]): boolean {
+  try {
+    return bls12_381.verify(signature, message, bls12_381.aggregatePublicKeys(keys), { DST: `BLS_${purpose}_BLS12381G2_XMD:SHA-256_SSWU_RO_POP_` });
+  } catch {
+    return false;
   }
 }
 

@@ -60,6 +60,8 @@ internal sealed class TestRollup
 
     internal Signature Sign(Address signer, in Statement statement) => Secp256k1.Sign(_keys[signer], Domains.Digest(statement));
 
+    internal Signature Sign(Address signer, in TypedMessage message) => Secp256k1.Sign(_keys[signer], message.Digest);
+
     /// <summary>A chunk on top of a block; variants differ in their transactions.</summary>
     internal ChunkHeader Header(ulong slot, uint index, BlockHeader? parent = null, string variant = "", bool isLast = false, int transactions = 2)
     {

@@ -1,0 +1,89 @@
+using System.Collections.Immutable;
+using System.Runtime.InteropServices;
+using Cloud.Protocol.Crypto;
+using Cloud.Protocol.Messages;
+using Cloud.Protocol.Primitives;
+using Cloud.Protocol.Rlp;
+
+namespace Cloud.Protocol.Batches;
+
+/// <summary>Transactions that one producer has bundled in one round. Its header is computed from them, never taken from a sender.</summary>
+public sealed class Batch : IMessage<Batch>
+{
+    /// <summary>Most transactions.</summary>
+    public const int MaxTransactions = 4096;
+
+    /// <summary>Most bytes of transactions that any rollup allows.</summary>
+    public const int MaxBytes = 2 << 20;
+
+    /// <summary>Bundles transactions; see the properties of the same names, here and in <see cref="BatchHeader"/>.</summary>
+    public Batch(SigningContext context, BatchRound round, Address producer, ulong expiry, ImmutableArray<Bytes> transactions, ImmutableArray<Hash256> anchors)
+    {
+        Hash256[] hashes = new Hash256[transactions.Length];
+        uint length = 0;
+        for (int i = 0; i < hashes.Length; i++)
+        {
+            hashes[i] = Keccak256.Hash(transactions[i].Span);
+            length += (uint)transactions[i].Length;
+        }
+
+        (Context, Transactions, Anchors, Hashes) = (context, transactions, anchors, ImmutableCollectionsMarshal.AsImmutableArray(hashes));
+        Header = new BatchHeader(round, producer, expiry, length, HashOf(hashes), HashOf(anchors.AsSpan()));
+    }
+
+    /// <inheritdoc/>
+    public static MessageKind Kind => MessageKind.Batch;
+
+    /// <inheritdoc/>
+    public static int MaxLength => MaxBytes + (MaxTransactions * 40);
+
+    /// <inheritdoc/>
+    public SigningContext Context { get; }
+
+    /// <summary>What is signed of it.</summary>
+    public BatchHeader Header { get; }
+
+    /// <summary>EIP-2718 encodings, each sender's in the order of their nonces.</summary>
+    public ImmutableArray<Bytes> Transactions { get; }
+
+    /// <summary>Their hashes.</summary>
+    public ImmutableArray<Hash256> Hashes { get; }
+
+    /// <summary>For each transaction the block or state on which it holds only, zero for any; empty where none has one.</summary>
+    public ImmutableArray<Hash256> Anchors { get; }
+
+    /// <inheritdoc/>
+    public static Decoded<Batch> Decode(ReadOnlySpan<byte> encoded) => FieldReader.Decode(encoded, MaxLength, Read);
+
+    /// <inheritdoc/>
+    public byte[] Encode() => MessageWriting.ToArray(Write);
+
+    /// <summary>The anchor of the transaction at a place; null for none.</summary>
+    public Hash256? AnchorAt(int place) => place < Anchors.Length && !Anchors[place].IsZero ? Anchors[place] : null;
+
+    internal static Hash256 HashOf(ReadOnlySpan<Hash256> hashes) => Keccak256.Hash(MemoryMarshal.AsBytes(hashes));
+
+    private static Batch? Read(ref FieldReader outer)
+    {
+        FieldReader fields = outer.Message(Kind, out SigningContext context);
+        BatchRound round = new(fields.UInt64("slot"), fields.UInt32("round"));
+        Address producer = fields.Address("producer");
+        ulong expiry = fields.UInt64("expiry");
+        ImmutableArray<Bytes> transactions = fields.ByteStrings("transactions", MaxTransactions);
+        ImmutableArray<Hash256> anchors = fields.Hashes("anchors", transactions.Length);
+        fields.End("message");
+        return fields.Failed ? null : new Batch(context, round, producer, expiry, transactions, anchors);
+    }
+
+    private void Write(RlpWriter writer)
+    {
+        int message = writer.BeginMessage(Kind, Context);
+        writer.Write(Header.Round.Slot);
+        writer.Write((ulong)Header.Round.Index);
+        writer.Write(Header.Producer);
+        writer.Write(Header.Expiry);
+        writer.Write(Transactions.AsSpan());
+        writer.Write(Anchors.AsSpan());
+        writer.EndList(message);
+    }
+}
