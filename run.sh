@@ -28,6 +28,13 @@ Of a new rollup; a folder that has one keeps what it has:
   --slot TIME        duration of a slot (default: 12s)
   --chunk TIME       duration of a chunk (default: 2s)
   --l1-block TIME    time between L1's blocks (default: 2s)
+  --max-gas N        million gas a second that blocks aim at, by what every machine can execute (default: 150)
+  --max-data N       kilobytes a second that go to L1, compressed: bounds what L1 costs (default: what the blobs hold)
+  --max-blobs N      blobs that a slot may fill, by what L1 has room for (default: 9 for each L1 block, at most 54)
+  --ingest MODE      who takes transactions in: leader, the slot's proposer; or certified, every member, in batches
+                     that a quorum stores (default: leader)
+  --batch-interval TIME    with certified: time between two batches of one member (default: 250ms)
+  --batch-signatures NAME  with certified: ecdsa or bls (default: ecdsa)
   --l1 URL           JSON-RPC of an L1, in place of a local one; PRECONF_L1_KEY has the private key that pays for the deployment
                      (default: the variable PRECONF_L1); several, separated by commas, are asked in their order
   --l1-beacon URL    the L1's beacon node, for blobs (default: PRECONF_L1_BEACON, else the same address)
@@ -37,7 +44,8 @@ TEXT
 data="$root/data" build=yes arguments=()
 while [ $# -gt 0 ]; do
   case $1 in
-    --data|--listen|--password-file|--duration|--tps|--report|--flashblock|--committee|--profile|--slot|--chunk|--l1-block|--l1|--l1-beacon|--blobs|--l1-reserve)
+    --data|--listen|--password-file|--duration|--tps|--report|--flashblock|--committee|--profile|--slot|--chunk|--l1-block|--l1|--l1-beacon|--blobs|--l1-reserve|\
+    --max-gas|--max-data|--max-blobs|--ingest|--batch-interval|--batch-signatures)
       [ $# -ge 2 ] || fail "$1 needs a value" "see ./run.sh --help"
       if [ "$1" = --data ]; then data=$2; else arguments+=("$1" "$2"); fi
       shift ;;

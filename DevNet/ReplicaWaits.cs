@@ -63,6 +63,7 @@ public static class ReplicaWaits
     private static int OrderOf(Type status) => status.Name switch
     {
         nameof(TransactionStatus.Pending) => 2,
+        nameof(TransactionStatus.Stored) => 3,
         nameof(TransactionStatus.Preconfirmed) => 4,
         nameof(TransactionStatus.Proposed) => 6,
         nameof(TransactionStatus.Attested) => 8,

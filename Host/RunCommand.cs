@@ -1,6 +1,7 @@
 using System.CommandLine;
 using System.CommandLine.Help;
 using Cloud.Cli.CommandLine;
+using Cloud.Protocol.Batches;
 using Cloud.Protocol.Time;
 using Cloud.Settlement.Keys;
 
@@ -29,6 +30,9 @@ internal sealed class RunCommand : RootCommand
     private readonly Option<int?> _maxGas = CapacityOptions.MaxGas();
     private readonly Option<int?> _maxData = CapacityOptions.MaxData();
     private readonly Option<int?> _maxBlobs = CapacityOptions.MaxBlobs();
+    private readonly Option<IngestMode?> _ingest = IngestOptions.Ingest();
+    private readonly Option<TimeSpan?> _batchInterval = IngestOptions.BatchInterval();
+    private readonly Option<BatchScheme?> _batchSignatures = IngestOptions.BatchSignatures();
     private readonly Option<TimeSpan?> _l1Reserve = new("--l1-reserve") { Description = "With the sequential profile: how long before its end a slot is sent to L1 (default: two L1 blocks, 24s on Ethereum)", CustomParser = OptionValues.Duration };
     private readonly Option<TimeSpan?> _flashblock = new("--flashblock") { Description = "Time between frames of the public flashblock stream (default: 200ms); transactions are shown at once all the same", CustomParser = OptionValues.Duration };
     private readonly Option<bool> _demo = new("--demo") { Description = "Send transfers, token transfers and Uniswap V2 swaps" };
@@ -41,7 +45,8 @@ internal sealed class RunCommand : RootCommand
         : base("Runs a rollup's L1, committee, publisher and gateway in one process until Ctrl-C. Started again it goes on where it was.")
     {
         foreach (Option option in (Option[])[
-            _data, _rollups, _listen, _l1, _l1Beacon, _blobs, _passwordFile, _committee, _profile, _slot, _chunk, _l1Block, _maxGas, _maxData, _maxBlobs, _l1Reserve, _flashblock, _demo, _duration, _rate, _report, Config])
+            _data, _rollups, _listen, _l1, _l1Beacon, _blobs, _passwordFile, _committee, _profile, _slot, _chunk, _l1Block, _maxGas, _maxData, _maxBlobs,
+            _ingest, _batchInterval, _batchSignatures, _l1Reserve, _flashblock, _demo, _duration, _rate, _report, Config])
         {
             Options.Add(option);
         }
@@ -78,6 +83,9 @@ internal sealed class RunCommand : RootCommand
             MaxGas = arguments.GetValue(_maxGas),
             MaxData = arguments.GetValue(_maxData),
             MaxBlobs = arguments.GetValue(_maxBlobs),
+            Ingest = arguments.GetValue(_ingest),
+            BatchInterval = arguments.GetValue(_batchInterval),
+            BatchScheme = arguments.GetValue(_batchSignatures),
             L1Reserve = arguments.GetValue(_l1Reserve),
             Flashblock = arguments.GetValue(_flashblock),
             Demo = arguments.GetValue(_demo),

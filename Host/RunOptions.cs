@@ -1,4 +1,5 @@
 using System.Net;
+using Cloud.Protocol.Batches;
 using Cloud.Protocol.Time;
 using Cloud.Replica.Genesis;
 using Cloud.Settlement.Deployment;
@@ -49,6 +50,12 @@ internal sealed record RunOptions
 
     public int? MaxBlobs { get; init; }
 
+    public IngestMode? Ingest { get; init; }
+
+    public TimeSpan? BatchInterval { get; init; }
+
+    public BatchScheme? BatchScheme { get; init; }
+
     public TimeSpan? L1Reserve { get; init; }
 
     public TimeSpan? Flashblock { get; init; }
@@ -80,6 +87,9 @@ internal sealed record RunOptions
                 Slot = Slot ?? plan.Slot,
                 Chunk = Chunk ?? plan.Chunk,
                 CommitteeSize = Committee ?? plan.CommitteeSize,
+                Ingest = Ingest ?? plan.Ingest,
+                BatchInterval = BatchInterval,
+                BatchScheme = BatchScheme,
                 L1Reserve = L1Reserve,
                 Capacity = plan.Capacity.With(MaxGas, MaxData, MaxBlobs),
             };
@@ -102,6 +112,9 @@ internal sealed record RunOptions
             : Slot is { } slot && slot != timing.Slot ? ("--slot", $"slots of {timing.Slot.TotalSeconds} s")
             : Chunk is { } chunk && chunk != timing.Chunk ? ("--chunk", $"chunks of {timing.Chunk.TotalSeconds} s")
             : L1Block is { } block && block != timing.L1Slot ? ("--l1-block", $"L1 blocks of {timing.L1Slot.TotalSeconds} s")
+            : Ingest is { } ingest && ingest != genesis.Ingest ? ("--ingest", $"{genesis.Ingest.ToString().ToLowerInvariant()} ingest")
+            : BatchInterval is { } interval && interval != genesis.Batches?.Interval ? ("--batch-interval", $"batches every {genesis.Batches?.Interval.TotalMilliseconds} ms")
+            : BatchScheme is { } scheme && scheme != genesis.Batches?.Scheme ? ("--batch-signatures", $"certificates of {genesis.Batches?.Scheme.ToString().ToLowerInvariant()}")
             : MaxGas is { } gas && Limits(gas, null).GasLimit != genesis.GasLimit ? ("--max-gas", $"blocks of {genesis.GasLimit} gas")
             : MaxBlobs is { } blobs && blobs != genesis.SlotLimits.Blobs ? ("--max-blobs", $"slots of {genesis.SlotLimits.Blobs ?? BlobSidecar.MaxBlobs} blobs")
             : MaxData is { } data && Limits(null, data).SlotLimits.DataBytes != genesis.SlotLimits.DataBytes ? ("--max-data", $"slots of {genesis.SlotLimits.DataBytes} bytes")

@@ -41,12 +41,17 @@ internal static class OptionValues
     /// <summary>Reads the name of a timing profile.</summary>
     /// <param name="result">The option's text.</param>
     /// <returns>The profile; null with an error where there is none of that name.</returns>
-    public static TimingProfile? Profile(ArgumentResult result)
+    public static TimingProfile? Profile(ArgumentResult result) => Choice<TimingProfile>(result, "continuous, pipelined or sequential");
+
+    /// <summary>Reads one of several names, in any letter case.</summary>
+    /// <param name="result">The option's text.</param>
+    /// <param name="names">The names, as the error tells them.</param>
+    /// <returns>The choice; null with an error where it is none.</returns>
+    public static T? Choice<T>(ArgumentResult result, string names)
+        where T : struct, Enum
     {
-        string text = TextOf(result);
-        return Enum.TryParse(text, ignoreCase: true, out TimingProfile parsed) && Enum.IsDefined(parsed) && !char.IsAsciiDigit(text[0])
-            ? parsed
-            : Refuse<TimingProfile>(result, "continuous, pipelined or sequential");
+        string text = TextOf(result).Trim();
+        return Enum.GetNames<T>().Contains(text, StringComparer.OrdinalIgnoreCase) ? Enum.Parse<T>(text, ignoreCase: true) : Refuse<T>(result, names);
     }
 
     /// <summary>Reads an address of a server.</summary>

@@ -1,5 +1,6 @@
 using System.CommandLine;
 using Cloud.Cli.CommandLine;
+using Cloud.Protocol.Batches;
 using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Time;
 using Cloud.Replica.Genesis;
@@ -34,6 +35,9 @@ internal static class DeployCommand
         Option<int?> maxGas = CapacityOptions.MaxGas();
         Option<int?> maxData = CapacityOptions.MaxData();
         Option<int?> maxBlobs = CapacityOptions.MaxBlobs();
+        Option<IngestMode?> ingest = IngestOptions.Ingest();
+        Option<TimeSpan?> batchInterval = IngestOptions.BatchInterval();
+        Option<BatchScheme?> batchSignatures = IngestOptions.BatchSignatures();
         Option<int?> epochSlots = new("--epoch-slots") { Description = "Slots of an epoch, which is proven at once, 1 to 1024 (default: 4)", CustomParser = result => OptionValues.Number(result, 1, 1024) };
         Option<int?> proofWindow = new("--proof-window") { Description = "Epochs after its own in which an epoch may be proven (default: 30)", CustomParser = result => OptionValues.Number(result, 1, 1_000_000) };
         Option<TimeSpan?> withdrawalDelay = new("--withdrawal-delay") { Description = "Time from a withdrawal's proof on L1 to its payment (default: 60m)", CustomParser = OptionValues.Duration };
@@ -66,7 +70,8 @@ internal static class DeployCommand
             "deploy",
             $"Deploys a rollup's contracts on an L1, registers its validators, and writes the data folder with which ./run.sh --l1 URL --data FOLDER runs it. The key that pays is a keystore's, or that in {L1Options.PayerVariable}: 1 ETH of stake for each validator, 30 ETH for publisher, keeper and prover, and gas. Exit code 2: nothing was deployed.")
         {
-            l1, data, chainId, committee, profile, l1Block, slot, chunk, maxGas, maxData, maxBlobs, epochSlots, proofWindow, withdrawalDelay, closeDelay, withholding, fund, keystore, password, json,
+            l1, data, chainId, committee, profile, l1Block, slot, chunk, maxGas, maxData, maxBlobs, ingest, batchInterval, batchSignatures,
+            epochSlots, proofWindow, withdrawalDelay, closeDelay, withholding, fund, keystore, password, json,
         };
         command.SetAction((arguments, cancellationToken) =>
         {
@@ -79,6 +84,9 @@ internal static class DeployCommand
                 Slot = arguments.GetValue(slot) ?? plan.Slot,
                 Chunk = arguments.GetValue(chunk) ?? plan.Chunk,
                 Capacity = plan.Capacity.With(arguments.GetValue(maxGas), arguments.GetValue(maxData), arguments.GetValue(maxBlobs)),
+                Ingest = arguments.GetValue(ingest) ?? plan.Ingest,
+                BatchInterval = arguments.GetValue(batchInterval),
+                BatchScheme = arguments.GetValue(batchSignatures),
                 EpochSlots = (uint)(arguments.GetValue(epochSlots) ?? (int)plan.EpochSlots),
                 ProofWindow = (uint)(arguments.GetValue(proofWindow) ?? (int)plan.ProofWindow),
                 CloseDelay = arguments.GetValue(closeDelay) ?? plan.CloseDelay,

@@ -4,7 +4,7 @@ using Cloud.Protocol.Transactions;
 
 namespace Cloud.Execution.Pool;
 
-/// <summary>The pending transactions as one chunk's builder gets them: by effective tip over all senders, each sender's by nonce. For one thread at a time.</summary>
+/// <summary>The pending transactions as one chunk's builder gets them: by effective tip over all senders, or in the pool's <see cref="TransactionPool.Order"/>; each sender's by nonce. For one thread at a time.</summary>
 /// <remarks>
 /// Nothing is offered twice for a chunk, whether or not the pool has heard of the flashblock yet. Arrivals join at once. A skipped sender stays out until
 /// <see cref="NextRound"/>. The order is that of the moment of selection: what is already in the chunk never moves.
@@ -176,13 +176,22 @@ public sealed class PoolSelection : IDisposable
 
     private void Offer(PoolEntry entry)
     {
-        if (EffectiveTip.TryGet(entry.Transaction, in _baseFee, out UInt256 tip))
+        if (!EffectiveTip.TryGet(entry.Transaction, in _baseFee, out UInt256 tip))
+        {
+            return;
+        }
+
+        if (_pool.Order is not { } order)
         {
             _heap.Enqueue(entry, new Key(tip, entry.Sequence));
         }
+        else if (order.TryRank(entry.Transaction.Hash, out long rank))
+        {
+            _heap.Enqueue(entry, new Key(UInt256.Zero, rank));
+        }
     }
 
-    private readonly record struct Key(UInt256 Tip, long Sequence) : IComparable<Key>
+    internal readonly record struct Key(UInt256 Tip, long Sequence) : IComparable<Key>
     {
         public int CompareTo(Key other)
         {

@@ -20,6 +20,7 @@ internal static class StatusDocuments
     {
         TransactionStatus.Dropped => TransactionState.Dropped,
         TransactionStatus.Pending => TransactionState.Pending,
+        TransactionStatus.Stored => TransactionState.Stored,
         TransactionStatus.Preconfirmed => TransactionState.Preconfirmed,
         TransactionStatus.Proposed => TransactionState.Proposed,
         TransactionStatus.Attested => TransactionState.Attested,
@@ -64,6 +65,13 @@ internal static class StatusDocuments
             Slot = held.Checkpoint.Slot,
             PayloadHash = held.Checkpoint.Hash,
             Certificate = held.Encode(),
+        },
+        BreakReason.BatchExpired { Batch: var batch } => new BreakReasonDocument(
+            "batch-expired", Text($"Its batch of slot {batch.Round.Slot} expired: there was no room, or its sender's balance, nonce or fee cap did not let it run. It waits in the pool."))
+        {
+            Slot = batch.Round.Slot,
+            PayloadHash = batch.Hash,
+            Deadline = DateTimeOffset.FromUnixTimeMilliseconds((long)batch.Expiry),
         },
         BreakReason.L1Mismatch mismatch => new BreakReasonDocument("l1-mismatch", Text($"Checkpoint {mismatch.Number} on L1 has other blocks."))
         {

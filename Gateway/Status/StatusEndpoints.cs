@@ -223,10 +223,10 @@ internal sealed class StatusEndpoints(
         TransactionState? rung = null;
         if (name.Length > 0)
         {
-            rung = Enum.GetValues<TransactionState>().Where(state => state >= TransactionState.Preconfirmed && TransactionDocuments.NameOf(state) == name).Select(state => (TransactionState?)state).FirstOrDefault();
+            rung = Enum.GetValues<TransactionState>().Where(state => state >= TransactionState.Stored && TransactionDocuments.NameOf(state) == name).Select(state => (TransactionState?)state).FirstOrDefault();
             if (rung is null)
             {
-                return Problems.Invalid("rung", "One of preconfirmed, proposed, attested, checkpointed, proven, finalized is expected.");
+                return Problems.Invalid("rung", "One of stored, preconfirmed, proposed, attested, locked, checkpointed, proven, finalized is expected.");
             }
         }
 

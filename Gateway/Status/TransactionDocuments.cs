@@ -2,6 +2,7 @@ using System.Collections.Immutable;
 using Cloud.Execution.Evm;
 using Cloud.Gateway.Eth;
 using Cloud.Gateway.Status.Documents;
+using Cloud.Protocol.Batches;
 using Cloud.Protocol.Blocks;
 using Cloud.Protocol.Committees;
 using Cloud.Protocol.Locks;
@@ -102,6 +103,11 @@ internal sealed class TransactionDocuments(
         TransactionView? found = view.FindTransaction(in hash);
         ImmutableArray<StatusEntry> history = FullHistoryOf(in hash, found);
         isKnown = !history.IsEmpty;
+        if (rung == TransactionState.Stored || (rung is null && history is [.., { Status: TransactionStatus.Stored }]))
+        {
+            return StoredProof(in hash, history);
+        }
+
         if (history.IsEmpty || history[^1].Status.Level < 2)
         {
             return null;
@@ -142,6 +148,17 @@ internal sealed class TransactionDocuments(
         // Settled before this process remembers: the block's own time is the only one that is left.
         DateTimeOffset at = found is null ? time.GetUtcNow() : DateTimeOffset.FromUnixTimeSeconds((long)Math.Min(found.Block.Header.Timestamp, 253_402_300_799));
         return [new StatusEntry(report.Status, at, null)];
+    }
+
+    private TransactionProof? StoredProof(in Hash256 hash, ImmutableArray<StatusEntry> history)
+    {
+        if (Held(history).Find(static entry => entry.Status is TransactionStatus.Stored) is not { Status: TransactionStatus.Stored stored, At: var at })
+        {
+            return null;
+        }
+
+        ProofRung rung = new ProofRung.Stored(stored.Certificate, stored.Transactions, stored.Certificate.Scheme == BatchScheme.Bls ? node.Genesis.Batches!.BlsKeys : []) { At = at };
+        return new TransactionProof(node.Genesis.Context, hash, committees.OfSlot(stored.Certificate.Header.Round.Slot), [rung]);
     }
 
     /// <summary>The node tells no statuses of what it has settled, and none again after a restart of what was reached before: the tips say it, as far as their events have come.</summary>
@@ -231,6 +248,17 @@ internal sealed class TransactionDocuments(
     {
         switch (status)
         {
+            case TransactionStatus.Stored { Certificate: { Header: var batch } certificate }:
+                return (
+                    new RungDetailDocument
+                    {
+                        Slot = batch.Round.Slot,
+                        PayloadHash = batch.Hash,
+                        Producer = batch.Producer,
+                        Attestations = certificate.Signers().Length,
+                        Quorum = committees.OfSlot(batch.Round.Slot)?.Quorum,
+                    },
+                    true);
             case TransactionStatus.Preconfirmed preconfirmed:
                 ChunkRecord? opened = slots.Find(preconfirmed.Slot)?.Chunks.FindLast(record => record.Index == preconfirmed.Chunk);
                 return (
@@ -489,6 +517,7 @@ internal sealed class TransactionDocuments(
 
     private static string KindOf(TransactionState rung) => rung switch
     {
+        TransactionState.Stored => "batch-certificate",
         TransactionState.Preconfirmed => "flashblock-signature",
         TransactionState.Proposed => "chunk-signature",
         TransactionState.Attested => "certificate",

@@ -2,7 +2,7 @@ using Cloud.Protocol.Primitives;
 
 namespace Cloud.Grains.Interfaces.Feed;
 
-/// <summary>What silos tell each other. Transactions and flashblocks go by direct call, <see cref="ISiloFeed.Take"/>; the others on streams, which are gossip: what they lose is announced and pulled.</summary>
+/// <summary>What silos tell each other. Transactions, batches and flashblocks go by direct call, <see cref="ISiloFeed.Take"/>; the others on streams, which are gossip: what they lose is announced and pulled.</summary>
 public static class FeedStreams
 {
     /// <summary>The stream provider.</summary>
@@ -13,6 +13,12 @@ public static class FeedStreams
 
     /// <summary>Signed flashblocks.</summary>
     public const string Flashblocks = "flashblocks";
+
+    /// <summary>Flashblocks with certificates in the place of their transactions.</summary>
+    public const string ListedFlashblocks = "listed-flashblocks";
+
+    /// <summary>The certificate of a batch, and after it the batch for a silo that may lack it.</summary>
+    public const string Batches = "batches";
 
     /// <summary>Chunk proposals.</summary>
     public const string Chunks = "chunks";

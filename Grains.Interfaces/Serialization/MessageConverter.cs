@@ -1,3 +1,4 @@
+using Cloud.Protocol.Batches;
 using Cloud.Protocol.Flashblocks;
 using Cloud.Protocol.Locks;
 using Cloud.Protocol.Messages;
@@ -45,6 +46,12 @@ internal sealed class FlashblockCertificateConverter : MessageConverter<Flashblo
 
 [RegisterConverter]
 internal sealed class FlashblockConverter : MessageConverter<Flashblock>;
+
+[RegisterConverter]
+internal sealed class BatchConverter : MessageConverter<Batch>;
+
+[RegisterConverter]
+internal sealed class BatchProposalConverter : MessageConverter<BatchProposal>;
 
 [RegisterConverter]
 internal sealed class Hash256Converter : IConverter<Hash256, Encoded>

@@ -1,3 +1,5 @@
+using System.Collections.Immutable;
+using Cloud.Protocol.Batches;
 using Cloud.Protocol.Messages;
 using Cloud.Protocol.Primitives;
 using Orleans.Concurrency;
@@ -49,6 +51,29 @@ public interface IValidatorGrain : IGrainWithStringKey
     [Alias("AttestFlashblock")]
     [AlwaysInterleave]
     Task<SignReply> Attest([Immutable] FlashblockToAttest flashblock);
+
+    /// <summary>Takes transactions of the accounts that the validator bundles. What gets lost is sent again, to all silos.</summary>
+    /// <param name="transactions">As in <see cref="Feed.FeedItem"/>.</param>
+    /// <returns>When they are in its silo's pool.</returns>
+    [Alias("Bundle")]
+    [AlwaysInterleave]
+    [OneWay]
+    Task Bundle([Immutable] ImmutableArray<byte[]> transactions);
+
+    /// <summary>Has the validator's silo fetch a batch from its producer and write it to disk, and then signs that it is stored. The same request gets the same signature.</summary>
+    /// <param name="proposal">The batch.</param>
+    /// <returns>The signature, or why there is none.</returns>
+    [Alias("RequestBatchSignature")]
+    [AlwaysInterleave]
+    Task<BatchSignature> RequestBatchSignature([Immutable] BatchProposal proposal);
+
+    /// <summary>Serves a batch until its expiry, also one that is built already.</summary>
+    /// <param name="hash">Hash of its header.</param>
+    /// <param name="expiry">Its expiry, Unix milliseconds.</param>
+    /// <returns>The batch, or why there is none.</returns>
+    [Alias("RequestBatch")]
+    [AlwaysInterleave]
+    Task<ServedBatch> RequestBatch(Hash256 hash, ulong expiry);
 
     /// <summary>Signs what L1 wants to see before a checkpoint is posted.</summary>
     /// <param name="slot">The slot.</param>

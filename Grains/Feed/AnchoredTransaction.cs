@@ -1,3 +1,5 @@
+using System.Collections.Immutable;
+using Cloud.Grains.Hosting;
 using Cloud.Protocol.Primitives;
 
 namespace Cloud.Grains.Feed;
@@ -25,4 +27,14 @@ internal static class AnchoredTransaction
         message.Length > 1 + Hash256.Length && message[0] == Mark
             ? (message.AsMemory(1 + Hash256.Length), new Hash256(message.AsSpan(1, Hash256.Length)))
             : (message, null);
+
+    /// <summary>They are in the pool, in this order, when this returns. Nobody waits until each is durable here too: whoever accepted them has them on disk.</summary>
+    internal static void Submit(SiloContext silo, ImmutableArray<byte[]> messages)
+    {
+        foreach (byte[] message in messages)
+        {
+            (ReadOnlyMemory<byte> raw, Hash256? anchor) = Decode(message);
+            silo.Replica.TransactionArrivedAsync(raw, anchor).Forget(silo.Logger);
+        }
+    }
 }

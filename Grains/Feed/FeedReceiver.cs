@@ -1,7 +1,9 @@
 using System.Collections.Immutable;
 using Cloud.Grains.Attesting;
+using Cloud.Grains.Batches;
 using Cloud.Grains.Hosting;
 using Cloud.Grains.Interfaces.Feed;
+using Cloud.Protocol.Batches;
 using Cloud.Protocol.Committees;
 using Cloud.Protocol.Flashblocks;
 using Cloud.Protocol.Locks;
@@ -15,12 +17,17 @@ using Orleans.Streams;
 namespace Cloud.Grains.Feed;
 
 /// <summary>What reaches a silo: the streams, and the direct calls of slot grains. Messages are decoded and validated here; the silo's turns and its replica get what is left.</summary>
-internal sealed partial class FeedReceiver(SiloContext silo, SiloAttester attester, CertificateBook certificates, LockVoter locks, FeedSender streams) : ISiloFeed
+internal sealed partial class FeedReceiver(SiloContext silo, SiloAttester attester, CertificateBook certificates, LockVoter locks, FeedSender streams, CertifiedBatches? batches) : ISiloFeed
 {
+    /// <summary>For the silo's turns, where the rollup has batches.</summary>
+    private FlashblockFiller Filler => field ??= new FlashblockFiller(silo, batches!, TakeFlashblock);
+
     public Task Take(string feed, FeedItem item) => feed switch
     {
         FeedStreams.Transactions => TakeTransactions(item),
         FeedStreams.Flashblocks => TakeFlashblocks(item),
+        FeedStreams.ListedFlashblocks when batches is not null => TakeListed(item),
+        FeedStreams.Batches when batches is not null => TakeBatch(item),
         _ => Task.CompletedTask,
     };
 
@@ -99,11 +106,29 @@ internal sealed partial class FeedReceiver(SiloContext silo, SiloAttester attest
 
     private Task TakeTransactions(FeedItem item)
     {
-        // They are in the pool, in this order, when this returns. Nobody waits until each is durable here too: whoever accepted them has them on disk, and the stream would pass on one per write.
-        foreach (byte[] message in item.Messages)
+        AnchoredTransaction.Submit(silo, item.Messages);
+        return Task.CompletedTask;
+    }
+
+    private Task TakeBatch(FeedItem item)
+    {
+        if (item.Messages is [var first, ..] && Read<BatchCertificate>(first) is { } certificate && silo.Replica.Batches!.Find(certificate.Header.Hash).Certificate is null)
         {
-            (ReadOnlyMemory<byte> raw, Hash256? anchor) = AnchoredTransaction.Decode(message);
-            silo.Replica.TransactionArrivedAsync(raw, anchor).Forget(silo.Logger);
+            Batch? batch = item.Messages is [_, var second] ? Read<Batch>(second) : null;
+            silo.InTurn(() => batches!.TakeAsync(certificate, batch).Forget(silo.Logger));
+        }
+
+        return Task.CompletedTask;
+    }
+
+    private Task TakeListed(FeedItem item)
+    {
+        foreach (byte[] encoded in item.Messages)
+        {
+            if (Read<ListedFlashblock>(encoded) is { } listed)
+            {
+                silo.InTurn(() => Filler.Take(listed));
+            }
         }
 
         return Task.CompletedTask;
@@ -113,14 +138,29 @@ internal sealed partial class FeedReceiver(SiloContext silo, SiloAttester attest
     {
         foreach (byte[] encoded in item.Messages)
         {
-            if (Read<Flashblock>(encoded) is { } flashblock && await silo.CommitteeOf(flashblock.Payload.Slot) is Committee committee)
+            switch (Read<Flashblock>(encoded))
             {
-                Validity validity = silo.Rollup.Validator.Validate(flashblock, new SlotCommittee.Known(committee), silo.Now);
-                if (Accept(nameof(Flashblock), validity))
-                {
-                    // Calls come one after the other: none waits until the one before is on disk.
-                    silo.Replica.FlashblockArrivedAsync(new Validated<Flashblock>(flashblock, validity)).Forget(silo.Logger);
-                }
+                case { } flashblock when batches is null:
+                    await TakeFlashblock(flashblock);
+                    break;
+                case { } flashblock:
+                    silo.InTurn(() => Filler.Take(flashblock));
+                    break;
+                default:
+                    break;
+            }
+        }
+    }
+
+    private async Task TakeFlashblock(Flashblock flashblock)
+    {
+        if (await silo.CommitteeOf(flashblock.Payload.Slot) is Committee committee)
+        {
+            Validity validity = silo.Rollup.Validator.Validate(flashblock, new SlotCommittee.Known(committee), silo.Now);
+            if (Accept(nameof(Flashblock), validity))
+            {
+                // Calls come one after the other: none waits until the one before is on disk.
+                silo.Replica.FlashblockArrivedAsync(new Validated<Flashblock>(flashblock, validity)).Forget(silo.Logger);
             }
         }
     }

@@ -27,7 +27,7 @@ internal sealed class FeedSender(SiloContext silo, Peers peers, IServiceProvider
         }
 
         FeedItem item = new(silo.Name, sequence, messages);
-        if (stream is FeedStreams.Transactions or FeedStreams.Flashblocks)
+        if (stream is FeedStreams.Transactions or FeedStreams.Flashblocks or FeedStreams.ListedFlashblocks)
         {
             // A stream polls, and stands still for seconds when the silo dies that hosts its queue.
             peers.Send(stream, item);

@@ -63,8 +63,8 @@ internal sealed class ReplicaFollower(SiloContext silo, Residents residents, Tra
                     after = happened.Sequence;
                     switch (happened)
                     {
-                        case ReplicaEvent.TransactionAccepted { IsOwn: true } accepted:
-                            gossip.Add(accepted.Transaction, accepted.Anchor);
+                        case ReplicaEvent.TransactionAccepted accepted:
+                            gossip.Add(accepted);
                             break;
                         case ReplicaEvent.ChunkExecuted { Block.Transactions: var executed } when executed.Any(transaction => transaction.Deposit is null):
                             Interlocked.Exchange(ref _newestTransaction, silo.Now.UtcTicks);

@@ -1,4 +1,5 @@
 using Cloud.Grains.Attesting;
+using Cloud.Grains.Batches;
 using Cloud.Grains.Committees;
 using Cloud.Grains.Hosting;
 using Cloud.Grains.Interfaces;
@@ -75,7 +76,8 @@ public sealed partial class SiloNode : ILifecycleParticipant<ISiloLifecycle>, IS
         _peers = new Peers(Context);
         Streams = new FeedSender(Context, _peers, services);
         L1 = new L1Follower(Context, Residents, l1);
-        _gossip = new TransactionGossip(Context, Streams);
+        Batches = rollup.Batches is { } batches ? new SiloBatches(Context, batches, _peers, work) : null;
+        _gossip = new TransactionGossip(Context, Streams, Batches);
         Follower = new ReplicaFollower(Context, Residents, _gossip);
     }
 
@@ -103,6 +105,9 @@ public sealed partial class SiloNode : ILifecycleParticipant<ISiloLifecycle>, IS
     internal LockGrounds Grounds { get; }
 
     internal SiloAttester Attester { get; }
+
+    /// <summary>Null where the rollup has no certified batches.</summary>
+    internal SiloBatches? Batches { get; }
 
     internal FeedSender Streams { get; }
 
@@ -153,7 +158,7 @@ public sealed partial class SiloNode : ILifecycleParticipant<ISiloLifecycle>, IS
 
     private Task StartAsync(CancellationToken cancellationToken)
     {
-        _receiver = new FeedReceiver(Context, Attester, Certificates, Locks, Streams);
+        _receiver = new FeedReceiver(Context, Attester, Certificates, Locks, Streams, Batches?.Certified);
         Replica.Connect(new FeedSource(Context, _l1));
         Context.InTurn(() => BeginAsync(_receiver).Forget(Context.Logger));
         return Task.CompletedTask;
@@ -189,6 +194,11 @@ public sealed partial class SiloNode : ILifecycleParticipant<ISiloLifecycle>, IS
         if (Context.Options.ResendTransactionsAfter > TimeSpan.Zero)
         {
             Loop(nameof(TransactionGossip), _gossip.RunAsync);
+        }
+
+        if (Batches is not null)
+        {
+            Loop(nameof(SiloBatches), Batches.RunAsync);
         }
 
         // Publications that a process left behind when it died go on at once, and not with the next one.

@@ -1,36 +1,75 @@
 using System.Collections.Concurrent;
+using Cloud.Grains.Batches;
 using Cloud.Grains.Hosting;
 using Cloud.Grains.Interfaces.Feed;
 using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Transactions;
+using Cloud.Replica.Events;
 
 namespace Cloud.Grains.Feed;
 
 /// <summary>Sends the transactions that were submitted here to the other silos, and again while they stay in the pool: streams may lose what they carry, above all when a silo dies.</summary>
-internal sealed class TransactionGossip(SiloContext silo, FeedSender streams)
+/// <remarks>With certified batches they go to their producer alone the first time.</remarks>
+internal sealed class TransactionGossip(SiloContext silo, FeedSender streams, SiloBatches? batches)
 {
     private const int ResentPerSender = 32;
 
     // Own transactions, and when they went out last.
     private readonly ConcurrentDictionary<Hash256, DateTimeOffset> _sent = new();
     private readonly List<byte[]> _next = [];
+    private readonly SortedDictionary<Address, List<byte[]>> _routed = [];
 
     private bool Resends => silo.Options.ResendTransactionsAfter > TimeSpan.Zero;
 
-    /// <summary>A transaction was submitted here. It goes out with the next ones, at the latest at <see cref="Flush"/>.</summary>
-    /// <param name="transaction">The transaction.</param>
-    /// <param name="anchor">The block or state on which it holds only; null for any.</param>
-    internal void Add(Transaction transaction, Hash256? anchor)
+    /// <summary>The pool took a transaction. One that was submitted here goes out with the next ones, at the latest at <see cref="Flush"/>.</summary>
+    internal void Add(ReplicaEvent.TransactionAccepted accepted)
     {
-        if (Resends)
+        Address? producer = batches?.ProducerOf(accepted.Sender);
+        bool isProducerHere = producer is { } member && batches!.Wake(member);
+        if (!accepted.IsOwn || silo.Options.IsAlone)
         {
-            _sent[transaction.Hash] = silo.Now;
+            return;
         }
 
-        Add(_next, transaction, anchor);
+        if (Resends)
+        {
+            _sent[accepted.Transaction.Hash] = silo.Now;
+        }
+
+        // What comes at the end of an epoch may be bundled in the next one, by another member.
+        if (producer is null || batches!.IsEpochEnding)
+        {
+            Add(_next, accepted.Transaction, accepted.Anchor);
+        }
+        else if (!isProducerHere)
+        {
+            if (!_routed.TryGetValue(producer.Value, out List<byte[]>? its))
+            {
+                _routed.Add(producer.Value, its = []);
+            }
+
+            its.Add(AnchoredTransaction.Encode(accepted.Transaction.Raw, accepted.Anchor));
+        }
     }
 
-    internal void Flush() => Send(_next);
+    internal void Flush()
+    {
+        Send(_next);
+        if (_routed.Count == 0)
+        {
+            return;
+        }
+
+        foreach ((Address producer, List<byte[]> transactions) in _routed)
+        {
+            foreach (byte[][] part in transactions.Chunk(silo.Options.MaxTransactionsPerItem))
+            {
+                silo.Grains.Validator(producer).Bundle([.. part]).Forget(silo.Logger);
+            }
+        }
+
+        _routed.Clear();
+    }
 
     /// <summary>Nobody knows which of the pool's transactions the others have: before this process started, or while it fell behind.</summary>
     internal void SendAllAgain()

@@ -1,4 +1,5 @@
 using Cloud.Grains.Interfaces;
+using Cloud.Protocol.Batches;
 using Cloud.Protocol.Committees;
 using Cloud.Protocol.Crypto;
 using Cloud.Protocol.Messages;
@@ -16,7 +17,8 @@ public sealed class RollupSettings
     /// <param name="committees">How committees are drawn.</param>
     /// <param name="limits">Limits of proposals; null for <see cref="ProposalLimits.Default"/>.</param>
     /// <param name="scheme">How signatures tell their signer; null for secp256k1.</param>
-    public RollupSettings(SigningContext context, Timetable timetable, CommitteeRules committees, ProposalLimits? limits = null, ISignatureScheme? scheme = null)
+    /// <param name="batches">The rules of certified batches; null where the rollup has none.</param>
+    public RollupSettings(SigningContext context, Timetable timetable, CommitteeRules committees, ProposalLimits? limits = null, ISignatureScheme? scheme = null, BatchRules? batches = null)
     {
         ArgumentNullException.ThrowIfNull(timetable);
         ArgumentNullException.ThrowIfNull(committees);
@@ -26,6 +28,7 @@ public sealed class RollupSettings
         Limits = limits ?? ProposalLimits.Default;
         Domains = new SigningDomains(context, scheme);
         Validator = new MessageValidator(Domains, timetable.Consensus, Limits);
+        Batches = batches is null ? null : new BatchValidator(Domains, timetable.Consensus, batches);
     }
 
     /// <summary>The rollup.</summary>
@@ -45,6 +48,9 @@ public sealed class RollupSettings
 
     /// <summary>Checks messages before anything else is done with them.</summary>
     public MessageValidator Validator { get; }
+
+    /// <summary>Checks batches and their certificates; null where the rollup has none.</summary>
+    public BatchValidator? Batches { get; }
 
     /// <summary>The rollup's grains.</summary>
     /// <param name="factory">Where grains are.</param>

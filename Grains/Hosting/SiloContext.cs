@@ -73,6 +73,22 @@ internal sealed class SiloContext(
         }
     }
 
+    /// <summary>Runs something in the silo's turns, and gives its result. From any thread.</summary>
+    internal Task<T> InTurn<T>(Func<Task<T>> turn)
+    {
+        // Task.Unwrap may go through the thread pool, which would leave a simulation.
+        TaskCompletionSource<T> result = new();
+        InTurn(() => RunAsync().Forget(logger));
+        return result.Task;
+
+        async Task RunAsync()
+        {
+            Task<T> running = turn();
+            await ((Task)running).ConfigureAwait(ConfigureAwaitOptions.ContinueOnCapturedContext | ConfigureAwaitOptions.SuppressThrowing);
+            result.SetFromTask(running);
+        }
+    }
+
     /// <summary>An answer, or null where none came in time: then it is asked for again.</summary>
     internal async Task<T?> Ask<T>(Task<T> call)
         where T : class

@@ -4,7 +4,7 @@ using Cloud.Protocol.Primitives;
 
 namespace Cloud.Grains.Signing;
 
-/// <summary>A validator's key. Only the signing ledger calls it.</summary>
+/// <summary>A validator's key. Whatever leaves the process is signed through the signing ledger.</summary>
 public interface IValidatorSigner
 {
     /// <summary>The key's address.</summary>

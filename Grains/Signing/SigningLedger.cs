@@ -28,7 +28,7 @@ internal sealed partial class SigningLedger(
     private readonly Dictionary<Duty, Hash256?> _signed = [];
 
     // A chunk's flashblocks are signed in order, and attested so: where a later one was, nothing more is signed at an earlier place, which needs no record of its own.
-    // By the duty at index 0.
+    // So it is with the rounds of a producer's batches in a slot. By the duty at index 0.
     private readonly Dictionary<Duty, uint> _newest = [];
     private SigningWatermarks _watermarks;
     private bool _isLoaded;
@@ -302,7 +302,8 @@ internal sealed partial class SigningLedger(
                     break;
                 case SigningDecision.WouldEquivocate conflict:
                     // Where another silo went on, a flashblock is shown again whose successors are attested: the later signature says the same and more.
-                    request.IsOvertaken = request.Duty.Kind == MessageKind.FlashblockAttestation && IsPassed(request.Duty);
+                    // A batch that a quorum has signed without this member is overtaken in the same way.
+                    request.IsOvertaken = request.Duty.Kind != MessageKind.Flashblock && IsPassed(request.Duty);
                     request.Refusal = new LedgerOutcome.Refused(conflict.Message);
                     break;
                 case SigningDecision.BelowWatermark below:
@@ -362,16 +363,19 @@ internal sealed partial class SigningLedger(
         RemoveBelowWatermarks();
     }
 
-    /// <summary>The same duty at another index of its chunk; null for duties without one.</summary>
+    /// <summary>The same duty at another index of its chunk, or in another round; null for duties without one.</summary>
     private static Duty? At(in Duty duty, uint index) => duty.Kind switch
     {
         MessageKind.Flashblock => Duty.Flashblock(duty.Slot, duty.Chunk, index),
         MessageKind.FlashblockAttestation => Duty.FlashblockAttestation(duty.Slot, duty.Producer, duty.Chunk, index),
+        MessageKind.ChunkAttestation when duty.Attestation == AttestationKind.Stored => Duty.ChunkAttestation(duty.Slot, duty.Producer, index, AttestationKind.Stored),
         _ => null,
     };
 
+    private static uint IndexOf(in Duty duty) => duty.Kind == MessageKind.ChunkAttestation ? duty.Chunk : duty.Index;
+
     /// <summary>Whether a later flashblock of the chunk was signed.</summary>
-    private bool IsPassed(in Duty duty) => At(in duty, 0) is { } first && _newest.TryGetValue(first, out uint newest) && duty.Index < newest;
+    private bool IsPassed(in Duty duty) => At(in duty, 0) is { } first && _newest.TryGetValue(first, out uint newest) && IndexOf(in duty) < newest;
 
     /// <summary>Positions whose digest is not remembered, so that whoever imports the history signs nothing there either.</summary>
     private IEnumerable<SignedDuty> Forgotten()
@@ -401,7 +405,7 @@ internal sealed partial class SigningLedger(
             _signed.Remove(passed);
         }
 
-        _newest[first] = duty.Index;
+        _newest[first] = IndexOf(in duty);
     }
 
     private void FindNewest()
@@ -411,7 +415,7 @@ internal sealed partial class SigningLedger(
         {
             if (At(in duty, 0) is { } first)
             {
-                _newest[first] = Math.Max(duty.Index, _newest.GetValueOrDefault(first));
+                _newest[first] = Math.Max(IndexOf(in duty), _newest.GetValueOrDefault(first));
             }
         }
     }

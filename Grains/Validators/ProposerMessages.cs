@@ -1,6 +1,7 @@
 using Cloud.Grains.Feed;
 using Cloud.Grains.Hosting;
 using Cloud.Grains.Interfaces.Feed;
+using Cloud.Protocol.Batches;
 using Cloud.Protocol.Flashblocks;
 using Cloud.Protocol.Messages;
 using Microsoft.Extensions.Logging;
@@ -26,7 +27,19 @@ internal sealed partial class ProposerMessages(SiloContext silo, FeedSender stre
             LogNotReplicated(silo.Logger, exception, slot, flashblock.Payload.Chunk, flashblock.Payload.Index);
         }
 
-        streams.Publish(FeedStreams.Flashblocks, flashblock.Encode());
+        if (silo.Options.IsAlone)
+        {
+            return;
+        }
+
+        if (silo.Replica.Batches is { } batches && ListedFlashblock.Of(flashblock, batches.PlaceOf) is { } listed)
+        {
+            streams.Publish(FeedStreams.ListedFlashblocks, listed.Encode());
+        }
+        else
+        {
+            streams.Publish(FeedStreams.Flashblocks, flashblock.Encode());
+        }
     }
 
     internal Task Send(ChunkProposal proposal, CancellationToken cancellationToken)

@@ -1,3 +1,5 @@
+using System.Collections.Immutable;
+using Cloud.Grains.Batches;
 using Cloud.Grains.Committees;
 using Cloud.Grains.Feed;
 using Cloud.Grains.Hosting;
@@ -7,6 +9,7 @@ using Cloud.Grains.Publishing;
 using Cloud.Grains.Signing;
 using Cloud.Grains.Tallies;
 using Cloud.Protocol.Attesting;
+using Cloud.Protocol.Batches;
 using Cloud.Protocol.Committees;
 using Cloud.Protocol.Crypto;
 using Cloud.Protocol.Locks;
@@ -45,6 +48,8 @@ internal sealed partial class ValidatorGrain(
     private bool _isValidator;
     private SigningLedger? _ledger;
     private AttestationDuty? _attesting;
+    private BatchSigner? _batchSigner;
+    private BatchProducer? _batchProducer;
 
     private RollupSettings Rollup => _silo.Rollup;
 
@@ -55,9 +60,14 @@ internal sealed partial class ValidatorGrain(
         {
             _ledger = new SigningLedger(ledgerState, shelf, keys.Find(_self), Rollup, _silo.Options.SignFrom, _silo.Standstill, logger);
             _attesting = new AttestationDuty(_self, Rollup.Timetable.Consensus, _silo.Options.Mode);
-            if (keys.Find(_self) is not null)
+            if (keys.Find(_self) is { } key)
             {
                 node.Residents.Join(_self, this.AsReference<IValidatorGrain>());
+                if (node.Batches is { } batches && _silo.Options.Mode != AttestationMode.Fisherman)
+                {
+                    _batchSigner = new BatchSigner(_silo, batches, _ledger, key);
+                    batches.Join(_self, _batchProducer = new BatchProducer(_silo, batches, _ledger, _self));
+                }
             }
         }
 
@@ -67,6 +77,7 @@ internal sealed partial class ValidatorGrain(
     public override Task OnDeactivateAsync(DeactivationReason reason, CancellationToken cancellationToken)
     {
         node.Residents.Leave(_self);
+        _batchProducer?.Dispose();
         if (node.HasPeers && reason.ReasonCode == DeactivationReasonCode.ShuttingDown && keys.Find(_self) is not null)
         {
             // Calls to a grain that leaves wait until it is gone, and then wake it in a silo that stays: the slot goes on at once, and not when somebody there finds that nobody builds it.
@@ -249,6 +260,20 @@ internal sealed partial class ValidatorGrain(
             ? new SignReply(signed.Signature.ToArray(), "")
             : new SignReply([], "");
     }
+
+    public Task Bundle(ImmutableArray<byte[]> transactions)
+    {
+        AnchoredTransaction.Submit(_silo, transactions);
+        return Task.CompletedTask;
+    }
+
+    public Task<BatchSignature> RequestBatchSignature(BatchProposal proposal) =>
+        _batchSigner?.SignAsync(proposal) ?? Task.FromResult(BatchSignature.Of(
+            node.Batches is null ? new BatchRefusal(BatchFault.OtherRollup, "this rollup has no batches") : new BatchRefusal(BatchFault.NotReady, "this process does not sign for the validator")));
+
+    public Task<ServedBatch> RequestBatch(Hash256 hash, ulong expiry) => Task.FromResult(_silo.Replica.Batches?.Find(in hash).Batch is { } batch
+        ? new ServedBatch(batch)
+        : new ServedBatch(null, expiry < (ulong)_silo.Now.ToUnixTimeMilliseconds() ? BatchFault.Expired : BatchFault.NotAvailable));
 
     public async Task<SignReply> SignPublication(ulong slot, Hash256 payloadHash, Hash256 blobsHash)
     {

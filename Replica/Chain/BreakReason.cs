@@ -1,3 +1,4 @@
+using Cloud.Protocol.Batches;
 using Cloud.Protocol.Locks;
 using Cloud.Protocol.Messages;
 using Cloud.Protocol.Primitives;
@@ -61,4 +62,8 @@ public abstract record BreakReason
     /// <param name="Chunk">Index of the chunk.</param>
     /// <param name="Evidence">The producer's contradicting signatures; null where it gave up rather than contradicted itself.</param>
     public sealed record FlashblockAbandoned(ulong Slot, uint Chunk, Evidence? Evidence) : BreakReason;
+
+    /// <summary>Its batch expired before a proposer could build it in.</summary>
+    /// <param name="Batch">The batch.</param>
+    public sealed record BatchExpired(BatchHeader Batch) : BreakReason;
 }

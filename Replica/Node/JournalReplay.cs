@@ -84,6 +84,15 @@ internal sealed class JournalReplay(ReplicaParts parts, ReplicaDriver driver)
             case NodeRecord.Locked locked:
                 driver.HandleLock(locked.Certificate, null, at);
                 break;
+            case NodeRecord.BatchStored stored:
+                driver.Batches?.Keep(stored.Batch, at);
+                break;
+            case NodeRecord.BatchCertified certified:
+                driver.Batches?.Certify(certified.Certificate, at);
+                break;
+            case NodeRecord.BatchesExpired:
+                driver.Batches?.Expire(at);
+                break;
             case NodeRecord.L1Moved moved:
                 driver.HandleL1(moved.Update, at);
                 break;

@@ -1,3 +1,4 @@
+using Cloud.Protocol.Batches;
 using Cloud.Protocol.Flashblocks;
 using Cloud.Protocol.Locks;
 using Cloud.Protocol.Messages;
@@ -43,6 +44,12 @@ internal abstract record NodeRecord(DateTimeOffset At)
 
     internal sealed record Locked(DateTimeOffset At, LockCertificate Certificate) : NodeRecord(At);
 
+    internal sealed record BatchStored(DateTimeOffset At, Batch Batch) : NodeRecord(At);
+
+    internal sealed record BatchCertified(DateTimeOffset At, BatchCertificate Certificate) : NodeRecord(At);
+
+    internal sealed record BatchesExpired(DateTimeOffset At) : NodeRecord(At);
+
     internal byte[] Encode()
     {
         using RlpWriter writer = RlpWriter.Rent();
@@ -77,6 +84,12 @@ internal abstract record NodeRecord(DateTimeOffset At)
                 break;
             case Locked locked:
                 writer.Write(locked.Certificate.Encode());
+                break;
+            case BatchStored stored:
+                writer.Write(stored.Batch.Encode());
+                break;
+            case BatchCertified certified:
+                writer.Write(certified.Certificate.Encode());
                 break;
             case CheckpointProposed proposed:
                 writer.Write(proposed.Proposal.Encode());
@@ -129,6 +142,9 @@ internal abstract record NodeRecord(DateTimeOffset At)
             11 => fields.TryReadString(out ReadOnlySpan<byte> payload) && FlashblockPayload.Decode(payload) is Decoded<FlashblockPayload>.Ok ok ? new Intended(at, ok.Value) : null,
             12 => Message<FlashblockCertificate>(ref fields) is { } certificate ? new FlashblockCertified(at, certificate) : null,
             13 => Message<LockCertificate>(ref fields) is { } certificate ? new Locked(at, certificate) : null,
+            14 => Message<Batch>(ref fields) is { } batch ? new BatchStored(at, batch) : null,
+            15 => Message<BatchCertificate>(ref fields) is { } certificate ? new BatchCertified(at, certificate) : null,
+            16 => new BatchesExpired(at),
             _ => null,
         };
     }
@@ -148,6 +164,9 @@ internal abstract record NodeRecord(DateTimeOffset At)
         Intended => 11,
         FlashblockCertified => 12,
         Locked => 13,
+        BatchStored => 14,
+        BatchCertified => 15,
+        BatchesExpired => 16,
         _ => throw new ArgumentOutOfRangeException(nameof(record)),
     };
 

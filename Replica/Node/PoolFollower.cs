@@ -65,7 +65,7 @@ internal sealed class PoolFollower(TransactionPool pool, GenesisConfig genesis, 
         List<(Hash256, string)> refused = [];
         foreach ((Transaction transaction, Hash256? anchor) in submitted.Concat(left))
         {
-            if (inChain.Contains(transaction.Hash) || statuses.Find(transaction.Hash) is not { Status: TransactionStatus.Pending or TransactionStatus.Preconfirmed })
+            if (inChain.Contains(transaction.Hash) || statuses.Find(transaction.Hash) is not { Status: TransactionStatus.Pending or TransactionStatus.Stored or TransactionStatus.Preconfirmed })
             {
                 continue;
             }

@@ -31,12 +31,16 @@ internal sealed class ReplicaDriver : ITurnHandler
         _parts = parts;
         (_journal, _tree) = (parts.Journal, parts.Tree);
         Engine = new ChainEngine(parts);
+        Batches = parts.Batches is { } store ? new StoredBatches(parts, store) : null;
         parts.Turns.Attach(this);
         parts.View.Show();
     }
 
     /// <summary>What follows the feed.</summary>
     internal ChainEngine Engine { get; }
+
+    /// <summary>Null where the rollup has no certified batches.</summary>
+    internal StoredBatches? Batches { get; }
 
     /// <summary>The journal is replayed: L1 may have gone on in the meantime.</summary>
     internal void Resume(DateTimeOffset now)
@@ -57,7 +61,7 @@ internal sealed class ReplicaDriver : ITurnHandler
     public DateTimeOffset NextDeadline()
     {
         DateTimeOffset latest = _parts.Turns.Now + TimeSpan.FromSeconds(5);
-        DateTimeOffset? givesUp = _tree.Tips.NextDeadline()?.AddTicks(1);
+        DateTimeOffset? givesUp = ChainEngine.Earlier(_tree.Tips.NextDeadline()?.AddTicks(1), _parts.Batches?.NextExpiry);
         DateTimeOffset? next = ChainEngine.Earlier(givesUp < _mayGiveUpFrom ? _mayGiveUpFrom : givesUp, Engine.NextDeadline());
         return next < latest ? next.Value : latest;
     }
@@ -67,6 +71,7 @@ internal sealed class ReplicaDriver : ITurnHandler
         Engine.TickFeed(now);
         if (now >= _mayGiveUpFrom)
         {
+            Batches?.Expire(now);
             ChainStep step = _tree.Tips.Tick(now);
             if (step.Outcome is ChainOutcome.Accepted)
             {
@@ -198,7 +203,7 @@ internal sealed class ReplicaDriver : ITurnHandler
     internal void Drop(in Hash256 hash, string reason, DateTimeOffset now)
     {
         // It may have come back since, or be in a block: then its way goes on.
-        if (_parts.Statuses.Find(in hash) is { Status: TransactionStatus.Pending } && !_parts.Pool.TryGet(in hash, out _))
+        if (_parts.Statuses.Find(in hash) is { Status: TransactionStatus.Pending or TransactionStatus.Stored } && !_parts.Pool.TryGet(in hash, out _))
         {
             _journal.Record(new NodeRecord.Dropped(now, hash, reason));
             _journal.Raise(_parts.Statuses.Dropped(in hash, reason, now).Changes, now);

@@ -2,12 +2,14 @@ using System.Collections.Immutable;
 using Cloud.Execution.Pool;
 using Cloud.Execution.Verification;
 using Cloud.Protocol.Attesting;
+using Cloud.Protocol.Batches;
 using Cloud.Protocol.Flashblocks;
 using Cloud.Protocol.Locks;
 using Cloud.Protocol.Messages;
 using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Tallies;
 using Cloud.Protocol.Time;
+using Cloud.Replica.Batches;
 using Cloud.Replica.Chain;
 using Cloud.Replica.Chains;
 using Cloud.Replica.Events;
@@ -64,6 +66,9 @@ public sealed class ReplicaNode : IAsyncDisposable
 
     /// <summary>Transactions that wait. Submit through the node, so that they are durable.</summary>
     public TransactionPool Pool => _parts.Pool;
+
+    /// <summary>The batches that are kept here; null where the rollup has none. Store through the node, so that they are durable.</summary>
+    public BatchStore? Batches => _parts.Batches;
 
     /// <summary>Known senders.</summary>
     public SenderCache Senders => _parts.Senders;
@@ -163,6 +168,33 @@ public sealed class ReplicaNode : IAsyncDisposable
     /// <param name="anchor">What it was made against, as that node was told. Where it is not in the chain here, or not yet, the transaction is refused; it is sent again.</param>
     /// <returns>Completes when the transaction is durable here.</returns>
     public Task<SubmitOutcome> TransactionArrivedAsync(ReadOnlyMemory<byte> raw, Hash256? anchor = null) => SubmitAsync(raw, anchor, isOwn: false);
+
+    /// <summary>Stores a valid batch that members here are to sign.</summary>
+    /// <returns>Null when it is durable.</returns>
+    public async Task<BatchRefusal?> StoreBatchAsync(Batch batch)
+    {
+        BatchRefusal? refusal = await _turns.AskAsync(now => _driver.Batches!.Admit(batch, now), static () => new BatchRefusal(BatchFault.NotReady, nameof(ReplicaOptions.MaxInbox)));
+        if (refusal is null)
+        {
+            // While signatures are collected; and where its producer dies before that ends, they are here to be bundled again.
+            _parts.Work.Post(() => TakeTransactions(batch));
+        }
+
+        return refusal;
+    }
+
+    /// <summary>Takes a batch with a certificate that was checked, whatever its producer's budget. Recovers unknown senders on the caller's thread.</summary>
+    /// <returns>Completes when both are durable.</returns>
+    public Task BatchCertifiedAsync(Batch batch, BatchCertificate certificate)
+    {
+        TakeTransactions(batch);
+        return _turns.AskAsync(now =>
+        {
+            _driver.Batches!.Keep(batch, now);
+            _driver.Batches.Certify(certificate, now);
+            return true;
+        });
+    }
 
     /// <summary>Takes a flashblock and what validation said, from the stream.</summary>
     public Task<FeedOutcome> FlashblockArrivedAsync(Validated<Flashblock> flashblock) =>
@@ -429,6 +461,18 @@ public sealed class ReplicaNode : IAsyncDisposable
             }
 
             return new SubmitOutcome.StorageFailed(exception.Message);
+        }
+    }
+
+    /// <summary>What the pool refuses is skipped. Its sender hears why from the node that accepted it, whose pool gives it up for the same reason.</summary>
+    private void TakeTransactions(Batch batch)
+    {
+        for (int i = 0; i < batch.Transactions.Length; i++)
+        {
+            if (!Pool.TryGet(batch.Hashes[i], out _))
+            {
+                _ = TransactionArrivedAsync(batch.Transactions[i].Memory, batch.AnchorAt(i));
+            }
         }
     }
 

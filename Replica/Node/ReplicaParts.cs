@@ -1,6 +1,7 @@
 using Cloud.Execution.Pool;
 using Cloud.Execution.Verification;
 using Cloud.Protocol.Time;
+using Cloud.Replica.Batches;
 using Cloud.Replica.Chains;
 using Cloud.Replica.Events;
 using Cloud.Replica.Feed;
@@ -34,7 +35,8 @@ internal sealed class ReplicaParts
         Lane = new WorkLane(Work, Turns);
         Pulls = new FeedPulls(Work, Time, options.PullTimeout, Turns);
         Tree = new BlockTree(storage, timetable, options.Chain);
-        Pool = new TransactionPool(options.Pool, genesis.Chain.ChainId, PoolFollower.HeadOf(Tree.Head, genesis, Rules), Senders, Time);
+        Batches = genesis.Batches is { } batches ? new BatchStore(batches, timetable.Consensus) : null;
+        Pool = new TransactionPool(options.Pool, genesis.Chain.ChainId, PoolFollower.HeadOf(Tree.Head, genesis, Rules), Senders, Time) { Order = Batches };
         PoolFollower = new PoolFollower(Pool, genesis, Rules, Journal);
         Inbox = new L1Inbox(options.DepositDepth);
         Pending = new PendingChunks(Tree, Inbox, storage, Rules, Verifier, Journal);
@@ -63,6 +65,8 @@ internal sealed class ReplicaParts
     internal SenderCache Senders { get; }
 
     internal ChunkVerifier Verifier { get; }
+
+    internal BatchStore? Batches { get; }
 
     internal TransactionPool Pool { get; }
 

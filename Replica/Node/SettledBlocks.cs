@@ -122,6 +122,8 @@ internal sealed class SettledBlocks(ReplicaParts parts)
             NodeRecord.Executed { Proposal.Header.Block: var block } =>
                 block.Number > start.Block.Number && block.ComputeHash() is var hash && _tree.Tips.FindParent(hash) is not null && executed.Add(hash),
             NodeRecord.Certified certified => certified.Certificate.Slot > (start.Slot ?? 0),
+            NodeRecord.BatchStored stored => parts.Batches?.Find(stored.Batch.Header.Hash).Batch is not null,
+            NodeRecord.BatchCertified certified => parts.Batches?.Find(certified.Certificate.Header.Hash).Batch is not null,
             NodeRecord.Locked held => held.Certificate.Checkpoint.Slot > (start.Slot ?? 0),
             NodeRecord.CheckpointProposed proposed => proposed.Proposal.Header.Slot > (start.Slot ?? 0),
             NodeRecord.L1Moved { Update: L1Update.Block moved } => start.L1 is not { } l1 || moved.Id.Number > l1.Number,

@@ -1,3 +1,5 @@
+using System.Collections.Immutable;
+using Cloud.Protocol.Batches;
 using Cloud.Protocol.Primitives;
 using Cloud.Replica.Chain;
 
@@ -10,10 +12,10 @@ public abstract record TransactionStatus
     {
     }
 
-    /// <summary>The place in the order; 0 for dropped, which promises nothing. Locked shares that of attested, for programs that know no locked.</summary>
+    /// <summary>The place in the order; 0 for dropped, which promises nothing. Stored shares that of pending and locked that of attested, for programs that know neither.</summary>
     public abstract int Level { get; }
 
-    /// <summary>The place in the order with locked between attested and checkpointed. Its numbers mean nothing else.</summary>
+    /// <summary>The place in the order in which stored and locked have their own. Its numbers mean nothing else.</summary>
     public virtual int Order => 2 * Level;
 
     /// <summary>The pool has given it up.</summary>
@@ -31,6 +33,18 @@ public abstract record TransactionStatus
 
         /// <inheritdoc/>
         public override int Level => 1;
+    }
+
+    /// <summary>In a batch that a quorum of the committee has on disk. Not executed yet.</summary>
+    /// <param name="Certificate">The quorum's word.</param>
+    /// <param name="Transactions">Hashes of all transactions of the batch.</param>
+    public sealed record Stored(BatchCertificate Certificate, ImmutableArray<Hash256> Transactions) : TransactionStatus
+    {
+        /// <inheritdoc/>
+        public override int Level => 1;
+
+        /// <inheritdoc/>
+        public override int Order => (2 * Level) + 1;
     }
 
     /// <summary>In a flashblock that its producer signed.</summary>

@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using Cloud.Protocol.Batches;
 using Cloud.Protocol.Crypto;
 using Cloud.Protocol.Flashblocks;
 using Cloud.Protocol.Messages;
@@ -7,7 +8,7 @@ using Cloud.Replica.Chain;
 
 namespace Cloud.Replica.Statuses;
 
-/// <summary>The status of every transaction that is not settled: pending, preconfirmed, proposed, attested, locked, checkpointed, proven, finalized, or dropped. A pure state machine, not safe for several threads.</summary>
+/// <summary>The status of every transaction that is not settled: pending, stored, preconfirmed, proposed, attested, locked, checkpointed, proven, finalized, or dropped. A pure state machine, not safe for several threads.</summary>
 /// <remarks>A status that goes back always comes with the reason why the promise was broken. What is settled belongs to the index; it is not found here any more.</remarks>
 public sealed class TransactionStatuses
 {
@@ -66,7 +67,7 @@ public sealed class TransactionStatuses
             return (StatusOutcome.Unknown.Instance, []);
         }
 
-        if (entry.Status is not TransactionStatus.Pending)
+        if (entry.Status is not (TransactionStatus.Pending or TransactionStatus.Stored))
         {
             return (new StatusOutcome.Unchanged(entry.Status), []);
         }
@@ -84,6 +85,32 @@ public sealed class TransactionStatuses
         }
 
         return (StatusOutcome.Accepted.Instance, Take());
+    }
+
+    /// <summary>A quorum has stored a batch. That is news for those of its transactions that wait in the pool.</summary>
+    public ImmutableArray<StatusChange> Stored(BatchCertificate certificate, ImmutableArray<Hash256> transactions, DateTimeOffset now)
+    {
+        TransactionStatus status = new TransactionStatus.Stored(certificate, transactions);
+        foreach (Hash256 transaction in transactions)
+        {
+            if (Find(in transaction) is { Status: TransactionStatus.Pending })
+            {
+                Set(transaction, status, null, now);
+            }
+        }
+
+        return Take();
+    }
+
+    /// <summary>No batch holds a transaction any more. Has no effect on one that has come further.</summary>
+    public ImmutableArray<StatusChange> Unstored(in Hash256 transaction, BreakReason reason, DateTimeOffset now)
+    {
+        if (Find(in transaction) is { Status: TransactionStatus.Stored })
+        {
+            Set(transaction, TransactionStatus.Pending.Instance, reason, now);
+        }
+
+        return Take();
     }
 
     /// <summary>A flashblock was added to the newest chunk.</summary>
@@ -359,7 +386,7 @@ public sealed class TransactionStatuses
         _changes.Add(new StatusChange(transaction, status, broken, now));
     }
 
-    private static bool IsPending(TransactionStatus status) => status is TransactionStatus.Pending or TransactionStatus.Preconfirmed;
+    private static bool IsPending(TransactionStatus status) => status is TransactionStatus.Pending or TransactionStatus.Stored or TransactionStatus.Preconfirmed;
 
     private ImmutableArray<StatusChange> Take() => _changes.DrainToImmutable();
 

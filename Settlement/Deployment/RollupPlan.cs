@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using Cloud.Protocol.Batches;
 using Cloud.Protocol.Committees;
 using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Time;
@@ -62,6 +63,18 @@ public sealed record RollupPlan
     /// <summary>How much it has room for.</summary>
     public RollupCapacity Capacity { get; init; } = new();
 
+    /// <summary>How transactions get to whoever builds.</summary>
+    public IngestMode Ingest { get; init; }
+
+    /// <summary>With certified batches: time between two of one producer; null for 250 ms.</summary>
+    public TimeSpan? BatchInterval { get; init; }
+
+    /// <summary>With certified batches: what their certificates hold; null for ECDSA.</summary>
+    public BatchScheme? BatchScheme { get; init; }
+
+    /// <summary>The rules of certified batches, without keys; null for none. A batch lives three slots, so that it outlasts two that are lost.</summary>
+    public BatchRules? Batches => Ingest == IngestMode.Certified ? new BatchRules { Interval = BatchInterval ?? new BatchRules().Interval, Lifetime = Slot * 3 } : null;
+
     /// <summary>The accounts of block 0.</summary>
     public ImmutableArray<GenesisAccount> Accounts { get; init; } = [];
 
@@ -109,6 +122,12 @@ public sealed record RollupPlan
         }
 
         faults.AddRange(Capacity.Check());
+        faults.AddRange(Batches?.Check(Slot) ?? []);
+        if (Batches is null && (BatchInterval is not null || BatchScheme is not null))
+        {
+            faults.Add("An interval and signatures of batches need --ingest certified.");
+        }
+
         if (ProofWindow < 1)
         {
             faults.Add($"{nameof(ProofWindow)} is {ProofWindow}; it is at least 1 epoch.");

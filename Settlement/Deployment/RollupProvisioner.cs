@@ -1,5 +1,7 @@
 using System.Collections.Immutable;
 using Cloud.Execution.Processing;
+using Cloud.Protocol.Batches;
+using Cloud.Protocol.Messages;
 using Cloud.Protocol.Primitives;
 using Cloud.Replica.Genesis;
 using Cloud.Settlement.Contracts;
@@ -94,6 +96,7 @@ public sealed class RollupProvisioner
         L1Receipt deployed = ((SenderOutcome.Mined)outcome).Receipt;
         Address rollup = deployed.ContractAddress!.Value;
         ImmutableArray<Address>.Builder validators = ImmutableArray.CreateBuilder<Address>();
+        List<BlsKey> blsKeys = [];
         foreach (IL1Signer validator in keys.Signers)
         {
             progress?.Invoke($"registering validator {validators.Count + 1} of {keys.Signers.Length}");
@@ -103,6 +106,15 @@ public sealed class RollupProvisioner
             }
 
             validators.Add(validator.Address);
+            if (plan.BatchScheme == BatchScheme.Bls)
+            {
+                if (await BlsKeyOfAsync(validator, new SigningContext(plan.ChainId, rollup), cancellationToken).ConfigureAwait(false) is not { } blsKey)
+                {
+                    return new ProvisioningOutcome.Failed($"Validator {validator.Address} did not sign its BLS key.", "Check its signer, then start again.");
+                }
+
+                blsKeys.Add(blsKey);
+            }
         }
 
         progress?.Invoke("preparing the ring of checkpoints");
@@ -130,6 +142,7 @@ public sealed class RollupProvisioner
             Timing = plan.TimingFrom(genesis),
             Committee = plan.Committee,
             Validators = validators.ToImmutable(),
+            Batches = plan.Batches is { } batches ? batches with { BlsKeys = [.. blsKeys] } : null,
             Accounts = [.. plan.Accounts, new GenesisAccount(Withdrawal.MessagePasser, UInt256.Zero, 1, ContractArtifact.MessagePasser.Code)],
         });
         if (!(await WithdrawalGuide.FindPortalAsync(_client, rollup, cancellationToken).ConfigureAwait(false)).TryGet(out Address? portal, out L1Failure? failure))
@@ -141,6 +154,19 @@ public sealed class RollupProvisioner
         return faults.IsEmpty
             ? new ProvisioningOutcome.Deployed(new RollupDeployment(_l1ChainId, deployed.BlockNumber, deployed.BlockHash, verifier, keys.Prover.Address, parameters.ProofWindow, GenesisWorld.RootOf(config), config) { Portal = portal })
             : new ProvisioningOutcome.Failed(string.Join(" ", faults), "Correct the plan of the rollup.");
+    }
+
+    private static async Task<BlsKey?> BlsKeyOfAsync(IL1Signer validator, SigningContext context, CancellationToken cancellationToken)
+    {
+        if (await validator.SignAsync(BlsSecret.SeedMessage(context).ToEnvelope(), cancellationToken).ConfigureAwait(false) is not SigningOutcome.Signed seed)
+        {
+            return null;
+        }
+
+        BlsSecret secret = new(seed.Signature);
+        return await validator.SignAsync(BlsKey.MessageOf(context, secret.PublicKey).ToEnvelope(), cancellationToken).ConfigureAwait(false) is SigningOutcome.Signed signed
+            ? new BlsKey(context, validator.Address, secret.PublicKey, secret.ProvePossession(), signed.Signature)
+            : null;
     }
 
     /// <summary>By the keeper's key: who deposits uses up nonces of the same account on L2, and the payer's may be somebody's there.</summary>

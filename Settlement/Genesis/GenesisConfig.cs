@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using Cloud.Execution.Building;
 using Cloud.Execution.Processing;
+using Cloud.Protocol.Batches;
 using Cloud.Protocol.Checkpoints;
 using Cloud.Protocol.Committees;
 using Cloud.Protocol.Messages;
@@ -46,6 +47,12 @@ public sealed record GenesisConfig
     /// <summary>Most transactions of a chunk, from 1 to <see cref="MessageLimits.MaxTransactionsPerChunk"/>.</summary>
     public int MaxTransactionsPerChunk { get; init; } = 16_384;
 
+    /// <summary>The rules of certified batches; null where the slot's proposer takes transactions in.</summary>
+    public BatchRules? Batches { get; init; }
+
+    /// <summary>How transactions get to whoever builds.</summary>
+    public IngestMode Ingest => Batches is null ? IngestMode.Leader : IngestMode.Certified;
+
     /// <summary>The accounts of block 0.</summary>
     public ImmutableArray<GenesisAccount> Accounts { get; init; } = [];
 
@@ -85,6 +92,7 @@ public sealed record GenesisConfig
                 $"{nameof(SlotLimits)}.{nameof(SlotLimits.DataBytes)} must fit into {blobs} blobs, is {SlotLimits.DataBytes}.");
         }
 
+        faults.AddRange(Batches?.Check(Timing.Slot) ?? []);
         if (Committee.Check() is { } committee)
         {
             faults.Add($"{nameof(Committee)}.{committee}");

@@ -3,8 +3,10 @@ using System.Globalization;
 using System.Text.Json;
 using System.Text.Json.Nodes;
 using Cloud.Execution.Processing;
+using Cloud.Protocol.Batches;
 using Cloud.Protocol.Checkpoints;
 using Cloud.Protocol.Committees;
+using Cloud.Protocol.Messages;
 using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Time;
 
@@ -123,6 +125,18 @@ public static class GenesisFile
             file["slotLimits"]!["blobs"] = blobs;
         }
 
+        if (genesis.Batches is { } batches)
+        {
+            file["batches"] = new JsonObject
+            {
+                ["interval"] = batches.Interval.TotalSeconds,
+                ["lifetime"] = batches.Lifetime.TotalSeconds,
+                ["maxBytes"] = batches.MaxBytes,
+                ["producerBudget"] = batches.ProducerBudget,
+                ["blsKeys"] = new JsonArray([.. batches.BlsKeys.Select(key => (JsonNode)Hex.Encode(key.Encode()))]),
+            };
+        }
+
         return file.ToJsonString(Indented) + "\n";
     }
 
@@ -170,8 +184,30 @@ public static class GenesisFile
                 }
                 : defaults.SlotLimits,
             MaxTransactionsPerChunk = (int)Number(file, "maxTransactionsPerChunk", (ulong)defaults.MaxTransactionsPerChunk, int.MaxValue),
+            Batches = Optional(file, "batches") is { } batches ? Batches(batches) : null,
             Accounts = Optional(file, "alloc") is { } alloc ? Accounts(alloc) : [],
         };
+    }
+
+    private static BatchRules Batches(JsonElement batches)
+    {
+        BatchRules defaults = new();
+        return new BatchRules
+        {
+            Interval = Seconds(batches, "interval") ?? defaults.Interval,
+            Lifetime = Seconds(batches, "lifetime") ?? defaults.Lifetime,
+            MaxBytes = (int)Number(batches, "maxBytes", (ulong)defaults.MaxBytes, int.MaxValue),
+            ProducerBudget = (int)Number(batches, "producerBudget", (ulong)defaults.ProducerBudget, int.MaxValue),
+            BlsKeys = Optional(batches, "blsKeys") switch
+            {
+                null => [],
+                { ValueKind: JsonValueKind.Array } keys => [.. keys.EnumerateArray().Select(KeyOf)],
+                _ => throw new FormatException("batches.blsKeys is no array."),
+            },
+        };
+
+        static BlsKey KeyOf(JsonElement key) =>
+            BlsKey.Decode(Data(key, "batches.blsKeys").Span) is Decoded<BlsKey>.Ok ok ? ok.Value : throw new FormatException("batches.blsKeys holds what is no key of a validator.");
     }
 
     private static ConsensusTiming Timing(JsonElement timing)

@@ -81,7 +81,7 @@ public sealed class RollupNode : IAsyncDisposable
         _followed = followed;
         GenesisConfig genesis = deployment.Genesis;
         LocalBudgets budgets = options.BudgetsFor(genesis.Timing);
-        _settings = new RollupSettings(genesis.Context, Timetable.Create(genesis.Timing, budgets).OrThrow(), genesis.Committee);
+        _settings = new RollupSettings(genesis.Context, Timetable.Create(genesis.Timing, budgets).OrThrow(), genesis.Committee, batches: genesis.Batches);
         _clock = new RollupClock(
             (ulong)genesis.Timing.Genesis.ToUnixTimeSeconds(),
             (uint)genesis.Timing.Slot.TotalSeconds,

@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using System.Globalization;
 using System.Text.Json;
+using Cloud.Protocol.Batches;
 using Cloud.Replica.Events;
 using Cloud.Simulation;
 using Cloud.Simulation.Pipeline;
@@ -14,7 +15,7 @@ internal static class SeededRuns
 
     /// <summary>Runs the seeds, on all processors.</summary>
     /// <returns>The exit code: 0 where nothing was broken.</returns>
-    public static int Run(string seeds, int slots, string faults, int load, string defect, FileInfo? json, long maxSteps, bool log)
+    public static int Run(string seeds, int slots, string faults, int load, IngestMode ingest, string defect, FileInfo? json, long maxSteps, bool log)
     {
         string[] ends = seeds.Split("..");
         if (ends.Length is 0 or > 2 || !ulong.TryParse(ends[0], CultureInfo.InvariantCulture, out ulong first)
@@ -31,6 +32,7 @@ internal static class SeededRuns
         }
 
         PipelineSetup setup = PipelineSetup.ForSeeds() with { Defect = planted, KeepsLog = log, MaxSteps = maxSteps };
+        setup = ingest == IngestMode.Certified ? setup with { Batches = new BatchRules { Lifetime = setup.Slot * 3 } } : setup;
         setup = faults == "all" ? setup.WithAllFaults() : setup;
         Stopwatch watch = Stopwatch.StartNew();
         Lock gate = new();

@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using System.Text.Json;
 using Cloud.Gateway.Tests.Status;
+using Cloud.Protocol.Batches;
 using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Proofs;
 using Cloud.Replica.Statuses;
@@ -26,6 +27,27 @@ public sealed class StatusTests : IDisposable
     {
         _http.Dispose();
         _limit.Dispose();
+    }
+
+    [Theory]
+    [InlineData(BatchScheme.Ecdsa)]
+    [InlineData(BatchScheme.Bls)]
+    public async Task With_certified_batches_a_transaction_is_stored_first_and_both_verifiers_take_the_proof(BatchScheme scheme)
+    {
+        _limit.CancelAfter(Limit);
+        await using PreconfCloud cloud = await PreconfCloud.StartAsync(
+            new PreconfCloudOptions { Plan = PreconfCloudOptions.Quick with { Ingest = IngestMode.Certified, BatchScheme = scheme } }, _limit.Token);
+        Hash256 hash = await SendAsync(cloud, 0, 0);
+        await cloud.WaitForAsync<TransactionStatus.Stored>(hash, _limit.Token);
+        JsonElement transaction = await UntilAsync(cloud, $"/api/v1/transactions/{hash}", shown => shown.GetProperty("rungs").GetArrayLength() > 2);
+        _schemas.Answers("/api/v1/transactions/{hash}", transaction);
+        JsonElement rungs = transaction.GetProperty("rungs");
+        Assert.Equal(["pending", "stored", "preconfirmed"], rungs.EnumerateArray().Take(3).Select(rung => rung.GetProperty("rung").GetString()));
+        byte[] text = await _http.GetByteArrayAsync(new Uri(cloud.Address, rungs[1].GetProperty("proof").GetProperty("href").GetString()), _limit.Token);
+        TransactionProof proof = Assert.IsType<ProofReading.Ok>(TransactionProofJson.Read(text)).Proof;
+        Assert.Equal(scheme, Assert.IsType<ProofRung.Stored>(Assert.Single(proof.Rungs)).Certificate.Scheme);
+        Assert.Equal("stored", new ProofVerifier().Verify(proof).Proven);
+        await VerifyInTypeScriptAsync(text, "stored");
     }
 
     [Fact]

@@ -33,6 +33,9 @@ internal enum TransactionState
     /// <summary>In the pool.</summary>
     Pending,
 
+    /// <summary>In a batch that a quorum has stored.</summary>
+    Stored,
+
     /// <summary>In a signed flashblock.</summary>
     Preconfirmed,
 

@@ -8,7 +8,7 @@ import { timeline, timelineKey } from '../view/timeline.js';
 import type { Context, Page } from './page.js';
 
 const tipNames: readonly TipName[] = ['finalized', 'proven', 'checkpointed', 'locked', 'attested', 'proposed'];
-const timed: readonly Exclude<Rung, 'pending'>[] = ['preconfirmed', 'proposed', 'attested', 'locked', 'checkpointed', 'proven', 'finalized'];
+const timed: readonly Exclude<Rung, 'pending' | 'stored'>[] = ['preconfirmed', 'proposed', 'attested', 'locked', 'checkpointed', 'proven', 'finalized'];
 
 export function overviewPage(context: Context): Page {
   return {

@@ -1,5 +1,5 @@
 import { html, nothing } from 'lit-html';
-import { rungs, type Network, type Rung, type RungInfo, type Transaction } from '../api/types.js';
+import { rungs as allRungs, type Network, type Rung, type RungInfo, type Transaction } from '../api/types.js';
 import { count, duration, ether, percent, time } from '../format.js';
 import { css } from './directives.js';
 import { addressLink, blockLink, chunkLink, hex, l1Hash, slotLink, type View } from './parts.js';
@@ -7,6 +7,7 @@ import { addressLink, blockLink, chunkLink, hex, l1Hash, slotLink, type View } f
 /** What each rung promises, and what could still take it back. */
 const meaning: Record<Rung, { holds: string; risk: string }> = {
   pending: { holds: 'In the pool.', risk: 'Nothing is promised yet.' },
+  stored: { holds: 'In a batch that a quorum of the committee has on disk.', risk: 'Not executed yet: it is built in unless it turns out invalid, or its batch expires.' },
   preconfirmed: { holds: 'In a flashblock that its producer signed.', risk: 'Holds unless the producer contradicts its own signature or fails before it seals the chunk.' },
   proposed: { holds: 'In a sealed chunk that was re-executed here.', risk: 'Holds unless the committee does not attest the chunk.' },
   attested: { holds: 'A quorum of the committee re-executed the chunk and signed.', risk: 'Holds unless the slot is not posted in time.' },
@@ -19,6 +20,8 @@ const meaning: Record<Rung, { holds: string; risk: string }> = {
 /** A transaction's way up, rung by rung, from the weakest promise to the strongest. */
 export function ladder(transaction: Transaction, network: Network, now: number): View {
   const reached = new Map(transaction.rungs.map((rung) => [rung.rung, rung]));
+  // Only rollups with certified batches have that rung.
+  const rungs = allRungs.filter((rung) => rung !== 'stored' || reached.has(rung));
   const highest = Math.max(...transaction.rungs.map((rung) => rungs.indexOf(rung.rung)), 0);
   const slowest = Math.max(1, ...transaction.rungs.map((rung) => rung.sincePreviousMs ?? 0));
   const start = transaction.rungs[0]?.at;
@@ -51,6 +54,9 @@ function scale(ms: number, slowest: number): number {
 
 function detail({ detail: d, rung }: RungInfo, network: Network): View {
   const entries: [string, View][] = [];
+  if (rung === 'stored') {
+    entries.push(['Batch', hex(d.payloadHash)], ['Producer', addressLink(d.producer)]);
+  }
   if (rung === 'preconfirmed' && d.slot !== undefined && d.chunk !== undefined) {
     entries.push(['Flashblock', html`${chunkLink(d.slot, d.chunk)} · ${d.flashblock ?? '–'}`], ['Signed hash', hex(d.payloadHash)], ['Producer', addressLink(d.producer)]);
   }
@@ -63,7 +69,7 @@ function detail({ detail: d, rung }: RungInfo, network: Network): View {
   if (rung === 'proposed') {
     entries.push(['Chunk hash', hex(d.chunkHash)]);
   }
-  if ((rung === 'attested' || rung === 'locked') && d.attestations !== undefined) {
+  if ((rung === 'stored' || rung === 'attested' || rung === 'locked') && d.attestations !== undefined) {
     entries.push([rung === 'locked' ? 'Votes' : 'Signatures', html`<span class="num">${d.attestations}</span> of ${network.committeeSize}${d.quorum === undefined ? nothing : html`, quorum ${d.quorum}`} <span class="quiet">(${percent(d.attestations / network.committeeSize, 0)})</span>`]);
   }
   if (d.stake !== undefined) {

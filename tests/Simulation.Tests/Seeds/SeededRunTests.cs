@@ -1,3 +1,4 @@
+using Cloud.Protocol.Batches;
 using Cloud.Simulation.Pipeline;
 
 namespace Cloud.Simulation.Tests.Seeds;
@@ -21,6 +22,10 @@ public sealed class SeededRunTests
         setup = setup with { Options = setup.Options with { HasOtherSilos = true, ResendTransactionsAfter = TimeSpan.FromSeconds(3) } };
         Assert.Empty(Failures(1, 25, setup.WithAllFaults(), transactionsPerSlot: 1));
     }
+
+    [Fact]
+    public void No_invariant_breaks_with_certified_batches_and_all_faults() =>
+        Assert.Empty(Failures(1, 25, new PipelineSetup { Batches = new BatchRules() }.WithAllFaults(), transactionsPerSlot: 6));
 
     [Fact]
     public void The_same_seed_gives_the_same_run()

@@ -195,7 +195,7 @@ public sealed class PipelineInvariants
         events.Add(happened);
     }
 
-    private void Break(string what) => _broken ??= what;
+    internal void Break(string what) => _broken ??= what;
 
     private void Take(Watcher watcher, ReplicaEvent happened)
     {
@@ -227,6 +227,7 @@ public sealed class PipelineInvariants
                 break;
             case ReplicaEvent.ChunkExecuted executed:
                 Executed++;
+                CheckExecutedOnce(watcher, executed.Block);
                 Take(watcher, executed.Block);
                 if (_pipeline.Setup.Defect == PlantedDefect.ReorgLosesTransactions)
                 {
@@ -291,6 +292,16 @@ public sealed class PipelineInvariants
         }
 
         watcher.Levels[change.Transaction] = now;
+    }
+
+    /// <summary>Rule 4: however many batches hold a transaction, the chain has it once.</summary>
+    private void CheckExecutedOnce(Watcher watcher, ExecutedBlock block)
+    {
+        if (_pipeline.Setup.Batches is not null && !block.Transactions.IsEmpty
+            && watcher.Replica.View.Recent.SelectMany(recent => recent.Transactions).CountBy(transaction => transaction.Hash).FirstOrDefault(count => count.Value > 1) is { Value: > 1 } twice)
+        {
+            Break($"4: silo {watcher.Silo} has executed {twice.Key} twice");
+        }
     }
 
     /// <summary>Rule 6: a sealed chunk is the concatenation of its flashblocks.</summary>

@@ -1,4 +1,5 @@
 using Cloud.Grains.Hosting;
+using Cloud.Protocol.Batches;
 using Cloud.Protocol.Time;
 using Cloud.Replica.Node;
 using Cloud.Simulation.Doubles;
@@ -69,6 +70,12 @@ public sealed record PipelineSetup
 
     /// <summary>Most transactions of a slot; null for the default.</summary>
     public int? SlotTransactions { get; init; }
+
+    /// <summary>The rules of certified batches; null where the proposer takes transactions in.</summary>
+    public BatchRules? Batches { get; init; }
+
+    /// <summary>Slots of an epoch.</summary>
+    public int EpochSlots { get; init; } = 32;
 
     /// <summary>Users that have funds.</summary>
     public int Users { get; init; } = 8;

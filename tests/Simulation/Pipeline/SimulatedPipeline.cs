@@ -66,13 +66,14 @@ public sealed class SimulatedPipeline
             Chain = new ChainConfig { ChainId = 7_001, PragueTime = 0, OsakaTime = 0 },
             Rollup = NumberedAddress(0xc0ffee),
             Timing = timing,
-            Committee = new CommitteeRules(32, setup.Validators, 2, 2),
+            Committee = new CommitteeRules(setup.EpochSlots, setup.Validators, 2, 2),
             Validators = Validators,
+            Batches = setup.Batches,
             Randao = Keccak256.Hash(BitConverter.GetBytes(seed)),
             Accounts = [.. Enumerable.Range(0, setup.Users).Select(user => new GenesisAccount(AddressOf(KeyOf(user)), UInt256.Parse("1000000000000000000000")))],
         };
         Genesis = setup.SlotTransactions is { } most ? Genesis with { SlotLimits = Genesis.SlotLimits with { Transactions = (ulong)most } } : Genesis;
-        Settings = new RollupSettings(Genesis.Context, Protocol.Time.Timetable.Create(timing, setup.Budgets).OrThrow(), Genesis.Committee, scheme: SimulatedSignatures.Instance);
+        Settings = new RollupSettings(Genesis.Context, Protocol.Time.Timetable.Create(timing, setup.Budgets).OrThrow(), Genesis.Committee, scheme: SimulatedSignatures.Instance, batches: setup.Batches);
         Invariants = new PipelineInvariants(this);
         Keys = new SimulatedKeys(Validators, Delay, (validator, duty, digest) =>
         {
@@ -383,6 +384,19 @@ public sealed class SimulatedPipeline
         $"silo {replica.Key}{(Context.Silos[replica.Key].IsAlive ? "" : " (down)")}: proposed {replica.Value.View.Tips.Proposed.Number} attested {replica.Value.View.Tips.Attested.Number}"
         + $" checkpointed {replica.Value.View.Tips.Checkpointed.Number} finalized {replica.Value.View.Tips.Finalized.Number}"));
 
+    /// <summary>The answer to a call; the default where it fails or takes more than a second.</summary>
+    internal async Task<T?> Ask<T>(Task<T> call)
+    {
+        try
+        {
+            return await call.WaitAsync(TimeSpan.FromSeconds(1), Context.Time);
+        }
+        catch (Exception)
+        {
+            return default;
+        }
+    }
+
     internal void ConfigureSilo(int number, ISiloBuilder silo)
     {
         silo.AddSimulatedGrainStorage(GrainStates.Storage).AddSimulatedStreams(FeedStreams.Provider);
@@ -479,7 +493,7 @@ public sealed class SimulatedPipeline
         return replica;
     }
 
-    private static Bytes Transfer(ulong chainId, int user, ulong nonce) => Transfers.GetOrAdd((user, nonce), key => new TransactionFields
+    internal static Bytes Transfer(ulong chainId, int user, ulong nonce) => Transfers.GetOrAdd((user, nonce), key => new TransactionFields
     {
         Type = TransactionType.DynamicFee,
         ChainId = chainId,

@@ -30,6 +30,11 @@ internal sealed class Traitor(SimulatedPipeline pipeline, Address self)
                 await Forge(building);
             }
 
+            if (pipeline.Setup.Batches is not null && pipeline.Context.Random.Next(6) == 0)
+            {
+                await SplitRound();
+            }
+
             for (ulong slot = building > 2 ? building - 2 : 0; slot <= building; slot++)
             {
                 await SignAll(slot);
@@ -88,7 +93,7 @@ internal sealed class Traitor(SimulatedPipeline pipeline, Address self)
             return landed.Header.Hash;
         }
 
-        SlotView? view = block.Slot is { } slot ? await Ask(pipeline.Grains.Slot(slot).View()) : null;
+        SlotView? view = block.Slot is { } slot ? await pipeline.Ask(pipeline.Grains.Slot(slot).View()) : null;
         return view?.Proposal?.Header is { } header && header.BlockHash == block.Hash ? header.Hash : null;
     }
 
@@ -96,11 +101,11 @@ internal sealed class Traitor(SimulatedPipeline pipeline, Address self)
     {
         if (_forged.TryGetValue(slot, out (CheckpointProposal Checkpoint, ChunkProposal Chunk) forged))
         {
-            await Ask(pipeline.Grains.Chunk(slot, 0).Propose(forged.Chunk));
-            await Ask(pipeline.Grains.Slot(slot).Propose(forged.Checkpoint));
+            await pipeline.Ask(pipeline.Grains.Chunk(slot, 0).Propose(forged.Chunk));
+            await pipeline.Ask(pipeline.Grains.Slot(slot).Propose(forged.Checkpoint));
         }
 
-        if (await Ask(pipeline.Grains.Slot(slot).View()) is not { } view)
+        if (await pipeline.Ask(pipeline.Grains.Slot(slot).View()) is not { } view)
         {
             return;
         }
@@ -118,7 +123,7 @@ internal sealed class Traitor(SimulatedPipeline pipeline, Address self)
         // One kind at a time, as the tally answers for the first.
         foreach (CheckpointAttestation vote in votes)
         {
-            await Ask(pipeline.Grains.Slot(slot).Attest([vote]));
+            await pipeline.Ask(pipeline.Grains.Slot(slot).Attest([vote]));
         }
 
         foreach (ChunkNotice notice in view.Chunks)
@@ -132,11 +137,11 @@ internal sealed class Traitor(SimulatedPipeline pipeline, Address self)
     private async Task Attest(ChunkNotice notice)
     {
         IChunkGrain grain = pipeline.Grains.Chunk(notice.Slot, notice.Index);
-        if (await Ask(grain.Pull()) is { } chunk && chunk.Proposals.FirstOrDefault(proposal => proposal.Header.Hash == notice.ChunkHash) is { } proposal)
+        if (await pipeline.Ask(grain.Pull()) is { } chunk && chunk.Proposals.FirstOrDefault(proposal => proposal.Header.Hash == notice.ChunkHash) is { } proposal)
         {
             ChunkHeader header = proposal.Header;
             Statement statement = new(Duty.ChunkAttestation(header.Slot, header.Producer, header.Index, AttestationKind.Executed), header.Hash);
-            await Ask(grain.Attest(
+            await pipeline.Ask(grain.Attest(
                 [new ChunkAttestation(pipeline.Genesis.Context, header.Slot, header.Producer, header.Index, AttestationKind.Executed, header.Hash, pipeline.Sign(self, statement), proposal.Signature)]));
         }
     }
@@ -151,15 +156,13 @@ internal sealed class Traitor(SimulatedPipeline pipeline, Address self)
         }
     }
 
-    private async Task<T?> Ask<T>(Task<T> call)
+    /// <summary>Signs two batches for one round.</summary>
+    private async Task SplitRound()
     {
-        try
+        ForgedBatches forged = new(pipeline, self);
+        if (await forged.CertifyAsync(forged.Make(forged.Rubbish(0)), forged.Make(forged.Rubbish(1))) is [var first, _])
         {
-            return await call.WaitAsync(Pause, pipeline.Context.Time);
-        }
-        catch (Exception)
-        {
-            return default;
+            pipeline.Invariants.Break($"9: {self} has two certificates in {first.Header.Round}");
         }
     }
 }

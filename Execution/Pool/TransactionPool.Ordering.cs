@@ -1,0 +1,80 @@
+using Cloud.Protocol.Primitives;
+using Cloud.Protocol.Transactions;
+
+namespace Cloud.Execution.Pool;
+
+/// <content>A pool whose transactions are built only when they have a rank.</content>
+public sealed partial class TransactionPool
+{
+    /// <summary>What builders get, and in which order; null for everything, by its tip.</summary>
+    public ISelectionOrder? Order { get; init; }
+
+    /// <summary>Tells builders that transactions have got their rank.</summary>
+    public void Ranked(ReadOnlySpan<Hash256> transactions)
+    {
+        lock (_gate)
+        {
+            foreach (PoolSelection selection in _selections)
+            {
+                foreach (ref readonly Hash256 hash in transactions)
+                {
+                    if (_byHash.TryGetValue(hash, out PoolEntry? entry))
+                    {
+                        selection.Notify(entry.Sender);
+                    }
+                }
+            }
+        }
+    }
+
+    /// <summary>Transactions that could run now and have no rank: the best tips first, each sender's by nonce.</summary>
+    /// <param name="waitOf">How long a sender's first one must have waited. Called under the pool's lock.</param>
+    /// <param name="maxCount">Most transactions.</param>
+    /// <param name="maxBytes">Most bytes of them.</param>
+    public IReadOnlyList<(Transaction Transaction, Hash256? Anchor)> Unranked(Func<Address, TimeSpan> waitOf, int maxCount, int maxBytes)
+    {
+        List<(Transaction, Hash256?)> taken = [];
+        PriorityQueue<(SenderChain Chain, int Index), PoolSelection.Key> best = new();
+        lock (_gate)
+        {
+            long now = _time.GetTimestamp();
+            foreach (SenderChain chain in _chains.Values)
+            {
+                if (chain.PendingCount > 0)
+                {
+                    Offer(chain, 0, waitOf(chain.Sender));
+                }
+            }
+
+            while (taken.Count < maxCount && best.TryDequeue(out (SenderChain Chain, int Index) next, out _))
+            {
+                PoolEntry entry = next.Chain.Entries[next.Index];
+                if (entry.Size <= maxBytes)
+                {
+                    maxBytes -= entry.Size;
+                    taken.Add((entry.Transaction, entry.Anchor));
+                    Offer(next.Chain, next.Index + 1, TimeSpan.Zero);
+                }
+            }
+
+            void Offer(SenderChain chain, int from, TimeSpan wait)
+            {
+                for (int i = from; i < chain.PendingCount && _time.GetElapsedTime(chain.Entries[i].AddedAt, now) >= wait; i++)
+                {
+                    PoolEntry entry = chain.Entries[i];
+                    if (Order?.TryRank(entry.Transaction.Hash, out _) != true)
+                    {
+                        if (EffectiveTip.TryGet(entry.Transaction, _head.BaseFeePerGas, out UInt256 tip))
+                        {
+                            best.Enqueue((chain, i), new PoolSelection.Key(tip, entry.Sequence));
+                        }
+
+                        return;
+                    }
+                }
+            }
+        }
+
+        return taken;
+    }
+}

@@ -1,0 +1,96 @@
+using Cloud.Grains.Faults;
+using Cloud.Grains.Hosting;
+using Cloud.Protocol.Batches;
+using Cloud.Protocol.Messages;
+using Cloud.Protocol.Primitives;
+using Cloud.Replica.Work;
+
+namespace Cloud.Grains.Batches;
+
+/// <summary>Checks, fetches and stores the batches that the members of a silo are asked to sign, once for all of them. Safe for several threads.</summary>
+internal sealed class BatchIntake(SiloContext silo, BatchValidator validator, IWorkRunner work)
+{
+    private readonly Lock _gate = new();
+
+    // One for each member and round of a batch's lifetime, whatever producers send.
+    private readonly Dictionary<Duty, Request> _requests = [];
+    private readonly PriorityQueue<Duty, ulong> _ends = new();
+
+    /// <returns>Null when the batch is on this silo's disk.</returns>
+    internal async Task<BatchRefusal?> StoreAsync(BatchProposal proposal)
+    {
+        BatchHeader header = proposal.Header;
+        if (validator.Validate(proposal, await silo.CommitteeOf(header.Round.Slot), silo.Now) is { } refusal)
+        {
+            return refusal;
+        }
+
+        Task<BatchRefusal?> stored;
+        lock (_gate)
+        {
+            Request request = RequestAt(proposal);
+            if (request.First.Header.Hash != header.Hash)
+            {
+                return Conflict(request, proposal);
+            }
+
+            if (request.Stored is null or { IsFaulted: true } or { IsCompletedSuccessfully: true, Result.MayRetry: true })
+            {
+                // Not in the turns of the grain that asks first: others wait for it also when that one goes.
+                request.Stored = silo.InTurn(() => FetchAsync(header));
+            }
+
+            stored = request.Stored;
+        }
+
+        return await stored;
+    }
+
+    private Request RequestAt(BatchProposal proposal)
+    {
+        while (_ends.TryPeek(out _, out ulong end) && end < (ulong)silo.Now.ToUnixTimeMilliseconds())
+        {
+            _requests.Remove(_ends.Dequeue());
+        }
+
+        Duty position = proposal.Header.Statement.Duty;
+        if (!_requests.TryGetValue(position, out Request? request))
+        {
+            _requests.Add(position, request = new Request(proposal));
+            _ends.Enqueue(position, validator.Rules.ExpiryOf(proposal.Header.Round, silo.Consensus));
+        }
+
+        return request;
+    }
+
+    private BatchRefusal Conflict(Request request, BatchProposal second)
+    {
+        BatchProposal first = request.First;
+        if (!request.IsReported)
+        {
+            request.IsReported = true;
+            Evidence evidence = new Evidence.Equivocation(first.Context, first.Header.Statement.Duty, first.Header.Hash, first.Signature, second.Header.Hash, second.Signature);
+            silo.InTurn(() => silo.Grains.Report(evidence, silo.Logger));
+        }
+
+        return new BatchRefusal(BatchFault.Conflicting, $"{first.Header.Producer} has signed {first.Header.Hash} in this round");
+    }
+
+    private async Task<BatchRefusal?> FetchAsync(BatchHeader header)
+    {
+        Hash256 hash = header.Hash;
+        Batch? batch = silo.Replica.Batches!.Find(in hash).Batch ?? (await silo.Ask(silo.Grains.Validator(header.Producer).RequestBatch(hash, header.Expiry)))?.Batch;
+        return batch is null
+            ? new BatchRefusal(BatchFault.NotAvailable, $"{header.Producer} did not serve it")
+            : await work.Run(() => validator.Validate(batch, header)) ?? await silo.Replica.StoreBatchAsync(batch);
+    }
+
+    private sealed class Request(BatchProposal first)
+    {
+        internal BatchProposal First => first;
+
+        internal Task<BatchRefusal?>? Stored { get; set; }
+
+        internal bool IsReported { get; set; }
+    }
+}

@@ -1,0 +1,171 @@
+using Cloud.Grains.Hosting;
+using Cloud.Grains.Interfaces.Validators;
+using Cloud.Grains.Signing;
+using Cloud.Protocol.Batches;
+using Cloud.Protocol.Committees;
+using Cloud.Protocol.Messages;
+using Cloud.Protocol.Primitives;
+using Cloud.Protocol.Transactions;
+using Microsoft.Extensions.Logging;
+
+namespace Cloud.Grains.Batches;
+
+/// <summary>One member's batches, one after the other: bundled, stored, signed, certified, announced. In the turns of its grain.</summary>
+/// <remarks>It keeps nothing of its own. Where it dies, the transactions are still in the pools, and the ledger keeps whoever goes on out of the same round.</remarks>
+internal sealed partial class BatchProducer(SiloContext silo, SiloBatches batches, SigningLedger ledger, Address self) : IDisposable
+{
+    private readonly TaskScheduler _turns = TaskScheduler.Current;
+    private readonly BatchRules _rules = batches.Validator.Rules;
+    private BatchRound? _used;
+    private int _isWanted;
+    private bool _isRunning;
+    private bool _hasEnded;
+
+    public void Dispose()
+    {
+        _hasEnded = true;
+        batches.Leave(self, this);
+    }
+
+    /// <summary>There may be something to bundle: at once where the round has no batch yet, else when the next one begins. From any thread.</summary>
+    internal void Wake()
+    {
+        if (Interlocked.Exchange(ref _isWanted, 1) == 0)
+        {
+            Task.Factory.StartNew(() => RunAsync().Forget(silo.Logger), CancellationToken.None, TaskCreationOptions.DenyChildAttach, _turns).Forget(silo.Logger);
+        }
+    }
+
+    private async Task RunAsync()
+    {
+        if (_isRunning)
+        {
+            return;
+        }
+
+        _isRunning = true;
+        try
+        {
+            while (!_hasEnded && Interlocked.Exchange(ref _isWanted, 0) == 1)
+            {
+                while (!_hasEnded && await BundleAsync(await NextRoundAsync()) is var (batch, committee))
+                {
+                    _used = batch.Header.Round;
+                    await CertifyAsync(batch, committee);
+                }
+            }
+        }
+        catch
+        {
+            // The next one who wakes it starts it again.
+            Volatile.Write(ref _isWanted, 0);
+            throw;
+        }
+        finally
+        {
+            _isRunning = false;
+        }
+    }
+
+    private async Task<BatchRound> NextRoundAsync()
+    {
+        while (true)
+        {
+            DateTimeOffset now = silo.Now;
+            BatchRound round = _rules.RoundAt(now, silo.Consensus);
+            if (round != _used)
+            {
+                return round;
+            }
+
+            // Timers count whole milliseconds, and cut off the rest.
+            await Task.Delay(_rules.StartOf(round, silo.Consensus) + _rules.Interval - now + TimeSpan.FromMilliseconds(1), silo.Time, silo.Stopped);
+        }
+    }
+
+    private async Task<(Batch Batch, Committee Committee)?> BundleAsync(BatchRound round)
+    {
+        if (await silo.CommitteeOf(round.Slot) is not { } committee || committee.IndexOf(self) is not (>= 0 and int position))
+        {
+            return null;
+        }
+
+        IReadOnlyList<(Transaction Transaction, Hash256? Anchor)> taken = silo.Replica.Pool.Unranked(
+            sender => AccountPartition.WaitOf(committee, position, in sender), Batch.MaxTransactions, _rules.MaxBytes);
+        if (taken.Count == 0)
+        {
+            return null;
+        }
+
+        Batch batch = new(
+            silo.Rollup.Context,
+            round,
+            self,
+            _rules.ExpiryOf(round, silo.Consensus),
+            [.. taken.Select(static one => one.Transaction.Raw)],
+            taken.Any(static one => one.Anchor is not null) ? [.. taken.Select(static one => one.Anchor ?? default)] : []);
+        return (batch, committee);
+    }
+
+    private async Task CertifyAsync(Batch batch, Committee committee)
+    {
+        Statement statement = batch.Header.Statement;
+        if (await silo.Replica.StoreBatchAsync(batch) is { } refusal)
+        {
+            LogRefused(silo.Logger, self, self, refusal.Fault, refusal.Detail);
+        }
+        else if (await ledger.SignAsync(statement.Duty, silo.Rollup.Domains.MessageOf(statement)) is not LedgerOutcome.Signed signed)
+        {
+            // Each attempt stores the same transactions once more.
+            await Task.Delay(silo.Options.ResendAfter, silo.Time, silo.Stopped);
+        }
+        else if (await CollectAsync(new BatchProposal(batch.Context, batch.Header, signed.Signature), committee) is { } certificate)
+        {
+            await silo.InTurn(() => batches.Certified.AnnounceAsync(certificate, batch));
+        }
+    }
+
+    /// <summary>Asks all members, each again while that can help.</summary>
+    /// <returns>Null where too many refuse for good, or the batch expires.</returns>
+    private Task<BatchCertificate?> CollectAsync(BatchProposal proposal, Committee committee)
+    {
+        BatchTally tally = new(proposal.Header, committee, silo.Rollup.Domains, batches.Validator.Bls);
+        TaskCompletionSource<BatchCertificate?> done = new();
+        int open = committee.Size;
+        foreach (Address member in committee.Members)
+        {
+            AskAsync(member).Forget(silo.Logger);
+        }
+
+        return done.Task;
+
+        async Task AskAsync(Address member)
+        {
+            for (int attempt = 1; !done.Task.IsCompleted && !_hasEnded && (ulong)silo.Now.ToUnixTimeMilliseconds() <= proposal.Header.Expiry; attempt++)
+            {
+                BatchSignature? reply = await silo.Ask(silo.Grains.Validator(member).RequestBatchSignature(proposal));
+                if (reply is { Refusal: null })
+                {
+                    tally.Add(member, reply.Signature, reply.Share);
+                    break;
+                }
+
+                if (reply?.Refusal is { MayRetry: false } refusal)
+                {
+                    LogRefused(silo.Logger, member, self, refusal.Fault, refusal.Detail);
+                    break;
+                }
+
+                await Task.Delay(silo.Options.BackOff(attempt), silo.Time, silo.Stopped);
+            }
+
+            if (--open + tally.Signers < committee.Quorum || tally.Certificate is not null)
+            {
+                done.TrySetResult(tally.Certificate);
+            }
+        }
+    }
+
+    [LoggerMessage(1, LogLevel.Information, "{Member} refuses a batch of {Producer}: {Fault}, {Detail}")]
+    private static partial void LogRefused(ILogger logger, Address member, Address producer, BatchFault fault, string detail);
+}

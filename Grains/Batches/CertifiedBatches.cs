@@ -1,0 +1,147 @@
+using System.Collections.Immutable;
+using Cloud.Execution.Pool;
+using Cloud.Grains.Feed;
+using Cloud.Grains.Hosting;
+using Cloud.Grains.Interfaces.Feed;
+using Cloud.Protocol.Batches;
+using Cloud.Protocol.Committees;
+using Cloud.Protocol.Primitives;
+using Cloud.Replica.Work;
+using Microsoft.Extensions.Logging;
+
+namespace Cloud.Grains.Batches;
+
+/// <summary>Certificates of batches that reach a silo: each is checked once, gets its transactions, and is told to the others until they are built. For the silo's turns.</summary>
+internal sealed partial class CertifiedBatches(SiloContext silo, BatchValidator validator, Peers peers, IWorkRunner work)
+{
+    /// <summary>Signers that are asked at a time: one that is silent or lies costs no wait.</summary>
+    private const int AskedAtOnce = 2;
+
+    /// <summary>Certificates that are told again at a time, the oldest ones: where the chain is behind, all of them wait.</summary>
+    private const int RepeatedAtOnce = 8;
+
+    private readonly Dictionary<BatchCertificate, Task<Batch?>> _coming = [];
+    private readonly List<(BatchCertificate Certificate, Batch Batch, DateTimeOffset At)> _waiting = [];
+
+    /// <summary>A member here has its certificate. The others hear of it first: what a user is told is stored must not die with this silo.</summary>
+    internal Task<Batch?> AnnounceAsync(BatchCertificate certificate, Batch batch)
+    {
+        Tell(certificate, batch, isRepeated: false);
+        return KeepAsync(certificate, batch);
+    }
+
+    /// <summary>Takes a certificate from another silo.</summary>
+    /// <param name="certificate">Not checked yet.</param>
+    /// <param name="sent">What came with it as its batch; null for nothing.</param>
+    /// <returns>Its batch; null where the certificate is bad, or no signer served the batch.</returns>
+    internal async Task<Batch?> TakeAsync(BatchCertificate certificate, Batch? sent = null)
+    {
+        (Batch? known, BatchCertificate? held) = silo.Replica.Batches!.Find(certificate.Header.Hash);
+        if (held is not null)
+        {
+            return known;
+        }
+
+        if (_coming.TryGetValue(certificate, out Task<Batch?>? coming))
+        {
+            return await coming;
+        }
+
+        try
+        {
+            return await (_coming[certificate] = CheckAsync(certificate, known ?? (sent?.Header == certificate.Header ? sent : null)));
+        }
+        finally
+        {
+            _coming.Remove(certificate);
+        }
+    }
+
+    /// <summary>Tells again what waits: the proposer's silo may have missed it, and the producer's may be gone.</summary>
+    internal void Repeat()
+    {
+        DateTimeOffset now = silo.Now;
+        _waiting.RemoveAll(waiting => waiting.Batch.Header.Expiry < (ulong)now.ToUnixTimeMilliseconds() || !waiting.Batch.Hashes.Any(hash => silo.Replica.Pool.Status(in hash) is PoolStatus.Pending));
+        int repeated = 0;
+        for (int i = 0; i < _waiting.Count && repeated < RepeatedAtOnce; i++)
+        {
+            (BatchCertificate certificate, Batch batch, DateTimeOffset at) = _waiting[i];
+            if (now - at >= silo.Options.LongestResend)
+            {
+                Tell(certificate, batch, isRepeated: true);
+                _waiting[i] = (certificate, batch, now);
+                repeated++;
+            }
+        }
+    }
+
+    /// <summary>Silos with members were asked to sign, and have fetched the batch. Where it is still not built, its signers may have moved away from it.</summary>
+    private void Tell(BatchCertificate certificate, Batch batch, bool isRepeated)
+    {
+        byte[]? encoded = null;
+        byte[]? body = null;
+        foreach ((string name, ISiloFeed feed) in peers.All)
+        {
+            encoded ??= certificate.Encode();
+            feed.Take(FeedStreams.Batches, new FeedItem(silo.Name, 0, peers.IsHost(name) && !isRepeated ? [encoded] : [encoded, body ??= batch.Encode()])).Forget(silo.Logger);
+        }
+    }
+
+    private async Task<Batch?> CheckAsync(BatchCertificate certificate, Batch? batch)
+    {
+        Committee? committee = await silo.CommitteeOf(certificate.Header.Round.Slot);
+        if (await work.Run(() => validator.Validate(certificate, committee, silo.Now)) is { } refusal)
+        {
+            LogRefused(silo.Logger, refusal.Fault, refusal.Detail);
+            return null;
+        }
+
+        batch ??= await FetchAsync(certificate, committee!);
+        return batch is null ? null : await KeepAsync(certificate, batch);
+    }
+
+    private async Task<Batch?> KeepAsync(BatchCertificate certificate, Batch batch)
+    {
+        await await work.Run(() => silo.Replica.BatchCertifiedAsync(batch, certificate));
+        _waiting.Add((certificate, batch, silo.Now));
+        return batch;
+    }
+
+    /// <summary>Asks each signer once, from a place that the hash decides, so that the first members do not serve everything.</summary>
+    private Task<Batch?> FetchAsync(BatchCertificate certificate, Committee committee)
+    {
+        BatchHeader header = certificate.Header;
+        ImmutableArray<int> signers = certificate.Signers();
+        int first = Hash256.AsSpan(header.Hash)[0];
+        TaskCompletionSource<Batch?> found = new();
+        int asked = 0;
+        int asking = AskedAtOnce;
+        for (int i = 0; i < AskedAtOnce; i++)
+        {
+            AskAsync().Forget(silo.Logger);
+        }
+
+        return found.Task;
+
+        async Task AskAsync()
+        {
+            while (asked < signers.Length && !found.Task.IsCompleted)
+            {
+                Address signer = committee.Members[signers[(first + asked++) % signers.Length]];
+                Batch? served = silo.Replica.Batches!.Find(header.Hash).Batch ?? (await silo.Ask(silo.Grains.Validator(signer).RequestBatch(header.Hash, header.Expiry)))?.Batch;
+                if (served?.Header == header)
+                {
+                    found.TrySetResult(served);
+                }
+            }
+
+            if (--asking == 0)
+            {
+                found.TrySetResult(null);
+            }
+        }
+    }
+
+    [LoggerMessage(1, LogLevel.Information, "The certificate of a batch was refused: {Fault}, {Detail}")]
+    private static partial void LogRefused(ILogger logger, BatchFault fault, string detail);
+}
