@@ -12,6 +12,9 @@ internal sealed record LoadOptions(int Validators, int Tps, int Seconds, int Slo
     /// <summary>Seconds of the same load before what is measured; 0 for one slot of less.</summary>
     internal int WarmUp { get; init; }
 
+    /// <summary>Seconds between L1's blocks; null for those of a local one.</summary>
+    internal int? L1Block { get; init; }
+
     /// <summary>What the killed process runs: slots so long that a process which dies every few seconds has some time in each of them.</summary>
     internal static LoadOptions Killed(int validators, int tps) => new(validators, tps, 0, 36, 2, 200) { RestartTime = TimeSpan.FromSeconds(30) };
 
@@ -23,7 +26,7 @@ internal sealed record LoadOptions(int Validators, int Tps, int Seconds, int Slo
         {
             Slot = TimeSpan.FromSeconds(Slot),
             Chunk = TimeSpan.FromSeconds(Chunk),
-            L1Slot = TimeSpan.FromSeconds(Math.Min(2, Chunk)),
+            L1Slot = TimeSpan.FromSeconds(L1Block ?? Math.Min(2, Chunk)),
             CommitteeSize = Validators,
             RestartTime = RestartTime,
         },

@@ -2,6 +2,7 @@ using System.CommandLine;
 using Cloud.Bench;
 using Cloud.Cli.CommandLine;
 using Cloud.Load;
+using Cloud.Protocol.Batches;
 
 Option<int> validators = new("--validators") { Description = "Size of the committee; all of it in this process", DefaultValueFactory = _ => 48 };
 Option<int> tps = new("--tps") { Description = "Transfers a second", DefaultValueFactory = _ => 500 };
@@ -9,15 +10,16 @@ Option<int> seconds = new("--seconds") { Description = "How long the load lasts"
 Option<int> warmUp = new("--warm-up") { Description = "Seconds of the same load before what is measured: books that hold minutes are full then (default: the first slot, with at most 50 transfers a second)" };
 Option<int> chunk = new("--chunk") { Description = "Seconds of a chunk", DefaultValueFactory = _ => 2 };
 Option<int> slot = new("--slot") { Description = "Seconds of a slot", DefaultValueFactory = _ => 12 };
+Option<int?> l1Block = new("--l1-block") { Description = "Seconds between L1's blocks (default: 2, or a chunk where that is shorter)" };
 Option<int> flashblock = new("--flashblock") { Description = "Milliseconds between flashblocks", DefaultValueFactory = _ => 200 };
 Option<FileInfo?> json = new("--json") { Description = "File for the figures" };
 Option<FileInfo?> trace = new("--trace") { Description = "File for what happened when: flashblocks, chunks, tips, pauses of the collector, late threads" };
 Option<bool> goals = new("--goals") { Description = "Fail, with a sentence for each, where a goal is missed: latencies, the gap between slots, memory that grows (from 540 seconds on)" };
 Option<bool> log = new("--log") { Description = "Log what the grains do" };
-Command load = new("pipeline", "A committee in one process, on a real L1, under load in real time") { validators, tps, seconds, warmUp, chunk, slot, flashblock, json, trace, goals, log };
+Command load = new("pipeline", "A committee in one process, on a real L1, under load in real time") { validators, tps, seconds, warmUp, chunk, slot, l1Block, flashblock, json, trace, goals, log };
 load.SetAction((arguments, cancellation) => LoadRun.RunAsync(
     new LoadOptions(
-        arguments.GetValue(validators), arguments.GetValue(tps), arguments.GetValue(seconds), arguments.GetValue(slot), arguments.GetValue(chunk), arguments.GetValue(flashblock)) { Logs = arguments.GetValue(log), WarmUp = arguments.GetValue(warmUp) },
+        arguments.GetValue(validators), arguments.GetValue(tps), arguments.GetValue(seconds), arguments.GetValue(slot), arguments.GetValue(chunk), arguments.GetValue(flashblock)) { Logs = arguments.GetValue(log), WarmUp = arguments.GetValue(warmUp), L1Block = arguments.GetValue(l1Block) },
     arguments.GetValue(json),
     arguments.GetValue(trace),
     arguments.GetValue(goals),
@@ -57,9 +59,10 @@ Option<TimeSpan?> outage = new("--database-outage") { Description = "After the k
 Option<string?> stopDatabase = new("--stop-database") { Description = "Command that ends the database's server" };
 Option<string?> startDatabase = new("--start-database") { Description = "Command that starts it again, and ends when it answers" };
 Option<int> tpsOfSilos = new("--tps") { Description = "Transfers a second", DefaultValueFactory = _ => 300 };
+Option<IngestMode> ingest = new("--ingest") { Description = "Who takes transactions in (default: leader)" };
 Command silos = new("silos", "Silos and a gateway as processes on Orleans and PostgreSQL; a silo is killed with -9 again and again under load: what was shown must be in the chain, and nothing may be signed twice")
 {
-    program, database, processes, members, tpsOfSilos, before, times, every, down, freezes, frozen, restarts, joinAt, slot, chunk, outage, stopDatabase, startDatabase, port, log,
+    program, database, processes, members, tpsOfSilos, before, times, every, down, freezes, frozen, restarts, joinAt, ingest, slot, chunk, outage, stopDatabase, startDatabase, port, log,
 };
 silos.SetAction(async (arguments, cancellation) =>
 {
@@ -99,6 +102,7 @@ silos.SetAction(async (arguments, cancellation) =>
         Freezes = arguments.GetValue(freezes),
         Frozen = TimeSpan.FromSeconds(arguments.GetValue(frozen)),
         Restarts = arguments.GetValue(restarts),
+        Ingest = arguments.GetValue(ingest),
         JoinAt = arguments.GetValue(joinAt),
         Outage = arguments.GetValue(outage) is { } duration ? new DatabaseOutage(arguments.GetValue(stopDatabase)!, arguments.GetValue(startDatabase)!, duration) : null,
     });
@@ -109,7 +113,8 @@ Option<int> rollupCount = new("--rollups") { Description = "How many rollups the
 Option<int> measured = new("--seconds") { Description = "How long is measured, once all of them run", DefaultValueFactory = _ => 180 };
 Option<int> pause = new("--pause") { Description = "Seconds between two transactions of a rollup", DefaultValueFactory = _ => 60 };
 Option<int> memory = new("--memory") { Description = "Memory of the machine as the process sees it, MiB", DefaultValueFactory = _ => 2048 };
-Command rollups = new("rollups", "Many rollups in one process, each with a transaction now and then: processors, memory, and the time to add and to remove one") { program, rollupCount, members, measured, pause, memory, port, log };
+Option<int> busy = new("--tps") { Description = "Transfers a second that the first rollup gets for a minute after that; 0 for none", DefaultValueFactory = _ => 200 };
+Command rollups = new("rollups", "Many rollups in one process, each with a transaction now and then: processors, memory, and the time to add and to remove one") { program, rollupCount, members, measured, pause, busy, memory, port, log };
 rollups.SetAction(async (arguments, cancellation) =>
 {
     using RollupsRun run = new(new RollupsOptions(
@@ -118,6 +123,7 @@ rollups.SetAction(async (arguments, cancellation) =>
         arguments.GetValue(members),
         TimeSpan.FromSeconds(arguments.GetValue(measured)),
         TimeSpan.FromSeconds(arguments.GetValue(pause)),
+        arguments.GetValue(busy),
         arguments.GetValue(memory),
         arguments.GetValue(port),
         arguments.GetValue(log)));

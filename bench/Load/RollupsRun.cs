@@ -6,9 +6,11 @@ using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Transactions;
 using Cloud.Replica.Genesis;
 using Cloud.Settlement.Deployment;
+using Cloud.Settlement.JsonRpc;
 using Cloud.Silo.Rollups;
 using Cloud.Testing;
 using Cloud.Testing.L1;
+using Cloud.Traffic;
 
 namespace Cloud.Load;
 
@@ -19,6 +21,7 @@ internal sealed class RollupsRun(RollupsOptions options) : IDisposable
     private static readonly TimeSpan L1Block = TimeSpan.FromSeconds(12);
     private static readonly TimeSpan Patience = TimeSpan.FromMinutes(10);
     private static readonly TestAccount User = TestAccount.Of(0);
+    private static readonly TestAccount[] Crowd = [.. Enumerable.Range(1, 100).Select(TestAccount.Of)];
     private static readonly UInt256 Funds = UInt256.Parse("10000000000000000000000");
 
     private readonly string _folder = Directory.CreateTempSubdirectory("preconf-rollups-").FullName;
@@ -53,6 +56,11 @@ internal sealed class RollupsRun(RollupsOptions options) : IDisposable
         _process.Refresh();
         double processors = (_process.TotalProcessorTime - used) / Stopwatch.GetElapsedTime(begin);
         Console.WriteLine($"processors used {processors:F2}, resident {_process.WorkingSet64 >> 20} MiB, {_process.Threads.Count} threads");
+        if (options.Tps > 0)
+        {
+            await LoadAsync(names[0], cancellationToken);
+        }
+
         await sending.CancelAsync();
         await users.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         Percentiles shown = Percentiles.Of(_latencies);
@@ -116,7 +124,7 @@ internal sealed class RollupsRun(RollupsOptions options) : IDisposable
             ChainId = FirstChainId + (ulong)number,
             Slot = L1Block * 3,
             CommitteeSize = options.Validators,
-            Accounts = [new GenesisAccount(User.Address, Funds)],
+            Accounts = [.. Crowd.Append(User).Select(user => new GenesisAccount(user.Address, Funds))],
         };
         RollupKeys keys = RollupKeys.LoadOrCreate(Path.Combine(folder, RollupKeys.FileName), plan.CommitteeSize);
         RollupProvisioner provisioner = new(l1.Client, AnvilProcess.ChainId, LocalL1.Rich, TimeSpan.FromMilliseconds(5), TimeProvider.System);
@@ -192,6 +200,19 @@ internal sealed class RollupsRun(RollupsOptions options) : IDisposable
 
             await Task.Delay(options.Pause, cancellationToken);
         }
+    }
+
+    /// <summary>The first rollup is busy while the others go on. The first third warms the code up.</summary>
+    private async Task LoadAsync(string name, CancellationToken cancellationToken)
+    {
+        using HttpJsonRpc rpc = new(new Uri($"{Address}/{name}/rpc"), _http.Timeout, 1 << 20, TimeProvider.System);
+        await Transfers.Of(Crowd, new RpcTarget(rpc, waits: true), FirstChainId, null).RunAsync(options.Tps, TimeSpan.FromSeconds(20), Transfers.Next, cancellationToken);
+        LoadSender sender = Transfers.Of(Crowd, new RpcTarget(rpc, waits: true), FirstChainId, null);
+        await sender.RunAsync(options.Tps, TimeSpan.FromSeconds(40), Transfers.Next, cancellationToken);
+        Percentiles shown = Percentiles.Of(sender.Shown);
+        _process!.Refresh();
+        Console.WriteLine(
+            $"one of them at {options.Tps} a second: {sender.Accepted} accepted, {sender.Refusals.Values.Sum()} refused, a receipt after {shown.P50:F1} ms (half), {shown.P99:F1} ms (99 of 100); resident {_process.WorkingSet64 >> 20} MiB");
     }
 
     /// <summary>Takes a rollup out and brings it back, as a customer who comes from another machine.</summary>

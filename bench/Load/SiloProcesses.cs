@@ -1,12 +1,19 @@
 using System.Diagnostics;
 using System.Globalization;
+using Cloud.Protocol.Primitives;
+using Cloud.Replica.Genesis;
 using Cloud.Settlement.Deployment;
+using Cloud.Silo.Rollups;
+using Cloud.Testing;
+using Cloud.Testing.L1;
 
 namespace Cloud.Load;
 
 /// <summary>The processes of a cluster over one rollup; number 0 is the gateway. After the silos there is room for one that joins later, and for another gateway.</summary>
 internal sealed class SiloProcesses(SiloRunOptions options, string folder, string operatorKey, Uri l1) : IDisposable
 {
+    private static readonly UInt256 Funds = UInt256.Parse("10000000000000000000000");
+
     private readonly Process?[] _processes = new Process?[options.Silos + 3];
 
     /// <summary>Number of a silo that joins later.</summary>
@@ -14,6 +21,40 @@ internal sealed class SiloProcesses(SiloRunOptions options, string folder, strin
 
     /// <summary>Number of a gateway that joins later.</summary>
     internal int NewGateway => options.Silos + 2;
+
+    /// <summary>A process that runs.</summary>
+    internal Process this[int number] => _processes[number]!;
+
+    /// <summary>Puts the rollup on an L1 that mines at once until then, and a block each second from then on.</summary>
+    internal async Task<RollupDeployment> DeployAsync(LocalL1 chain, IEnumerable<TestAccount> users, CancellationToken cancellationToken)
+    {
+        string rollup = Directory.CreateDirectory(Path.Combine(folder, "rollup")).FullName;
+        RollupPlan plan = PreconfCloudOptions.Quick with
+        {
+            Slot = options.Slot,
+            Chunk = options.Chunk,
+            CommitteeSize = options.Validators,
+            Ingest = options.Ingest,
+            BatchInterval = options.BatchInterval,
+            Accounts = [.. users.Select(user => new GenesisAccount(user.Address, Funds))],
+        };
+        RollupKeys keys = RollupKeys.LoadOrCreate(Path.Combine(rollup, RollupKeys.FileName), plan.CommitteeSize);
+        RollupProvisioner provisioner = new(chain.Client, AnvilProcess.ChainId, LocalL1.Rich, TimeSpan.FromMilliseconds(5), TimeProvider.System);
+        DateTimeOffset genesis = DateTimeOffset.FromUnixTimeSeconds(DateTimeOffset.UtcNow.ToUnixTimeSeconds() + 6 + (plan.CommitteeSize / 8));
+        ProvisioningOutcome outcome = await provisioner.DeployAsync(plan, keys, genesis, ReachAsync, null, cancellationToken);
+        RollupDeployment deployment = (outcome as ProvisioningOutcome.Deployed)?.Deployment ?? throw new InvalidOperationException($"The rollup was not deployed: {outcome}");
+        deployment.Save(rollup);
+        return deployment;
+
+        async Task ReachAsync(DateTimeOffset time, CancellationToken token)
+        {
+            await chain.RunAsync(plan.L1Slot, token);
+            while (await chain.HeadTimeAsync(token) < time)
+            {
+                await Task.Delay(100, token);
+            }
+        }
+    }
 
     /// <summary>Starts a process in its folder, where it goes on with what it has.</summary>
     internal void Start(int number)
@@ -32,7 +73,7 @@ internal sealed class SiloProcesses(SiloRunOptions options, string folder, strin
         }
 
         start.Environment["LOG"] = Path.Combine(folder, $"{number}.log");
-        start.Environment["Silo__Role"] = IsGateway(number) ? "Gateway" : "Silo";
+        start.Environment["Silo__Role"] = IsGateway(number) ? "Gateway" : options.SilosServe ? "Both" : "Silo";
         start.Environment["Silo__ClusterId"] = Path.GetFileName(folder);
         start.Environment["Silo__ServiceId"] = Path.GetFileName(folder);
         start.Environment["Silo__GrainStorage"] = "PostgreSql";

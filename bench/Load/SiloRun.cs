@@ -9,10 +9,7 @@ using Cloud.Protocol.Crypto;
 using Cloud.Protocol.Messages;
 using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Signing;
-using Cloud.Replica.Genesis;
-using Cloud.Settlement.Deployment;
 using Cloud.Settlement.JsonRpc;
-using Cloud.Settlement.L1;
 using Cloud.Silo.Rollups;
 using Cloud.Testing;
 using Cloud.Testing.L1;
@@ -24,7 +21,6 @@ namespace Cloud.Load;
 internal sealed class SiloRun(SiloRunOptions options) : ILoadWatch, IDisposable
 {
     private const int Users = 300;
-    private static readonly UInt256 Funds = UInt256.Parse("10000000000000000000000");
     private static readonly TimeSpan Patience = TimeSpan.FromMinutes(4);
 
     private readonly string _operatorKey = Convert.ToHexString(System.Security.Cryptography.RandomNumberGenerator.GetBytes(24));
@@ -51,9 +47,8 @@ internal sealed class SiloRun(SiloRunOptions options) : ILoadWatch, IDisposable
         }
 
         await using LocalL1 l1 = await LocalL1.StartAsync(Path.Combine(_folder, "l1"), DateTimeOffset.UtcNow, cancellationToken: cancellationToken);
-        await l1.RunAsync(TimeSpan.FromSeconds(1), cancellationToken);
-        RollupDeployment deployment = await DeployAsync(l1.Client, cancellationToken);
         _processes = new SiloProcesses(options, _folder, _operatorKey, l1.Address);
+        RollupDeployment deployment = await _processes.DeployAsync(l1, _users, cancellationToken);
         for (int silo = 1; silo <= options.Silos; silo++)
         {
             _processes.Start(silo);
@@ -180,31 +175,6 @@ internal sealed class SiloRun(SiloRunOptions options) : ILoadWatch, IDisposable
         _processes?.Dispose();
         _http.Dispose();
         _target.Dispose();
-    }
-
-    private async Task<RollupDeployment> DeployAsync(IL1Client client, CancellationToken cancellationToken)
-    {
-        string folder = Path.Combine(_folder, "rollup");
-        Directory.CreateDirectory(folder);
-        RollupPlan plan = PreconfCloudOptions.Quick with
-        {
-            L1Slot = TimeSpan.FromSeconds(1),
-            Slot = options.Slot,
-            Chunk = options.Chunk,
-            CommitteeSize = options.Validators,
-            Accounts = [.. _users.Select(user => new GenesisAccount(user.Address, Funds))],
-        };
-        RollupKeys keys = RollupKeys.LoadOrCreate(Path.Combine(folder, RollupKeys.FileName), plan.CommitteeSize);
-        RollupProvisioner provisioner = new(client, AnvilProcess.ChainId, LocalL1.Rich, TimeSpan.FromMilliseconds(250), TimeProvider.System);
-        L1Block head = (await client.GetBlockAsync(BlockTag.Latest, cancellationToken)).Require()!;
-        DateTimeOffset genesis = DateTimeOffset.FromUnixTimeSeconds((long)head.Timestamp) + RollupProvisioner.TimeFor(plan);
-        if (await provisioner.DeployAsync(plan, keys, genesis, null, Console.WriteLine, cancellationToken) is not ProvisioningOutcome.Deployed { Deployment: var deployment })
-        {
-            throw new InvalidOperationException("The rollup was not deployed.");
-        }
-
-        deployment.Save(folder);
-        return deployment;
     }
 
     private async Task<bool> AreReadyAsync(CancellationToken cancellationToken)
@@ -429,7 +399,7 @@ internal sealed class SiloRun(SiloRunOptions options) : ILoadWatch, IDisposable
             }
 
             duties += history.Validators.Sum(one => one.Signed.Length);
-            twice += history.Validators.Sum(one => one.Signed.Count(signed => signed.SigningRoot is null && signed.Duty.Kind is not (MessageKind.Flashblock or MessageKind.FlashblockAttestation)));
+            twice += history.Validators.Sum(one => one.Signed.Count(signed => signed.SigningRoot is null && signed.Duty is not ({ Kind: MessageKind.Flashblock or MessageKind.FlashblockAttestation } or { Attestation: AttestationKind.Stored })));
         }
 
         return (duties, twice);

@@ -1,3 +1,5 @@
+using Cloud.Protocol.Batches;
+
 namespace Cloud.Load;
 
 /// <param name="Program">The product's program.</param>
@@ -14,6 +16,15 @@ namespace Cloud.Load;
 /// <param name="Logs">Whether the processes log what their grains do.</param>
 internal sealed record SiloRunOptions(string Program, string Database, int Silos, int Validators, int Tps, int Kills, TimeSpan Every, TimeSpan Down, TimeSpan Slot, TimeSpan Chunk, int Port, bool Logs)
 {
+    /// <summary>Who takes transactions in.</summary>
+    internal IngestMode Ingest { get; init; }
+
+    /// <summary>Time between two batches of a member; null for the default.</summary>
+    internal TimeSpan? BatchInterval { get; init; }
+
+    /// <summary>Whether each silo has a gateway too.</summary>
+    internal bool SilosServe { get; init; }
+
     /// <summary>How long the load lasts before the first fault.</summary>
     internal TimeSpan Before { get; init; }
 
