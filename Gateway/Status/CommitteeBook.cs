@@ -22,9 +22,9 @@ internal sealed class CommitteeBook(ReplicaNode node, SettlementBook settlement)
     /// <returns>Null where it is not known.</returns>
     public Committee? Find(ulong epoch)
     {
-        if (settlement.Present.View is { } view)
+        if (settlement.L1 is { } l1)
         {
-            return view.State.Committees.GetValueOrDefault(epoch);
+            return l1.View?.State.Committees.GetValueOrDefault(epoch);
         }
 
         if (node.Genesis.Validators.IsEmpty)

@@ -83,6 +83,9 @@ internal sealed class SettlementBook
     /// <summary>The newest picture.</summary>
     public SettlementSnapshot Present => Volatile.Read(ref _present);
 
+    /// <summary>L1 as the host follows it, seconds ahead of <see cref="Present"/>; null where it follows none.</summary>
+    public RollupL1? L1 => _l1;
+
     /// <summary>Whether there is a publisher in this process.</summary>
     public bool Publishes => _publisher is not null;
 
