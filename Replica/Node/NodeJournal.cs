@@ -14,7 +14,7 @@ internal sealed class NodeJournal(IJournal journal, string folder, ReplicaEvents
     // Events of one record are numbered within it.
     private const int SequenceShift = 20;
 
-    private readonly List<byte[]> _unwritten = [];
+    private readonly List<ReadOnlyMemory<byte>> _unwritten = [];
     private readonly List<ReplicaEvent> _unshown = [];
     private List<NodeRecord> _live = [];
     private long _nextRecord;
@@ -30,6 +30,9 @@ internal sealed class NodeJournal(IJournal journal, string folder, ReplicaEvents
 
     /// <summary>How many records there are since the journal's base.</summary>
     internal int Length => _live.Count;
+
+    /// <summary>How many were still needed when the journal was last started anew.</summary>
+    internal int Kept { get; private set; }
 
     internal bool HasRecords => _unwritten.Count > 0;
 
@@ -61,19 +64,11 @@ internal sealed class NodeJournal(IJournal journal, string folder, ReplicaEvents
     }
 
     /// <summary>Makes the turn's records durable, with one flush where the disk allows it.</summary>
-    internal async Task FlushAsync()
+    internal Task FlushAsync()
     {
-        Task<long>[] appends = new Task<long>[_unwritten.Count];
-        for (int i = 0; i < appends.Length; i++)
-        {
-            appends[i] = journal.AppendAsync(_unwritten[i]).AsTask();
-        }
-
+        ReadOnlyMemory<byte>[] records = [.. _unwritten];
         _unwritten.Clear();
-        foreach (Task<long> append in appends)
-        {
-            await append;
-        }
+        return journal.AppendAllAsync(records);
     }
 
     /// <summary>Publishes the turn's events, once their records are durable.</summary>
@@ -151,6 +146,7 @@ internal sealed class NodeJournal(IJournal journal, string folder, ReplicaEvents
         }
 
         kept.Reverse();
+        Kept = kept.Count;
         long first = _nextRecord;
         _live = [];
         Record(new NodeRecord.Base(now, start));

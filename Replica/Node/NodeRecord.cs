@@ -1,4 +1,5 @@
 using Cloud.Protocol.Batches;
+using Cloud.Protocol.Crypto;
 using Cloud.Protocol.Flashblocks;
 using Cloud.Protocol.Locks;
 using Cloud.Protocol.Messages;
@@ -21,7 +22,7 @@ internal abstract record NodeRecord(DateTimeOffset At)
     internal sealed record BaseEnd(DateTimeOffset At) : NodeRecord(At);
 
     /// <remarks>The anchor stands in the encoding only where there is one: what older versions wrote is read, and the other way round.</remarks>
-    internal sealed record Submitted(DateTimeOffset At, Bytes Raw, bool IsOwn, Hash256? Anchor = null) : NodeRecord(At);
+    internal sealed record Submitted(DateTimeOffset At, Bytes Raw, Hash256 Hash, bool IsOwn, Hash256? Anchor = null) : NodeRecord(At);
 
     internal sealed record Shown(DateTimeOffset At, Flashblock Flashblock) : NodeRecord(At);
 
@@ -128,7 +129,7 @@ internal abstract record NodeRecord(DateTimeOffset At)
             1 => ReadStart(ref fields) is { } start ? new Base(at, start) : null,
             2 => new BaseEnd(at),
             3 => fields.TryReadString(out ReadOnlySpan<byte> raw) && fields.TryReadBoolean(out bool isOwn) 
-                ? new Submitted(at, Bytes.CopyOf(raw), isOwn, !fields.IsAtEnd && fields.TryReadHash256(out Hash256 anchor) ? anchor : null)
+                ? new Submitted(at, Bytes.CopyOf(raw), Keccak256.Hash(raw), isOwn, !fields.IsAtEnd && fields.TryReadHash256(out Hash256 anchor) ? anchor : null)
                 : null,
             4 => Message<Flashblock>(ref fields) is { } flashblock ? new Shown(at, flashblock) : null,
             5 => fields.TryReadString(out ReadOnlySpan<byte> proposal) && ChunkProposal.DecodeStored(proposal) is { } chunk ? new Executed(at, chunk) : null,

@@ -193,7 +193,7 @@ internal sealed class ReplicaDriver : ITurnHandler
     internal SubmitOutcome.Accepted HandleSubmission(PoolAdmission.Added added, Hash256? anchor, bool isOwn, DateTimeOffset now)
     {
         Hash256 hash = added.Transaction.Hash;
-        _journal.Record(new NodeRecord.Submitted(now, added.Transaction.Raw, isOwn, anchor));
+        _journal.Record(new NodeRecord.Submitted(now, added.Transaction.Raw, hash, isOwn, anchor));
         _journal.Raise(new ReplicaEvent.TransactionAccepted(added.Transaction, added.Sender, isOwn, anchor), now);
         _journal.Raise(_parts.Statuses.Accepted(in hash, now).Changes, now);
         return new SubmitOutcome.Accepted(hash, added.IsPending);

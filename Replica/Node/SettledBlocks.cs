@@ -1,4 +1,3 @@
-using Cloud.Protocol.Crypto;
 using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Transactions;
 using Cloud.Replica.Chain;
@@ -89,7 +88,9 @@ internal sealed class SettledBlocks(ReplicaParts parts)
     private void CompactIfLong(DateTimeOffset now)
     {
         ChainStart start = _tree.Tips.Restart;
-        if (_journal.IsReplaying || _journal.Length <= parts.Options.CompactAfter || start.Block != _tree.Chain[0].Id
+
+        // On a busy chain what is needed is more than that by itself, and would be written again with every slot.
+        if (_journal.IsReplaying || _journal.Length - _journal.Kept <= Math.Max(parts.Options.CompactAfter, 2 * _journal.Kept) || start.Block != _tree.Chain[0].Id
             || _tree.Tips.Landed.Any(checkpoint => checkpoint.Number > start.Checkpoint && checkpoint.Block == start.L1))
         {
             // The last: L1 is followed from the block after the one at which the journal starts, which has more to say than is settled.
@@ -114,7 +115,7 @@ internal sealed class SettledBlocks(ReplicaParts parts)
         HashSet<(ulong Slot, uint Chunk)> attested = [];
         return record => record switch
         {
-            NodeRecord.Submitted { Raw: var raw } => Keccak256.Hash(raw.Span) is var hash && parts.Statuses.Find(hash) is not null && submitted.Add(hash),
+            NodeRecord.Submitted { Hash: var hash } => parts.Statuses.Find(hash) is not null && submitted.Add(hash),
             NodeRecord.Intended { Payload: var intended } => parts.Own.IsIntended(intended),
             NodeRecord.Shown { Flashblock.Payload: var shown } => shown.BlockNumber > start.Block.Number && chunks.Contains((shown.Slot, shown.Chunk)),
             NodeRecord.FlashblockCertified { Certificate: var newest } =>

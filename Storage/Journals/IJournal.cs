@@ -16,6 +16,16 @@ public interface IJournal : IAsyncDisposable
     /// <exception cref="StorageException">The record is too long, or was not written. Nothing of it will be read.</exception>
     ValueTask<long> AppendAsync(ReadOnlyMemory<byte> record, CancellationToken cancellationToken = default);
 
+    /// <summary>Appends records in their order. When the task completes, all are on disk; a crash before may leave the first ones.</summary>
+    /// <param name="records">The contents, which must not change until then.</param>
+    async Task AppendAllAsync(ReadOnlyMemory<byte>[] records)
+    {
+        foreach (Task<long> append in Array.ConvertAll(records, record => AppendAsync(record).AsTask()))
+        {
+            await append;
+        }
+    }
+
     /// <summary>Reads durable records in order.</summary>
     /// <param name="from">Number of the first to read; older ones that are gone are left out.</param>
     /// <returns>Records with their numbers, up to the last that was durable at the start.</returns>

@@ -18,6 +18,7 @@ public sealed class Journal : IJournal
     private readonly List<JournalSegment> _segments = [];
     private readonly Channel<PendingAppend> _queue;
     private readonly Thread _writer;
+    private readonly ManualResetEventSlim _arrived = new(initialState: false, spinCount: 0);
     private SafeFileHandle? _file;
     private long _nextSequence;
     private StorageException? _broken;
@@ -28,7 +29,9 @@ public sealed class Journal : IJournal
         _directory = directory;
         _options = options;
         _lock = directoryLock;
-        _queue = Channel.CreateBounded<PendingAppend>(new BoundedChannelOptions(options.MaxQueuedAppends) { SingleReader = true });
+
+        // All that goes on in the appender's thread is the signal that wakes the writer.
+        _queue = Channel.CreateBounded<PendingAppend>(new BoundedChannelOptions(options.MaxQueuedAppends) { SingleReader = true, AllowSynchronousContinuations = true });
         _writer = new Thread(WriteLoop) { IsBackground = true, Name = "journal" };
     }
 
@@ -82,30 +85,11 @@ public sealed class Journal : IJournal
     }
 
     /// <inheritdoc/>
-    public async ValueTask<long> AppendAsync(ReadOnlyMemory<byte> record, CancellationToken cancellationToken = default)
-    {
-        ObjectDisposedException.ThrowIf(_disposed, this);
-        if (record.Length > _options.MaxRecordLength)
-        {
-            throw new StorageException(
-                StorageFault.LimitExceeded,
-                _directory,
-                $"A record of {record.Length} bytes is above the limit of {_options.MaxRecordLength}.",
-                "Raise MaxRecordLength, or write smaller records.");
-        }
+    public ValueTask<long> AppendAsync(ReadOnlyMemory<byte> record, CancellationToken cancellationToken = default) => new(EnqueueAsync([record], cancellationToken));
 
-        PendingAppend pending = new(record);
-        try
-        {
-            await _queue.Writer.WriteAsync(pending, cancellationToken).ConfigureAwait(false);
-        }
-        catch (ChannelClosedException)
-        {
-            throw new ObjectDisposedException(nameof(Journal));
-        }
-
-        return await pending.Completion.Task.ConfigureAwait(false);
-    }
+    /// <inheritdoc/>
+    /// <remarks>One fsync. Appended one by one, the first would wake the writer, and the others wait for a second one.</remarks>
+    public Task AppendAllAsync(ReadOnlyMemory<byte>[] records) => EnqueueAsync(records, CancellationToken.None);
 
     /// <inheritdoc/>
     public IEnumerable<JournalRecord> Read(long from = 0)
@@ -191,6 +175,7 @@ public sealed class Journal : IJournal
         _disposed = true;
         _queue.Writer.TryComplete();
         await Task.Run(_writer.Join).ConfigureAwait(false);
+        _arrived.Dispose();
         _file?.Dispose();
         _lock.Dispose();
     }
@@ -208,6 +193,41 @@ public sealed class Journal : IJournal
         path,
         $"The record at byte {at} is damaged, and later records were written after it was on disk.",
         "Restore the folder from a backup, or move it away and let the node catch up from its peers.");
+
+    /// <returns>Number of the first record.</returns>
+    private async Task<long> EnqueueAsync(ReadOnlyMemory<byte>[] records, CancellationToken cancellationToken)
+    {
+        ObjectDisposedException.ThrowIf(_disposed, this);
+        long length = 0;
+        foreach (ReadOnlyMemory<byte> record in records)
+        {
+            length += record.Length <= _options.MaxRecordLength ? JournalFormat.LengthInFile(record.Length) : throw new StorageException(
+                StorageFault.LimitExceeded,
+                _directory,
+                $"A record of {record.Length} bytes is above the limit of {_options.MaxRecordLength}.",
+                "Raise MaxRecordLength, or write smaller records.");
+        }
+
+        if (length > MaxBatchBytes && records.Length > 1)
+        {
+            // What is written at once is copied into one buffer.
+            long first = await EnqueueAsync(records[..(records.Length / 2)], cancellationToken).ConfigureAwait(false);
+            await EnqueueAsync(records[(records.Length / 2)..], cancellationToken).ConfigureAwait(false);
+            return first;
+        }
+
+        PendingAppend pending = new(records, length);
+        try
+        {
+            await _queue.Writer.WriteAsync(pending, cancellationToken).ConfigureAwait(false);
+        }
+        catch (ChannelClosedException)
+        {
+            throw new ObjectDisposedException(nameof(Journal));
+        }
+
+        return await pending.Completion.Task.ConfigureAwait(false);
+    }
 
     private JournalReport Load()
     {
@@ -344,12 +364,13 @@ public sealed class Journal : IJournal
             while (bytes < MaxBatchBytes && _queue.Reader.TryRead(out PendingAppend? pending))
             {
                 batch.Add(pending);
-                bytes += JournalFormat.LengthInFile(pending.Record.Length);
+                bytes += pending.Length;
             }
 
             if (batch.Count > 0)
             {
-                Complete(batch, TryWrite(batch, checked((int)bytes)));
+                long first = NextSequence;
+                Complete(batch, first, TryWrite(batch, checked((int)bytes)));
                 batch.Clear();
             }
         }
@@ -361,20 +382,22 @@ public sealed class Journal : IJournal
         if (!ready.IsCompleted)
         {
             // Waiting for the task itself spins first: in a quiet process that costs more than all that is written.
-            ((IAsyncResult)ready).AsyncWaitHandle.WaitOne();
+            ready.GetAwaiter().UnsafeOnCompleted(_arrived.Set);
+            _arrived.Wait();
+            _arrived.Reset();
         }
 
         return ready.GetAwaiter().GetResult();
     }
 
-    private void Complete(List<PendingAppend> batch, StorageException? failure)
+    private static void Complete(List<PendingAppend> batch, long sequence, StorageException? failure)
     {
-        long sequence = NextSequence - batch.Count;
         foreach (PendingAppend pending in batch)
         {
             if (failure is null)
             {
-                pending.Completion.SetResult(sequence++);
+                pending.Completion.SetResult(sequence);
+                sequence += pending.Records.Length;
             }
             else
             {
@@ -405,9 +428,12 @@ public sealed class Journal : IJournal
             long sequence = _nextSequence;
             foreach (PendingAppend pending in batch)
             {
-                int length = (int)JournalFormat.LengthInFile(pending.Record.Length);
-                JournalFormat.WriteRecord(buffer.AsSpan(at, length), pending.Record.Span, sequence++, segment.DurableLength);
-                at += length;
+                foreach (ReadOnlyMemory<byte> record in pending.Records)
+                {
+                    int length = (int)JournalFormat.LengthInFile(record.Length);
+                    JournalFormat.WriteRecord(buffer.AsSpan(at, length), record.Span, sequence++, segment.DurableLength);
+                    at += length;
+                }
             }
 
             RandomAccess.Write(_file!, buffer.AsSpan(0, at), segment.DurableLength);
@@ -453,9 +479,12 @@ public sealed class Journal : IJournal
         }
     }
 
-    private sealed class PendingAppend(ReadOnlyMemory<byte> record)
+    private sealed class PendingAppend(ReadOnlyMemory<byte>[] records, long length)
     {
-        public ReadOnlyMemory<byte> Record { get; } = record;
+        public ReadOnlyMemory<byte>[] Records => records;
+
+        /// <summary>Bytes in the file.</summary>
+        public long Length => length;
 
         public TaskCompletionSource<long> Completion { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
     }

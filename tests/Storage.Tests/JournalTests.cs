@@ -216,4 +216,20 @@ public sealed class JournalTests
     private static byte[] Content(int i) => Encoding.UTF8.GetBytes(new string('x', i * 13 % 40) + i);
 
     private static string Text(ReadOnlyMemory<byte> content) => Encoding.UTF8.GetString(content.Span);
+
+    [Theory]
+    [InlineData(100)]
+    [InlineData(3 << 20)]
+    public async Task Records_that_are_appended_together_keep_their_order_and_have_a_number_each(int length)
+    {
+        using TemporaryFolder folder = new();
+        await using (Journal journal = Journal.Open(folder.Path, new JournalOptions(), out _))
+        {
+            await journal.AppendAllAsync([.. Enumerable.Range(0, 5).Select(number => new ReadOnlyMemory<byte>(new byte[length + number]))]);
+            Assert.Equal(5, await journal.AppendAsync(new byte[length + 5], TestContext.Current.CancellationToken));
+        }
+
+        await using Journal again = Journal.Open(folder.Path, new JournalOptions(), out _);
+        Assert.Equal(Enumerable.Range(0, 6).Select(number => ((long)number, length + number)), again.Read().Select(record => (record.Sequence, record.Content.Length)));
+    }
 }
