@@ -162,10 +162,9 @@ public sealed partial class TransactionPool
         {
             if (entry.Flashblock is null && entry.IsPending && entry.Nonce == chain.Nonce)
             {
-                // The usual case, and cheap: all chains are read and split anew once the flashblock is through.
+                // The usual case, and cheap: all chains are read, split and ranked anew once the flashblock is through.
                 Unrank(chain);
                 chain.RemoveUsedHead();
-                Rank(chain);
                 _waiting--;
                 _bytes -= entry.Size;
             }

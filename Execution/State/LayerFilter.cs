@@ -27,6 +27,8 @@ internal sealed class LayerFilter
     // Hash codes are seeded for each process, so that nobody outside can make keys collide.
     public static ulong KeyOf(in Address address) => Mix((uint)address.GetHashCode());
 
+    public static ulong KeyOf(in Hash256 codeHash) => Mix((uint)codeHash.GetHashCode());
+
     /// <summary>Key of everything that an account stores: set where all of it is cleared.</summary>
     public static ulong ClearedKeyOf(ulong addressKey) => Mix(addressKey ^ 0x9e3779b97f4a7c15);
 

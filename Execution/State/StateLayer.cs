@@ -157,7 +157,7 @@ public sealed class StateLayer : IStateReader
             return default;
         }
 
-        StateLayer layer = this;
+        StateLayer layer = Content is { } newest && !newest.Filter.MayContain(LayerFilter.KeyOf(in codeHash)) ? newest.Base : this;
         while (layer.Content is { } content)
         {
             if (content.Changes.Code.TryGetValue(codeHash, out ReadOnlyMemory<byte> code))
@@ -169,6 +169,23 @@ public sealed class StateLayer : IStateReader
         }
 
         return _world.Disk.GetCode(in codeHash);
+    }
+
+    /// <summary>Takes the earlier parts of its block into itself, and stays the same state and the same fork. Otherwise a read may pass 200 layers for each second that is not on disk.</summary>
+    public void JoinParts()
+    {
+        LayerContent? content = Content;
+        StateLayer? below = content?.Parent;
+        while (below?.BlockNumber == BlockNumber)
+        {
+            below = below.Parent;
+        }
+
+        if (below is not null && !ReferenceEquals(below, content!.Parent) && TryMergeOnto(below) is { } joined)
+        {
+            // Unless it has gone to disk meanwhile.
+            Interlocked.CompareExchange(ref _content, joined.Content, content);
+        }
     }
 
     /// <summary>Proves an account and some of its slots against <see cref="StateRoot"/> (EIP-1186).</summary>

@@ -345,6 +345,11 @@ public sealed class WorldState : IDisposable
 
     private static void AddTo(LayerFilter filter, StateChanges changes)
     {
+        foreach (Hash256 code in changes.Code.Keys)
+        {
+            filter.Add(LayerFilter.KeyOf(in code));
+        }
+
         foreach (KeyValuePair<Address, AccountChange> change in changes.Accounts)
         {
             Address address = change.Key;

@@ -102,6 +102,7 @@ public sealed class DiskChainStorage : IChainStorage
             layer = empty;
         }
 
+        layer.JoinParts();
         return new WorldStateLayer(layer, number + 1);
     }
 

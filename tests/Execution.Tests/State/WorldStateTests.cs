@@ -98,6 +98,26 @@ public sealed class WorldStateTests
     }
 
     [Fact]
+    public void A_block_whose_parts_are_joined_is_one_layer_and_the_same_fork_for_what_stands_on_it()
+    {
+        using TemporaryFolder folder = new();
+        using WorldState world = WorldState.Open(folder.Path, Options);
+        StateLayer genesis = world.Flattened.TryExtend(Set(Alice, 1), 0)!;
+        Assert.True(world.TryFlatten(genesis, Keccak256.Hash([0])));
+        StateLayer part = genesis.TryExtend(Set(Alice, 2), 1)!;
+        StateLayer block = part.TryExtend(Set(Bob, 3), 1)!.TryExtend(Set(Alice, 4), 1)!;
+        StateLayer next = block.TryExtend(Set(Alice, 5), 2)!;
+        block.JoinParts();
+        Assert.Same(genesis, block.Parent);
+        Assert.Equal((2UL, 4UL, 3UL), (Balance(part, Alice), Balance(block, Alice), Balance(next, Bob)));
+        Assert.True(world.TryFlatten(block, Keccak256.Hash([1])));
+        block.JoinParts();
+        Assert.True(world.TryFlatten(next, Keccak256.Hash([2])));
+        world.Verify();
+        Assert.Equal((1UL, 4UL, 5UL), (Balance(genesis, Alice), Balance(block, Alice), Balance(next, Alice)));
+    }
+
+    [Fact]
     public void Two_forks_do_not_see_each_other_and_a_flatten_discards_the_other_one()
     {
         using TemporaryFolder folder = new();
