@@ -12,7 +12,7 @@ namespace Cloud.Grains.Batches;
 
 /// <summary>One member's batches, one after the other: bundled, stored, signed, certified, announced. In the turns of its grain.</summary>
 /// <remarks>It keeps nothing of its own. Where it dies, the transactions are still in the pools, and the ledger keeps whoever goes on out of the same round.</remarks>
-internal sealed partial class BatchProducer(SiloContext silo, SiloBatches batches, SigningLedger ledger, Address self) : IDisposable
+internal sealed partial class BatchProducer(SiloContext silo, SiloBatches batches, SigningLedger ledger, Address self)
 {
     private readonly TaskScheduler _turns = TaskScheduler.Current;
     private readonly BatchRules _rules = batches.Validator.Rules;
@@ -21,7 +21,7 @@ internal sealed partial class BatchProducer(SiloContext silo, SiloBatches batche
     private bool _isRunning;
     private bool _hasEnded;
 
-    public void Dispose()
+    internal void End()
     {
         _hasEnded = true;
         batches.Leave(self, this);

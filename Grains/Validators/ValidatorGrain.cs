@@ -18,7 +18,6 @@ using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Proposing;
 using Cloud.Protocol.Signing;
 using Cloud.Protocol.Validation;
-using Cloud.Replica.Chain;
 using Cloud.Settlement.Contracts;
 using Microsoft.Extensions.Logging;
 using Orleans.Concurrency;
@@ -77,7 +76,7 @@ internal sealed partial class ValidatorGrain(
     public override Task OnDeactivateAsync(DeactivationReason reason, CancellationToken cancellationToken)
     {
         node.Residents.Leave(_self);
-        _batchProducer?.Dispose();
+        _batchProducer?.End();
         if (node.HasPeers && reason.ReasonCode == DeactivationReasonCode.ShuttingDown && keys.Find(_self) is not null)
         {
             // Calls to a grain that leaves wait until it is gone, and then wake it in a silo that stays: the slot goes on at once, and not when somebody there finds that nobody builds it.
@@ -348,8 +347,7 @@ internal sealed partial class ValidatorGrain(
     {
         while (_attesting!.Own is { } own)
         {
-            bool isOpen = await IsOpen(own);
-            bool agrees = await _silo.Replica.StandsOnAsync(own, block) || await _silo.Replica.StandsOnAsync(block, own);
+            (bool isOpen, bool agrees) = await _silo.Replica.CompareAsync(own, block);
 
             // Calls interleave: another one may have signed in the meantime.
             if (_attesting.Own == own)
@@ -364,13 +362,6 @@ internal sealed partial class ValidatorGrain(
         }
 
         return true;
-    }
-
-    /// <summary>Whether a block is neither on L1 nor given up.</summary>
-    private async Task<bool> IsOpen(Hash256 block)
-    {
-        TipSet tips = _silo.Replica.View.Tips;
-        return await _silo.Replica.StandsOnAsync(block, tips.Proposed.Hash) && !await _silo.Replica.StandsOnAsync(block, tips.Checkpointed.Hash);
     }
 
     /// <summary>The same question gets the same answer, unless asking again can help.</summary>

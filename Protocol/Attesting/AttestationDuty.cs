@@ -137,7 +137,7 @@ public sealed class AttestationDuty(Address member, ConsensusTimetable timetable
     private bool Contradicts(ChunkHeader chunk) =>
         chunk.Slot == _prefixSlot && _prefixes.TryGetValue(chunk.Index, out FlashblockPrefix? signed)
         && (signed.ParentHash != chunk.Block.ParentHash || signed.Transactions > chunk.Transactions.Length
-            || FlashblockPrefix.HashOf(chunk.Transactions.AsSpan()[..signed.Transactions]) != signed.TransactionsHash);
+            || chunk.HashOfFirst(signed.Transactions) != signed.TransactionsHash);
 
     private NoneReason? Common(ulong slot, bool isValid, Committee committee, DateTimeOffset now)
     {

@@ -1,3 +1,4 @@
+using System.Runtime.InteropServices;
 using Cloud.Protocol.Crypto;
 using Cloud.Protocol.Primitives;
 
@@ -18,14 +19,5 @@ public sealed record FlashblockPrefix(
     /// <summary>Names transactions and their order.</summary>
     /// <param name="transactions">Their hashes.</param>
     /// <returns>Keccak-256 of the hashes, one after the other.</returns>
-    public static Hash256 HashOf(ReadOnlySpan<Hash256> transactions)
-    {
-        byte[] all = new byte[transactions.Length * Hash256.Length];
-        for (int i = 0; i < transactions.Length; i++)
-        {
-            transactions[i].CopyTo(all.AsSpan(i * Hash256.Length));
-        }
-
-        return Keccak256.Hash(all);
-    }
+    public static Hash256 HashOf(ReadOnlySpan<Hash256> transactions) => Keccak256.Hash(MemoryMarshal.AsBytes(transactions));
 }

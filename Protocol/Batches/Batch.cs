@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using System.Runtime.InteropServices;
+using Cloud.Protocol.Attesting;
 using Cloud.Protocol.Crypto;
 using Cloud.Protocol.Messages;
 using Cloud.Protocol.Primitives;
@@ -28,7 +29,7 @@ public sealed class Batch : IMessage<Batch>
         }
 
         (Context, Transactions, Anchors, Hashes) = (context, transactions, anchors, ImmutableCollectionsMarshal.AsImmutableArray(hashes));
-        Header = new BatchHeader(round, producer, expiry, length, HashOf(hashes), HashOf(anchors.AsSpan()));
+        Header = new BatchHeader(round, producer, expiry, length, FlashblockPrefix.HashOf(hashes), FlashblockPrefix.HashOf(anchors.AsSpan()));
     }
 
     /// <inheritdoc/>
@@ -60,8 +61,6 @@ public sealed class Batch : IMessage<Batch>
 
     /// <summary>The anchor of the transaction at a place; null for none.</summary>
     public Hash256? AnchorAt(int place) => place < Anchors.Length && !Anchors[place].IsZero ? Anchors[place] : null;
-
-    internal static Hash256 HashOf(ReadOnlySpan<Hash256> hashes) => Keccak256.Hash(MemoryMarshal.AsBytes(hashes));
 
     private static Batch? Read(ref FieldReader outer)
     {

@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using Cloud.Protocol.Attesting;
 using Cloud.Protocol.Blocks;
 using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Rlp;
@@ -8,6 +9,8 @@ namespace Cloud.Protocol.Messages;
 /// <summary>What a chunk is: an Ethereum block at a position of a slot. Its hash is the chunk's identity.</summary>
 public sealed record ChunkHeader
 {
+    private Tuple<int, Hash256>? _prefix;
+
     /// <summary>Makes a chunk's header.</summary>
     /// <param name="slot">The slot.</param>
     /// <param name="producer">Who produced the chunk: the slot's proposer, where a slot has one lane.</param>
@@ -72,6 +75,10 @@ public sealed record ChunkHeader
 
     /// <inheritdoc/>
     public override int GetHashCode() => Hash.GetHashCode();
+
+    /// <summary>Names its first transactions. The last answer is kept: each member of a silo asks the same, and 8,000 take a millisecond.</summary>
+    internal Hash256 HashOfFirst(int count) =>
+        (_prefix is { } known && known.Item1 == count ? known : _prefix = Tuple.Create(count, FlashblockPrefix.HashOf(Transactions.AsSpan()[..count]))).Item2;
 
     internal static ChunkHeader? Read(ref FieldReader message)
     {

@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using Cloud.Protocol.Attesting;
 using Cloud.Protocol.Batches;
 using Cloud.Protocol.Blocks;
 using Cloud.Protocol.Committees;
@@ -125,7 +126,7 @@ public sealed class ProofVerifier
                 return Fail(rung, ProofFault.OtherPlace, "stored is a proof of its own");
             }
 
-            if (!rung.Transactions.Contains(proof.Transaction) || Batch.HashOf(rung.Transactions.AsSpan()) != header.TransactionsHash)
+            if (!rung.Transactions.Contains(proof.Transaction) || FlashblockPrefix.HashOf(rung.Transactions.AsSpan()) != header.TransactionsHash)
             {
                 return Fail(rung, ProofFault.TransactionMissing, "the batch does not hold the transaction");
             }

@@ -64,5 +64,5 @@ internal sealed class StoredBatches(ReplicaParts parts, BatchStore store)
     /// <summary>Nothing of it waits, and something is in a block: a batch of nothing but rubbish is charged until it expires.</summary>
     private bool IsBuilt(Batch batch) =>
         !batch.Hashes.Any(hash => parts.Statuses.Find(in hash) is { Status: TransactionStatus.Pending or TransactionStatus.Stored })
-        && batch.Hashes.Any(hash => parts.View.Value.FindTransaction(in hash) is not null);
+        && batch.Hashes.Any(hash => !parts.Tree.Index.Find(in hash).IsEmpty || parts.Storage.TryFindTransaction(in hash, out _));
 }
