@@ -22,7 +22,6 @@ internal sealed class LoadMeter : ILoadWatch
     private const int Checkpointed = 5;
     private const int Proven = 6;
     private const int Finalized = 7;
-    private const int EventCapacity = 1 << 18;
     private static readonly TimeSpan Poll = TimeSpan.FromMilliseconds(100);
     private static readonly TimeSpan ViewLag = TimeSpan.FromSeconds(10);
 
@@ -91,7 +90,7 @@ internal sealed class LoadMeter : ILoadWatch
     /// <summary>Reads the events until it is stopped.</summary>
     internal async Task RunAsync(CancellationToken cancellationToken)
     {
-        if (_rollup.Replica.Events.Subscribe(null, EventCapacity) is not Subscribing.Subscribed { Subscription: var subscription })
+        if (_rollup.Replica.Events.Subscribe(null, ReplicaEvents.WholeTurns) is not Subscribing.Subscribed { Subscription: var subscription })
         {
             _fellBehind = true;
             return;

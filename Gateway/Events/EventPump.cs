@@ -12,7 +12,6 @@ namespace Cloud.Gateway.Events;
 /// <param name="logger">For defects.</param>
 internal sealed partial class EventPump(ReplicaNode node, IEnumerable<INodeEventSink> sinks, TimeProvider time, ILogger<EventPump> logger) : BackgroundService
 {
-    private const int Capacity = 65_536;
     private static readonly TimeSpan RetryDelay = TimeSpan.FromSeconds(1);
 
     private readonly INodeEventSink[] _sinks = [.. sinks];
@@ -23,7 +22,7 @@ internal sealed partial class EventPump(ReplicaNode node, IEnumerable<INodeEvent
         long? after = null;
         while (!stoppingToken.IsCancellationRequested)
         {
-            switch (node.Events.Subscribe(after, Capacity))
+            switch (node.Events.Subscribe(after, ReplicaEvents.WholeTurns))
             {
                 case Subscribing.Subscribed subscribed:
                     after = await ReadAsync(subscribed.Subscription, after, stoppingToken).ConfigureAwait(false);

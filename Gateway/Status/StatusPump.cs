@@ -12,7 +12,6 @@ namespace Cloud.Gateway.Status;
 internal sealed partial class StatusPump(
     ReplicaNode node, StatusBook book, SettlementBook settlement, StatusHealth health, PositionHeaders positions, DrainState drain, TimeProvider time, IServiceProvider services, ILogger<StatusPump> logger) : BackgroundService
 {
-    private const int Capacity = 65_536;
     private static readonly TimeSpan RetryDelay = TimeSpan.FromSeconds(1);
 
     /// <summary>How often time alone may change something, and how many seconds lie between two looks at L1, silos and health. Where the chain may rest there are many of its kind in the process.</summary>
@@ -38,7 +37,7 @@ internal sealed partial class StatusPump(
         bool isFirst = true;
         while (!stoppingToken.IsCancellationRequested)
         {
-            switch (node.Events.Subscribe(after, Capacity))
+            switch (node.Events.Subscribe(after, ReplicaEvents.WholeTurns))
             {
                 case Subscribing.Subscribed subscribed:
                     isFirst = false;

@@ -3,6 +3,9 @@ namespace Cloud.Replica.Events;
 /// <summary>The newest events of a node, and who follows them. Safe for use by several threads.</summary>
 public sealed class ReplicaEvents
 {
+    /// <summary>Capacity for a reader in the process that must miss nothing: one turn tells the status of every transaction of a slot, or of an epoch. Room is taken as it is needed.</summary>
+    public const int WholeTurns = 1 << 20;
+
     private const int FirstLength = 256;
 
     private readonly Lock _gate = new();

@@ -13,13 +13,10 @@ namespace Cloud.Silo.Rollups;
 /// <summary>Gives the chunks of the chain to <see cref="EarlyProofs"/>, in the process that publishes.</summary>
 internal sealed partial class EarlyProofsService(ReplicaNode replica, Func<bool> isPublisher, ILogger<EarlyProofsService> logger) : BackgroundService
 {
-    // The statuses of a large chunk come at once.
-    private const int Capacity = 1 << 16;
-
     protected override async Task ExecuteAsync(CancellationToken stoppingToken)
     {
         // Who reads too slowly loses the subscription, and begins again with the next slot.
-        while (!stoppingToken.IsCancellationRequested && replica.Events.Subscribe(null, Capacity) is Subscribing.Subscribed { Subscription: var subscription })
+        while (!stoppingToken.IsCancellationRequested && replica.Events.Subscribe(null, ReplicaEvents.WholeTurns) is Subscribing.Subscribed { Subscription: var subscription })
         {
             using (subscription)
             {
