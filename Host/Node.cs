@@ -36,12 +36,6 @@ internal static class Node
             Say($"ignored: {ignored}");
         }
 
-        if (options.Rollups is not null)
-        {
-            // Before the pool has a thread. Those of many quiet rollups wake for a moment at a time, and would look for more work ten times as long as they had any.
-            AppContext.SetData("System.Threading.ThreadPool.UnfairSemaphoreSpinLimit", 0);
-        }
-
         // While it starts; then the host listens too, and ends in order.
         using CancellationTokenSource stopped = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
         using PosixSignalRegistration interrupted = PosixSignalRegistration.Create(PosixSignal.SIGINT, Stop);

@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using Cloud.Grains.Attesting;
 using Cloud.Grains.Hosting;
 using Cloud.Grains.Interfaces.Feed;
@@ -16,6 +17,10 @@ namespace Cloud.Grains.Feed;
 internal sealed class SlotHeartbeat(
     SiloContext silo, Residents residents, SiloAttester attester, CertificateBook certificates, LockVoter locks, IValidatorKeys keys, PublisherPresence publisher, Peers peers, ISiloFeed feed)
 {
+    /// <summary>Beats for which a validator that answered from another silo is left alone: that silo looks after it, and its end is told.</summary>
+    private const int BeatsElsewhere = 20;
+
+    private readonly ConcurrentDictionary<Address, DateTimeOffset> _elsewhereUntil = new();
     private TaskCompletionSource _hurry = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private volatile bool _hasCaughtUp;
 
@@ -23,7 +28,11 @@ internal sealed class SlotHeartbeat(
     internal bool HasCaughtUp => _hasCaughtUp;
 
     /// <summary>A silo is gone: what was there has to wake elsewhere now, and not with the next beat. Safe for several threads.</summary>
-    internal void Hurry() => Interlocked.Exchange(ref _hurry, new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously)).TrySetResult();
+    internal void Hurry()
+    {
+        _elsewhereUntil.Clear();
+        Interlocked.Exchange(ref _hurry, new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously)).TrySetResult();
+    }
 
     internal async Task RunAsync(CancellationToken cancellationToken)
     {
@@ -131,7 +140,7 @@ internal sealed class SlotHeartbeat(
             {
                 bool isProposer = proposer == validator;
                 bool isHere = isProposer && residents.Proposers.Any(duty => duty.Slot == wanted);
-                if ((isProposer && !isHere) || (wanted == slot && !residents.Validators.ContainsKey(validator)))
+                if ((isProposer && !isHere) || (wanted == slot && !residents.Validators.ContainsKey(validator) && _elsewhereUntil.GetValueOrDefault(validator) < silo.Now))
                 {
                     Wake(validator, wanted).Forget(silo.Logger);
                 }
@@ -139,5 +148,16 @@ internal sealed class SlotHeartbeat(
         }
     }
 
-    private async Task Wake(Address validator, ulong slot) => peers.NoteHost((await silo.Grains.Validator(validator).Wake(slot)).Silo);
+    private async Task Wake(Address validator, ulong slot)
+    {
+        Task hurry = _hurry.Task;
+        string host = (await silo.Grains.Validator(validator).Wake(slot)).Silo;
+        peers.NoteHost(host);
+
+        // Only where silos are declared dead, and none was since the question.
+        if (host != silo.Name && silo.Standstill is not null && !hurry.IsCompleted)
+        {
+            _elsewhereUntil[validator] = silo.Now + (silo.Options.Heartbeat * BeatsElsewhere);
+        }
+    }
 }

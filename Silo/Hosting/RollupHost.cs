@@ -280,6 +280,9 @@ public sealed class RollupHost : IAsyncDisposable
     {
         builder.WebHost.UseUrls(_options.Listen);
         builder.Logging.SetMinimumLevel(_options.LogLevel).AddFilter("Microsoft", LogLevel.Warning);
+
+        // At any other level the server makes an activity and a scope for each request, which nobody reads.
+        builder.Logging.AddFilter("Microsoft.AspNetCore.Hosting.Diagnostics", LogLevel.None);
         if (silo.IsClustered || _options.Name.Length > 0)
         {
             builder.Logging.AddConsole(static console => console.FormatterName = HostLogFormatter.FormatterName)
