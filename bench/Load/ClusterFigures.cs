@@ -36,7 +36,7 @@ internal sealed class ClusterFigures(HttpClient http, string gateway, string dat
                     try
                     {
                         last = await ReadAsync(cancellationToken);
-                        Console.WriteLine($"{last.At:HH:mm:ss} database: {last.Size / 1024.0 / 1024:F1} MiB, {last.States} states");
+                        Console.WriteLine($"{last.At:HH:mm:ss} database: {last.Size / 1024.0 / 1024:F1} MiB, {last.States} states of {last.StateBytes / 1024} KiB");
                     }
                     catch (NpgsqlException)
                     {
@@ -76,14 +76,14 @@ internal sealed class ClusterFigures(HttpClient http, string gateway, string dat
     {
         const string Query = """
             SELECT (SELECT sum(n_tup_ins + n_tup_upd + n_tup_del)::bigint FROM pg_stat_user_tables), pg_wal_lsn_diff(pg_current_wal_lsn(), '0/0')::bigint,
-                pg_database_size(current_database()), (SELECT count(*) FROM OrleansStorage)
+                pg_database_size(current_database()), (SELECT count(*) FROM OrleansStorage), (SELECT coalesce(sum(length(PayloadBinary)), 0) FROM OrleansStorage)
             """;
         await using NpgsqlConnection connection = new(database);
         await connection.OpenAsync(cancellationToken);
         await using NpgsqlCommand command = new(Query, connection);
         await using NpgsqlDataReader reader = await command.ExecuteReaderAsync(cancellationToken);
         await reader.ReadAsync(cancellationToken);
-        return new Reading(DateTimeOffset.UtcNow, reader.GetInt64(0), reader.GetInt64(1), reader.GetInt64(2), reader.GetInt64(3));
+        return new Reading(DateTimeOffset.UtcNow, reader.GetInt64(0), reader.GetInt64(1), reader.GetInt64(2), reader.GetInt64(3), reader.GetInt64(4));
     }
 
     /// <param name="At">When.</param>
@@ -91,5 +91,6 @@ internal sealed class ClusterFigures(HttpClient http, string gateway, string dat
     /// <param name="Log">Bytes of the write-ahead log until then.</param>
     /// <param name="Size">Bytes of the database.</param>
     /// <param name="States">Stored states of grains.</param>
-    private sealed record Reading(DateTimeOffset At, long Writes, long Log, long Size, long States);
+    /// <param name="StateBytes">What they hold. The rest of the database is its catalogue, and room that it uses again.</param>
+    private sealed record Reading(DateTimeOffset At, long Writes, long Log, long Size, long States, long StateBytes);
 }

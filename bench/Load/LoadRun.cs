@@ -88,6 +88,11 @@ internal static class LoadRun
             await File.WriteAllTextAsync(json.FullName, text + "\n", cancellationToken);
         }
 
+        foreach ((string why, int count) in transfers.Refusals)
+        {
+            Console.WriteLine($"refused {count} times: {why}");
+        }
+
         bool isWell = figures.Lost == 0 && figures.Broken == 0 && figures.IsAllOnL1;
         foreach (string missed in goals ? figures.Missed(options, memory) : [])
         {
@@ -205,7 +210,6 @@ internal static class LoadRun
             if (submission is not Submission.Accepted)
             {
                 _open.TryRemove(transaction, out _);
-                Console.Error.WriteLine($"a transfer was refused: {submission}");
                 return;
             }
 
@@ -227,7 +231,7 @@ internal static class LoadRun
 
         internal async Task RunAsync(PreconfCloud cloud, CancellationToken cancellationToken)
         {
-            if (cloud.Replica.Events.Subscribe(null, capacity: 65_536) is not Subscribing.Subscribed { Subscription: var subscription })
+            if (cloud.Replica.Events.Subscribe(null, ReplicaEvents.WholeTurns) is not Subscribing.Subscribed { Subscription: var subscription })
             {
                 throw new InvalidOperationException("The event log takes no reader.");
             }

@@ -91,6 +91,12 @@ public sealed class GatewaySubject : ISubject
         BenchRun bench, Endpoint ours, Endpoint theirs, string method, TimeSpan span, Func<int, JsonArray> parameters, int? limit, CancellationToken cancellation)
     {
         string[] requests = [.. Enumerable.Range(0, limit ?? 1).Select(number => Endpoint.RequestOf(method, parameters(number)))];
+        foreach (Endpoint endpoint in limit is null ? (Endpoint[])[ours, theirs] : [])
+        {
+            // A server that has run for a while: ours compiles its code as it goes.
+            await RpcClients.RunAsync(endpoint.Address, requests, Connections, span * 3, cancellation).ConfigureAwait(false);
+        }
+
         RpcLoad own = await RpcClients.RunAsync(ours.Address, requests, Connections, limit is null ? span : null, cancellation).ConfigureAwait(false);
         RpcLoad peer = await RpcClients.RunAsync(theirs.Address, requests, Connections, limit is null ? span : null, cancellation).ConfigureAwait(false);
         if (own.Refused + peer.Refused > 0)
