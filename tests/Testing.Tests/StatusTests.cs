@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using System.Text.Json;
+using System.Text.Json.Nodes;
 using Cloud.Gateway.Tests.Status;
 using Cloud.Protocol.Batches;
 using Cloud.Protocol.Primitives;
@@ -48,6 +49,16 @@ public sealed class StatusTests : IDisposable
         Assert.Equal(scheme, Assert.IsType<ProofRung.Stored>(Assert.Single(proof.Rungs)).Certificate.Scheme);
         Assert.Equal("stored", new ProofVerifier().Verify(proof).Proven);
         await VerifyInTypeScriptAsync(text, "stored");
+
+        // A certificate ends with its signatures.
+        JsonNode changed = JsonNode.Parse(text)!;
+        JsonNode certificate = changed["rungs"]![0]!["certificate"]!;
+        byte[] encoded = Convert.FromHexString(certificate.GetValue<string>()[2..]);
+        encoded[^5] ^= 1;
+        certificate.ReplaceWith(Hex.Encode(encoded));
+        byte[] forged = JsonSerializer.SerializeToUtf8Bytes(changed);
+        Assert.Null(new ProofVerifier().Verify(Assert.IsType<ProofReading.Ok>(TransactionProofJson.Read(forged)).Proof).Proven);
+        await VerifyInTypeScriptAsync(forged, null);
     }
 
     [Fact]
@@ -139,7 +150,7 @@ public sealed class StatusTests : IDisposable
         Assert.True(code == 0, said);
     }
 
-    private async Task VerifyInTypeScriptAsync(byte[] proof, string rung)
+    private async Task VerifyInTypeScriptAsync(byte[] proof, string? rung)
     {
         string? root = Tools.Root;
         if (root is null || !Directory.Exists(Path.Combine(root, "clients/verify/node_modules")))
@@ -152,7 +163,7 @@ public sealed class StatusTests : IDisposable
         {
             await File.WriteAllBytesAsync(file, proof, _limit.Token);
             (int code, string said) = await RunAsync(Path.Combine(root, "clients/verify"), ["--import", "tsx", "src/cli.ts", file]);
-            Assert.True(code == 0 && said.Contains($"valid: {rung}", StringComparison.Ordinal), said);
+            Assert.True(rung is null ? code == 1 : code == 0 && said.Contains($"valid: {rung}", StringComparison.Ordinal), said);
         }
         finally
         {

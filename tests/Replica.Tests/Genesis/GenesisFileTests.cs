@@ -1,5 +1,7 @@
 using System.Collections.Immutable;
+using Cloud.Protocol.Batches;
 using Cloud.Protocol.Primitives;
+using Cloud.Protocol.Tests.Support;
 using Cloud.Replica.Genesis;
 using Cloud.Replica.Tests.Node;
 
@@ -42,6 +44,17 @@ public sealed class GenesisFileTests
         Assert.Equal(720_000, read.ChunkLimits.Data);
         GenesisConfig counted = rollup.Genesis with { SlotLimits = rollup.Genesis.SlotLimits with { Blobs = 12 } };
         Assert.Equal(counted.SlotLimits, Assert.IsType<GenesisReading.Read>(GenesisFile.Parse(GenesisFile.Write(counted))).Genesis.SlotLimits);
+    }
+
+    [Fact]
+    public void Rules_of_batches_are_read_again_and_a_rollup_without_them_has_a_leader()
+    {
+        GenesisConfig genesis = new NodeRollup().Genesis;
+        Assert.Equal(IngestMode.Leader, Assert.IsType<GenesisReading.Read>(GenesisFile.Parse(GenesisFile.Write(genesis))).Genesis.Ingest);
+        BatchRules rules = new TestBatches(scheme: BatchScheme.Bls).Rules with { Interval = TimeSpan.FromMilliseconds(57), Lifetime = TimeSpan.FromMinutes(5) };
+        BatchRules read = Assert.IsType<GenesisReading.Read>(GenesisFile.Parse(GenesisFile.Write(genesis with { Batches = rules }))).Genesis.Batches!;
+        Assert.Equal(rules, read with { BlsKeys = rules.BlsKeys });
+        Assert.Equal(rules.BlsKeys.ToArray(), read.BlsKeys.ToArray());
     }
 
     [Fact]
