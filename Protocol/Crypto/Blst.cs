@@ -65,6 +65,12 @@ internal static unsafe partial class Blst
     [LibraryImport(Library, EntryPoint = "blst_p1s_mult_pippenger")]
     public static partial void P1sMultiply(P1* result, P1Affine** points, nuint count, byte** scalars, nuint bits, ulong* scratch);
 
+    [LibraryImport(Library, EntryPoint = "blst_p1s_mult_wbits_precompute")]
+    public static partial void P1sPrecompute(P1Affine* table, nuint window, P1Affine** points, nuint count);
+
+    [LibraryImport(Library, EntryPoint = "blst_p1s_mult_wbits")]
+    public static partial void P1sMultiplyPrecomputed(P1* result, P1Affine* table, nuint window, nuint count, byte** scalars, nuint bits, ulong* scratch);
+
     [LibraryImport(Library, EntryPoint = "blst_p1_uncompress")]
     public static partial int P1Uncompress(P1Affine* result, byte* bytes48);
 

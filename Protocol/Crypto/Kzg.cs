@@ -41,6 +41,7 @@ public static unsafe partial class Kzg
 
     private static readonly Lock Gate = new();
     private static readonly Lock TablesGate = new();
+    private static readonly Lazy<ShortBlobProver> ShortBlobs = new(static () => new ShortBlobProver(Settings));
     private static nint s_settings;
     private static bool s_hasTables;
 
@@ -92,6 +93,10 @@ public static unsafe partial class Kzg
             }
         }
     }
+
+    /// <summary>Makes the table that cell proofs of nearly empty blobs are faster with, which takes as long as proving 24 blobs: for a process with many quiet rollups.</summary>
+    /// <exception cref="NativeLibraryMissingException">The library or the trusted set-up is missing or damaged.</exception>
+    public static void EnsureShortBlobTable() => _ = ShortBlobs.Value;
 
     /// <summary>Commits to a blob.</summary>
     /// <param name="blob">131,072 bytes.</param>
@@ -245,11 +250,8 @@ public static unsafe partial class Kzg
             return KzgFault.Length;
         }
 
-        nint settings = Settings;
-        fixed (byte* data = blob, outputCells = cells, outputProofs = proofs)
-        {
-            return Refusal(ComputeCellsAndProofs(outputCells, outputProofs, data, settings), blob, default);
-        }
+        bool isProven = ShortBlobs.IsValueCreated && ShortBlobs.Value.TryProve(blob, proofs);
+        return ProveCells(blob, cells, isProven ? default : proofs, Settings);
     }
 
     /// <summary>Recovers all cells and proofs of a blob from at least half of its cells (EIP-7594). That the given cells are right is not checked.</summary>
@@ -409,7 +411,7 @@ public static unsafe partial class Kzg
         NativeMemory.Free((void*)settings);
     }
 
-    /// <summary>Cell proofs with settings of the caller, for measurements.</summary>
+    /// <summary>Cells and proofs by c-kzg alone, which leaves out the one of the two that is empty.</summary>
     internal static KzgFault ProveCells(ReadOnlySpan<byte> blob, Span<byte> cells, Span<byte> proofs, nint settings)
     {
         fixed (byte* data = blob, outputCells = cells, outputProofs = proofs)

@@ -208,6 +208,7 @@ public sealed class RollupFleet : IAsyncDisposable
                 _ = BackgroundWork.RunAsync(static () =>
                 {
                     Kzg.EnsureTables();
+                    Kzg.EnsureShortBlobTable();
                     return true;
                 });
             }

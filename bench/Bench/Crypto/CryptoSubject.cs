@@ -87,6 +87,14 @@ public sealed class CryptoSubject : ISubject
         ulong[] indices = [.. Enumerable.Range(0, Kzg.CellsPerExtendedBlob).Select(i => (ulong)i)];
         byte[] cellCommitments = [.. indices.SelectMany(_ => commitment)];
         bench.Rate("kzg verify 128 cells", "blobs/s", () => Require(Kzg.VerifyCells(cellCommitments, indices, cells, cellProofs)));
+
+        // The checkpoint of one transfer with a committee of four.
+        byte[] nearlyEmpty = new byte[Kzg.BlobLength];
+        blob.AsSpan(0, 12 * Kzg.FieldElementLength).CopyTo(nearlyEmpty);
+        Kzg.EnsureTables();
+        bench.Rate("kzg cell proofs of 12 elements, tables", "blobs/s", () => Require(Kzg.ProveCells(nearlyEmpty, cells, cellProofs)));
+        Kzg.EnsureShortBlobTable();
+        bench.Rate("kzg cell proofs of 12 elements, as a short blob", "blobs/s", () => Require(Kzg.ProveCells(nearlyEmpty, cells, cellProofs)));
     }
 
     private static void MeasureBls12381(BenchRun bench)

@@ -31,6 +31,36 @@ public sealed class KzgTests : IDisposable
         }
     }
 
+    [Theory]
+    [InlineData(0)]
+    [InlineData(1)]
+    [InlineData(12)]
+    [InlineData(ShortBlobProver.MaxElements)]
+    [InlineData(ShortBlobProver.MaxElements + 1)]
+    public void A_short_blob_has_the_proofs_that_the_library_recovers_from_its_cells(int elements)
+    {
+        Kzg.EnsureShortBlobTable();
+        byte[] blob = new Committed(elements).Blob;
+        blob.AsSpan(elements * Kzg.FieldElementLength).Clear();
+        if (elements > 2)
+        {
+            // The largest element, and a hole.
+            blob.AsSpan(0, 2 * Kzg.FieldElementLength).Clear();
+            Kzg.FieldModulus[..^1].CopyTo(blob);
+        }
+
+        byte[] cells = new byte[Kzg.CellsPerExtendedBlob * Kzg.CellLength];
+        byte[] proofs = new byte[Kzg.CellsPerExtendedBlob * Kzg.ProofLength];
+        Assert.Equal(KzgFault.None, Kzg.ProveCells(blob, cells, proofs));
+        (byte[] recoveredCells, byte[] recoveredProofs) = (new byte[cells.Length], new byte[proofs.Length]);
+        ulong[] firstHalf = [.. Enumerable.Range(0, Kzg.CellsPerExtendedBlob / 2).Select(index => (ulong)index)];
+        Assert.Equal(KzgFault.None, Kzg.RecoverCells(firstHalf, blob, recoveredCells, recoveredProofs));
+        Assert.Equal(recoveredProofs, proofs);
+        Assert.Equal(recoveredCells, cells);
+        Kzg.FieldModulus.CopyTo(blob);
+        Assert.Equal(KzgFault.FieldElementOutOfRange, Kzg.ProveCells(blob, cells, proofs));
+    }
+
     [Fact]
     public void A_wrong_but_well_formed_proof_is_told_from_a_malformed_one()
     {
