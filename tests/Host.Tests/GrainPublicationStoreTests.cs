@@ -1,3 +1,4 @@
+using Cloud.Protocol.Crypto;
 using Cloud.Protocol.Primitives;
 using Cloud.Settlement.Publishing;
 using Cloud.Silo;
@@ -44,6 +45,29 @@ public sealed class GrainPublicationStoreTests : IAsyncLifetime
         Assert.True(await two.TryWriteAsync(first with { Version = 2 }, token));
         Assert.False(await one.TryWriteAsync(first with { Version = 2 }, token));
         Assert.Equal(0UL, (await Open(Other).ReadAsync(token)).Version);
+    }
+
+    [Theory]
+    [InlineData(0)]
+    [InlineData(PublicationLedger.MaxHistory)]
+    public async Task The_row_that_is_written_stays_small_and_the_whole_history_is_read(int storedInOneRow)
+    {
+        CancellationToken token = TestContext.Current.CancellationToken;
+        IGrainStorage storage = _host.Services.GetRequiredKeyedService<IGrainStorage>(Storage);
+        GrainId id = GrainId.Create("publication-ledger", Rollup.ToString());
+        PublicationLedger ledger = PublicationLedger.Empty with { History = [.. Enumerable.Range(0, storedInOneRow).Select(Ended)] };
+        GrainState<StoredRecord> row = new(new StoredRecord { Encoded = PublicationLedgerCodec.Encode(ledger) });
+        await storage.WriteStateAsync("publications", id, row);
+        for (int slot = storedInOneRow; slot < PublicationLedger.MaxHistory + 40; slot++)
+        {
+            Assert.Equal(PublicationLedgerCodec.Encode(ledger), PublicationLedgerCodec.Encode(await Open(Rollup).ReadAsync(token)));
+            ledger = ledger.Ended(Ended(slot)) with { Version = ledger.Version + 1 };
+            Assert.True(await Open(Rollup).TryWriteAsync(ledger, token));
+            await storage.ReadStateAsync("publications", id, row);
+            Assert.InRange(PublicationLedgerCodec.Decode(row.State!.Encoded)!.History.Length, 1, 32);
+        }
+
+        static PublicationRecord Ended(int slot) => new(new PublicationJob(Keccak256.Hash(BitConverter.GetBytes(slot)), (ulong)slot, 1_000, 200_000, 1), PublicationEnd.Landed, [], null, "");
     }
 
     [Fact]
