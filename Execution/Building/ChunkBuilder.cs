@@ -244,6 +244,7 @@ public sealed class ChunkBuilder : IDisposable
     {
         BuiltFlashblock flashblock = _unconfirmed ?? throw new InvalidOperationException("There is no flashblock to confirm.");
         _unconfirmed = null;
+        _pace.Emitted();
         Accept(flashblock.Prefix, flashblock.IsLast);
 
         // After an early one the same time is next, unless it has passed.

@@ -4,14 +4,20 @@ namespace Cloud.Execution.Building;
 /// <remarks>
 /// What a flashblock costs (a root, two journal records, a signature, a message) does not depend on how many transactions it has, or hardly. So each transaction of the last one
 /// lengthens the wait for the next: at 200 transactions a second 5 ms become 5.3, at 2,000 they are 10, and from 3,600 on 50.
+/// Where flashblocks are slow to go out, processors or the database are short, and chunks' certificates wait for the same. Then there are fewer.
 /// </remarks>
 /// <param name="spacing">Shortest time between two flashblocks; zero where none closes early.</param>
 /// <param name="time">The clock.</param>
 internal sealed class FlashblockPace(TimeSpan spacing, TimeProvider time)
 {
     private static readonly TimeSpan PerTransaction = TimeSpan.FromMicroseconds(250);
+
+    // A ledger's write and a call to another silo take half of it.
+    private static readonly TimeSpan UsualEmission = TimeSpan.FromMilliseconds(10);
+    private const int DelayFactor = 8;
     private const int LongestFactor = 10;
 
+    private TimeSpan _lastDelay;
     private long _closed;
     private TimeSpan _wait;
 
@@ -26,7 +32,17 @@ internal sealed class FlashblockPace(TimeSpan spacing, TimeProvider time)
     internal void Closing(int transactions)
     {
         _closed = time.GetTimestamp();
-        TimeSpan wait = spacing + (transactions * PerTransaction);
-        _wait = wait < spacing * LongestFactor ? wait : spacing * LongestFactor;
+        Wait(spacing + (transactions * PerTransaction));
     }
+
+    /// <summary>The flashblock is durable and has gone out.</summary>
+    internal void Emitted()
+    {
+        // The lesser of two: one alone is a collection's pause.
+        TimeSpan delay = time.GetElapsedTime(_closed) - UsualEmission;
+        Wait(_wait + TimeSpan.FromTicks(DelayFactor * Math.Max(0, Math.Min(delay.Ticks, _lastDelay.Ticks))));
+        _lastDelay = delay;
+    }
+
+    private void Wait(TimeSpan wait) => _wait = wait < spacing * LongestFactor ? wait : spacing * LongestFactor;
 }

@@ -15,12 +15,15 @@ namespace Cloud.Grains.Attesting;
 internal sealed class FlashblockAttester(SiloContext silo, Residents residents)
 {
     private static readonly TimeSpan ShortestInterval = TimeSpan.FromMilliseconds(200);
+    private static readonly TimeSpan LongestRest = TimeSpan.FromSeconds(5);
+    private const int RestFactor = 10;
 
     private readonly FlashblockCadence _cadence = new(
         silo.Rollup.Timetable.Budgets.FlashblockInterval > ShortestInterval ? silo.Rollup.Timetable.Budgets.FlashblockInterval : ShortestInterval);
 
     private FlashblockCertificate? _certified;
     private int _running;
+    private bool _wasLate;
 
     /// <summary>A quorum has signed up to a flashblock.</summary>
     internal void Take(FlashblockCertificate certificate) => _certified = certificate;
@@ -63,11 +66,22 @@ internal sealed class FlashblockAttester(SiloContext silo, Residents residents)
     {
         try
         {
+            long begin = silo.Time.GetTimestamp();
             SignReply?[] replies = await Task.WhenAll(residents.Validators.Values.Select(validator => silo.Ask(validator.Attest(flashblock))));
+            TimeSpan signing = silo.Time.GetElapsedTime(begin);
             ImmutableArray<byte[]> signatures = [.. replies.Where(reply => reply is { Signature.Length: > 0 }).Select(reply => reply!.Signature)];
             if (!signatures.IsEmpty)
             {
                 await silo.Ask(silo.Grains.Chunk(flashblock.Slot, flashblock.Chunk).Attest(flashblock.Index, flashblock.BlockHash, signatures));
+            }
+
+            // Each round writes every member's ledger. A silo that is busy with that for half of its time, twice in a row, leaves rounds out: the slot stands on chunks' attestations, not on these.
+            bool isLate = silo.Options.HasOtherSilos && signing > ShortestInterval / 2;
+            bool rests = isLate && _wasLate;
+            _wasLate = isLate;
+            if (rests)
+            {
+                await Task.Delay(signing * RestFactor < LongestRest ? signing * RestFactor : LongestRest, silo.Time, silo.Stopped);
             }
         }
         finally

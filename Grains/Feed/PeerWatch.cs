@@ -37,7 +37,9 @@ internal sealed class PeerWatch(SiloContext silo, Peers peers, IDepartures depar
         try
         {
             // An empty question, which costs next to nothing.
+            long asked = silo.Time.GetTimestamp();
             await feed.PullBodies([]).Within(silo.Options.CallTimeout, silo.Time, silo.Stopped);
+            peers.NoteRoundTrip(silo.Time.GetElapsedTime(asked));
             _answers.Answer(name, silo.Now);
         }
         catch (Exception exception) when (exception is not (TimeoutException or OperationCanceledException))

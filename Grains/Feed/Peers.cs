@@ -23,6 +23,11 @@ internal sealed class Peers(SiloContext silo)
     // In an order of their own: a simulation tells them in the same order in each process.
     private ImmutableSortedDictionary<string, (ISiloFeed Feed, DateTimeOffset SeenAt)> _peers = ImmutableSortedDictionary.Create<string, (ISiloFeed, DateTimeOffset)>(StringComparer.Ordinal);
 
+    private long _roundTripTicks;
+
+    /// <summary>How long they take to answer an empty question, over about the last eight answers.</summary>
+    internal TimeSpan RoundTrip => TimeSpan.FromTicks(Volatile.Read(ref _roundTripTicks));
+
     /// <summary>Who is there.</summary>
     internal IEnumerable<(string Name, ISiloFeed Feed)> All => _peers.Select(static peer => (peer.Key, peer.Value.Feed));
 
@@ -35,6 +40,9 @@ internal sealed class Peers(SiloContext silo)
             .SetItems(peers.Where(peer => peer.Name != silo.Name && !IsGone(peer.Name, now)).Select(peer => KeyValuePair.Create(peer.Name, (peer.Feed, now))))
             .RemoveRange(known.Where(peer => peer.Value.SeenAt < oldest && !peers.Any(its => its.Name == peer.Key)).Select(peer => peer.Key)));
     }
+
+    /// <summary>One of them has answered. Of two at once one may not count.</summary>
+    internal void NoteRoundTrip(TimeSpan took) => Volatile.Write(ref _roundTripTicks, ((7 * RoundTrip.Ticks) + took.Ticks) / 8);
 
     /// <summary>Validators are awake in a silo.</summary>
     internal void NoteHost(string name) => _hosts[name] = silo.Now;

@@ -86,12 +86,14 @@ internal sealed class ReplicaFollower(SiloContext silo, Residents residents, Tra
                     }
                 }
 
-                gossip.Flush();
+                TimeSpan pause = gossip.Flush();
                 residents.OnAvailable();
                 if (hasMoved)
                 {
                     silo.Grains.Archive().Report(silo.Name, ViewOf(silo.Replica.View.Tips)).Forget(silo.Logger);
                 }
+
+                await Task.Delay(pause, silo.Time, cancellationToken);
             }
         }
 

@@ -77,7 +77,7 @@ public sealed partial class SiloNode : ILifecycleParticipant<ISiloLifecycle>, IS
         Streams = new FeedSender(Context, _peers, services);
         L1 = new L1Follower(Context, Residents, l1);
         Batches = rollup.Batches is { } batches ? new SiloBatches(Context, batches, _peers, work) : null;
-        _gossip = new TransactionGossip(Context, Streams, Batches);
+        _gossip = new TransactionGossip(Context, Streams, _peers, Batches);
         Follower = new ReplicaFollower(Context, Residents, _gossip);
     }
 

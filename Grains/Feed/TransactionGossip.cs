@@ -10,9 +10,11 @@ namespace Cloud.Grains.Feed;
 
 /// <summary>Sends the transactions that were submitted here to the other silos, and again while they stay in the pool: streams may lose what they carry, above all when a silo dies.</summary>
 /// <remarks>With certified batches they go to their producer alone the first time.</remarks>
-internal sealed class TransactionGossip(SiloContext silo, FeedSender streams, SiloBatches? batches)
+internal sealed class TransactionGossip(SiloContext silo, FeedSender streams, Peers peers, SiloBatches? batches)
 {
     private const int ResentPerSender = 32;
+    private static readonly TimeSpan UsualRoundTrip = TimeSpan.FromMilliseconds(3);
+    private static readonly TimeSpan LongestPause = TimeSpan.FromMilliseconds(100);
 
     // Own transactions, and when they went out last.
     private readonly ConcurrentDictionary<Hash256, DateTimeOffset> _sent = new();
@@ -52,14 +54,15 @@ internal sealed class TransactionGossip(SiloContext silo, FeedSender streams, Si
         }
     }
 
-    internal void Flush()
+    /// <returns>How long the next ones should gather. A message costs each silo a turn and an fsync however many it carries, so silos that are slow to answer get fewer.</returns>
+    internal TimeSpan Flush()
     {
-        Send(_next);
-        if (_routed.Count == 0)
+        if (_next.Count + _routed.Count == 0)
         {
-            return;
+            return TimeSpan.Zero;
         }
 
+        Send(_next);
         foreach ((Address producer, List<byte[]> transactions) in _routed)
         {
             foreach (byte[][] part in transactions.Chunk(silo.Options.MaxTransactionsPerItem))
@@ -69,6 +72,7 @@ internal sealed class TransactionGossip(SiloContext silo, FeedSender streams, Si
         }
 
         _routed.Clear();
+        return TimeSpan.FromTicks(Math.Clamp(2 * (peers.RoundTrip - UsualRoundTrip).Ticks, 0, LongestPause.Ticks));
     }
 
     /// <summary>Nobody knows which of the pool's transactions the others have: before this process started, or while it fell behind.</summary>

@@ -66,6 +66,12 @@ public sealed record PipelineOptions
     /// <summary>Transactions that travel together on the stream, at most.</summary>
     public int MaxTransactionsPerItem { get; init; } = 256;
 
+    /// <summary>The same with another <see cref="PeerPatience"/>. Each silo asks each, so with more patience they ask less often: five times within it, and once in a heartbeat at least.</summary>
+    /// <param name="patience">How long a silo may be silent.</param>
+    /// <returns>The options.</returns>
+    public PipelineOptions WithPatience(TimeSpan patience) =>
+        this with { PeerPatience = patience, PeerCheck = TimeSpan.FromTicks(Math.Max(PeerCheck.Ticks, Math.Min(patience.Ticks / 5, Heartbeat.Ticks))) };
+
     /// <summary>The wait before something is tried again.</summary>
     /// <param name="attempt">How often it was tried, from 1.</param>
     /// <returns>The wait.</returns>

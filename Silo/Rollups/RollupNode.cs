@@ -225,7 +225,7 @@ public sealed class RollupNode : IAsyncDisposable
                 _validators,
                 (_, _) => Task.FromResult(Replica),
                 static services => services.GetRequiredService<RollupL1>(),
-                Pipeline with { PeerPatience = silo.ProbeInterval * SiloOptions.PatienceInProbes });
+                Pipeline.WithPatience(silo.ProbeInterval * SiloOptions.PatienceInProbes));
         });
         if (_options.DoesL1Duties && _keys is not null)
         {

@@ -23,6 +23,25 @@ public sealed class FlashblockPaceTests
     }
 
     [Theory]
+    [InlineData(9, 9, 5)]
+    [InlineData(2, 300, 5)]
+    [InlineData(300, 2, 5)]
+    [InlineData(12, 13, 21)]
+    [InlineData(300, 300, 50)]
+    public void Flashblocks_are_fewer_only_while_one_after_another_is_slow_to_go_out(int firstMs, int secondMs, int waitMs)
+    {
+        FlashblockPace pace = new(Spacing, _time);
+        foreach (int took in (int[])[firstMs, secondMs])
+        {
+            pace.Closing(0);
+            _time.Advance(TimeSpan.FromMilliseconds(took));
+            pace.Emitted();
+        }
+
+        Assert.Equal(TimeSpan.FromMilliseconds(waitMs), pace.Longest);
+    }
+
+    [Theory]
     [InlineData(200, 5, 6)]
     [InlineData(1_000, 6, 8)]
     [InlineData(2_000, 9, 11)]
