@@ -22,6 +22,7 @@ internal sealed class ClusterFigures(HttpClient http, string gateway, string dat
         Reading last = first;
         try
         {
+            int told = 0;
             long seen = SlotAt(DateTimeOffset.UtcNow);
             while (true)
             {
@@ -36,7 +37,9 @@ internal sealed class ClusterFigures(HttpClient http, string gateway, string dat
                     try
                     {
                         last = await ReadAsync(cancellationToken);
-                        Console.WriteLine($"{last.At:HH:mm:ss} database: {last.Size / 1024.0 / 1024:F1} MiB, {last.States} states of {last.StateBytes / 1024} KiB");
+                        Console.WriteLine($"{last.At:HH:mm:ss} database: {last.Size / 1024.0 / 1024:F1} MiB, {last.States} states of {last.StateBytes / 1024} KiB; "
+                            + $"slowest quorum of {_quorums.Count - told} chunks {_quorums.Skip(told).DefaultIfEmpty().Max():F0} ms");
+                        told = _quorums.Count;
                     }
                     catch (NpgsqlException)
                     {

@@ -18,7 +18,9 @@ namespace Cloud.Load;
 internal sealed class RollupsRun(RollupsOptions options) : IDisposable
 {
     private const ulong FirstChainId = 900_000;
-    private static readonly TimeSpan L1Block = TimeSpan.FromSeconds(12);
+
+    // A block of anvil holds 9 blobs, Ethereum's 21: with blocks of 12 s there would be room for 45 checkpoints a minute only.
+    private static readonly TimeSpan L1Block = TimeSpan.FromSeconds(6);
     private static readonly TimeSpan Patience = TimeSpan.FromMinutes(10);
     private static readonly TestAccount User = TestAccount.Of(0);
     private static readonly TestAccount[] Crowd = [.. Enumerable.Range(1, 100).Select(TestAccount.Of)];
@@ -84,7 +86,7 @@ internal sealed class RollupsRun(RollupsOptions options) : IDisposable
     /// <summary>All of them begin at one time: L1 reaches it once, and not once for each.</summary>
     private async Task DeployAsync(LocalL1 l1, string[] names, CancellationToken cancellationToken)
     {
-        DateTimeOffset genesis = DateTimeOffset.FromUnixTimeSeconds(DateTimeOffset.UtcNow.ToUnixTimeSeconds() + 20 + (names.Length * (options.Validators + 10) / 4));
+        DateTimeOffset genesis = DateTimeOffset.FromUnixTimeSeconds(DateTimeOffset.UtcNow.ToUnixTimeSeconds() + 20 + (names.Length * (options.Validators + 10) / 12));
         TaskCompletionSource[] turns = [.. names.Select(_ => new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously))];
         List<Task> all = [];
         for (int number = 0; number < names.Length; number++)
@@ -122,7 +124,6 @@ internal sealed class RollupsRun(RollupsOptions options) : IDisposable
         RollupPlan plan = RollupPlan.On(L1Block) with
         {
             ChainId = FirstChainId + (ulong)number,
-            Slot = L1Block * 3,
             CommitteeSize = options.Validators,
             Accounts = [.. Crowd.Append(User).Select(user => new GenesisAccount(user.Address, Funds))],
         };
@@ -212,7 +213,7 @@ internal sealed class RollupsRun(RollupsOptions options) : IDisposable
         Percentiles shown = Percentiles.Of(sender.Shown);
         _process!.Refresh();
         Console.WriteLine(
-            $"one of them at {options.Tps} a second: {sender.Accepted} accepted, {sender.Refusals.Values.Sum()} refused, a receipt after {shown.P50:F1} ms (half), {shown.P99:F1} ms (99 of 100); resident {_process.WorkingSet64 >> 20} MiB");
+            $"one of them at {options.Tps} a second: {sender.Accepted} accepted, {sender.Shown.Count} shown in time, {sender.Refusals.Values.Sum()} refused, a receipt after {shown.P50:F1} ms (half), {shown.P99:F1} ms (99 of 100); resident {_process.WorkingSet64 >> 20} MiB");
     }
 
     /// <summary>Takes a rollup out and brings it back, as a customer who comes from another machine.</summary>
