@@ -5,6 +5,7 @@ using Cloud.Grains.Interfaces.Validators;
 using Cloud.Protocol.Attesting;
 using Cloud.Protocol.Messages;
 using Cloud.Protocol.Primitives;
+using Cloud.Protocol.Tallies;
 using Cloud.Replica.Events;
 using Cloud.Settlement.Publishing;
 using Cloud.Simulation.Tests.Support;
@@ -170,9 +171,9 @@ public sealed class BadInputScenarios
             Assert.InRange(off.Count, 1, pipeline.Validators.Length - 1);
             Assert.Contains(Enumerable.Range(0, 8), slot => off.Contains(pipeline.ProposerOf((ulong)slot)));
             Assert.Contains(Enumerable.Range(0, 8), slot => !off.Contains(pipeline.ProposerOf((ulong)slot)));
-            for (ulong slot = 6; slot < 8; slot++)
+            for (ulong slot = 5; slot < 7; slot++)
             {
-                Assert.All((await pipeline.Grains.Slot(slot).View())!.Missing, missing => Assert.Contains(missing, off));
+                Assert.All(await MissingAsync(pipeline, slot), missing => Assert.Contains(missing, off));
             }
 
             await pipeline.SettleAsync(slots: 12);
@@ -202,11 +203,14 @@ public sealed class BadInputScenarios
         Assert.Contains(pipeline.Log, line => line.Contains($"The signer of {bad} signs with the key of {key}", StringComparison.Ordinal));
 
         // The others are quorum enough, it counts as missing, and a signature of a wrong key is no one's fault.
-        SlotView view = (await pipeline.Grains.Slot(others[^1]).View())!;
-        Assert.Equal([bad], view.Missing);
+        Assert.Equal([bad], await MissingAsync(pipeline, others[^1]));
         Assert.Empty(await pipeline.Grains.Slasher().Faults());
         await pipeline.SettleAsync(slots: 10);
     });
+
+    /// <summary>From the slasher's report: a slot's tally is cleared when its time on L1 is over.</summary>
+    private static async Task<Address[]> MissingAsync(SimulatedPipeline pipeline, ulong slot) =>
+        [.. Assert.Single(await pipeline.Grains.Slasher().Reports(slot, slot)).Members.Where(member => member.Attendance is Attendance.Missed or Attendance.Other).Select(member => member.Member)];
 
     private static void HonestSlots(SimulatedPipeline pipeline, ulong from, ulong before)
     {
