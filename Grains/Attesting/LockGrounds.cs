@@ -60,12 +60,12 @@ internal sealed class LockGrounds(SiloContext silo, CertificateBook certificates
         ulong begin = epoch * (ulong)rules.SlotsPerEpoch;
         ground = ground with
         {
-            Entries = [await AskAsync(slot, slot)],
+            Entries = [await AskAsync(slot, slot, parent.Point.Rank)],
             OpenFrom = first < begin && slot - begin < ConsensusTimetable.LateSlots && epoch > 0 ? epoch - 1 : epoch,
         };
         for (ulong old = rules.EpochOf(Math.Min(ground.FirstOpen, Math.Max(first, ground.OpenFrom * (ulong)rules.SlotsPerEpoch))); old < epoch; old++)
         {
-            ground = ground with { Entries = ground.Entries.Add(await AskAsync(old * (ulong)rules.SlotsPerEpoch, slot)) };
+            ground = ground with { Entries = ground.Entries.Add(await AskAsync(old * (ulong)rules.SlotsPerEpoch, slot, parent.Point.Rank)) };
         }
 
         return ground;
@@ -110,7 +110,7 @@ internal sealed class LockGrounds(SiloContext silo, CertificateBook certificates
     }
 
     /// <summary>Has the committee of a slot say that it has entered another one.</summary>
-    private async Task<SlotEntries> AskAsync(ulong of, ulong slot)
+    private async Task<SlotEntries> AskAsync(ulong of, ulong slot, LockRank parent)
     {
         ulong epoch = silo.Rollup.Committees.EpochOf(of);
         if (await silo.Committees.OfSlot(of) is not Committee committee)
@@ -134,6 +134,7 @@ internal sealed class LockGrounds(SiloContext silo, CertificateBook certificates
             _entries.TryRemove(old, out _);
         }
 
-        return new SlotEntries(epoch, committee.Quorum, [.. _entries.Where(entry => (entry.Key.Epoch, entry.Key.Slot) == (epoch, slot)).Select(entry => entry.Value)]);
+        // Any quorum will do. Who has signed above the parent counts as one who does not answer: else a proposer that attested its own checkpoint alone would hold up all others.
+        return new SlotEntries(epoch, committee.Quorum, [.. _entries.Where(entry => (entry.Key.Epoch, entry.Key.Slot) == (epoch, slot) && entry.Value.High.Rank <= parent).Select(entry => entry.Value)]);
     }
 }

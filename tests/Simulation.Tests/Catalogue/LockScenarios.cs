@@ -80,6 +80,22 @@ public sealed class LockScenarios
     });
 
     [Fact]
+    public void A_member_that_alone_attested_a_checkpoint_does_not_hold_up_the_next_epoch() => PipelineTest.Run(
+        async pipeline =>
+        {
+            pipeline.Load(10);
+            Address alone = pipeline.ProposerOf(3);
+            pipeline.Lose = message => message is { Interface: nameof(IValidatorGrain), Method: nameof(IValidatorGrain.Attest) }
+                && message.Argument(0) is CheckpointToAttest { Proposal.Header.Slot: 3 } && !message.Target.ToString().EndsWith(alone.ToString(), StringComparison.Ordinal);
+            await pipeline.UntilSlot(9);
+            ulong[] landed = [.. pipeline.Landed().Select(checkpoint => checkpoint.Header.Slot)];
+            Assert.DoesNotContain(3UL, landed);
+            Assert.Contains(6UL, landed);
+            await pipeline.SettleAsync();
+        },
+        new PipelineSetup { EpochSlots = 4 });
+
+    [Fact]
     public void After_ten_minutes_without_L1_what_was_locked_lands_and_the_chain_goes_on_from_it() => PipelineTest.Run(
         async pipeline =>
         {
