@@ -88,6 +88,9 @@ public static class GatewayExtensions
     {
         ArgumentNullException.ThrowIfNull(application);
         IServiceProvider services = application.Services;
+
+        // Collects from here on, so before anybody counts.
+        application.MapMetrics();
         RpcHttpEndpoint http = services.GetRequiredService<RpcHttpEndpoint>();
 
         // Before routing, which is called here since the host would put it first.
@@ -96,9 +99,6 @@ public static class GatewayExtensions
         application.UseCors();
         application.UseResponseCompression();
         application.UseWebSockets();
-
-        // Collects from here on, so before anybody counts.
-        application.MapMetrics();
         RpcWebSocketEndpoint webSocket = services.GetRequiredService<RpcWebSocketEndpoint>();
         foreach (string path in (string[])["/", "/rpc", "/rpc/{key}"])
         {
