@@ -113,6 +113,7 @@ internal sealed record RunOptions
             : Chunk is { } chunk && chunk != timing.Chunk ? ("--chunk", $"chunks of {timing.Chunk.TotalSeconds} s")
             : L1Block is { } block && block != timing.L1Slot ? ("--l1-block", $"L1 blocks of {timing.L1Slot.TotalSeconds} s")
             : Ingest is { } ingest && ingest != genesis.Ingest ? ("--ingest", $"{genesis.Ingest.ToString().ToLowerInvariant()} ingest")
+            : genesis.Batches is null && (BatchInterval is not null || BatchScheme is not null) ? (BatchInterval is null ? "--batch-signatures" : "--batch-interval", "no batches")
             : BatchInterval is { } interval && interval != genesis.Batches?.Interval ? ("--batch-interval", $"batches every {genesis.Batches?.Interval.TotalMilliseconds} ms")
             : BatchScheme is { } scheme && scheme != genesis.Batches?.Scheme ? ("--batch-signatures", $"certificates of {genesis.Batches?.Scheme.ToString().ToLowerInvariant()}")
             : MaxGas is { } gas && Limits(gas, null).GasLimit != genesis.GasLimit ? ("--max-gas", $"blocks of {genesis.GasLimit} gas")
