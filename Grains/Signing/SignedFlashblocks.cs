@@ -15,14 +15,23 @@ internal sealed class SignedFlashblocks(IPersistentState<FlashblockShelf> shelf,
 
     private const int MaxNewest = 32;
 
+    // What one more write costs the database, as bytes.
+    private const int BytesOfWrite = 32 << 10;
+
     private readonly List<Kept> _all = [];
     private int _shelved;
+    private long _rewritten;
 
-    /// <summary>Whether the ledger's record has become long.</summary>
-    internal bool IsLong => _all.Count - _shelved >= MaxNewest;
+    /// <summary>Whether the ledger's record has become long, or its flashblocks have cost more than the own record would: each attestation writes them again, also after the key's slot.</summary>
+    internal bool IsLong => _all.Count - _shelved >= MaxNewest || (_rewritten > BytesOfWrite && _rewritten > BytesOfWrite + _all.Sum(static kept => (long)kept.Encoded.Length));
 
-    /// <summary>What goes into the ledger's record.</summary>
-    internal List<byte[]> Newest => [.. _all.Skip(_shelved).Select(kept => kept.Encoded)];
+    /// <summary>What goes into the ledger's record, which is about to be written.</summary>
+    internal List<byte[]> ToWrite()
+    {
+        List<byte[]> newest = [.. _all.Skip(_shelved).Select(kept => kept.Encoded)];
+        _rewritten += newest.Sum(static encoded => (long)encoded.Length);
+        return newest;
+    }
 
     internal IReadOnlyList<FlashblockPayload> Of(ulong slot) => [.. _all.Select(kept => kept.Payload).Where(flashblock => flashblock.Slot == slot)];
 
@@ -58,6 +67,7 @@ internal sealed class SignedFlashblocks(IPersistentState<FlashblockShelf> shelf,
     /// <summary>Takes all that is stored into the own record.</summary>
     internal async Task ShelveAsync()
     {
+        _rewritten = 0;
         shelf.State = new FlashblockShelf { Flashblocks = [.. _all.Select(kept => kept.Encoded)] };
         await shelf.WriteStateAsync();
         _shelved = _all.Count;

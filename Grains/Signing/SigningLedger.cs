@@ -168,6 +168,7 @@ internal sealed partial class SigningLedger(
                 if (_flashblocks.IsLong)
                 {
                     _isStale = true;
+                    _keepsFlashblocks = true;
                     await _flashblocks.ShelveAsync();
                     _isStale = false;
                 }
@@ -319,7 +320,7 @@ internal sealed partial class SigningLedger(
             store.State = new LedgerState
             {
                 Signed = [.. _signed.Select(pair => LedgerEntry.Of(new SignedDuty(pair.Key, pair.Value)))],
-                Flashblocks = _flashblocks.Newest,
+                Flashblocks = _flashblocks.ToWrite(),
             };
             store.State.Set(_watermarks);
         }
