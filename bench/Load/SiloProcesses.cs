@@ -35,7 +35,6 @@ internal sealed class SiloProcesses(SiloRunOptions options, string folder, strin
             Chunk = options.Chunk,
             CommitteeSize = options.Validators,
             Ingest = options.Ingest,
-            BatchInterval = options.BatchInterval,
             Accounts = [.. users.Select(user => new GenesisAccount(user.Address, Funds))],
         };
         RollupKeys keys = RollupKeys.LoadOrCreate(Path.Combine(rollup, RollupKeys.FileName), plan.CommitteeSize);

@@ -19,9 +19,6 @@ internal sealed record SiloRunOptions(string Program, string Database, int Silos
     /// <summary>Who takes transactions in.</summary>
     internal IngestMode Ingest { get; init; }
 
-    /// <summary>Time between two batches of a member; null for the default.</summary>
-    internal TimeSpan? BatchInterval { get; init; }
-
     /// <summary>Whether each silo has a gateway too.</summary>
     internal bool SilosServe { get; init; }
 

@@ -21,46 +21,51 @@ public sealed class IngestSubject : ISubject
     private const int Port = 8300;
     private const int SlotsOfRate = 2;
     private const double GoalMs = 300;
-    private static readonly int[] Rates = [150, 300, 600, 1200];
+    private static readonly int[] Rates = [100, 200, 400, 800];
     private static readonly TimeSpan Slot = TimeSpan.FromSeconds(6);
 
     /// <inheritdoc/>
     public string Name => "ingest";
 
     /// <inheritdoc/>
-    public string Summary => "certified batches beside a leader, on three silos and the PostgreSQL of PRECONF_DATABASE; five minutes";
+    public string Summary => "certified batches beside a leader, on three silos and the PostgreSQL of PRECONF_DATABASE; four minutes";
 
     /// <inheritdoc/>
     public async Task RunAsync(BenchRun bench, CancellationToken cancellation)
     {
         string database = Environment.GetEnvironmentVariable("PRECONF_DATABASE") ?? throw new InvalidOperationException("Set PRECONF_DATABASE to the connection string of a PostgreSQL database.");
-        if (await ClusterTables.CreateAsync(database, cancellation) is { } fault)
-        {
-            throw new InvalidOperationException($"The database cannot be used: {fault}");
-        }
-
         SiloRunOptions options = new(Path.Combine(AppContext.BaseDirectory, "preconf-cloud.dll"), database, Silos, Validators, 0, 0, default, default, Slot, TimeSpan.FromSeconds(2), Port, false) { SilosServe = true };
-        List<Figures> leader = await MeasureAsync(options, cancellation);
-        foreach (int interval in (int[])[250, 100])
+        List<Figures> leader = await MeasureInSchemaAsync(options, cancellation);
+        List<Figures> certified = await MeasureInSchemaAsync(options with { Ingest = IngestMode.Certified }, cancellation);
+        foreach ((int rate, Figures ours, Figures peer) in Rates.Zip(certified, leader))
         {
-            List<Figures> certified = await MeasureAsync(options with { Ingest = IngestMode.Certified, BatchInterval = TimeSpan.FromMilliseconds(interval) }, cancellation);
-            foreach ((int rate, Figures ours, Figures peer) in Rates.Zip(certified, leader))
-            {
-                string name = $"{interval} ms, {rate}/s:";
-                bench.AddHigherIsBetter($"{name} preconfirmed", "a second", ours.Rate, peer.Rate);
-                bench.AddLowerIsBetter($"{name} p50", "ms", ours.P50, peer.P50);
-                bench.AddLowerIsBetter($"{name} p99", "ms", ours.P99, peer.P99);
-                bench.AddLowerIsBetter($"{name} proposer to silos", "bytes each", ours.ToSilos, peer.ToSilos);
-                bench.AddLowerIsBetter($"{name} proposer to database", "bytes each", ours.ToDatabase, peer.ToDatabase);
-                bench.AddLowerIsBetter($"{name} proposer's processor", "us each", ours.ProposerUs, peer.ProposerUs);
-                bench.AddLowerIsBetter($"{name} all silos' processors", "us each", ours.AllUs, peer.AllUs);
-            }
-
-            bench.AddHigherIsBetter($"{interval} ms: most with p99 under {GoalMs} ms", "a second", Most(certified) ?? 0, Most(leader));
+            string name = $"{rate}/s:";
+            bench.AddHigherIsBetter($"{name} preconfirmed", "a second", ours.Rate, peer.Rate);
+            bench.AddLowerIsBetter($"{name} p50", "ms", ours.P50, peer.P50);
+            bench.AddLowerIsBetter($"{name} p99", "ms", ours.P99, peer.P99);
+            bench.AddLowerIsBetter($"{name} proposer to silos", "bytes each", ours.ToSilos, peer.ToSilos);
+            bench.AddLowerIsBetter($"{name} proposer to database", "bytes each", ours.ToDatabase, peer.ToDatabase);
+            bench.AddLowerIsBetter($"{name} proposer's processor", "us each", ours.ProposerUs, peer.ProposerUs);
+            bench.AddLowerIsBetter($"{name} all silos' processors", "us each", ours.AllUs, peer.AllUs);
         }
+
+        bench.AddHigherIsBetter($"most with p99 under {GoalMs} ms", "a second", Most(certified) ?? 0, Most(leader));
     }
 
     private static double? Most(List<Figures> figures) => figures.Where(one => one.P99 <= GoalMs).Max(one => (double?)one.Rate);
+
+    /// <summary>Each run has tables of its own: its rollup has the address of the one before, and two clusters for one rollup are refused.</summary>
+    private static async Task<List<Figures>> MeasureInSchemaAsync(SiloRunOptions options, CancellationToken cancellation)
+    {
+        const string Schema = "preconf_bench_ingest";
+        await using NpgsqlDataSource server = NpgsqlDataSource.Create(options.Database);
+        await using NpgsqlCommand anew = server.CreateCommand($"DROP SCHEMA IF EXISTS {Schema} CASCADE; CREATE SCHEMA {Schema}");
+        await anew.ExecuteNonQueryAsync(cancellation);
+        string database = new NpgsqlConnectionStringBuilder(options.Database) { SearchPath = Schema }.ConnectionString;
+        return await ClusterTables.CreateAsync(database, cancellation) is { } fault
+            ? throw new InvalidOperationException($"The database cannot be used: {fault}")
+            : await MeasureAsync(options with { Database = database }, cancellation);
+    }
 
     private static async Task<List<Figures>> MeasureAsync(SiloRunOptions options, CancellationToken cancellation)
     {
