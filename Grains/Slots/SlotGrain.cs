@@ -1,5 +1,4 @@
 using Cloud.Grains.Committees;
-using Cloud.Grains.Feed;
 using Cloud.Grains.Hosting;
 using Cloud.Grains.Interfaces;
 using Cloud.Grains.Interfaces.Faults;
@@ -15,7 +14,6 @@ using Cloud.Protocol.Tallies;
 using Cloud.Protocol.Time;
 using Cloud.Protocol.Validation;
 using Cloud.Replica.Work;
-using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
 using Orleans.Concurrency;
 using Orleans.Placement;
@@ -51,10 +49,6 @@ internal sealed class SlotGrain(
     private protected override bool IsPosition => _isPosition;
 
     private protected override string Position => $"Slot {_slot}";
-
-    /// <summary>A locked checkpoint is posted late, with the attestations that only this grain has stored.</summary>
-    private protected override async ValueTask<bool> IsAwaited() =>
-        ServiceProvider.GetService<SiloNode>()?.Context.Replica is { Options.Chain.Late: not null } replica && !(replica.View.CheckpointedSlot >= _slot) && (await Tally())?.Certificate(AttestationKind.Locked) is not null;
 
     public override Task OnActivateAsync(CancellationToken cancellationToken)
     {

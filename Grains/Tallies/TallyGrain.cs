@@ -1,14 +1,17 @@
 using System.Collections.Immutable;
 using Cloud.Grains.Committees;
 using Cloud.Grains.Faults;
+using Cloud.Grains.Feed;
 using Cloud.Grains.Hosting;
 using Cloud.Grains.Interfaces;
 using Cloud.Grains.Interfaces.Feed;
 using Cloud.Protocol.Committees;
 using Cloud.Protocol.Messages;
 using Cloud.Protocol.Tallies;
+using Cloud.Protocol.Time;
 using Cloud.Protocol.Validation;
 using Cloud.Replica.Work;
+using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
 
 namespace Cloud.Grains.Tallies;
@@ -63,7 +66,12 @@ internal abstract partial class TallyGrain<TTally, TProposal, TAttestation, TCer
     public async Task Expire()
     {
         await ClearAsync(CancellationToken.None);
-        DeactivateOnIdle();
+
+        // Votes for a lock are in memory only.
+        if (!state.RecordExists)
+        {
+            DeactivateOnIdle();
+        }
     }
 
     private async Task ClearAsync(CancellationToken cancellationToken)
@@ -156,7 +164,10 @@ internal abstract partial class TallyGrain<TTally, TProposal, TAttestation, TCer
     }
 
     /// <summary>Whether what is stored may be asked for although the slot's time on L1 is over.</summary>
-    private protected virtual ValueTask<bool> IsAwaited() => new(false);
+    /// <remarks>What a quorum attested can still be locked, and replicas that gave it up then fetch it here. A locked checkpoint is posted late, with attestations that nobody else has stored.</remarks>
+    private async ValueTask<bool> IsAwaited() =>
+        ServiceProvider.GetService<SiloNode>()?.Context.Replica is { Options.Chain.Late: not null } replica && !(replica.View.CheckpointedSlot >= Slot)
+        && (Now < rollup.Timetable.Consensus.InclusionEnd(Slot + ConsensusTimetable.LateSlots + 1) || (await Tally())?.Certificate(AttestationKind.Locked) is not null);
 
     /// <summary>An empty tally of the position.</summary>
     private protected abstract TTally New(Committee committee);

@@ -96,6 +96,17 @@ public sealed class LockScenarios
         new PipelineSetup { EpochSlots = 4 });
 
     [Fact]
+    public void The_chunks_of_a_slot_that_is_not_on_L1_are_served_while_it_can_be_locked() => PipelineTest.Run(async pipeline =>
+    {
+        pipeline.Load(8);
+        pipeline.Lose = static message => message is { Interface: nameof(IValidatorGrain), Method: nameof(IValidatorGrain.Lock) } or { Interface: nameof(IPublisherGrain), Method: nameof(IPublisherGrain.Queue) };
+        await pipeline.UntilSlot(6);
+        Assert.Empty(pipeline.Landed());
+        Assert.NotNull((await pipeline.Grains.Chunk(0, 0).Pull())?.Certificate);
+        await pipeline.SettleAsync(slots: 12);
+    });
+
+    [Fact]
     public void After_ten_minutes_without_L1_what_was_locked_lands_and_the_chain_goes_on_from_it() => PipelineTest.Run(
         async pipeline =>
         {
