@@ -174,6 +174,12 @@ internal sealed partial class ValidatorGrain(
             return new AttestReply<CheckpointAttestation>(null, locked.ToString(), MayRetry: true);
         }
 
+        // Who attests it has left the slot before, and votes for no lock there. So a checkpoint that comes early waits for that lock: else its proposer could leave some members locked and no quorum.
+        if (ground is not null && _silo.Now < _silo.Consensus.FrameStart(header.Slot) + (_silo.Consensus.Timing.Slot / 2) && !await _silo.Replica.IsHeldAsync(header.Parent))
+        {
+            return new AttestReply<CheckpointAttestation>(null, nameof(LockRefusal.TooEarly), MayRetry: true);
+        }
+
         // In Continuous the validator may have signed chunks of the next slot already, which stand on this checkpoint.
         bool agrees = await Agrees(header.BlockHash);
         DutyDecision decision = _attesting!.Decide(header, checkpoint.IsValid, agrees, committee, _silo.Now);

@@ -151,6 +151,26 @@ public sealed class LockScenarios
         }
     });
 
+    [Fact]
+    public void A_checkpoint_that_comes_early_waits_for_the_lock_on_its_parent_for_half_a_slot() => PipelineTest.Run(async pipeline =>
+    {
+        pipeline.Load(8);
+        await pipeline.UntilSlot(2, pipeline.Setup.Slot / 2);
+        pipeline.Lose = static message => message is { Interface: nameof(IValidatorGrain), Method: nameof(IValidatorGrain.Lock) } or { Interface: nameof(IPublisherGrain), Method: nameof(IPublisherGrain.Queue) };
+        await pipeline.UntilSlot(3, pipeline.Setup.Slot / 3);
+        CheckpointProposal parent = (await pipeline.Grains.Slot(2).View())!.Proposal!;
+        CheckpointHeader below = parent.Header;
+        CheckpointHeader header = new(
+            3, below.Hash, below.FirstBlock, below.Chunks, below.ChunksHash, below.BlockHash, below.StateRoot, below.InHash, below.OutHash, below.Timestamp, below.FeeRecipient, below.GasUsed);
+
+        // Not valid, so that it is never signed: the reason tells how far it came.
+        CheckpointToAttest early = new(new CheckpointProposal(parent.Context, header, parent.Signature, null), IsValid: false);
+        IValidatorGrain member = pipeline.Grains.Validator(pipeline.Validators[0]);
+        Assert.Equal(nameof(LockRefusal.TooEarly), (await member.Attest(early)).Reason);
+        await pipeline.UntilSlot(3, pipeline.Setup.Slot * 0.6);
+        Assert.NotEqual(nameof(LockRefusal.TooEarly), (await member.Attest(early)).Reason);
+    });
+
     private static void AssertKept(SimulatedPipeline pipeline)
     {
         for (int silo = 0; silo < pipeline.Setup.Silos; silo++)
