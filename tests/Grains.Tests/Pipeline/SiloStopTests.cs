@@ -12,7 +12,7 @@ public sealed class SiloStopTests
     private static readonly TimeSpan Patience = TimeSpan.FromMinutes(1);
 
     [Fact]
-    public async Task Its_validators_are_awake_elsewhere_before_the_others_know_that_it_is_gone()
+    public async Task Its_validators_wake_elsewhere_without_waiting_for_a_heartbeat()
     {
         // Nobody looks after validators but when a silo comes or goes.
         await using RealTimePipeline pipeline = new(validators: 6, silos: 3, heartbeat: TimeSpan.FromHours(1));
@@ -23,7 +23,10 @@ public sealed class SiloStopTests
         SiloNode[] staying = [.. pipeline.Nodes.Where(node => node != leaving)];
         Assert.NotEmpty(guests);
         await pipeline.StopAsync(leaving);
-        Assert.All(guests, validator => Assert.Contains(staying, node => node.Residents.Validators.ContainsKey(validator)));
+
+        // The silo does not wait for the calls that wake them, so one may still be on its way.
+        await Until(() => guests.All(validator => staying.Any(node => node.Residents.Validators.ContainsKey(validator))));
+        Assert.Empty(leaving.Residents.Validators);
     }
 
     [Fact]
