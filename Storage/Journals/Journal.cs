@@ -19,7 +19,7 @@ public sealed class Journal : IJournal
     private readonly Channel<PendingAppend> _queue;
     private readonly Thread _writer;
     private readonly ManualResetEventSlim _arrived = new(initialState: false, spinCount: 0);
-    private SafeFileHandle? _file;
+    private JournalFile? _file;
     private long _nextSequence;
     private StorageException? _broken;
     private bool _disposed;
@@ -176,6 +176,7 @@ public sealed class Journal : IJournal
         _queue.Writer.TryComplete();
         await Task.Run(_writer.Join).ConfigureAwait(false);
         _arrived.Dispose();
+        CutOffRest(_segments[^1]);
         _file?.Dispose();
         _lock.Dispose();
     }
@@ -289,8 +290,12 @@ public sealed class Journal : IJournal
                     throw Damaged(paths[i], at);
                 }
 
-                tornFile = paths[i];
-                tornBytes = file.Length - at;
+                if (file.AsSpan(at).ContainsAnyExcept((byte)0))
+                {
+                    tornFile = paths[i];
+                    tornBytes = file.Length - at;
+                }
+
                 using FileStream stream = new(paths[i], FileMode.Open, FileAccess.Write);
                 stream.SetLength(at);
                 stream.Flush(flushToDisk: true);
@@ -306,7 +311,7 @@ public sealed class Journal : IJournal
         }
         else
         {
-            _file = File.OpenHandle(_segments[^1].Path, FileMode.Open, FileAccess.Write, FileShare.Read);
+            _file = new JournalFile(_segments[^1].Path, File.OpenHandle(_segments[^1].Path, FileMode.Open, FileAccess.Write, FileShare.Read));
         }
 
         return new JournalReport(records, tornFile, tornBytes);
@@ -330,7 +335,7 @@ public sealed class Journal : IJournal
         }
 
         _file?.Dispose();
-        _file = file;
+        _file = new JournalFile(path, file);
         lock (_gate)
         {
             _segments.Add(new JournalSegment(path, _nextSequence) { DurableLength = JournalFormat.HeaderLength });
@@ -420,6 +425,9 @@ public sealed class Journal : IJournal
         {
             if (segment.DurableLength > _options.SegmentLength)
             {
+                // Only the last file may have anything behind its records.
+                _file!.EndAt(segment.DurableLength);
+                _file.Flush();
                 BeginSegment();
                 segment = _segments[^1];
             }
@@ -436,9 +444,9 @@ public sealed class Journal : IJournal
                 }
             }
 
-            RandomAccess.Write(_file!, buffer.AsSpan(0, at), segment.DurableLength);
+            _file!.Write(buffer.AsSpan(0, at), segment.DurableLength);
             written = true;
-            RandomAccess.FlushToDisk(_file!);
+            _file.Flush();
             lock (_gate)
             {
                 segment.DurableLength += at;
@@ -458,7 +466,7 @@ public sealed class Journal : IJournal
                 return _broken;
             }
 
-            UndoPartialWrite(segment);
+            CutOffRest(segment);
             return failure;
         }
         finally
@@ -467,11 +475,11 @@ public sealed class Journal : IJournal
         }
     }
 
-    private void UndoPartialWrite(JournalSegment segment)
+    private void CutOffRest(JournalSegment segment)
     {
         try
         {
-            RandomAccess.SetLength(_file!, segment.DurableLength);
+            _file!.EndAt(segment.DurableLength);
         }
         catch (IOException e)
         {

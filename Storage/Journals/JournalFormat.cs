@@ -7,7 +7,7 @@ namespace Cloud.Storage.Journals;
 /// <summary>
 /// Layout of a journal file. Header, 96 bytes: magic (8), number of the first record (8), length of the format text (4), format text (64), zero (8), CRC-32C of all
 /// that (4). Record: length of the content (4), CRC-32C of the rest of the record (4), number (8), durable length (8), content, zeros up to a multiple of 8.
-/// All integers are little-endian.
+/// All integers are little-endian. The last file may end in zeros.
 /// </summary>
 /// <remarks>
 /// The durable length says how much of the file was on disk when the record was written. So a damaged record can be told from a half-written one: if any later record

@@ -1,8 +1,9 @@
 using System.Runtime.InteropServices;
+using Microsoft.Win32.SafeHandles;
 
 namespace Cloud.Storage.Journals;
 
-/// <summary>What the framework lacks: making a folder durable.</summary>
+/// <summary>What the framework lacks: making a folder durable, and a file without its times.</summary>
 internal static partial class JournalNative
 {
     public const int ReadOnlyDirectory = 0x10000;
@@ -12,6 +13,9 @@ internal static partial class JournalNative
 
     [LibraryImport("libc", EntryPoint = "fsync", SetLastError = true)]
     public static partial int Synchronize(int descriptor);
+
+    [LibraryImport("libc", EntryPoint = "fdatasync", SetLastError = true)]
+    public static partial int SynchronizeData(SafeFileHandle file);
 
     [LibraryImport("libc", EntryPoint = "close")]
     public static partial int Close(int descriptor);

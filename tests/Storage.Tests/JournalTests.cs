@@ -127,6 +127,25 @@ public sealed class JournalTests
     }
 
     [Fact]
+    public async Task Small_records_do_not_make_the_file_grow_and_the_room_that_a_crash_leaves_is_no_torn_end()
+    {
+        using TemporaryFolder folder = new();
+        using TemporaryFolder crashed = new();
+        await using Journal journal = Journal.Open(folder.Path, new JournalOptions(), out _);
+        await journal.AppendAsync(Content(0));
+        string file = Assert.Single(Directory.GetFiles(folder.Path, "*.journal"));
+        long length = new FileInfo(file).Length;
+        await journal.AppendAsync(Content(1));
+        Assert.Equal(length, new FileInfo(file).Length);
+
+        File.Copy(file, Path.Combine(crashed.Path, Path.GetFileName(file)));
+        await using Journal again = Journal.Open(crashed.Path, new JournalOptions(), out JournalReport report);
+        Assert.Equal(new JournalReport(2, null, 0), report);
+        await again.AppendAsync(Content(2));
+        Assert.Equal(Enumerable.Range(0, 3).Select(i => Text(Content(i))), again.Read().Select(record => Text(record.Content)));
+    }
+
+    [Fact]
     public async Task A_missing_file_in_the_middle_is_refused()
     {
         using TemporaryFolder folder = new();
