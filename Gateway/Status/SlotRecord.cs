@@ -5,6 +5,7 @@ using Cloud.Protocol.Messages;
 using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Tallies;
 using Cloud.Replica.Chain;
+using Cloud.Replica.Events;
 using Cloud.Settlement.L1Events;
 using Cloud.Settlement.Watching;
 
@@ -21,6 +22,9 @@ internal sealed class SlotRecord(ulong slot)
 
     /// <summary>Its chunks in the order in which they came, pruned and abandoned ones too.</summary>
     public List<ChunkRecord> Chunks { get; } = [];
+
+    /// <summary>Certificates that came before their chunks were executed here, by chunk: in a cluster the committee is often quicker than a gateway.</summary>
+    public Dictionary<Hash256, ReplicaEvent.ChunkCertified> EarlyCertificates { get; } = [];
 
     public CheckpointRecord? Checkpoint { get; set; }
 

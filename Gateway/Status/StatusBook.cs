@@ -93,11 +93,15 @@ internal sealed partial class StatusBook
                     {
                         _metrics.Executed(_node.Timetable.Consensus.ReceiveDeadline(record.Slot) - nodeEvent.At);
                         TellChunk(record);
+                        if (_slots.Open(record.Slot).EarlyCertificates.Remove(executed.Block.Proposal!.Header.Hash, out ReplicaEvent.ChunkCertified? early))
+                        {
+                            Certify(early);
+                        }
                     }
 
                     break;
                 case ReplicaEvent.ChunkCertified certified:
-                    Certify(certified.Certificate, nodeEvent.At);
+                    Certify(certified);
                     break;
                 case ReplicaEvent.FlashblockCertified certified:
                     if (_slots.Find(certified.Certificate.Slot)?.Live(certified.Certificate.Chunk) is { Proofs: not null } building)
@@ -291,13 +295,18 @@ internal sealed partial class StatusBook
         return record;
     }
 
-    private void Certify(ChunkCertificate certificate, DateTimeOffset at)
+    private void Certify(ReplicaEvent.ChunkCertified certified)
     {
-        if (_slots.Find(certificate.Slot) is not { } slot || slot.Chunks.Find(chunk => chunk.Hash == certificate.ChunkHash) is not { } record)
+        ChunkCertificate certificate = certified.Certificate;
+        SlotRecord slot = _slots.Open(certificate.Slot);
+        if (slot.Chunks.Find(chunk => chunk.Hash == certificate.ChunkHash) is not { } record)
         {
+            slot.EarlyCertificates.TryAdd(certificate.ChunkHash, certified);
             return;
         }
 
+        // A chunk whose flashblocks were missed counts as sealed when it came.
+        DateTimeOffset at = record.SealedAt > certified.At ? record.SealedAt.Value : certified.At;
         if (record is { CertifiedAt: null, SealedAt: { } sealedAt })
         {
             _metrics.Certified(at - sealedAt);

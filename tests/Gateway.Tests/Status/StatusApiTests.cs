@@ -51,6 +51,19 @@ public sealed class StatusApiTests
     }
 
     [Fact]
+    public async Task A_certificate_that_comes_before_its_chunk_is_shown_with_it_and_proves_it()
+    {
+        await using StatusChain chain = await StatusChain.StartAsync();
+        Hash256 hash = await chain.SendAsync(chain.Transfer(0, 0));
+        await chain.SealAsync(isCertifiedFirst: true);
+        await StateAsync(chain, hash, "attested");
+        JsonElement slot = await chain.GetUntilAsync($"/api/v1/slots/{chain.Slot}", slot => slot.GetProperty("items")[0].GetProperty("executedAt").GetString() is not null);
+        Assert.Equal(1, slot.GetProperty("items")[0].GetProperty("attestations").GetInt32());
+        JsonElement proof = await chain.GetAsync($"/api/v1/transactions/{hash}/proof?rung=attested");
+        Assert.Equal("attested", proof.GetProperty("rungs").EnumerateArray().Last().GetProperty("status").GetString());
+    }
+
+    [Fact]
     public async Task Each_rung_has_a_proof_that_both_verifiers_accept_and_a_changed_one_is_refused()
     {
         await using StatusChain chain = await StatusChain.StartAsync();

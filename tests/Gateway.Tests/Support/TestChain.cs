@@ -183,7 +183,7 @@ internal class TestChain : IAsyncDisposable, IFlashblockPublisher
     }
 
     /// <summary>Moves the clock to the chunk's end, signs the chunk and takes it into the chain.</summary>
-    public async Task SealAsync()
+    public async Task SealAsync(bool isCertifiedFirst = false)
     {
         if (_building is null)
         {
@@ -194,6 +194,11 @@ internal class TestChain : IAsyncDisposable, IFlashblockPublisher
         await DriveAsync(() => building.IsCompleted);
         BuildOutcome.Sealed built = await building as BuildOutcome.Sealed ?? throw new InvalidOperationException($"slot {_slot} chunk {_index}: {await building}");
         ulong number = built.Header.Block.Number;
+        if (isCertifiedFirst)
+        {
+            await Node.CertificateArrivedAsync(Certify(built.Header));
+        }
+
         AdoptOutcome adopted = await Node.AdoptAsync(new ChunkProposal(Genesis.Context, built.Header, Sign(built.Header.Statement)));
         _building = null;
         await UntilAsync(() => Node.View.Latest.Number >= number, () => $"not adopted: {adopted}");
