@@ -16,6 +16,7 @@ public sealed class DiskChainStorage : IChainStorage
     private readonly string _directory;
     private readonly WorldState _world;
     private readonly BlockStore _blocks;
+    private readonly DecodedBlocks _decoded;
     private readonly ulong _history;
     private readonly ConditionalWeakTable<StateLayer, StateLayer> _unchanged = [];
 
@@ -24,6 +25,7 @@ public sealed class DiskChainStorage : IChainStorage
         _directory = directory;
         _world = world;
         _blocks = blocks;
+        _decoded = new DecodedBlocks(blocks);
         _history = (ulong)history;
     }
 
@@ -139,10 +141,10 @@ public sealed class DiskChainStorage : IChainStorage
     }
 
     /// <inheritdoc/>
-    public Block? TryGetBlock(ulong number) => number <= Head?.Number ? _blocks.TryGetBlock(number) : null;
+    public Block? TryGetBlock(ulong number) => number <= Head?.Number ? _decoded.Find(number) : null;
 
     /// <inheritdoc/>
-    public ImmutableArray<Receipt> TryGetReceipts(ulong number) => number <= Head?.Number ? _blocks.TryGetReceipts(number) : default;
+    public ImmutableArray<Receipt> TryGetReceipts(ulong number) => number <= Head?.Number ? _decoded.FindReceipts(number) : default;
 
     /// <inheritdoc/>
     public bool TryFindBlock(in Hash256 hash, out ulong number) => _blocks.TryFindBlock(in hash, out number) && number <= Head?.Number;
