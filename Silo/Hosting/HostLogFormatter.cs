@@ -27,10 +27,16 @@ internal sealed class HostLogFormatter(TimeProvider time, IOptions<HostLogOption
     private static readonly TimeSpan Pause = TimeSpan.FromSeconds(10);
 
     private readonly ConcurrentDictionary<(string Category, int Event), long> _said = new();
+    private readonly long _started = time.GetTimestamp();
     private readonly string _rollup = options.Value.Rollup is { Length: > 0 } name ? $"{name} | " : "";
 
     public override void Write<TState>(in LogEntry<TState> logEntry, IExternalScopeProvider? scopeProvider, TextWriter textWriter)
     {
+        if (IsFalseAlarm(in logEntry))
+        {
+            return;
+        }
+
         string message = logEntry.Formatter(logEntry.State, logEntry.Exception);
         DbException? fault = DatabaseFaultOf(logEntry.Exception);
         bool isTrace = fault is null && message.Contains(Driver, StringComparison.Ordinal);
@@ -55,6 +61,11 @@ internal sealed class HostLogFormatter(TimeProvider time, IOptions<HostLogOption
             Say(textWriter, fault is not null ? $"The database: {fault.Message}" : exception.ToString());
         }
     }
+
+    /// <summary>Until its first check Orleans' watchdog counts from the machine's start, and warns of a deadlock that is older than the silo.</summary>
+    private bool IsFalseAlarm<TState>(in LogEntry<TState> entry) =>
+        entry is { Category: "Orleans.Runtime.Watchdog", State: IEnumerable<KeyValuePair<string, object?>> values }
+        && values.Any(value => value.Value is TimeSpan stalled && stalled > time.GetElapsedTime(_started));
 
     private bool IsDue((string Category, int Event) key)
     {

@@ -50,6 +50,19 @@ public sealed class HostLogFormatterTests
         Assert.Equal(["bakery | 2026-12-23T01:02:03.450Z fail: Orleans.Storage[7]", "bakery |       two", "bakery |       lines"], Written(7, "two\nlines", null, formatter));
     }
 
+    [Theory]
+    [InlineData(59, true)]
+    [InlineData(14_000, false)]
+    public void A_standstill_is_told_unless_it_is_longer_than_the_silo_runs(int seconds, bool isTold)
+    {
+        _clock.Now = TimeSpan.FromMinutes(1);
+        using StringWriter writer = new();
+        LogEntry<KeyValuePair<string, object?>[]> entry = new(
+            LogLevel.Warning, "Orleans.Runtime.Watchdog", new EventId(100150), [new("Duration", TimeSpan.FromSeconds(seconds))], null, static (_, _) => "a deadlock");
+        _formatter.Write(entry, null, writer);
+        Assert.Equal(isTold, writer.ToString().Contains("a deadlock", StringComparison.Ordinal));
+    }
+
     private string[] Written(int id, string message, Exception? exception, HostLogFormatter? formatter = null)
     {
         using StringWriter writer = new();
