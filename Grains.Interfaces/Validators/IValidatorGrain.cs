@@ -17,6 +17,13 @@ public interface IValidatorGrain : IGrainWithStringKey
     [AlwaysInterleave]
     Task<ValidatorView> Wake(ulong slot);
 
+    /// <summary>Leaves its silo for one with fewer validators, which the call names as its placement hint. It stays where it proposes now or soon.</summary>
+    /// <param name="validatorsThere">How many that silo has.</param>
+    /// <returns>Whether it leaves.</returns>
+    [Alias("Leave")]
+    [AlwaysInterleave]
+    Task<bool> Leave(int validatorsThere);
+
     /// <summary>Attests a chunk that the silo's replica has checked.</summary>
     /// <param name="chunk">The chunk and what checking it gave.</param>
     /// <returns>The attestation, or why there is none.</returns>

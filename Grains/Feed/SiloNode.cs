@@ -1,3 +1,4 @@
+using System.Diagnostics.Metrics;
 using Cloud.Grains.Attesting;
 using Cloud.Grains.Batches;
 using Cloud.Grains.Committees;
@@ -26,6 +27,7 @@ public sealed partial class SiloNode : ILifecycleParticipant<ISiloLifecycle>, IS
     private readonly IServiceProvider _services;
     private readonly TransactionGossip _gossip;
     private readonly Peers _peers;
+    private readonly ValidatorSpread _spread;
 
     private readonly List<Task> _loops = [];
 
@@ -74,11 +76,14 @@ public sealed partial class SiloNode : ILifecycleParticipant<ISiloLifecycle>, IS
         Grounds = new LockGrounds(Context, Certificates, Locks);
         Attester = new SiloAttester(Context, Residents, Certificates, work);
         _peers = new Peers(Context);
+        _spread = new ValidatorSpread(Context, Residents, keys, silo.SiloAddress);
         Streams = new FeedSender(Context, _peers, services);
         L1 = new L1Follower(Context, Residents, l1);
         Batches = rollup.Batches is { } batches ? new SiloBatches(Context, batches, _peers, work) : null;
         _gossip = new TransactionGossip(Context, Streams, _peers, Batches);
         Follower = new ReplicaFollower(Context, Residents, _gossip);
+        services.GetService<IMeterFactory>()?.Create("PreconfCloud.Silo")
+            .CreateObservableGauge("preconf.validators.awake", () => Residents.Validators.Count, "{validator}", "Validators that sign in this process");
     }
 
     /// <summary>Name of the silo.</summary>
@@ -181,12 +186,17 @@ public sealed partial class SiloNode : ILifecycleParticipant<ISiloLifecycle>, IS
             receiver.SubscribeAsync(Context.Stopped).Forget(Context.Logger);
         }
 
-        _heartbeat = new SlotHeartbeat(Context, Residents, Attester, Certificates, Locks, _keys, _publisher, _peers, Grains.Factory.CreateObjectReference<ISiloFeed>(receiver));
+        _heartbeat = new SlotHeartbeat(Context, Residents, Attester, Certificates, Locks, _keys, _publisher, _peers, _spread, Grains.Factory.CreateObjectReference<ISiloFeed>(receiver));
         Loop(nameof(SlotHeartbeat), _heartbeat.RunAsync);
         _services.GetService<ISiloStatusOracle>()?.SubscribeToSiloStatusEvents(this);
         if (_services.GetService<IDepartures>() is { } departures)
         {
             Loop(nameof(PeerWatch), new PeerWatch(Context, _peers, departures).RunAsync);
+        }
+
+        if (Context.Options.SpreadsValidators)
+        {
+            Loop(nameof(ValidatorSpread), cancellationToken => _spread.RunAsync(() => HasCaughtUp, cancellationToken));
         }
 
         Loop(nameof(L1Follower), L1.RunAsync);

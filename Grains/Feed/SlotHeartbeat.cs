@@ -15,7 +15,7 @@ namespace Cloud.Grains.Feed;
 
 /// <summary>Keeps the slots going: again and again the silo enters the running ones, and wakes their proposers wherever they live.</summary>
 internal sealed class SlotHeartbeat(
-    SiloContext silo, Residents residents, SiloAttester attester, CertificateBook certificates, LockVoter locks, IValidatorKeys keys, PublisherPresence publisher, Peers peers, ISiloFeed feed)
+    SiloContext silo, Residents residents, SiloAttester attester, CertificateBook certificates, LockVoter locks, IValidatorKeys keys, PublisherPresence publisher, Peers peers, ValidatorSpread spread, ISiloFeed feed)
 {
     /// <summary>Beats for which a validator that answered from another silo is left alone: that silo looks after it, and its end is told.</summary>
     private const int BeatsElsewhere = 20;
@@ -153,6 +153,7 @@ internal sealed class SlotHeartbeat(
         Task hurry = _hurry.Task;
         string host = (await silo.Grains.Validator(validator).Wake(slot)).Silo;
         peers.NoteHost(host);
+        spread.Note(validator, host);
 
         // Only where silos are declared dead, and none was since the question.
         if (host != silo.Name && silo.Standstill is not null && !hurry.IsCompleted)

@@ -57,6 +57,9 @@ public sealed record PipelineOptions
     /// <summary>Whether other silos go on where this one dies: then the signing ledger keeps what a flashblock says beside the record that it was signed, and the publisher is woken wherever it may live. In one process its journal is enough.</summary>
     public bool HasOtherSilos { get; init; }
 
+    /// <summary>Whether this silo takes validators from others that have more.</summary>
+    public bool SpreadsValidators { get; init; }
+
     /// <summary>How long an own transaction waits in the pool before it is sent to the other silos again, since a stream may have lost it; zero where there are no others.</summary>
     public TimeSpan ResendTransactionsAfter { get; init; }
 

@@ -15,6 +15,9 @@ internal sealed class Residents : IDisposable
 
     internal ImmutableList<ProposerDuty> Proposers => _proposers;
 
+    /// <summary>Whether two silos with so many validators would be more even if one went from the first to the second.</summary>
+    internal static bool IsUneven(int from, int to) => from - 1 > to;
+
     public void Dispose()
     {
         foreach (ProposerDuty duty in _proposers)

@@ -22,6 +22,7 @@ using Cloud.Settlement.Contracts;
 using Microsoft.Extensions.Logging;
 using Orleans.Concurrency;
 using Orleans.Placement;
+using Orleans.Runtime.Placement;
 
 namespace Cloud.Grains.Validators;
 
@@ -54,6 +55,8 @@ internal sealed partial class ValidatorGrain(
 
     public override Task OnActivateAsync(CancellationToken cancellationToken)
     {
+        // Where a silo has fetched it, that says nothing of the grains which it calls.
+        RequestContext.Remove(IPlacementDirector.PlacementHintKey);
         _isValidator = GrainKeys.TryReadValidator(this.GetPrimaryKeyString(), out Address of, out _self) && of == Rollup.Context.Rollup;
         if (_isValidator)
         {
@@ -110,6 +113,28 @@ internal sealed partial class ValidatorGrain(
 
         ProposerDuty? newest = _duties.Count == 0 ? null : _duties.Values.Last();
         return new ValidatorView(_silo.Name, canSign, newest?.Slot, newest?.State ?? ProposerState.Starting);
+    }
+
+    public async Task<bool> Leave(int validatorsThere)
+    {
+        ulong slot = _silo.Consensus.BuildingSlotAt(_silo.Now) ?? 0;
+        for (ulong near = Math.Max(slot, 1) - 1; near <= slot + 1; near++)
+        {
+            if (await committees.OfSlot(near) is not Committee committee || committee.ProposerAt(near) == _self)
+            {
+                return false;
+            }
+        }
+
+        if (_duties.Values.Any(node.Residents.Proposers.Contains) || !Residents.IsUneven(node.Residents.Validators.Count, validatorsThere))
+        {
+            return false;
+        }
+
+        // The call waits until it is gone, and carries the caller's hint. Orleans' migration would take along a ledger whose last write may have failed.
+        DeactivateOnIdle();
+        _silo.Grains.Validator(_self).Wake(slot).Forget(logger);
+        return true;
     }
 
     public Task<AttestReply<ChunkAttestation>> Attest(ChunkToAttest chunk)

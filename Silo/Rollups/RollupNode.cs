@@ -252,7 +252,9 @@ public sealed class RollupNode : IAsyncDisposable
         get
         {
             PipelineOptions options = _options.Pipeline with { LongestRest = _options.LongestRest, SignFrom = Math.Max(_options.Pipeline.SignFrom, RollupBackup.SignFrom(_options.DataFolder)) };
-            return !_options.SharesStorage ? options with { IsAlone = true, Heartbeat = RestingHeartbeat ?? options.Heartbeat } : options with { HasOtherSilos = true, ResendTransactionsAfter = Resend };
+            return !_options.SharesStorage
+                ? options with { IsAlone = true, Heartbeat = RestingHeartbeat ?? options.Heartbeat }
+                : options with { HasOtherSilos = true, SpreadsValidators = _keys is not null, ResendTransactionsAfter = Resend };
         }
     }
 

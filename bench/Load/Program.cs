@@ -51,6 +51,7 @@ Option<int> down = new("--down") { Description = "Seconds until a killed silo is
 Option<int> port = new("--port") { Description = "Port of the gateway; the 210 above it are used too", DefaultValueFactory = _ => 8700 };
 Option<int> times = new("--kills") { Description = "How often a silo is killed", DefaultValueFactory = _ => 10 };
 Option<int> before = new("--seconds") { Description = "How long the load lasts before the first fault" };
+Option<int> unmeasured = new("--warm-up") { Description = "Seconds of the same load before that, in which code is compiled and no times are taken" };
 Option<int> freezes = new("--freezes") { Description = "How often a silo stands still for --frozen seconds, after the kills" };
 Option<int> frozen = new("--frozen") { Description = "Seconds for which it does", DefaultValueFactory = _ => 10 };
 Option<int> restarts = new("--restarts") { Description = "How often a silo is told to end and started again, after that; with the number of silos it is a rolling upgrade" };
@@ -62,7 +63,7 @@ Option<int> tpsOfSilos = new("--tps") { Description = "Transfers a second", Defa
 Option<IngestMode> ingest = new("--ingest") { Description = "Who takes transactions in (default: leader)" };
 Command silos = new("silos", "Silos and a gateway as processes on Orleans and PostgreSQL; a silo is killed with -9 again and again under load: what was shown must be in the chain, and nothing may be signed twice")
 {
-    program, database, processes, members, tpsOfSilos, before, times, every, down, freezes, frozen, restarts, joinAt, ingest, slot, chunk, outage, stopDatabase, startDatabase, port, log,
+    program, database, processes, members, tpsOfSilos, before, unmeasured, times, every, down, freezes, frozen, restarts, joinAt, ingest, slot, chunk, outage, stopDatabase, startDatabase, port, log,
 };
 silos.SetAction(async (arguments, cancellation) =>
 {
@@ -98,6 +99,7 @@ silos.SetAction(async (arguments, cancellation) =>
         arguments.GetValue(port),
         arguments.GetValue(log))
     {
+        WarmUp = TimeSpan.FromSeconds(arguments.GetValue(unmeasured)),
         Before = TimeSpan.FromSeconds(arguments.GetValue(before)),
         Freezes = arguments.GetValue(freezes),
         Frozen = TimeSpan.FromSeconds(arguments.GetValue(frozen)),

@@ -57,15 +57,19 @@ internal sealed class SiloRun(SiloRunOptions options) : ILoadWatch, IDisposable
         _processes.Start(0);
         await UntilAsync(async () => _processes.AllRun() && (await _http.GetAsync($"{Gateway}/health/live", cancellationToken)).IsSuccessStatusCode, "the gateway answers", cancellationToken);
         await UntilAsync(async () => (await AskAsync("eth_blockNumber", [], cancellationToken))?.GetValue<string>() is { Length: > 0 }, "the chain stands", cancellationToken);
+        await UntilAsync(() => AreReadyAsync(cancellationToken), "all silos are ready", cancellationToken);
         using CancellationTokenSource watching = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
         Task watch = WatchAsync(watching.Token);
         using CancellationTokenSource sending = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
         Task send = Transfers.Of(_users, _target, deployment.Genesis.Chain.ChainId, this).RunAsync(options.Tps, null, Transfers.Next, sending.Token);
-        Task figures = new ClusterFigures(_http, Gateway, options.Database, deployment.Genesis.Timing).WatchAsync(sending.Token);
         ChainWalk chain = new(_http, new Uri($"{Gateway}/rpc"));
         Task follow = chain.FollowAsync(TimeSpan.FromSeconds(2), sending.Token);
         Console.WriteLine($"{options.Silos} silos and a gateway run; logs in {_folder}");
+        await Task.Delay(options.WarmUp, cancellationToken);
+        _latencies.Clear();
+        Task figures = new ClusterFigures(_http, Gateway, options.Database, deployment.Genesis.Timing).WatchAsync(sending.Token);
         await Task.Delay(options.Before, cancellationToken);
+        Console.WriteLine($"validators in each silo: {string.Join(", ", await Task.WhenAll(Enumerable.Range(1, options.Silos).Select(silo => CountValidatorsAsync(silo, cancellationToken))))}");
         SiloFault[] faults = [.. Enumerable.Repeat(SiloFault.Kill, options.Kills), .. Enumerable.Repeat(SiloFault.Freeze, options.Freezes), .. Enumerable.Repeat(SiloFault.Restart, options.Restarts)];
         for (int number = 0; number < faults.Length; number++)
         {
@@ -188,6 +192,13 @@ internal sealed class SiloRun(SiloRunOptions options) : ILoadWatch, IDisposable
         }
 
         return true;
+    }
+
+    private async Task<string> CountValidatorsAsync(int silo, CancellationToken cancellationToken)
+    {
+        string metrics = await _http.GetStringAsync($"http://127.0.0.1:{options.Port + silo}/metrics", cancellationToken);
+        string line = metrics.Split('\n').First(static line => line.StartsWith("preconf_validators_awake", StringComparison.Ordinal));
+        return line[(line.LastIndexOf('}') + 1)..].Split(' ')[1];
     }
 
     private static async Task UntilAsync(Func<Task<bool>> condition, string what, CancellationToken cancellationToken, TimeSpan? patience = null)

@@ -22,6 +22,9 @@ internal sealed record SiloRunOptions(string Program, string Database, int Silos
     /// <summary>Whether each silo has a gateway too.</summary>
     internal bool SilosServe { get; init; }
 
+    /// <summary>How long the load lasts before times are taken.</summary>
+    internal TimeSpan WarmUp { get; init; }
+
     /// <summary>How long the load lasts before the first fault.</summary>
     internal TimeSpan Before { get; init; }
 

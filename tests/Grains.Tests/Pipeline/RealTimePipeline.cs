@@ -152,7 +152,7 @@ internal sealed class RealTimePipeline : IAsyncDisposable
                     return replica;
                 },
                 _ => L1,
-                Silos == 1 ? null : new PipelineOptions { HasOtherSilos = true, Heartbeat = Heartbeat, ResendTransactionsAfter = TimeSpan.FromSeconds(1) });
+                Silos == 1 ? null : new PipelineOptions { HasOtherSilos = true, SpreadsValidators = true, Heartbeat = Heartbeat, ResendTransactionsAfter = TimeSpan.FromSeconds(1) });
             silo.AddSimulatedPublisher(Genesis.Rollup, _ => L1);
             if (Environment.GetEnvironmentVariable("PIPELINE_LOG") is { } log)
             {

@@ -30,6 +30,25 @@ public sealed class SiloStopTests
     }
 
     [Fact]
+    public async Task One_that_comes_back_takes_its_share_of_the_validators_and_the_chain_goes_on()
+    {
+        await using RealTimePipeline pipeline = new(validators: 8, silos: 2, users: 1);
+        await pipeline.StartAsync();
+        SiloNode staying = pipeline.Node();
+        await pipeline.StopAsync(pipeline.Node(1));
+        await Until(() => staying.Residents.Validators.Count == 8);
+
+        SiloNode back = await pipeline.RestartAsync();
+        await Until(() => (staying.Residents.Validators.Count, back.Residents.Validators.Count) == (4, 4));
+
+        // A quorum is six: it takes both silos.
+        ulong built = staying.Replica.View.Tips.Proposed.Number;
+        await back.Replica.SubmitAsync(pipeline.Transfer(0, 0).Memory);
+        await Until(() => staying.Replica.View.Tips.Attested.Number > built);
+        Assert.Equal(pipeline.Genesis.Validators.Order(), staying.Residents.Validators.Keys.Concat(back.Residents.Validators.Keys).Order());
+    }
+
+    [Fact]
     public async Task Whose_replica_has_stopped_signs_no_checkpoint_that_leaves_out_what_was_shown()
     {
         await using RealTimePipeline pipeline = new(validators: 1, silos: 1, users: 1);
