@@ -32,6 +32,29 @@ internal static unsafe partial class Blst
     [LibraryImport(Library, EntryPoint = "blst_bendian_from_fp")]
     public static partial void BigEndianFromFp(byte* bytes48, Fp* element);
 
+    // These four take some nanoseconds, too little to tell the collector of the call.
+    [LibraryImport(Library, EntryPoint = "blst_fp_sub")]
+    [SuppressGCTransition]
+    public static partial void FpSubtract(Fp* result, Fp* a, Fp* b);
+
+    [LibraryImport(Library, EntryPoint = "blst_fp_mul")]
+    [SuppressGCTransition]
+    public static partial void FpMultiply(Fp* result, Fp* a, Fp* b);
+
+    [LibraryImport(Library, EntryPoint = "blst_fp_sqr")]
+    [SuppressGCTransition]
+    public static partial void FpSquare(Fp* result, Fp* element);
+
+    [LibraryImport(Library, EntryPoint = "blst_fp_cneg")]
+    [SuppressGCTransition]
+    public static partial void FpNegateIf(Fp* result, Fp* element, int condition);
+
+    [LibraryImport(Library, EntryPoint = "blst_fp_inverse")]
+    public static partial void FpInvert(Fp* result, Fp* element);
+
+    [LibraryImport(Library, EntryPoint = "blst_scalar_from_fr")]
+    public static partial void ScalarFromFr(Scalar* result, Fr* element);
+
     [LibraryImport(Library, EntryPoint = "blst_scalar_from_bendian")]
     public static partial void ScalarFromBigEndian(Scalar* result, byte* bytes32);
 
@@ -65,11 +88,14 @@ internal static unsafe partial class Blst
     [LibraryImport(Library, EntryPoint = "blst_p1s_mult_pippenger")]
     public static partial void P1sMultiply(P1* result, P1Affine** points, nuint count, byte** scalars, nuint bits, ulong* scratch);
 
-    [LibraryImport(Library, EntryPoint = "blst_p1s_mult_wbits_precompute")]
-    public static partial void P1sPrecompute(P1Affine* table, nuint window, P1Affine** points, nuint count);
+    [LibraryImport(Library, EntryPoint = "blst_p1_add_or_double")]
+    public static partial void P1Add(P1* result, P1* a, P1* b);
 
-    [LibraryImport(Library, EntryPoint = "blst_p1s_mult_wbits")]
-    public static partial void P1sMultiplyPrecomputed(P1* result, P1Affine* table, nuint window, nuint count, byte** scalars, nuint bits, ulong* scratch);
+    [LibraryImport(Library, EntryPoint = "blst_p1_double")]
+    public static partial void P1Double(P1* result, P1* point);
+
+    [LibraryImport(Library, EntryPoint = "blst_p1s_to_affine")]
+    public static partial void P1sToAffine(P1Affine* result, P1** points, nuint count);
 
     [LibraryImport(Library, EntryPoint = "blst_p1_uncompress")]
     public static partial int P1Uncompress(P1Affine* result, byte* bytes48);
@@ -152,6 +178,11 @@ internal static unsafe partial class Blst
     public struct Scalar
     {
         public fixed byte Bytes[32];
+    }
+
+    public struct Fr
+    {
+        public fixed ulong Limbs[4];
     }
 
     public struct Fp

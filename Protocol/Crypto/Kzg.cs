@@ -5,7 +5,7 @@ using Cloud.Protocol.Primitives;
 
 namespace Cloud.Protocol.Crypto;
 
-/// <summary>KZG commitments of blobs through c-kzg-4844: EIP-4844, and the cells of EIP-7594. Thread-safe; no call allocates managed memory.</summary>
+/// <summary>KZG commitments of blobs through c-kzg-4844 and, with tables, <see cref="BlobProver"/>: EIP-4844, and the cells of EIP-7594. Thread-safe; no call allocates managed memory.</summary>
 /// <remarks>The first call loads the library and the trusted set-up and throws <see cref="NativeLibraryMissingException"/> where that fails.</remarks>
 public static unsafe partial class Kzg
 {
@@ -36,14 +36,10 @@ public static unsafe partial class Kzg
     /// <summary>First byte of a versioned hash of a commitment (EIP-4844).</summary>
     public const byte VersionedHashVersion = 1;
 
-    // Tables of this level take 96 MiB and 1 to 2 s, and make cell proofs 1.7 times faster: 238 ms of processor time for a blob where they take 409 without.
-    private const int ProvingPrecompute = 8;
-
     private static readonly Lock Gate = new();
-    private static readonly Lock TablesGate = new();
-    private static readonly Lazy<ShortBlobProver> ShortBlobs = new(static () => new ShortBlobProver(Settings));
+    private static readonly Lazy<BlobProver> Tables = new(static () => new BlobProver(TrustedSetup.Read(SetupPath), Settings));
+    private static readonly Lazy<ShortBlobProver> ShortBlobs = new(static () => new ShortBlobProver(Tables.Value));
     private static nint s_settings;
-    private static bool s_hasTables;
 
     private enum NativeResult
     {
@@ -59,6 +55,8 @@ public static unsafe partial class Kzg
         0x73, 0xED, 0xA7, 0x53, 0x29, 0x9D, 0x7D, 0x48, 0x33, 0x39, 0xD8, 0x08, 0x09, 0xA1, 0xD8, 0x05,
         0x53, 0xBD, 0xA4, 0x02, 0xFF, 0xFE, 0x5B, 0xFE, 0xFF, 0xFF, 0xFF, 0xFF, 0x00, 0x00, 0x00, 0x01,
     ];
+
+    internal static string SetupPath => NativeLibraries.TrustedSetupFile.Find(NativeLibraryFile.Folders());
 
     // Written once, after the settings are complete; afterwards only read.
     private static nint Settings
@@ -77,24 +75,11 @@ public static unsafe partial class Kzg
     /// <exception cref="NativeLibraryMissingException">The library or the trusted set-up is missing or damaged.</exception>
     public static void EnsureLoaded() => _ = Settings;
 
-    /// <summary>Makes the tables that cell proofs are faster with, where there are none yet: for a process that proves many blobs. Others go on meanwhile with what there is.</summary>
+    /// <summary>Makes the tables that commitments and cell proofs are faster with, where there are none yet: for a process that proves many blobs. Others go on meanwhile with what there is.</summary>
     /// <exception cref="NativeLibraryMissingException">The library or the trusted set-up is missing or damaged.</exception>
-    public static void EnsureTables()
-    {
-        lock (TablesGate)
-        {
-            if (!s_hasTables)
-            {
-                EnsureLoaded();
+    public static void EnsureTables() => _ = Tables.Value;
 
-                // The settings without tables stay, 7 MiB: another thread may be using them.
-                Volatile.Write(ref s_settings, Load(NativeLibraries.TrustedSetupFile.Find(NativeLibraryFile.Folders()), ProvingPrecompute));
-                s_hasTables = true;
-            }
-        }
-    }
-
-    /// <summary>Makes the table that cell proofs of nearly empty blobs are faster with, which takes as long as proving 24 blobs: for a process with many quiet rollups.</summary>
+    /// <summary>Makes the table that cell proofs of nearly empty blobs are faster with, which takes as long as proving 40 blobs: for a process with many quiet rollups.</summary>
     /// <exception cref="NativeLibraryMissingException">The library or the trusted set-up is missing or damaged.</exception>
     public static void EnsureShortBlobTable() => _ = ShortBlobs.Value;
 
@@ -107,6 +92,12 @@ public static unsafe partial class Kzg
         if (blob.Length != BlobLength || commitment.Length != CommitmentLength)
         {
             return KzgFault.Length;
+        }
+
+        if (Tables.IsValueCreated && AreFieldElements(blob))
+        {
+            Tables.Value.Commit(blob, commitment);
+            return KzgFault.None;
         }
 
         nint settings = Settings;
@@ -250,7 +241,12 @@ public static unsafe partial class Kzg
             return KzgFault.Length;
         }
 
-        bool isProven = ShortBlobs.IsValueCreated && ShortBlobs.Value.TryProve(blob, proofs);
+        bool isProven = Tables.IsValueCreated && AreFieldElements(blob);
+        if (isProven && !(ShortBlobs.IsValueCreated && ShortBlobs.Value.TryProve(blob, proofs)))
+        {
+            Tables.Value.ProveCells(blob, proofs);
+        }
+
         return ProveCells(blob, cells, isProven ? default : proofs, Settings);
     }
 
@@ -427,7 +423,7 @@ public static unsafe partial class Kzg
             if (s_settings == 0)
             {
                 NativeLibraries.Register();
-                Volatile.Write(ref s_settings, Load(NativeLibraries.TrustedSetupFile.Find(NativeLibraryFile.Folders()), precompute: 0));
+                Volatile.Write(ref s_settings, Load(SetupPath, precompute: 0));
             }
 
             return s_settings;

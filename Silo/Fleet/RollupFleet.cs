@@ -19,7 +19,7 @@ public sealed class RollupFleet : IAsyncDisposable
     /// <summary>Folder beside the rollups for those that were removed.</summary>
     public const string RemovedFolder = ".removed";
 
-    /// <summary>From so many rollups on, tables of 96 MiB for the proofs of blobs are worth their memory.</summary>
+    /// <summary>From so many rollups on, tables of 50 MiB for the proofs of blobs are worth their memory.</summary>
     private const int ManyRollups = 8;
 
     /// <summary>Each rollup looks at L1 at least four times in an L1 slot, several times over: they are told the same for so long.</summary>
@@ -207,7 +207,6 @@ public sealed class RollupFleet : IAsyncDisposable
                 // Each checkpoint of each rollup is a blob to prove, which is most of what a quiet one costs.
                 _ = BackgroundWork.RunAsync(static () =>
                 {
-                    Kzg.EnsureTables();
                     Kzg.EnsureShortBlobTable();
                     return true;
                 });

@@ -88,13 +88,19 @@ public sealed class CryptoSubject : ISubject
         byte[] cellCommitments = [.. indices.SelectMany(_ => commitment)];
         bench.Rate("kzg verify 128 cells", "blobs/s", () => Require(Kzg.VerifyCells(cellCommitments, indices, cells, cellProofs)));
 
+        // The largest tables of the library that are worth their memory: 96 MiB.
+        nint precomputed = Kzg.Load(Kzg.SetupPath, precompute: 8);
+        bench.Rate("kzg 128 cells with proofs, c-kzg's tables", "blobs/s", () => Require(Kzg.ProveCells(blob, cells, cellProofs, precomputed)));
+        Kzg.Free(precomputed);
+        Kzg.EnsureTables();
+        bench.Rate("kzg 128 cells with proofs, our tables", "blobs/s", () => Require(Kzg.ProveCells(blob, cells, cellProofs)));
+        bench.Rate("kzg commit to blob, our tables", "1/s", () => Require(Kzg.CommitToBlob(blob, output)));
+
         // The checkpoint of one transfer with a committee of four.
         byte[] nearlyEmpty = new byte[Kzg.BlobLength];
-        blob.AsSpan(0, 12 * Kzg.FieldElementLength).CopyTo(nearlyEmpty);
-        Kzg.EnsureTables();
-        bench.Rate("kzg cell proofs of 12 elements, tables", "blobs/s", () => Require(Kzg.ProveCells(nearlyEmpty, cells, cellProofs)));
+        blob.AsSpan(0, 28 * Kzg.FieldElementLength).CopyTo(nearlyEmpty);
         Kzg.EnsureShortBlobTable();
-        bench.Rate("kzg cell proofs of 12 elements, as a short blob", "blobs/s", () => Require(Kzg.ProveCells(nearlyEmpty, cells, cellProofs)));
+        bench.Rate("kzg cell proofs of 28 elements, as a short blob", "blobs/s", () => Require(Kzg.ProveCells(nearlyEmpty, cells, cellProofs)));
     }
 
     private static void MeasureBls12381(BenchRun bench)

@@ -34,10 +34,11 @@ public sealed class KzgTests : IDisposable
     [Theory]
     [InlineData(0)]
     [InlineData(1)]
-    [InlineData(12)]
+    [InlineData(28)]
     [InlineData(ShortBlobProver.MaxElements)]
     [InlineData(ShortBlobProver.MaxElements + 1)]
-    public void A_short_blob_has_the_proofs_that_the_library_recovers_from_its_cells(int elements)
+    [InlineData(Kzg.FieldElementsPerBlob)]
+    public void Tables_give_the_proofs_that_the_library_recovers_from_the_cells_and_the_commitment_that_they_belong_to(int elements)
     {
         Kzg.EnsureShortBlobTable();
         byte[] blob = new Committed(elements).Blob;
@@ -57,7 +58,11 @@ public sealed class KzgTests : IDisposable
         Assert.Equal(KzgFault.None, Kzg.RecoverCells(firstHalf, blob, recoveredCells, recoveredProofs));
         Assert.Equal(recoveredProofs, proofs);
         Assert.Equal(recoveredCells, cells);
+        byte[] commitment = new byte[Kzg.CommitmentLength];
+        Assert.Equal(KzgFault.None, Kzg.CommitToBlob(blob, commitment));
+        Assert.Equal(KzgFault.None, Kzg.VerifyCells(commitment, [0], cells.AsSpan(0, Kzg.CellLength), recoveredProofs.AsSpan(0, Kzg.ProofLength)));
         Kzg.FieldModulus.CopyTo(blob);
+        Assert.Equal(KzgFault.FieldElementOutOfRange, Kzg.CommitToBlob(blob, commitment));
         Assert.Equal(KzgFault.FieldElementOutOfRange, Kzg.ProveCells(blob, cells, proofs));
     }
 
