@@ -6,6 +6,9 @@ namespace Cloud.Settlement.Transactions;
 /// <summary>Computes commitments and cell proofs of blobs.</summary>
 public static class BlobSidecarBuilder
 {
+    // For the whole process: the checkpoints of its rollups are due at the same blocks of L1.
+    private static readonly SemaphoreSlim Processors = new(BackgroundWork.Share);
+
     /// <summary>Commits to blobs, proves their cells and verifies both, several blobs at a time.</summary>
     /// <param name="blobs">1 to 6 blobs.</param>
     /// <param name="parallelism">How many blobs at a time.</param>
@@ -29,8 +32,21 @@ public static class BlobSidecarBuilder
         RequireCount(blobs);
         ProvenBlob[] proven = new ProvenBlob[blobs.Count];
         await Parallel.ForAsync(0, blobs.Count, new ParallelOptions { MaxDegreeOfParallelism = BackgroundWork.Share, CancellationToken = cancellationToken }, async (i, token) =>
-            proven[i] = await BackgroundWork.RunAsync(() => KnownBlobs.Prove(blobs[i]), token).ConfigureAwait(false)).ConfigureAwait(false);
+            proven[i] = await ProveAsync(blobs[i], token).ConfigureAwait(false)).ConfigureAwait(false);
         return Assemble(blobs, proven);
+    }
+
+    private static async Task<ProvenBlob> ProveAsync(Bytes blob, CancellationToken cancellationToken)
+    {
+        await Processors.WaitAsync(cancellationToken).ConfigureAwait(false);
+        try
+        {
+            return await BackgroundWork.RunAsync(() => KnownBlobs.Prove(blob), cancellationToken).ConfigureAwait(false);
+        }
+        finally
+        {
+            Processors.Release();
+        }
     }
 
     private static void RequireCount(IReadOnlyList<Bytes> blobs)
