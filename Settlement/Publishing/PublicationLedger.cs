@@ -14,6 +14,11 @@ public sealed record PublicationLedger(
     /// <summary>Ended publications that are kept.</summary>
     public const int MaxHistory = 512;
 
+    /// <summary>Whether all that is queued or sent is in a block, and only waits for its depth.</summary>
+    internal bool IsAllIncluded =>
+        Lanes.All(static lane => lane.Items.All(static item => item.Inclusion is not null))
+        && Queue.All(queued => Lanes.Any(lane => lane.Items.Any(item => item.Job.Checkpoint == queued.Job.Checkpoint)));
+
     /// <summary>A ledger that remembers nothing.</summary>
     public static PublicationLedger Empty { get; } = new(0, [], [], []);
 

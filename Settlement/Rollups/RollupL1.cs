@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using System.Runtime.CompilerServices;
 using Cloud.Protocol.Messages;
+using Cloud.Protocol.Primitives;
 using Cloud.Settlement.BlobStores;
 using Cloud.Settlement.Contracts;
 using Cloud.Settlement.Following;
@@ -286,6 +287,7 @@ public sealed class RollupL1 : IL1, IDisposable
     /// <summary>Does what is due after each look at L1, and at once where something was queued.</summary>
     private async Task PublishAsync(Publisher publisher, CancellationToken cancellationToken)
     {
+        Hash256? looked = null;
         try
         {
             while (true)
@@ -295,9 +297,11 @@ public sealed class RollupL1 : IL1, IDisposable
                 {
                     publisher.Queue.Forget();
                 }
-                else if (_view is { } view)
+                else if (_view is { } view && (view.Head.Hash != looked || await HasWorkAsync(publisher, cancellationToken).ConfigureAwait(false)))
                 {
-                    Tell(await publisher.TickAsync(view, cancellationToken).ConfigureAwait(false));
+                    PublisherTick tick = await publisher.TickAsync(view, cancellationToken).ConfigureAwait(false);
+                    looked = tick is { Failure: null, IsConflict: false } ? view.Head.Hash : null;
+                    Tell(tick);
                 }
             }
         }
@@ -305,6 +309,10 @@ public sealed class RollupL1 : IL1, IDisposable
         {
         }
     }
+
+    /// <summary>Whether something is not in a block yet. All else, balances and depths, changes with L1's head only.</summary>
+    private static async ValueTask<bool> HasWorkAsync(Publisher publisher, CancellationToken cancellationToken) =>
+        !(await publisher.Queue.ReadAsync(cancellationToken).ConfigureAwait(false)).IsAllIncluded;
 
     private void Tell(PublisherTick tick)
     {

@@ -21,6 +21,7 @@ public sealed class RollupWatcher
     private L1HeadTracker? _tracker;
     private RollupState _base;
     private L1BlockRef? _baseBlock;
+    private L1BlockRef? _finalityAskedAt;
     private ulong _next;
     private int _doubts;
     private bool _isContradicted;
@@ -327,11 +328,19 @@ public sealed class RollupWatcher
 
     private async Task<L1Failure?> FinalizeAsync(L1HeadTracker tracker, List<WatchStep> steps, CancellationToken cancellationToken)
     {
+        // Blocks become final with a new head, and providers are paid by the request.
+        if (_finalityAskedAt == Position)
+        {
+            return null;
+        }
+
         L1Result<L1Block?> final = await _client.GetBlockAsync(BlockTag.Finalized, cancellationToken).ConfigureAwait(false);
         if (!final.TryGet(out L1Block? block, out L1Failure? failure))
         {
             return failure;
         }
+
+        _finalityAskedAt = Position;
 
         // A node that was started lately has none; one above what was read is told next time.
         if (block is null || block.Number <= (Finalized?.Number ?? 0) || block.Number > Position!.Value.Number || (tracker.At(block.Number) is { } known && known.Hash != block.Hash))
@@ -394,6 +403,7 @@ public sealed class RollupWatcher
         _tracker = null;
         _base = RollupState.Genesis(_options.GenesisHash);
         _baseBlock = null;
+        _finalityAskedAt = null;
         _next = _options.DeploymentBlock;
     }
 }

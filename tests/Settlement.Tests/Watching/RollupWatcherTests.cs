@@ -35,6 +35,24 @@ public sealed class RollupWatcherTests(Anvil anvil)
     }
 
     [Fact]
+    public async Task A_look_at_an_L1_that_has_not_grown_is_one_request()
+    {
+        (_, WatcherOptions options) = await StartAsync();
+        using HttpJsonRpc rpc = new(anvil.Address, TimeSpan.FromMinutes(1), 64 << 20, TimeProvider.System);
+        LyingRpc counted = new(rpc);
+        RollupWatcher watcher = new(new L1Client(counted), options);
+        await CatchUpAsync(watcher);
+        List<string> asked = [];
+        counted.Lie = (method, _) =>
+        {
+            asked.Add(method);
+            return null;
+        };
+        (await watcher.PollAsync(Cancel)).Require();
+        Assert.Equal(["eth_getBlockByNumber"], asked);
+    }
+
+    [Fact]
     public async Task Epochs_that_went_by_without_a_committee_are_told_from_those_whose_committee_is_to_come()
     {
         (TestRollup rollup, WatcherOptions options) = await StartAsync();
