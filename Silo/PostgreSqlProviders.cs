@@ -1,4 +1,5 @@
 using Microsoft.Extensions.Options;
+using Npgsql;
 using Orleans.Configuration;
 using Orleans.Storage;
 
@@ -22,6 +23,9 @@ internal static class PostgreSqlProviders
         return silo.AddClusterState().AddAdoNetGrainStorageAsDefault(storage => Set(storage, options));
     }
 
+    /// <summary>Each signature is a write: its statement is planned once for a connection, which keeps nothing else that would have to be reset. What the operator has set stays.</summary>
+    internal static string WithPreparedStatements(string connection) => $"Max Auto Prepare=16;No Reset On Close=true;{new NpgsqlConnectionStringBuilder(connection)}";
+
     private static void Set(OptionsBuilder<AdoNetGrainStorageOptions> storage, SiloOptions options) => storage.Configure<Orleans.Serialization.Serializer>((its, serializer) =>
-        (its.Invariant, its.ConnectionString, its.GrainStorageSerializer, its.DeleteStateOnClear) = (Invariant, options.StorageConnection, new OrleansGrainStorageSerializer(serializer), true));
+        (its.Invariant, its.ConnectionString, its.GrainStorageSerializer, its.DeleteStateOnClear) = (Invariant, WithPreparedStatements(options.StorageConnection), new OrleansGrainStorageSerializer(serializer), true));
 }

@@ -5,6 +5,7 @@ using Cloud.Silo;
 using Cloud.Silo.Clustering;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
+using Npgsql;
 using Orleans.Storage;
 
 namespace Cloud.Host.Tests.Clustering;
@@ -50,6 +51,16 @@ public sealed class ClusterTablesTests
         Assert.False(await TryWriteAsync(storages[0], Grain, state));
         await two.StopAsync(token);
         await one.StopAsync(token);
+    }
+
+    [Theory]
+    [InlineData("Host=db;Password='a;b'", 16)]
+    [InlineData("Host=db;Password='a;b';Max Auto Prepare=0", 0)]
+    [InlineData("maxautoprepare=0;Host=db;Password='a;b';", 0)]
+    public void Statements_are_prepared_unless_the_operator_says_otherwise(string connection, int prepared)
+    {
+        NpgsqlConnectionStringBuilder used = new(PostgreSqlProviders.WithPreparedStatements(connection));
+        Assert.Equal((prepared, "db", "a;b"), (used.MaxAutoPrepare, used.Host, used.Password));
     }
 
     private static SiloOptions OptionsOf(PostgreSqlServer server) => new()
