@@ -22,5 +22,7 @@ const gateway = process.env['GATEWAY'] ?? 'http://127.0.0.1:8080';
 export default defineConfig(({ mode }) => ({
   plugins: mode === 'scenario' ? [scenario()] : [],
   server: { host: '127.0.0.1', proxy: mode === 'scenario' ? {} : { '/api': gateway, '/rpc': { target: gateway, ws: true }, '/health': gateway } },
+  // The gateway puts a rollup's path before the page's addresses only.
+  experimental: { renderBuiltUrl: (_, { hostType }) => ({ relative: hostType !== 'html' }) },
   build: { target: 'es2022', assetsInlineLimit: 0, modulePreload: { polyfill: false } },
 }));

@@ -1,3 +1,5 @@
+using System.Text;
+using System.Text.RegularExpressions;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.StaticFiles;
@@ -6,10 +8,11 @@ using Microsoft.Extensions.FileProviders;
 namespace Cloud.Gateway.Status;
 
 /// <summary>Serves the dashboard: its files, and its page for every path of its own where a browser asks.</summary>
-internal static class DashboardFiles
+internal static partial class DashboardFiles
 {
     private const string ContentPolicy = "default-src 'self'; style-src 'self'; img-src 'self' data:; connect-src 'self'; frame-ancestors 'none'; base-uri 'none'; form-action 'none'";
     private const string Forever = "public, max-age=31536000, immutable";
+    private const string PrefixHeader = "X-Forwarded-Prefix";
     private const string Probes = "/health/";
     private static readonly string[] Ours = ["/api", "/metrics", "/rpc", "/ws", "/flashblocks", "/operator"];
 
@@ -53,15 +56,29 @@ internal static class DashboardFiles
 
             HttpResponse response = context.Response;
             response.ContentType = isPage ? "text/html; charset=utf-8" : types.TryGetContentType(path, out string? type) ? type : "application/octet-stream";
-            response.ContentLength = file.Length;
+            byte[]? page = isPage ? await ReadPageAsync(file, context).ConfigureAwait(false) : null;
+            response.ContentLength = page?.Length ?? file.Length;
             response.Headers.CacheControl = path.StartsWith("/assets/", StringComparison.Ordinal) ? Forever : "no-cache";
             response.Headers.ContentSecurityPolicy = ContentPolicy;
             response.Headers.XContentTypeOptions = "nosniff";
             response.Headers["Referrer-Policy"] = "no-referrer";
             if (!HttpMethods.IsHead(context.Request.Method))
             {
-                await response.SendFileAsync(file, context.RequestAborted).ConfigureAwait(false);
+                await (page is null ? response.SendFileAsync(file, context.RequestAborted) : response.Body.WriteAsync(page, context.RequestAborted).AsTask()).ConfigureAwait(false);
             }
         });
     }
+
+    /// <summary>The page, with its files under the path at which a proxy serves this gateway. Its script finds the path in its own address.</summary>
+    private static async Task<byte[]> ReadPageAsync(IFileInfo file, HttpContext context)
+    {
+        context.Response.Headers.Append("Vary", PrefixHeader);
+        string prefix = context.Request.Headers[PrefixHeader].ToString();
+        string page = await File.ReadAllTextAsync(file.PhysicalPath!, context.RequestAborted).ConfigureAwait(false);
+        return Encoding.UTF8.GetBytes(PlainPath().IsMatch(prefix) ? page.Replace("=\"/", $"=\"{prefix}/", StringComparison.Ordinal) : page);
+    }
+
+    // Anybody can send the header: it may name neither markup nor another host.
+    [GeneratedRegex(@"^(/[A-Za-z0-9_-]+)+\z")]
+    private static partial Regex PlainPath();
 }

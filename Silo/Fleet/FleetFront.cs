@@ -162,14 +162,6 @@ internal sealed class FleetFront : IAsyncDisposable
 
         context.Request.PathBase = context.Request.PathBase.Add($"/{first}");
         context.Request.Path = end < 0 ? "/" : path[end..];
-        if (context.Request.Path == "/" && HttpMethods.IsGet(context.Request.Method) && context.Request.Headers.Accept.ToString().Contains("text/html", StringComparison.OrdinalIgnoreCase))
-        {
-            // The dashboard's pages have paths of their own, so that it lives under a host name.
-            string parent = IPAddress.TryParse(host.Trim('[', ']'), out IPAddress? address) && IPAddress.IsLoopback(address) ? "localhost" : host;
-            context.Response.Redirect($"{context.Request.Scheme}://{first}.{parent}{(context.Request.Host.Port is { } port ? $":{port}" : "")}/");
-            return Task.CompletedTask;
-        }
-
         return ForwardAsync(context, rollup);
     }
 

@@ -3,10 +3,11 @@ using Yarp.ReverseProxy.Forwarder;
 
 namespace Cloud.Silo.Fleet;
 
-/// <summary>Tells a rollup's gateway who asks.</summary>
+/// <summary>Tells a rollup's gateway who asks, and under which path.</summary>
 internal sealed class FrontHeaders : HttpTransformer
 {
     private const string ForwardedFor = "X-Forwarded-For";
+    private const string ForwardedPrefix = "X-Forwarded-Prefix";
 
     internal static FrontHeaders Instance { get; } = new();
 
@@ -17,5 +18,7 @@ internal sealed class FrontHeaders : HttpTransformer
         string client = httpContext.Connection.RemoteIpAddress?.ToString() ?? "";
         proxyRequest.Headers.Remove(ForwardedFor);
         proxyRequest.Headers.TryAddWithoutValidation(ForwardedFor, before.Length > 0 ? $"{before}, {client}" : client);
+        proxyRequest.Headers.Remove(ForwardedPrefix);
+        proxyRequest.Headers.TryAddWithoutValidation(ForwardedPrefix, $"{httpContext.Request.Headers[ForwardedPrefix]}{httpContext.Request.PathBase}");
     }
 }

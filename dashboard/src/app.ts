@@ -13,6 +13,7 @@ import { transactionPage } from './pages/transaction.js';
 import { validatorsPage } from './pages/validators.js';
 import { parseRoute, type Route } from './router.js';
 import { apply, fromOverview, type Model } from './state/model.js';
+import { rooted, unrooted } from './root.js';
 
 const drawEveryMs = 100;
 const retryMs = 3000;
@@ -144,7 +145,7 @@ export class App {
     }
     this.#page?.dispose?.();
     const before = this.#page?.transaction;
-    this.#page = this.#pageOf(parseRoute(location.pathname, location.search));
+    this.#page = this.#pageOf(parseRoute(unrooted(location.pathname), location.search));
     this.#menu = false;
     document.title = `${this.#page.title} · Preconf Cloud`;
     if (this.#page.transaction !== before) {
@@ -155,9 +156,9 @@ export class App {
 
   #go(path: string, replace = false): void {
     if (replace) {
-      history.replaceState(null, '', path);
+      history.replaceState(null, '', rooted(path));
     } else {
-      history.pushState(null, '', path);
+      history.pushState(null, '', rooted(path));
     }
     this.#open();
     scrollTo(0, 0);
@@ -211,11 +212,11 @@ export class App {
   #draw(): void {
     this.#scheduled = false;
     this.#drawn = performance.now();
-    const path = location.pathname;
+    const path = unrooted(location.pathname);
     const model = this.#model;
     const alarms = model === null ? 0 : model.health.checks.filter((check) => check.status !== 'ok').length;
     render(html`<a class="skip" href="#main">Skip to content</a>
-      <header class="top"><a class="brand" href="/"><svg viewBox="0 0 32 32" aria-hidden="true"><g><rect x="4" y="19" width="5" height="8" rx="1" opacity=".4"></rect><rect x="11" y="14" width="5" height="13" rx="1" opacity=".6"></rect><rect x="18" y="9" width="5" height="18" rx="1" opacity=".8"></rect><rect x="25" y="5" width="4" height="22" rx="1"></rect></g></svg><span>Preconf Cloud</span></a>
+      <header class="top"><a class="brand" href=${rooted('/')}><svg viewBox="0 0 32 32" aria-hidden="true"><g><rect x="4" y="19" width="5" height="8" rx="1" opacity=".4"></rect><rect x="11" y="14" width="5" height="13" rx="1" opacity=".6"></rect><rect x="18" y="9" width="5" height="18" rx="1" opacity=".8"></rect><rect x="25" y="5" width="4" height="22" rx="1"></rect></g></svg><span>Preconf Cloud</span></a>
         <span class="network">${model === null ? '' : html`${model.network.name} <span class="num">${model.network.chainId}</span>`}</span>
         <form class="search" role="search" @submit=${(event: SubmitEvent) => this.#search(event)}><label class="sr" for="q">Search by hash, height, slot or address</label><input id="q" name="q" type="search" placeholder="Hash, block, slot or address" autocomplete="off" spellcheck="false" aria-keyshortcuts="/" /><kbd aria-hidden="true">/</kbd></form>
         ${this.#signal()}
@@ -224,7 +225,7 @@ export class App {
       <nav id="nav" class=${`side ${this.#menu ? 'open' : ''}`} aria-label="Main"><ul>${navigation.map(([href, name]) => {
         const isCurrent = href === '/' ? path === '/' : path.startsWith(href);
         const mark = href === '/health' && alarms > 0 ? html`<span class="dot warn" title=${`${alarms} checks failed`}></span>` : nothing;
-        return html`<li><a href=${href} aria-current=${isCurrent ? 'page' : nothing}>${name}${mark}</a></li>`;
+        return html`<li><a href=${rooted(href)} aria-current=${isCurrent ? 'page' : nothing}>${name}${mark}</a></li>`;
       })}</ul></nav>
       <main id="main" tabindex="-1">${this.#banner()}${model === null ? html`<p class="empty" aria-busy="true">${this.#failure === null ? 'Reading the state of the rollup…' : 'Nothing to show yet.'}</p>` : this.#page?.view() ?? nothing}</main>`, this.root);
     this.#measure();
@@ -297,9 +298,9 @@ export class App {
       return;
     }
     const href = link.getAttribute('href') ?? '';
-    if (href.startsWith('/') && !href.startsWith('//') && !href.startsWith('/api/')) {
+    if (href.startsWith('/') && !href.startsWith('//') && !href.startsWith(rooted('/api/'))) {
       event.preventDefault();
-      this.#go(href);
+      this.#go(unrooted(href));
     }
   }
 

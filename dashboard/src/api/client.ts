@@ -1,11 +1,12 @@
 import createClient from 'openapi-fetch';
 import type { paths } from './schema.js';
 import type { Problem } from './types.js';
+import { rooted } from '../root.js';
 
 const timeoutMs = 10_000;
 
 /** The status API as its OpenAPI document has it: paths, parameters and answers are what was generated from it. */
-export const api = createClient<paths>({ headers: { accept: 'application/json' } });
+export const api = createClient<paths>({ baseUrl: rooted(''), headers: { accept: 'application/json' } });
 
 /** A refusal of the gateway, or no answer at all (status 0). */
 export class ApiError extends Error {

@@ -1,4 +1,5 @@
 import { read, type Outcome } from './client.js';
+import { rooted } from '../root.js';
 
 /** How far a validator is on L1. */
 export interface HostedValidator {
@@ -52,7 +53,7 @@ export class Operator {
   };
 
   async #ask<T>(path: string, signal?: AbortSignal, init: RequestInit = {}): Promise<Outcome<T>> {
-    const response = await fetch(`/operator/v1/${path}`, { ...init, headers: { authorization: `Bearer ${this.key}`, 'content-type': 'application/json' }, signal: signal ?? null });
+    const response = await fetch(rooted(`/operator/v1/${path}`), { ...init, headers: { authorization: `Bearer ${this.key}`, 'content-type': 'application/json' }, signal: signal ?? null });
     const answer = (await response.json()) as unknown;
     return response.ok ? { data: answer as T, response } : { error: answer, response };
   }

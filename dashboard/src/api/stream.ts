@@ -1,4 +1,5 @@
 import { liveEvents, type EventName, type StreamEvent } from './types.js';
+import { rooted } from '../root.js';
 
 /** What the stream is doing. `silent`: open, but nothing is heard. */
 export type StreamState = 'connecting' | 'live' | 'silent' | 'lost';
@@ -89,7 +90,7 @@ export class EventStream {
     if (this.#last !== null) {
       query.set('after', this.#last);
     }
-    const url = `/api/v1/events?${query.toString()}`;
+    const url = rooted(`/api/v1/events?${query.toString()}`);
     const source = this.#options.open?.(url) ?? new EventSource(url);
     this.#source = source;
     this.#heardAt = this.#now();

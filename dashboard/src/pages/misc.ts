@@ -5,6 +5,7 @@ import { ago, bytes, compact, count, dayTime, duration, ether, percent, plural, 
 import { pathOf } from '../router.js';
 import { addressLink, badge, blockLink, facts, hex, panel, reasonText, resultOf, right, slotLink, table, txLink, type View } from '../view/parts.js';
 import { Paged, Resource, type Context, type Page } from './page.js';
+import { rooted } from '../root.js';
 
 export function incidentsPage(context: Context): Page {
   const reorgs = new Paged((query, signal) => api.GET('/api/v1/reorgs', { params: { query }, signal }), context.refresh);
@@ -111,10 +112,10 @@ export function searchPage(context: Context, query: string, go: (path: string, r
   }
   return {
     title: 'Search',
-    view: () => html`<h1>Search</h1>${query === '' ? html`<p class="empty">Give a transaction, block or checkpoint hash, a height, a slot, slot/chunk, or an address.</p>` : error !== null ? html`<p class="empty" role="alert">${error}</p>` : matches === null ? html`<p class="empty" aria-busy="true">Looking for ${query}…</p>` : matches.length === 0 ? html`<div class="refusal" role="alert"><p>Nothing here is called <code>${query}</code>.</p><p>A transaction that was just sent through another gateway may take a moment to come.</p></div>` : html`<p class="lead">${plural(matches.length, 'match').replace('matchs', 'matches')} for <code>${query}</code></p><ul class="matches">${matches.map((match) => html`<li><a href=${pathOf(match.kind, match.key)}><span class="quiet">${words(match.kind)}</span> ${match.label}</a></li>`)}</ul>`}`,
+    view: () => html`<h1>Search</h1>${query === '' ? html`<p class="empty">Give a transaction, block or checkpoint hash, a height, a slot, slot/chunk, or an address.</p>` : error !== null ? html`<p class="empty" role="alert">${error}</p>` : matches === null ? html`<p class="empty" aria-busy="true">Looking for ${query}…</p>` : matches.length === 0 ? html`<div class="refusal" role="alert"><p>Nothing here is called <code>${query}</code>.</p><p>A transaction that was just sent through another gateway may take a moment to come.</p></div>` : html`<p class="lead">${plural(matches.length, 'match').replace('matchs', 'matches')} for <code>${query}</code></p><ul class="matches">${matches.map((match) => html`<li><a href=${rooted(pathOf(match.kind, match.key))}><span class="quiet">${words(match.kind)}</span> ${match.label}</a></li>`)}</ul>`}`,
   };
 }
 
 export function missingPage(path: string): Page {
-  return { title: 'Not found', view: () => html`<div class="refusal"><h1>No such page</h1><p><code>${path}</code> leads nowhere. <a href="/">Go to the live view</a>, or search above.</p></div>` };
+  return { title: 'Not found', view: () => html`<div class="refusal"><h1>No such page</h1><p><code>${path}</code> leads nowhere. <a href=${rooted('/')}>Go to the live view</a>, or search above.</p></div>` };
 }

@@ -6,6 +6,7 @@ import { css } from '../view/directives.js';
 import { addressLink, badge, blockLink, checkpointLink, panel, reasonText, resultOf, right, slotLink, table, type View } from '../view/parts.js';
 import { timeline, timelineKey } from '../view/timeline.js';
 import type { Context, Page } from './page.js';
+import { rooted } from '../root.js';
 
 const tipNames: readonly TipName[] = ['finalized', 'proven', 'checkpointed', 'locked', 'attested', 'proposed'];
 const timed: readonly Exclude<Rung, 'pending' | 'stored'>[] = ['preconfirmed', 'proposed', 'attested', 'locked', 'checkpointed', 'proven', 'finalized'];
@@ -65,10 +66,10 @@ function figures(context: Context): View {
   return html`<section class="figures" aria-label="Figures">
     <div class="figure wide"><span class="figure-name">Transactions per second</span><span class="figure-line"><span class="figure-value num">${compact(model.transactionsPerSecond)}</span><span class="figure-note">pool ${count(model.pool.pending)}, ${count(model.pool.queued)} queued</span></span>
       ${model.rates.length > 2 ? chart({ label: 'Transactions per second over the last minutes', xs: model.rates.map((_, index) => index), series: [{ label: 'tps', values: model.rates.map((rate) => rate.value), colour: '--rung-proposed', kind: 'area', format: compact }], height: 34, xFormat: String, axes: false }) : html`<span class="chart-wait"></span>`}</div>
-    <div class=${`figure ${broken > 0 ? 'has-broken' : ''}`}><span class="figure-name">Promises kept</span><span class="figure-value num">${percent(kept, 2)}</span><span class="figure-note">${broken === 0 ? `of ${compact(given)}` : html`<a href="/incidents">${count(broken)} broken</a> of ${compact(given)}`}</span></div>
+    <div class=${`figure ${broken > 0 ? 'has-broken' : ''}`}><span class="figure-name">Promises kept</span><span class="figure-value num">${percent(kept, 2)}</span><span class="figure-note">${broken === 0 ? `of ${compact(given)}` : html`<a href=${rooted('/incidents')}>${count(broken)} broken</a> of ${compact(given)}`}</span></div>
     <div class="figure"><span class="figure-name">Checkpoint age</span><span class="figure-value num">${landed?.landedAt == null ? none : duration(Math.max(0, Math.floor((context.now() - Date.parse(landed.landedAt)) / 1000) * 1000))}</span><span class="figure-note">${landed === undefined ? 'none yet' : checkpointLink(landed)}</span></div>
     <div class="figure"><span class="figure-name">L1 gas per tx</span><span class="figure-value num">${compact(perTransaction)}</span><span class="figure-note">${landed?.cost == null ? '' : ether(landed.cost.wei)}</span></div>
-    <div class=${`figure ${runway !== null && runway < 86_400_000 ? 'is-low' : ''}`}><span class="figure-name">Publisher runway</span><span class="figure-value num">${duration(runway)}</span><span class="figure-note"><a href="/publishers">${plural(model.publishers.length, 'lane')}</a></span></div>
+    <div class=${`figure ${runway !== null && runway < 86_400_000 ? 'is-low' : ''}`}><span class="figure-name">Publisher runway</span><span class="figure-value num">${duration(runway)}</span><span class="figure-note"><a href=${rooted('/publishers')}>${plural(model.publishers.length, 'lane')}</a></span></div>
   </section>`;
 }
 
@@ -88,7 +89,7 @@ function recentSlots({ model }: Context): View {
   const rows = model.slots.slice(0, 14).map((slot) => html`<tr class=${slot.reorged ? 'is-lost' : ''}>
     <th scope="row">${slotLink(slot.slot)}</th><td>${resultOf(slot.result, slot.phase)}</td>
     <td class="right num">${slot.certified}/${slot.chunks}</td><td class="right num">${count(slot.transactions)}</td><td class="right num">${duration(slot.preconfirmedMs)}</td><td class="right num">${duration(slot.attestedMs)}</td><td class="right">${checkpointLink(slot.checkpoint)}</td></tr>`);
-  return panel('Slots', table('Newest slots', ['Slot', 'State', right('Certified'), right('Transactions'), right('Preconfirm'), right('Quorum'), right('Checkpoint')], rows), { aside: html`<a href="/slots">All slots</a>` });
+  return panel('Slots', table('Newest slots', ['Slot', 'State', right('Certified'), right('Transactions'), right('Preconfirm'), right('Quorum'), right('Checkpoint')], rows), { aside: html`<a href=${rooted('/slots')}>All slots</a>` });
 }
 
 function incidents(context: Context): View {
@@ -97,6 +98,6 @@ function incidents(context: Context): View {
   const newest = model.reorgs.slice(0, 3);
   return panel('Incidents', html`${checks.length === 0 && newest.length === 0 ? html`<p class="empty">No reorg and no failed check.</p>` : html`<ul class="incident-list">
     ${checks.map((check) => html`<li><span class=${`tone-${check.status === 'degraded' ? 'warn' : 'bad'}`}>${check.name}</span> ${check.reason ?? 'failed'}</li>`)}
-    ${newest.map((reorg) => html`<li>${badge('broken', reorg.kind === 'pruned' ? 'reorg' : 'fell back')} <a href="/incidents">slot ${reorg.slot}</a>, ${plural(reorg.transactions, 'transaction')}, <time datetime=${reorg.at} title=${dayTime(reorg.at)}>${ago(context.now() - Date.parse(reorg.at))}</time><br /><span class="quiet">${reasonText(reorg.reason)}</span></li>`)}</ul>`}`, { aside: html`<a href="/incidents">All</a>` });
+    ${newest.map((reorg) => html`<li>${badge('broken', reorg.kind === 'pruned' ? 'reorg' : 'fell back')} <a href=${rooted('/incidents')}>slot ${reorg.slot}</a>, ${plural(reorg.transactions, 'transaction')}, <time datetime=${reorg.at} title=${dayTime(reorg.at)}>${ago(context.now() - Date.parse(reorg.at))}</time><br /><span class="quiet">${reasonText(reorg.reason)}</span></li>`)}</ul>`}`, { aside: html`<a href=${rooted('/incidents')}>All</a>` });
 }
 

@@ -5,6 +5,7 @@ import { bytes, compact, count, dayTime, duration, ether, percent, plural, time,
 import { chart } from '../view/chart.js';
 import { addressLink, bar, blockLink, checkpointBadge, checkpointLink, facts, hex, l1Hash, panel, right, slotLink, table, type View } from '../view/parts.js';
 import { Paged, Resource, type Context, type Page } from './page.js';
+import { rooted } from '../root.js';
 
 const fillOf = (checkpoint: Checkpoint): number | null => {
   const capacity = checkpoint.blobs.reduce((sum, blob) => sum + blob.capacity, 0);
@@ -59,7 +60,7 @@ export function checkpointPage(context: Context, key: string): Page {
 function checkpointView({ model }: Context, checkpoint: Checkpoint): View {
   const { links } = model.network;
   const most = Math.max(1, ...checkpoint.attempts.map((attempt) => Number(attempt.feeCap)));
-  return html`<div class="title"><h1>Checkpoint ${checkpoint.number === null ? `of slot ${count(checkpoint.slot)}` : `#${count(checkpoint.number)}`}</h1>${checkpointBadge(checkpoint.state)}<nav aria-label="Neighbours">${checkpoint.number === null ? nothing : html`${checkpoint.number > 1 ? html`<a href=${`/checkpoints/${checkpoint.number - 1}`}>← #${checkpoint.number - 1}</a>` : nothing} <a href=${`/checkpoints/${checkpoint.number + 1}`}>#${checkpoint.number + 1} →</a>`}</nav></div>
+  return html`<div class="title"><h1>Checkpoint ${checkpoint.number === null ? `of slot ${count(checkpoint.slot)}` : `#${count(checkpoint.number)}`}</h1>${checkpointBadge(checkpoint.state)}<nav aria-label="Neighbours">${checkpoint.number === null ? nothing : html`${checkpoint.number > 1 ? html`<a href=${rooted(`/checkpoints/${checkpoint.number - 1}`)}>← #${checkpoint.number - 1}</a>` : nothing} <a href=${rooted(`/checkpoints/${checkpoint.number + 1}`)}>#${checkpoint.number + 1} →</a>`}</nav></div>
     ${checkpoint.skipped === null ? nothing : html`<div class="notice bad">It is on L1 and no part of the chain: ${words(checkpoint.skipped).toLowerCase()}.</div>`}
     ${facts(['Slot', slotLink(checkpoint.slot)], ['Header hash', hex(checkpoint.hash)], ['Proposer', addressLink(checkpoint.proposer)], ['Blocks', html`${blockLink(checkpoint.firstBlock)} – ${blockLink(checkpoint.lastBlock.number)}`], ['Chunks', count(checkpoint.chunks)], ['Transactions', count(checkpoint.transactions)], ['L2 gas', count(checkpoint.gasUsed)], ['State root', hex(checkpoint.stateRoot)], ['Signatures', `${checkpoint.attestations}, quorum ${checkpoint.quorum}`],
       ['Proposed', time(checkpoint.proposedAt, true)], ['Attested', time(checkpoint.attestedAt, true)], ['Locked', checkpoint.lock === null ? null : html`${time(checkpoint.lock.at, true)} <span class="quiet">by ${checkpoint.lock.votes} votes${checkpoint.lock.stake === null ? nothing : html`, ${ether(checkpoint.lock.stake)} at stake`}</span>`], ['Landed', dayTime(checkpoint.landedAt)], ['L1 block', checkpoint.l1Block === null ? null : html`<span class="num">${count(checkpoint.l1Block.number)}</span> ${hex(checkpoint.l1Block.hash)}`], ['L1 transaction', l1Hash(checkpoint.l1Transaction, links.l1Transaction)], ['Depth', count(checkpoint.depth)], ['Proven', dayTime(checkpoint.provenAt)], ['Refused from', dayTime(checkpoint.expires)])}

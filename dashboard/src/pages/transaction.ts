@@ -5,6 +5,7 @@ import { count, dayTime, ether, plural, words } from '../format.js';
 import { ladder } from '../view/ladder.js';
 import { addressLink, badge, chunkLink, facts, hex, panel, reasonText, type View } from '../view/parts.js';
 import { Resource, type Context, type Page } from './page.js';
+import { rooted } from '../root.js';
 
 export function transactionPage(context: Context, hash: string): Page {
   const resource = new Resource((signal) => api.GET('/api/v1/transactions/{hash}', { params: { path: { hash } }, signal }), context.refresh);
@@ -41,7 +42,7 @@ function transactionView(context: Context, transaction: Transaction, withdrawals
     ${transaction.dropped === null ? nothing : html`<div class="notice bad" role="alert"><strong>Dropped</strong> ${dayTime(transaction.dropped.at)}. ${transaction.dropped.reason}</div>`}
     ${transaction.broken.map((promise) => html`<div class="notice bad" role="alert"><p><strong>A promise did not hold.</strong> It was ${promise.lost} and went back to ${promise.now} at ${dayTime(promise.at)}.</p><p>${reasonText(promise.reason)}</p>${promise.reason.evidence == null ? nothing : html`<p>Evidence: ${words(promise.reason.evidence.offence)} by ${addressLink(promise.reason.evidence.offender)} ${hex(promise.reason.evidence.encoded)}</p>`}${promise.reason.certificate === undefined ? nothing : html`<p>Certificate: ${hex(promise.reason.certificate)}</p>`}</div>`)}
     <div class="grid-tx">
-      ${panel('Ladder', ladder(transaction, context.model.network, context.now()), { aside: transaction.rungs.some((rung) => rung.proof !== null) ? html`<a class="button" href=${`/api/v1/transactions/${transaction.hash}/proof`} download>Download strongest proof</a>` : nothing })}
+      ${panel('Ladder', ladder(transaction, context.model.network, context.now()), { aside: transaction.rungs.some((rung) => rung.proof !== null) ? html`<a class="button" href=${rooted(`/api/v1/transactions/${transaction.hash}/proof`)} download>Download strongest proof</a>` : nothing })}
       <div class="stack">
         ${panel('Details', facts(['From', addressLink(transaction.from)], ['To', transaction.to === null ? 'creates a contract' : addressLink(transaction.to)], ['Value', ether(transaction.value)], ['Nonce', count(transaction.nonce)], ['Type', typeName(transaction.type)], ['Gas limit', count(transaction.gasLimit)],
           position === null ? null : ['Position', html`chunk ${chunkLink(position.slot, position.chunk)}${position.flashblock === null ? nothing : html`, flashblock <span class="num">${position.flashblock}</span>`}${position.index === null ? nothing : html`, index <span class="num">${position.index}</span>`}`]))}

@@ -2,6 +2,7 @@ import { html, nothing } from 'lit-html';
 import type { Committee } from '../api/types.js';
 import { short } from '../format.js';
 import type { View } from './parts.js';
+import { rooted } from '../root.js';
 
 const meaning: Record<string, string> = { s: 'sent', l: 'late', m: 'missed', o: 'signed another payload', c: 'signed two payloads', '.': 'not known yet', '-': 'not in the committee' };
 
@@ -30,7 +31,7 @@ export function heatmap(committee: Committee, selected: { member: number; slot: 
     <thead><tr><td></td>${committee.slots.map((slot, index) => html`<th scope="col">${slot.slot % 8 === 0 || index === 0 ? html`<span>${slot.slot}</span>` : html`<span class="sr">Slot ${slot.slot}</span>`}</th>`)}</tr></thead>
     <tbody>${members.map((member) => {
       const info = committee.members[member];
-      return html`<tr><th scope="row"><a class="mono" href=${`/address/${info?.address ?? ''}`} tabindex="-1">${String(member).padStart(2, '0')} <span class="heat-address">${short(info?.address, 4, 0)}</span></a></th>
+      return html`<tr><th scope="row"><a class="mono" href=${rooted(`/address/${info?.address ?? ''}`)} tabindex="-1">${String(member).padStart(2, '0')} <span class="heat-address">${short(info?.address, 4, 0)}</span></a></th>
         ${committee.slots.map((slot, index) => {
           const letter = slot.attendance[member] ?? '-';
           const isProposer = slot.proposer === member;
@@ -48,5 +49,5 @@ function readout(committee: Committee, { member, slot }: { member: number; slot:
   const letter = column?.attendance[member] ?? '-';
   return column === undefined
     ? nothing
-    : html`Validator <span class="num">${member}</span>, slot <a class="num" href=${`/slots/${column.slot}`}>${column.slot}</a>: <strong>${meaning[letter] ?? letter}</strong>${column.proposer === member ? `, proposer${column.result === null ? '' : ` (${column.result.replaceAll('-', ' ')})`}` : ''}`;
+    : html`Validator <span class="num">${member}</span>, slot <a class="num" href=${rooted(`/slots/${column.slot}`)}>${column.slot}</a>: <strong>${meaning[letter] ?? letter}</strong>${column.proposer === member ? `, proposer${column.result === null ? '' : ` (${column.result.replaceAll('-', ' ')})`}` : ''}`;
 }

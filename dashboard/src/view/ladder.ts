@@ -3,6 +3,7 @@ import { rungs as allRungs, type Network, type Rung, type RungInfo, type Transac
 import { count, duration, ether, percent, time } from '../format.js';
 import { css } from './directives.js';
 import { addressLink, blockLink, chunkLink, hex, l1Hash, slotLink, type View } from './parts.js';
+import { rooted } from '../root.js';
 
 /** What each rung promises, and what could still take it back. */
 const meaning: Record<Rung, { holds: string; risk: string }> = {
@@ -77,7 +78,7 @@ function detail({ detail: d, rung }: RungInfo, network: Network): View {
   }
   if (rung === 'checkpointed' || rung === 'proven' || rung === 'finalized') {
     if (d.checkpoint !== undefined) {
-      entries.push(['Checkpoint', html`<a class="num" href=${`/checkpoints/${d.checkpoint}`}>#${count(d.checkpoint)}</a>`]);
+      entries.push(['Checkpoint', html`<a class="num" href=${rooted(`/checkpoints/${d.checkpoint}`)}>#${count(d.checkpoint)}</a>`]);
     }
     if (d.slot !== undefined) {
       entries.push(['Slot', slotLink(d.slot)]);
@@ -98,5 +99,5 @@ function detail({ detail: d, rung }: RungInfo, network: Network): View {
 function proof(info: RungInfo): View {
   return info.proof === null
     ? html`<span class="rung-proof quiet">${info.rung === 'pending' ? 'No proof' : 'Proof pruned'}</span>`
-    : html`<a class="rung-proof button" href=${info.proof.href} download aria-label=${`Download the proof that it is ${info.rung}`}>Proof</a>`;
+    : html`<a class="rung-proof button" href=${rooted(info.proof.href)} download aria-label=${`Download the proof that it is ${info.rung}`}>Proof</a>`;
 }

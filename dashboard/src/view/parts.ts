@@ -2,6 +2,7 @@ import { html, nothing, type TemplateResult } from 'lit-html';
 import type { BreakReason, CheckpointState, SlotResult } from '../api/types.js';
 import { count, short, words } from '../format.js';
 import { css } from './directives.js';
+import { rooted } from '../root.js';
 
 export type View = TemplateResult | typeof nothing | string;
 
@@ -14,33 +15,33 @@ export function hex(value: string | null | undefined, options: { full?: boolean 
 }
 
 export function txLink(hash: string, full = false): View {
-  return html`<a class="mono" href=${`/tx/${hash}`} title=${hash}>${full ? hash : short(hash)}</a>`;
+  return html`<a class="mono" href=${rooted(`/tx/${hash}`)} title=${hash}>${full ? hash : short(hash)}</a>`;
 }
 
 export function slotLink(slot: number, text?: string): View {
-  return html`<a class="num" href=${`/slots/${slot}`}>${text ?? count(slot)}</a>`;
+  return html`<a class="num" href=${rooted(`/slots/${slot}`)}>${text ?? count(slot)}</a>`;
 }
 
 export function chunkLink(slot: number, chunk: number, text?: string): View {
-  return html`<a class="num" href=${`/slots/${slot}/chunks/${chunk}`}>${text ?? `${slot}/${chunk}`}</a>`;
+  return html`<a class="num" href=${rooted(`/slots/${slot}/chunks/${chunk}`)}>${text ?? `${slot}/${chunk}`}</a>`;
 }
 
 export function blockLink(number: number): View {
-  return html`<a class="num" href=${`/blocks/${number}`}>${count(number)}</a>`;
+  return html`<a class="num" href=${rooted(`/blocks/${number}`)}>${count(number)}</a>`;
 }
 
 export function checkpointLink(checkpoint: { number: number | null; hash: string } | null): View {
   if (checkpoint === null) {
     return html`<span class="quiet">–</span>`;
   }
-  return html`<a class="num" href=${`/checkpoints/${checkpoint.number ?? checkpoint.hash}`}>${checkpoint.number === null ? short(checkpoint.hash) : `#${count(checkpoint.number)}`}</a>`;
+  return html`<a class="num" href=${rooted(`/checkpoints/${checkpoint.number ?? checkpoint.hash}`)}>${checkpoint.number === null ? short(checkpoint.hash) : `#${count(checkpoint.number)}`}</a>`;
 }
 
 export function addressLink(address: string | null | undefined): View {
   if (address === null || address === undefined) {
     return html`<span class="quiet">–</span>`;
   }
-  return html`<a class="mono" href=${`/address/${address}`} title=${address}>${short(address)}</a>`;
+  return html`<a class="mono" href=${rooted(`/address/${address}`)} title=${address}>${short(address)}</a>`;
 }
 
 /** A hash on L1, linked where the gateway knows an explorer. */

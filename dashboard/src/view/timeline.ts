@@ -2,6 +2,7 @@ import { html, nothing, svg } from 'lit-html';
 import type { Checkpoint, Chunk, Deadlines, Slot } from '../api/types.js';
 import { count, duration, plural, time, words } from '../format.js';
 import type { View } from './parts.js';
+import { rooted } from '../root.js';
 
 export interface TimelineOptions {
   slots: readonly Slot[];
@@ -49,7 +50,7 @@ function slotBand(slot: Slot, top: number, options: TimelineOptions, x: (at: num
   const labelX = Math.max(0, x(frame.start)) + 1;
   return svg`
     <rect class="frame" x=${x(frame.start)} width=${Math.max(0, x(frame.end) - x(frame.start))} y=${build} height=${band.build} rx="3"></rect>
-    <a href=${`/slots/${slot.slot}`}><text class="band-label" x=${labelX} y=${top + 13}>Slot ${count(slot.slot)} <tspan class="band-phase" dx="4">${bandWord(slot)}</tspan></text></a>
+    <a href=${rooted(`/slots/${slot.slot}`)}><text class="band-label" x=${labelX} y=${top + 13}>Slot ${count(slot.slot)} <tspan class="band-phase" dx="4">${bandWord(slot)}</tspan></text></a>
     ${slot.items.map((chunk) => chunkMark(chunk, frame.start, build, attest, options, x))}
     ${slot.checkpointDetail === null ? nothing : checkpointMark(slot.checkpointDetail, slot.deadlines, l1, options, x)}
     ${deadlineMarks(slot.deadlines, build, l1 + band.l1, options, x)}`;
@@ -84,7 +85,7 @@ function chunkMark(chunk: Chunk, frameStart: number, top: number, attestTop: num
   });
   const certified = chunk.certifiedAt === null || chunk.sealedAt === null ? null : { from: x(Date.parse(chunk.sealedAt)), to: x(Date.parse(chunk.certifiedAt)) };
   const label = `Chunk ${chunk.slot}/${chunk.index}, ${words(chunk.state)}: ${plural(chunk.transactions, 'transaction')} in ${plural(chunk.flashblocks.length, 'flashblock')}`;
-  return svg`<a href=${`/slots/${chunk.slot}/chunks/${chunk.index}`} aria-label=${label} class=${`chunk state-${chunk.state}`}>
+  return svg`<a href=${rooted(`/slots/${chunk.slot}/chunks/${chunk.index}`)} aria-label=${label} class=${`chunk state-${chunk.state}`}>
       <rect class="chunk-box" x=${left + 0.5} width=${Math.max(1, right - left - 1)} y=${top + 0.5} height=${band.build - 1} rx="2"></rect>
       ${bars}
       ${right - left > 26 ? svg`<text class="chunk-label" x=${left + 5} y=${top + 12}>${right - left > 64 ? `${chunk.index} · ${count(chunk.transactions)} tx` : String(chunk.index)}</text>` : nothing}

@@ -45,6 +45,21 @@ test('the first page shows the slot that is built, and follows it', async () => 
   await page.context().close();
 });
 
+test('under the path of a rollup no request and no link leaves that path', async () => {
+  const page = await desk.page();
+  const addresses: string[] = [];
+  page.on('request', (request) => addresses.push(new URL(request.url()).pathname));
+  await open('/bakery/', page);
+  addresses.push(...(await page.locator('a[href^="/"]').evaluateAll((links) => links.map((link) => link.getAttribute('href') ?? ''))));
+  await page.getByRole('link', { name: 'All slots' }).click();
+  await page.getByRole('heading', { name: 'Slots', level: 1 }).waitFor();
+  assert.equal(page.url(), `${desk.url}/bakery/slots`);
+  assert.ok(addresses.some((address) => address.endsWith('.woff2')));
+  assert.deepEqual(addresses.filter((address) => !address.startsWith('/bakery/')), []);
+  assert.deepEqual(complaints, []);
+  await page.context().close();
+});
+
 test('a transaction is seen to climb from pending to checkpointed, each rung with its proof', async () => {
   const hash = desk.api.scenario.submit('climber');
   const page = await open(`/tx/${hash}`);

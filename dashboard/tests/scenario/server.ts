@@ -146,18 +146,21 @@ export class ScenarioApi {
   }
 }
 
-/** Serves the built dashboard beside a scenario on a free loopback port, as the gateway does. */
+/** Serves the built dashboard beside a scenario on a free loopback port, as the gateway does; the same under `/bakery`. */
 export async function serve(api: ScenarioApi, folder: string): Promise<{ url: string; server: Server }> {
   const types: Record<string, string> = { '.html': 'text/html', '.js': 'text/javascript', '.css': 'text/css', '.svg': 'image/svg+xml', '.woff2': 'font/woff2' };
   const server = createServer((request, response) => {
+    const prefix = request.url?.startsWith('/bakery/') === true ? '/bakery' : '';
+    request.url = (request.url ?? '/').slice(prefix.length);
     if (api.handle(request, response)) {
       return;
     }
-    const path = normalize(decodeURIComponent(new URL(request.url ?? '/', 'http://localhost').pathname)).replace(/^(\.\.[/\\])+/, '');
+    const path = normalize(decodeURIComponent(new URL(request.url, 'http://localhost').pathname)).replace(/^(\.\.[/\\])+/, '');
     const file = extname(path) === '' ? 'index.html' : path;
     response.setHeader('content-security-policy', "default-src 'self'; style-src 'self'; img-src 'self' data:; connect-src 'self'; frame-ancestors 'none'");
     readFile(join(folder, file)).then(
-      (content) => response.writeHead(200, { 'content-type': types[extname(file)] ?? 'application/octet-stream' }).end(content),
+      (content) => response.writeHead(200, { 'content-type': types[extname(file)] ?? 'application/octet-stream' })
+        .end(file === 'index.html' ? content.toString().replaceAll('="/', `="${prefix}/`) : content),
       () => response.writeHead(404).end(),
     );
   });

@@ -62,6 +62,11 @@ public sealed class FleetTests : IAsyncLifetime, IDisposable
         await UntilAsync(async () => await ChainIdAsync(fleet, "bakery/rpc") == 701 && await ChainIdAsync(fleet, "brewery/rpc") == 702);
         Assert.Equal(702UL, await ChainIdAsync(fleet, "rpc", "brewery.example.org"));
 
+        // The dashboard's files are under the rollup's path, and under none that would lead elsewhere.
+        Assert.Contains("src=\"/bakery/assets/", await PageAsync(fleet, "bakery/slots/1", ""), StringComparison.Ordinal);
+        Assert.Contains("src=\"/assets/", await PageAsync(fleet, "bakery", "//example.org"), StringComparison.Ordinal);
+        Assert.Contains("src=\"/assets/", await PageAsync(fleet, "bakery", "/\"><b>"), StringComparison.Ordinal);
+
         // A customer's key is good for that customer's rollup.
         using HttpRequestMessage request = Operator(HttpMethod.Post, new Uri(fleet.Address, "bakery/operator/v1/keys"));
         request.Content = JsonContent.Create(new { id = "baker", scopes = new[] { "operator-read" } });
@@ -218,5 +223,12 @@ public sealed class FleetTests : IAsyncLifetime, IDisposable
             Assert.True(DateTimeOffset.UtcNow < end, "It did not come to it in time.");
             await Task.Delay(200, _token);
         }
+    }
+
+    private async Task<string> PageAsync(RollupFleet fleet, string path, string prefix)
+    {
+        using HttpRequestMessage request = new(HttpMethod.Get, new Uri(fleet.Address, path)) { Headers = { { "Accept", "text/html" }, { "X-Forwarded-Prefix", prefix } } };
+        using HttpResponseMessage response = await _http.SendAsync(request, _token);
+        return await response.Content.ReadAsStringAsync(_token);
     }
 }
