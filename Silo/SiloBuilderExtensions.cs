@@ -59,9 +59,9 @@ public static class SiloBuilderExtensions
         silo.Configure<ClusterOptions>(cluster => (cluster.ClusterId, cluster.ServiceId) = (options.ClusterId, options.ServiceId));
         int siloPort = options.SiloPort ?? EndpointOptions.DEFAULT_SILO_PORT;
         int clientPort = options.ClientPort ?? EndpointOptions.DEFAULT_GATEWAY_PORT;
-        _ = options.AdvertisedAddress.Length == 0
-            ? silo.ConfigureEndpoints(siloPort, clientPort)
-            : silo.ConfigureEndpoints(IPAddress.Parse(options.AdvertisedAddress), siloPort, clientPort, listenOnAnyHostAddress: true);
+        _ = options.AdvertisedAddress.Length > 0 && IPAddress.Parse(options.AdvertisedAddress) is var advertised
+            ? silo.ConfigureEndpoints(advertised, siloPort, clientPort, listenOnAnyHostAddress: !SiloPorts.IsOwn(advertised))
+            : silo.ConfigureEndpoints(siloPort, clientPort);
         silo.Configure<ClusterMembershipOptions>(membership =>
         {
             // Orleans would adapt the time between 2.5 and 20 s to how fast the others answer, and a silo that stands still would count as alive for twice the longest.

@@ -1,4 +1,5 @@
 using System.Net;
+using System.Net.NetworkInformation;
 using System.Net.Sockets;
 
 namespace Cloud.Silo;
@@ -32,6 +33,10 @@ public static class SiloPorts
             }
         }
     }
+
+    /// <summary>Whether an address is this machine's. What is sent to an ingress' address arrives at one that nobody has named.</summary>
+    internal static bool IsOwn(IPAddress address) =>
+        IPAddress.IsLoopback(address) || NetworkInterface.GetAllNetworkInterfaces().Any(card => card.GetIPProperties().UnicastAddresses.Any(own => own.Address.Equals(address)));
 
     private static string? FaultOf(string option, int? port) =>
         port is { } configured && FaultOf(configured) is { } fault ? $"{SiloOptions.Section}:{option} {configured} cannot be listened on: {fault}." : null;

@@ -1,9 +1,25 @@
 using Cloud.Silo;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Hosting;
+using Microsoft.Extensions.Options;
+using EndpointOptions = Orleans.Configuration.EndpointOptions;
 
 namespace Cloud.Host.Tests;
 
 public sealed class SiloPortsTests
 {
+    [Theory]
+    [InlineData("127.0.0.1", "127.0.0.1")]
+    [InlineData("203.0.113.7", "0.0.0.0")]
+    public void A_silo_listens_at_its_advertised_address_alone_where_the_machine_has_it(string advertised, string listening)
+    {
+        // Built and not started: nothing is opened.
+        SiloOptions options = new() { GrainStorage = GrainStorageKind.PostgreSql, StorageConnection = "Host=127.0.0.1", AdvertisedAddress = advertised };
+        using IHost host = new HostBuilder().UseOrleans(silo => silo.AddPreconfCloud(options)).Build();
+        EndpointOptions used = host.Services.GetRequiredService<IOptions<EndpointOptions>>().Value;
+        Assert.All([used.SiloListeningEndpoint, used.GatewayListeningEndpoint], endpoint => Assert.Equal(listening, $"{endpoint?.Address ?? used.AdvertisedIPAddress}"));
+    }
+
     [Fact]
     public void A_port_for_later_is_none_that_outgoing_connections_are_given()
     {
