@@ -4,7 +4,6 @@ using System.Numerics;
 using Cloud.Execution.Processing;
 using Cloud.Execution.State;
 using Cloud.Protocol.Blocks;
-using Cloud.Protocol.Crypto;
 using Cloud.Protocol.Flashblocks;
 using Cloud.Protocol.Messages;
 using Cloud.Protocol.Primitives;
@@ -52,9 +51,6 @@ public sealed class RestoreTests(ITestOutputHelper output) : IAsyncLifetime
     [MemberData(nameof(Lengths))]
     public async Task An_empty_folder_is_rebuilt_to_the_same_tip_and_root_with_none_some_and_all_checkpoints_proven(int checkpoints)
     {
-        // A blob is proven for each checkpoint.
-        Kzg.EnsureTables();
-
         // L1's clock goes on by a second with each step, and has to stay in the slot.
         uint slotDuration = 12 * (uint)Math.Max(50, checkpoints / 4);
 

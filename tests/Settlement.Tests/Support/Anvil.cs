@@ -43,7 +43,12 @@ public sealed class Anvil : IAsyncLifetime
     public static Address AddressOf(ReadOnlySpan<byte> key) =>
         Secp256k1.TryGetAddress(key, out Address address) ? address : throw new ArgumentException("No key.", nameof(key));
 
-    public async ValueTask InitializeAsync() => _process = await AnvilProcess.StartAsync(_arguments);
+    public async ValueTask InitializeAsync()
+    {
+        // These tests prove hundreds of blobs, and anvil checks each with a library of its own.
+        Kzg.EnsureTables();
+        _process = await AnvilProcess.StartAsync(_arguments);
+    }
 
     public ValueTask DisposeAsync() => _process?.DisposeAsync() ?? ValueTask.CompletedTask;
 
