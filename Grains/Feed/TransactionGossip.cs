@@ -13,6 +13,9 @@ namespace Cloud.Grains.Feed;
 internal sealed class TransactionGossip(SiloContext silo, FeedSender streams, Peers peers, SiloBatches? batches)
 {
     private const int ResentPerSender = 32;
+
+    // A chunk's quorum takes some ten round trips: each millisecond that they are slower is worth several of waiting here.
+    private const int PauseFactor = 8;
     private static readonly TimeSpan UsualRoundTrip = TimeSpan.FromMilliseconds(3);
     private static readonly TimeSpan LongestPause = TimeSpan.FromMilliseconds(100);
 
@@ -72,7 +75,7 @@ internal sealed class TransactionGossip(SiloContext silo, FeedSender streams, Pe
         }
 
         _routed.Clear();
-        return TimeSpan.FromTicks(Math.Clamp(2 * (peers.RoundTrip - UsualRoundTrip).Ticks, 0, LongestPause.Ticks));
+        return TimeSpan.FromTicks(Math.Clamp(PauseFactor * (peers.RoundTrip - UsualRoundTrip).Ticks, 0, LongestPause.Ticks));
     }
 
     /// <summary>Nobody knows which of the pool's transactions the others have: before this process started, or while it fell behind.</summary>
