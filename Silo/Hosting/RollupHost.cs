@@ -4,6 +4,7 @@ using Cloud.Gateway.Health;
 using Cloud.Gateway.Operators;
 using Cloud.Gateway.Status;
 using Cloud.Grains.Interfaces;
+using Cloud.Protocol.Crypto;
 using Cloud.Protocol.Primitives;
 using Cloud.Replica.Node;
 using Cloud.Settlement.BlobStores;
@@ -169,6 +170,8 @@ public sealed class RollupHost : IAsyncDisposable
             throw DatabaseFault(fault);
         }
 
+        // Seconds that the first checkpoint has not got, while the start waits for L1. Where it fails, the first use says why.
+        _ = Task.Run(Kzg.EnsureLoaded, cancellationToken);
         L1Check l1 = await OpenL1Async(found, cancellationToken).ConfigureAwait(false);
         RollupKeys? keys = silo.Role == SiloRole.Gateway ? null
             : elsewhere.Open(Path.Combine(_options.DataFolder, RollupKeys.FileName), _options.Plan.CommitteeSize, _options.KeyPassword);

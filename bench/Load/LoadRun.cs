@@ -31,7 +31,7 @@ internal static class LoadRun
         using CancellationTokenSource warm = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
         Task warming = transfers.RunAsync(options.WarmUp > 0 ? options.Tps : Math.Min(options.Tps, 50), null, Transfers.Next, warm.Token);
         long warmed = Stopwatch.GetTimestamp();
-        while (recorder.Slot < 1 || Stopwatch.GetElapsedTime(warmed).TotalSeconds < options.WarmUp)
+        while (recorder.Slot < 1 || Stopwatch.GetElapsedTime(warmed).TotalSeconds < Math.Max(options.WarmUp, options.Slot))
         {
             await Task.Delay(100, cancellationToken);
         }
