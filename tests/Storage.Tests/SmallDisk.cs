@@ -20,7 +20,8 @@ internal sealed class SmallDisk : IDisposable
 
     public void Dispose()
     {
-        Run("umount", _folder.Path);
+        // A child process of another test may have inherited an LMDB file on it.
+        Run("umount", "--lazy", _folder.Path);
         _folder.Dispose();
     }
 
