@@ -55,16 +55,13 @@ public sealed class SettlementSubject : ISubject
     {
         BlobAttestations attestations = new(AttestationKind.Executed, (UInt128.One << 33) - 1, [.. new CompactSignature[33]]);
         byte[] body = new byte[BlobFrame.Capacity(BlobSidecar.MaxBlobs, 33)];
-        new Random(1).NextBytes(body);
+        Random random = new(1);
+        ImmutableArray<Bytes> blobs = NewBlobs();
         BlobFrame frame = new(attestations, body, body.Length, BodyCompression.None);
-        if (!frame.Encode().TryGet(out ImmutableArray<Bytes> blobs, out BlobRefusal? reason))
-        {
-            throw new InvalidOperationException(reason.Message);
-        }
-
         double megabytes = body.Length / 1e6;
         bench.Rate("blob frame, encode", "MB/s", () => frame.Encode(), scale: megabytes);
         bench.Rate("blob frame, decode", "MB/s", () => BlobFrame.Decode(blobs), scale: megabytes);
+        Kzg.EnsureTables();
         BlobSidecarBuilder.Build(blobs);
         double[] seconds = new double[3];
         using Process self = Process.GetCurrentProcess();
@@ -72,8 +69,7 @@ public sealed class SettlementSubject : ISubject
         for (int i = 0; i < seconds.Length; i++)
         {
             long start = Stopwatch.GetTimestamp();
-            frame.Encode();
-            BlobSidecarBuilder.Build(blobs);
+            BlobSidecarBuilder.Build(NewBlobs());
             seconds[i] = Stopwatch.GetElapsedTime(start).TotalSeconds;
         }
 
@@ -84,11 +80,19 @@ public sealed class SettlementSubject : ISubject
         bench.AddLowerIsBetter("the same, processor time of all cores", "s", (self.TotalProcessorTime - before).TotalSeconds / seconds.Length);
         // So that flashblocks stay on time the publisher leaves half of the processors to what has deadlines.
         long background = Stopwatch.GetTimestamp();
-        frame.Encode();
-        BlobSidecarBuilder.BuildAsync(blobs).GetAwaiter().GetResult();
+        BlobSidecarBuilder.BuildAsync(NewBlobs()).GetAwaiter().GetResult();
         bench.AddLowerIsBetter("the same as the publisher does it, on half of the processors", "s", Stopwatch.GetElapsedTime(background).TotalSeconds);
         bench.AddHigherIsBetter("usable of a blob", "%", 100.0 * BlobFrame.BlobCapacity / Kzg.BlobLength, 100.0 * 126_945 / Kzg.BlobLength);
         bench.AddHigherIsBetter("blob fill under load, worst of all but the last", "%", WorstFill(attestations));
+
+        // Others each time: the process remembers the proofs of those that it has seen.
+        ImmutableArray<Bytes> NewBlobs()
+        {
+            random.NextBytes(body);
+            return new BlobFrame(attestations, body, body.Length, BodyCompression.None).Encode().TryGet(out ImmutableArray<Bytes> encoded, out BlobRefusal? reason)
+                ? encoded
+                : throw new InvalidOperationException(reason.Message);
+        }
     }
 
     /// <summary>The data of a slot at 200 transfers a second, compressed and framed: how much of each blob but the last carries body or attestations.</summary>
