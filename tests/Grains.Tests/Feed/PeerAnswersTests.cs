@@ -62,9 +62,9 @@ public sealed class PeerAnswersTests
     public void One_that_has_just_started_may_be_silent_for_longer()
     {
         Ask(5, Peers, Peers);
-        Ask(15, Peers, "two");
+        Ask(11, Peers, "two");
         Assert.False(_answers.IsLost("one", _now));
-        Ask(10, Peers, "two");
+        Ask(1, Peers, "two");
         Assert.True(_answers.IsLost("one", _now));
     }
 
