@@ -45,6 +45,9 @@ CREATE TABLE IF NOT EXISTS OrleansStorage
     Version integer
 );
 
+-- Giving pages back takes a lock that every signature would wait for, and they are needed again within seconds.
+ALTER TABLE OrleansStorage SET (vacuum_truncate = false, toast.vacuum_truncate = false);
+
 -- A state is one row: of two processes that create the same one, one fails. Signing ledgers stand on that.
 CREATE UNIQUE INDEX IF NOT EXISTS OrleansStorage_State
     ON OrleansStorage (ServiceId, GrainTypeString, GrainIdN0, GrainIdN1, COALESCE(GrainIdExtensionString, ''));
