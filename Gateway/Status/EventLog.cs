@@ -198,28 +198,21 @@ internal sealed class EventLog
     /// <summary>The newest events of one kind.</summary>
     private sealed class Ring(int capacity)
     {
-        private readonly LoggedEvent[] _events = new LoggedEvent[capacity];
-        private long _count;
+        private readonly Queue<LoggedEvent> _events = [];
 
         /// <summary>Events above this sequence are kept.</summary>
         public long Floor { get; private set; }
 
         public void Add(LoggedEvent logged)
         {
-            ref LoggedEvent place = ref _events[_count++ % capacity];
-            Floor = place?.Sequence ?? Floor;
-            place = logged;
+            if (_events.Count == capacity)
+            {
+                Floor = _events.Dequeue().Sequence ?? Floor;
+            }
+
+            _events.Enqueue(logged);
         }
 
-        public IEnumerable<LoggedEvent> After(long sequence)
-        {
-            for (long i = Math.Max(0, _count - capacity); i < _count; i++)
-            {
-                if (_events[i % capacity].Sequence > sequence)
-                {
-                    yield return _events[i % capacity];
-                }
-            }
-        }
+        public IEnumerable<LoggedEvent> After(long sequence) => _events.Where(logged => logged.Sequence > sequence);
     }
 }

@@ -14,7 +14,8 @@ internal sealed class RungTimings
         TransactionState.Preconfirmed, TransactionState.Proposed, TransactionState.Attested, TransactionState.Locked, TransactionState.Checkpointed, TransactionState.Proven, TransactionState.Finalized,
     ];
 
-    private readonly int[,,] _counts = new int[Rungs.Length, Slices, Bands];
+    // Bands by rung and slice, where anything was counted: all of them are 650 KiB, in a rollup that rests too.
+    private readonly int[]?[,] _counts = new int[Rungs.Length, Slices][];
     private readonly long[] _slices = new long[Slices];
 
     /// <summary>Counts a transaction that reached a rung.</summary>
@@ -32,7 +33,7 @@ internal sealed class RungTimings
         int slice = SliceAt(now);
         double milliseconds = Math.Max(0, took.TotalMilliseconds);
         int band = milliseconds < 1 ? 0 : Math.Min(Bands - 1, 1 + (int)(Math.Log(milliseconds) / Math.Log(Growth)));
-        _counts[index, slice, band]++;
+        (_counts[index, slice] ??= new int[Bands])[band]++;
     }
 
     /// <summary>The percentiles.</summary>
@@ -55,10 +56,7 @@ internal sealed class RungTimings
                 _slices[i] = 0;
                 for (int rung = 0; rung < Rungs.Length; rung++)
                 {
-                    for (int band = 0; band < Bands; band++)
-                    {
-                        _counts[rung, i, band] = 0;
-                    }
+                    _counts[rung, i] = null;
                 }
             }
         }
@@ -74,10 +72,11 @@ internal sealed class RungTimings
         long count = 0;
         for (int slice = 0; slice < Slices; slice++)
         {
-            for (int band = 0; band < Bands; band++)
+            int[] counts = _counts[rung, slice] ?? [];
+            for (int band = 0; band < counts.Length; band++)
             {
-                bands[band] += _counts[rung, slice, band];
-                count += _counts[rung, slice, band];
+                bands[band] += counts[band];
+                count += counts[band];
             }
         }
 
