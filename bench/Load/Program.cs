@@ -114,7 +114,7 @@ silos.SetAction(async (arguments, cancellation) =>
 Option<int> rollupCount = new("--rollups") { Description = "How many rollups the process hosts", DefaultValueFactory = _ => 50 };
 Option<int> measured = new("--seconds") { Description = "How long is measured, once all of them run", DefaultValueFactory = _ => 180 };
 Option<int> pause = new("--pause") { Description = "Seconds between two transactions of a rollup", DefaultValueFactory = _ => 60 };
-Option<int> memory = new("--memory") { Description = "Memory of the machine as the process sees it, MiB", DefaultValueFactory = _ => 2048 };
+Option<int> memory = new("--memory") { Description = "Memory of the process, MiB; its heap gets three quarters, as in a container", DefaultValueFactory = _ => 2048 };
 Option<int> busy = new("--tps") { Description = "Transfers a second that the first rollup gets for a minute after that; 0 for none", DefaultValueFactory = _ => 200 };
 Command rollups = new("rollups", "Many rollups in one process, each with a transaction now and then: processors, memory, and the time to add and to remove one") { program, rollupCount, members, measured, pause, busy, memory, port, log };
 rollups.SetAction(async (arguments, cancellation) =>

@@ -147,7 +147,9 @@ internal sealed class RollupsRun(RollupsOptions options) : IDisposable
         }
 
         start.Environment["LOG"] = Path.Combine(_folder, "log");
-        start.Environment["DOTNET_GCTotalPhysicalMemory"] = ((long)options.MemoryMiB << 20).ToString("x", CultureInfo.InvariantCulture);
+
+        // The heap's limit in a container of that size. Told the size itself, the runtime would hold against it what all processes of this control group use.
+        start.Environment["DOTNET_GCHeapHardLimit"] = (((long)options.MemoryMiB << 20) * 3 / 4).ToString("x", CultureInfo.InvariantCulture);
         start.Environment["Gateway__Keys__OperatorKey"] = _operatorKey;
         if (options.Logs)
         {
