@@ -1,5 +1,6 @@
 using System.CommandLine;
 using Cloud.Gateway;
+using Cloud.Gateway.Http;
 using Cloud.Gateway.Relays;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Hosting;
@@ -35,7 +36,7 @@ internal static class RelayCommand
             }
         }
 
-        WebApplicationBuilder builder = WebApplication.CreateSlimBuilder();
+        WebApplicationBuilder builder = WebHosts.CreateBuilder();
         builder.WebHost.UseUrls(listen);
         builder.Logging.SetMinimumLevel(LogLevel.Warning);
         if (GatewaySettings.FaultIn(builder.Configuration) is { } fault)

@@ -1,6 +1,7 @@
 using System.Net;
 using System.Security.Cryptography;
 using System.Text;
+using Cloud.Gateway.Http;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Hosting;
 using Microsoft.AspNetCore.Hosting.Server;
@@ -41,7 +42,7 @@ internal sealed class FleetFront : IAsyncDisposable
         _fleet = fleet;
         _key = SHA256.HashData(Encoding.UTF8.GetBytes(options.OperatorKey));
         HasKey = options.OperatorKey.Length > 0;
-        WebApplicationBuilder builder = WebApplication.CreateSlimBuilder();
+        WebApplicationBuilder builder = WebHosts.CreateBuilder();
         builder.WebHost.UseUrls(options.Listen).ConfigureKestrel(static server => server.AddServerHeader = false);
         builder.Logging.SetMinimumLevel(options.Rollup.LogLevel).AddFilter("Microsoft", LogLevel.Warning).AddFilter("Yarp", LogLevel.Error);
         builder.Services.AddHttpForwarder();

@@ -1,6 +1,7 @@
 using System.Data.Common;
 using Cloud.Gateway;
 using Cloud.Gateway.Health;
+using Cloud.Gateway.Http;
 using Cloud.Gateway.Operators;
 using Cloud.Gateway.Status;
 using Cloud.Grains.Interfaces;
@@ -135,7 +136,7 @@ public sealed class RollupHost : IAsyncDisposable
 
     private async Task OpenAsync(CancellationToken cancellationToken)
     {
-        WebApplicationBuilder builder = WebApplication.CreateSlimBuilder();
+        WebApplicationBuilder builder = WebHosts.CreateBuilder();
         if (_options.Settings is { } settings)
         {
             // Its values alone: a configuration without a source of its own lets nobody set one in what it is added to.

@@ -4,6 +4,7 @@ using System.Net.Http.Headers;
 using System.Text;
 using System.Text.Json;
 using Cloud.Execution.Processing;
+using Cloud.Gateway.Http;
 using Cloud.Protocol.Committees;
 using Cloud.Protocol.Crypto;
 using Cloud.Protocol.Flashblocks;
@@ -106,7 +107,7 @@ internal class TestChain : IAsyncDisposable, IFlashblockPublisher
     {
         chain.Prepare(Path.Combine(chain._folder, "node"));
         chain.Node = await ReplicaNode.OpenAsync(chain.Genesis, new ReplicaOptions { DataFolder = Path.Combine(chain._folder, "node") }, new ReplicaServices { Time = chain.Manual?.For(chain) ?? chain.Time, Work = chain._work });
-        WebApplicationBuilder builder = WebApplication.CreateSlimBuilder();
+        WebApplicationBuilder builder = WebHosts.CreateBuilder();
         builder.WebHost.UseUrls("http://127.0.0.1:0");
         builder.Logging.SetMinimumLevel(LogLevel.Error);
         builder.Services.AddSingleton(chain.Node);
