@@ -8,7 +8,7 @@ public static class Hex
     /// <summary>Lower-case hex with the 0x prefix.</summary>
     /// <param name="bytes">What to encode.</param>
     /// <returns>Two digits a byte after the prefix.</returns>
-    public static string Encode(ReadOnlySpan<byte> bytes) => string.Concat("0x", Convert.ToHexStringLower(bytes));
+    public static string Encode(ReadOnlySpan<byte> bytes) => string.Create((bytes.Length * 2) + 2, bytes, static (text, bytes) => TryEncode(bytes, text, out _));
 
     /// <summary>Writes lower-case hex with the 0x prefix.</summary>
     /// <param name="bytes">What to encode.</param>

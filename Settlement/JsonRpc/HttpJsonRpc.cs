@@ -61,7 +61,7 @@ public sealed class HttpJsonRpc : IJsonRpc, IDisposable
             message.Content.Headers.ContentType = new MediaTypeHeaderValue("application/json", "utf-8");
             message.Headers.Authorization = _authentication;
             using HttpResponseMessage response = await _http.SendAsync(message, HttpCompletionOption.ResponseContentRead, both.Token).ConfigureAwait(false);
-            byte[] body = await response.Content.ReadAsByteArrayAsync(both.Token).ConfigureAwait(false);
+            using Stream body = await response.Content.ReadAsStreamAsync(both.Token).ConfigureAwait(false);
             return Read(method, id, response.StatusCode, body);
         }
         catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested)
@@ -81,7 +81,7 @@ public sealed class HttpJsonRpc : IJsonRpc, IDisposable
     /// <inheritdoc/>
     public void Dispose() => _http.Dispose();
 
-    private L1Result<JsonElement> Read(string method, long id, HttpStatusCode status, byte[] body)
+    private L1Result<JsonElement> Read(string method, long id, HttpStatusCode status, Stream body)
     {
         JsonElement reply;
         try

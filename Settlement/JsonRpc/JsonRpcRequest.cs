@@ -18,10 +18,10 @@ internal static class JsonRpcRequest
     /// <returns>The text.</returns>
     public static ReadOnlyMemory<byte> Encode(long id, string method, JsonArray parameters)
     {
-        int length = FrameLength + (2 * Piece);
+        int length = FrameLength;
         foreach (JsonNode? parameter in parameters)
         {
-            length += LongText(parameter)?.Length ?? 0;
+            length += LongText(parameter)?.Length + (4 * Piece) ?? FrameLength;
         }
 
         ArrayBufferWriter<byte> buffer = new(length);

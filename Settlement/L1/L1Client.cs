@@ -172,10 +172,20 @@ public sealed class L1Client : IL1Client
             return new L1Result<ImmutableArray<L1Log>?>.Ok([]);
         }
 
+        return LogsOf(await GetAllLogsAsync(block, cancellationToken).ConfigureAwait(false), contract);
+    }
+
+    /// <summary>A contract's part of what <see cref="GetAllLogsAsync"/> gave.</summary>
+    internal static L1Result<ImmutableArray<L1Log>?> LogsOf(L1Result<ImmutableArray<L1Log>?> all, Address contract) =>
+        all.Map(logs => new L1Result<ImmutableArray<L1Log>?>.Ok(logs?.Where(log => log.Address == contract).ToImmutableArray()));
+
+    /// <summary>The events of all contracts in a block, checked against its header; null where the node does not have it.</summary>
+    internal async Task<L1Result<ImmutableArray<L1Log>?>> GetAllLogsAsync(L1Block block, CancellationToken cancellationToken)
+    {
         const string Method = "eth_getBlockReceipts";
         L1Result<JsonElement> result = await _rpc.CallAsync(Method, [block.Hash.ToString()], cancellationToken).ConfigureAwait(false);
         return result.Map(value => value.ValueKind == JsonValueKind.Null ? new L1Result<ImmutableArray<L1Log>?>.Ok(null)
-            : Parse(Method, value, Json.Receipts).Map(receipts => LogsOf(receipts, block, contract)));
+            : Parse(Method, value, Json.Receipts).Map(receipts => LogsOf(receipts, block)));
     }
 
     /// <inheritdoc/>
@@ -199,7 +209,7 @@ public sealed class L1Client : IL1Client
     private static L1Failure.Refused? IsRevert(L1Failure failure) =>
         failure is L1Failure.Refused refused && (refused.Code == 3 || refused.Reason.Contains("revert", StringComparison.OrdinalIgnoreCase)) ? refused : null;
 
-    private L1Result<ImmutableArray<L1Log>?> LogsOf(ImmutableArray<(Receipt Receipt, ImmutableArray<L1Log> Logs)> receipts, L1Block block, Address contract)
+    private L1Result<ImmutableArray<L1Log>?> LogsOf(ImmutableArray<(Receipt Receipt, ImmutableArray<L1Log> Logs)> receipts, L1Block block)
     {
         if (Block.ReceiptsRootOf([.. receipts.Select(receipt => receipt.Receipt)]) != block.ReceiptsRoot)
         {
@@ -208,19 +218,8 @@ public sealed class L1Client : IL1Client
         }
 
         // Where a log is, the root does not say.
-        ImmutableArray<L1Log>.Builder logs = ImmutableArray.CreateBuilder<L1Log>();
-        uint index = 0;
-        foreach (L1Log log in receipts.SelectMany(receipt => receipt.Logs))
-        {
-            if (log.Address == contract)
-            {
-                logs.Add(log with { BlockNumber = block.Number, BlockHash = block.Hash, Index = index });
-            }
-
-            index++;
-        }
-
-        return new L1Result<ImmutableArray<L1Log>?>.Ok(logs.DrainToImmutable());
+        return new L1Result<ImmutableArray<L1Log>?>.Ok(
+            [.. receipts.SelectMany(receipt => receipt.Logs).Select((log, index) => log with { BlockNumber = block.Number, BlockHash = block.Hash, Index = (uint)index })]);
     }
 
     private async Task<L1Result<L1Block?>> AskBlockAsync(string method, string which, CancellationToken cancellationToken)

@@ -1,17 +1,20 @@
-using System.Collections.Concurrent;
 using System.Collections.Immutable;
 using Cloud.Protocol.Primitives;
 
 namespace Cloud.Settlement.L1;
 
-/// <summary>One L1 for many followers in a process: what all of them ask for again and again, blocks, is asked once and told to each. Everything else goes through. Safe for several threads.</summary>
+/// <summary>One L1 for many followers in a process: what all of them ask for again and again (blocks, their events, fees) is asked once and told to each. Everything else goes through. Safe for several threads.</summary>
 /// <param name="client">L1.</param>
-/// <param name="freshness">For how long an answer counts for others too; far below an L1 slot.</param>
+/// <param name="freshness">For how long a block or a fee counts for others too; far below an L1 slot.</param>
 /// <param name="time">The clock.</param>
-public sealed class SharedL1Client(IL1Client client, TimeSpan freshness, TimeProvider time) : IL1Client
+public sealed class SharedL1Client(L1Client client, TimeSpan freshness, TimeProvider time) : IL1Client
 {
-    private readonly ConcurrentDictionary<string, Answer> _answers = new(StringComparer.Ordinal);
-    private long _swept = time.GetTimestamp();
+    // A block's events never change. Every follower has looked at L1 within this time.
+    private static readonly TimeSpan LogsFreshness = TimeSpan.FromSeconds(4);
+
+    private readonly SharedAnswers<L1Block?> _blocks = new(freshness, time);
+    private readonly SharedAnswers<ImmutableArray<L1Log>?> _logs = new(LogsFreshness, time, static logs => logs is not null);
+    private readonly SharedAnswers<UInt256> _fees = new(freshness, time);
 
     /// <inheritdoc/>
     public string Endpoint => client.Endpoint;
@@ -20,16 +23,18 @@ public sealed class SharedL1Client(IL1Client client, TimeSpan freshness, TimePro
     public void Distrust()
     {
         client.Distrust();
-        _answers.Clear();
+        _blocks.Clear();
+        _logs.Clear();
+        _fees.Clear();
     }
 
     /// <inheritdoc/>
     public Task<L1Result<L1Block?>> GetBlockAsync(BlockTag block, CancellationToken cancellationToken = default) =>
-        AskAsync(block.Text, () => client.GetBlockAsync(block, CancellationToken.None), cancellationToken);
+        _blocks.AskAsync(block.Text, () => client.GetBlockAsync(block, CancellationToken.None), cancellationToken);
 
     /// <inheritdoc/>
     public Task<L1Result<L1Block?>> GetBlockAsync(Hash256 hash, CancellationToken cancellationToken = default) =>
-        AskAsync(hash.ToString(), () => client.GetBlockAsync(hash, CancellationToken.None), cancellationToken);
+        _blocks.AskAsync(hash.ToString(), () => client.GetBlockAsync(hash, CancellationToken.None), cancellationToken);
 
     /// <inheritdoc/>
     public Task<L1Result<ulong>> GetChainIdAsync(CancellationToken cancellationToken = default) => client.GetChainIdAsync(cancellationToken);
@@ -50,10 +55,12 @@ public sealed class SharedL1Client(IL1Client client, TimeSpan freshness, TimePro
     public Task<L1Result<ulong>> EstimateGasAsync(L1Call call, CancellationToken cancellationToken = default) => client.EstimateGasAsync(call, cancellationToken);
 
     /// <inheritdoc/>
-    public Task<L1Result<UInt256>> GetPriorityFeeAsync(CancellationToken cancellationToken = default) => client.GetPriorityFeeAsync(cancellationToken);
+    public Task<L1Result<UInt256>> GetPriorityFeeAsync(CancellationToken cancellationToken = default) =>
+        _fees.AskAsync("priority", () => client.GetPriorityFeeAsync(CancellationToken.None), cancellationToken);
 
     /// <inheritdoc/>
-    public Task<L1Result<UInt256>> GetBlobBaseFeeAsync(CancellationToken cancellationToken = default) => client.GetBlobBaseFeeAsync(cancellationToken);
+    public Task<L1Result<UInt256>> GetBlobBaseFeeAsync(CancellationToken cancellationToken = default) =>
+        _fees.AskAsync("blob", () => client.GetBlobBaseFeeAsync(CancellationToken.None), cancellationToken);
 
     /// <inheritdoc/>
     public Task<L1Result<SendOutcome>> SendAsync(ReadOnlyMemory<byte> raw, CancellationToken cancellationToken = default) => client.SendAsync(raw, cancellationToken);
@@ -68,8 +75,13 @@ public sealed class SharedL1Client(IL1Client client, TimeSpan freshness, TimePro
     public Task<L1Result<L1Logs>> GetFirstLogsAsync(LogFilter filter, CancellationToken cancellationToken = default) => client.GetFirstLogsAsync(filter, cancellationToken);
 
     /// <inheritdoc/>
-    public Task<L1Result<ImmutableArray<L1Log>?>> GetLogsAsync(L1Block block, Address contract, CancellationToken cancellationToken = default) =>
-        client.GetLogsAsync(block, contract, cancellationToken);
+    public async Task<L1Result<ImmutableArray<L1Log>?>> GetLogsAsync(L1Block block, Address contract, CancellationToken cancellationToken = default)
+    {
+        ArgumentNullException.ThrowIfNull(block);
+        return block.LogsBloom.MayContain(Address.AsSpan(in contract))
+            ? L1Client.LogsOf(await _logs.AskAsync(block.Hash.ToString(), () => client.GetAllLogsAsync(block, CancellationToken.None), cancellationToken).ConfigureAwait(false), contract)
+            : new L1Result<ImmutableArray<L1Log>?>.Ok([]);
+    }
 
     /// <inheritdoc/>
     public Task<L1Result<L1TransactionData?>> GetTransactionAsync(Hash256 transaction, CancellationToken cancellationToken = default) =>
@@ -81,32 +93,4 @@ public sealed class SharedL1Client(IL1Client client, TimeSpan freshness, TimePro
 
     /// <inheritdoc/>
     public Task<L1Result<BlobSchedule>> GetBlobScheduleAsync(CancellationToken cancellationToken = default) => client.GetBlobScheduleAsync(cancellationToken);
-
-    /// <summary>The answer that another one got a moment ago, or waits for; else a new one, which does not end with whoever asked first.</summary>
-    private Task<L1Result<L1Block?>> AskAsync(string question, Func<Task<L1Result<L1Block?>>> ask, CancellationToken cancellationToken)
-    {
-        if (time.GetElapsedTime(Interlocked.Read(ref _swept)) > freshness)
-        {
-            Interlocked.Exchange(ref _swept, time.GetTimestamp());
-            foreach ((string old, Answer answer) in _answers)
-            {
-                if (!IsGood(answer))
-                {
-                    _answers.TryRemove(KeyValuePair.Create(old, answer));
-                }
-            }
-        }
-
-        Answer shared = _answers.AddOrUpdate(question, _ => New(ask), (_, known) => IsGood(known) ? known : New(ask));
-        return shared.Block.Value.WaitAsync(cancellationToken);
-    }
-
-    private Answer New(Func<Task<L1Result<L1Block?>>> ask) => new(new Lazy<Task<L1Result<L1Block?>>>(ask), time.GetTimestamp());
-
-    /// <summary>What failed is asked again by the next one. What takes long is waited for, and not asked twice.</summary>
-    private bool IsGood(Answer answer) =>
-        !answer.Block.IsValueCreated || !answer.Block.Value.IsCompleted
-        || (time.GetElapsedTime(answer.AskedAt) <= freshness && answer.Block.Value is { IsCompletedSuccessfully: true, Result: L1Result<L1Block?>.Ok });
-
-    private sealed record Answer(Lazy<Task<L1Result<L1Block?>>> Block, long AskedAt);
 }

@@ -393,6 +393,13 @@ public sealed class Publisher : IDisposable
                         continue;
                     }
 
+                    // Until it is final, which takes a hundred blocks, the contract's event says what the receipt would.
+                    if (item.Inclusion is { Succeeded: true } && view.State.Find(item.Job.Checkpoint) is { } posted && posted.Transaction == hash)
+                    {
+                        included[hash] = new Inclusion(posted.Block.Number, posted.Block.Hash, Succeeded: true);
+                        continue;
+                    }
+
                     L1Result<L1Receipt?> result = await owner._client.GetReceiptAsync(hash, cancellationToken).ConfigureAwait(false);
                     if (!result.TryGet(out L1Receipt? receipt, out _failure) && _failure is not null)
                     {

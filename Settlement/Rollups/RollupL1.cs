@@ -9,6 +9,7 @@ using Cloud.Settlement.L1;
 using Cloud.Settlement.L1Events;
 using Cloud.Settlement.Publishing;
 using Cloud.Settlement.Watching;
+using Cloud.Settlement.Work;
 
 namespace Cloud.Settlement.Rollups;
 
@@ -19,7 +20,7 @@ public sealed class RollupL1 : IL1, IDisposable
     private readonly Publisher? _publisher;
     private readonly BlobArchive _blobs;
     private readonly RollupL1Options _options;
-    private readonly TimeProvider _time;
+    private readonly PollTimes _polls;
     private readonly RollupWatcher _watcher;
     private readonly CheckpointReader _reader;
     private readonly PublicationPacker _packer;
@@ -41,7 +42,7 @@ public sealed class RollupL1 : IL1, IDisposable
         _publisher = publisher;
         _blobs = blobs;
         _options = options;
-        _time = time;
+        _polls = new PollTimes(options.PollInterval, time);
         _watcher = new RollupWatcher(client, options.Watcher);
         _reader = new CheckpointReader(client, blobs, new SigningDomains(options.Context), options.Clock.EpochSlots);
         _packer = new PublicationPacker(_reader, options.Clock, options.ProvesEarly);
@@ -192,7 +193,7 @@ public sealed class RollupL1 : IL1, IDisposable
 
             if (watcher.Behind == 0 || watcher.Problem is not null || steps.IsDefaultOrEmpty)
             {
-                await Task.Delay(_options.PollInterval, _time, cancellationToken).ConfigureAwait(false);
+                await _polls.NextAsync(cancellationToken).ConfigureAwait(false);
             }
         }
     }
@@ -275,7 +276,7 @@ public sealed class RollupL1 : IL1, IDisposable
             {
                 if (!await StepAsync(cancellationToken).ConfigureAwait(false))
                 {
-                    await Task.Delay(_options.PollInterval, _time, cancellationToken).ConfigureAwait(false);
+                    await _polls.NextAsync(cancellationToken).ConfigureAwait(false);
                 }
             }
         }
@@ -422,7 +423,7 @@ public sealed class RollupL1 : IL1, IDisposable
                     break;
             }
 
-            await Task.Delay(_options.PollInterval, _time, cancellationToken).ConfigureAwait(false);
+            await _polls.NextAsync(cancellationToken).ConfigureAwait(false);
         }
     }
 }

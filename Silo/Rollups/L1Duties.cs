@@ -11,6 +11,7 @@ using Cloud.Settlement.Rewards;
 using Cloud.Settlement.Slashing;
 using Cloud.Settlement.Watching;
 using Cloud.Settlement.Withdrawals;
+using Cloud.Settlement.Work;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 
@@ -28,8 +29,7 @@ public sealed partial class L1Duties : BackgroundService
     private readonly RollupGrains _grains;
     private readonly Counter<long> _steps;
     private readonly Func<bool> _isDuty;
-    private readonly TimeSpan _poll;
-    private readonly TimeProvider _time;
+    private readonly PollTimes _polls;
     private readonly ILogger<L1Duties> _logger;
 
     private Hash256 _asked;
@@ -48,8 +48,7 @@ public sealed partial class L1Duties : BackgroundService
         _steps = meter.CreateCounter<long>("preconf.evidence.sent", "{attempt}", "Evidence brought to L1, by what became of it: punished, delayed or useless");
         meter.CreateObservableGauge("preconf.evidence.waiting", () => _evidence.Waiting, "{fault}", "Faults that the contract can still take stake for");
         _isDuty = isDuty;
-        _poll = poll;
-        _time = time;
+        _polls = new PollTimes(poll, time);
         _logger = logger;
     }
 
@@ -72,7 +71,7 @@ public sealed partial class L1Duties : BackgroundService
                 LogFailed(exception);
             }
 
-            await Task.Delay(_poll, _time, stoppingToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            await _polls.NextAsync(stoppingToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
     }
 

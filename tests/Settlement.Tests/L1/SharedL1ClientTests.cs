@@ -1,5 +1,7 @@
 using System.Text.Json;
 using System.Text.Json.Nodes;
+using Cloud.Protocol.Blocks;
+using Cloud.Protocol.Primitives;
 using Cloud.Settlement.JsonRpc;
 using Cloud.Settlement.L1;
 
@@ -58,6 +60,33 @@ public sealed class SharedL1ClientTests
         Assert.Equal(3, _rpc.Asked);
     }
 
+    [Fact]
+    public async Task The_receipts_of_a_block_are_read_once_for_all_rollups_as_soon_as_the_node_has_them()
+    {
+        L1Block block = new(1, default, default, 0, 0, 0, 0, 0) { LogsBloom = Bloom.FromBytes([.. Enumerable.Repeat(byte.MaxValue, Bloom.Length)]) };
+        Assert.Null((await _client.GetLogsAsync(block, Address.Zero, Cancel)).Require());
+        _rpc.Result = Array.Empty<object>();
+        foreach (char digit in "123")
+        {
+            Assert.NotNull((await _client.GetLogsAsync(block, Address.Parse(new string(digit, 40)), Cancel)).Require());
+            _time.Pass(Freshness * 2);
+        }
+
+        Assert.Equal(2, _rpc.Asked);
+    }
+
+    [Fact]
+    public async Task Each_fee_is_asked_for_once_in_a_moment()
+    {
+        _rpc.Result = "0x7";
+        await _client.GetPriorityFeeAsync(Cancel);
+        _rpc.Result = "0x9";
+        Assert.Equal((UInt256)7, (await _client.GetPriorityFeeAsync(Cancel)).Require());
+        Assert.Equal((UInt256)9, (await _client.GetBlobBaseFeeAsync(Cancel)).Require());
+        _time.Pass(Freshness * 2);
+        Assert.Equal((UInt256)9, (await _client.GetPriorityFeeAsync(Cancel)).Require());
+    }
+
     private sealed class Clock : TimeProvider
     {
         private long _ticks;
@@ -69,7 +98,7 @@ public sealed class SharedL1ClientTests
         internal void Pass(TimeSpan time) => _ticks += time.Ticks;
     }
 
-    /// <summary>A node that has no blocks.</summary>
+    /// <summary>A node that gives one answer to everything.</summary>
     private sealed class CountingRpc : IJsonRpc
     {
         public string Endpoint => "counting";
@@ -78,13 +107,15 @@ public sealed class SharedL1ClientTests
 
         internal TaskCompletionSource? Gate { get; set; }
 
+        internal object? Result { get; set; }
+
         internal L1Failure? Failure { get; set; }
 
         public async Task<L1Result<JsonElement>> CallAsync(string method, JsonArray parameters, CancellationToken cancellationToken = default)
         {
             Asked++;
             await (Gate?.Task ?? Task.CompletedTask);
-            return Failure is { } failure ? new L1Result<JsonElement>.Failed(failure) : new L1Result<JsonElement>.Ok(JsonSerializer.SerializeToElement<object?>(null));
+            return Failure is { } failure ? new L1Result<JsonElement>.Failed(failure) : new L1Result<JsonElement>.Ok(JsonSerializer.SerializeToElement(Result));
         }
     }
 }

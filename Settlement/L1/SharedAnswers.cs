@@ -1,0 +1,44 @@
+using System.Collections.Concurrent;
+
+namespace Cloud.Settlement.L1;
+
+/// <summary>Answers of L1 that count for all who ask the same within a short time. Safe for several threads.</summary>
+/// <typeparam name="T">What is asked for.</typeparam>
+/// <param name="freshness">For how long an answer counts.</param>
+/// <param name="time">The clock.</param>
+/// <param name="lasts">Whether an answer counts for those who come later; null where each does.</param>
+internal sealed class SharedAnswers<T>(TimeSpan freshness, TimeProvider time, Func<T, bool>? lasts = null)
+{
+    private readonly ConcurrentDictionary<string, Answer> _answers = new(StringComparer.Ordinal);
+    private long _swept = time.GetTimestamp();
+
+    internal void Clear() => _answers.Clear();
+
+    /// <summary>The answer that another one got a moment ago, or waits for; else a new one, which does not end with whoever asked first.</summary>
+    internal Task<L1Result<T>> AskAsync(string question, Func<Task<L1Result<T>>> ask, CancellationToken cancellationToken)
+    {
+        if (time.GetElapsedTime(Interlocked.Read(ref _swept)) > freshness)
+        {
+            Interlocked.Exchange(ref _swept, time.GetTimestamp());
+            foreach ((string old, Answer answer) in _answers)
+            {
+                if (!IsGood(answer))
+                {
+                    _answers.TryRemove(KeyValuePair.Create(old, answer));
+                }
+            }
+        }
+
+        Answer shared = _answers.AddOrUpdate(question, _ => New(ask), (_, known) => IsGood(known) ? known : New(ask));
+        return shared.Result.Value.WaitAsync(cancellationToken);
+    }
+
+    private Answer New(Func<Task<L1Result<T>>> ask) => new(new Lazy<Task<L1Result<T>>>(ask), time.GetTimestamp());
+
+    /// <summary>What failed is asked again by the next one. What takes long is waited for, and not asked twice.</summary>
+    private bool IsGood(Answer answer) =>
+        !answer.Result.IsValueCreated || !answer.Result.Value.IsCompleted
+        || (time.GetElapsedTime(answer.AskedAt) <= freshness && answer.Result.Value is { IsCompletedSuccessfully: true, Result: L1Result<T>.Ok ok } && (lasts?.Invoke(ok.Value) ?? true));
+
+    private sealed record Answer(Lazy<Task<L1Result<T>>> Result, long AskedAt);
+}
