@@ -16,6 +16,7 @@ using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Tallies;
 using Cloud.Protocol.Validation;
 using Cloud.Replica.Work;
+using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
 using Orleans.Concurrency;
 using Orleans.Placement;
@@ -158,8 +159,14 @@ internal sealed class ChunkGrain(
         ];
     }
 
-    public Task<ImmutableArray<Flashblock>> PullFlashblocks(uint from) =>
-        Task.FromResult<ImmutableArray<Flashblock>>(from >= (uint)_flashblocks.Count ? [] : [.. _flashblocks.Skip((int)from).Take(FeedLimits.MaxFlashblocks)]);
+    public Task<ImmutableArray<Flashblock>> PullFlashblocks(uint from)
+    {
+        // An activation that began in the middle of its chunk, or missed one flashblock, takes no later one. Its silo has followed them too.
+        IEnumerable<Flashblock> known = from < (uint)_flashblocks.Count || !_isPosition
+            ? _flashblocks
+            : ServiceProvider.GetService<SiloNode>()?.Context.StartedReplica?.FindFlashblocks(_slot, _index) ?? [];
+        return Task.FromResult<ImmutableArray<Flashblock>>([.. known.SkipWhile(flashblock => flashblock.Payload.Index < from).Take(FeedLimits.MaxFlashblocks)]);
+    }
 
     public async Task<ImmutableArray<byte[]>> PullBodies(ImmutableArray<Hash256> hashes)
     {

@@ -38,6 +38,9 @@ internal sealed class SiloContext(
     /// <exception cref="InvalidOperationException">The silo has not started.</exception>
     internal ReplicaNode Replica => _replica ?? throw new InvalidOperationException("The silo has not started.");
 
+    /// <summary>The same for grains, which can be called earlier; null until then.</summary>
+    internal ReplicaNode? StartedReplica => _replica;
+
     /// <summary>Whether the silo may act; null where nobody could go on with its work.</summary>
     internal Standstill? Standstill { get; private set; }
 

@@ -13,9 +13,15 @@ internal sealed partial class ProposerMessages(SiloContext silo, FeedSender stre
 {
     internal async Task Send(Flashblock flashblock, CancellationToken cancellationToken)
     {
+        if (silo.Options.IsAlone)
+        {
+            // The journal has it, and there is no other replica.
+            return;
+        }
+
         try
         {
-            // A second place has it before anybody sees it; in one process the journal is enough, and the call is short.
+            // A second place has it before anybody sees it.
             await silo.Grains.Chunk(slot, flashblock.Payload.Chunk).Add(flashblock).Within(silo.Options.FlashblockReplication, silo.Time, cancellationToken);
         }
         catch (OperationCanceledException)
@@ -25,11 +31,6 @@ internal sealed partial class ProposerMessages(SiloContext silo, FeedSender stre
         catch (Exception exception)
         {
             LogNotReplicated(silo.Logger, exception, slot, flashblock.Payload.Chunk, flashblock.Payload.Index);
-        }
-
-        if (silo.Options.IsAlone)
-        {
-            return;
         }
 
         if (silo.Replica.Batches is { } batches && ListedFlashblock.Of(flashblock, batches.PlaceOf) is { } listed)

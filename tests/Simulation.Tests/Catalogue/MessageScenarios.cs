@@ -1,14 +1,15 @@
 using Cloud.Grains.Interfaces.Chunks;
 using Cloud.Grains.Interfaces.Feed;
 using Cloud.Grains.Interfaces.Slots;
+using Cloud.Protocol.Flashblocks;
 using Cloud.Protocol.Messages;
 using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Proposing;
 using Cloud.Protocol.Time;
 using Cloud.Protocol.Validation;
 using Cloud.Replica.Events;
-using Cloud.Simulation.Tests.Support;
 using Cloud.Simulation.Pipeline;
+using Cloud.Simulation.Tests.Support;
 
 namespace Cloud.Simulation.Tests.Catalogue;
 
@@ -204,6 +205,18 @@ public sealed class MessageScenarios
             Assert.Equal(executed.Count(chunk => homes[chunk.Block.Slot!.Value] != silo), pipeline.Replica(silo).WholeExecutions);
         }
 
+        await pipeline.SettleAsync();
+    });
+
+    [Fact]
+    public void A_chunks_grain_that_missed_a_flashblock_hands_out_those_that_its_silo_has() => PipelineTest.Run(async pipeline =>
+    {
+        pipeline.Lose = message => message.Method == nameof(IChunkGrain.Add) && message.Argument(0) is Flashblock { Payload.Index: 0 };
+        pipeline.Load(12);
+        await pipeline.UntilSlot(3);
+        Flashblock[] shown = [.. pipeline.Events(0).OfType<ReplicaEvent.FlashblockShown>().Select(one => one.Flashblock).Where(one => one.Payload is { Slot: 2, Chunk: 0 })];
+        Assert.True(shown.Length > 1, pipeline.Describe());
+        Assert.Equal(shown[1..], await pipeline.Grains.Chunk(2, 0).PullFlashblocks(1));
         await pipeline.SettleAsync();
     });
 
