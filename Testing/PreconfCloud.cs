@@ -190,6 +190,11 @@ public sealed class PreconfCloud : IAsyncDisposable
                 Progress = _options.Progress,
             },
             cancellationToken).ConfigureAwait(false);
+        if (_isTemporary)
+        {
+            L1?.StopSaving();
+        }
+
         Accounts = await FundedAccounts.FindAsync(_host, _options.Accounts, _options.Progress, cancellationToken).ConfigureAwait(false);
         _options.Progress?.Invoke("running");
     }

@@ -158,6 +158,21 @@ public sealed class AnvilProcess : IAsyncDisposable
         await unpacking.CopyToAsync(destination, cancellationToken).ConfigureAwait(false);
     }
 
+    /// <summary>Lets other programs go first where processors are short.</summary>
+    /// <returns>False where the system does not share processors by session (autogroup, sched(7)), or refuses.</returns>
+    public bool GiveWay()
+    {
+        try
+        {
+            File.WriteAllText($"/proc/{_process.Id}/autogroup", "19");
+            return true;
+        }
+        catch (Exception exception) when (exception is IOException or UnauthorizedAccessException)
+        {
+            return false;
+        }
+    }
+
     /// <inheritdoc/>
     public ValueTask DisposeAsync()
     {

@@ -121,6 +121,12 @@ public sealed class LocalL1 : IAsyncDisposable
         }
     }
 
+    /// <summary>For an L1 that is thrown away after use: its state is not saved while it runs. Each saving packs all blobs so far, which takes seconds of a processor.</summary>
+    public void StopSaving() => _stopped.Cancel();
+
+    /// <inheritdoc cref="AnvilProcess.GiveWay"/>
+    public bool GiveWay() => _anvil.GiveWay();
+
     /// <inheritdoc/>
     public async ValueTask DisposeAsync()
     {

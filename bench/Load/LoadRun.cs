@@ -22,6 +22,7 @@ internal static class LoadRun
         using Trace? trace = traced is null ? null : new Trace(traced);
         string folder = Directory.CreateTempSubdirectory("preconf-load-").FullName;
         await using PreconfCloud cloud = await PreconfCloud.StartAsync(options.ToCloud(folder), cancellationToken);
+        cloud.L1!.StopSaving();
         Recorder recorder = new(trace);
         using CancellationTokenSource end = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
         Task recording = recorder.RunAsync(cloud, end.Token);

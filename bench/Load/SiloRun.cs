@@ -47,6 +47,7 @@ internal sealed class SiloRun(SiloRunOptions options) : ILoadWatch, IDisposable
         }
 
         await using LocalL1 l1 = await LocalL1.StartAsync(Path.Combine(_folder, "l1"), DateTimeOffset.UtcNow, cancellationToken: cancellationToken);
+        l1.StopSaving();
         _processes = new SiloProcesses(options, _folder, _operatorKey, l1.Address);
         RollupDeployment deployment = await _processes.DeployAsync(l1, _users, cancellationToken);
         for (int silo = 1; silo <= options.Silos; silo++)
