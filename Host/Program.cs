@@ -1,5 +1,6 @@
 using System.CommandLine;
 using System.CommandLine.Invocation;
+using Cloud.Execution.Building;
 using Cloud.Host;
 
 RunCommand command = new();
@@ -30,6 +31,7 @@ if (parsed.Action is AsynchronousCommandLineAction)
     }
 }
 
+CollectorThread.Start();
 return await parsed.InvokeAsync(new InvocationConfiguration { ProcessTerminationTimeout = null });
 
 static int Refuse(string what, string remedy, int code)

@@ -100,6 +100,9 @@ public sealed class ChunkBuilder : IDisposable
     /// <summary>Whether the garbage collector is asked to come between flashblocks: see <see cref="CollectorPace"/>.</summary>
     public bool PacesCollector { get; set; } = true;
 
+    /// <summary>Whether there are fewer flashblocks while they are slow to go out: for a cluster, where each costs the database and every silo.</summary>
+    public bool BacksOff { get; set; } = true;
+
     /// <summary>Told of each transaction that was taken, with its gas.</summary>
     internal Action<ulong>? Executed { get; set; }
 
@@ -167,14 +170,14 @@ public sealed class ChunkBuilder : IDisposable
             cancellationToken.ThrowIfCancellationRequested();
             await emit(flashblock, cancellationToken);
             Confirm();
-            if (!IsSealed && PacesCollector)
+            if (!IsSealed && PacesCollector && !CollectorThread.IsRunning)
             {
                 CollectorBound.Shared.FlashblockEnded();
                 CollectorPace.Shared.FlashblockEnded();
             }
         }
 
-        CollectorBound.Shared.ChunkEnded();
+        CollectorBound.Shared.CollectIfGrown();
         return Chunk!;
     }
 
@@ -244,7 +247,11 @@ public sealed class ChunkBuilder : IDisposable
     {
         BuiltFlashblock flashblock = _unconfirmed ?? throw new InvalidOperationException("There is no flashblock to confirm.");
         _unconfirmed = null;
-        _pace.Emitted();
+        if (BacksOff)
+        {
+            _pace.Emitted();
+        }
+
         Accept(flashblock.Prefix, flashblock.IsLast);
 
         // After an early one the same time is next, unless it has passed.

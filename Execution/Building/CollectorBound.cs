@@ -65,8 +65,8 @@ internal sealed class CollectorBound
         }
     }
 
-    /// <summary>A chunk is built, and the next one begins.</summary>
-    public void ChunkEnded()
+    /// <summary>Begins a collection of all generations where one is due.</summary>
+    public void CollectIfGrown()
     {
         lock (_gate)
         {

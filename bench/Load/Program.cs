@@ -1,6 +1,7 @@
 using System.CommandLine;
 using Cloud.Bench;
 using Cloud.Cli.CommandLine;
+using Cloud.Execution.Building;
 using Cloud.Load;
 using Cloud.Protocol.Batches;
 
@@ -115,8 +116,9 @@ Option<int> rollupCount = new("--rollups") { Description = "How many rollups the
 Option<int> measured = new("--seconds") { Description = "How long is measured, once all of them run", DefaultValueFactory = _ => 180 };
 Option<int> pause = new("--pause") { Description = "Seconds between two transactions of a rollup", DefaultValueFactory = _ => 60 };
 Option<int> memory = new("--memory") { Description = "Memory of the process, MiB; its heap gets three quarters, as in a container", DefaultValueFactory = _ => 2048 };
-Option<int> busy = new("--tps") { Description = "Transfers a second that the first rollup gets for a minute after that; 0 for none", DefaultValueFactory = _ => 200 };
-Command rollups = new("rollups", "Many rollups in one process, each with a transaction now and then: processors, memory, and the time to add and to remove one") { program, rollupCount, members, measured, pause, busy, memory, port, log };
+Option<int> busy = new("--tps") { Description = "Transfers a second that the first rollup gets after that; 0 for none", DefaultValueFactory = _ => 200 };
+Option<int> busyFor = new("--busy") { Description = "Seconds for which that is measured, after 30 s of the same load", DefaultValueFactory = _ => 72 };
+Command rollups = new("rollups", "Many rollups in one process, each with a transaction now and then: processors, memory, and the time to add and to remove one") { program, rollupCount, members, measured, pause, busy, busyFor, memory, port, log };
 rollups.SetAction(async (arguments, cancellation) =>
 {
     using RollupsRun run = new(new RollupsOptions(
@@ -128,7 +130,10 @@ rollups.SetAction(async (arguments, cancellation) =>
         arguments.GetValue(busy),
         arguments.GetValue(memory),
         arguments.GetValue(port),
-        arguments.GetValue(log)));
+        arguments.GetValue(log))
+    {
+        Busy = TimeSpan.FromSeconds(arguments.GetValue(busyFor)),
+    });
     return await run.RunAsync(cancellation);
 });
 
@@ -138,4 +143,5 @@ command.Add(kills);
 command.Add(silos);
 command.Add(rollups);
 command.Add(child);
+CollectorThread.Start();
 return await ScriptCommand.RunAsync(command, args);

@@ -9,4 +9,8 @@ namespace Cloud.Load;
 /// <param name="MemoryMiB">Memory of the process, MiB.</param>
 /// <param name="Port">Where all rollups are served.</param>
 /// <param name="Logs">Whether the process logs what its grains do.</param>
-internal sealed record RollupsOptions(string Program, int Rollups, int Validators, TimeSpan Duration, TimeSpan Pause, int Tps, int MemoryMiB, int Port, bool Logs);
+internal sealed record RollupsOptions(string Program, int Rollups, int Validators, TimeSpan Duration, TimeSpan Pause, int Tps, int MemoryMiB, int Port, bool Logs)
+{
+    /// <summary>How long the busy one is measured, after a warm-up.</summary>
+    internal required TimeSpan Busy { get; init; }
+}

@@ -21,6 +21,7 @@ internal sealed class RollupsRun(RollupsOptions options) : IDisposable
 
     // A block of anvil holds 9 blobs, Ethereum's 21: with blocks of 12 s there would be room for 45 checkpoints a minute only.
     private static readonly TimeSpan L1Block = TimeSpan.FromSeconds(6);
+    private static readonly TimeSpan WarmUp = TimeSpan.FromSeconds(30);
     private static readonly TimeSpan Patience = TimeSpan.FromMinutes(10);
     private static readonly TestAccount User = TestAccount.Of(0);
     private static readonly TestAccount[] Crowd = [.. Enumerable.Range(1, 100).Select(TestAccount.Of)];
@@ -41,6 +42,7 @@ internal sealed class RollupsRun(RollupsOptions options) : IDisposable
     internal async Task<int> RunAsync(CancellationToken cancellationToken)
     {
         await using LocalL1 l1 = await LocalL1.StartAsync(Path.Combine(_folder, "l1"), DateTimeOffset.UtcNow, cancellationToken: cancellationToken);
+        l1.StopSaving();
         string[] names = [.. Enumerable.Range(1, options.Rollups).Select(number => string.Create(CultureInfo.InvariantCulture, $"customer{number}"))];
         await DeployAsync(l1, names, cancellationToken);
         await l1.RunAsync(L1Block, cancellationToken);
@@ -48,6 +50,9 @@ internal sealed class RollupsRun(RollupsOptions options) : IDisposable
         Start(l1.Address);
         await Task.WhenAll(names.Select((name, number) => RunsAsync(name, number, cancellationToken)));
         Console.WriteLine($"{names.Length} rollups run after {Stopwatch.GetElapsedTime(begin).TotalSeconds:F0} s; logs in {_folder}");
+
+        // It stands for another machine, and checks the blobs of all rollups with every processor.
+        Console.WriteLine(l1.GiveWay() ? "L1 runs at the lowest priority" : "L1 runs at the usual priority: it could not be lowered");
         using CancellationTokenSource sending = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
         Task users = Task.WhenAll(names.Select((name, number) => SendAsync(name, number, sending.Token)));
         await Task.Delay(options.Pause, cancellationToken);
@@ -83,15 +88,18 @@ internal sealed class RollupsRun(RollupsOptions options) : IDisposable
         _http.Dispose();
     }
 
-    /// <summary>All of them begin at one time: L1 reaches it once, and not once for each.</summary>
+    /// <summary>They begin at the L1 blocks of one slot, as customers' slots fall who came at any time. L1 reaches the last of them once, and not once for each.</summary>
     private async Task DeployAsync(LocalL1 l1, string[] names, CancellationToken cancellationToken)
     {
-        DateTimeOffset genesis = DateTimeOffset.FromUnixTimeSeconds(DateTimeOffset.UtcNow.ToUnixTimeSeconds() + 20 + (names.Length * (options.Validators + 10) / 12));
+        long blocksOfSlot = RollupPlan.On(L1Block).Slot.Ticks / L1Block.Ticks;
+        DateTimeOffset first = DateTimeOffset.FromUnixTimeSeconds(DateTimeOffset.UtcNow.ToUnixTimeSeconds() + 10 + Math.Max(0, (names.Length * (options.Validators + 10) / 20) - 30));
+        DateTimeOffset genesis = first;
         TaskCompletionSource[] turns = [.. names.Select(_ => new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously))];
         List<Task> all = [];
         for (int number = 0; number < names.Length; number++)
         {
             int own = number;
+            genesis = first + (L1Block * (number * blocksOfSlot / names.Length));
             TaskCompletionSource prepared = new(TaskCreationOptions.RunContinuationsAsynchronously);
             all.Add(DeployAsync(l1, names[own], own, genesis, async () =>
             {
@@ -102,7 +110,7 @@ internal sealed class RollupsRun(RollupsOptions options) : IDisposable
         }
 
         TimeSpan early = genesis - DateTimeOffset.UtcNow;
-        Console.WriteLine($"{names.Length} rollups are prepared on L1, {early.TotalSeconds:F0} s before they begin");
+        Console.WriteLine($"{names.Length} rollups are prepared on L1, {early.TotalSeconds:F0} s before the last begins");
         await Task.Delay(early > TimeSpan.Zero ? early : TimeSpan.Zero, cancellationToken);
         while (await l1.HeadTimeAsync(cancellationToken) < genesis)
         {
@@ -205,13 +213,13 @@ internal sealed class RollupsRun(RollupsOptions options) : IDisposable
         }
     }
 
-    /// <summary>The first rollup is busy while the others go on. The first third warms the code up.</summary>
+    /// <summary>The first rollup is busy while the others go on.</summary>
     private async Task LoadAsync(string name, CancellationToken cancellationToken)
     {
         using HttpJsonRpc rpc = new(new Uri($"{Address}/{name}/rpc"), _http.Timeout, 1 << 20, TimeProvider.System);
-        await Transfers.Of(Crowd, new RpcTarget(rpc, waits: true), FirstChainId, null).RunAsync(options.Tps, TimeSpan.FromSeconds(20), Transfers.Next, cancellationToken);
+        await Transfers.Of(Crowd, new RpcTarget(rpc, waits: true), FirstChainId, null).RunAsync(options.Tps, WarmUp, Transfers.Next, cancellationToken);
         LoadSender sender = Transfers.Of(Crowd, new RpcTarget(rpc, waits: true), FirstChainId, null);
-        await sender.RunAsync(options.Tps, TimeSpan.FromSeconds(40), Transfers.Next, cancellationToken);
+        await sender.RunAsync(options.Tps, options.Busy, Transfers.Next, cancellationToken);
         Percentiles shown = Percentiles.Of(sender.Shown);
         _process!.Refresh();
         Console.WriteLine(

@@ -22,7 +22,7 @@ public sealed class CollectorBoundTests
     {
         _full = new CollectedHeap(1, after * MiB);
         _heap = heap * MiB;
-        Bound().ChunkEnded();
+        Bound().CollectIfGrown();
         Assert.Equal(collections, _collections);
     }
 
@@ -31,15 +31,15 @@ public sealed class CollectorBoundTests
     {
         CollectorBound bound = Bound();
         _heap = 200 * MiB;
-        bound.ChunkEnded();
-        bound.ChunkEnded();
+        bound.CollectIfGrown();
+        bound.CollectIfGrown();
         Assert.Equal(1, _collections);
 
         _full = new CollectedHeap(7, 150 * MiB);
-        bound.ChunkEnded();
+        bound.CollectIfGrown();
         Assert.Equal(1, _collections);
         _heap = 300 * MiB;
-        bound.ChunkEnded();
+        bound.CollectIfGrown();
         Assert.Equal(2, _collections);
     }
 
@@ -78,7 +78,7 @@ public sealed class CollectorBoundTests
     {
         CollectorBound bound = Bound();
         _heap = 200 * MiB;
-        bound.ChunkEnded();
+        bound.CollectIfGrown();
         _free = 300 * MiB;
         bound.FlashblockEnded();
         Assert.Equal(0, _compactions);
