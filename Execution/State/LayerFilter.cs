@@ -3,7 +3,7 @@ using Cloud.Protocol.Primitives;
 namespace Cloud.Execution.State;
 
 /// <summary>Tells for most keys at once that no layer between a view and the disk has them, so that reads need not ask each layer.</summary>
-/// <remarks>A layer changes little of what its parent's filter says, and there is one for each flashblock: parts of 512 bytes are shared until they change.</remarks>
+/// <remarks>A block changes little of what its parent's filter says: parts of 512 bytes are shared until they change. One thread may add keys while others read.</remarks>
 internal sealed class LayerFilter
 {
     private const int Bits = 1 << 18;

@@ -240,7 +240,8 @@ public sealed class WorldState : IDisposable
                 return null;
             }
 
-            LayerFilter filter = FilterOn(parent, ground);
+            // The parts of a block share a filter: to the earlier ones it says "may be" a little more often.
+            LayerFilter filter = parent.BlockNumber == blockNumber && parent.Content is { } part && ReferenceEquals(part.Base, ground) ? part.Filter : FilterOn(parent, ground);
             AddTo(filter, update.Changes);
             return new StateLayer(this, blockNumber, TrieEncoding.RootOf(in root), new TrieRoot(in root), new LayerContent(parent, ground, update, filter));
         }
@@ -396,6 +397,12 @@ public sealed class WorldState : IDisposable
     /// <summary>The flattened layer that a layer stands on; null where its fork was discarded, or is about to be. Under <see cref="_chain"/>.</summary>
     private StateLayer? BaseOf(StateLayer layer)
     {
+        // Nothing went to disk since it was made. The way down has a layer for each flashblock of the newest chunk.
+        if (_next is null && ReferenceEquals(layer.Content?.Base, Flattened))
+        {
+            return Flattened;
+        }
+
         bool stays = _next is null || ReferenceEquals(layer, _next);
         while (layer.Content is { } content)
         {

@@ -13,9 +13,11 @@ internal static class MetricsExport
     private const string Product = "preconf-cloud";
     private const string Runtime = "Microsoft.Orleans";
 
-    // Room for each series is taken at the start, about 90 bytes, for a hundred instruments of each rollup. Ours tell methods and errors apart, the runtime's silos and kinds of grains.
-    private const int OwnSeries = 1000;
-    private const int RuntimeSeries = 200;
+    private const string Requests = "preconf.gateway.request";
+
+    // Room for each series is taken at the start, about 90 bytes, for a hundred instruments of each rollup. Those of requests tell methods and errors apart; all others silos, kinds of grains or reasons.
+    private const int RequestSeries = 1000;
+    private const int OtherSeries = 64;
     private static readonly string[] Meters = ["PreconfCloud.*", Runtime];
 
     /// <summary>Bounds of histograms in seconds: from an answer out of memory to a proof on L1.</summary>
@@ -56,7 +58,7 @@ internal static class MetricsExport
         : instrument is Histogram<double> { Unit: "s" } ? new ExplicitBucketHistogramConfiguration { Boundaries = Bounds, CardinalityLimit = SeriesOf(instrument) }
         : new MetricStreamConfiguration { CardinalityLimit = SeriesOf(instrument) };
 
-    private static int SeriesOf(Instrument instrument) => instrument.Meter.Name == Runtime ? RuntimeSeries : OwnSeries;
+    private static int SeriesOf(Instrument instrument) => instrument.Name.StartsWith(Requests, StringComparison.Ordinal) ? RequestSeries : OtherSeries;
 
     private static PeriodicExportingMetricReader ReaderOf(OtlpOptions options) => new(
         new OtlpMetricExporter(new OtlpExporterOptions

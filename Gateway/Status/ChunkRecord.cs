@@ -32,6 +32,9 @@ internal sealed class ChunkRecord(ulong slot, uint index, ulong number, Address 
 
     public int Transactions { get; set; }
 
+    /// <summary>Its transactions, for as long as the steps of any are remembered.</summary>
+    public ImmutableArray<Hash256> Remembered { get; set; } = [];
+
     public ulong GasUsed { get; set; }
 
     public long Size { get; set; }
@@ -42,7 +45,7 @@ internal sealed class ChunkRecord(ulong slot, uint index, ulong number, Address 
 
     public DateTimeOffset? CertifiedAt { get; set; }
 
-    public ImmutableArray<FlashblockDocument> Flashblocks { get; set; } = [];
+    public List<FlashblockDocument> Flashblocks { get; } = [];
 
     /// <summary>Who signed the chunk; null before there is a certificate. Stays when the certificate itself goes.</summary>
     public Bytes? Signers { get; set; }

@@ -1,6 +1,5 @@
 using System.Globalization;
 using Cloud.Gateway.Status.Documents;
-using Cloud.Protocol.Primitives;
 
 namespace Cloud.Gateway.Status;
 
@@ -12,8 +11,8 @@ internal sealed class EventLog
     private static readonly string Digits = "0123456789abcdefghijklmnopqrstuvwxyz";
 
     private readonly Lock _gate = new();
-    private readonly Ring _transactions;
-    private readonly Ring _others;
+    private readonly Ring<TransactionStep> _transactions;
+    private readonly Ring<LoggedEvent> _others;
     private readonly List<EventStream> _streams = [];
     private readonly StatusOptions _options;
     private readonly string _name;
@@ -26,8 +25,8 @@ internal sealed class EventLog
     public EventLog(StatusOptions options, TimeProvider time)
     {
         _options = options;
-        _transactions = new Ring(options.MaxEvents);
-        _others = new Ring(options.MaxEvents);
+        _transactions = new(options.MaxEvents);
+        _others = new(options.MaxEvents);
         _name = ToBase36((ulong)Math.Max(0, time.GetUtcNow().ToUnixTimeMilliseconds()));
     }
 
@@ -63,18 +62,26 @@ internal sealed class EventLog
 
     /// <summary>Adds an event.</summary>
     /// <param name="name">Its name.</param>
-    /// <param name="document">Its document, or a <see cref="Func{TResult}"/> that makes it.</param>
-    /// <param name="transaction">The transaction that it is about.</param>
-    public void Add(string name, object document, Hash256? transaction = null)
+    /// <param name="document">Its document.</param>
+    public void Add(string name, object document)
     {
         lock (_gate)
         {
-            LoggedEvent logged = new(_sequence + 1, name, document, transaction);
-            (transaction is null ? _others : _transactions).Add(logged);
-            Interlocked.Increment(ref _sequence);
-            foreach (EventStream stream in _streams)
+            LoggedEvent logged = new(Interlocked.Increment(ref _sequence), name, document);
+            _others.Add(_sequence, logged);
+            Offer(logged);
+        }
+    }
+
+    /// <summary>Adds an event about a transaction. While nobody listens that allocates nothing: a slot has tens of thousands at once.</summary>
+    public void Add(in TransactionStep step)
+    {
+        lock (_gate)
+        {
+            _transactions.Add(Interlocked.Increment(ref _sequence), step);
+            if (_streams.Count > 0)
             {
-                stream.Offer(logged);
+                Offer(EventOf((_sequence, step)));
             }
         }
     }
@@ -87,10 +94,7 @@ internal sealed class EventLog
         LoggedEvent logged = new(null, name, document);
         lock (_gate)
         {
-            foreach (EventStream stream in _streams)
-            {
-                stream.Offer(logged);
-            }
+            Offer(logged);
         }
     }
 
@@ -172,14 +176,24 @@ internal sealed class EventLog
             return;
         }
 
-        missed.AddRange(_others.After(sequence));
+        missed.AddRange(_others.After(sequence).Select(static kept => kept.Event));
         if (filter.WantsTransactions)
         {
-            missed.AddRange(_transactions.After(sequence));
+            missed.AddRange(_transactions.After(sequence).Select(EventOf));
             missed.Sort(static (left, right) => left.Sequence!.Value.CompareTo(right.Sequence!.Value));
         }
 
         missed.RemoveAll(logged => !filter.Wants(logged));
+    }
+
+    private static LoggedEvent EventOf((long Sequence, TransactionStep Step) kept) => new(kept.Sequence, EventNames.Transaction, kept.Step, kept.Step.Transaction);
+
+    private void Offer(LoggedEvent logged)
+    {
+        foreach (EventStream stream in _streams)
+        {
+            stream.Offer(logged);
+        }
     }
 
     private static string ToBase36(ulong value)
@@ -196,23 +210,23 @@ internal sealed class EventLog
     }
 
     /// <summary>The newest events of one kind.</summary>
-    private sealed class Ring(int capacity)
+    private sealed class Ring<T>(int capacity)
     {
-        private readonly Queue<LoggedEvent> _events = [];
+        private readonly Queue<(long Sequence, T Event)> _events = [];
 
         /// <summary>Events above this sequence are kept.</summary>
         public long Floor { get; private set; }
 
-        public void Add(LoggedEvent logged)
+        public void Add(long sequence, T logged)
         {
             if (_events.Count == capacity)
             {
-                Floor = _events.Dequeue().Sequence ?? Floor;
+                Floor = _events.Dequeue().Sequence;
             }
 
-            _events.Enqueue(logged);
+            _events.Enqueue((sequence, logged));
         }
 
-        public IEnumerable<LoggedEvent> After(long sequence) => _events.Where(logged => logged.Sequence > sequence);
+        public IEnumerable<(long Sequence, T Event)> After(long sequence) => _events.Where(logged => logged.Sequence > sequence);
     }
 }

@@ -39,7 +39,7 @@ internal sealed class LoggedEvent
 
             if (Volatile.Read(ref _document) is { } document)
             {
-                Volatile.Write(ref _data, StatusJson.Write(document is Func<object> make ? make() : document));
+                Volatile.Write(ref _data, StatusJson.Write(document is TransactionStep step ? step.ToDocument() : document));
                 Volatile.Write(ref _document, null);
             }
 

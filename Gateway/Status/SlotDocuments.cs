@@ -137,7 +137,7 @@ internal sealed class SlotDocuments(ReplicaNode node, StatusOptions options, Com
         chunk.CertifiedAt,
         chunk.Attestations,
         committees.OfSlot(chunk.Slot)?.Quorum ?? Quorum.Of(node.Genesis.Committee.CommitteeSize),
-        withFlashblocks ? chunk.Flashblocks : []);
+        withFlashblocks ? [.. chunk.Flashblocks] : []);
 
     private static ChunkState StateOf(ChunkRecord chunk, ReplicaView view)
     {

@@ -17,6 +17,7 @@ internal sealed class SlotRecord(ulong slot)
     private const int MaxSamples = 1024;
 
     private readonly List<double> _preconfirmed = [];
+    private double? _preconfirmedMedian;
 
     public ulong Slot => slot;
 
@@ -47,10 +48,11 @@ internal sealed class SlotRecord(ulong slot)
         if (_preconfirmed.Count < MaxSamples)
         {
             _preconfirmed.Add(took.TotalMilliseconds);
+            _preconfirmedMedian = null;
         }
     }
 
-    public double? PreconfirmedMs() => Median(_preconfirmed);
+    public double? PreconfirmedMs() => _preconfirmedMedian ??= Median(_preconfirmed);
 
     public double? AttestedMs() => Median([.. Chunks.Where(chunk => chunk is { CertifiedAt: not null, SealedAt: not null }).Select(chunk => (chunk.CertifiedAt - chunk.SealedAt)!.Value.TotalMilliseconds)]);
 

@@ -4,7 +4,6 @@ using Cloud.Gateway.Status.Documents;
 using Cloud.Protocol.Flashblocks;
 using Cloud.Protocol.Messages;
 using Cloud.Protocol.Primitives;
-using Cloud.Protocol.Transactions;
 using Cloud.Replica.Chain;
 using Cloud.Replica.Chains;
 using Cloud.Replica.Events;
@@ -36,6 +35,7 @@ internal sealed partial class StatusBook
     private readonly PublisherDocuments _publishers;
     private readonly DateTimeOffset _startedAt;
     private BreakReason? _lastBreak;
+    private StatusHistory _lastHistory;
 
     /// <summary>Makes a book that knows what the node has in memory.</summary>
     public StatusBook(ReplicaNode node, StatusOptions options, CommitteeBook committees, SettlementBook settlement, EventLog log, ChainMetrics metrics, TimeProvider time)
@@ -216,7 +216,7 @@ internal sealed partial class StatusBook
             record = _slots.Open(slot, payload.Chunk, payload.BlockNumber, payload.Producer, at);
         }
 
-        if (record.Flashblocks.Any(known => known.Index == payload.Index))
+        if (record.Flashblocks is [.., var newest] && newest.Index >= payload.Index)
         {
             return;
         }
@@ -231,7 +231,7 @@ internal sealed partial class StatusBook
         DateTimeOffset emitted = DateTimeOffset.FromUnixTimeMilliseconds((long)Math.Min(payload.EmittedAt, 253_402_300_799_000));
         FlashblockDocument document = new(
             payload.Slot, payload.Chunk, payload.Index, payload.BlockNumber, payload.Hash, emitted, at, payload.Diff.Transactions.Length, record.Transactions, payload.Diff.GasUsed, payload.IsLast);
-        record.Flashblocks = record.Flashblocks.Add(document);
+        record.Flashblocks.Add(document);
         record.SealedAt = payload.IsLast ? emitted : record.SealedAt;
         _slots.AddProof(record, proofs => proofs.Add(shown.Flashblock, record.Transactions - payload.Diff.Transactions.Length));
         Log.Add(EventNames.Flashblock, document);
@@ -283,6 +283,7 @@ internal sealed partial class StatusBook
         record.Hash = header.Hash;
         record.BlockHash = block.Hash;
         record.Header = block.Header;
+        _transactions.Place(record, header.Transactions);
         record.IsLast = header.IsLast;
         record.Producer = header.Producer;
         record.Transactions = block.Transactions.Length;
@@ -350,15 +351,16 @@ internal sealed partial class StatusBook
 
     private void Change(StatusChange change)
     {
-        ImmutableArray<StatusEntry> history = _transactions.HistoryOf(change.Transaction);
-        StatusEntry? before = history.IsEmpty ? null : history[^1];
+        StatusHistory history = _transactions.HistoryOf(change.Transaction);
+        StatusEntry? before = history.Last;
         StatusEntry entry = new(change.Status, change.At, change.Broken);
         if (before == entry || (entry.Status.Level >= 6 && before?.Status.Level == entry.Status.Level))
         {
             return;
         }
 
-        _transactions.Remember(change.Transaction, history.Add(entry));
+        _lastHistory = history.Append(in entry, in _lastHistory);
+        _transactions.Remember(change.Transaction, _lastHistory);
         NoteL1(change.Status);
         if (change.Broken is { } reason)
         {
@@ -374,22 +376,22 @@ internal sealed partial class StatusBook
         }
         else if (change.Status.Level >= 2 && (before?.Status.Order ?? 2) < change.Status.Order)
         {
-            Count(change, history, before);
+            Count(change, history.First, before);
         }
 
-        Log.Add(EventNames.Transaction, () => _ladders.TransactionEventOf(change, before), change.Transaction);
+        Log.Add(new TransactionStep(_ladders, change.Transaction, _lastHistory));
     }
 
-    private void Count(StatusChange change, ImmutableArray<StatusEntry> history, StatusEntry? before)
+    private void Count(StatusChange change, StatusEntry? first, StatusEntry? before)
     {
         if ((before?.Status.Level ?? 1) < 2)
         {
             _metrics.Promised(change.At);
         }
 
-        if (!history.IsEmpty && history[0].Status is TransactionStatus.Pending)
+        if (first is { Status: TransactionStatus.Pending, At: var accepted })
         {
-            TimeSpan took = change.At - history[0].At;
+            TimeSpan took = change.At - accepted;
             TransactionState rung = StatusDocuments.StateOf(change.Status);
             _metrics.Reached(rung, took, change.At);
             if (change.Status is TransactionStatus.Preconfirmed preconfirmed && _slots.Find(preconfirmed.Slot) is { } slot)
@@ -477,10 +479,9 @@ internal sealed partial class StatusBook
         {
             TransactionPlace place = new(chunk.Slot, chunk.Index, chunk.Hash ?? default, new BlockId(chunk.Number, chunk.BlockHash ?? default));
             TransactionStatus status = tip == Tip.Proven ? new TransactionStatus.Proven(place, proof) : new TransactionStatus.Finalized(place, proof);
-            foreach (Transaction transaction in _node.View.FindBlock(chunk.Number) is { } block && block.Hash == chunk.BlockHash ? block.Transactions : [])
+            foreach (Hash256 hash in chunk.Remembered)
             {
-                Hash256 hash = transaction.Hash;
-                if (_transactions.HistoryOf(in hash) is [.., { Status.Level: >= 5 } last] && last.Status.Order < status.Order && !_node.FollowsStatus(in hash))
+                if (_transactions.HistoryOf(in hash) is { Last: { Status.Level: >= 5 } last } && last.Status.Order < status.Order && !_node.FollowsStatus(in hash))
                 {
                     Change(new StatusChange(hash, status, null, at));
                 }

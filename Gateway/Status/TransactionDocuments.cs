@@ -133,7 +133,7 @@ internal sealed class TransactionDocuments(
 
     public ImmutableArray<StatusEntry> FullHistoryOf(in Hash256 hash, TransactionView? found)
     {
-        ImmutableArray<StatusEntry> remembered = transactions.HistoryOf(in hash);
+        ImmutableArray<StatusEntry> remembered = transactions.HistoryOf(in hash).ToSteps();
         if (node.FindReport(in hash) is not { } report)
         {
             return remembered;
@@ -539,7 +539,7 @@ internal sealed class TransactionDocuments(
         ImmutableArray<AddressTransactionDocument>.Builder found = ImmutableArray.CreateBuilder<AddressTransactionDocument>();
         foreach (Hash256 hash in transactions.SentBy(in sender).Take(limit))
         {
-            if (!transactions.HistoryOf(in hash).IsEmpty && transactions.Find(in hash) is { } sent)
+            if (transactions.HistoryOf(in hash).Last is not null && transactions.Find(in hash) is { } sent)
             {
                 StatusEntry present = FullHistoryOf(in hash, node.View.FindTransaction(in hash))[^1];
                 found.Add(new AddressTransactionDocument(hash, StatusDocuments.StateOf(present.Status), present.At, sent.Nonce));

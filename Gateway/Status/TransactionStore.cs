@@ -9,13 +9,14 @@ namespace Cloud.Gateway.Status;
 /// <param name="options">How many.</param>
 internal sealed class TransactionStore(StatusOptions options)
 {
-    private readonly Dictionary<Hash256, ImmutableArray<StatusEntry>> _histories = [];
+    private readonly Dictionary<Hash256, StatusHistory> _histories = [];
     private readonly Queue<Hash256> _historyOrder = [];
     private readonly Dictionary<Address, Queue<Hash256>> _bySender = [];
     private readonly Dictionary<Hash256, (Address Sender, Transaction Transaction)> _accepted = [];
+    private readonly Queue<ChunkRecord> _placed = [];
 
-    /// <summary>The steps of a transaction, oldest first; none where it is not remembered.</summary>
-    public ImmutableArray<StatusEntry> HistoryOf(in Hash256 transaction) => _histories.GetValueOrDefault(transaction, []);
+    /// <summary>The steps of a transaction; none where it is not remembered.</summary>
+    public StatusHistory HistoryOf(in Hash256 transaction) => _histories.GetValueOrDefault(transaction);
 
     /// <summary>A transaction that was accepted here; null where it is not remembered.</summary>
     public Transaction? Find(in Hash256 transaction) => _accepted.TryGetValue(transaction, out (Address Sender, Transaction Transaction) accepted) ? accepted.Transaction : null;
@@ -24,9 +25,11 @@ internal sealed class TransactionStore(StatusOptions options)
     public IEnumerable<Hash256> SentBy(in Address sender) => _bySender.TryGetValue(sender, out Queue<Hash256>? theirs) ? theirs.Reverse() : [];
 
     /// <summary>Keeps the steps of a transaction.</summary>
-    public void Remember(in Hash256 transaction, ImmutableArray<StatusEntry> history)
+    public void Remember(in Hash256 transaction, StatusHistory history)
     {
-        if (!_histories.ContainsKey(transaction))
+        int known = _histories.Count;
+        _histories[transaction] = history;
+        if (_histories.Count > known)
         {
             _historyOrder.Enqueue(transaction);
             while (_historyOrder.Count > options.MaxTransactions)
@@ -43,9 +46,20 @@ internal sealed class TransactionStore(StatusOptions options)
                 }
             }
         }
+    }
 
-        const int MostSteps = 64;
-        _histories[transaction] = history.Length > MostSteps ? history.RemoveAt(1) : history;
+    /// <summary>Notes the transactions of a sealed chunk in its record, so that its block need not be read again when they are proven and final.</summary>
+    public void Place(ChunkRecord chunk, ImmutableArray<Hash256> transactions)
+    {
+        // After a restart chunks are known before their steps.
+        bool isFull = _histories.Count >= options.MaxTransactions;
+        while (_placed.TryPeek(out ChunkRecord? oldest) && (oldest.Slot + (ulong)options.MaxSlots < chunk.Slot || (isFull && !oldest.Remembered.Any(_histories.ContainsKey))))
+        {
+            _placed.Dequeue().Remembered = [];
+        }
+
+        chunk.Remembered = transactions;
+        _placed.Enqueue(chunk);
     }
 
     /// <summary>Notes a transaction that was accepted here.</summary>

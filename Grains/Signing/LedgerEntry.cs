@@ -6,6 +6,7 @@ namespace Cloud.Grains.Signing;
 
 /// <summary>A record of the signing ledger as it is stored.</summary>
 [GenerateSerializer]
+[SuppressReferenceTracking]
 [Alias("LedgerEntry")]
 public sealed record LedgerEntry
 {

@@ -26,6 +26,7 @@ internal sealed partial class SigningLedger(
     private readonly Queue<Request> _waiting = new();
     private readonly SignedFlashblocks _flashblocks = new(shelf, rollup.Domains);
     private readonly Dictionary<Duty, Hash256?> _signed = [];
+    private readonly LedgerEntries _entries = new();
 
     // A chunk's flashblocks are signed in order, and attested so: where a later one was, nothing more is signed at an earlier place, which needs no record of its own.
     // So it is with the rounds of a producer's batches in a slot. By the duty at index 0.
@@ -319,7 +320,7 @@ internal sealed partial class SigningLedger(
         {
             store.State = new LedgerState
             {
-                Signed = [.. _signed.Select(pair => LedgerEntry.Of(new SignedDuty(pair.Key, pair.Value)))],
+                Signed = _entries.Of(_signed),
                 Flashblocks = _flashblocks.ToWrite(),
             };
             store.State.Set(_watermarks);

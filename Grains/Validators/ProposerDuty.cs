@@ -61,6 +61,8 @@ internal sealed partial class ProposerDuty : IFlashblockPublisher, IDisposable
     internal ulong Slot { get; }
 
     /// <summary>How far it is.</summary>
+    public bool IsAlone => _silo.Options.IsAlone;
+
     internal ProposerState State => _machine.State;
 
     /// <summary>What waits to be built in. Messages from L1 go into the slot's first chunk, or into another slot.</summary>

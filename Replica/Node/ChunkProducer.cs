@@ -97,6 +97,7 @@ internal sealed class ChunkProducer(ReplicaParts parts, ReplicaDriver driver)
         }
 
         builder.PacesCollector = parts.Options.PacesCollector;
+        builder.BacksOff = !publisher.IsAlone;
         using (builder)
         {
             Hash256 previous = plan.Previous;
@@ -133,7 +134,7 @@ internal sealed class ChunkProducer(ReplicaParts parts, ReplicaDriver driver)
                             (ulong)Math.Max(0, parts.Turns.Now.ToUnixTimeMilliseconds()),
                             built.Index == 0 ? plan.Chunk.Context.ToBase() : null,
                             built.ToDiff());
-                        await parts.Turns.AskAsync(now => driver.Intend(payload, now));
+                        await parts.Turns.AskAsync(now => driver.Intend(payload, now), isUrgent: true);
                         await EmitAsync(payload, built, token);
                     },
                     stop.Token);
@@ -159,7 +160,7 @@ internal sealed class ChunkProducer(ReplicaParts parts, ReplicaDriver driver)
                 }
 
                 Flashblock flashblock = new(parts.Genesis.Context, payload, signature);
-                if (await parts.Turns.AskAsync(now => driver.TakeOwn(flashblock, built.Prefix, now)) is { } reason)
+                if (await parts.Turns.AskAsync(now => driver.TakeOwn(flashblock, built.Prefix, now), isUrgent: true) is { } reason)
                 {
                     ended = new BuildOutcome.Superseded(reason);
                     throw new OperationCanceledException();

@@ -6,6 +6,9 @@ namespace Cloud.Replica.Node;
 /// <summary>What a producer does with its flashblocks: the ledger's signature before, the stream after.</summary>
 public interface IFlashblockPublisher
 {
+    /// <summary>Whether flashblocks stay in this process.</summary>
+    bool IsAlone => false;
+
     /// <summary>Signs a flashblock through the ledger.</summary>
     /// <param name="payload">The flashblock.</param>
     /// <param name="cancellationToken">Ends the wait.</param>

@@ -13,6 +13,12 @@ namespace Cloud.Replica.Node;
 /// <summary>A chunk whose flashblocks come in: those that fit, those that are executed, and the session that executes them.</summary>
 internal sealed class PendingSession(Flashblock first) : IDisposable
 {
+    // Readers of events are seldom more flashblocks behind.
+    private const int RecentBlocks = 8;
+
+    private readonly Queue<PendingBlock> _recent = [];
+    private Func<PendingBlock>? _newest;
+
     internal ulong Slot { get; } = first.Payload.Slot;
 
     internal uint Chunk { get; } = first.Payload.Chunk;
@@ -58,7 +64,9 @@ internal sealed class PendingSession(Flashblock first) : IDisposable
         ImmutableArray<Receipt> receipts,
         IStateLayer state,
         StateChanges changes,
-        in ChunkLimits used) => Block = new PendingBlock
+        in ChunkLimits used)
+    {
+        Block = new PendingBlock
         {
             Header = header,
             Hash = flashblock.Payload.Diff.BlockHash,
@@ -70,6 +78,14 @@ internal sealed class PendingSession(Flashblock first) : IDisposable
             Changes = (Block?.Changes ?? []).Add(changes),
             Used = used,
         };
+        _recent.Enqueue(Block);
+        if (_recent.Count > RecentBlocks)
+        {
+            _recent.Dequeue().LeanOn(_newest ??= () => Block);
+        }
+
+        return Block;
+    }
 
     public void Dispose()
     {

@@ -127,7 +127,7 @@ public sealed class ReplicaNode : IAsyncDisposable
         try
         {
             CheckGenesis(storage, genesis, options.DataFolder);
-            ownJournal = services.Journal is null ? Journal.Open(Path.Combine(options.DataFolder, "journal"), new JournalOptions { Format = NodeRecord.Format }, out _) : null;
+            ownJournal = services.Journal is null ? Journal.Open(Path.Combine(options.DataFolder, "journal"), new JournalOptions { Format = NodeRecord.Format, ContinuesInWriter = true }, out _) : null;
             ReplicaParts parts = new(genesis, options, services, timetable.OrThrow(), storage, services.Journal ?? ownJournal!);
             ReplicaNode node = new(parts, ownStorage, ownJournal);
             await node.BeginAsync(services.Source);
@@ -370,7 +370,7 @@ public sealed class ReplicaNode : IAsyncDisposable
     public TransactionReport? FindReport(in Hash256 hash) => _reports.Find(in hash);
 
     /// <summary>Whether the node tells it when a transaction's status changes; not any more where its block is settled.</summary>
-    public bool FollowsStatus(in Hash256 hash) => !_parts.Histories.Find(in hash).IsEmpty;
+    public bool FollowsStatus(in Hash256 hash) => _parts.Histories.Find(in hash).Last is not null;
 
     /// <summary>What shows that a transaction stands where its status says; null where it is in no block in memory.</summary>
     public ProofMaterial? FindProof(in Hash256 hash) => _reports.FindProof(in hash);
@@ -445,7 +445,7 @@ public sealed class ReplicaNode : IAsyncDisposable
         {
             return admission switch
             {
-                PoolAdmission.Added added => await _turns.AskAsync<SubmitOutcome>(now => _driver.HandleSubmission(added, anchor, isOwn, now), () => Refuse(added)),
+                PoolAdmission.Added added => await _turns.AskAsync<SubmitOutcome>(now => _driver.HandleSubmission(added, anchor, isOwn, now), () => Refuse(added), isUrgent: isOwn),
 
                 // Who hears that it is known relies on it, and the first one of it may still wait for the disk: a turn later it is there.
                 PoolAdmission.Refused { Reason: PoolRefusal.AlreadyKnown } known when isOwn =>

@@ -16,7 +16,7 @@ internal sealed class TransactionReports(ReplicaParts parts)
 {
     internal TransactionReport? Find(in Hash256 hash)
     {
-        ImmutableArray<StatusEntry> history = parts.Histories.Find(in hash);
+        ImmutableArray<StatusEntry> history = parts.Histories.Find(in hash).ToSteps();
         ReplicaView view = parts.View.Value;
         if (!history.IsEmpty)
         {

@@ -45,7 +45,8 @@ internal sealed class TurnQueue(IWorkRunner work, TimeProvider time, int maxInbo
     /// <summary>Handles an input, and answers when it is durable.</summary>
     /// <param name="handle">Runs in a turn.</param>
     /// <param name="refuse">The answer where the inbox is full; null for inputs that are always taken.</param>
-    internal Task<T> AskAsync<T>(Func<DateTimeOffset, T> handle, Func<T>? refuse = null)
+    /// <param name="isUrgent">Whether a preconfirmation waits for it: then its turn does not queue for a thread behind all else of the process.</param>
+    internal Task<T> AskAsync<T>(Func<DateTimeOffset, T> handle, Func<T>? refuse = null, bool isUrgent = false)
     {
         Question<T> question = new(handle);
         lock (_gate)
@@ -71,7 +72,15 @@ internal sealed class TurnQueue(IWorkRunner work, TimeProvider time, int maxInbo
             _isPumping = true;
         }
 
-        work.Post(StartPump);
+        if (isUrgent)
+        {
+            work.Begin(StartPump);
+        }
+        else
+        {
+            work.Post(StartPump);
+        }
+
         return question.Answer;
     }
 

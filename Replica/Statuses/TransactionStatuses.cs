@@ -147,9 +147,11 @@ public sealed class TransactionStatuses
     public ImmutableArray<StatusChange> Attested(FlashblockCertificate certificate, ImmutableArray<Flashblock> covered, DateTimeOffset now)
     {
         ArgumentNullException.ThrowIfNull(certificate);
+        TransactionPlace? place = null;
+        (TransactionStatus.Proposed Proposed, TransactionStatus.Attested Attested)? shared = null;
         foreach (Flashblock flashblock in covered)
         {
-            TransactionPlace place = new(certificate.Slot, certificate.Chunk, default, new BlockId(flashblock.Payload.BlockNumber, certificate.BlockHash));
+            place ??= new(certificate.Slot, certificate.Chunk, default, new BlockId(flashblock.Payload.BlockNumber, certificate.BlockHash));
             foreach (Bytes transaction in flashblock.Payload.Diff.Transactions)
             {
                 // The chunk may be sealed already, or the transaction elsewhere.
@@ -160,9 +162,14 @@ public sealed class TransactionStatuses
                     : null;
                 if (known is not null)
                 {
+                    if (shared is null || shared.Value.Proposed.Place != known)
+                    {
+                        shared = (new(known), new(known) { Flashblock = certificate.Index });
+                    }
+
                     // No rung is left out: who waits for the chunk hears that its part stands.
-                    Raise(hash, new TransactionStatus.Proposed(known), now);
-                    Set(hash, new TransactionStatus.Attested(known) { Flashblock = certificate.Index }, null, now);
+                    Raise(hash, shared.Value.Proposed, now);
+                    Set(hash, shared.Value.Attested, null, now);
                 }
             }
         }
@@ -202,6 +209,8 @@ public sealed class TransactionStatuses
 
                 break;
             case ChainEffect.Reached reached:
+                // A slot's changes are megabytes: growing step by step would allocate three times that.
+                _changes.Capacity = reached.Tip == Tip.Proposed ? 0 : reached.Chunks.Sum(static chunk => chunk.Transactions.Length);
                 foreach (ChainChunk chunk in reached.Chunks)
                 {
                     Reach(chunk, reached, now);
@@ -255,12 +264,13 @@ public sealed class TransactionStatuses
             _landings[chunk.Block.Hash] = proof!.Value;
         }
 
-        TransactionStatus status = StatusOf(reached.Tip, PlaceOf(chunk), proof);
+        TransactionPlace place = PlaceOf(chunk);
+        TransactionStatus status = StatusOf(reached.Tip, place, proof);
         foreach (Hash256 transaction in chunk.Transactions)
         {
             if (reached.Tip <= Tip.Attested && _entries.TryGetValue(transaction, out Entry entry) && entry.Status is TransactionStatus.Attested { Flashblock: not null } early)
             {
-                Complete(transaction, early, PlaceOf(chunk), reached.Tip == Tip.Attested, entry.Since);
+                Complete(transaction, early, place, status, entry.Since);
             }
             else
             {
@@ -350,11 +360,11 @@ public sealed class TransactionStatuses
     };
 
     /// <summary>The chunk of which a quorum signed a part is sealed, and then signed as a whole: that is told with the chunk's place, and with the time of the first word.</summary>
-    private void Complete(in Hash256 transaction, TransactionStatus.Attested early, TransactionPlace place, bool isCertified, DateTimeOffset since)
+    private void Complete(in Hash256 transaction, TransactionStatus.Attested early, TransactionPlace place, TransactionStatus ofChunk, DateTimeOffset since)
     {
-        if (isCertified)
+        if (ofChunk is TransactionStatus.Attested)
         {
-            Set(transaction, new TransactionStatus.Attested(place), null, since);
+            Set(transaction, ofChunk, null, since);
         }
         else
         {

@@ -14,6 +14,7 @@ internal sealed class ProofBook
 {
     // By height, in the order in which they were shown: of a chunk that was given up and of the one in its place.
     private readonly ConcurrentDictionary<ulong, ImmutableList<Flashblock>> _flashblocks = new();
+    private readonly ConcurrentDictionary<(ulong Slot, uint Chunk), ImmutableArray<Flashblock>> _chunks = new();
     private readonly ConcurrentDictionary<Hash256, ChunkCertificate> _certificates = new();
     private readonly ConcurrentDictionary<Hash256, L1Proof> _landed = new();
 
@@ -29,7 +30,17 @@ internal sealed class ProofBook
     internal (CheckpointHeader Header, Signature? Signature)? CheckpointOf(ulong slot) =>
         _checkpoints.TryGetValue(slot, out (CheckpointHeader Header, Signature? Signature) found) ? found : null;
 
-    internal void Add(Flashblock flashblock, PendingBlock block) => _flashblocks[block.Number] = _flashblocks.GetValueOrDefault(block.Number, []).Add(flashblock);
+    internal void Add(Flashblock flashblock, PendingBlock block)
+    {
+        _flashblocks[block.Number] = _flashblocks.GetValueOrDefault(block.Number, []).Add(flashblock);
+
+        // The same ones are shown again where their chunk comes back.
+        ImmutableArray<Flashblock> known = FlashblocksOf(block.Slot, block.Chunk);
+        if (known.Length < block.Flashblocks.Length || known[block.Flashblocks.Length - 1].Payload.Hash != flashblock.Payload.Hash)
+        {
+            _chunks[(block.Slot, block.Chunk)] = block.Flashblocks;
+        }
+    }
 
     internal void Add(ChunkCertificate certificate) => _certificates[certificate.ChunkHash] = certificate;
 
@@ -69,23 +80,18 @@ internal sealed class ProofBook
         return null;
     }
 
-    internal ImmutableArray<Flashblock> FlashblocksOf(ulong slot, uint chunk)
-    {
-        foreach (ImmutableList<Flashblock> shown in _flashblocks.Values)
-        {
-            if (shown.Exists(flashblock => (flashblock.Payload.Slot, flashblock.Payload.Chunk) == (slot, chunk)))
-            {
-                // The same one may be shown twice, where its chunk came back.
-                return [.. shown.Where(flashblock => (flashblock.Payload.Slot, flashblock.Payload.Chunk) == (slot, chunk))
-                    .DistinctBy(flashblock => flashblock.Payload.Hash).OrderBy(flashblock => flashblock.Payload.Index)];
-            }
-        }
-
-        return [];
-    }
+    internal ImmutableArray<Flashblock> FlashblocksOf(ulong slot, uint chunk) => _chunks.GetValueOrDefault((slot, chunk), []);
 
     internal void ForgetThrough(ulong number, ulong slot)
     {
+        foreach (((ulong, uint) chunk, ImmutableArray<Flashblock> shown) in _chunks)
+        {
+            if (shown[0].Payload.BlockNumber <= number)
+            {
+                _chunks.TryRemove(chunk, out _);
+            }
+        }
+
         foreach (ulong at in _flashblocks.Keys)
         {
             if (at <= number)

@@ -1,5 +1,3 @@
-using System.Collections.Concurrent;
-using System.Collections.Immutable;
 using System.Runtime.InteropServices;
 using Cloud.Protocol.Primitives;
 using Cloud.Replica.Statuses;
@@ -9,32 +7,47 @@ namespace Cloud.Replica.Views;
 /// <summary>How transactions came to their status. One writer, many readers.</summary>
 internal sealed class TransactionHistories(int maxDropped)
 {
-    // A transaction that goes back and forth with every reorganisation keeps its newest steps.
-    private const int MaxSteps = 64;
-
-    // Arrays and not their immutable wrapping: the dictionary writes a reference in place, and makes a new node for each other value. No array is written to once it is in here.
-    private readonly ConcurrentDictionary<Hash256, StatusEntry[]> _histories = new();
+    // Not a concurrent dictionary, which would make a new node for each step.
+    private readonly Lock _gate = new();
+    private readonly Dictionary<Hash256, StatusHistory> _histories = [];
     private readonly Queue<Hash256> _dropped = [];
+    private StatusHistory _newest;
 
     internal void Add(StatusChange change)
     {
-        ReadOnlySpan<StatusEntry> known = _histories.GetValueOrDefault(change.Transaction, []);
-        _histories[change.Transaction] = [.. known.Length < MaxSteps ? known : known[1..], new StatusEntry(change.Status, change.At, change.Broken)];
+        lock (_gate)
+        {
+            ref StatusHistory history = ref CollectionsMarshal.GetValueRefOrAddDefault(_histories, change.Transaction, out _);
+            _newest = history = history.Append(new StatusEntry(change.Status, change.At, change.Broken), in _newest);
+        }
+
         if (change.Status is TransactionStatus.Dropped)
         {
             _dropped.Enqueue(change.Transaction);
             while (_dropped.Count > maxDropped)
             {
                 Hash256 oldest = _dropped.Dequeue();
-                if (_histories.TryGetValue(oldest, out StatusEntry[]? history) && history[^1].Status is TransactionStatus.Dropped)
+                if (Find(in oldest).Last is { Status: TransactionStatus.Dropped })
                 {
-                    _histories.TryRemove(oldest, out _);
+                    Remove(in oldest);
                 }
             }
         }
     }
 
-    internal ImmutableArray<StatusEntry> Find(in Hash256 transaction) => ImmutableCollectionsMarshal.AsImmutableArray(_histories.GetValueOrDefault(transaction, []));
+    internal StatusHistory Find(in Hash256 transaction)
+    {
+        lock (_gate)
+        {
+            return _histories.GetValueOrDefault(transaction);
+        }
+    }
 
-    internal void Remove(in Hash256 transaction) => _histories.TryRemove(transaction, out _);
+    internal void Remove(in Hash256 transaction)
+    {
+        lock (_gate)
+        {
+            _histories.Remove(transaction);
+        }
+    }
 }

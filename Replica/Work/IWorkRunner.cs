@@ -10,6 +10,10 @@ public interface IWorkRunner
     /// <param name="work">Must not throw.</param>
     void Post(Action work);
 
+    /// <summary>Runs work that the caller is about to wait for, and that soon waits itself: on the caller's thread where that is one of this runner's.</summary>
+    /// <param name="work">Must not throw. The caller holds no lock.</param>
+    void Begin(Action work) => Post(work);
+
     /// <summary>Starts asynchronous work that computes for long stretches.</summary>
     /// <typeparam name="T">What it gives.</typeparam>
     /// <param name="work">The work. Its awaits come back to where it was started.</param>

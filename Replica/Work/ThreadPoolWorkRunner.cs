@@ -15,5 +15,19 @@ public sealed class ThreadPoolWorkRunner(int maxThreads = 0) : IWorkRunner
     }
 
     /// <inheritdoc/>
+    public void Begin(Action work)
+    {
+        ArgumentNullException.ThrowIfNull(work);
+        if (Thread.CurrentThread.IsThreadPoolThread && TaskScheduler.Current == TaskScheduler.Default && SynchronizationContext.Current is null)
+        {
+            work();
+        }
+        else
+        {
+            Post(work);
+        }
+    }
+
+    /// <inheritdoc/>
     public Task<T> RunAsync<T>(Func<Task<T>> work) => Task.Run(work);
 }

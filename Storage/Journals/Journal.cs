@@ -85,11 +85,11 @@ public sealed class Journal : IJournal
     }
 
     /// <inheritdoc/>
-    public ValueTask<long> AppendAsync(ReadOnlyMemory<byte> record, CancellationToken cancellationToken = default) => new(EnqueueAsync([record], cancellationToken));
+    public ValueTask<long> AppendAsync(ReadOnlyMemory<byte> record, CancellationToken cancellationToken = default) => new(EnqueueAsync([record], continuesInWriter: false, cancellationToken));
 
     /// <inheritdoc/>
     /// <remarks>One fsync. Appended one by one, the first would wake the writer, and the others wait for a second one.</remarks>
-    public Task AppendAllAsync(ReadOnlyMemory<byte>[] records) => EnqueueAsync(records, CancellationToken.None);
+    public Task AppendAllAsync(ReadOnlyMemory<byte>[] records) => EnqueueAsync(records, _options.ContinuesInWriter, CancellationToken.None);
 
     /// <inheritdoc/>
     public IEnumerable<JournalRecord> Read(long from = 0)
@@ -196,7 +196,7 @@ public sealed class Journal : IJournal
         "Restore the folder from a backup, or move it away and let the node catch up from its peers.");
 
     /// <returns>Number of the first record.</returns>
-    private async Task<long> EnqueueAsync(ReadOnlyMemory<byte>[] records, CancellationToken cancellationToken)
+    private async Task<long> EnqueueAsync(ReadOnlyMemory<byte>[] records, bool continuesInWriter, CancellationToken cancellationToken)
     {
         ObjectDisposedException.ThrowIf(_disposed, this);
         long length = 0;
@@ -212,12 +212,12 @@ public sealed class Journal : IJournal
         if (length > MaxBatchBytes && records.Length > 1)
         {
             // What is written at once is copied into one buffer.
-            long first = await EnqueueAsync(records[..(records.Length / 2)], cancellationToken).ConfigureAwait(false);
-            await EnqueueAsync(records[(records.Length / 2)..], cancellationToken).ConfigureAwait(false);
+            long first = await EnqueueAsync(records[..(records.Length / 2)], continuesInWriter, cancellationToken).ConfigureAwait(false);
+            await EnqueueAsync(records[(records.Length / 2)..], continuesInWriter, cancellationToken).ConfigureAwait(false);
             return first;
         }
 
-        PendingAppend pending = new(records, length);
+        PendingAppend pending = new(records, length, continuesInWriter);
         try
         {
             await _queue.Writer.WriteAsync(pending, cancellationToken).ConfigureAwait(false);
@@ -487,13 +487,13 @@ public sealed class Journal : IJournal
         }
     }
 
-    private sealed class PendingAppend(ReadOnlyMemory<byte>[] records, long length)
+    private sealed class PendingAppend(ReadOnlyMemory<byte>[] records, long length, bool continuesInWriter)
     {
         public ReadOnlyMemory<byte>[] Records => records;
 
         /// <summary>Bytes in the file.</summary>
         public long Length => length;
 
-        public TaskCompletionSource<long> Completion { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
+        public TaskCompletionSource<long> Completion { get; } = new(continuesInWriter ? TaskCreationOptions.None : TaskCreationOptions.RunContinuationsAsynchronously);
     }
 }

@@ -14,4 +14,7 @@ public sealed record JournalOptions
 
     /// <summary>Most appends that wait at the same time; further ones wait for room.</summary>
     public int MaxQueuedAppends { get; init; } = 4096;
+
+    /// <summary>Whether who awaits <see cref="Journal.AppendAllAsync"/> goes on in the thread that wrote, and does not queue for another. For a single appender that never blocks on the journal.</summary>
+    public bool ContinuesInWriter { get; init; }
 }

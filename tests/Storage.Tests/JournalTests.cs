@@ -43,6 +43,25 @@ public sealed class JournalTests
     }
 
     [Fact]
+    public async Task An_appender_that_goes_on_in_the_writers_thread_can_append_truncate_and_close()
+    {
+        using TemporaryFolder folder = new();
+        JournalOptions options = new() { SegmentLength = 1000, ContinuesInWriter = true };
+        await Task.Run(async () =>
+        {
+            await using Journal journal = Journal.Open(folder.Path, options, out _);
+            for (int i = 0; i < 200; i++)
+            {
+                await journal.AppendAllAsync([Content(i)]);
+                journal.TruncateBefore(i - 10);
+            }
+        });
+
+        await using Journal again = Journal.Open(folder.Path, options, out _);
+        Assert.Equal(Enumerable.Range(190, 10).Select(i => Text(Content(i))), again.Read(190).Select(r => Text(r.Content)));
+    }
+
+    [Fact]
     public async Task Files_rotate_and_old_ones_go_when_they_may()
     {
         using TemporaryFolder folder = new();

@@ -60,6 +60,26 @@ public sealed class ReplicaNodeTests
     });
 
     [Fact]
+    public void Who_reads_an_event_late_sees_the_pending_block_as_it_was_then() => VirtualRun.Run(_time, async () =>
+    {
+        TestNode node = await TestNode.OpenAsync(_rollup, _time);
+        List<object[]> then = [];
+        List<Task> sent = [];
+        node.OnEmit = flashblock =>
+        {
+            then.Add(ContentOf(node.Node.View.Pending!));
+            sent.Add(node.SubmitAsync(_rollup.Send(_rollup.Accounts[0], flashblock.Payload.Index)));
+        };
+        ChunkProposal chunk = await node.BuildAsync(1, 0);
+        await Task.WhenAll(sent);
+
+        Assert.Equal(10, chunk.Header.Transactions.Length);
+        Assert.Equal(then, node.Events().OfType<ReplicaEvent.FlashblockShown>().Select(shown => ContentOf(shown.Pending)));
+
+        static object[] ContentOf(PendingBlock block) => [.. block.Flashblocks, .. block.Counts, .. block.Transactions, .. block.Receipts, .. block.Changes, block.IsComplete];
+    });
+
+    [Fact]
     public void A_follower_executes_flashblocks_and_takes_the_chunk_without_executing_again() => VirtualRun.Run(_time, async () =>
     {
         TestNode proposer = await TestNode.OpenAsync(_rollup, _time);
