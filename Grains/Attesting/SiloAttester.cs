@@ -110,6 +110,7 @@ internal sealed partial class SiloAttester(SiloContext silo, Residents residents
     private async Task Attest(ulong slot, uint index, Hash256 chunkHash, Hash256 blockHash)
     {
         DateTimeOffset deadline = silo.Consensus.AttestationDeadline(slot);
+        await Task.Delay(silo.Options.ChunkStagger, silo.Time, silo.Stopped);
         ChunkProposal? proposal = null;
         SigningRound<ChunkAttestation> round = new(silo, residents, slot);
         for (int attempt = 1; silo.Now <= deadline && !silo.Stopped.IsCancellationRequested; attempt++)

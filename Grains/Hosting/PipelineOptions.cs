@@ -54,6 +54,12 @@ public sealed record PipelineOptions
     /// <summary>Whether this process is the whole cluster. Then nothing goes out on streams, whose cache would keep it for minutes, and nobody listens.</summary>
     public bool IsAlone { get; init; }
 
+    /// <summary>How long what is in no hurry waits at the end of a slot: packing for L1, and clearing old slots. A small part of a slot, and another for each rollup of a process.</summary>
+    public TimeSpan Stagger { get; init; }
+
+    /// <summary>The same before a sealed chunk is attested: a part of the time between two attestations of its flashblocks.</summary>
+    public TimeSpan ChunkStagger { get; init; }
+
     /// <summary>Whether other silos go on where this one dies: then the signing ledger keeps what a flashblock says beside the record that it was signed, and the publisher is woken wherever it may live. In one process its journal is enough.</summary>
     public bool HasOtherSilos { get; init; }
 

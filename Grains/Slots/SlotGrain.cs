@@ -37,6 +37,7 @@ internal sealed class SlotGrain(
     private static readonly TimeSpan Presence = TimeSpan.FromSeconds(2);
 
     private readonly IWorkRunner _work = work;
+    private readonly TimeProvider _time = time;
     private readonly Dictionary<string, (ISiloFeed Feed, DateTimeOffset EnteredAt)> _silos = new(StringComparer.Ordinal);
     private readonly SortedDictionary<uint, List<ChunkNotice>> _chunks = [];
     private readonly SortedDictionary<uint, ChunkCertificate> _certificates = [];
@@ -234,8 +235,9 @@ internal sealed class SlotGrain(
     }
 
     /// <summary>Positions that a silo held when it ended have nobody who forgets them.</summary>
-    private void ExpireBefore(ulong slot)
+    private async Task ExpireBefore(ulong slot)
     {
+        await Task.Delay(options.Stagger, _time);
         while (slot > 0 && Now < Rollup.Timetable.Consensus.InclusionEnd(slot))
         {
             slot--;
@@ -267,7 +269,7 @@ internal sealed class SlotGrain(
             return;
         }
 
-        ExpireBefore(_slot);
+        ExpireBefore(_slot).Forget(Logger);
         SlotResult result = tally.Certificate(AttestationKind.Executed) is not null ? SlotResult.CheckpointValid
             : tally.Proposal is not null ? SlotResult.CheckpointUnvalidated
             : _chunks.Count > 0 ? SlotResult.CheckpointMissed

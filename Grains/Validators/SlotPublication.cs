@@ -22,6 +22,11 @@ internal sealed partial class SlotPublication(SiloContext silo, SigningLedger le
     /// <param name="cancellationToken">Ends it.</param>
     internal async Task SendAsync(ProposerEffect.RequestPublish publish, List<ChunkProposal> chunks, CancellationToken cancellationToken)
     {
+        if (publish.Expires - silo.Now > silo.Options.Stagger * 4)
+        {
+            await Task.Delay(silo.Options.Stagger, silo.Time, cancellationToken);
+        }
+
         CheckpointCertificate? certificate = null;
         for (int attempt = 1; silo.Now <= publish.Expires; attempt++)
         {

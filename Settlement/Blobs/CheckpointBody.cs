@@ -11,7 +11,7 @@ public sealed class CheckpointBody : IDisposable
 {
     private const int Quality = 5;
     private const int WindowBits = 22;
-    private const int Piece = 1 << 16;
+    private const int Piece = 1 << 14;
 
     private readonly ArrayBufferWriter<byte> _compressed = new(Piece);
     private BrotliEncoder _encoder = new(Quality, WindowBits);

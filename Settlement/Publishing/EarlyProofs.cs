@@ -10,8 +10,10 @@ namespace Cloud.Settlement.Publishing;
 /// <remarks>Nobody depends on it: who publishes finds the proofs in <see cref="KnownBlobs"/>, or makes them.</remarks>
 public sealed class EarlyProofs : IDisposable
 {
+    private readonly Queue<ChunkData> _waiting = [];
     private CheckpointBody? _stream;
     private ChunkData? _last;
+    private long _bytes;
     private int _proven;
 
     /// <summary>Takes the next chunk of the chain. Where it does not follow the one before, its slot's blobs are left to whoever publishes.</summary>
@@ -20,26 +22,34 @@ public sealed class EarlyProofs : IDisposable
     public IReadOnlyList<Task<Hash256>> Add(ChunkData chunk)
     {
         ArgumentNullException.ThrowIfNull(chunk);
-        if (chunk.Header.Index == 0)
+        bool follows = _last is { Header: { } before } && before.Slot == chunk.Header.Slot && before.Index + 1 == chunk.Header.Index && before.Block.ComputeHash() == chunk.Header.Block.ParentHash;
+        if (!follows)
         {
             _stream?.Dispose();
-            _stream = new CheckpointBody();
-            _proven = 0;
-        }
-        else if (_last is not { Header: { } before } || before.Slot != chunk.Header.Slot || before.Index + 1 != chunk.Header.Index
-            || before.Block.ComputeHash() != chunk.Header.Block.ParentHash)
-        {
-            _stream?.Dispose();
-            _stream = null;
+            _waiting.Clear();
+            (_stream, _last, _bytes, _proven) = (null, null, 0, 0);
+            if (chunk.Header.Index > 0)
+            {
+                return [];
+            }
         }
 
         _last = chunk;
-        if (_stream is not { } stream)
+        _waiting.Enqueue(chunk);
+        _bytes += chunk.Transactions.Sum(static transaction => (long)transaction.Length);
+
+        // A compressor takes megabytes and milliseconds to begin, and a quiet slot fills no blob.
+        if (_bytes < BlobFrame.BlobCapacity / 2)
         {
             return [];
         }
 
-        stream.Add(chunk);
+        CheckpointBody stream = _stream ??= new CheckpointBody();
+        while (_waiting.TryDequeue(out ChunkData? next))
+        {
+            stream.Add(next);
+        }
+
         List<Task<Hash256>> begun = [];
         for (; _proven < stream.FullBlobs; _proven++)
         {

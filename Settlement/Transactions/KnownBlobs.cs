@@ -1,3 +1,4 @@
+using System.Buffers;
 using System.Collections.Concurrent;
 using System.Security.Cryptography;
 using Cloud.Protocol.Crypto;
@@ -113,7 +114,8 @@ public static class KnownBlobs
 
         private ProvenBlob Compute(Bytes blob)
         {
-            byte[] cells = new byte[Kzg.CellsPerExtendedBlob * Kzg.CellLength];
+            using IMemoryOwner<byte> room = MemoryPool<byte>.Shared.Rent(Kzg.CellsPerExtendedBlob * Kzg.CellLength);
+            Span<byte> cells = room.Memory.Span[..(Kzg.CellsPerExtendedBlob * Kzg.CellLength)];
             byte[] proofs = new byte[Kzg.CellsPerExtendedBlob * Kzg.ProofLength];
             byte[] commitments = new byte[Kzg.CellsPerExtendedBlob * Kzg.CommitmentLength];
             ulong[] indices = new ulong[Kzg.CellsPerExtendedBlob];

@@ -61,6 +61,7 @@ public static class BackgroundWork
 
         private void Run()
         {
+            ThreadNiceness.GiveWay();
             foreach (Task task in _waiting.GetConsumingEnumerable())
             {
                 TryExecuteTask(task);

@@ -11,8 +11,11 @@ using Microsoft.Extensions.Logging;
 namespace Cloud.Silo.Rollups;
 
 /// <summary>Gives the chunks of the chain to <see cref="EarlyProofs"/>, in the process that publishes.</summary>
-internal sealed partial class EarlyProofsService(ReplicaNode replica, Func<bool> isPublisher, ILogger<EarlyProofsService> logger) : BackgroundService
+internal sealed partial class EarlyProofsService(ReplicaNode replica, Func<bool> isPublisher, TimeProvider time, ILogger<EarlyProofsService> logger) : BackgroundService
 {
+    // Right after a chunk its committee signs and the next one begins: users wait for those.
+    private static readonly TimeSpan Handover = TimeSpan.FromMilliseconds(100);
+
     protected override async Task ExecuteAsync(CancellationToken stoppingToken)
     {
         // Who reads too slowly loses the subscription, and begins again with the next slot.
@@ -34,6 +37,8 @@ internal sealed partial class EarlyProofsService(ReplicaNode replica, Func<bool>
             {
                 if (happened is ReplicaEvent.ChunkExecuted { Block: { Proposal.Header: { } header } block } && isPublisher())
                 {
+                    TimeSpan wait = happened.At + Handover - time.GetUtcNow();
+                    await Task.Delay(wait > TimeSpan.Zero && wait <= Handover ? wait : TimeSpan.Zero, time, stoppingToken).ConfigureAwait(false);
                     await BackgroundWork.RunAsync(() => proofs.Add(DataOf(header, block)), stoppingToken).ConfigureAwait(false);
                 }
             }

@@ -80,7 +80,7 @@ public sealed class RollupNode : IAsyncDisposable
         _publications = publications;
         _followed = followed;
         GenesisConfig genesis = deployment.Genesis;
-        LocalBudgets budgets = options.BudgetsFor(genesis.Timing);
+        LocalBudgets budgets = RollupStagger.Of(genesis, options).Apply(options.BudgetsFor(genesis.Timing));
         _settings = new RollupSettings(genesis.Context, Timetable.Create(genesis.Timing, budgets).OrThrow(), genesis.Committee, batches: genesis.Batches);
         _clock = new RollupClock(
             (ulong)genesis.Timing.Genesis.ToUnixTimeSeconds(),
@@ -155,7 +155,7 @@ public sealed class RollupNode : IAsyncDisposable
             new ReplicaOptions
             {
                 DataFolder = Path.Combine(folder, ReplicaFolder),
-                Budgets = options.BudgetsFor(genesis.Timing),
+                Budgets = RollupStagger.Of(genesis, options).Apply(options.BudgetsFor(genesis.Timing)),
                 LongestRest = options.LongestRest,
 
                 // A gateway waits longer for flashblocks that a dying silo sent to others only: its readers want all, and no quorum waits for it.
@@ -208,7 +208,7 @@ public sealed class RollupNode : IAsyncDisposable
         if (_publisher is not null && _deployment.Genesis.SlotLimits.Blobs is not null)
         {
             services.AddHostedService(services => new EarlyProofsService(
-                Replica, IsPublisher(services.GetRequiredService<PublisherPresence>()), services.GetRequiredService<ILogger<EarlyProofsService>>()));
+                Replica, IsPublisher(services.GetRequiredService<PublisherPresence>()), _time, services.GetRequiredService<ILogger<EarlyProofsService>>()));
         }
 
         builder.UseOrleans(host =>
@@ -253,7 +253,7 @@ public sealed class RollupNode : IAsyncDisposable
         {
             PipelineOptions options = _options.Pipeline with { LongestRest = _options.LongestRest, SignFrom = Math.Max(_options.Pipeline.SignFrom, RollupBackup.SignFrom(_options.DataFolder)) };
             return !_options.SharesStorage
-                ? options with { IsAlone = true, Heartbeat = RestingHeartbeat ?? options.Heartbeat }
+                ? RollupStagger.Of(_deployment.Genesis, _options).Apply(options, _deployment.Genesis.Timing) with { IsAlone = true, Heartbeat = RestingHeartbeat ?? options.Heartbeat }
                 : options with { HasOtherSilos = true, SpreadsValidators = _keys is not null, ResendTransactionsAfter = Resend };
         }
     }

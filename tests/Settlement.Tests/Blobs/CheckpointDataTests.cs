@@ -5,6 +5,7 @@ using Cloud.Protocol.Messages;
 using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Rlp;
 using Cloud.Settlement.Blobs;
+using Cloud.Settlement.Publishing;
 using Cloud.Settlement.Tests.Support;
 using Cloud.Settlement.Transactions;
 using FsCheck;
@@ -34,6 +35,19 @@ public sealed class CheckpointDataTests(ITestOutputHelper output)
                 Assert.True(BlobFrame.Decode(blobs).TryGet(out frame, out _));
                 Assert.Equal(new BlobResult<CheckpointData>.Ok(data), CheckpointData.FromFrame(frame));
             }));
+
+    [Fact]
+    public async Task The_blobs_that_are_proven_early_are_those_that_are_posted_and_a_slot_with_a_gap_has_none()
+    {
+        CheckpointData data = SampleCheckpoint.Of(12, 150, 3);
+        using EarlyProofs proofs = new();
+        Assert.Empty(data.Chunks.RemoveAt(1).SelectMany(proofs.Add));
+
+        Hash256[] proven = await Task.WhenAll(data.Chunks.SelectMany(proofs.Add));
+        Assert.NotEmpty(proven);
+        Assert.True(CheckpointBody.Pack(data, Nobody).Encode().TryGet(out ImmutableArray<Bytes> blobs, out _));
+        Assert.Equal(proven, blobs.Skip(1).Take(proven.Length).Select(static blob => KnownBlobs.HashOf(blob.Span)!.Value));
+    }
 
     [Fact]
     public void A_full_blob_is_known_before_the_chunks_that_follow()
