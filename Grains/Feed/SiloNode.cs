@@ -163,6 +163,12 @@ public sealed partial class SiloNode : ILifecycleParticipant<ISiloLifecycle>, IS
 
     private Task StartAsync(CancellationToken cancellationToken)
     {
+        if (_services.GetService<IDepartures>() is not null)
+        {
+            // Orleans puts stack traces into its refusals when a silo dies. The first one loads its symbols, which takes a tenth of a second: better now.
+            _ = Environment.StackTrace;
+        }
+
         _receiver = new FeedReceiver(Context, Attester, Certificates, Locks, Streams, Batches?.Certified);
         Replica.Connect(new FeedSource(Context, _l1));
         Context.InTurn(() => BeginAsync(_receiver).Forget(Context.Logger));

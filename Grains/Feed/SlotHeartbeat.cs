@@ -20,6 +20,9 @@ internal sealed class SlotHeartbeat(
     /// <summary>Beats for which a validator that answered from another silo is left alone: that silo looks after it, and its end is told.</summary>
     private const int BeatsElsewhere = 20;
 
+    // Silos hear of a death one after the other: the first call for a proposer may still be sent to the dead one.
+    private const int QuickBeats = 3;
+
     private readonly ConcurrentDictionary<Address, DateTimeOffset> _elsewhereUntil = new();
     private TaskCompletionSource _hurry = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private volatile bool _hasCaughtUp;
@@ -37,6 +40,7 @@ internal sealed class SlotHeartbeat(
     internal async Task RunAsync(CancellationToken cancellationToken)
     {
         ConsensusTimetable consensus = silo.Consensus;
+        int quick = 0;
         while (true)
         {
             // Who hurries while this beat runs wants another one.
@@ -72,8 +76,10 @@ internal sealed class SlotHeartbeat(
             }
 
             WakeValidators(oldest, slot, now >= ahead ? slot + 1 : slot).Forget(silo.Logger);
-            TimeSpan wait = ahead > now && ahead - now < silo.Options.Heartbeat ? ahead - now : silo.Options.Heartbeat;
+            TimeSpan beat = quick > 0 ? silo.Options.Heartbeat / QuickBeats : silo.Options.Heartbeat;
+            TimeSpan wait = ahead > now && ahead - now < beat ? ahead - now : beat;
             await Task.WhenAny(Task.Delay(wait + TimeSpan.FromMilliseconds(1), silo.Time, cancellationToken), hurry);
+            quick = hurry.IsCompleted ? QuickBeats : Math.Max(0, quick - 1);
             cancellationToken.ThrowIfCancellationRequested();
         }
     }

@@ -1,10 +1,13 @@
 using System.Collections.Concurrent;
 using System.Data.Common;
 using System.Globalization;
+using Microsoft.AspNetCore.Connections;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Logging.Abstractions;
 using Microsoft.Extensions.Logging.Console;
 using Microsoft.Extensions.Options;
+using Orleans.Networking.Shared;
+using Orleans.Runtime.Messaging;
 
 namespace Cloud.Silo.Hosting;
 
@@ -58,7 +61,7 @@ internal sealed class HostLogFormatter(TimeProvider time, IOptions<HostLogOption
         Say(textWriter, isTrace ? FirstLineOf(message) : message);
         if (logEntry.Exception is { } exception)
         {
-            Say(textWriter, fault is not null ? $"The database: {fault.Message}" : exception.ToString());
+            Say(textWriter, fault is not null ? $"The database: {fault.Message}" : IsUnreachable(exception) ? $"{exception.GetType().Name}: {FirstLineOf(exception.Message)}" : exception.ToString());
         }
     }
 
@@ -89,6 +92,11 @@ internal sealed class HostLogFormatter(TimeProvider time, IOptions<HostLogOption
             }
         }
     }
+
+    /// <summary>Whether it says that another silo is not there. Its stack trace says nothing more, and takes up to 0.2 s to make, just while this silo takes the other's work over.</summary>
+    private static bool IsUnreachable(Exception exception) =>
+        exception is OrleansMessageRejectionException or ClientNotAvailableException or ConnectionFailedException or SocketConnectionException or ConnectionResetException or ConnectionAbortedException
+            or TimeoutException;
 
     private static string FirstLineOf(string message)
     {

@@ -287,6 +287,9 @@ public sealed class RollupHost : IAsyncDisposable
 
         // At any other level the server makes an activity and a scope for each request, which nobody reads.
         builder.Logging.AddFilter("Microsoft.AspNetCore.Hosting.Diagnostics", LogLevel.None);
+
+        // Orleans would tell each attempt to reach a dead silo twice; whoever called hears of the last one.
+        builder.Logging.AddFilter("Polly", LogLevel.None);
         if (silo.IsClustered || _options.Name.Length > 0)
         {
             builder.Logging.AddConsole(static console => console.FormatterName = HostLogFormatter.FormatterName)

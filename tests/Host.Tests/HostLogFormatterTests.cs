@@ -34,6 +34,13 @@ public sealed class HostLogFormatterTests
     }
 
     [Fact]
+    public void A_silo_that_is_gone_is_told_without_a_stack_trace()
+    {
+        Exception fault = System.Runtime.ExceptionServices.ExceptionDispatchInfo.SetCurrentStackTrace(new SiloUnavailableException("it is dead"));
+        Assert.Equal(["      Not sent", "      SiloUnavailableException: it is dead"], Written(7, "Not sent", fault)[1..]);
+    }
+
+    [Fact]
     public void Everything_else_is_written_whole_and_each_time()
     {
         for (int time = 0; time < 2; time++)
