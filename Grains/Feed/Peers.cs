@@ -11,14 +11,11 @@ internal sealed class Peers(SiloContext silo)
     // Longer than it takes until a dead silo is known as such: as long as a slot's grain is on one, nobody else tells who is there.
     private const int HeartbeatsKept = 60;
 
-    // Longer than the grains of the running slots go on naming one that is gone: each message to it costs the runtime several attempts and lines in the log.
-    private static readonly TimeSpan Mourning = TimeSpan.FromSeconds(3);
-
     // Several heartbeats, and longer than anybody waits for one that is silent.
     private static readonly TimeSpan HostingLasts = TimeSpan.FromSeconds(30);
 
     private readonly ConcurrentDictionary<string, DateTimeOffset> _hosts = new(StringComparer.Ordinal);
-    private ImmutableDictionary<string, DateTimeOffset> _gone = ImmutableDictionary.Create<string, DateTimeOffset>(StringComparer.Ordinal);
+    private readonly DepartedPeers _gone = new();
 
     // In an order of their own: a simulation tells them in the same order in each process.
     private ImmutableSortedDictionary<string, (ISiloFeed Feed, DateTimeOffset SeenAt)> _peers = ImmutableSortedDictionary.Create<string, (ISiloFeed, DateTimeOffset)>(StringComparer.Ordinal);
@@ -37,7 +34,7 @@ internal sealed class Peers(SiloContext silo)
         DateTimeOffset now = silo.Now;
         DateTimeOffset oldest = now - (silo.Options.Heartbeat * HeartbeatsKept);
         ImmutableInterlocked.Update(ref _peers, known => known
-            .SetItems(peers.Where(peer => peer.Name != silo.Name && !IsGone(peer.Name, now)).Select(peer => KeyValuePair.Create(peer.Name, (peer.Feed, now))))
+            .SetItems(peers.Where(peer => peer.Name != silo.Name && !_gone.Has(peer.Name, peer.Feed, now)).Select(peer => KeyValuePair.Create(peer.Name, (peer.Feed, now))))
             .RemoveRange(known.Where(peer => peer.Value.SeenAt < oldest && !peers.Any(its => its.Name == peer.Key)).Select(peer => peer.Key)));
     }
 
@@ -53,8 +50,7 @@ internal sealed class Peers(SiloContext silo)
     /// <summary>A silo is gone.</summary>
     internal void Forget(string name)
     {
-        DateTimeOffset now = silo.Now;
-        ImmutableInterlocked.Update(ref _gone, gone => gone.RemoveRange(gone.Keys.Where(other => !IsGone(other, now))).SetItem(name, now));
+        _gone.Add(name, _peers.GetValueOrDefault(name).Feed, silo.Now);
         ImmutableInterlocked.Update(ref _peers, known => known.Remove(name));
         _hosts.TryRemove(name, out _);
     }
@@ -67,6 +63,4 @@ internal sealed class Peers(SiloContext silo)
             peer.Take(feed, item).Forget(silo.Logger);
         }
     }
-
-    private bool IsGone(string name, DateTimeOffset now) => _gone.TryGetValue(name, out DateTimeOffset at) && now - at < Mourning;
 }

@@ -10,6 +10,7 @@ using Cloud.Protocol.Committees;
 using Cloud.Protocol.Messages;
 using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Time;
+using Cloud.Protocol.Validation;
 
 namespace Cloud.Grains.Feed;
 
@@ -47,6 +48,11 @@ internal sealed class SlotHeartbeat(
             Task hurry = _hurry.Task;
             DateTimeOffset now = silo.Now;
             ulong slot = consensus.BuildingSlotAt(now) ?? 0;
+            if (quick == QuickBeats)
+            {
+                await WakeProposerFirst(slot, cancellationToken);
+            }
+
             List<Task<bool>> running = [Enter(slot)];
             ulong oldest = slot;
             while (oldest > 0 && now <= consensus.AttestationDeadline(oldest - 1))
@@ -81,6 +87,17 @@ internal sealed class SlotHeartbeat(
             await Task.WhenAny(Task.Delay(wait + TimeSpan.FromMilliseconds(1), silo.Time, cancellationToken), hurry);
             quick = hurry.IsCompleted ? QuickBeats : Math.Max(0, quick - 1);
             cancellationToken.ThrowIfCancellationRequested();
+        }
+    }
+
+    /// <summary>Users wait for the proposer alone. A dozen other grains of a dead silo wake too, and want the same processors and database.</summary>
+    private async Task WakeProposerFirst(ulong slot, CancellationToken cancellationToken)
+    {
+        if (silo.Committees.Known(slot) is SlotCommittee.Known known && known.Committee.ProposerAt(slot) is var proposer && keys.Find(proposer) is not null)
+        {
+            Task waking = Wake(proposer, slot);
+            waking.Forget(silo.Logger);
+            await Task.WhenAny(waking, Task.Delay(silo.Options.Heartbeat / QuickBeats, silo.Time, cancellationToken));
         }
     }
 
