@@ -47,7 +47,7 @@ child.SetAction((arguments, cancellation) => KilledChild.RunAsync(
 Option<FileInfo> program = new("--program") { Description = "Another preconf-cloud.dll than this checkout's", DefaultValueFactory = _ => new FileInfo(Path.Combine(AppContext.BaseDirectory, "preconf-cloud.dll")) };
 Option<string> database = new("--database") { Description = "Connection string of a PostgreSQL database; what it lacks of a cluster's tables is made (default: the variable PRECONF_DATABASE)", DefaultValueFactory = _ => Environment.GetEnvironmentVariable("PRECONF_DATABASE") ?? "" };
 Option<int> processes = new("--silos") { Description = "Processes with validators, beside the gateway", DefaultValueFactory = _ => 3 };
-Option<int> every = new("--every") { Description = "Seconds between two kills", DefaultValueFactory = _ => 60 };
+Option<int> every = new("--every") { Description = "Seconds from when all silos are ready to the next fault", DefaultValueFactory = _ => 60 };
 Option<int> down = new("--down") { Description = "Seconds until a killed silo is started again", DefaultValueFactory = _ => 3 };
 Option<int> port = new("--port") { Description = "Port of the gateway; the 210 above it are used too", DefaultValueFactory = _ => 8700 };
 Option<int> times = new("--kills") { Description = "How often a silo is killed", DefaultValueFactory = _ => 10 };

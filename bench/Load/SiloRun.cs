@@ -80,13 +80,14 @@ internal sealed class SiloRun(SiloRunOptions options) : ILoadWatch, IDisposable
                 EndFault();
             }
 
-            // A fault takes one silo of a whole cluster: on a busy machine the one before is not back yet.
-            await UntilAsync(() => AreReadyAsync(cancellationToken), "all silos are ready", cancellationToken);
 
             int silo = 1 + (number % options.Silos);
             Console.WriteLine($"{DateTimeOffset.UtcNow:HH:mm:ss.fff} {faults[number]} {number + 1}, silo {silo}: {_accepted.Count} accepted, {_shown.Count} shown, {_doubles.Count} signed twice");
             _gaps.BeginFault();
             await _processes.SufferAsync(faults[number], silo, cancellationToken);
+
+            // Its return is part of the fault, and the next one takes a silo of a whole cluster.
+            await UntilAsync(() => AreReadyAsync(cancellationToken), "all silos are ready", cancellationToken);
         }
 
         if (options.Outage is { } outage)
