@@ -36,8 +36,8 @@ public sealed class SiloOptions
     /// <summary>How often the silos of a cluster ask each other whether they live, 200 ms to 1 min. One that does not answer twice is taken for dead, and others go on with its work; one with validators after a quarter of one already, where all others answer.</summary>
     public TimeSpan ProbeInterval { get; set; } = TimeSpan.FromSeconds(2);
 
-    /// <summary>How long a silo with validators may be silent, in probe intervals: half a second by default, so that others build again within one where it stands still.</summary>
-    internal const double PatienceInProbes = 0.25;
+    /// <summary>How long a silo with validators may be silent, in probe intervals: 0.4 s by default, so that others build again within a second where it stands still.</summary>
+    internal const double PatienceInProbes = 0.2;
 
     /// <summary>Most that a unit of gas may cost on L1, in gwei, for evidence against validators that contradict themselves; 0 sends none. Above it the evidence waits.</summary>
     public uint EvidenceMaxGwei { get; set; } = 100;

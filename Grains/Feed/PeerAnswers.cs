@@ -8,8 +8,8 @@ internal sealed class PeerAnswers(TimeSpan interval, TimeSpan patience)
     // Where living silos are silent for a while, the machines are busy, and so is a process that has just started: then silence says less, and a silo that has to start again would make them busier.
     private const double HiccupPart = 0.7;
 
-    // With the default patience 1.25 s, so that others have taken over within 2 s.
-    private const double RestlessFactor = 2.5;
+    // With the default patience 1.2 s, so that others have taken over within 2 s.
+    private const double RestlessFactor = 3;
     private static readonly TimeSpan RestlessFor = TimeSpan.FromSeconds(10);
     private static readonly TimeSpan WarmAfter = TimeSpan.FromSeconds(30);
 
