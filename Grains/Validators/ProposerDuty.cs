@@ -175,7 +175,10 @@ internal sealed partial class ProposerDuty : IFlashblockPublisher, IDisposable
             found.Chunks,
             found.IsChunkOpen,
             found.Proposed,
-            [.. found.Certified, .. found.Chunks.Select(chunk => chunk.Header.Hash).Where(_node.Certificates.Has)]));
+            [.. found.Certified, .. found.Chunks.Select(chunk => chunk.Header.Hash).Where(_node.Certificates.Has)])
+        {
+            IsChunkComplete = _silo.Replica.FindFlashblocks(Slot, (uint)found.Chunks.Length) is [.., { Payload.IsLast: true }],
+        });
         if (found.Proposed is { } proposed && _node.Certificates.Find(proposed.Header.Hash) is { } certificate)
         {
             Apply(new ProposerInput.CheckpointCertified(certificate));

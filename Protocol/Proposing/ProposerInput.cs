@@ -78,5 +78,9 @@ public abstract record ProposerInput
     /// <param name="IsChunkOpen">Whether flashblocks of a chunk after them were stored: it is completed, whatever the time.</param>
     /// <param name="Proposed">The checkpoint, if it was stored.</param>
     /// <param name="Certified">Hashes of those of the chunks that are known to have a certificate.</param>
-    public sealed record Resumed(Hash256 Block, Hash256 Checkpoint, ImmutableArray<ChunkProposal> Chunks, bool IsChunkOpen, CheckpointProposal? Proposed, ImmutableArray<Hash256> Certified = default) : ProposerInput;
+    public sealed record Resumed(Hash256 Block, Hash256 Checkpoint, ImmutableArray<ChunkProposal> Chunks, bool IsChunkOpen, CheckpointProposal? Proposed, ImmutableArray<Hash256> Certified = default) : ProposerInput
+    {
+        /// <summary>Whether the open chunk has its last flashblock already, and only has to be signed.</summary>
+        public bool IsChunkComplete { get; init; }
+    }
 }

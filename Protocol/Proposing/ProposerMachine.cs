@@ -447,7 +447,9 @@ public sealed class ProposerMachine
         // Its transactions were promised: it is sealed even where no time is left for more of them.
         if (_timetable.ChooseNext(Slot, _subSlot, now) is NextChunk.Build window)
         {
-            Build(window.SubSlot, window.Deadline, 0, window.IsLast, isResumed: true);
+            // One that ended in an earlier window leaves this one to the next chunk: else nothing would be shown until its end.
+            bool isPast = resumed.IsChunkComplete && window.SubSlot > _chunks.Count;
+            Build(isPast ? window.SubSlot - 1 : window.SubSlot, window.Deadline, 0, window.IsLast && !isPast, isResumed: true);
         }
         else
         {

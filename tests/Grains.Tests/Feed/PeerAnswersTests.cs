@@ -62,7 +62,7 @@ public sealed class PeerAnswersTests
     public void One_that_has_just_started_may_be_silent_for_longer()
     {
         Ask(5, Peers, Peers);
-        Ask(11, Peers, "two");
+        Ask(13, Peers, "two");
         Assert.False(_answers.IsLost("one", _now));
         Ask(1, Peers, "two");
         Assert.True(_answers.IsLost("one", _now));

@@ -408,6 +408,23 @@ public sealed class ProposerMachineTests
         Assert.Null(checkpoint.LastChunk);
     }
 
+    [Theory]
+    [InlineData(1)]
+    [InlineData(5)]
+    public void A_chunk_that_is_taken_over_complete_leaves_the_present_window_to_the_next_one(int window)
+    {
+        _now = _rollup.Timetable.BuildWindow(Slot, window - 1).End.AddMilliseconds(300);
+        Apply(new ProposerInput.Resumed(Parent, ParentCheckpoint, [], IsChunkOpen: true, null) { IsChunkComplete = true });
+        Apply(new ProposerInput.TransactionsAvailable(1));
+        ChunkHeader complete = Seal();
+        Assert.False(complete.IsLast);
+        Apply(new ProposerInput.Signed(_rollup.Sign(_rollup.ProposerOf(Slot), complete.Statement)));
+        Apply(new ProposerInput.Stored());
+
+        ProposerEffect.BuildChunk next = Assert.IsType<ProposerEffect.BuildChunk>(Last);
+        Assert.Equal((1U, window), (next.Index, next.SubSlot));
+    }
+
     [Fact]
     public void Case_43_a_chunk_of_which_neither_form_was_signed_ends_the_slot()
     {

@@ -1,4 +1,5 @@
 using Cloud.Grains.Hosting;
+using Cloud.Grains.Interfaces.Chunks;
 using Cloud.Grains.Interfaces.Publishing;
 using Cloud.Grains.Interfaces.Validators;
 using Cloud.Protocol.Attesting;
@@ -10,8 +11,8 @@ using Cloud.Replica.Events;
 using Cloud.Replica.Node;
 using Cloud.Settlement.L1Events;
 using Cloud.Simulation.Doubles;
-using Cloud.Simulation.Tests.Support;
 using Cloud.Simulation.Pipeline;
+using Cloud.Simulation.Tests.Support;
 using Microsoft.Extensions.DependencyInjection;
 
 namespace Cloud.Simulation.Tests.Catalogue;
@@ -321,6 +322,30 @@ public sealed class RecoveryScenarios
         },
         new PipelineSetup { Options = new PipelineOptions { HasOtherSilos = true, ResendTransactionsAfter = TimeSpan.FromSeconds(4) } },
         seed);
+
+    [Fact]
+    public void Who_takes_over_a_chunk_that_was_shown_to_its_end_and_never_arrived_goes_on_with_the_next_one() => PipelineTest.Run(
+        async pipeline =>
+        {
+            pipeline.Load(48);
+            await pipeline.UntilSlot(3, TimeSpan.FromSeconds(0.5));
+            int home = (await pipeline.Grains.Validator(pipeline.ProposerOf(3)).Wake(3)).Silo[^1] - '0';
+            int Shown() => pipeline.Events((home + 1) % 3).OfType<ReplicaEvent.FlashblockShown>().Count(shown => shown.Flashblock.Payload is { Slot: 3, Chunk: 1 });
+            pipeline.Lose = message => message.Stream is not null || message.Method == nameof(IChunkGrain.Propose);
+            TimeSpan chunk = pipeline.Genesis.Timing.Chunk;
+            await pipeline.UntilSlot(3, chunk + TimeSpan.FromMilliseconds(50));
+            pipeline.Kill(home);
+            pipeline.Lose = message => message.Stream is not null;
+            await pipeline.Delay(TimeSpan.FromMilliseconds(50));
+            int before = Shown();
+
+            await pipeline.UntilSlot(3, (2 * chunk) - TimeSpan.FromMilliseconds(50));
+            Assert.True(Shown() > before, pipeline.Describe());
+            pipeline.Lose = null;
+            await pipeline.Restart(home);
+            await pipeline.SettleAsync();
+        },
+        new PipelineSetup { Options = new PipelineOptions { HasOtherSilos = true, ResendTransactionsAfter = TimeSpan.FromSeconds(4) } });
 
     [Theory]
     [InlineData(-1.5, 0.5)]
