@@ -31,7 +31,7 @@ if (parsed.Action is AsynchronousCommandLineAction)
     }
 }
 
-CollectorThread.Start();
+CollectorThread.Start(TimeProvider.System);
 return await parsed.InvokeAsync(new InvocationConfiguration { ProcessTerminationTimeout = null });
 
 static int Refuse(string what, string remedy, int code)

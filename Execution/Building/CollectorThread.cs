@@ -19,20 +19,21 @@ public static class CollectorThread
     internal static bool IsRunning => Volatile.Read(ref _isRunning) != 0;
 
     /// <summary>Starts it, for as long as the process lives. Further calls do nothing.</summary>
-    public static void Start()
+    /// <param name="time">The machine's clock, not a chain's.</param>
+    public static void Start(TimeProvider time)
     {
         if (Interlocked.Exchange(ref _isRunning, 1) == 0)
         {
-            new Thread(Run) { IsBackground = true, Name = "collector" }.Start();
+            new Thread(() => Run(time)) { IsBackground = true, Name = "collector" }.Start();
         }
     }
 
-    private static void Run()
+    private static void Run(TimeProvider time)
     {
         long collectedAt = 0;
         while (true)
         {
-            Thread.Sleep(Interval);
+            Task.Delay(Interval, time).GetAwaiter().GetResult();
             long allocated = GC.GetTotalAllocatedBytes(precise: false);
             if (allocated - collectedAt >= FewestBytes)
             {

@@ -143,5 +143,5 @@ command.Add(kills);
 command.Add(silos);
 command.Add(rollups);
 command.Add(child);
-CollectorThread.Start();
+CollectorThread.Start(TimeProvider.System);
 return await ScriptCommand.RunAsync(command, args);
