@@ -3,6 +3,9 @@ namespace Cloud.Storage;
 /// <summary>Keeps a folder to one owner: an operating system lock on a file in it, which also ends when the process is killed.</summary>
 public sealed class DirectoryLock : IDisposable
 {
+    /// <summary>The file in the folder that is locked, with flock(2).</summary>
+    public const string FileName = "LOCK";
+
     private readonly FileStream _file;
 
     private DirectoryLock(FileStream file) => _file = file;
@@ -13,7 +16,7 @@ public sealed class DirectoryLock : IDisposable
     /// <exception cref="StorageException">Somebody else has the lock, or the folder cannot be written.</exception>
     public static DirectoryLock Take(string directory)
     {
-        string path = Path.Combine(directory, "LOCK");
+        string path = Path.Combine(directory, FileName);
         try
         {
             Directory.CreateDirectory(directory);

@@ -23,10 +23,13 @@ public sealed class AnvilProcess : IAsyncDisposable
 
     // A shell stands between: it ends anvil when this program closes the pipe to it, which the system does where the program is killed. A signal to the whole
     // group (Ctrl-C in a terminal, a job that is cancelled) must reach neither, since this program decides when L1 ends: both have a session of their own.
+    // The first argument names a file that stays locked until anvil has ended, or is empty.
     private const string Session = """command -v setsid >/dev/null 2>&1 && exec setsid /bin/sh -c "$@"; exec /bin/sh -c "$@" """;
 
     private const string Guard =
         """
+        if [ -n "$1" ] && command -v flock >/dev/null 2>&1; then exec 4>>"$1"; flock 4; fi
+        shift
         exec 3<&0
         "$@" 3<&- & child=$!
         trap '' INT TERM HUP
@@ -96,13 +99,16 @@ public sealed class AnvilProcess : IAsyncDisposable
     /// <returns>It listens.</returns>
     /// <exception cref="FileNotFoundException">Anvil is not installed.</exception>
     /// <exception cref="InvalidOperationException">It ended at once; the message says why.</exception>
-    public static async Task<AnvilProcess> StartAsync(IEnumerable<string> arguments, CancellationToken cancellationToken = default)
+    public static Task<AnvilProcess> StartAsync(IEnumerable<string> arguments, CancellationToken cancellationToken = default) => StartAsync(arguments, lockedFile: "", cancellationToken);
+
+    /// <summary>Starts one that holds the lock on a file for as long as it runs, which is a moment longer than a program that is killed.</summary>
+    internal static async Task<AnvilProcess> StartAsync(IEnumerable<string> arguments, string lockedFile, CancellationToken cancellationToken)
     {
         string program = Find() ?? throw new FileNotFoundException($"anvil is missing; run npm ci in contracts/, or set {ProgramVariable} to its path.");
         ProcessStartInfo start = new("/bin/sh") { RedirectStandardInput = true, RedirectStandardOutput = true, RedirectStandardError = true };
         // Old states go to disk, gigabytes of them in a long run, and a process that is killed leaves them there.
         string cache = Directory.CreateTempSubdirectory("anvil-states-").FullName;
-        foreach (string argument in (string[])["-c", Session, "session", Guard, "anvil", program, "--cache-path", cache, "--host", "127.0.0.1", "--port", "0", "--accounts", "4", "--balance", "1000000000", "--no-request-size-limit", .. arguments])
+        foreach (string argument in (string[])["-c", Session, "session", Guard, "anvil", lockedFile, program, "--cache-path", cache, "--host", "127.0.0.1", "--port", "0", "--accounts", "4", "--balance", "1000000000", "--no-request-size-limit", .. arguments])
         {
             start.ArgumentList.Add(argument);
         }

@@ -16,6 +16,12 @@ public sealed class LocalL1 : IAsyncDisposable
 
     private static readonly TimeSpan SaveInterval = TimeSpan.FromMinutes(1);
 
+    // Each saving packs all blobs so far: it gets at most one part in so many of the time.
+    private const int SavingShare = 200;
+
+    // Writing a chain with an hour's blobs takes a busy machine tens of seconds.
+    private static readonly TimeSpan LongestEnd = TimeSpan.FromMinutes(1);
+
     private readonly AnvilProcess _anvil;
     private readonly string _state;
     private readonly CancellationTokenSource _stopped = new();
@@ -46,9 +52,10 @@ public sealed class LocalL1 : IAsyncDisposable
     /// <returns>It listens.</returns>
     /// <exception cref="FileNotFoundException">Anvil is not installed.</exception>
     /// <exception cref="InvalidOperationException">It ended at once; the message says why.</exception>
+    /// <exception cref="StorageException">Another one has gone on running in the folder for a minute, or the folder cannot be written.</exception>
     public static async Task<LocalL1> StartAsync(string folder, DateTimeOffset begin, int epochBlocks = 4, CancellationToken cancellationToken = default)
     {
-        Directory.CreateDirectory(folder);
+        await WaitUntilFreeAsync(folder, cancellationToken).ConfigureAwait(false);
         string state = Path.Combine(folder, "state.json");
 
         // Anvil writes over what it finds, and a full disk would leave an empty file: it writes another one when it ends, which takes the place of the last whole one if it is whole itself.
@@ -69,7 +76,7 @@ public sealed class LocalL1 : IAsyncDisposable
             arguments.AddRange(["--timestamp", begin.ToUnixTimeSeconds().ToString(CultureInfo.InvariantCulture)]);
         }
 
-        return new LocalL1(await AnvilProcess.StartAsync(arguments, cancellationToken).ConfigureAwait(false), state);
+        return new LocalL1(await AnvilProcess.StartAsync(arguments, Path.Combine(folder, DirectoryLock.FileName), cancellationToken).ConfigureAwait(false), state);
     }
 
     /// <summary>Time of its newest block.</summary>
@@ -139,6 +146,24 @@ public sealed class LocalL1 : IAsyncDisposable
     /// <summary>Keeps the chain as it is now.</summary>
     internal Task KeepAsync(CancellationToken cancellationToken) => DurableFile.WriteAsync(_state, stream => _anvil.CopyStateAsync(stream, cancellationToken));
 
+    /// <summary>The anvil of a program that was killed still writes its chain when the next program starts. Who did not wait would go on with an older one, without the newest checkpoints.</summary>
+    private static async Task WaitUntilFreeAsync(string folder, CancellationToken cancellationToken)
+    {
+        long begin = TimeProvider.System.GetTimestamp();
+        while (true)
+        {
+            try
+            {
+                DirectoryLock.Take(folder).Dispose();
+                return;
+            }
+            catch (StorageException exception) when (exception.Fault == StorageFault.Locked && TimeProvider.System.GetElapsedTime(begin) < LongestEnd)
+            {
+                await Task.Delay(TimeSpan.FromMilliseconds(50), TimeProvider.System, cancellationToken).ConfigureAwait(false);
+            }
+        }
+    }
+
     private static bool IsWhole(string file)
     {
         if (!File.Exists(file))
@@ -158,7 +183,7 @@ public sealed class LocalL1 : IAsyncDisposable
         }
     }
 
-    /// <summary>Keeps the chain as it is once a minute: what is lost with a full disk is no more than that.</summary>
+    /// <summary>Keeps the chain as it is once a minute, or less often where that takes long: what is lost with a full disk is no more than that.</summary>
     private async Task SaveAsync()
     {
         using PeriodicTimer timer = new(SaveInterval, TimeProvider.System);
@@ -166,7 +191,9 @@ public sealed class LocalL1 : IAsyncDisposable
         {
             try
             {
+                long begin = TimeProvider.System.GetTimestamp();
                 await KeepAsync(_stopped.Token).ConfigureAwait(false);
+                timer.Period = TimeSpan.FromTicks(Math.Max(SaveInterval.Ticks, SavingShare * TimeProvider.System.GetElapsedTime(begin).Ticks));
             }
             catch (Exception exception) when (exception is StorageException or InvalidDataException or HttpRequestException || (exception is TaskCanceledException && !_stopped.IsCancellationRequested))
             {

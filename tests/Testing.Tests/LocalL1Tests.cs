@@ -34,6 +34,22 @@ public sealed class LocalL1Tests : IDisposable
     }
 
     [Fact]
+    public async Task A_start_waits_for_the_chain_that_the_one_before_it_has_not_written_yet()
+    {
+        Assert.SkipWhen(AnvilProcess.Find() is null, "anvil is not installed: run ./test.sh once");
+        CancellationToken token = TestContext.Current.CancellationToken;
+        Task<ulong> next;
+        await using (LocalL1 before = await LocalL1.StartAsync(_folder, TimeProvider.System.GetUtcNow(), cancellationToken: token))
+        {
+            await before.MineAsync(token);
+            next = RunAsync(blocks: 1);
+            await before.MineAsync(token);
+        }
+
+        Assert.Equal(3UL, await next);
+    }
+
+    [Fact]
     public async Task A_reorganisation_does_not_turn_its_clock_back()
     {
         Assert.SkipWhen(AnvilProcess.Find() is null, "anvil is not installed: run ./test.sh once");
