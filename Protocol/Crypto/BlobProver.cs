@@ -4,10 +4,11 @@ using static Cloud.Protocol.Crypto.Blst;
 
 namespace Cloud.Protocol.Crypto;
 
-/// <summary>Commitments and cell proofs from tables of 33 MiB: the bytes that c-kzg gives, with its transforms and a <see cref="FixedBaseSum"/> in place of its sums. Thread-safe.</summary>
+/// <summary>Commitments and cell proofs from tables of 30 MiB: the bytes that c-kzg gives, with its transforms of scalars, and <see cref="FixedBaseSum"/> and <see cref="PointTransform"/> for points. Thread-safe.</summary>
 /// <remarks>
 /// Feist and Khovratovich, "Fast amortized KZG proofs". A cell's proof commits to the blob's polynomial divided by X^64 - z. That is a polynomial in z whose coefficient k - 1 commits
 /// to the blob's coefficients from 64 k on. With coefficients and set-up in 64 columns, all of these are a sum of 64 correlations, each a product of transforms.
+/// The same sum for k = 0 is the blob's commitment.
 /// </remarks>
 internal sealed unsafe partial class BlobProver
 {
@@ -17,6 +18,7 @@ internal sealed unsafe partial class BlobProver
     private const int Rows = Elements / Columns;
 
     private readonly nint _settings;
+    private readonly PointTransform _transform = new();
     private readonly FixedBaseSum _commitment;
     private readonly FixedBaseSum[] _spectrum = new FixedBaseSum[Cells];
 
@@ -41,7 +43,7 @@ internal sealed unsafe partial class BlobProver
                     backwards[(Cells - row) % Cells] = powers[(row * Columns) + column];
                 }
 
-                Require(Transform(transformed, backwards, Cells, settings));
+                _transform.Apply(transformed, backwards);
                 for (int frequency = 0; frequency < Cells; frequency++)
                 {
                     spectra[(frequency * Columns) + column] = transformed[frequency];
@@ -51,7 +53,7 @@ internal sealed unsafe partial class BlobProver
 
         for (int frequency = 0; frequency < Cells; frequency++)
         {
-            _spectrum[frequency] = new FixedBaseSum(spectra.AsSpan(frequency * Columns, Columns), window: 8);
+            _spectrum[frequency] = new FixedBaseSum(spectra.AsSpan(frequency * Columns, Columns), window: 9);
         }
     }
 
@@ -107,19 +109,24 @@ internal sealed unsafe partial class BlobProver
         Write(_commitment.Of(elements), commitment);
     }
 
-    /// <summary>Writes the 128 proofs of a whole blob of field elements.</summary>
-    internal void ProveCells(ReadOnlySpan<byte> blob, Span<byte> proofs)
+    /// <summary>Writes the 128 proofs of a whole blob of field elements, and its commitment where there is room for it.</summary>
+    internal void ProveCells(ReadOnlySpan<byte> blob, Span<byte> proofs, Span<byte> commitment = default)
     {
         P1* points = stackalloc P1[Cells];
         P1* transformed = stackalloc P1[Cells];
         Correlate(blob, points);
-        Require(Transform(transformed, points, Cells, _settings));
+        _transform.Apply(transformed, points);
+        if (!commitment.IsEmpty)
+        {
+            Write(transformed[0], commitment);
+        }
+
         for (int k = 1; k <= Cells; k++)
         {
             points[k - 1] = k < Rows ? transformed[k] : default;
         }
 
-        Require(Transform(transformed, points, Cells, _settings));
+        _transform.Apply(transformed, points);
         Require(ReverseBitOrder(transformed, (nuint)sizeof(P1), Cells));
         for (int cell = 0; cell < Cells; cell++)
         {
@@ -182,9 +189,6 @@ internal sealed unsafe partial class BlobProver
 
     [LibraryImport(NativeLibraries.KzgName, EntryPoint = "fr_ifft")]
     private static partial int TransformBack(Fr* result, Fr* elements, nuint count, nint settings);
-
-    [LibraryImport(NativeLibraries.KzgName, EntryPoint = "g1_fft")]
-    private static partial int Transform(P1* result, P1* points, nuint count, nint settings);
 
     [LibraryImport(NativeLibraries.KzgName, EntryPoint = "bit_reversal_permutation")]
     private static partial int ReverseBitOrder(void* values, nuint size, nuint count);

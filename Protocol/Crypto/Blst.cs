@@ -188,6 +188,12 @@ internal static unsafe partial class Blst
     public struct Fp
     {
         public fixed ulong Limbs[6];
+
+        public readonly bool IsZero
+        {
+            [MethodImpl(MethodImplOptions.AggressiveInlining)]
+            get => (Limbs[0] | Limbs[1] | Limbs[2] | Limbs[3] | Limbs[4] | Limbs[5]) == 0;
+        }
     }
 
     public struct Fp2

@@ -36,7 +36,7 @@ internal sealed unsafe class FixedBaseSum
         for (int i = 0; i < points.Length; i++)
         {
             P1 point = points[i];
-            if (IsZero(&point.Z))
+            if (point.Z.IsZero)
             {
                 continue;
             }
@@ -67,11 +67,12 @@ internal sealed unsafe class FixedBaseSum
     {
         int terms = scalars.Length * _digits;
         ArgumentOutOfRangeException.ThrowIfGreaterThan(terms, _weighted.Length, nameof(scalars));
-        P1Affine* sorted = (P1Affine*)NativeMemory.Alloc((nuint)((terms * (sizeof(P1Affine) + sizeof(int))) + (terms / 2 * sizeof(Pair))));
+        int mostPairs = Math.Max(terms, Buckets) / 2;
+        P1Affine* sorted = (P1Affine*)NativeMemory.Alloc((nuint)(((terms + Buckets) * sizeof(P1Affine)) + (mostPairs * sizeof(Pair)) + (terms * sizeof(int))));
         try
         {
-            Pair* pairs = (Pair*)(sorted + terms);
-            Span<int> digits = new(pairs + (terms / 2), terms);
+            Pair* pairs = (Pair*)(sorted + terms + Buckets);
+            Span<int> digits = new(pairs + mostPairs, terms);
             for (int i = 0; i < scalars.Length; i++)
             {
                 Split(MemoryMarshal.AsBytes(scalars.Slice(i, 1)), digits.Slice(i * _digits, _digits));
@@ -84,7 +85,7 @@ internal sealed unsafe class FixedBaseSum
                 AddPairs(pairs, count, distance);
             }
 
-            return Weigh(starts, sorted);
+            return Weigh(starts, sorted, sorted + terms, pairs);
         }
         finally
         {
@@ -135,8 +136,7 @@ internal sealed unsafe class FixedBaseSum
         }
     }
 
-    /// <summary>Lists a round's additions. Those whose chord has no slope are made at once, the slow way.</summary>
-    /// <returns>How many there are, these included.</returns>
+    /// <summary>Lists a round's additions within the buckets.</summary>
     [MethodImpl(MethodImplOptions.AggressiveOptimization)]
     private static int FindPairs(ReadOnlySpan<int> starts, P1Affine* sorted, int distance, Pair* pairs)
     {
@@ -145,22 +145,36 @@ internal sealed unsafe class FixedBaseSum
         {
             for (int at = starts[bucket - 1]; at + distance < starts[bucket]; at += 2 * distance)
             {
-                Pair* pair = pairs + count++;
-                P1Affine* left = pair->Left = sorted + at;
-                P1Affine* right = left + distance;
-                FpSubtract(&pair->Run, &right->X, &left->X);
-                if (IsZero(&pair->Run) || IsZero(&left->Y) || IsZero(&right->Y))
-                {
-                    P1 sum;
-                    P1FromAffine(&sum, left);
-                    P1AddAffine(&sum, &sum, right);
-                    P1ToAffine(left, &sum);
-                    pair->Left = null;
-                }
+                Prepare(pairs + count++, sorted + at, distance);
             }
         }
 
         return count;
+    }
+
+    /// <summary>Notes an addition. One whose chord has no slope is made at once.</summary>
+    [MethodImpl(MethodImplOptions.AggressiveOptimization)]
+    private static void Prepare(Pair* pair, P1Affine* left, int distance)
+    {
+        P1Affine* right = left + distance;
+        pair->Left = null;
+        if (left->Y.IsZero || right->Y.IsZero)
+        {
+            *left = left->Y.IsZero ? *right : *left;
+            return;
+        }
+
+        FpSubtract(&pair->Run, &right->X, &left->X);
+        if (!pair->Run.IsZero)
+        {
+            pair->Left = left;
+            return;
+        }
+
+        P1 sum;
+        P1FromAffine(&sum, left);
+        P1AddAffine(&sum, &sum, right);
+        P1ToAffine(left, &sum);
     }
 
     /// <summary>Adds each pair's right point to its left one. The inverse of each run follows from that of their product.</summary>
@@ -203,25 +217,41 @@ internal sealed unsafe class FixedBaseSum
         }
     }
 
-    /// <summary>The sum of each bucket's first point times its digit, by sums of sums.</summary>
-    private static P1 Weigh(ReadOnlySpan<int> starts, P1Affine* sorted)
+    /// <summary>The sum of each bucket's first point times its digit.</summary>
+    /// <remarks>The upper half of the buckets is added to the lower one, again and again, and each upper half is summed up beside that. Then place 2^j has the sum of those with bit j, and place 0 that of all.</remarks>
+    [MethodImpl(MethodImplOptions.AggressiveOptimization)]
+    private P1 Weigh(ReadOnlySpan<int> starts, P1Affine* sorted, P1Affine* buckets, Pair* pairs)
     {
-        P1 above = default, sum = default;
-        for (int bucket = starts.Length - 1; bucket > 0; bucket--)
+        for (int bucket = 0; bucket < Buckets; bucket++)
         {
-            if (starts[bucket - 1] < starts[bucket])
-            {
-                P1AddAffine(&above, &above, sorted + starts[bucket - 1]);
-            }
-
-            P1Add(&sum, &sum, &above);
+            buckets[bucket] = starts[bucket] < starts[bucket + 1] ? sorted[starts[bucket]] : default;
         }
 
+        for (int distance = Buckets / 2; distance > 0; distance /= 2)
+        {
+            int count = 0;
+            for (int half = 0; half < Buckets; half = 2 * Math.Max(half, distance))
+            {
+                for (int i = 0; i < distance; i++)
+                {
+                    Prepare(pairs + count++, buckets + half + i, distance);
+                }
+            }
+
+            AddPairs(pairs, count, distance);
+        }
+
+        P1 sum = default;
+        for (int bit = Buckets / 2; bit > 0; bit /= 2)
+        {
+            P1Double(&sum, &sum);
+            P1AddAffine(&sum, &sum, buckets + bit);
+        }
+
+        // A bucket's digit is one more than its place.
+        P1AddAffine(&sum, &sum, buckets);
         return sum;
     }
-
-    [MethodImpl(MethodImplOptions.AggressiveInlining)]
-    private static bool IsZero(Fp* element) => (element->Limbs[0] | element->Limbs[1] | element->Limbs[2] | element->Limbs[3] | element->Limbs[4] | element->Limbs[5]) == 0;
 
     private struct Pair
     {

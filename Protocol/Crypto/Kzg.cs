@@ -236,7 +236,7 @@ public static unsafe partial class Kzg
     /// <returns>What is wrong with the input, or none.</returns>
     public static KzgFault ProveCells(ReadOnlySpan<byte> blob, Span<byte> cells, Span<byte> proofs)
     {
-        if (blob.Length != BlobLength || cells.Length != CellsPerExtendedBlob * CellLength || proofs.Length != CellsPerExtendedBlob * ProofLength)
+        if (!AreCellsOf(blob, cells, proofs))
         {
             return KzgFault.Length;
         }
@@ -248,6 +248,28 @@ public static unsafe partial class Kzg
         }
 
         return ProveCells(blob, cells, isProven ? default : proofs, Settings);
+    }
+
+    /// <summary>Commits to a blob and proves its cells. With tables the commitment costs nothing more.</summary>
+    /// <param name="blob">131,072 bytes.</param>
+    /// <param name="commitment">48 bytes, written on success.</param>
+    /// <param name="cells">128 cells of 2048 bytes, written on success.</param>
+    /// <param name="proofs">128 proofs of 48 bytes, written on success.</param>
+    /// <returns>What is wrong with the input, or none.</returns>
+    public static KzgFault CommitAndProveCells(ReadOnlySpan<byte> blob, Span<byte> commitment, Span<byte> cells, Span<byte> proofs)
+    {
+        if (!AreCellsOf(blob, cells, proofs) || commitment.Length != CommitmentLength)
+        {
+            return KzgFault.Length;
+        }
+
+        if (!Tables.IsValueCreated || !AreFieldElements(blob) || BlobProver.CountElements(blob) <= ShortBlobProver.MaxElements)
+        {
+            return CommitToBlob(blob, commitment) is var fault and not KzgFault.None ? fault : ProveCells(blob, cells, proofs);
+        }
+
+        Tables.Value.ProveCells(blob, proofs, commitment);
+        return ProveCells(blob, cells, default, Settings);
     }
 
     /// <summary>Recovers all cells and proofs of a blob from at least half of its cells (EIP-7594). That the given cells are right is not checked.</summary>
@@ -441,6 +463,9 @@ public static unsafe partial class Kzg
         RequireNoInternalError(result);
         return AreFieldElements(elements) && AreFieldElements(moreElements) ? KzgFault.InvalidPoint : KzgFault.FieldElementOutOfRange;
     }
+
+    private static bool AreCellsOf(ReadOnlySpan<byte> blob, ReadOnlySpan<byte> cells, ReadOnlySpan<byte> proofs) =>
+        blob.Length == BlobLength && cells.Length == CellsPerExtendedBlob * CellLength && proofs.Length == CellsPerExtendedBlob * ProofLength;
 
     private static KzgFault Verdict(NativeResult result, byte valid, ReadOnlySpan<byte> elements)
     {

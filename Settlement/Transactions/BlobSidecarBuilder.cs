@@ -9,7 +9,7 @@ public static class BlobSidecarBuilder
     // For the whole process: the checkpoints of its rollups are due at the same blocks of L1.
     private static readonly SemaphoreSlim Processors = new(BackgroundWork.Share);
 
-    /// <summary>Commits to blobs, proves their cells and verifies both, several blobs at a time.</summary>
+    /// <summary>Commits to blobs and proves their cells, several blobs at a time.</summary>
     /// <param name="blobs">1 to 6 blobs.</param>
     /// <param name="parallelism">How many blobs at a time.</param>
     /// <returns>The sidecar.</returns>
@@ -23,7 +23,7 @@ public static class BlobSidecarBuilder
         return Assemble(blobs, proven);
     }
 
-    /// <summary>As <see cref="Build"/>, in the background: about a third of a second for each blob, several at a time on a large machine.</summary>
+    /// <summary>As <see cref="Build"/>, in the background: an eighth to a half of a second for each blob, several at a time on a large machine.</summary>
     /// <param name="blobs">1 to 6 blobs.</param>
     /// <param name="cancellationToken">Gives up between two blobs.</param>
     /// <returns>The sidecar, or what <see cref="Build"/> throws.</returns>

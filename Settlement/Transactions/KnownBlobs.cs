@@ -6,11 +6,14 @@ using Cloud.Protocol.Primitives;
 
 namespace Cloud.Settlement.Transactions;
 
-/// <summary>Commitments and proofs of the blobs that this process has seen last. A blob is packed, sent, stored and read back here: each of them costs a twentieth of a second, and the proofs a quarter. Safe for several threads.</summary>
+/// <summary>Commitments and proofs of the blobs that this process has seen last. A blob is packed, sent, stored and read back here: each of them costs a twentieth of a second, and the proofs an eighth. Safe for several threads.</summary>
 public static class KnownBlobs
 {
     // With their proofs 6 KiB each.
     private const int MaxKnown = 512;
+
+    // Each proof depends on the whole blob and on all tables, so a few tell a wrong commitment or a broken library. All would take a fifth of the proving's time, and L1's node verifies them anyway.
+    private const int VerifiedCells = 4;
 
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(0.5);
 
@@ -20,58 +23,23 @@ public static class KnownBlobs
     /// <summary>What L1 calls a blob.</summary>
     /// <param name="content">Any bytes.</param>
     /// <returns>The versioned hash; null where the bytes are no blob.</returns>
-    public static Hash256? HashOf(ReadOnlySpan<byte> content)
-    {
-        if (content.Length != Kzg.BlobLength)
-        {
-            return null;
-        }
+    public static Hash256? HashOf(ReadOnlySpan<byte> content) => content.Length == Kzg.BlobLength && Of(content).Commit(content) is { } commitment ? Kzg.VersionedHash(commitment) : null;
 
-        Hash256 name = NameOf(content);
-        if (All.TryGetValue(name, out Known? known))
-        {
-            return known.VersionedHash;
-        }
-
-        byte[] commitment = new byte[Kzg.CommitmentLength];
-        return Kzg.CommitToBlob(content, commitment) == KzgFault.None ? Keep(name, commitment).VersionedHash : null;
-    }
-
-    /// <summary>Proves a blob's cells, and verifies the proofs. Whoever asks for the same blob meanwhile waits for the same proofs, unless they take long.</summary>
+    /// <summary>Proves a blob's cells, and verifies some of the proofs. Whoever asks for the same blob meanwhile waits for the same proofs, unless they take long.</summary>
     /// <param name="blob">The blob.</param>
     /// <returns>What goes with it.</returns>
     /// <exception cref="ArgumentException">Bytes that are no blob.</exception>
     /// <exception cref="InvalidOperationException">A proof did not verify: the library or the machine is broken, and nothing may be sent.</exception>
-    public static ProvenBlob Prove(Bytes blob)
-    {
-        if (HashOf(blob.Span) is null)
-        {
-            throw new ArgumentException($"{blob.Length} bytes are no blob: it has {Kzg.BlobLength}, in field elements below the modulus.", nameof(blob));
-        }
+    public static ProvenBlob Prove(Bytes blob) => Of(blob.Span).Prove(blob);
 
-        Hash256 name = NameOf(blob.Span);
-        Known known = All.TryGetValue(name, out Known? found) ? found : new Known(CommitmentOf(blob));
-        return known.Prove(blob);
-    }
-
-    private static Hash256 NameOf(ReadOnlySpan<byte> content)
+    private static Known Of(ReadOnlySpan<byte> content)
     {
-        Span<byte> name = stackalloc byte[SHA256.HashSizeInBytes];
-        SHA256.HashData(content, name);
-        return new Hash256(name);
-    }
-
-    private static byte[] CommitmentOf(Bytes blob)
-    {
-        byte[] commitment = new byte[Kzg.CommitmentLength];
-        _ = Kzg.CommitToBlob(blob.Span, commitment);
-        return commitment;
-    }
-
-    private static Known Keep(in Hash256 name, byte[] commitment)
-    {
-        Known known = new(commitment);
-        if (All.TryAdd(name, known))
+        Span<byte> digest = stackalloc byte[SHA256.HashSizeInBytes];
+        SHA256.HashData(content, digest);
+        Hash256 name = new(digest);
+        Known fresh = new();
+        Known known = All.GetOrAdd(name, fresh);
+        if (known == fresh)
         {
             Order.Enqueue(name);
             while (All.Count > MaxKnown && Order.TryDequeue(out Hash256 oldest))
@@ -83,12 +51,23 @@ public static class KnownBlobs
         return known;
     }
 
-    private sealed class Known(byte[] commitment)
+    private sealed class Known
     {
         private readonly Lock _gate = new();
+        private volatile byte[]? _commitment;
         private volatile ProvenBlob? _proven;
 
-        internal Hash256 VersionedHash { get; } = Kzg.VersionedHash(commitment);
+        /// <summary>Null where the content is no blob.</summary>
+        internal byte[]? Commit(ReadOnlySpan<byte> content)
+        {
+            if (_commitment is { } known)
+            {
+                return known;
+            }
+
+            byte[] commitment = new byte[Kzg.CommitmentLength];
+            return Kzg.CommitToBlob(content, commitment) == KzgFault.None ? _commitment = commitment : null;
+        }
 
         internal ProvenBlob Prove(Bytes blob)
         {
@@ -112,21 +91,34 @@ public static class KnownBlobs
             }
         }
 
+        private static bool IsSampleRight(byte[] commitment, ReadOnlySpan<byte> cells, byte[] proofs)
+        {
+            const int First = Kzg.CellsPerExtendedBlob - VerifiedCells;
+            Span<byte> commitments = stackalloc byte[VerifiedCells * Kzg.CommitmentLength];
+            Span<ulong> indices = stackalloc ulong[VerifiedCells];
+            for (int i = 0; i < VerifiedCells; i++)
+            {
+                commitment.CopyTo(commitments[(i * Kzg.CommitmentLength)..]);
+                indices[i] = (ulong)(First + i);
+            }
+
+            return Kzg.VerifyCells(commitments, indices, cells[(First * Kzg.CellLength)..], proofs.AsSpan(First * Kzg.ProofLength)) == KzgFault.None;
+        }
+
         private ProvenBlob Compute(Bytes blob)
         {
             using IMemoryOwner<byte> room = MemoryPool<byte>.Shared.Rent(Kzg.CellsPerExtendedBlob * Kzg.CellLength);
             Span<byte> cells = room.Memory.Span[..(Kzg.CellsPerExtendedBlob * Kzg.CellLength)];
             byte[] proofs = new byte[Kzg.CellsPerExtendedBlob * Kzg.ProofLength];
-            byte[] commitments = new byte[Kzg.CellsPerExtendedBlob * Kzg.CommitmentLength];
-            ulong[] indices = new ulong[Kzg.CellsPerExtendedBlob];
-            for (int i = 0; i < indices.Length; i++)
+            byte[]? known = _commitment;
+            byte[] commitment = known ?? new byte[Kzg.CommitmentLength];
+            if ((known is null ? Kzg.CommitAndProveCells(blob.Span, commitment, cells, proofs) : Kzg.ProveCells(blob.Span, cells, proofs)) != KzgFault.None)
             {
-                commitment.CopyTo(commitments, i * Kzg.CommitmentLength);
-                indices[i] = (ulong)i;
+                throw new ArgumentException($"{blob.Length} bytes are no blob: it has {Kzg.BlobLength}, in field elements below the modulus.", nameof(blob));
             }
 
-            return Kzg.ProveCells(blob.Span, cells, proofs) == KzgFault.None && Kzg.VerifyCells(commitments, indices, cells, proofs) == KzgFault.None
-                ? new ProvenBlob(commitment, proofs, VersionedHash)
+            return IsSampleRight(commitment, cells, proofs)
+                ? new ProvenBlob(_commitment = commitment, proofs, Kzg.VersionedHash(commitment))
                 : throw new InvalidOperationException("The cell proofs of a blob do not verify; the native KZG library or this machine's memory is broken.");
         }
     }

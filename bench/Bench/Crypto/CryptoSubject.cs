@@ -94,6 +94,7 @@ public sealed class CryptoSubject : ISubject
         Kzg.Free(precomputed);
         Kzg.EnsureTables();
         bench.Rate("kzg 128 cells with proofs, our tables", "blobs/s", () => Require(Kzg.ProveCells(blob, cells, cellProofs)));
+        bench.Rate("kzg commitment and 128 cells with proofs, our tables", "blobs/s", () => Require(Kzg.CommitAndProveCells(blob, output, cells, cellProofs)));
         bench.Rate("kzg commit to blob, our tables", "1/s", () => Require(Kzg.CommitToBlob(blob, output)));
 
         // The checkpoint of one transfer with a committee of four.

@@ -61,7 +61,13 @@ public sealed class KzgTests : IDisposable
         byte[] commitment = new byte[Kzg.CommitmentLength];
         Assert.Equal(KzgFault.None, Kzg.CommitToBlob(blob, commitment));
         Assert.Equal(KzgFault.None, Kzg.VerifyCells(commitment, [0], cells.AsSpan(0, Kzg.CellLength), recoveredProofs.AsSpan(0, Kzg.ProofLength)));
+        (byte[] together, byte[] itsCells, byte[] itsProofs) = (new byte[commitment.Length], new byte[cells.Length], new byte[proofs.Length]);
+        Assert.Equal(KzgFault.None, Kzg.CommitAndProveCells(blob, together, itsCells, itsProofs));
+        Assert.Equal(commitment, together);
+        Assert.Equal(cells, itsCells);
+        Assert.Equal(proofs, itsProofs);
         Kzg.FieldModulus.CopyTo(blob);
+        Assert.Equal(KzgFault.FieldElementOutOfRange, Kzg.CommitAndProveCells(blob, together, itsCells, itsProofs));
         Assert.Equal(KzgFault.FieldElementOutOfRange, Kzg.CommitToBlob(blob, commitment));
         Assert.Equal(KzgFault.FieldElementOutOfRange, Kzg.ProveCells(blob, cells, proofs));
     }
