@@ -45,19 +45,22 @@ internal sealed partial class ProposerMessages(SiloContext silo, FeedSender stre
 
     internal Task Send(ChunkProposal proposal, CancellationToken cancellationToken)
     {
-        ChunkProposal full = silo.Replica.View.Complete(proposal);
+        ChunkProposal full = ForGrain(proposal);
         streams.Publish(FeedStreams.Chunks, (silo.Options.InlineBodies ? full : proposal.WithoutBodies()).Encode());
         return Deliver(() => silo.Grains.Chunk(slot, proposal.Header.Index).Propose(full), cancellationToken);
     }
 
     internal Task Send(CheckpointProposal proposal, CancellationToken cancellationToken)
     {
-        CheckpointProposal full = proposal.LastChunk is { } last ? With(proposal, silo.Replica.View.Complete(last)) : proposal;
+        CheckpointProposal full = proposal.LastChunk is { } last ? With(proposal, ForGrain(last)) : proposal;
         streams.Publish(FeedStreams.Checkpoints, (full.LastChunk is { } light && !silo.Options.InlineBodies ? With(proposal, light.WithoutBodies()) : full).Encode());
         return Deliver(() => silo.Grains.Slot(slot).Propose(full), cancellationToken);
     }
 
     private static CheckpointProposal With(CheckpointProposal proposal, ChunkProposal last) => new(proposal.Context, proposal.Header, proposal.Signature, last);
+
+    /// <summary>A grain keeps a chunk's transactions for other replicas. Where there is none, the journal is their one place.</summary>
+    private ChunkProposal ForGrain(ChunkProposal proposal) => silo.Options.IsAlone ? proposal.WithoutBodies() : silo.Replica.View.Complete(proposal);
 
     /// <summary>Sends until it is taken, or nobody would take it any more.</summary>
     private async Task Deliver(Func<Task<MessageReply>> send, CancellationToken cancellationToken)

@@ -3,7 +3,6 @@ using Cloud.Replica.Chain;
 using Cloud.Replica.Events;
 using Cloud.Replica.Statuses;
 using Cloud.Replica.Views;
-using Cloud.Storage;
 using Cloud.Storage.Journals;
 
 namespace Cloud.Replica.Node;
@@ -14,9 +13,8 @@ internal sealed class NodeJournal(IJournal journal, string folder, ReplicaEvents
     // Events of one record are numbered within it.
     private const int SequenceShift = 20;
 
-    private readonly List<ReadOnlyMemory<byte>> _unwritten = [];
+    private readonly RecordWriter _writer = new(journal);
     private readonly List<ReplicaEvent> _unshown = [];
-    private List<NodeRecord> _live = [];
     private long _nextRecord;
 
     /// <summary>Whether the records of the process before are handled again: then nothing is written or sent.</summary>
@@ -29,22 +27,25 @@ internal sealed class NodeJournal(IJournal journal, string folder, ReplicaEvents
     internal long LastSequence { get; private set; }
 
     /// <summary>How many records there are since the journal's base.</summary>
-    internal int Length => _live.Count;
+    internal int Length => _writer.Length;
 
     /// <summary>How many were still needed when the journal was last started anew.</summary>
     internal int Kept { get; private set; }
 
-    internal bool HasRecords => _unwritten.Count > 0;
+    internal bool HasRecords => _writer.HasRecords;
 
     /// <summary>Journals an input. Events that follow in the turn belong to it.</summary>
     internal void Record(NodeRecord record)
     {
         long sequence = _nextRecord++;
         LastSequence = Math.Max(LastSequence, sequence << SequenceShift);
-        _live.Add(record);
-        if (!IsReplaying)
+        if (IsReplaying)
         {
-            _unwritten.Add(record.Encode());
+            _writer.AddReplayed(record);
+        }
+        else
+        {
+            _writer.Add(record);
         }
     }
 
@@ -64,12 +65,7 @@ internal sealed class NodeJournal(IJournal journal, string folder, ReplicaEvents
     }
 
     /// <summary>Makes the turn's records durable, with one flush where the disk allows it.</summary>
-    internal Task FlushAsync()
-    {
-        ReadOnlyMemory<byte>[] records = [.. _unwritten];
-        _unwritten.Clear();
-        return journal.AppendAllAsync(records);
-    }
+    internal Task FlushAsync() => _writer.FlushAsync();
 
     /// <summary>Publishes the turn's events, once their records are durable.</summary>
     internal void ShowEvents()
@@ -97,8 +93,8 @@ internal sealed class NodeJournal(IJournal journal, string folder, ReplicaEvents
     {
         if (journal.NextSequence == 0)
         {
-            await journal.AppendAsync(new NodeRecord.Base(now, start).Encode());
-            await journal.AppendAsync(new NodeRecord.BaseEnd(now).Encode());
+            _ = _writer.Write(new NodeRecord.Rebase(now, start, 0, []));
+            await _writer.FlushAsync();
         }
     }
 
@@ -108,11 +104,11 @@ internal sealed class NodeJournal(IJournal journal, string folder, ReplicaEvents
     internal void Replay(Action<NodeRecord> handle, Action handled)
     {
         IsReplaying = true;
-        List<(long Sequence, NodeRecord Record)> records = Read();
-        _nextRecord = records.Count > 0 ? records[0].Sequence : journal.NextSequence;
+        StoredRecords stored = new(journal, folder);
+        _nextRecord = stored.Records.Count > 0 ? stored.Records[0].Number : stored.NextNumber;
         events.StartAfter((_nextRecord << SequenceShift) - 1);
         LastSequence = _nextRecord << SequenceShift;
-        foreach ((long sequence, NodeRecord record) in records)
+        foreach ((long sequence, NodeRecord record) in stored.Records)
         {
             _nextRecord = sequence;
             ReplayTime = record.At;
@@ -124,7 +120,13 @@ internal sealed class NodeJournal(IJournal journal, string folder, ReplicaEvents
             handled();
         }
 
-        _nextRecord = journal.NextSequence;
+        _nextRecord = stored.NextNumber;
+        if (stored.EndsInBase)
+        {
+            _ = _writer.Write(new NodeRecord.BaseAbandoned(ReplayTime));
+            _nextRecord++;
+        }
+
         LastSequence = Math.Max(LastSequence, _nextRecord << SequenceShift);
         IsReplaying = false;
     }
@@ -136,59 +138,11 @@ internal sealed class NodeJournal(IJournal journal, string folder, ReplicaEvents
     /// <returns>Removes the old records, once the new ones are durable.</returns>
     internal Action Compact(ChainStart start, Func<NodeRecord, bool> isNeeded, DateTimeOffset now)
     {
-        List<NodeRecord> kept = [];
-        for (int i = _live.Count - 1; i >= 0; i--)
-        {
-            if (isNeeded(_live[i]))
-            {
-                kept.Add(_live[i]);
-            }
-        }
-
-        kept.Reverse();
-        Kept = kept.Count;
-        long first = _nextRecord;
-        _live = [];
-        Record(new NodeRecord.Base(now, start));
-        foreach (NodeRecord record in kept)
-        {
-            Record(record);
-        }
+        (_nextRecord, Action truncate) = _writer.Rebase(start, _nextRecord, isNeeded, now);
+        Kept = _writer.Length;
 
         // Whoever has heard of anything after it has no need of what a restart tells of the base.
-        LastSequence = Math.Max(LastSequence, _nextRecord << SequenceShift);
-        _nextRecord++;
-        _unwritten.Add(new NodeRecord.BaseEnd(now).Encode());
-        return () => journal.TruncateBefore(first);
-    }
-
-    private List<(long Sequence, NodeRecord Record)> Read()
-    {
-        List<(long, NodeRecord)> records = [];
-        List<(long, NodeRecord)>? begun = null;
-        foreach (JournalRecord stored in journal.Read())
-        {
-            NodeRecord record = NodeRecord.Decode(stored.Content.Span) ?? throw new StorageException(
-                StorageFault.CorruptFile,
-                folder,
-                $"Record {stored.Sequence} of the journal is none of a node.",
-                "Delete the data folder; the node builds it again from L1. Export the signing ledger first if it is kept there.");
-            switch (record)
-            {
-                case NodeRecord.Base:
-                    begun = [(stored.Sequence, record)];
-                    break;
-                case NodeRecord.BaseEnd when begun is not null:
-                    records = begun;
-                    begun = null;
-                    break;
-                default:
-                    (begun ?? records).Add((stored.Sequence, record));
-                    break;
-            }
-        }
-
-        // A base without its end was being written when the process ended: what came before it still counts, and nothing came after it.
-        return records;
+        LastSequence = Math.Max(LastSequence, (_nextRecord - 1) << SequenceShift);
+        return truncate;
     }
 }

@@ -89,8 +89,8 @@ internal sealed class SettledBlocks(ReplicaParts parts)
     {
         ChainStart start = _tree.Tips.Restart;
 
-        // On a busy chain what is needed is more than that by itself, and would be written again with every slot.
-        if (_journal.IsReplaying || _journal.Length - _journal.Kept <= Math.Max(parts.Options.CompactAfter, 2 * _journal.Kept) || start.Block != _tree.Chain[0].Id
+        // On a busy chain what is needed is more than that by itself, and all of it is looked at each time.
+        if (_journal.IsReplaying || _journal.Length - _journal.Kept <= Math.Max(parts.Options.CompactAfter, _journal.Kept / 2) || start.Block != _tree.Chain[0].Id
             || _tree.Tips.Landed.Any(checkpoint => checkpoint.Number > start.Checkpoint && checkpoint.Block == start.L1))
         {
             // The last: L1 is followed from the block after the one at which the journal starts, which has more to say than is settled.

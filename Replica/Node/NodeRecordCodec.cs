@@ -1,0 +1,316 @@
+using System.Collections.Immutable;
+using Cloud.Protocol.Batches;
+using Cloud.Protocol.Crypto;
+using Cloud.Protocol.Flashblocks;
+using Cloud.Protocol.Locks;
+using Cloud.Protocol.Messages;
+using Cloud.Protocol.Primitives;
+using Cloud.Protocol.Rlp;
+using Cloud.Replica.Chain;
+using Cloud.Settlement.L1Events;
+using static Cloud.Replica.Node.NodeRecord;
+
+namespace Cloud.Replica.Node;
+
+/// <summary>How a <see cref="NodeRecord"/> is stored.</summary>
+/// <remarks>
+/// RLP [kind, time in ticks since year 1 (UTC), content...]. Messages stand in their canonical encoding. Flashblocks and chunks stand without their transactions, which follow as a
+/// list: of each how many places before this record it was submitted, or else a list that holds its bytes. Without that list, as in formats 1 and 2, the message has them itself.
+/// </remarks>
+internal static class NodeRecordCodec
+{
+    private const ulong BaseKind = 1;
+    private const ulong BaseEndKind = 2;
+    private const ulong RebaseKind = 17;
+    private const ulong BaseAbandonedKind = 19;
+
+    /// <summary>Whether a stored record begins or ends a base. Reads nothing else of it.</summary>
+    internal static bool IsOfBase(ReadOnlySpan<byte> encoded) =>
+        new RlpReader(encoded).TryReadList(out RlpReader fields) && fields.TryReadUInt64(out ulong kind) && kind is BaseKind or BaseEndKind or RebaseKind or BaseAbandonedKind;
+
+    /// <summary>Writes a record.</summary>
+    /// <param name="record">The record.</param>
+    /// <param name="distanceTo">How many places before it a transaction was submitted; 0 where it cannot be referred to.</param>
+    internal static byte[] Encode(NodeRecord record, Func<Bytes, long> distanceTo)
+    {
+        using RlpWriter writer = RlpWriter.Rent();
+        int list = writer.BeginList();
+        writer.Write(KindOf(record));
+        writer.Write((ulong)record.At.UtcTicks);
+        switch (record)
+        {
+            case Rebase rebase:
+                Write(writer, rebase.Start);
+                writer.Write((ulong)rebase.Number);
+                foreach ((long first, int count) in rebase.Kept)
+                {
+                    writer.Write((ulong)first);
+                    writer.Write(count);
+                }
+
+                break;
+            case Base start:
+                Write(writer, start.Start);
+                break;
+            case Copy copy:
+                writer.Write(Encode(copy.Record, static _ => 0));
+                break;
+            case Submitted submitted:
+                writer.Write(submitted.Raw);
+                writer.Write(submitted.IsOwn);
+                if (submitted.Anchor is { } anchor)
+                {
+                    writer.Write(anchor);
+                }
+
+                break;
+            case Shown { Flashblock: var shown }:
+                writer.Write((shown with { Payload = With(shown.Payload, []) }).Encode());
+                Write(writer, shown.Payload.Diff.Transactions, distanceTo);
+                break;
+            case Executed { Proposal: var proposal }:
+                writer.Write(proposal.WithoutBodies().Encode());
+                if (proposal.Bodies is { } bodies)
+                {
+                    Write(writer, bodies, distanceTo);
+                }
+
+                break;
+            case Certified certified:
+                writer.Write(certified.Certificate.Encode());
+                break;
+            case FlashblockCertified certified:
+                writer.Write(certified.Certificate.Encode());
+                break;
+            case Locked locked:
+                writer.Write(locked.Certificate.Encode());
+                break;
+            case BatchStored stored:
+                writer.Write(stored.Batch.Encode());
+                break;
+            case BatchCertified certified:
+                writer.Write(certified.Certificate.Encode());
+                break;
+            case CheckpointProposed proposed:
+                writer.Write(proposed.Proposal.Encode());
+                break;
+            case L1Moved moved:
+                L1UpdateCodec.Write(writer, moved.Update);
+                break;
+            case Intended intended:
+                writer.Write(With(intended.Payload, []).Encode());
+                Write(writer, intended.Payload.Diff.Transactions, distanceTo);
+                break;
+            case Dropped dropped:
+                writer.Write(dropped.Transaction);
+                writer.Write(System.Text.Encoding.UTF8.GetBytes(dropped.Reason));
+                break;
+            default:
+                break;
+        }
+
+        writer.EndList(list);
+        return writer.ToArray();
+    }
+
+    /// <summary>Reads a record; null where it is none, which the journal's checksums make a defect or another program's work.</summary>
+    /// <param name="encoded">What is stored.</param>
+    /// <param name="submittedBefore">The transaction that was submitted so many places before it; null where there is none.</param>
+    internal static NodeRecord? Decode(ReadOnlySpan<byte> encoded, Func<long, Bytes?> submittedBefore)
+    {
+        RlpReader outer = new(encoded);
+        if (!outer.TryReadList(out RlpReader fields) || !fields.TryReadUInt64(out ulong kind) || !fields.TryReadUInt64(out ulong ticks)
+            || ticks > (ulong)DateTimeOffset.MaxValue.UtcTicks)
+        {
+            return null;
+        }
+
+        DateTimeOffset at = new((long)ticks, TimeSpan.Zero);
+        return kind switch
+        {
+            BaseKind => ReadStart(ref fields) is { } start ? new Base(at, start) : null,
+            BaseEndKind => new BaseEnd(at),
+            3 => fields.TryReadString(out ReadOnlySpan<byte> raw) && fields.TryReadBoolean(out bool isOwn)
+                ? new Submitted(at, Bytes.CopyOf(raw), Keccak256.Hash(raw), isOwn, !fields.IsAtEnd && fields.TryReadHash256(out Hash256 anchor) ? anchor : null)
+                : null,
+            4 => Message<Flashblock>(ref fields) is { } flashblock && Complete(flashblock.Payload, ref fields, submittedBefore) is { } whole
+                ? new Shown(at, flashblock with { Payload = whole })
+                : null,
+            5 => fields.TryReadString(out ReadOnlySpan<byte> proposal) && ChunkProposal.DecodeStored(proposal) is { } chunk && Complete(chunk, ref fields, submittedBefore) is { } whole
+                ? new Executed(at, whole)
+                : null,
+            6 => Message<ChunkCertificate>(ref fields) is { } certificate ? new Certified(at, certificate) : null,
+            7 => Message<CheckpointProposal>(ref fields) is { } checkpoint ? new CheckpointProposed(at, checkpoint) : null,
+            8 => L1UpdateCodec.Read(ref fields) is { } update ? new L1Moved(at, update) : null,
+            9 => new GaveUp(at),
+            10 => fields.TryReadHash256(out Hash256 hash) && fields.TryReadString(out ReadOnlySpan<byte> reason)
+                ? new Dropped(at, hash, System.Text.Encoding.UTF8.GetString(reason))
+                : null,
+            11 => fields.TryReadString(out ReadOnlySpan<byte> payload) && FlashblockPayload.Decode(payload) is Decoded<FlashblockPayload>.Ok ok
+                && Complete(ok.Value, ref fields, submittedBefore) is { } whole ? new Intended(at, whole) : null,
+            12 => Message<FlashblockCertificate>(ref fields) is { } certificate ? new FlashblockCertified(at, certificate) : null,
+            13 => Message<LockCertificate>(ref fields) is { } certificate ? new Locked(at, certificate) : null,
+            14 => Message<Batch>(ref fields) is { } batch ? new BatchStored(at, batch) : null,
+            15 => Message<BatchCertificate>(ref fields) is { } certificate ? new BatchCertified(at, certificate) : null,
+            16 => new BatchesExpired(at),
+            RebaseKind => ReadRebase(at, ref fields),
+            18 => fields.TryReadString(out ReadOnlySpan<byte> copied) && Decode(copied, static _ => null) is { } record ? new Copy(record) : null,
+            BaseAbandonedKind => new BaseAbandoned(at),
+            _ => null,
+        };
+    }
+
+    private static ulong KindOf(NodeRecord record) => record switch
+    {
+        Rebase => RebaseKind,
+        Base => BaseKind,
+        BaseEnd => BaseEndKind,
+        Submitted => 3,
+        Shown => 4,
+        Executed => 5,
+        Certified => 6,
+        CheckpointProposed => 7,
+        L1Moved => 8,
+        GaveUp => 9,
+        Dropped => 10,
+        Intended => 11,
+        FlashblockCertified => 12,
+        Locked => 13,
+        BatchStored => 14,
+        BatchCertified => 15,
+        BatchesExpired => 16,
+        Copy => 18,
+        BaseAbandoned => BaseAbandonedKind,
+        _ => throw new ArgumentOutOfRangeException(nameof(record)),
+    };
+
+    private static T? Message<T>(ref RlpReader fields)
+        where T : class, IMessage<T> =>
+        fields.TryReadString(out ReadOnlySpan<byte> encoded) && T.Decode(encoded) is Decoded<T>.Ok ok ? ok.Value : null;
+
+    private static FlashblockPayload With(FlashblockPayload payload, ImmutableArray<Bytes> transactions) => payload.Diff.Transactions.IsEmpty && transactions.IsEmpty ? payload : new(
+        payload.Slot,
+        payload.Producer,
+        payload.Chunk,
+        payload.Index,
+        payload.PayloadId,
+        payload.BlockNumber,
+        payload.Previous,
+        payload.IsLast,
+        payload.EmittedAt,
+        payload.Base,
+        payload.Diff with { Transactions = transactions });
+
+    private static FlashblockPayload? Complete(FlashblockPayload payload, ref RlpReader fields, Func<long, Bytes?> submittedBefore) =>
+        fields.IsAtEnd ? payload : ReadTransactions(ref fields, submittedBefore) is { } transactions ? With(payload, transactions) : null;
+
+    private static ChunkProposal? Complete(ChunkProposal chunk, ref RlpReader fields, Func<long, Bytes?> submittedBefore) =>
+        fields.IsAtEnd ? chunk : ReadTransactions(ref fields, submittedBefore) is { } bodies ? new ChunkProposal(chunk.Context, chunk.Header, chunk.Signature, bodies) : null;
+
+    private static void Write(RlpWriter writer, ImmutableArray<Bytes> transactions, Func<Bytes, long> distanceTo)
+    {
+        int all = writer.BeginList();
+        foreach (Bytes transaction in transactions)
+        {
+            if (distanceTo(transaction) is > 0 and var distance)
+            {
+                writer.Write((ulong)distance);
+                continue;
+            }
+
+            int own = writer.BeginList();
+            writer.Write(transaction);
+            writer.EndList(own);
+        }
+
+        writer.EndList(all);
+    }
+
+    private static ImmutableArray<Bytes>? ReadTransactions(ref RlpReader fields, Func<long, Bytes?> submittedBefore)
+    {
+        if (!fields.TryReadList(out RlpReader all) || !all.TryCountItems(out int count))
+        {
+            return null;
+        }
+
+        ImmutableArray<Bytes>.Builder transactions = ImmutableArray.CreateBuilder<Bytes>(count);
+        while (transactions.Count < count)
+        {
+            Bytes? next = all.IsNextList
+                ? all.TryReadList(out RlpReader own) && own.TryReadString(out ReadOnlySpan<byte> raw) ? Bytes.CopyOf(raw) : default(Bytes?)
+                : all.TryReadUInt64(out ulong distance) ? submittedBefore((long)distance) : null;
+            if (next is null)
+            {
+                return null;
+            }
+
+            transactions.Add(next.Value);
+        }
+
+        return transactions.MoveToImmutable();
+    }
+
+    private static Rebase? ReadRebase(DateTimeOffset at, ref RlpReader fields)
+    {
+        if (ReadStart(ref fields) is not { } start || !fields.TryReadUInt64(out ulong number))
+        {
+            return null;
+        }
+
+        ImmutableArray<(long, int)>.Builder kept = ImmutableArray.CreateBuilder<(long, int)>();
+        while (!fields.IsAtEnd)
+        {
+            if (!fields.TryReadUInt64(out ulong first) || !fields.TryReadInt32(out int count))
+            {
+                return null;
+            }
+
+            kept.Add(((long)first, count));
+        }
+
+        return new Rebase(at, start, (long)number, kept.ToImmutable());
+    }
+
+    private static void Write(RlpWriter writer, ChainStart start)
+    {
+        Write(writer, start.Block);
+        writer.Write(start.Slot is not null);
+        writer.Write(start.Slot ?? 0);
+        writer.Write(start.Checkpoint);
+        writer.Write(start.CheckpointHash);
+        writer.Write(start.InHash);
+        writer.Write(start.L1 is not null);
+        writer.Write(start.L1?.Number ?? 0);
+        writer.Write(start.L1?.Hash ?? default);
+        Write(writer, start.Proven ?? start.Block);
+        Write(writer, start.Finalized ?? start.Block);
+    }
+
+    private static void Write(RlpWriter writer, BlockId block)
+    {
+        writer.Write(block.Number);
+        writer.Write(block.Hash);
+    }
+
+    private static ChainStart? ReadStart(ref RlpReader fields) =>
+        TryRead(ref fields, out BlockId block) && fields.TryReadBoolean(out bool hasSlot) && fields.TryReadUInt64(out ulong slot) && fields.TryReadUInt64(out ulong checkpoint)
+        && fields.TryReadHash256(out Hash256 checkpointHash) && fields.TryReadHash256(out Hash256 inHash) && fields.TryReadBoolean(out bool hasL1) && fields.TryReadUInt64(out ulong l1Number)
+        && fields.TryReadHash256(out Hash256 l1Hash) && TryRead(ref fields, out BlockId proven) && TryRead(ref fields, out BlockId finalized)
+            ? new ChainStart(
+                block,
+                hasSlot ? slot : null,
+                checkpoint,
+                hasL1 ? new L1BlockRef(l1Number, l1Hash) : null,
+                proven == block ? null : proven,
+                finalized == block ? null : finalized,
+                checkpointHash,
+                inHash)
+            : null;
+
+    private static bool TryRead(ref RlpReader fields, out BlockId block)
+    {
+        bool isRead = fields.TryReadUInt64(out ulong number) & fields.TryReadHash256(out Hash256 hash);
+        block = new BlockId(number, hash);
+        return isRead;
+    }
+}
