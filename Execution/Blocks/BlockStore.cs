@@ -1,6 +1,7 @@
 using System.Buffers.Binary;
 using System.Collections.Immutable;
 using Cloud.Protocol.Blocks;
+using Cloud.Protocol.Crypto;
 using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Rlp;
 using Cloud.Protocol.Transactions;
@@ -15,9 +16,8 @@ namespace Cloud.Execution.Blocks;
 /// </summary>
 public sealed class BlockStore : IDisposable
 {
-    private const string Format = "preconf-blocks/1";
+    private const string Format = "preconf-blocks/2";
     private const int NumberLength = sizeof(ulong);
-    private const int PlaceLength = NumberLength + sizeof(int);
 
     // What was stored was checked when it was received.
     private static readonly TransactionRules Rules = new() { AllowDeposits = true, MaxLength = int.MaxValue };
@@ -27,7 +27,10 @@ public sealed class BlockStore : IDisposable
     private readonly LmdbDatabase _receipts;
     private readonly LmdbDatabase _blooms;
     private readonly LmdbDatabase _numbers;
-    private readonly LmdbDatabase _transactions;
+    private readonly TransactionRuns _transactions;
+
+    // Places of transactions by hash, as formats 1 and 2 of the data folder have them. It is read and shrinks, and is empty once their blocks are gone.
+    private readonly LmdbDatabase _formerTransactions;
 
     private BlockStore(LmdbEnvironment environment)
     {
@@ -36,7 +39,8 @@ public sealed class BlockStore : IDisposable
         _receipts = environment.OpenDatabase("receipts");
         _blooms = environment.OpenDatabase("blooms");
         _numbers = environment.OpenDatabase("numbers");
-        _transactions = environment.OpenDatabase("transactions");
+        _transactions = new TransactionRuns(environment.OpenDatabase("transaction runs"));
+        _formerTransactions = environment.OpenDatabase("transactions");
     }
 
     /// <summary>Number of the newest block; null without any.</summary>
@@ -66,7 +70,7 @@ public sealed class BlockStore : IDisposable
     /// <exception cref="StorageException">The folder is in use, or damaged, or of another format.</exception>
     public static BlockStore Open(string directory, LmdbSyncMode syncMode = LmdbSyncMode.Full)
     {
-        LmdbEnvironment environment = LmdbEnvironment.Open(directory, new LmdbOptions { Format = Format, SyncMode = syncMode });
+        LmdbEnvironment environment = LmdbEnvironment.Open(directory, new LmdbOptions { Format = Format, Migration = new LmdbMigration("preconf-blocks/1", static _ => { }), SyncMode = syncMode });
         try
         {
             return new BlockStore(environment);
@@ -98,7 +102,7 @@ public sealed class BlockStore : IDisposable
             Span<byte> number = stackalloc byte[NumberLength];
             if (Edge(transaction, newest: true) is { } head)
             {
-                Hash256 parent = Load(transaction, head)!.Hash;
+                Hash256 parent = HashOf(transaction, head);
                 if (block.Header.Number != head + 1 || block.Header.ParentHash != parent)
                 {
                     throw new ArgumentException($"Block {block.Header.Number} is no child of block {head}, {parent}.", nameof(block));
@@ -111,14 +115,7 @@ public sealed class BlockStore : IDisposable
             transaction.Append(_blooms, number, bloom.Span);
             Hash256 hash = block.Hash;
             transaction.Put(_numbers, Hash256.AsSpan(in hash), number);
-            Span<byte> place = stackalloc byte[PlaceLength];
-            number.CopyTo(place);
-            for (int i = 0; i < block.Transactions.Length; i++)
-            {
-                BinaryPrimitives.WriteInt32BigEndian(place[NumberLength..], i);
-                Hash256 name = block.Transactions[i].Hash;
-                transaction.Put(_transactions, Hash256.AsSpan(in name), place);
-            }
+            _transactions.Add(transaction, block.Header.Number, block.Transactions);
         });
     }
 
@@ -131,9 +128,11 @@ public sealed class BlockStore : IDisposable
         ImmutableArray<Block>.Builder removed = ImmutableArray.CreateBuilder<Block>();
         while (Edge(transaction, newest: true) is { } head && head >= number)
         {
-            removed.Add(Remove(transaction, head));
+            removed.Add(Load(transaction, head)!);
+            Remove(transaction, head);
         }
 
+        _transactions.RemoveFrom(transaction, number);
         return removed.DrainToImmutable();
     });
 
@@ -150,6 +149,7 @@ public sealed class BlockStore : IDisposable
             removed++;
         }
 
+        _transactions.RemoveBefore(transaction, Edge(transaction, newest: false) ?? 0);
         return removed;
     });
 
@@ -182,7 +182,12 @@ public sealed class BlockStore : IDisposable
     public bool TryFindTransaction(in Hash256 hash, out TransactionPlace place)
     {
         using LmdbReadTransaction transaction = _environment.BeginRead();
-        bool found = transaction.TryGet(_transactions, Hash256.AsSpan(in hash), out ReadOnlySpan<byte> stored);
+        if (_transactions.TryFind(transaction, in hash, out place) && place.BlockNumber >= Edge(transaction, newest: false))
+        {
+            return true;
+        }
+
+        bool found = transaction.TryGet(_formerTransactions, Hash256.AsSpan(in hash), out ReadOnlySpan<byte> stored);
         place = found ? ReadPlace(stored) : default;
         return found;
     }
@@ -301,27 +306,36 @@ public sealed class BlockStore : IDisposable
         return list.TryEnd() ? receipts.DrainToImmutable() : throw Damaged(number, list.Error.ToString());
     }
 
-    private Block Remove(LmdbWriteTransaction transaction, ulong number)
+    /// <summary>The hash of a block that is there, without decoding its transactions.</summary>
+    private Hash256 HashOf(LmdbTransaction transaction, ulong number)
     {
-        Block block = Load(transaction, number)!;
+        Span<byte> key = stackalloc byte[NumberLength];
+        BinaryPrimitives.WriteUInt64BigEndian(key, number);
+        return transaction.TryGet(_blocks, key, out ReadOnlySpan<byte> stored) && new RlpReader(stored).TryReadList(out RlpReader fields) && fields.TryReadItem(out ReadOnlySpan<byte> header)
+            ? Keccak256.Hash(header)
+            : throw Damaged(number, "it has no header");
+    }
+
+    private void Remove(LmdbWriteTransaction transaction, ulong number)
+    {
+        foreach (Transaction included in transaction.Count(_formerTransactions) > 0 ? Load(transaction, number)!.Transactions : [])
+        {
+            Hash256 name = included.Hash;
+
+            // A deposit may come twice with the same hash only by a faulty source; the place that is there then is the later one's.
+            if (transaction.TryGet(_formerTransactions, Hash256.AsSpan(in name), out ReadOnlySpan<byte> place) && ReadPlace(place).BlockNumber == number)
+            {
+                transaction.Delete(_formerTransactions, Hash256.AsSpan(in name));
+            }
+        }
+
+        Hash256 hash = HashOf(transaction, number);
         Span<byte> key = stackalloc byte[NumberLength];
         BinaryPrimitives.WriteUInt64BigEndian(key, number);
         transaction.Delete(_blocks, key);
         transaction.Delete(_receipts, key);
         transaction.Delete(_blooms, key);
-        Hash256 hash = block.Hash;
         transaction.Delete(_numbers, Hash256.AsSpan(in hash));
-        foreach (Transaction included in block.Transactions)
-        {
-            Hash256 name = included.Hash;
-            // A deposit may come twice with the same hash only by a faulty source; the place that is there then is the later one's.
-            if (transaction.TryGet(_transactions, Hash256.AsSpan(in name), out ReadOnlySpan<byte> place) && ReadPlace(place).BlockNumber == number)
-            {
-                transaction.Delete(_transactions, Hash256.AsSpan(in name));
-            }
-        }
-
-        return block;
     }
 
     private bool AddLogs(LmdbTransaction transaction, ulong number, LogFilter filter, int limit, ImmutableArray<StoredLog>.Builder found)
