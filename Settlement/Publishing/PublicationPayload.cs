@@ -9,7 +9,7 @@ using Cloud.Settlement.Transactions;
 namespace Cloud.Settlement.Publishing;
 
 /// <summary>All that a checkpoint's transactions are made of. Kept until the publication is final: pools and nodes forget blobs.</summary>
-/// <remarks>The checkpoint's own transaction carries the first blobs. What it has no room for is posted before, as many in each transaction as it takes.</remarks>
+/// <remarks>The checkpoint's own transaction carries the first blobs. What it has no room for is posted before.</remarks>
 /// <param name="Header">The checkpoint.</param>
 /// <param name="Signature">The proposer's signature of header and blobs (<see cref="RollupDigests.Publication"/>).</param>
 /// <param name="ProposerProof">Shows the contract who proposes in the slot (<see cref="Protocol.Committees.CommitteeTree.ProposerProof"/>).</param>
@@ -27,7 +27,8 @@ public sealed record PublicationPayload(
     Bytes Invalidation = default)
 {
     private const ulong Version = 1;
-    private const ulong VersionWithParts = 2;
+    private const ulong VersionWithFullParts = 2;
+    private const ulong VersionWithDenseParts = 3;
     private const int MaxFieldLength = 1 << 20;
 
     /// <summary>Versioned hashes of all blobs where they take several transactions; none where one is enough.</summary>
@@ -36,11 +37,14 @@ public sealed record PublicationPayload(
     /// <summary>Which transaction this stands for: 0 for the checkpoint's own, else <see cref="PublicationPart.Index"/>. Not stored.</summary>
     public int Part { get; init; }
 
+    /// <summary>Which blobs go into which transaction. It stays as it was when the publication was queued.</summary>
+    public PartLayout Layout { get; init; } = PartLayout.Dense;
+
     /// <summary>How many transactions come before the checkpoint's own.</summary>
-    public int Parts => (Blobs.Length - 1) / BlobSidecar.MaxBlobs;
+    public int Parts => Layout.Parts(Blobs.Length);
 
     /// <summary>The blobs that the transaction carries.</summary>
-    public ImmutableArray<Bytes> OwnBlobs => Of(Blobs, Part);
+    public ImmutableArray<Bytes> OwnBlobs => Layout.Of(Blobs, Part);
 
     /// <summary>Calldata on top of a parent.</summary>
     /// <param name="parentBlobsHash"><see cref="CheckpointRecord.BlobsHash"/> of the checkpoint below.</param>
@@ -55,7 +59,7 @@ public sealed record PublicationPayload(
         Bytes propose = Parts == 0
             ? RollupCalls.Propose(parentBlobsHash, Signature, Header.Encode(), DepositCount, ProposerProof.Span)
             : RollupCalls.ProposeWith(
-                parentBlobsHash, Signature, Header.Encode(), DepositCount, ProposerProof.Span, [.. Enumerable.Range(1, Parts).Select(part => (IReadOnlyList<Hash256>)Of(VersionedHashes, part))]);
+                parentBlobsHash, Signature, Header.Encode(), DepositCount, ProposerProof.Span, [.. Enumerable.Range(1, Parts).Select(part => (IReadOnlyList<Hash256>)Layout.Of(VersionedHashes, part))]);
         return Invalidation.IsEmpty ? propose : RollupCalls.Multicall([Invalidation, propose]);
     }
 
@@ -65,7 +69,7 @@ public sealed record PublicationPayload(
     {
         using RlpWriter writer = RlpWriter.Rent();
         int list = writer.BeginList();
-        writer.Write(Parts > 0 ? VersionWithParts : Version);
+        writer.Write(Parts == 0 ? Version : Layout == PartLayout.Full ? VersionWithFullParts : VersionWithDenseParts);
         writer.WriteRaw(Header.Encode());
         writer.Write(Signature.R);
         writer.Write(Signature.Vs);
@@ -95,11 +99,11 @@ public sealed record PublicationPayload(
     public static PublicationPayload? Decode(ReadOnlySpan<byte> stored)
     {
         RlpReader reader = new(stored);
-        if (!reader.TryReadList(out RlpReader fields) || !reader.TryEnd() || !fields.TryReadUInt64(out ulong version) || version is not (Version or VersionWithParts)
+        if (!reader.TryReadList(out RlpReader fields) || !reader.TryEnd() || !fields.TryReadUInt64(out ulong version) || version is not (Version or VersionWithFullParts or VersionWithDenseParts)
             || !fields.TryReadItem(out ReadOnlySpan<byte> encoded) || CheckpointHeader.Decode(encoded) is not Decoded<CheckpointHeader>.Ok { Value: { } header }
             || !fields.TryReadHash256(out Hash256 r) || !fields.TryReadHash256(out Hash256 vs) || !fields.TryReadBytes(MaxFieldLength, out Bytes proof)
             || !fields.TryReadUInt64(out ulong deposits) || !fields.TryReadUInt64(out ulong invalidate) || !fields.TryReadBytes(MaxFieldLength, out Bytes invalidation)
-            || BlobList.Read(ref fields) is not { } blobs || version == VersionWithParts != blobs.Length > BlobSidecar.MaxBlobs
+            || BlobList.Read(ref fields) is not { } blobs || version == Version == blobs.Length > BlobSidecar.MaxBlobs
             || ReadHashes(ref fields, blobs.Length) is not { } hashes || !fields.TryEnd())
         {
             return null;
@@ -108,6 +112,7 @@ public sealed record PublicationPayload(
         return new PublicationPayload(header, new CompactSignature(r, vs), proof, deposits, blobs, invalidate == 0 ? null : invalidate - 1, invalidation)
         {
             VersionedHashes = hashes,
+            Layout = version == VersionWithFullParts ? PartLayout.Full : PartLayout.Dense,
         };
     }
 
@@ -116,12 +121,6 @@ public sealed record PublicationPayload(
 
     /// <inheritdoc/>
     public override int GetHashCode() => Header.GetHashCode();
-
-    private static ImmutableArray<T> Of<T>(ImmutableArray<T> all, int part)
-    {
-        int start = part * BlobSidecar.MaxBlobs;
-        return all.Length <= BlobSidecar.MaxBlobs ? all : all.Slice(start, Math.Min(BlobSidecar.MaxBlobs, all.Length - start));
-    }
 
     /// <summary>One hash for each blob where there are several transactions, none otherwise; null for anything else.</summary>
     private static ImmutableArray<Hash256>? ReadHashes(ref RlpReader fields, int count)

@@ -16,8 +16,8 @@ namespace Cloud.Settlement.Publishing;
 /// </remarks>
 public sealed class Publisher : IDisposable
 {
-    // Two checkpoints with the most blobs, each of them in 16 transactions.
-    private const int MaxSidecars = 32;
+    // Two checkpoints with the most blobs, each of them in 21 transactions.
+    private const int MaxSidecars = 42;
     private const ulong CancelGas = 21_000;
 
     /// <summary>L1 blocks after which the blob schedule is read again: an epoch.</summary>

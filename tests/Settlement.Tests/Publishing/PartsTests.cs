@@ -70,6 +70,37 @@ public sealed class PartsTests
         Assert.Empty((await world.LedgerAsync()).Queue);
     }
 
+    [Theory]
+    [InlineData(1, "1")]
+    [InlineData(6, "6")]
+    [InlineData(7, "6 1")]
+    [InlineData(10, "6 3 1")]
+    [InlineData(42, "6 3 6 3 6 3 6 3 6")]
+    public void Any_two_parts_in_a_row_fit_into_a_block_of_nine_blobs(int blobs, string sizes)
+    {
+        ImmutableArray<int> all = [.. Enumerable.Range(0, blobs)];
+        ImmutableArray<int>[] parts = [.. Enumerable.Range(0, PartLayout.Dense.Parts(blobs) + 1).Select(part => PartLayout.Dense.Of(all, part))];
+        Assert.Equal(sizes, string.Join(' ', parts.Select(part => part.Length)));
+        Assert.Equal(all, parts.SelectMany(part => part));
+    }
+
+    [Theory]
+    [InlineData(6, 2, 1)]
+    [InlineData(3, 3, 2)]
+    public void A_stored_publication_keeps_the_parts_that_it_was_queued_with(int smallPart, byte version, int parts)
+    {
+        PublicationPayload payload = new(SampleCheckpoint.Of(1, 1, 1).Header, default, default, 0, [.. Enumerable.Repeat(Sidecars.One.Blobs[0], 12)])
+        {
+            VersionedHashes = [.. Enumerable.Repeat(Sidecars.One.VersionedHashes[0], 12)],
+            Layout = new PartLayout(smallPart),
+        };
+        byte[] stored = payload.Encode();
+
+        // Behind the four bytes that begin the list.
+        Assert.Equal(version, stored[4]);
+        Assert.Equal(parts, PublicationPayload.Decode(stored)!.Parts);
+    }
+
     [Fact]
     public void Calldata_of_any_kind_names_the_blobs_or_none()
     {
