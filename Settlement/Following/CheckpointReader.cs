@@ -25,7 +25,32 @@ public sealed class CheckpointReader(IL1Client client, IBlobSource blobs, Signin
     /// <param name="state">The contract when it was posted.</param>
     /// <param name="cancellationToken">Ends the wait.</param>
     /// <returns>What it is.</returns>
-    public async Task<CheckpointReading> ReadAsync(PostedCheckpoint posted, PostedCheckpoint parent, RollupState state, CancellationToken cancellationToken = default)
+    public Task<CheckpointReading> ReadAsync(PostedCheckpoint posted, PostedCheckpoint parent, RollupState state, CancellationToken cancellationToken = default) =>
+        ReadAsync(posted, parent, state, wantsChunks: true, cancellationToken);
+
+    /// <summary>Judges a checkpoint as <see cref="ReadAsync(PostedCheckpoint, PostedCheckpoint, RollupState, CancellationToken)"/> does, and decodes its chunks only where the calldata does not show its header.</summary>
+    /// <param name="posted">The checkpoint.</param>
+    /// <param name="parent">The one below it.</param>
+    /// <param name="state">The contract's state with it.</param>
+    /// <param name="cancellationToken">Ends the wait.</param>
+    /// <returns>Mostly <see cref="CheckpointReading.Attested"/>.</returns>
+    public Task<CheckpointReading> ReadHeaderAsync(PostedCheckpoint posted, PostedCheckpoint parent, RollupState state, CancellationToken cancellationToken = default) =>
+        ReadAsync(posted, parent, state, wantsChunks: false, cancellationToken);
+
+    /// <summary>Reads a checkpoint that is known to be attested by its committee: by its proof, or since that was looked at before.</summary>
+    /// <param name="posted">The checkpoint.</param>
+    /// <param name="cancellationToken">Ends the wait.</param>
+    /// <returns>What it is; never <see cref="CheckpointReading.Invalid"/>.</returns>
+    public async Task<CheckpointReading> ReadProvenAsync(PostedCheckpoint posted, CancellationToken cancellationToken = default)
+    {
+        ArgumentNullException.ThrowIfNull(posted);
+        (L1TransactionData? transaction, ImmutableArray<Bytes> data, string? problem) = await ReadDataAsync(posted, cancellationToken).ConfigureAwait(false);
+        return transaction is null
+            ? new CheckpointReading.Unavailable(problem!)
+            : await BackgroundWork.RunAsync(() => Read(posted, transaction, data), cancellationToken).ConfigureAwait(false);
+    }
+
+    private async Task<CheckpointReading> ReadAsync(PostedCheckpoint posted, PostedCheckpoint parent, RollupState state, bool wantsChunks, CancellationToken cancellationToken)
     {
         ArgumentNullException.ThrowIfNull(posted);
         ArgumentNullException.ThrowIfNull(parent);
@@ -43,20 +68,7 @@ public sealed class CheckpointReader(IL1Client client, IBlobSource blobs, Signin
         }
 
         // Signatures of the committee and a decompression.
-        return await BackgroundWork.RunAsync(() => Read(posted, parent, committee, transaction, blobs), cancellationToken).ConfigureAwait(false);
-    }
-
-    /// <summary>Reads a checkpoint that is known to be attested by its committee: by its proof, or since that was looked at before.</summary>
-    /// <param name="posted">The checkpoint.</param>
-    /// <param name="cancellationToken">Ends the wait.</param>
-    /// <returns>What it is; never <see cref="CheckpointReading.Invalid"/>.</returns>
-    public async Task<CheckpointReading> ReadProvenAsync(PostedCheckpoint posted, CancellationToken cancellationToken = default)
-    {
-        ArgumentNullException.ThrowIfNull(posted);
-        (L1TransactionData? transaction, ImmutableArray<Bytes> data, string? problem) = await ReadDataAsync(posted, cancellationToken).ConfigureAwait(false);
-        return transaction is null
-            ? new CheckpointReading.Unavailable(problem!)
-            : await BackgroundWork.RunAsync(() => Read(posted, transaction, data), cancellationToken).ConfigureAwait(false);
+        return await BackgroundWork.RunAsync(() => Read(posted, parent, committee, transaction, blobs, wantsChunks), cancellationToken).ConfigureAwait(false);
     }
 
     /// <summary>The transaction that posted a checkpoint, with the hashes of all its blobs, and the blobs; or why they cannot be had.</summary>
@@ -109,7 +121,7 @@ public sealed class CheckpointReader(IL1Client client, IBlobSource blobs, Signin
         return (transaction with { BlobHashes = [.. transaction.BlobHashes, .. parts.SelectMany(static part => part)] }, all.ToImmutable(), null);
     }
 
-    private CheckpointReading Read(PostedCheckpoint posted, PostedCheckpoint parent, Committee committee, L1TransactionData transaction, ImmutableArray<Bytes> blobs)
+    private CheckpointReading Read(PostedCheckpoint posted, PostedCheckpoint parent, Committee committee, L1TransactionData transaction, ImmutableArray<Bytes> blobs, bool wantsChunks)
     {
         ReadOnlySpan<byte> first = blobs[0].Span;
         if (AttestationCheck.Find(domains, committee, posted.Record, first) is { } fault)
@@ -118,7 +130,7 @@ public sealed class CheckpointReader(IL1Client client, IBlobSource blobs, Signin
             return new CheckpointReading.Invalid(fault, accusation, HeaderSearch.Find(transaction.Input.Span, posted.Record.PayloadHash));
         }
 
-        return Read(posted, transaction, blobs);
+        return !wantsChunks && HeaderSearch.Find(transaction.Input.Span, posted.Record.PayloadHash) is { } header ? new CheckpointReading.Attested(header) : Read(posted, transaction, blobs);
     }
 
     private static CheckpointReading Read(PostedCheckpoint posted, L1TransactionData transaction, ImmutableArray<Bytes> blobs) =>

@@ -16,6 +16,10 @@ public abstract record CheckpointReading
     /// <param name="Data">The data.</param>
     public sealed record Readable(CheckpointData Data) : CheckpointReading;
 
+    /// <summary>Its committee has attested it; its chunks were not asked for.</summary>
+    /// <param name="Header">What was posted.</param>
+    public sealed record Attested(CheckpointHeader Header) : CheckpointReading;
+
     /// <summary>Its attestations are bad: anyone may remove it with the accusation.</summary>
     /// <param name="Fault">What is wrong with them.</param>
     /// <param name="Accusation">What shows it to the contract.</param>

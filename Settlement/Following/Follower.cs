@@ -315,7 +315,7 @@ public sealed class Follower
         ImmutableArray<Transaction>.Builder transactions = ImmutableArray.CreateBuilder<Transaction>(chunk.Transactions.Length);
         foreach (Bytes raw in chunk.Transactions)
         {
-            if (Transaction.Decode(raw.ToArray(), _options.Transactions) is not TransactionDecoding.Decoded decoded)
+            if (Transaction.Decode(raw.Span, _options.Transactions) is not TransactionDecoding.Decoded decoded)
             {
                 return (null, $"transaction {transactions.Count} is none");
             }

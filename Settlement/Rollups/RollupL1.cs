@@ -404,8 +404,10 @@ public sealed class RollupL1 : IL1, IDisposable
                 return new RollupChange.CheckpointLanded(posted.Number, proven, AttestationVerdict.Valid);
             }
 
-            switch (await _reader.ReadAsync(posted, parent, state, cancellationToken).ConfigureAwait(false))
+            switch (await _reader.ReadHeaderAsync(posted, parent, state, cancellationToken).ConfigureAwait(false))
             {
+                case CheckpointReading.Attested attested:
+                    return new RollupChange.CheckpointLanded(posted.Number, attested.Header, AttestationVerdict.Valid);
                 case CheckpointReading.Readable readable:
                     return new RollupChange.CheckpointLanded(posted.Number, readable.Data.Header, AttestationVerdict.Valid);
                 case CheckpointReading.Invalid { Header: { } header } invalid:
