@@ -1,4 +1,3 @@
-using System.Globalization;
 using System.Text.Encodings.Web;
 using System.Text.Json;
 using Cloud.Protocol.Primitives;
@@ -8,52 +7,8 @@ namespace Cloud.Gateway.JsonRpc;
 /// <summary>Writes values as Ethereum's JSON has them, without a string in between.</summary>
 internal static class RpcJson
 {
-    private const int StackRoom = 1024;
-
     /// <summary>For all responses. Validation is off: responses are written by code, not by users.</summary>
     public static JsonWriterOptions WriterOptions { get; } = new() { Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping, SkipValidation = true };
-
-    /// <summary>A quantity.</summary>
-    public static void WriteQuantity(this Utf8JsonWriter writer, ulong value)
-    {
-        Span<byte> text = stackalloc byte[18];
-        "0x"u8.CopyTo(text);
-        value.TryFormat(text[2..], out int digits, "x", CultureInfo.InvariantCulture);
-        writer.WriteStringValue(text[..(2 + digits)]);
-    }
-
-    /// <summary>A quantity.</summary>
-    public static void WriteQuantity(this Utf8JsonWriter writer, in UInt256 value)
-    {
-        if (value.IsUInt64)
-        {
-            writer.WriteQuantity(value.U0);
-        }
-        else
-        {
-            writer.WriteStringValue(value.ToQuantity());
-        }
-    }
-
-    /// <summary>Bytes.</summary>
-    public static void WriteHex(this Utf8JsonWriter writer, ReadOnlySpan<byte> bytes)
-    {
-        int length = (bytes.Length * 2) + 2;
-        if (length <= StackRoom)
-        {
-            Span<byte> text = stackalloc byte[StackRoom];
-            "0x"u8.CopyTo(text);
-            Convert.TryToHexStringLower(bytes, text[2..], out _);
-            writer.WriteStringValue(text[..length]);
-            return;
-        }
-
-        byte[] rented = System.Buffers.ArrayPool<byte>.Shared.Rent(length);
-        "0x"u8.CopyTo(rented);
-        Convert.TryToHexStringLower(bytes, rented.AsSpan(2), out _);
-        writer.WriteStringValue(rented.AsSpan(0, length));
-        System.Buffers.ArrayPool<byte>.Shared.Return(rented);
-    }
 
     /// <summary>A hash.</summary>
     public static void WriteHash(this Utf8JsonWriter writer, in Hash256 value) => writer.WriteHex(Hash256.AsSpan(in value));
@@ -74,10 +29,7 @@ internal static class RpcJson
     {
         Span<byte> bytes = stackalloc byte[32];
         value.WriteBigEndian(bytes);
-        Span<byte> text = stackalloc byte[66];
-        "0x"u8.CopyTo(text);
-        Convert.TryToHexStringLower(bytes, text[2..], out _);
-        writer.WritePropertyName(text);
+        writer.WriteHexName(bytes);
     }
 
     /// <summary>A quantity under a key.</summary>

@@ -1,6 +1,6 @@
 using System.Text.Json;
-using Cloud.Gateway.JsonRpc;
 using Cloud.Gateway.Tracing;
+using Cloud.Protocol.Primitives;
 
 namespace Cloud.Gateway.Otterscan;
 

@@ -51,7 +51,7 @@ internal sealed class SubscriptionHub(ReplicaNode node, GatewayMetrics metrics) 
     {
         switch (nodeEvent)
         {
-            case ReplicaEvent.TransactionAccepted accepted:
+            case ReplicaEvent.TransactionAccepted accepted when Count(SubscriptionKind.PendingTransactions) > 0:
                 PushTransaction(accepted);
                 break;
             case ReplicaEvent.FlashblockShown shown:

@@ -1,5 +1,4 @@
 using System.Buffers;
-using System.Globalization;
 using System.Text.Encodings.Web;
 using System.Text.Json;
 using Cloud.Protocol.Blocks;
@@ -16,13 +15,16 @@ public static class FlashblockJson
     private static readonly JsonWriterOptions WriterOptions = new() { Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping, SkipValidation = true };
     private static readonly JsonDocumentOptions ReaderOptions = new() { MaxDepth = MaxDepth, AllowDuplicateProperties = false };
 
+    // A busy chain's frame has half a megabyte: a new buffer for each would grow to that by doubling.
+    private static ArrayBufferWriter<byte>? s_spare;
+
     /// <summary>Writes a frame.</summary>
     /// <param name="frame">The frame.</param>
     /// <returns>JSON text without white space.</returns>
     public static byte[] Write(FlashblockFrame frame)
     {
         ArgumentNullException.ThrowIfNull(frame);
-        ArrayBufferWriter<byte> buffer = new(4096);
+        ArrayBufferWriter<byte> buffer = Interlocked.Exchange(ref s_spare, null) ?? new(4096);
         using Utf8JsonWriter writer = new(buffer, WriterOptions);
         writer.WriteStartObject();
         writer.WriteString("payload_id"u8, $"0x{frame.PayloadId:x16}");
@@ -41,7 +43,10 @@ public static class FlashblockJson
 
         writer.WriteEndObject();
         writer.Flush();
-        return buffer.WrittenSpan.ToArray();
+        byte[] text = buffer.WrittenSpan.ToArray();
+        buffer.ResetWrittenCount();
+        Volatile.Write(ref s_spare, buffer);
+        return text;
     }
 
     /// <summary>Reads a frame. Total: never throws.</summary>
@@ -104,7 +109,7 @@ public static class FlashblockJson
         writer.WriteStartArray("transactions"u8);
         foreach (Bytes transaction in diff.Transactions)
         {
-            writer.WriteStringValue(transaction.ToString());
+            writer.WriteHex(transaction.Span);
         }
 
         writer.WriteEndArray();
@@ -148,7 +153,8 @@ public static class FlashblockJson
         writer.WriteStartObject("receipts"u8);
         foreach ((Hash256 transaction, Receipt receipt) in metadata.Receipts)
         {
-            writer.WriteStartObject(transaction.ToString());
+            writer.WriteHexName(Hash256.AsSpan(in transaction));
+            writer.WriteStartObject();
             WriteReceipt(writer, receipt);
             writer.WriteEndObject();
         }
@@ -231,15 +237,18 @@ public static class FlashblockJson
         foreach (Log log in receipt.Logs)
         {
             writer.WriteStartObject();
-            writer.WriteString("address"u8, log.Address.ToString());
+            Address address = log.Address;
+            writer.WritePropertyName("address"u8);
+            writer.WriteHex(Address.AsSpan(in address));
             writer.WriteStartArray("topics"u8);
             foreach (Hash256 topic in log.Topics)
             {
-                writer.WriteStringValue(topic.ToString());
+                writer.WriteHex(Hash256.AsSpan(in topic));
             }
 
             writer.WriteEndArray();
-            writer.WriteString("data"u8, log.Data.ToString());
+            writer.WritePropertyName("data"u8);
+            writer.WriteHex(log.Data.Span);
             writer.WriteEndObject();
         }
 
@@ -281,5 +290,9 @@ public static class FlashblockJson
 
     private static void WriteHash(Utf8JsonWriter writer, string key, in Hash256 hash) => writer.WriteString(key, hash.ToString());
 
-    private static void WriteQuantity(Utf8JsonWriter writer, string key, ulong value) => writer.WriteString(key, string.Create(CultureInfo.InvariantCulture, $"0x{value:x}"));
+    private static void WriteQuantity(Utf8JsonWriter writer, string key, ulong value)
+    {
+        writer.WritePropertyName(key);
+        writer.WriteQuantity(value);
+    }
 }
