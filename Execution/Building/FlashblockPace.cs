@@ -3,7 +3,7 @@ namespace Cloud.Execution.Building;
 /// <summary>When a flashblock may close before its time, so that what was taken is shown at once when the chain is quiet, and in groups when it is busy. Not safe for several threads.</summary>
 /// <remarks>
 /// What a flashblock costs (a root, two journal records, a signature, a message) does not depend on how many transactions it has, or hardly. So each transaction of the last one
-/// lengthens the wait for the next: at 200 transactions a second 5 ms become 5.3, at 2,000 they are 10, and from 3,600 on 50.
+/// lengthens the wait for the next: at 200 transactions a second 5 ms become 5.3, at 2,000 they are 10, and from 3,200 on 25.
 /// Where flashblocks are slow to go out, processors or the database are short, and chunks' certificates wait for the same. Then there are fewer.
 /// </remarks>
 /// <param name="spacing">Shortest time between two flashblocks; zero where none closes early.</param>
@@ -16,6 +16,7 @@ internal sealed class FlashblockPace(TimeSpan spacing, TimeProvider time)
     private static readonly TimeSpan UsualEmission = TimeSpan.FromMilliseconds(10);
     private const int DelayFactor = 8;
     private const int LongestFactor = 10;
+    private const int BusiestFactor = 5;
 
     private TimeSpan _lastDelay;
     private long _closed;
@@ -32,7 +33,7 @@ internal sealed class FlashblockPace(TimeSpan spacing, TimeProvider time)
     internal void Closing(int transactions)
     {
         _closed = time.GetTimestamp();
-        Wait(spacing + (transactions * PerTransaction));
+        Wait(spacing + TimeSpan.FromTicks(Math.Min(transactions * PerTransaction.Ticks, (BusiestFactor - 1) * spacing.Ticks)));
     }
 
     /// <summary>The flashblock is durable and has gone out.</summary>

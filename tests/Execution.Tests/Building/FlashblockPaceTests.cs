@@ -45,7 +45,7 @@ public sealed class FlashblockPaceTests
     [InlineData(200, 5, 6)]
     [InlineData(1_000, 6, 8)]
     [InlineData(2_000, 9, 11)]
-    [InlineData(10_000, 50, 50)]
+    [InlineData(10_000, 25, 25)]
     public void The_more_transactions_come_the_fewer_flashblocks_show_them(int eachSecond, int least, int most)
     {
         FlashblockPace pace = new(Spacing, _time);
