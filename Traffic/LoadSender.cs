@@ -19,6 +19,7 @@ public sealed class LoadSender(ILoadTarget target, ulong chainId, IReadOnlyList<
 
     private readonly ConcurrentDictionary<string, int> _refusals = new(StringComparer.Ordinal);
     private readonly LatencyHistogram _shown = new();
+    private readonly LatencyHistogram _refused = new();
     private int _accepted;
     private long _owed;
 
@@ -30,6 +31,9 @@ public sealed class LoadSender(ILoadTarget target, ulong chainId, IReadOnlyList<
 
     /// <summary>From just before the request to an answer that says that the transaction is in a signed flashblock. To be read when nothing is sent.</summary>
     public LatencyHistogram Shown => _shown;
+
+    /// <summary>From just before the request to a refusal. To be read when nothing is sent.</summary>
+    public LatencyHistogram Refused => _refused;
 
     /// <summary>Sends. What a stall has held up is sent late and not left out, unless the target cannot keep up at all.</summary>
     /// <param name="rate">Transactions a second.</param>
@@ -104,6 +108,11 @@ public sealed class LoadSender(ILoadTarget target, ulong chainId, IReadOnlyList<
 
                     break;
                 case Submission.Refused { Why: var why }:
+                    lock (_refused)
+                    {
+                        _refused.Add(took);
+                    }
+
                     account.Nonce = null;
                     Refuse(why);
                     break;

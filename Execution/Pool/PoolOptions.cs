@@ -6,6 +6,9 @@ public sealed record PoolOptions
     /// <summary>Most transactions in the pool, from 1.</summary>
     public int MaxTransactions { get; init; } = 20_000;
 
+    /// <summary>With so many transactions that wait to be built, from 1, the chain counts as congested, as with a full pool.</summary>
+    public int MaxBacklog { get; init; } = int.MaxValue;
+
     /// <summary>How many more there may be when a lost slot gives its transactions back, from 0: they were shown, and none of them goes. Until they are built again nothing new is taken.</summary>
     public int MaxReturning { get; init; } = 120_000;
 
@@ -48,6 +51,7 @@ public sealed record PoolOptions
     {
         List<string> faults = [];
         Range(MaxTransactions, 1, int.MaxValue, nameof(MaxTransactions));
+        Range(MaxBacklog, 1, int.MaxValue, nameof(MaxBacklog));
         Range(MaxReturning, 0, int.MaxValue - MaxTransactions, nameof(MaxReturning));
         Range(MaxTransactionBytes, 1, int.MaxValue, nameof(MaxTransactionBytes));
         Range(MaxBytes, MaxTransactionBytes, long.MaxValue, nameof(MaxBytes));

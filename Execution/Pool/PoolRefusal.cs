@@ -133,6 +133,14 @@ public abstract record PoolRefusal
         public override string Message => $"transaction underpriced: txpool is full of {Limit} better ones; try again in a second, or raise the tip";
     }
 
+    /// <summary>More is sent than the chain has room for, and as many wait as it builds next.</summary>
+    /// <param name="Limit">How many may wait at present.</param>
+    public sealed record Congested(int Limit) : PoolRefusal
+    {
+        /// <inheritdoc/>
+        public override string Message => $"txpool is full: {Limit} may wait while the chain is at its limit; try again in a second, or raise the tip";
+    }
+
     /// <summary>The pool is full, and nothing in it may be evicted for a transaction that cannot run yet.</summary>
     public sealed record Full : PoolRefusal
     {

@@ -28,7 +28,6 @@ public sealed partial class TransactionPool
             }
 
             _version++;
-            _refused = null;
             _lastFlashblock = flashblock.Index;
             _view = flashblock.State;
             _flashblockChanges.Add(flashblock.Changes);
@@ -48,6 +47,8 @@ public sealed partial class TransactionPool
             {
                 Refresh(chain);
             }
+
+            MeasureCongestion(senders.Length);
         }
 
         Publish();
@@ -111,7 +112,6 @@ public sealed partial class TransactionPool
     {
         bool lowersGasLimit = head.GasLimit < _head.GasLimit;
         _version++;
-        _refused = null;
         Volatile.Write(ref _head, head);
         _view = head.State;
         _lastFlashblock = -1;
@@ -153,6 +153,7 @@ public sealed partial class TransactionPool
         }
 
         Trim(touched);
+        MeasureCongestion(built: 0);
     }
 
     private SenderChain CommitOne(Transaction transaction, in Address sender, PoolStatus.InFlashblock status)

@@ -57,6 +57,7 @@ public sealed partial class TransactionPool
         _view = head.State;
         _senderCache = senders;
         _time = time;
+        _congestion = new Congestion(time);
     }
 
     /// <summary>The block to build on.</summary>
@@ -78,12 +79,7 @@ public sealed partial class TransactionPool
     /// <param name="raw">The envelope; it is copied.</param>
     /// <param name="anchor">Hash of the block, or root of the state, that it was made against: it is dropped where that leaves the chain before it is built. Null for any.</param>
     /// <returns>Whether it is in the pool now.</returns>
-    public PoolAdmission Add(ReadOnlySpan<byte> raw, Hash256? anchor = null) => Transaction.Decode(raw, _rules) switch
-    {
-        TransactionDecoding.Decoded decoded => Add(decoded.Transaction, anchor),
-        TransactionDecoding.Refused refused => Refuse(new PoolRefusal.Invalid(refused.Reason)),
-        _ => throw new InvalidOperationException("Not a known decoding."),
-    };
+    public PoolAdmission Add(ReadOnlySpan<byte> raw, Hash256? anchor = null) => Add(raw, anchor, isOfClient: false);
 
     /// <summary>Takes a transaction, or says why not.</summary>
     /// <param name="transaction">The transaction.</param>
@@ -267,6 +263,13 @@ public sealed partial class TransactionPool
         return dropped;
     }
 
+    private PoolAdmission Add(ReadOnlySpan<byte> raw, Hash256? anchor, bool isOfClient) => Transaction.Decode(raw, _rules) switch
+    {
+        TransactionDecoding.Decoded decoded => isOfClient && CheckCongestion(decoded.Transaction) is { } congested ? Refuse(congested) : Add(decoded.Transaction, anchor),
+        TransactionDecoding.Refused refused => Refuse(new PoolRefusal.Invalid(refused.Reason)),
+        _ => throw new InvalidOperationException("Not a known decoding."),
+    };
+
     private static PoolAdmission.Refused Refuse(PoolRefusal reason) => new(reason);
 
     private static SenderAccount ReadAccount(IStateReader view, in Address address)
@@ -386,6 +389,7 @@ public sealed partial class TransactionPool
         }
 
         Register(entry);
+        _congestion.Taken();
         if (incumbent is not null)
         {
             Drop(incumbent, new DropReason.Replaced(entry.Transaction.Hash));

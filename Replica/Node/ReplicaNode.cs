@@ -440,7 +440,7 @@ public sealed class ReplicaNode : IAsyncDisposable
         }
 
         // Decoding, recovering the sender and the pool's checks run on the caller's thread: they are most of the work, and the pool is safe for it.
-        PoolAdmission admission = Pool.Add(raw.Span, anchor);
+        PoolAdmission admission = isOwn ? Pool.Submit(raw.Span, anchor) : Pool.Add(raw.Span, anchor);
         try
         {
             return admission switch

@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using System.Diagnostics.Metrics;
+using Cloud.Execution.Pool;
 using Cloud.Execution.State;
 using Cloud.Grains.Hosting;
 using Cloud.Grains.Interfaces;
@@ -157,6 +158,7 @@ public sealed class RollupNode : IAsyncDisposable
                 DataFolder = Path.Combine(folder, ReplicaFolder),
                 Budgets = RollupStagger.Of(genesis, options).Apply(options.BudgetsFor(genesis.Timing)),
                 LongestRest = options.LongestRest,
+                Pool = new PoolOptions { MaxBacklog = RollupCapacity.BacklogOf(genesis) },
 
                 // A gateway waits longer for flashblocks that a dying silo sent to others only: its readers want all, and no quorum waits for it.
                 Feed = keys is null ? StreamFeed : new FeedOptions(),

@@ -15,6 +15,9 @@ internal sealed record LoadOptions(int Validators, int Tps, int Seconds, int Slo
     /// <summary>Seconds between L1's blocks; null for those of a local one.</summary>
     internal int? L1Block { get; init; }
 
+    /// <summary>Kilobytes a second that the chain has room for; null for what its blobs hold.</summary>
+    internal int? MaxData { get; init; }
+
     /// <summary>What the killed process runs: slots so long that a process which dies every few seconds has some time in each of them.</summary>
     internal static LoadOptions Killed(int validators, int tps) => new(validators, tps, 0, 36, 2, 200) { RestartTime = TimeSpan.FromSeconds(30) };
 
@@ -29,6 +32,7 @@ internal sealed record LoadOptions(int Validators, int Tps, int Seconds, int Slo
             L1Slot = TimeSpan.FromSeconds(L1Block ?? Math.Min(2, Chunk)),
             CommitteeSize = Validators,
             RestartTime = RestartTime,
+            Capacity = PreconfCloudOptions.Quick.Capacity.With(null, MaxData, null),
         },
         DataFolder = folder,
         L1 = l1,

@@ -15,6 +15,9 @@ namespace Cloud.Load;
 /// <summary>The committee under load: times of each rung as a reader of the event log sees them.</summary>
 internal static class LoadRun
 {
+    // Transfers a second up to which preconfirmations have the tighter goals.
+    private const int LightLoad = 200;
+
     private static readonly JsonSerializerOptions Indented = new() { WriteIndented = true };
 
     internal static async Task<int> RunAsync(LoadOptions options, FileInfo? json, FileInfo? traced, bool goals, CancellationToken cancellationToken)
@@ -72,6 +75,7 @@ internal static class LoadRun
         figures = figures with
         {
             IsAllOnL1 = cloud.Replica.View.Tips.Checkpointed.Number >= last,
+            RefusedMs = Percentiles.Of(transfers.Refused),
             ProcessorUsEach = Math.Round(used.TotalMicroseconds / Math.Max(1, figures.Submitted), 1),
             WrittenBytesEach = written / Math.Max(1, figures.Submitted),
             RssMiB = [.. memory.Samples.Select(sample => sample.ResidentMiB)],
@@ -119,6 +123,9 @@ internal static class LoadRun
         /// <summary>From a checkpoint's certificate to its lock.</summary>
         public Percentiles CertificateToLockMs { get; init; } = Percentiles.Of(new LatencyHistogram());
 
+        /// <summary>From a submission to its refusal.</summary>
+        public Percentiles RefusedMs { get; init; } = Percentiles.Of(new LatencyHistogram());
+
         /// <summary>Whether everything was on L1 at the end.</summary>
         public bool IsAllOnL1 { get; init; }
 
@@ -155,8 +162,10 @@ internal static class LoadRun
 
             foreach ((string what, double figure, double limit) in new[]
             {
-                ("submit to preconfirmed, p50", PreconfirmedMs.P50, 120),
-                ("submit to preconfirmed, p99", PreconfirmedMs.P99, 300),
+                ("submit to preconfirmed, p50", PreconfirmedMs.P50, options.Tps <= LightLoad ? 8 : 50),
+                ("submit to preconfirmed, p99", PreconfirmedMs.P99, options.Tps <= LightLoad ? 25 : 200),
+                ("submit to the quorum's signatures, p50", AttestedMs.P50, 250),
+                ("submit to the quorum's signatures, p99", AttestedMs.P99, 500),
                 ("seal to quorum, p50", SealToQuorumMs.P50, 200),
                 ("seal to quorum, p99", SealToQuorumMs.P99, 1_000),
                 ("lock after certificate, p50", CertificateToLockMs.P50, 200),

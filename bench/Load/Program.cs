@@ -12,15 +12,16 @@ Option<int> warmUp = new("--warm-up") { Description = "Seconds of the same load 
 Option<int> chunk = new("--chunk") { Description = "Seconds of a chunk", DefaultValueFactory = _ => 2 };
 Option<int> slot = new("--slot") { Description = "Seconds of a slot", DefaultValueFactory = _ => 12 };
 Option<int?> l1Block = new("--l1-block") { Description = "Seconds between L1's blocks (default: 2, or a chunk where that is shorter)" };
+Option<int?> maxData = CapacityOptions.MaxData();
 Option<int> flashblock = new("--flashblock") { Description = "Milliseconds between flashblocks", DefaultValueFactory = _ => 200 };
 Option<FileInfo?> json = new("--json") { Description = "File for the figures" };
 Option<FileInfo?> trace = new("--trace") { Description = "File for what happened when: flashblocks, chunks, tips, pauses of the collector, late threads" };
 Option<bool> goals = new("--goals") { Description = "Fail, with a sentence for each, where a goal is missed: latencies, the gap between slots, memory that grows (from 540 seconds on)" };
 Option<bool> log = new("--log") { Description = "Log what the grains do" };
-Command load = new("pipeline", "A committee in one process, on a real L1, under load in real time") { validators, tps, seconds, warmUp, chunk, slot, l1Block, flashblock, json, trace, goals, log };
+Command load = new("pipeline", "A committee in one process, on a real L1, under load in real time") { validators, tps, seconds, warmUp, chunk, slot, l1Block, maxData, flashblock, json, trace, goals, log };
 load.SetAction((arguments, cancellation) => LoadRun.RunAsync(
     new LoadOptions(
-        arguments.GetValue(validators), arguments.GetValue(tps), arguments.GetValue(seconds), arguments.GetValue(slot), arguments.GetValue(chunk), arguments.GetValue(flashblock)) { Logs = arguments.GetValue(log), WarmUp = arguments.GetValue(warmUp), L1Block = arguments.GetValue(l1Block) },
+        arguments.GetValue(validators), arguments.GetValue(tps), arguments.GetValue(seconds), arguments.GetValue(slot), arguments.GetValue(chunk), arguments.GetValue(flashblock)) { Logs = arguments.GetValue(log), WarmUp = arguments.GetValue(warmUp), L1Block = arguments.GetValue(l1Block), MaxData = arguments.GetValue(maxData) },
     arguments.GetValue(json),
     arguments.GetValue(trace),
     arguments.GetValue(goals),

@@ -11,6 +11,7 @@ internal sealed class ReplicaTarget(ReplicaNode replica) : ILoadTarget
     public async Task<Submission> SubmitAsync(Transaction transaction) => await replica.SubmitAsync(transaction.Raw.Memory) switch
     {
         SubmitOutcome.Accepted => new Submission.Accepted(IsShown: false),
+        SubmitOutcome.Refused refused => new Submission.Refused(refused.Reason.Message),
         var refused => new Submission.Refused($"{refused}"),
     };
 

@@ -1,0 +1,56 @@
+using Cloud.Protocol.Primitives;
+using Cloud.Protocol.Transactions;
+
+namespace Cloud.Execution.Pool;
+
+/// <content>What clients get while more is sent than the chain has room for.</content>
+public sealed partial class TransactionPool
+{
+    private readonly Congestion _congestion;
+
+    /// <summary>Takes a client's transaction as <see cref="Add(ReadOnlySpan{byte}, Hash256?)"/> does, unless the chain is congested. That refusal comes before the signature is looked at.</summary>
+    /// <param name="raw">EIP-2718 encoding.</param>
+    /// <param name="anchor">The block or state that it was made against; null for none.</param>
+    /// <returns>What became of it.</returns>
+    public PoolAdmission Submit(ReadOnlySpan<byte> raw, Hash256? anchor = null) => Add(raw, anchor, isOfClient: true);
+
+    private PoolRefusal.Congested? CheckCongestion(Transaction transaction)
+    {
+        lock (_gate)
+        {
+            _ = EffectiveTip.TryGet(transaction, _head.BaseFeePerGas, out UInt256 tip);
+            return !_byHash.ContainsKey(transaction.Hash) && _congestion.Refuses(in tip) ? new PoolRefusal.Congested(_congestion.Line) : null;
+        }
+    }
+
+    /// <summary>The chain has moved.</summary>
+    /// <param name="built">How many transactions that took out of the line.</param>
+    private void MeasureCongestion(int built)
+    {
+        _congestion.Built(built);
+        bool wasFull = _refused is { Count: >= RefusalsOfFull };
+        _refused = null;
+        if (!wasFull && !_congestion.IsOn && _waiting - _queued < _options.MaxBacklog)
+        {
+            return;
+        }
+
+        // What cannot pay the base fee is in nobody's way.
+        List<(UInt256 Tip, int Count)> senders = [];
+        int backlog = 0;
+        foreach (SenderChain chain in _chains.Values)
+        {
+            if (chain.PendingCount > 0 && EffectiveTip.TryGet(chain.Entries[0].Transaction, _head.BaseFeePerGas, out UInt256 tip))
+            {
+                senders.Add((tip, chain.PendingCount));
+                backlog += chain.PendingCount;
+            }
+        }
+
+        _congestion.Waiting(senders);
+        if (wasFull || backlog >= _options.MaxBacklog)
+        {
+            _congestion.Begin();
+        }
+    }
+}

@@ -1,0 +1,101 @@
+using Cloud.Execution.Pool;
+using Cloud.Protocol.Primitives;
+using Cloud.Protocol.Transactions;
+
+namespace Cloud.Execution.Tests.Pool;
+
+public sealed class CongestionTests
+{
+    private const int Built = 100;
+    private static readonly TimeSpan Step = TimeSpan.FromMilliseconds(100);
+    private static readonly Wallet[] Crowd = [.. Enumerable.Range(10, 20).Select(static number => new Wallet(number))];
+    private static readonly Wallet Bidder = new(2);
+
+    private PoolFixture _fixture = null!;
+    private ulong _next;
+
+    [Theory]
+    [InlineData(1_000, int.MaxValue)]
+    [InlineData(20_000, 1_000)]
+    public void Under_ten_times_what_is_built_few_wait_the_chain_stays_busy_and_a_higher_tip_gets_in(int maxTransactions, int maxBacklog)
+    {
+        Start(maxTransactions, maxBacklog);
+        for (int step = 0; step < 40; step++)
+        {
+            Send(10 * Built);
+            Assert.True(step < 20 || _fixture.Pool.Counts.Pending is >= Built and <= 2 * Built, $"{_fixture.Pool.Counts.Pending} wait at step {step}.");
+            Build();
+        }
+
+        Send(10 * Built);
+        long recovered = _fixture.Senders.Recoveries;
+        PoolRefusal.Congested refusal = Assert.IsType<PoolRefusal.Congested>(Assert.IsType<PoolAdmission.Refused>(Submit(Bidder.Send(0, tip: 1))).Reason);
+        Assert.Equal(recovered, _fixture.Senders.Recoveries);
+        Assert.Contains($"{refusal.Limit} may wait", refusal.Message, StringComparison.Ordinal);
+        Assert.IsType<PoolRefusal.AlreadyKnown>(Assert.IsType<PoolAdmission.Refused>(Submit(Numbered(_next - 1))).Reason);
+        Assert.IsType<PoolAdmission.Added>(Submit(Bidder.Send(0, tip: 2)));
+
+        // What another node has accepted is not held back.
+        _fixture.Accept(Bidder.Send(1, tip: 1));
+    }
+
+    [Fact]
+    public void A_second_after_the_last_refusal_a_burst_gets_in_whole()
+    {
+        Start(1_000, int.MaxValue);
+        for (int step = 0; step < 25; step++)
+        {
+            Send(step < 14 ? 12 * Built : 0);
+            Build();
+        }
+
+        Assert.Equal(900, Send(900));
+    }
+
+    [Fact]
+    public void What_cannot_pay_the_base_fee_is_no_backlog()
+    {
+        Start(20_000, 50);
+        for (ulong nonce = 0; nonce < 60; nonce++)
+        {
+            _fixture.Accept(Bidder.Send(nonce, cap: 5));
+        }
+
+        Build();
+        Assert.Equal(500, Send(500));
+    }
+
+    private static Transaction Numbered(ulong number) => Crowd[number % (ulong)Crowd.Length].Send(number / (ulong)Crowd.Length);
+
+    private void Start(int maxTransactions, int maxBacklog) =>
+        _fixture = new(new PoolOptions { MaxTransactions = maxTransactions, MaxBacklog = maxBacklog, MaxQueued = 64 }, rich: [.. Crowd, Bidder]);
+
+    private PoolAdmission Submit(Transaction transaction) => _fixture.Pool.Submit(transaction.Raw.Span);
+
+    private int Send(int count)
+    {
+        ulong first = _next;
+        Transaction next = Numbered(_next);
+        for (int i = 0; i < count; i++)
+        {
+            next = Submit(next) is PoolAdmission.Added ? Numbered(++_next) : next;
+        }
+
+        return (int)(_next - first);
+    }
+
+    private void Build()
+    {
+        _fixture.Time.Advance(Step);
+        Transaction[] shown = [.. _fixture.SelectAll().Take(Built)];
+        MemoryState state = ((MemoryState)_fixture.Head.State).Copy();
+        foreach (Transaction transaction in shown)
+        {
+            Assert.True(transaction.TryGetSender(out Address sender));
+            state.With(sender, transaction.Nonce + 1, PoolFixture.Rich);
+        }
+
+        Assert.True(_fixture.Pool.Commit(_fixture.Flashblock(0, state, shown)));
+        _fixture.Seal(state, shown);
+    }
+}
