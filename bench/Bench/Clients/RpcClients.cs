@@ -78,7 +78,7 @@ internal static class RpcClients
                 {
                     long asked = Stopwatch.GetTimestamp();
                     ReadOnlySpan<byte> answer = connection.Ask(requests[i % requests.Length]);
-                    while (answer.IndexOf("txpool is full"u8) >= 0)
+                    while (answer.IndexOf("txpool is full"u8) >= 0 || answer.IndexOf("account limit exceeded"u8) >= 0)
                     {
                         // As the answer says: the chain cannot keep up, and the account's next one has to wait for this one.
                         Thread.Sleep(Pause);
