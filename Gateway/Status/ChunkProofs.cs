@@ -36,7 +36,7 @@ internal sealed class ChunkProofs
     public void Add(Flashblock flashblock, int first)
     {
         FlashblockPayload payload = flashblock.Payload;
-        _flashblocks.Add(new SignedFlashblock(payload.Hash, flashblock with { Payload = WithTransactions(payload, []) }, first, payload.Diff.Transactions.Length));
+        _flashblocks.Add(new SignedFlashblock(payload.Hash, flashblock with { Payload = payload.WithTransactions([]) }, first, payload.Diff.Transactions.Length));
         Bytes += FlashblockLength;
     }
 
@@ -97,7 +97,7 @@ internal sealed class ChunkProofs
             if (index >= kept.First && index < kept.First + kept.Count && kept.First + kept.Count <= transactions.Length)
             {
                 ImmutableArray<Bytes> raw = [.. transactions.AsSpan(kept.First, kept.Count).ToArray().Select(transaction => transaction.Raw)];
-                Flashblock whole = kept.Flashblock with { Payload = WithTransactions(kept.Flashblock.Payload, raw) };
+                Flashblock whole = kept.Flashblock with { Payload = kept.Flashblock.Payload.WithTransactions(raw) };
                 return whole.Payload.Hash == kept.Hash ? whole : null;
             }
         }
@@ -118,19 +118,6 @@ internal sealed class ChunkProofs
         ChunkHeader header = WithTransactions(kept.Header, [.. transactions.Select(transaction => transaction.Hash)]);
         return header.Hash == _proposalHash ? new ChunkProposal(kept.Context, header, kept.Signature) : null;
     }
-
-    private static FlashblockPayload WithTransactions(FlashblockPayload payload, ImmutableArray<Bytes> transactions) => new(
-        payload.Slot,
-        payload.Producer,
-        payload.Chunk,
-        payload.Index,
-        payload.PayloadId,
-        payload.BlockNumber,
-        payload.Previous,
-        payload.IsLast,
-        payload.EmittedAt,
-        payload.Base,
-        payload.Diff with { Transactions = transactions });
 
     private static ChunkHeader WithTransactions(ChunkHeader header, ImmutableArray<Hash256> transactions) =>
         new(header.Slot, header.Producer, header.Index, header.IsLast, header.InHash, header.Block, transactions);

@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using Cloud.Protocol.Messages;
 using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Rlp;
@@ -117,6 +118,13 @@ public sealed record FlashblockPayload
     /// <summary>The payload in its canonical encoding: what its signature is over, without the signature.</summary>
     /// <returns>RLP, whose Keccak-256 is <see cref="Hash"/>.</returns>
     public byte[] Encode() => MessageWriting.ToArray(Write);
+
+    /// <summary>The same with other transactions, and so with another hash: for who keeps them elsewhere, and puts them back.</summary>
+    /// <param name="transactions">Their encodings.</param>
+    /// <returns>The payload.</returns>
+    public FlashblockPayload WithTransactions(ImmutableArray<Bytes> transactions) => Diff.Transactions.IsEmpty && transactions.IsEmpty
+        ? this
+        : new(Slot, Producer, Chunk, Index, PayloadId, BlockNumber, Previous, IsLast, EmittedAt, Base, Diff with { Transactions = transactions });
 
     /// <inheritdoc/>
     public bool Equals(FlashblockPayload? other) => other is not null && Hash == other.Hash;

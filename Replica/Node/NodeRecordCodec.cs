@@ -65,7 +65,7 @@ internal static class NodeRecordCodec
 
                 break;
             case Shown { Flashblock: var shown }:
-                writer.Write((shown with { Payload = With(shown.Payload, []) }).Encode());
+                writer.Write((shown with { Payload = shown.Payload.WithTransactions([]) }).Encode());
                 Write(writer, shown.Payload.Diff.Transactions, distanceTo);
                 break;
             case Executed { Proposal: var proposal }:
@@ -98,7 +98,7 @@ internal static class NodeRecordCodec
                 L1UpdateCodec.Write(writer, moved.Update);
                 break;
             case Intended intended:
-                writer.Write(With(intended.Payload, []).Encode());
+                writer.Write(intended.Payload.WithTransactions([]).Encode());
                 Write(writer, intended.Payload.Diff.Transactions, distanceTo);
                 break;
             case Dropped dropped:
@@ -188,21 +188,8 @@ internal static class NodeRecordCodec
         where T : class, IMessage<T> =>
         fields.TryReadString(out ReadOnlySpan<byte> encoded) && T.Decode(encoded) is Decoded<T>.Ok ok ? ok.Value : null;
 
-    private static FlashblockPayload With(FlashblockPayload payload, ImmutableArray<Bytes> transactions) => payload.Diff.Transactions.IsEmpty && transactions.IsEmpty ? payload : new(
-        payload.Slot,
-        payload.Producer,
-        payload.Chunk,
-        payload.Index,
-        payload.PayloadId,
-        payload.BlockNumber,
-        payload.Previous,
-        payload.IsLast,
-        payload.EmittedAt,
-        payload.Base,
-        payload.Diff with { Transactions = transactions });
-
     private static FlashblockPayload? Complete(FlashblockPayload payload, ref RlpReader fields, Func<long, Bytes?> submittedBefore) =>
-        fields.IsAtEnd ? payload : ReadTransactions(ref fields, submittedBefore) is { } transactions ? With(payload, transactions) : null;
+        fields.IsAtEnd ? payload : ReadTransactions(ref fields, submittedBefore) is { } transactions ? payload.WithTransactions(transactions) : null;
 
     private static ChunkProposal? Complete(ChunkProposal chunk, ref RlpReader fields, Func<long, Bytes?> submittedBefore) =>
         fields.IsAtEnd ? chunk : ReadTransactions(ref fields, submittedBefore) is { } bodies ? new ChunkProposal(chunk.Context, chunk.Header, chunk.Signature, bodies) : null;
