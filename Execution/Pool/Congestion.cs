@@ -12,7 +12,6 @@ internal sealed class Congestion(TimeProvider time)
     // However little was built: so that the chain can show that it has room.
     private const int ShortestLine = 32;
 
-    private static readonly TimeSpan LongestWait = TimeSpan.FromMilliseconds(100);
     private static readonly TimeSpan Calm = TimeSpan.FromSeconds(1);
 
     private long? _refusedAt;
@@ -22,11 +21,14 @@ internal sealed class Congestion(TimeProvider time)
     private int _room;
     private UInt256 _usualTip;
 
+    /// <summary>How long the line may take to be built.</summary>
+    internal static TimeSpan LongestWait { get; } = TimeSpan.FromMilliseconds(100);
+
     /// <summary>Whether it holds clients back.</summary>
     internal bool IsOn => _refusedAt is { } at && time.GetElapsedTime(at) < Calm;
 
     /// <summary>How many may wait. Half more than the last flashblock had, too: where flashblocks are few, each would otherwise find less than the one before.</summary>
-    internal int Line => Math.Max(Math.Max(ShortestLine, _builtLast * 3 / 2), (int)(_builtEachSecond * LongestWait.TotalSeconds));
+    private int Line => Math.Max(Math.Max(ShortestLine, _builtLast * 3 / 2), (int)(_builtEachSecond * LongestWait.TotalSeconds));
 
     /// <summary>The pool is full.</summary>
     internal void Begin() => _refusedAt = time.GetTimestamp();

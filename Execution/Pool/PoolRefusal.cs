@@ -134,11 +134,11 @@ public abstract record PoolRefusal
     }
 
     /// <summary>More is sent than the chain has room for, and as many wait as it builds next.</summary>
-    /// <param name="Limit">How many may wait at present.</param>
-    public sealed record Congested(int Limit) : PoolRefusal
+    /// <param name="Limit">How long the line may take to be built.</param>
+    public sealed record Congested(TimeSpan Limit) : PoolRefusal
     {
         /// <inheritdoc/>
-        public override string Message => $"txpool is full: {Limit} may wait while the chain is at its limit; try again in a second, or raise the tip";
+        public override string Message => $"txpool is full: the chain is at its limit, and {(long)Limit.TotalMilliseconds} ms of its work wait; try again in a second, or raise the tip";
     }
 
     /// <summary>The pool is full, and nothing in it may be evicted for a transaction that cannot run yet.</summary>

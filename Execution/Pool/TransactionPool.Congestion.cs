@@ -19,7 +19,7 @@ public sealed partial class TransactionPool
         lock (_gate)
         {
             _ = EffectiveTip.TryGet(transaction, _head.BaseFeePerGas, out UInt256 tip);
-            return !_byHash.ContainsKey(transaction.Hash) && _congestion.Refuses(in tip) ? new PoolRefusal.Congested(_congestion.Line) : null;
+            return !_byHash.ContainsKey(transaction.Hash) && _congestion.Refuses(in tip) ? new PoolRefusal.Congested(Congestion.LongestWait) : null;
         }
     }
 

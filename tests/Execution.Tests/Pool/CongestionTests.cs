@@ -31,7 +31,7 @@ public sealed class CongestionTests
         long recovered = _fixture.Senders.Recoveries;
         PoolRefusal.Congested refusal = Assert.IsType<PoolRefusal.Congested>(Assert.IsType<PoolAdmission.Refused>(Submit(Bidder.Send(0, tip: 1))).Reason);
         Assert.Equal(recovered, _fixture.Senders.Recoveries);
-        Assert.Contains($"{refusal.Limit} may wait", refusal.Message, StringComparison.Ordinal);
+        Assert.Contains("100 ms of its work wait", refusal.Message, StringComparison.Ordinal);
         Assert.IsType<PoolRefusal.AlreadyKnown>(Assert.IsType<PoolAdmission.Refused>(Submit(Numbered(_next - 1))).Reason);
         Assert.IsType<PoolAdmission.Added>(Submit(Bidder.Send(0, tip: 2)));
 
