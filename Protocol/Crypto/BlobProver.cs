@@ -17,10 +17,13 @@ internal sealed unsafe partial class BlobProver
     private const int Columns = Kzg.CellLength / Kzg.FieldElementLength;
     private const int Rows = Elements / Columns;
 
+    // Sums that share their inversions; the terms of more would not stay in the caches.
+    private const int Together = 4;
+
     private readonly nint _settings;
     private readonly PointTransform _transform = new();
     private readonly FixedBaseSum _commitment;
-    private readonly FixedBaseSum[] _spectrum = new FixedBaseSum[Cells];
+    private readonly FixedBaseSum[] _spectrum = new FixedBaseSum[Cells / Together];
 
     /// <summary>Makes the tables of a set-up that c-kzg has accepted, with the settings that it made of it.</summary>
     internal BlobProver(TrustedSetup setup, nint settings)
@@ -46,14 +49,14 @@ internal sealed unsafe partial class BlobProver
                 _transform.Apply(transformed, backwards);
                 for (int frequency = 0; frequency < Cells; frequency++)
                 {
-                    spectra[(frequency * Columns) + column] = transformed[frequency];
+                    spectra[(frequency * Columns) + column] = transformed[(Cells - frequency) % Cells];
                 }
             }
         }
 
-        for (int frequency = 0; frequency < Cells; frequency++)
+        for (int frequency = 0; frequency < Cells; frequency += Together)
         {
-            _spectrum[frequency] = new FixedBaseSum(spectra.AsSpan(frequency * Columns, Columns), window: 9);
+            _spectrum[frequency / Together] = new FixedBaseSum(spectra.AsSpan(frequency * Columns, Together * Columns), window: 9);
         }
     }
 
@@ -162,9 +165,9 @@ internal sealed unsafe partial class BlobProver
                 }
             }
 
-            for (int frequency = 0; frequency < Cells; frequency++)
+            for (int frequency = 0; frequency < Cells; frequency += Together)
             {
-                sums[frequency] = _spectrum[(Cells - frequency) % Cells].Of(new ReadOnlySpan<Scalar>(scalars + (frequency * Columns), Columns));
+                _spectrum[frequency / Together].Of(new ReadOnlySpan<Scalar>(scalars + (frequency * Columns), Together * Columns), new Span<P1>(sums + frequency, Together));
             }
         }
         finally

@@ -52,6 +52,9 @@ internal static unsafe partial class Blst
     [LibraryImport(Library, EntryPoint = "blst_fp_inverse")]
     public static partial void FpInvert(Fp* result, Fp* element);
 
+    [LibraryImport(Library, EntryPoint = "blst_fp_lshift")]
+    public static partial void FpShiftLeft(Fp* result, Fp* element, nuint bits);
+
     [LibraryImport(Library, EntryPoint = "blst_scalar_from_fr")]
     public static partial void ScalarFromFr(Scalar* result, Fr* element);
 

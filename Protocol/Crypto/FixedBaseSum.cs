@@ -1,3 +1,4 @@
+using System.Buffers;
 using System.Buffers.Binary;
 using System.Runtime.CompilerServices;
 using System.Runtime.InteropServices;
@@ -7,8 +8,8 @@ namespace Cloud.Protocol.Crypto;
 
 /// <summary>Sums multiples of points of G1 that are the same each time. Thread-safe. Its time depends on the scalars: for public ones only.</summary>
 /// <remarks>
-/// Pippenger's buckets over a table of each point at each digit's weight, so that nothing is doubled and all digits share one set of buckets. A bucket's points are added in affine
-/// coordinates, with one inversion for all pairs of a round: 6 multiplications of the field for an addition, where blst's projective ones take 10 and more.
+/// Pippenger's buckets over a table of each point at each digit's weight, so that nothing is doubled and all digits share one set of buckets. A bucket's points are added in pairs,
+/// those of all buckets together: see <see cref="AffineAdditions"/>.
 /// </remarks>
 internal sealed unsafe class FixedBaseSum
 {
@@ -61,41 +62,50 @@ internal sealed unsafe class FixedBaseSum
 
     /// <summary>The sum of the first points, each times its scalar.</summary>
     /// <param name="scalars">Below 2^255; at most one for each point.</param>
+    /// <param name="usesLanes">False for the way of a machine without AVX2.</param>
     /// <returns>The sum.</returns>
-    [MethodImpl(MethodImplOptions.AggressiveOptimization)]
-    internal P1 Of(ReadOnlySpan<Scalar> scalars)
+    internal P1 Of(ReadOnlySpan<Scalar> scalars, bool usesLanes = true)
     {
-        int terms = scalars.Length * _digits;
-        ArgumentOutOfRangeException.ThrowIfGreaterThan(terms, _weighted.Length, nameof(scalars));
-        int mostPairs = Math.Max(terms, Buckets) / 2;
-        P1Affine* sorted = (P1Affine*)NativeMemory.Alloc((nuint)(((terms + Buckets) * sizeof(P1Affine)) + (mostPairs * sizeof(Pair)) + (terms * sizeof(int))));
-        try
-        {
-            Pair* pairs = (Pair*)(sorted + terms + Buckets);
-            Span<int> digits = new(pairs + mostPairs, terms);
-            for (int i = 0; i < scalars.Length; i++)
-            {
-                Split(MemoryMarshal.AsBytes(scalars.Slice(i, 1)), digits.Slice(i * _digits, _digits));
-            }
-
-            Span<int> starts = stackalloc int[Buckets + 1];
-            Sort(digits, starts, sorted);
-            for (int distance = 1; FindPairs(starts, sorted, distance, pairs) is > 0 and var count; distance *= 2)
-            {
-                AddPairs(pairs, count, distance);
-            }
-
-            return Weigh(starts, sorted, sorted + terms, pairs);
-        }
-        finally
-        {
-            NativeMemory.Free(sorted);
-        }
+        P1 sum = default;
+        Of(scalars, new Span<P1>(ref sum), usesLanes);
+        return sum;
     }
 
-    /// <summary>Signed digits, the lowest first: a negated point costs nothing, and halves the buckets.</summary>
+    /// <summary>Several sums, each of as many points as the others, which share their inversions.</summary>
+    /// <param name="scalars">Those of the first sum, then those of the next.</param>
+    /// <param name="sums">Gets the sums.</param>
+    /// <param name="usesLanes">False for the way of a machine without AVX2.</param>
     [MethodImpl(MethodImplOptions.AggressiveOptimization)]
-    private void Split(ReadOnlySpan<byte> scalar, Span<int> digits)
+    internal void Of(ReadOnlySpan<Scalar> scalars, Span<P1> sums, bool usesLanes = true)
+    {
+        int terms = scalars.Length * _digits;
+        int buckets = sums.Length * Buckets;
+        ArgumentOutOfRangeException.ThrowIfGreaterThan(terms, _weighted.Length, nameof(scalars));
+
+        // From the pool: the C library would give so much back to the system each time, and take fresh pages for the next sum.
+        byte[] rented = ArrayPool<byte>.Shared.Rent(AffineAdditions.Room + ((terms + buckets) * sizeof(P1Affine)) + (terms * sizeof(int)));
+        fixed (byte* room = rented)
+        {
+            AffineAdditions additions = new(room, usesLanes);
+            P1Affine* sorted = (P1Affine*)(room + AffineAdditions.Room);
+            Span<int> digits = new(sorted + terms + buckets, terms);
+            for (int i = 0; i < scalars.Length; i++)
+            {
+                Split(MemoryMarshal.AsBytes(scalars.Slice(i, 1)), digits.Slice(i * _digits, _digits), i * sums.Length / scalars.Length * Buckets);
+            }
+
+            Span<int> starts = stackalloc int[buckets + 1];
+            Sort(digits, starts, sorted);
+            SumBuckets(starts, sorted, additions);
+            Weigh(starts, sorted, sorted + terms, additions, sums);
+        }
+
+        ArrayPool<byte>.Shared.Return(rented);
+    }
+
+    /// <summary>Signed digits, the lowest first: a negated point costs nothing, and halves the buckets. Their sizes count on from the buckets of the sums before.</summary>
+    [MethodImpl(MethodImplOptions.AggressiveOptimization)]
+    private void Split(ReadOnlySpan<byte> scalar, Span<int> digits, int bucketsBefore)
     {
         int carry = 0;
         for (int i = 0; i < digits.Length; i++)
@@ -103,7 +113,8 @@ internal sealed unsafe class FixedBaseSum
             int from = Math.Min(i * _window / 8, scalar.Length - sizeof(uint));
             int digit = carry + (int)((BinaryPrimitives.ReadUInt32LittleEndian(scalar[from..]) >> ((i * _window) - (from * 8))) & ((1u << _window) - 1));
             carry = digit > Buckets ? 1 : 0;
-            digits[i] = digit - (carry << _window);
+            digit -= carry << _window;
+            digits[i] = digit + (Math.Sign(digit) * bucketsBefore);
         }
     }
 
@@ -136,129 +147,64 @@ internal sealed unsafe class FixedBaseSum
         }
     }
 
-    /// <summary>Lists a round's additions within the buckets.</summary>
+    /// <summary>Sums each bucket up in its first point, in rounds that halve what is left.</summary>
     [MethodImpl(MethodImplOptions.AggressiveOptimization)]
-    private static int FindPairs(ReadOnlySpan<int> starts, P1Affine* sorted, int distance, Pair* pairs)
+    private static void SumBuckets(ReadOnlySpan<int> starts, P1Affine* sorted, AffineAdditions additions)
     {
-        int count = 0;
-        for (int bucket = 1; bucket < starts.Length; bucket++)
+        for (int distance = 1, pairs = 1; pairs > 0; distance *= 2)
         {
-            for (int at = starts[bucket - 1]; at + distance < starts[bucket]; at += 2 * distance)
+            pairs = 0;
+            for (int bucket = 1; bucket < starts.Length; bucket++)
             {
-                Prepare(pairs + count++, sorted + at, distance);
-            }
-        }
-
-        return count;
-    }
-
-    /// <summary>Notes an addition. One whose chord has no slope is made at once.</summary>
-    [MethodImpl(MethodImplOptions.AggressiveOptimization)]
-    private static void Prepare(Pair* pair, P1Affine* left, int distance)
-    {
-        P1Affine* right = left + distance;
-        pair->Left = null;
-        if (left->Y.IsZero || right->Y.IsZero)
-        {
-            *left = left->Y.IsZero ? *right : *left;
-            return;
-        }
-
-        FpSubtract(&pair->Run, &right->X, &left->X);
-        if (!pair->Run.IsZero)
-        {
-            pair->Left = left;
-            return;
-        }
-
-        P1 sum;
-        P1FromAffine(&sum, left);
-        P1AddAffine(&sum, &sum, right);
-        P1ToAffine(left, &sum);
-    }
-
-    /// <summary>Adds each pair's right point to its left one. The inverse of each run follows from that of their product.</summary>
-    [MethodImpl(MethodImplOptions.AggressiveOptimization)]
-    private static void AddPairs(Pair* pairs, int count, int distance)
-    {
-        // Any element but zero does for a start: it cancels out.
-        Fp product = default, slope, x, y;
-        product.Limbs[0] = 1;
-        for (Pair* pair = pairs; pair < pairs + count; pair++)
-        {
-            if (pair->Left is not null)
-            {
-                pair->RunsBefore = product;
-                FpMultiply(&product, &product, &pair->Run);
-            }
-        }
-
-        Fp inverse;
-        FpInvert(&inverse, &product);
-        for (Pair* pair = pairs + count - 1; pair >= pairs; pair--)
-        {
-            P1Affine* left = pair->Left;
-            if (left is null)
-            {
-                continue;
+                for (int at = starts[bucket - 1]; at + distance < starts[bucket]; at += 2 * distance, pairs++)
+                {
+                    additions.Add(sorted + at, sorted + at + distance);
+                }
             }
 
-            P1Affine* right = left + distance;
-            FpMultiply(&slope, &inverse, &pair->RunsBefore);
-            FpMultiply(&inverse, &inverse, &pair->Run);
-            FpSubtract(&y, &right->Y, &left->Y);
-            FpMultiply(&slope, &slope, &y);
-            FpSquare(&x, &slope);
-            FpSubtract(&x, &x, &left->X);
-            FpSubtract(&left->X, &x, &right->X);
-            FpSubtract(&y, &right->X, &left->X);
-            FpMultiply(&y, &y, &slope);
-            FpSubtract(&left->Y, &y, &right->Y);
+            additions.Complete();
         }
     }
 
     /// <summary>The sum of each bucket's first point times its digit.</summary>
     /// <remarks>The upper half of the buckets is added to the lower one, again and again, and each upper half is summed up beside that. Then place 2^j has the sum of those with bit j, and place 0 that of all.</remarks>
     [MethodImpl(MethodImplOptions.AggressiveOptimization)]
-    private P1 Weigh(ReadOnlySpan<int> starts, P1Affine* sorted, P1Affine* buckets, Pair* pairs)
+    private void Weigh(ReadOnlySpan<int> starts, P1Affine* sorted, P1Affine* buckets, AffineAdditions additions, Span<P1> sums)
     {
-        for (int bucket = 0; bucket < Buckets; bucket++)
+        P1Affine* end = buckets + (sums.Length * Buckets);
+        for (int bucket = 0; bucket < starts.Length - 1; bucket++)
         {
             buckets[bucket] = starts[bucket] < starts[bucket + 1] ? sorted[starts[bucket]] : default;
         }
 
         for (int distance = Buckets / 2; distance > 0; distance /= 2)
         {
-            int count = 0;
-            for (int half = 0; half < Buckets; half = 2 * Math.Max(half, distance))
+            for (P1Affine* own = buckets; own < end; own += Buckets)
             {
-                for (int i = 0; i < distance; i++)
+                for (int half = 0; half < Buckets; half = 2 * Math.Max(half, distance))
                 {
-                    Prepare(pairs + count++, buckets + half + i, distance);
+                    for (int i = half; i < half + distance; i++)
+                    {
+                        additions.Add(own + i, own + i + distance);
+                    }
                 }
             }
 
-            AddPairs(pairs, count, distance);
+            additions.Complete();
         }
 
-        P1 sum = default;
-        for (int bit = Buckets / 2; bit > 0; bit /= 2)
+        for (int i = 0; i < sums.Length; i++, buckets += Buckets)
         {
-            P1Double(&sum, &sum);
-            P1AddAffine(&sum, &sum, buckets + bit);
+            P1 sum = default;
+            for (int bit = Buckets / 2; bit > 0; bit /= 2)
+            {
+                P1Double(&sum, &sum);
+                P1AddAffine(&sum, &sum, buckets + bit);
+            }
+
+            // A bucket's digit is one more than its place.
+            P1AddAffine(&sum, &sum, buckets);
+            sums[i] = sum;
         }
-
-        // A bucket's digit is one more than its place.
-        P1AddAffine(&sum, &sum, buckets);
-        return sum;
-    }
-
-    private struct Pair
-    {
-        /// <summary>Null where the two are added already.</summary>
-        public P1Affine* Left;
-
-        /// <summary>The difference of their x, and the product of those of the pairs before.</summary>
-        public Fp Run, RunsBefore;
     }
 }

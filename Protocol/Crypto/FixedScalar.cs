@@ -11,11 +11,14 @@ namespace Cloud.Protocol.Crypto;
 /// </remarks>
 internal sealed unsafe class FixedScalar
 {
+    /// <summary>The size of the curve's parameter, which is negative.</summary>
+    internal const ulong Z = 0xd201_0000_0001_0000;
+
     // Digits are odd and below 2^(Window - 1) in size.
     private const int Window = 5;
 
-    private static readonly BigInteger ZSquared = BigInteger.Pow(0xd201_0000_0001_0000, 2);
-    private static readonly Fp Beta = FindBeta();
+    internal static readonly BigInteger ZSquared = BigInteger.Pow(Z, 2);
+    internal static readonly Fp Beta = FindBeta();
 
     private readonly sbyte[] _low;
     private readonly sbyte[] _high;

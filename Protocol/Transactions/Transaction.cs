@@ -46,6 +46,9 @@ public sealed class Transaction : IEquatable<Transaction>
     /// <summary>The sender's signature; the default for a deposit.</summary>
     public Signature Signature { get; }
 
+    /// <summary>The sender where it was recovered already, or needs no recovery; otherwise null.</summary>
+    public Address? KnownSender => Volatile.Read(ref _senderState) == SenderKnown ? _sender : null;
+
     /// <summary>What the transaction says, without its signature.</summary>
     public TransactionFields Fields => _fields;
 
@@ -115,6 +118,30 @@ public sealed class Transaction : IEquatable<Transaction>
         return refusal is null
             ? new TransactionDecoding.Decoded(new Transaction(fields!, in signature, copy))
             : new TransactionDecoding.Refused(refusal);
+    }
+
+    /// <summary>Recovers the senders of several transactions together, which is faster, and keeps the answers.</summary>
+    /// <param name="transactions">At most <see cref="Secp256k1Batch.MaxCount"/>, none of them a deposit.</param>
+    public static void RecoverSenders(ReadOnlySpan<Transaction> transactions)
+    {
+        ArgumentOutOfRangeException.ThrowIfGreaterThan(transactions.Length, Secp256k1Batch.MaxCount, nameof(transactions));
+        Span<Hash256> digests = stackalloc Hash256[transactions.Length];
+        Span<Signature> signatures = stackalloc Signature[transactions.Length];
+        Span<Address?> senders = stackalloc Address?[transactions.Length];
+        for (int i = 0; i < transactions.Length; i++)
+        {
+            (digests[i], signatures[i]) = (transactions[i]._fields.SigningHash(), transactions[i].Signature);
+        }
+
+        Secp256k1Batch.Recover(digests, signatures, senders);
+        for (int i = 0; i < transactions.Length; i++)
+        {
+            if (transactions[i].KnownSender is null)
+            {
+                transactions[i]._sender = senders[i] ?? default;
+                Volatile.Write(ref transactions[i]._senderState, senders[i] is null ? SenderMissing : SenderKnown);
+            }
+        }
     }
 
     /// <summary>Recovers the sender once and keeps the answer.</summary>

@@ -42,6 +42,10 @@ public sealed class CryptoSubject : ISubject
         Hash256 digest = Keccak256.Hash("message"u8);
         Signature signature = Secp256k1.Sign(key, digest);
         bench.Rate("secp256k1 recover", "1/s", () => Secp256k1.TryRecover(digest, signature, out _));
+        Hash256[] digests = [.. Enumerable.Range(0, Secp256k1Batch.BestCount).Select(static i => Keccak256.Hash([(byte)i]))];
+        Signature[] signatures = [.. digests.Select(other => Secp256k1.Sign(key, other))];
+        Address?[] signers = new Address?[digests.Length];
+        bench.Rate("secp256k1 recover, four together", "1/s", () => Secp256k1Batch.Recover(digests, signatures, signers), scale: digests.Length);
         bench.Rate("secp256k1 sign", "1/s", () => Secp256k1.Sign(key, digest));
         bench.Rate("secp256k1 address of private key", "1/s", () => Secp256k1.TryGetAddress(key, out _));
 
