@@ -35,7 +35,7 @@ public static class CheckpointPacker
         CheckpointData data = new(publication.Header, chunks.MoveToImmutable());
         return data.Check() is { } reason
             ? new BlobResult<ImmutableArray<Bytes>>.Refused(reason)
-            : (isStreamed ? CheckpointBody.Pack(data, attestations) : data.ToFrame(attestations)).Encode();
+            : (isStreamed ? BegunBody.Pack(data, attestations) : data.ToFrame(attestations)).Encode();
     }
 
     private static BlobResult<ImmutableArray<Bytes>>.Refused Refuse(string rule) => new(new BlobRefusal.Inconsistent(rule));

@@ -11,10 +11,12 @@ namespace Cloud.Settlement.Publishing;
 public sealed class EarlyProofs : IDisposable
 {
     private readonly Queue<ChunkData> _waiting = [];
-    private CheckpointBody? _stream;
+    private BegunBody? _body;
+
+    // Its checkpoint may be packed only when the next slot has begun.
+    private BegunBody? _bodyBefore;
     private ChunkData? _last;
     private long _bytes;
-    private int _proven;
 
     /// <summary>Takes the next chunk of the chain. Where it does not follow the one before, its slot's blobs are left to whoever publishes.</summary>
     /// <param name="chunk">The chunk.</param>
@@ -25,9 +27,9 @@ public sealed class EarlyProofs : IDisposable
         bool follows = _last is { Header: { } before } && before.Slot == chunk.Header.Slot && before.Index + 1 == chunk.Header.Index && before.Block.ComputeHash() == chunk.Header.Block.ParentHash;
         if (!follows)
         {
-            _stream?.Dispose();
+            _bodyBefore?.Dispose();
             _waiting.Clear();
-            (_stream, _last, _bytes, _proven) = (null, null, 0, 0);
+            (_bodyBefore, _body, _last, _bytes) = (_body, null, null, 0);
             if (chunk.Header.Index > 0)
             {
                 return [];
@@ -44,26 +46,26 @@ public sealed class EarlyProofs : IDisposable
             return [];
         }
 
-        CheckpointBody stream = _stream ??= new CheckpointBody();
+        _body ??= new BegunBody(_waiting.Peek().Header.Hash);
+        List<Task<Hash256>> begun = [];
         while (_waiting.TryDequeue(out ChunkData? next))
         {
-            stream.Add(next);
-        }
-
-        List<Task<Hash256>> begun = [];
-        for (; _proven < stream.FullBlobs; _proven++)
-        {
-            Bytes blob = stream.FullBlob(_proven);
-            begun.Add(BackgroundWork.RunWhenIdleAsync(() =>
-            {
-                Kzg.EnsureTables();
-                return KnownBlobs.Prove(blob).VersionedHash;
-            }));
+            begun.AddRange(_body.Add(next).Select(ProveAsync));
         }
 
         return begun;
     }
 
     /// <inheritdoc/>
-    public void Dispose() => _stream?.Dispose();
+    public void Dispose()
+    {
+        _body?.Dispose();
+        _bodyBefore?.Dispose();
+    }
+
+    private static Task<Hash256> ProveAsync(Bytes blob) => BackgroundWork.RunWhenIdleAsync(() =>
+    {
+        Kzg.EnsureTables();
+        return KnownBlobs.Prove(blob).VersionedHash;
+    });
 }

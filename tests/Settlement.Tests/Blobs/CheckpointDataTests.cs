@@ -49,6 +49,23 @@ public sealed class CheckpointDataTests(ITestOutputHelper output)
         Assert.Equal(proven, blobs.Skip(1).Take(proven.Length).Select(static blob => KnownBlobs.HashOf(blob.Span)!.Value));
     }
 
+    [Theory]
+    [InlineData(0)]
+    [InlineData(5)]
+    [InlineData(8)]
+    public void A_body_that_was_begun_is_completed_to_the_same_bytes_also_twice_and_not_for_a_checkpoint_with_fewer_chunks(int added)
+    {
+        CheckpointData data = SampleCheckpoint.Of(8, 40, 100 + added), shorter = data with { Chunks = data.Chunks[..2] };
+        using BegunBody begun = new(data.Chunks[0].Header.Hash);
+        Array.ForEach([.. data.Chunks.Take(added)], chunk => begun.Add(chunk));
+        foreach (CheckpointData packed in added > 0 ? (CheckpointData[])[shorter, data, data] : [data])
+        {
+            Assert.Equal(CheckpointBody.Pack(packed, Nobody), BegunBody.Pack(packed, Nobody));
+        }
+
+        Assert.Empty(begun.Add(SampleCheckpoint.Of(1, 3_000, 1).Chunks[0]));
+    }
+
     [Fact]
     public void A_full_blob_is_known_before_the_chunks_that_follow()
     {
