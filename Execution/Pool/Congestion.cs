@@ -4,13 +4,20 @@ namespace Cloud.Execution.Pool;
 
 /// <summary>Keeps the line short while more is sent than the chain has room for. Guarded by the pool's lock.</summary>
 /// <remarks>
-/// A pool that stays full makes everybody wait for all of it. So once it was full, clients get in only as far as is built within a tenth of a second, or by paying more than most who
-/// wait. That ends when nobody was refused for a second. A burst that fits into the pool never meets it.
+/// A pool that stays full makes everybody wait for all of it. So once it was full, clients get in only at the pace at which the chain has room, which spares them waiting for a flashblock's
+/// share; and only as far as is built within a tenth of a second, for where processors are what is short. Who pays more than most who wait always gets in.
+/// That ends when nobody was refused for a second. A burst that fits into the pool never meets it.
 /// </remarks>
 internal sealed class Congestion(TimeProvider time)
 {
     // However little was built: so that the chain can show that it has room.
     private const int ShortestLine = 32;
+
+    // The room of a transaction is an average over about so many.
+    private const double Averaged = 256;
+
+    // Of the room a little is left, so that the end of a slot does not find it used up by an average that was too low.
+    private const double Fill = 0.97;
 
     private static readonly TimeSpan Calm = TimeSpan.FromSeconds(1);
 
@@ -20,6 +27,11 @@ internal sealed class Congestion(TimeProvider time)
     private int _builtLast;
     private int _room;
     private UInt256 _usualTip;
+    private TimeSpan _roomEach;
+
+    // How far what was taken is ahead of the chain's room, at that timestamp; negative for room that is unused.
+    private TimeSpan _ahead;
+    private long _takenAt = time.GetTimestamp();
 
     /// <summary>How long the line may take to be built.</summary>
     internal static TimeSpan LongestWait { get; } = TimeSpan.FromMilliseconds(100);
@@ -30,12 +42,15 @@ internal sealed class Congestion(TimeProvider time)
     /// <summary>How many may wait. Half more than the last flashblock had, too: where flashblocks are few, each would otherwise find less than the one before.</summary>
     private int Line => Math.Max(Math.Max(ShortestLine, _builtLast * 3 / 2), (int)(_builtEachSecond * LongestWait.TotalSeconds));
 
+    private TimeSpan Ahead => TimeSpan.FromTicks(Math.Max((_ahead - time.GetElapsedTime(_takenAt)).Ticks, -LongestWait.Ticks));
+
     /// <summary>The pool is full.</summary>
     internal void Begin() => _refusedAt = time.GetTimestamp();
 
     /// <summary>Transactions went into a flashblock. Each counts less as it ages, a third after a second.</summary>
-    internal void Built(int transactions)
+    internal void Built(int transactions, TimeSpan roomEach)
     {
+        _roomEach += (roomEach - _roomEach) * Math.Min(1, transactions / Averaged);
         long now = time.GetTimestamp();
         _builtEachSecond = (_builtEachSecond * Math.Exp(-time.GetElapsedTime(_builtAt, now).TotalSeconds)) + transactions;
         _builtAt = now;
@@ -46,7 +61,12 @@ internal sealed class Congestion(TimeProvider time)
     /// <param name="senders">For each the tip of its next transaction in wei, and how many it has. Sorted here.</param>
     internal void Waiting(List<(UInt256 Tip, int Count)> senders)
     {
-        int waiting = senders.Sum(static sender => sender.Count);
+        int waiting = 0;
+        foreach ((_, int count) in senders)
+        {
+            waiting += count;
+        }
+
         _room = Line - waiting;
         senders.Sort(static (left, right) => left.Tip.CompareTo(right.Tip));
         for (int i = 0, below = 0; 2 * below < waiting; below += senders[i++].Count)
@@ -55,14 +75,24 @@ internal sealed class Congestion(TimeProvider time)
         }
     }
 
-    /// <summary>Whether a client's transaction is refused.</summary>
-    internal bool Refuses(in UInt256 tip)
+    /// <summary>Why a client's transaction is refused while it is on; null where it is not.</summary>
+    internal PoolRefusal? Check(in UInt256 tip)
     {
-        bool refuses = _room <= 0 && tip <= _usualTip && IsOn;
-        _refusedAt = refuses ? time.GetTimestamp() : _refusedAt;
-        return refuses;
+        PoolRefusal? refusal = tip > _usualTip ? null
+            : _room <= 0 ? new PoolRefusal.Congested(LongestWait)
+            : Ahead > TimeSpan.Zero ? new PoolRefusal.NoRoom()
+            : null;
+        _refusedAt = refusal is null ? _refusedAt : time.GetTimestamp();
+        return refusal;
     }
 
     /// <summary>The pool took one.</summary>
-    internal void Taken() => _room = Math.Max(0, _room - 1);
+    internal void Taken()
+    {
+        if (IsOn)
+        {
+            _room = Math.Max(0, _room - 1);
+            (_ahead, _takenAt) = (TimeSpan.FromTicks(Math.Min((Ahead + (_roomEach / Fill)).Ticks, Calm.Ticks)), time.GetTimestamp());
+        }
+    }
 }

@@ -141,6 +141,13 @@ public abstract record PoolRefusal
         public override string Message => $"txpool is full: the chain is at its limit, and {(long)Limit.TotalMilliseconds} ms of its work wait; try again in a second, or raise the tip";
     }
 
+    /// <summary>More is sent than the chain has room for, and as much was taken as it has by now.</summary>
+    public sealed record NoRoom : PoolRefusal
+    {
+        /// <inheritdoc/>
+        public override string Message => "txpool is full: the chain takes no more than its limits of gas and data for a slot allow; try again in a second, or raise the tip";
+    }
+
     /// <summary>The pool is full, and nothing in it may be evicted for a transaction that cannot run yet.</summary>
     public sealed record Full : PoolRefusal
     {

@@ -1,3 +1,5 @@
+using System.Runtime.CompilerServices;
+using Cloud.Protocol.Crypto;
 using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Transactions;
 
@@ -31,15 +33,15 @@ public sealed class SenderCache
     /// <returns>False where no key fits the signature.</returns>
     public bool TryGetSender(Transaction transaction, out Address sender)
     {
-        if (transaction.Deposit is { } deposit)
+        if (transaction.KnownSender is { } own)
         {
-            sender = deposit.From;
+            sender = own;
             return true;
         }
 
         Hash256 hash = transaction.Hash;
-        Shard shard = _shards[Hash256.AsSpan(in hash)[0] & (ShardCount - 1)];
-        if (!shard.TryGetOrBegin(in hash, out Address? known))
+        Shard shard = ShardOf(in hash);
+        if (!shard.TryGetOrBegin(in hash, waits: true, out Address? known))
         {
             Interlocked.Increment(ref _recoveries);
             Address? recovered = null;
@@ -63,24 +65,70 @@ public sealed class SenderCache
     /// <param name="transactions">The transactions.</param>
     /// <param name="senders">Where the senders go, by index; null where no key fits. At least as long as the transactions.</param>
     /// <param name="maxThreads">Most threads to use, from 1.</param>
-    /// <param name="cancellationToken">Gives up between two recoveries.</param>
+    /// <param name="cancellationToken">Gives up between two batches of recoveries.</param>
     public void Recover(IReadOnlyList<Transaction> transactions, Address?[] senders, int maxThreads, CancellationToken cancellationToken)
     {
         ArgumentOutOfRangeException.ThrowIfLessThan(senders.Length, transactions.Count);
         ArgumentOutOfRangeException.ThrowIfLessThan(maxThreads, 1);
-        if (maxThreads == 1 || transactions.Count < 2)
+        int batches = (transactions.Count + Secp256k1Batch.MaxCount - 1) / Secp256k1Batch.MaxCount;
+        if (maxThreads == 1 || batches < 2)
         {
-            for (int i = 0; i < transactions.Count; i++)
+            for (int batch = 0; batch < batches; batch++)
             {
                 cancellationToken.ThrowIfCancellationRequested();
-                senders[i] = TryGetSender(transactions[i], out Address sender) ? sender : null;
+                RecoverBatch(transactions, senders, batch);
             }
 
             return;
         }
 
         ParallelOptions options = new() { MaxDegreeOfParallelism = maxThreads, CancellationToken = cancellationToken };
-        Parallel.For(0, transactions.Count, options, i => senders[i] = TryGetSender(transactions[i], out Address sender) ? sender : null);
+        Parallel.For(0, batches, options, batch => RecoverBatch(transactions, senders, batch));
+    }
+
+    private Shard ShardOf(in Hash256 hash) => _shards[Hash256.AsSpan(in hash)[0] & (ShardCount - 1)];
+
+    private void RecoverBatch(IReadOnlyList<Transaction> transactions, Address?[] senders, int batch)
+    {
+        int first = batch * Secp256k1Batch.MaxCount;
+        int end = Math.Min(transactions.Count, first + Secp256k1Batch.MaxCount);
+        Batch room = default;
+        Span<Transaction> begun = room;
+        int count = 0;
+        for (int i = first; i < end; i++)
+        {
+            // Who has begun some must not wait for another thread's: that one might wait for these.
+            Transaction transaction = transactions[i];
+            senders[i] = transaction.KnownSender;
+            if (senders[i] is null && !ShardOf(transaction.Hash).TryGetOrBegin(transaction.Hash, waits: false, out senders[i]))
+            {
+                begun[count++] = transaction;
+            }
+        }
+
+        try
+        {
+            Interlocked.Add(ref _recoveries, count);
+            Transaction.RecoverSenders(begun[..count]);
+        }
+        finally
+        {
+            foreach (Transaction transaction in begun[..count])
+            {
+                ShardOf(transaction.Hash).End(transaction.Hash, transaction.KnownSender);
+            }
+        }
+
+        for (int i = first; i < end; i++)
+        {
+            senders[i] ??= TryGetSender(transactions[i], out Address sender) ? sender : null;
+        }
+    }
+
+    [InlineArray(Secp256k1Batch.MaxCount)]
+    private struct Batch
+    {
+        private Transaction _transaction;
     }
 
     /// <summary>Two generations: when the younger is full it becomes the older, and what was in the older and not asked for since is gone.</summary>
@@ -90,9 +138,10 @@ public sealed class SenderCache
         private readonly HashSet<Hash256> _running = [];
         private Dictionary<Hash256, Address> _young = [];
         private Dictionary<Hash256, Address> _old = [];
+        private int _waiting;
 
-        /// <summary>Finds the sender; or, where the result is false, leaves it to the caller to recover it and to call <see cref="End"/>.</summary>
-        public bool TryGetOrBegin(in Hash256 hash, out Address? sender)
+        /// <summary>Finds the sender; or, where the result is false, leaves it to the caller to recover it and to call <see cref="End"/>. Who does not wait for another thread finds null.</summary>
+        public bool TryGetOrBegin(in Hash256 hash, bool waits, out Address? sender)
         {
             lock (_gate)
             {
@@ -111,13 +160,16 @@ public sealed class SenderCache
                         return true;
                     }
 
-                    if (_running.Add(hash))
+                    bool isBegun = _running.Add(hash);
+                    if (isBegun || !waits)
                     {
                         sender = null;
-                        return false;
+                        return !isBegun;
                     }
 
+                    _waiting++;
                     Monitor.Wait(_gate);
+                    _waiting--;
                 }
             }
         }
@@ -132,7 +184,10 @@ public sealed class SenderCache
                     Keep(in hash, in address);
                 }
 
-                Monitor.PulseAll(_gate);
+                if (_waiting > 0)
+                {
+                    Monitor.PulseAll(_gate);
+                }
             }
         }
 

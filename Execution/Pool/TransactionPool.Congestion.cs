@@ -1,3 +1,4 @@
+using System.Diagnostics.CodeAnalysis;
 using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Transactions;
 
@@ -12,22 +13,31 @@ public sealed partial class TransactionPool
     /// <param name="raw">EIP-2718 encoding.</param>
     /// <param name="anchor">The block or state that it was made against; null for none.</param>
     /// <returns>What became of it.</returns>
-    public PoolAdmission Submit(ReadOnlySpan<byte> raw, Hash256? anchor = null) => Add(raw, anchor, isOfClient: true);
+    public PoolAdmission Submit(ReadOnlySpan<byte> raw, Hash256? anchor = null) => TryScreen(raw, out Transaction? transaction, out PoolRefusal? refusal) ? Add(transaction, anchor) : Refuse(refusal);
 
-    private PoolRefusal.Congested? CheckCongestion(Transaction transaction)
+    /// <summary>The part of <see cref="Submit"/> that comes before the signature is looked at, for who recovers several senders together. <see cref="Add(Transaction, Hash256?)"/> is the rest.</summary>
+    /// <param name="raw">The encoding.</param>
+    /// <param name="transaction">What it says.</param>
+    /// <param name="refusal">Why it is not taken, whoever has sent it.</param>
+    /// <returns>False with a refusal.</returns>
+    public bool TryScreen(ReadOnlySpan<byte> raw, [NotNullWhen(true)] out Transaction? transaction, [NotNullWhen(false)] out PoolRefusal? refusal) =>
+        TryDecode(raw, out transaction, out refusal) && (refusal = CheckCongestion(transaction) ?? CheckAlone(transaction)) is null;
+
+    private PoolRefusal? CheckCongestion(Transaction transaction)
     {
         lock (_gate)
         {
             _ = EffectiveTip.TryGet(transaction, _head.BaseFeePerGas, out UInt256 tip);
-            return !_byHash.ContainsKey(transaction.Hash) && _congestion.Refuses(in tip) ? new PoolRefusal.Congested(Congestion.LongestWait) : null;
+            return _congestion.IsOn && !_byHash.ContainsKey(transaction.Hash) ? _congestion.Check(in tip) : null;
         }
     }
 
     /// <summary>The chain has moved.</summary>
     /// <param name="built">How many transactions that took out of the line.</param>
-    private void MeasureCongestion(int built)
+    /// <param name="roomEach">See <see cref="PoolFlashblock.RoomEach"/>.</param>
+    private void MeasureCongestion(int built, TimeSpan roomEach = default)
     {
-        _congestion.Built(built);
+        _congestion.Built(built, roomEach);
         bool wasFull = _refused is { Count: >= RefusalsOfFull };
         _refused = null;
         if (!wasFull && !_congestion.IsOn && _waiting - _queued < _options.MaxBacklog)

@@ -48,7 +48,7 @@ public sealed partial class TransactionPool
                 Refresh(chain);
             }
 
-            MeasureCongestion(senders.Length);
+            MeasureCongestion(senders.Length, flashblock.RoomEach);
         }
 
         Publish();
@@ -80,6 +80,7 @@ public sealed partial class TransactionPool
         HashSet<Hash256> included = [];
         foreach (PoolBlock block in added)
         {
+            included.EnsureCapacity(included.Count + block.Transactions.Count);
             foreach (Transaction transaction in block.Transactions)
             {
                 // Recovers senders that this process has not met, before the lock is taken.
@@ -231,6 +232,7 @@ public sealed partial class TransactionPool
 
     private void Include(PoolBlock block, HashSet<SenderChain> touched)
     {
+        PoolStatus.Included status = new(block.Number, block.Hash);
         foreach (Transaction transaction in block.Transactions)
         {
             if (transaction.Type == TransactionType.Deposit)
@@ -252,7 +254,7 @@ public sealed partial class TransactionPool
                 touched.Add(own);
             }
 
-            Remember(transaction.Hash, sender, new PoolStatus.Included(block.Number, block.Hash));
+            Remember(transaction.Hash, sender, status);
         }
     }
 

@@ -13,18 +13,18 @@ public sealed partial class TransactionPool
     private List<PoolChange> _outbox = [];
     private long _stamps;
 
+    // Each transaction changes its status three times, and the node wants to hear only of those that are given up.
+    private bool _isAllObserved;
+
     /// <summary>Has every change of status reported, in order, outside the pool's lock, on the thread that caused it.</summary>
     /// <param name="observer">Must return soon and not throw.</param>
     /// <returns>Ends the reports when disposed.</returns>
-    public IDisposable Observe(Action<IReadOnlyList<PoolChange>> observer)
-    {
-        lock (_gate)
-        {
-            _observers = [.. _observers, observer];
-        }
+    public IDisposable Observe(Action<IReadOnlyList<PoolChange>> observer) => Observe(observer, wantsAll: true);
 
-        return new Observation(this, observer);
-    }
+    /// <summary>As <see cref="Observe(Action{IReadOnlyList{PoolChange}})"/>, for who needs only the transactions that are dropped. Other changes can be among them.</summary>
+    /// <param name="observer">Gets the changes.</param>
+    /// <returns>Ends the reports.</returns>
+    public IDisposable ObserveDrops(Action<IReadOnlyList<PoolChange>> observer) => Observe(observer, wantsAll: false);
 
     /// <summary>Opens the pending transactions for a builder: best first.</summary>
     /// <param name="baseFeePerGas">Base fee of the block to build, in wei. Transactions that do not pay it are not offered.</param>
@@ -70,6 +70,17 @@ public sealed partial class TransactionPool
         }
     }
 
+    private Observation Observe(Action<IReadOnlyList<PoolChange>> observer, bool wantsAll)
+    {
+        lock (_gate)
+        {
+            _observers = [.. _observers, observer];
+            _isAllObserved |= wantsAll;
+        }
+
+        return new Observation(this, observer);
+    }
+
     private PoolStatus Remembered(in Hash256 hash) =>
         _remembered.TryGetValue(hash, out RememberedStatus known) ? known.Status : PoolStatus.Unknown.Instance;
 
@@ -96,7 +107,7 @@ public sealed partial class TransactionPool
 
     private void Tell(in PoolChange change)
     {
-        if (_observers.Length > 0)
+        if (_observers.Length > 0 && (_isAllObserved || change.Status is PoolStatus.Dropped))
         {
             _outbox.Add(change);
         }

@@ -1,3 +1,4 @@
+using System.Diagnostics.CodeAnalysis;
 using Cloud.Execution.State;
 using Cloud.Protocol.Crypto;
 using Cloud.Protocol.Primitives;
@@ -79,7 +80,7 @@ public sealed partial class TransactionPool
     /// <param name="raw">The envelope; it is copied.</param>
     /// <param name="anchor">Hash of the block, or root of the state, that it was made against: it is dropped where that leaves the chain before it is built. Null for any.</param>
     /// <returns>Whether it is in the pool now.</returns>
-    public PoolAdmission Add(ReadOnlySpan<byte> raw, Hash256? anchor = null) => Add(raw, anchor, isOfClient: false);
+    public PoolAdmission Add(ReadOnlySpan<byte> raw, Hash256? anchor = null) => TryDecode(raw, out Transaction? transaction, out PoolRefusal? refusal) ? Add(transaction, anchor) : Refuse(refusal);
 
     /// <summary>Takes a transaction, or says why not.</summary>
     /// <param name="transaction">The transaction.</param>
@@ -142,7 +143,7 @@ public sealed partial class TransactionPool
     /// <param name="hash">The transaction.</param>
     /// <param name="transaction">The transaction, or null.</param>
     /// <returns>Whether the pool has it.</returns>
-    public bool TryGet(in Hash256 hash, [System.Diagnostics.CodeAnalysis.NotNullWhen(true)] out Transaction? transaction)
+    public bool TryGet(in Hash256 hash, [NotNullWhen(true)] out Transaction? transaction)
     {
         lock (_gate)
         {
@@ -263,12 +264,13 @@ public sealed partial class TransactionPool
         return dropped;
     }
 
-    private PoolAdmission Add(ReadOnlySpan<byte> raw, Hash256? anchor, bool isOfClient) => Transaction.Decode(raw, _rules) switch
+    private bool TryDecode(ReadOnlySpan<byte> raw, [NotNullWhen(true)] out Transaction? transaction, [NotNullWhen(false)] out PoolRefusal? refusal)
     {
-        TransactionDecoding.Decoded decoded => isOfClient && CheckCongestion(decoded.Transaction) is { } congested ? Refuse(congested) : Add(decoded.Transaction, anchor),
-        TransactionDecoding.Refused refused => Refuse(new PoolRefusal.Invalid(refused.Reason)),
-        _ => throw new InvalidOperationException("Not a known decoding."),
-    };
+        TransactionDecoding decoding = Transaction.Decode(raw, _rules);
+        transaction = (decoding as TransactionDecoding.Decoded)?.Transaction;
+        refusal = transaction is null ? new PoolRefusal.Invalid(((TransactionDecoding.Refused)decoding).Reason) : null;
+        return transaction is not null;
+    }
 
     private static PoolAdmission.Refused Refuse(PoolRefusal reason) => new(reason);
 

@@ -1,5 +1,6 @@
 using Cloud.Replica.Events;
 using Cloud.Replica.Node;
+using Cloud.Replica.Statuses;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 
@@ -22,7 +23,7 @@ internal sealed partial class EventPump(ReplicaNode node, IEnumerable<INodeEvent
         long? after = null;
         while (!stoppingToken.IsCancellationRequested)
         {
-            switch (node.Events.Subscribe(after, ReplicaEvents.WholeTurns))
+            switch (node.Events.Subscribe(after, ReplicaEvents.WholeTurns, IsPushed))
             {
                 case Subscribing.Subscribed subscribed:
                     after = await ReadAsync(subscribed.Subscription, after, stoppingToken).ConfigureAwait(false);
@@ -44,6 +45,9 @@ internal sealed partial class EventPump(ReplicaNode node, IEnumerable<INodeEvent
             }
         }
     }
+
+    /// <summary>Of statuses only a drop concerns a sink: the others are the status book's.</summary>
+    private static bool IsPushed(ReplicaEvent nodeEvent) => nodeEvent is not ReplicaEvent.StatusChanged { Change.Status: not TransactionStatus.Dropped };
 
     private async Task<long?> ReadAsync(EventSubscription subscription, long? after, CancellationToken stoppingToken)
     {

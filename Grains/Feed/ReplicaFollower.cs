@@ -21,7 +21,7 @@ internal sealed class ReplicaFollower(SiloContext silo, Residents residents, Tra
         long? after = null;
         while (true)
         {
-            switch (silo.Replica.Events.Subscribe(after, silo.Options.MaxWaitingEvents))
+            switch (silo.Replica.Events.Subscribe(after, silo.Options.MaxWaitingEvents, static happened => happened is not ReplicaEvent.StatusChanged))
             {
                 case Subscribing.Subscribed { Subscription: { } subscription }:
                     if (after is null)
@@ -29,7 +29,7 @@ internal sealed class ReplicaFollower(SiloContext silo, Residents residents, Tra
                         gossip.SendAllAgain();
                     }
 
-                    // A turn that moves whole slots tells more than may wait. What was missed is still kept, and read from there on.
+                    // A burst can tell more than may wait. What was missed is still kept, and read from there on.
                     after = await FollowAsync(subscription, after ?? silo.Replica.Events.Newest, cancellationToken);
                     if (subscription.End == EventEnd.Closed)
                     {

@@ -7,11 +7,13 @@ public sealed class EventSubscription : IDisposable
 {
     private readonly ReplicaEvents _events;
     private readonly Channel<ReplicaEvent> _channel;
+    private readonly Func<ReplicaEvent, bool> _isWanted;
     private int _end;
 
-    internal EventSubscription(ReplicaEvents events, int capacity, bool isInline)
+    internal EventSubscription(ReplicaEvents events, int capacity, bool isInline, Func<ReplicaEvent, bool> isWanted)
     {
         _events = events;
+        _isWanted = isWanted;
         _channel = Channel.CreateBounded<ReplicaEvent>(new BoundedChannelOptions(capacity)
         {
             SingleReader = true,
@@ -41,7 +43,7 @@ public sealed class EventSubscription : IDisposable
             return false;
         }
 
-        if (_channel.Writer.TryWrite(replicaEvent))
+        if (!_isWanted(replicaEvent) || _channel.Writer.TryWrite(replicaEvent))
         {
             return true;
         }

@@ -46,8 +46,16 @@ public sealed class ReplicaEvents
     /// <param name="after">Sequence of the last event that the caller knows; null for only those to come.</param>
     /// <param name="capacity">How many may wait for the reader, from 1; then it is too slow. Those that are kept and asked for come on top.</param>
     /// <returns>The subscription, or why there is none.</returns>
-    public Subscribing Subscribe(long? after = null, int capacity = 4096)
+    public Subscribing Subscribe(long? after = null, int capacity = 4096) => Subscribe(after, capacity, static _ => true);
+
+    /// <summary>Follows some of the events. Nine in ten tell a status: who has no use for those is spared most of the work.</summary>
+    /// <param name="after">Sequence of the last event that the caller knows; null for only those to come.</param>
+    /// <param name="capacity">How many may wait for the reader, from 1.</param>
+    /// <param name="isWanted">Chooses the events. The node waits for it: it must be quick, and throw nothing.</param>
+    /// <returns>The subscription, or why there is none.</returns>
+    public Subscribing Subscribe(long? after, int capacity, Func<ReplicaEvent, bool> isWanted)
     {
+        ArgumentNullException.ThrowIfNull(isWanted);
         ArgumentOutOfRangeException.ThrowIfLessThan(capacity, 1);
         lock (_gate)
         {
@@ -67,7 +75,7 @@ public sealed class ReplicaEvents
             }
 
             long first = after is { } known ? FirstAfter(known) : _count;
-            EventSubscription subscription = new(this, capacity + (int)(_count - first), _isInline);
+            EventSubscription subscription = new(this, capacity + (int)(_count - first), _isInline, isWanted);
             for (long i = first; i < _count; i++)
             {
                 subscription.Offer(_ring[i % _ring.Length]);

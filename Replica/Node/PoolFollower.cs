@@ -1,5 +1,8 @@
+using Cloud.Execution.Building;
 using Cloud.Execution.Pool;
+using Cloud.Protocol.Checkpoints;
 using Cloud.Protocol.Primitives;
+using Cloud.Protocol.Time;
 using Cloud.Protocol.Transactions;
 using Cloud.Replica.Chains;
 using Cloud.Replica.Genesis;
@@ -8,7 +11,7 @@ using Cloud.Replica.Statuses;
 namespace Cloud.Replica.Node;
 
 /// <summary>Keeps the pool at the head of the chain and at what is shown above it.</summary>
-internal sealed class PoolFollower(TransactionPool pool, GenesisConfig genesis, BlockRules rules, NodeJournal journal)
+internal sealed class PoolFollower(TransactionPool pool, GenesisConfig genesis, BlockRules rules, Timetable timetable, NodeJournal journal)
 {
     internal static PoolHead HeadOf(ExecutedBlock block, GenesisConfig genesis, BlockRules rules) =>
         new(block.Number, block.Hash, block.State, rules.BaseFeeAfter(block.Header), genesis.GasLimit, genesis.Chain.ForkAt(block.Header.Timestamp));
@@ -35,7 +38,10 @@ internal sealed class PoolFollower(TransactionPool pool, GenesisConfig genesis, 
         if (!journal.IsReplaying && block.Number == pool.Head.Number + 1 && session.ParentHash == pool.Head.Hash)
         {
             pool.Commit(new PoolFlashblock(
-                block.Number, block.Flashblocks.Length - 1, [.. block.Transactions.AsSpan()[first..]], block.State, [block.Changes[^1]]));
+                block.Number, block.Flashblocks.Length - 1, [.. block.Transactions.AsSpan()[first..]], block.State, [block.Changes[^1]])
+            {
+                RoomEach = RoomEachOf(block.Used),
+            });
         }
     }
 
@@ -81,6 +87,14 @@ internal sealed class PoolFollower(TransactionPool pool, GenesisConfig genesis, 
         }
 
         return refused;
+    }
+
+    /// <summary>A slot's room comes evenly over the time in which it is built.</summary>
+    private TimeSpan RoomEachOf(in ChunkLimits used)
+    {
+        SlotLimits slot = genesis.SlotLimits;
+        double share = Math.Max(Math.Max(used.Gas / (slot.Gas + 1.0), used.Data / (slot.DataBytes + 1.0)), used.Transactions / (slot.Transactions + 1.0));
+        return genesis.Timing.Chunk * (timetable.ChunksPerSlot * Math.Min(1, share) / Math.Max(1, used.Transactions));
     }
 
     private static Hash256[] AnchorsOf(ExecutedBlock block) => [block.Hash, block.Header.StateRoot];

@@ -31,6 +31,7 @@ internal sealed class ReplicaDriver : ITurnHandler
         _parts = parts;
         (_journal, _tree) = (parts.Journal, parts.Tree);
         Engine = new ChainEngine(parts);
+        Intake = new Intake(parts.Senders, parts.Turns);
         Batches = parts.Batches is { } store ? new StoredBatches(parts, store) : null;
         parts.Turns.Attach(this);
         parts.View.Show();
@@ -38,6 +39,9 @@ internal sealed class ReplicaDriver : ITurnHandler
 
     /// <summary>What follows the feed.</summary>
     internal ChainEngine Engine { get; }
+
+    /// <summary>Where clients' transactions come in. Safe for use by several threads.</summary>
+    internal Intake Intake { get; }
 
     /// <summary>Null where the rollup has no certified batches.</summary>
     internal StoredBatches? Batches { get; }
@@ -56,7 +60,14 @@ internal sealed class ReplicaDriver : ITurnHandler
         _journal.ShowEvents();
     }
 
-    public void Stopped() => _parts.Events.Close();
+    public void Gather(bool isLast) => Intake.TurnEnded(isLast);
+
+    /// <inheritdoc/>
+    public void Stopped()
+    {
+        Intake.Flush();
+        _parts.Events.Close();
+    }
 
     public DateTimeOffset NextDeadline()
     {

@@ -9,6 +9,7 @@ using Cloud.Protocol.Messages;
 using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Tallies;
 using Cloud.Protocol.Time;
+using Cloud.Protocol.Transactions;
 using Cloud.Replica.Batches;
 using Cloud.Replica.Chain;
 using Cloud.Replica.Chains;
@@ -427,48 +428,40 @@ public sealed class ReplicaNode : IAsyncDisposable
         await _parts.Journal.BeginAsync(new ChainStart(_parts.Tree.Chain[0].Id), _turns.Now);
         new JournalReplay(_parts, _driver).Run();
         _parts.Pulls.Source = source;
-        _parts.Pool.Observe(PoolChanged);
+        _parts.Pool.ObserveDrops(PoolChanged);
         _turns.StartTimer();
         await TickAsync();
     }
 
-    private async Task<SubmitOutcome> SubmitAsync(ReadOnlyMemory<byte> raw, Hash256? anchor, bool isOwn)
+    private Task<SubmitOutcome> SubmitAsync(ReadOnlyMemory<byte> raw, Hash256? anchor, bool isOwn)
     {
-        if (anchor is { } named && View.FindAnchor(in named) is null)
-        {
-            return new SubmitOutcome.AnchorUnknown(named);
-        }
-
-        // Decoding, recovering the sender and the pool's checks run on the caller's thread: they are most of the work, and the pool is safe for it.
-        PoolAdmission admission = isOwn ? Pool.Submit(raw.Span, anchor) : Pool.Add(raw.Span, anchor);
+        // Decoding, recovering the sender and the pool's checks run on the callers' threads: they are most of the work, and the pool is safe for it.
+        Submission submission = new(_parts, _driver, anchor, isOwn);
         try
         {
-            return admission switch
+            if (anchor is { } named && View.FindAnchor(in named) is null)
             {
-                PoolAdmission.Added added => await _turns.AskAsync<SubmitOutcome>(now => _driver.HandleSubmission(added, anchor, isOwn, now), () => Refuse(added), isUrgent: isOwn),
-
-                // Who hears that it is known relies on it, and the first one of it may still wait for the disk: a turn later it is there.
-                PoolAdmission.Refused { Reason: PoolRefusal.AlreadyKnown } known when isOwn =>
-                    await _turns.AskAsync<SubmitOutcome>(_ => new SubmitOutcome.Refused(known.Reason), () => new SubmitOutcome.Overloaded(nameof(ReplicaOptions.MaxInbox))),
-                PoolAdmission.Refused refused => new SubmitOutcome.Refused(refused.Reason),
-                _ => throw new InvalidOperationException(),
-            };
+                submission.SetResult(new SubmitOutcome.AnchorUnknown(named));
+            }
+            else if (!isOwn)
+            {
+                submission.Follow(Pool.Add(raw.Span, anchor));
+            }
+            else if (Pool.TryScreen(raw.Span, out Transaction? transaction, out PoolRefusal? refusal))
+            {
+                _driver.Intake.Take(transaction, submission);
+            }
+            else
+            {
+                submission.Follow(new PoolAdmission.Refused(refusal));
+            }
         }
-        catch (Exception exception) when (exception is StorageException or ObjectDisposedException)
+        catch (Exception exception)
         {
-            if (admission is PoolAdmission.Added { Transaction: var lost })
-            {
-                // Nobody has it on disk: who sends it again must not hear that it is known.
-                Pool.Remove(lost.Hash);
-            }
-
-            if (exception is ObjectDisposedException)
-            {
-                throw;
-            }
-
-            return new SubmitOutcome.StorageFailed(exception.Message);
+            submission.TrySetException(exception);
         }
+
+        return submission.Task;
     }
 
     /// <summary>What the pool refuses is skipped. Its sender hears why from the node that accepted it, whose pool gives it up for the same reason.</summary>
@@ -481,12 +474,6 @@ public sealed class ReplicaNode : IAsyncDisposable
                 _ = TransactionArrivedAsync(batch.Transactions[i].Memory, batch.AnchorAt(i));
             }
         }
-    }
-
-    private SubmitOutcome.Overloaded Refuse(PoolAdmission.Added added)
-    {
-        Pool.Remove(added.Transaction.Hash);
-        return new SubmitOutcome.Overloaded(nameof(ReplicaOptions.MaxInbox));
     }
 
     /// <summary>The pool reports from whatever thread changed it; what it gave up becomes an input.</summary>

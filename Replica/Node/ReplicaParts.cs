@@ -37,7 +37,7 @@ internal sealed class ReplicaParts
         Tree = new BlockTree(storage, timetable, options.Chain);
         Batches = genesis.Batches is { } batches ? new BatchStore(batches, timetable.Consensus) : null;
         Pool = new TransactionPool(options.Pool, genesis.Chain.ChainId, PoolFollower.HeadOf(Tree.Head, genesis, Rules), Senders, Time) { Order = Batches };
-        PoolFollower = new PoolFollower(Pool, genesis, Rules, Journal);
+        PoolFollower = new PoolFollower(Pool, genesis, Rules, timetable, Journal);
         Inbox = new L1Inbox(options.DepositDepth);
         Pending = new PendingChunks(Tree, Inbox, storage, Rules, Verifier, Journal);
         Chunks = new ChunkExecutions(Tree, Pending, Inbox, Pool, storage, Rules, timetable.Consensus, options, Journal);

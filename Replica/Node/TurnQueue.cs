@@ -8,23 +8,15 @@ internal sealed class TurnQueue(IWorkRunner work, TimeProvider time, int maxInbo
     private const int MaxTurn = 256;
 
     private readonly Lock _gate = new();
-    private readonly Queue<IInput> _inbox = [];
-    private readonly List<IInput> _turn = [];
+    private readonly Queue<ITurnInput> _inbox = [];
+    private readonly List<ITurnInput> _turn = [];
     private readonly List<Action> _afterwards = [];
     private readonly TaskCompletionSource _completion = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private bool _isPumping;
     private bool _isStopped;
+    private Exception? _fault;
     private ITurnHandler? _handler;
     private ITimer? _timer;
-
-    private interface IInput
-    {
-        void Handle(DateTimeOffset now);
-
-        void Complete();
-
-        void Fail(Exception exception);
-    }
 
     /// <summary>Ends with the queue; fails where it had to stop, since nothing can be stored any more, or for a defect.</summary>
     internal Task Completion => _completion.Task;
@@ -42,6 +34,18 @@ internal sealed class TurnQueue(IWorkRunner work, TimeProvider time, int maxInbo
         }
     }
 
+    /// <summary>Whether a turn is under way, after which <see cref="ITurnHandler.Gather"/> is called.</summary>
+    internal bool IsBusy
+    {
+        get
+        {
+            lock (_gate)
+            {
+                return _isPumping && !_isStopped;
+            }
+        }
+    }
+
     /// <summary>Handles an input, and answers when it is durable.</summary>
     /// <param name="handle">Runs in a turn.</param>
     /// <param name="refuse">The answer where the inbox is full; null for inputs that are always taken.</param>
@@ -49,30 +53,42 @@ internal sealed class TurnQueue(IWorkRunner work, TimeProvider time, int maxInbo
     internal Task<T> AskAsync<T>(Func<DateTimeOffset, T> handle, Func<T>? refuse = null, bool isUrgent = false)
     {
         Question<T> question = new(handle);
+        return TryEnqueue(question, isBounded: refuse is not null, isUrgent) ? question.Answer : Task.FromResult(refuse!());
+    }
+
+    /// <summary>Has an input handled; where the queue has stopped, it fails at once.</summary>
+    /// <param name="input">The input.</param>
+    /// <param name="isBounded">Whether a full inbox refuses it.</param>
+    /// <param name="isUrgent">See <see cref="AskAsync"/>.</param>
+    /// <returns>False where it is refused.</returns>
+    internal bool TryEnqueue(ITurnInput input, bool isBounded, bool isUrgent)
+    {
+        Exception? failure;
         lock (_gate)
         {
-            if (_isStopped)
+            failure = _isStopped ? _fault ?? new ObjectDisposedException(nameof(ReplicaNode)) : null;
+            if (failure is null)
             {
-                return _completion.Task.IsFaulted
-                    ? Task.FromException<T>(_completion.Task.Exception!.InnerException!)
-                    : Task.FromException<T>(new ObjectDisposedException(nameof(ReplicaNode)));
-            }
+                if (isBounded && _inbox.Count >= maxInbox)
+                {
+                    return false;
+                }
 
-            if (refuse is not null && _inbox.Count >= maxInbox)
-            {
-                return Task.FromResult(refuse());
-            }
+                _inbox.Enqueue(input);
+                if (_isPumping)
+                {
+                    return true;
+                }
 
-            _inbox.Enqueue(question);
-            if (_isPumping)
-            {
-                return question.Answer;
+                _isPumping = true;
             }
-
-            _isPumping = true;
         }
 
-        if (isUrgent)
+        if (failure is not null)
+        {
+            input.Fail(failure);
+        }
+        else if (isUrgent)
         {
             work.Begin(StartPump);
         }
@@ -81,30 +97,11 @@ internal sealed class TurnQueue(IWorkRunner work, TimeProvider time, int maxInbo
             work.Post(StartPump);
         }
 
-        return question.Answer;
+        return true;
     }
 
     /// <summary>Handles something that the node caused itself.</summary>
-    internal void Tell(Action<DateTimeOffset> handle)
-    {
-        lock (_gate)
-        {
-            if (_isStopped)
-            {
-                return;
-            }
-
-            _inbox.Enqueue(new Notice(handle));
-            if (_isPumping)
-            {
-                return;
-            }
-
-            _isPumping = true;
-        }
-
-        work.Post(StartPump);
-    }
+    internal void Tell(Action<DateTimeOffset> handle) => TryEnqueue(new Notice(handle), isBounded: false, isUrgent: false);
 
     /// <summary>Runs an action when the present turn is durable and shown. Called in turns only.</summary>
     internal void Afterwards(Action action) => _afterwards.Add(action);
@@ -129,7 +126,7 @@ internal sealed class TurnQueue(IWorkRunner work, TimeProvider time, int maxInbo
     /// <summary>Stops at once: nothing that waits is handled any more.</summary>
     internal void Stop(Exception? exception)
     {
-        List<IInput> waiting;
+        List<ITurnInput> waiting;
         lock (_gate)
         {
             if (_isStopped)
@@ -137,7 +134,7 @@ internal sealed class TurnQueue(IWorkRunner work, TimeProvider time, int maxInbo
                 return;
             }
 
-            _isStopped = true;
+            (_isStopped, _fault) = (true, exception);
             waiting = [.. _turn, .. _inbox];
             _inbox.Clear();
         }
@@ -153,7 +150,7 @@ internal sealed class TurnQueue(IWorkRunner work, TimeProvider time, int maxInbo
         }
 
         Exception failure = exception ?? new ObjectDisposedException(nameof(ReplicaNode));
-        foreach (IInput input in waiting)
+        foreach (ITurnInput input in waiting)
         {
             input.Fail(failure);
         }
@@ -172,7 +169,7 @@ internal sealed class TurnQueue(IWorkRunner work, TimeProvider time, int maxInbo
             while (TakeTurn())
             {
                 DateTimeOffset now = Now;
-                foreach (IInput input in _turn)
+                foreach (ITurnInput input in _turn)
                 {
                     input.Handle(now);
                 }
@@ -183,7 +180,11 @@ internal sealed class TurnQueue(IWorkRunner work, TimeProvider time, int maxInbo
                 }
 
                 Release();
+                _handler!.Gather(isLast: IsInboxEmpty());
             }
+
+            // What came in the very last moment has found the queue busy.
+            _handler!.Gather(isLast: true);
         }
         catch (Exception exception)
         {
@@ -196,12 +197,20 @@ internal sealed class TurnQueue(IWorkRunner work, TimeProvider time, int maxInbo
         }
     }
 
+    private bool IsInboxEmpty()
+    {
+        lock (_gate)
+        {
+            return _inbox.Count == 0;
+        }
+    }
+
     private bool TakeTurn()
     {
         _turn.Clear();
         lock (_gate)
         {
-            while (!_isStopped && _turn.Count < MaxTurn && _inbox.TryDequeue(out IInput? input))
+            while (!_isStopped && _turn.Count < MaxTurn && _inbox.TryDequeue(out ITurnInput? input))
             {
                 _turn.Add(input);
             }
@@ -215,7 +224,7 @@ internal sealed class TurnQueue(IWorkRunner work, TimeProvider time, int maxInbo
     private void Release()
     {
         _handler!.Show();
-        foreach (IInput input in _turn)
+        foreach (ITurnInput input in _turn)
         {
             input.Complete();
         }
@@ -225,7 +234,7 @@ internal sealed class TurnQueue(IWorkRunner work, TimeProvider time, int maxInbo
         _timer?.Change(wait > TimeSpan.Zero ? wait : TimeSpan.FromMilliseconds(1), Timeout.InfiniteTimeSpan);
     }
 
-    private sealed class Question<T>(Func<DateTimeOffset, T> handle) : IInput
+    private sealed class Question<T>(Func<DateTimeOffset, T> handle) : ITurnInput
     {
         private readonly TaskCompletionSource<T> _answer = new(TaskCreationOptions.RunContinuationsAsynchronously);
         private T? _result;
@@ -239,7 +248,7 @@ internal sealed class TurnQueue(IWorkRunner work, TimeProvider time, int maxInbo
         public void Fail(Exception exception) => _answer.TrySetException(exception);
     }
 
-    private sealed class Notice(Action<DateTimeOffset> handle) : IInput
+    private sealed class Notice(Action<DateTimeOffset> handle) : ITurnInput
     {
         public void Handle(DateTimeOffset now) => handle(now);
 

@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using System.Runtime.InteropServices;
 using Cloud.Protocol.Batches;
 using Cloud.Protocol.Crypto;
 using Cloud.Protocol.Flashblocks;
@@ -12,6 +13,9 @@ namespace Cloud.Replica.Statuses;
 /// <remarks>A status that goes back always comes with the reason why the promise was broken. What is settled belongs to the index; it is not found here any more.</remarks>
 public sealed class TransactionStatuses
 {
+    // Room for so many changes is used again: those of a quarter of a second at full load.
+    private const int KeptChanges = 4096;
+
     private readonly StatusOptions _options;
     private readonly Dictionary<Hash256, Entry> _entries = [];
     private readonly Queue<Hash256> _dropped = [];
@@ -210,7 +214,7 @@ public sealed class TransactionStatuses
                 break;
             case ChainEffect.Reached reached:
                 // A slot's changes are megabytes: growing step by step would allocate three times that.
-                _changes.Capacity = reached.Tip == Tip.Proposed ? 0 : reached.Chunks.Sum(static chunk => chunk.Transactions.Length);
+                _changes.Capacity = Math.Max(_changes.Capacity, reached.Tip == Tip.Proposed ? 0 : reached.Chunks.Sum(static chunk => chunk.Transactions.Length));
                 foreach (ChainChunk chunk in reached.Chunks)
                 {
                     Reach(chunk, reached, now);
@@ -266,15 +270,22 @@ public sealed class TransactionStatuses
 
         TransactionPlace place = PlaceOf(chunk);
         TransactionStatus status = StatusOf(reached.Tip, place, proof);
+        TransactionStatus.Attested? placed = null;
         foreach (Hash256 transaction in chunk.Transactions)
         {
-            if (reached.Tip <= Tip.Attested && _entries.TryGetValue(transaction, out Entry entry) && entry.Status is TransactionStatus.Attested { Flashblock: not null } early)
+            if (reached.Tip > Tip.Attested || !_entries.TryGetValue(transaction, out Entry entry) || entry.Status is not TransactionStatus.Attested { Flashblock: not null } early)
             {
-                Complete(transaction, early, place, status, entry.Since);
+                Raise(transaction, status, now);
+            }
+            else if (reached.Tip == Tip.Attested)
+            {
+                // The chunk of which a quorum signed a part is signed as a whole: that is told with the chunk's place, and with the time of the first word.
+                Set(transaction, status, null, entry.Since);
             }
             else
             {
-                Raise(transaction, status, now);
+                placed = placed?.Flashblock == early.Flashblock ? placed! : early with { Place = place };
+                _entries[transaction] = new Entry(placed, entry.Since);
             }
         }
 
@@ -359,19 +370,6 @@ public sealed class TransactionStatuses
         _ => null,
     };
 
-    /// <summary>The chunk of which a quorum signed a part is sealed, and then signed as a whole: that is told with the chunk's place, and with the time of the first word.</summary>
-    private void Complete(in Hash256 transaction, TransactionStatus.Attested early, TransactionPlace place, TransactionStatus ofChunk, DateTimeOffset since)
-    {
-        if (ofChunk is TransactionStatus.Attested)
-        {
-            Set(transaction, ofChunk, null, since);
-        }
-        else
-        {
-            _entries[transaction] = new Entry(early with { Place = place }, since);
-        }
-    }
-
     private bool Raise(in Hash256 transaction, TransactionStatus status, DateTimeOffset now)
     {
         if (_entries.TryGetValue(transaction, out Entry entry) && entry.Status.Order >= status.Order)
@@ -385,20 +383,30 @@ public sealed class TransactionStatuses
 
     private void Set(in Hash256 transaction, TransactionStatus status, BreakReason? broken, DateTimeOffset now, bool isDrop = false)
     {
-        bool isKnown = _entries.TryGetValue(transaction, out Entry entry);
+        ref Entry entry = ref CollectionsMarshal.GetValueRefOrAddDefault(_entries, transaction, out bool isKnown);
         if (isKnown && status.Order < entry.Status.Order && broken is null && !isDrop)
         {
             throw new InvalidOperationException($"The status of {transaction} would go back silently, from {entry.Status} to {status}.");
         }
 
         PendingCount += (IsPending(status) ? 1 : 0) - (isKnown && IsPending(entry.Status) ? 1 : 0);
-        _entries[transaction] = new Entry(status, now);
+        entry = new Entry(status, now);
         _changes.Add(new StatusChange(transaction, status, broken, now));
     }
 
     private static bool IsPending(TransactionStatus status) => status is TransactionStatus.Pending or TransactionStatus.Stored or TransactionStatus.Preconfirmed;
 
-    private ImmutableArray<StatusChange> Take() => _changes.DrainToImmutable();
+    private ImmutableArray<StatusChange> Take()
+    {
+        if (_changes.Capacity > KeptChanges)
+        {
+            return _changes.DrainToImmutable();
+        }
+
+        ImmutableArray<StatusChange> changes = _changes.ToImmutable();
+        _changes.Clear();
+        return changes;
+    }
 
     private readonly record struct Entry(TransactionStatus Status, DateTimeOffset Since);
 

@@ -5,7 +5,8 @@ using Cloud.Replica.Statuses;
 namespace Cloud.Replica.Views;
 
 /// <summary>The steps of a transaction; by default none. Immutable.</summary>
-/// <remarks>From the lock on all transactions of a slot take each step at once, tens of thousands of them. Those of a chunk share these steps, which so take no memory.</remarks>
+/// <remarks>From the lock on all transactions of a slot take each step at once, tens of thousands of them. Those of a chunk share these steps, which so take no memory;
+/// those that came in one turn share the steps before as well.</remarks>
 public readonly record struct StatusHistory
 {
     /// <summary>Of a transaction that goes back and forth with every reorganisation the first step is kept, and the newest ones up to so many.</summary>
@@ -39,8 +40,8 @@ public readonly record struct StatusHistory
         }
 
         return _shared is null && entry.Status is not (TransactionStatus.Locked or TransactionStatus.Checkpointed)
-            ? new(new Step(_own, entry), null)
-            : new(_own, neighbour._shared is { } same && same.Before == _shared && same.Entry == entry ? same : new Step(_shared, entry));
+            ? new(After(_own, entry, neighbour._own), null)
+            : new(_own, After(_shared, entry, neighbour._shared));
     }
 
     /// <summary>The steps, oldest first.</summary>
@@ -51,6 +52,9 @@ public readonly record struct StatusHistory
         _shared?.CopyTo(steps.AsSpan(_own?.Count ?? 0));
         return ImmutableCollectionsMarshal.AsImmutableArray(steps);
     }
+
+    private static Step After(Step? before, in StatusEntry entry, Step? neighbour) =>
+        neighbour is not null && neighbour.Before == before && neighbour.Entry == entry ? neighbour : new Step(before, entry);
 
     private sealed class Step(Step? before, StatusEntry entry)
     {

@@ -9,6 +9,9 @@ internal sealed class TransactionIndex
 {
     private readonly ConcurrentDictionary<Hash256, ImmutableArray<ulong>> _numbers = new();
 
+    // Shared by all transactions that are at this height alone.
+    private ImmutableArray<ulong> _newest = [];
+
     internal ImmutableArray<ulong> Find(in Hash256 hash) => _numbers.TryGetValue(hash, out ImmutableArray<ulong> numbers) ? numbers : [];
 
     internal void Add(in Hash256 hash, ulong number)
@@ -16,7 +19,8 @@ internal sealed class TransactionIndex
         ImmutableArray<ulong> known = Find(in hash);
         if (!known.Contains(number))
         {
-            _numbers[hash] = known.Insert(0, number);
+            _newest = _newest is [var same] && same == number ? _newest : [number];
+            _numbers[hash] = known.IsEmpty ? _newest : known.Insert(0, number);
         }
     }
 

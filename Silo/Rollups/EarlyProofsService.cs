@@ -19,7 +19,7 @@ internal sealed partial class EarlyProofsService(ReplicaNode replica, Func<bool>
     protected override async Task ExecuteAsync(CancellationToken stoppingToken)
     {
         // Who reads too slowly loses the subscription, and begins again with the next slot.
-        while (!stoppingToken.IsCancellationRequested && replica.Events.Subscribe(null, ReplicaEvents.WholeTurns) is Subscribing.Subscribed { Subscription: var subscription })
+        while (!stoppingToken.IsCancellationRequested && replica.Events.Subscribe(null, ReplicaEvents.WholeTurns, static happened => happened is ReplicaEvent.ChunkExecuted) is Subscribing.Subscribed { Subscription: var subscription })
         {
             using (subscription)
             {

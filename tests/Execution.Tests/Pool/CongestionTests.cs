@@ -13,6 +13,7 @@ public sealed class CongestionTests
 
     private PoolFixture _fixture = null!;
     private ulong _next;
+    private TimeSpan _roomEach;
 
     [Theory]
     [InlineData(1_000, int.MaxValue)]
@@ -37,6 +38,30 @@ public sealed class CongestionTests
 
         // What another node has accepted is not held back.
         _fixture.Accept(Bidder.Send(1, tip: 1));
+    }
+
+    [Fact]
+    public void Where_the_chains_room_is_known_clients_get_in_evenly_at_its_pace()
+    {
+        Start(20_000, 1_000);
+        _roomEach = Step / Built;
+        for (int step = 0; step < 70; step++)
+        {
+            int[] taken = new int[10];
+            for (int part = 0; part < taken.Length; part++)
+            {
+                _fixture.Time.Advance(Step / taken.Length);
+                taken[part] = Send(Built);
+            }
+
+            Assert.True(step < 60 || taken.All(static count => count is 9 or 10), $"{string.Join(' ', taken)} were taken at step {step}.");
+            Build(TimeSpan.Zero);
+        }
+
+        Assert.Equal(0, _fixture.Pool.Counts.Pending);
+        PoolRefusal.NoRoom refusal = Assert.IsType<PoolRefusal.NoRoom>(Assert.IsType<PoolAdmission.Refused>(Submit(Bidder.Send(0, tip: 1))).Reason);
+        Assert.Contains("limits of gas and data", refusal.Message, StringComparison.Ordinal);
+        Assert.IsType<PoolAdmission.Added>(Submit(Bidder.Send(0, tip: 2)));
     }
 
     [Fact]
@@ -84,9 +109,9 @@ public sealed class CongestionTests
         return (int)(_next - first);
     }
 
-    private void Build()
+    private void Build(TimeSpan? after = null)
     {
-        _fixture.Time.Advance(Step);
+        _fixture.Time.Advance(after ?? Step);
         Transaction[] shown = [.. _fixture.SelectAll().Take(Built)];
         MemoryState state = ((MemoryState)_fixture.Head.State).Copy();
         foreach (Transaction transaction in shown)
@@ -95,7 +120,7 @@ public sealed class CongestionTests
             state.With(sender, transaction.Nonce + 1, PoolFixture.Rich);
         }
 
-        Assert.True(_fixture.Pool.Commit(_fixture.Flashblock(0, state, shown)));
+        Assert.True(_fixture.Pool.Commit(_fixture.Flashblock(0, state, shown) with { RoomEach = _roomEach }));
         _fixture.Seal(state, shown);
     }
 }

@@ -33,6 +33,18 @@ public sealed class PoolHeadTests
     }
 
     [Fact]
+    public void Who_observes_drops_hears_of_a_replacement_and_not_of_an_arrival()
+    {
+        PoolFixture fixture = new(rich: Alice);
+        List<PoolChange> seen = [];
+        using IDisposable observation = fixture.Pool.ObserveDrops(seen.AddRange);
+        Transaction first = Alice.Send(0), second = Alice.Send(0, tip: 90, cap: 900);
+        fixture.Accept(first);
+        fixture.Accept(second);
+        Assert.Equal([new PoolChange(first.Hash, Alice.Address, new PoolStatus.Dropped(new DropReason.Replaced(second.Hash)))], seen);
+    }
+
+    [Fact]
     public void A_discarded_chunk_gives_its_transactions_back()
     {
         PoolFixture fixture = new(rich: [Alice, Bob]);

@@ -42,6 +42,23 @@ public sealed class SenderCacheTests
     }
 
     [Fact]
+    public void Batches_that_overlap_on_several_threads_recover_each_sender_once()
+    {
+        SenderCache cache = new();
+        Wallet[] wallets = [.. Enumerable.Range(0, 70).Select(number => new Wallet(number))];
+        byte[][] raws = [.. wallets.Select(wallet => wallet.Send(0).Raw.ToArray())];
+        Parallel.For(0, 8, thread =>
+        {
+            // One of them twice in a batch, and the threads in opposite orders.
+            int[] order = [0, .. Enumerable.Range(0, raws.Length).Select(i => thread % 2 == 0 ? i : raws.Length - 1 - i)];
+            Address?[] senders = new Address?[order.Length];
+            cache.Recover([.. order.Select(i => Decode(raws[i]))], senders, 1, TestContext.Current.CancellationToken);
+            Assert.Equal(order.Select(i => (Address?)wallets[i].Address), senders);
+        });
+        Assert.Equal(raws.Length, cache.Recoveries);
+    }
+
+    [Fact]
     public void The_cache_is_bounded_and_keeps_what_is_asked_for()
     {
         SenderCache cache = new(64);

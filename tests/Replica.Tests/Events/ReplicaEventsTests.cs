@@ -38,4 +38,20 @@ public sealed class ReplicaEventsTests
             Assert.Equal(new Subscribing.TooOld(oldest), events.Subscribe(oldest - 1));
         }
     }
+
+    [Fact]
+    public void Events_that_are_not_wanted_are_not_told_and_make_nobody_too_slow()
+    {
+        ReplicaEvents events = new(capacity: 100, maxSubscriptions: 4, isInline: true);
+        events.Publish([.. Enumerable.Range(1, 10).Select(static i => new ReplicaEvent.RebuildNeeded { Sequence = i })]);
+        using EventSubscription subscription = Assert.IsType<Subscribing.Subscribed>(events.Subscribe(0, capacity: 1, static happened => happened.Sequence % 10 == 0)).Subscription;
+        events.Publish([.. Enumerable.Range(11, 20).Select(static i => new ReplicaEvent.RebuildNeeded { Sequence = i })]);
+        foreach (long expected in (long[])[10, 20, 30])
+        {
+            Assert.True(subscription.Reader.TryRead(out ReplicaEvent? happened));
+            Assert.Equal(expected, happened.Sequence);
+        }
+
+        Assert.Equal((EventEnd.None, false), (subscription.End, subscription.Reader.TryRead(out _)));
+    }
 }

@@ -38,12 +38,14 @@ public sealed class StatusHistoryTests
         Assert.Equal([steps[0], .. steps.TakeLast(StatusHistory.MaxSteps - 1)], history.ToSteps().ToList());
     }
 
-    [Fact]
-    public void A_step_that_a_whole_chunk_takes_on_L1_is_kept_once()
+    [Theory]
+    [InlineData(0)]
+    [InlineData(2)]
+    public void A_step_that_transactions_take_together_in_the_pool_or_on_L1_is_kept_once(int status)
     {
-        StatusHistory one = default(StatusHistory).Append(StepOf(2, 0), default);
-        Assert.Equal(one, default(StatusHistory).Append(StepOf(2, 0), one));
-        Assert.NotEqual(one, default(StatusHistory).Append(StepOf(2, 0), default));
+        StatusHistory one = default(StatusHistory).Append(StepOf(status, 0), default);
+        Assert.Equal(one, default(StatusHistory).Append(StepOf(status, 0), one));
+        Assert.NotEqual(one, default(StatusHistory).Append(StepOf(status, 0), default));
     }
 
     private static StatusEntry StepOf(int status, int second) => new(Statuses[status % Statuses.Length], DateTimeOffset.UnixEpoch.AddSeconds(second), null);

@@ -1,0 +1,79 @@
+using Cloud.Execution.Pool;
+using Cloud.Protocol.Primitives;
+using Cloud.Protocol.Transactions;
+using Cloud.Storage;
+
+namespace Cloud.Replica.Node;
+
+/// <summary>A transaction on its way from the pool into the journal, and the answer to whoever has sent it.</summary>
+/// <param name="parts">The node.</param>
+/// <param name="driver">Handles it.</param>
+/// <param name="anchor">What it was made against.</param>
+/// <param name="isOwn">Whether it is a client's, not another node's.</param>
+internal sealed class Submission(ReplicaParts parts, ReplicaDriver driver, Hash256? anchor, bool isOwn)
+    : TaskCompletionSource<SubmitOutcome>(TaskCreationOptions.RunContinuationsAsynchronously), ITurnInput
+{
+    private PoolAdmission.Added? _added;
+    private SubmitOutcome? _outcome;
+
+    /// <summary>Offers it to the pool, and goes on with what that says. Throws nothing: the caller's thread may be another client's.</summary>
+    internal void Admit(Transaction transaction)
+    {
+        try
+        {
+            Follow(parts.Pool.Add(transaction, anchor));
+        }
+        catch (Exception exception)
+        {
+            TrySetException(exception);
+        }
+    }
+
+    /// <summary>Goes on with what the pool has said.</summary>
+    internal void Follow(PoolAdmission admission)
+    {
+        _added = admission as PoolAdmission.Added;
+        if (admission is PoolAdmission.Refused { Reason: var reason })
+        {
+            _outcome = new SubmitOutcome.Refused(reason);
+
+            // Who hears that it is known relies on it, and the first one of it may still wait for the disk: a turn later it is there.
+            if (!isOwn || reason is not PoolRefusal.AlreadyKnown)
+            {
+                Complete();
+                return;
+            }
+        }
+
+        if (!parts.Turns.TryEnqueue(this, isBounded: true, isUrgent: isOwn && _added is not null))
+        {
+            Forget();
+            TrySetResult(new SubmitOutcome.Overloaded(nameof(ReplicaOptions.MaxInbox)));
+        }
+    }
+
+    /// <inheritdoc/>
+    public void Handle(DateTimeOffset now) => _outcome ??= driver.HandleSubmission(_added!, anchor, isOwn, now);
+
+    /// <inheritdoc/>
+    public void Complete() => TrySetResult(_outcome!);
+
+    /// <inheritdoc/>
+    public void Fail(Exception exception)
+    {
+        if (!Task.IsCompleted)
+        {
+            Forget();
+            _ = exception is StorageException ? TrySetResult(new SubmitOutcome.StorageFailed(exception.Message)) : TrySetException(exception);
+        }
+    }
+
+    /// <summary>Nobody has it on disk: who sends it again must not hear that it is known.</summary>
+    private void Forget()
+    {
+        if (_added is not null)
+        {
+            parts.Pool.Remove(_added.Transaction.Hash);
+        }
+    }
+}
