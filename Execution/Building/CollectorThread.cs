@@ -13,6 +13,9 @@ public static class CollectorThread
     // Each collection looks at all threads, 3 ms with 50 rollups: at 100 ms more requests are slow, not fewer.
     private static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(400);
 
+    // What a transaction leaves behind lives half a minute. While a load begins, the heap grows by a quarter every two seconds, and none of that is dead yet.
+    private static readonly TimeSpan WholeInterval = TimeSpan.FromSeconds(8);
+
     private static int _isRunning;
 
     /// <summary>Whether it was started: builders leave the collector to it then.</summary>
@@ -31,6 +34,7 @@ public static class CollectorThread
     private static void Run(TimeProvider time)
     {
         long collectedAt = 0;
+        long lookedAt = time.GetTimestamp();
         while (true)
         {
             Task.Delay(Interval, time).GetAwaiter().GetResult();
@@ -41,7 +45,11 @@ public static class CollectorThread
 
                 // Compacting, so that what survives fills the holes of the oldest generation and does not add its own.
                 GC.Collect(1, GCCollectionMode.Forced, blocking: true, compacting: true);
-                CollectorBound.Shared.CollectIfGrown();
+                if (time.GetElapsedTime(lookedAt) >= WholeInterval)
+                {
+                    lookedAt = time.GetTimestamp();
+                    CollectorBound.Shared.CollectIfGrown();
+                }
             }
         }
     }
