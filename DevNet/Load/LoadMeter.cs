@@ -36,6 +36,7 @@ internal sealed class LoadMeter : ILoadWatch
     private readonly List<PostedCheckpoint> _landed = [];
     private readonly List<Hash256> _unseen = [];
     private readonly Lock _gate = new();
+    private Task _settling = Task.CompletedTask;
     private TimeSpan _processor;
     private long _started;
     private bool _isStarted;
@@ -113,6 +114,8 @@ internal sealed class LoadMeter : ILoadWatch
                 // The run is over.
             }
         }
+
+        await _settling.ConfigureAwait(false);
     }
 
     /// <summary>Waits until every accepted transaction is on L1, but no longer than a limit.</summary>
@@ -255,6 +258,12 @@ internal sealed class LoadMeter : ILoadWatch
         }
     }
 
+    private async Task SettleAfterAsync(Task before, ulong through, long now)
+    {
+        await before.ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
+        Settle(through, now);
+    }
+
     /// <summary>Forgets what is in blocks that are deep in L1 and stored, but for when it was sent. Whatever is not found in one of them stays, and is lost.</summary>
     private void Settle(ulong through, long now)
     {
@@ -343,7 +352,10 @@ internal sealed class LoadMeter : ILoadWatch
 
                 if (_transactions.TryGetValue(change.Transaction, out Watched? watched))
                 {
-                    Raise(watched, change.Status.Level, now);
+                    lock (_gate)
+                    {
+                        Raise(watched, change.Status.Level, now);
+                    }
                 }
 
                 break;
@@ -364,7 +376,8 @@ internal sealed class LoadMeter : ILoadWatch
 
                 break;
             case ReplicaEvent.Stored { Through: var through } when _isStarted:
-                Settle(through.Number, now);
+                // Reading a slot's blocks back takes up to a second, which would count as the latency of all whose events wait here meanwhile.
+                _settling = SettleAfterAsync(_settling, through.Number, now);
                 break;
             case ReplicaEvent.TipMoved { Tip: Tip.Proven or Tip.Finalized } moved:
                 RaiseSettled(moved.To.Number, moved.Tip == Tip.Proven ? Proven : Finalized, now);
