@@ -6,13 +6,11 @@ using System.Text.Json;
 
 namespace Cloud.Bench.Clients;
 
-/// <summary>JSON-RPC clients in a process of their own, so that what they cost is not counted as the server's: a thread for each connection, which asks and reads, and does nothing else.</summary>
+/// <summary>JSON-RPC clients in a process of their own, so that what they cost is not counted as the server's: one thread asks and reads for all connections, and does nothing else.</summary>
 internal static class RpcClients
 {
     /// <summary>First argument of the process.</summary>
     public const string Verb = "rpc-clients";
-
-    private const int Pause = 100;
 
     /// <summary>Asks from another process.</summary>
     /// <param name="server">The endpoint.</param>
@@ -62,44 +60,8 @@ internal static class RpcClients
         int connections = int.Parse(arguments[2], CultureInfo.InvariantCulture);
         TimeSpan limit = TimeSpan.FromSeconds(double.Parse(arguments[3], CultureInfo.InvariantCulture));
         byte[][] requests = [.. File.ReadLines(arguments[1]).Select(body => RequestOf(server, body))];
-        IPEndPoint address = new(IPAddress.Parse(server.Host), server.Port);
-        List<double>[] times = [.. Enumerable.Range(0, connections).Select(static _ => new List<double>())];
-        int refused = 0;
-        string refusal = "";
-        using Barrier ready = new(connections + 1);
-        Thread[] threads =
-        [
-            .. Enumerable.Range(0, connections).Select(place => new Thread(() =>
-            {
-                using RpcConnection connection = new(address);
-                ready.SignalAndWait();
-                long begin = Stopwatch.GetTimestamp();
-                for (int i = place; limit > TimeSpan.Zero ? Stopwatch.GetElapsedTime(begin) < limit : i < requests.Length; i += connections)
-                {
-                    long asked = Stopwatch.GetTimestamp();
-                    ReadOnlySpan<byte> answer = connection.Ask(requests[i % requests.Length]);
-                    while (answer.IndexOf("txpool is full"u8) >= 0 || answer.IndexOf("account limit exceeded"u8) >= 0)
-                    {
-                        // As the answer says: the chain cannot keep up, and the account's next one has to wait for this one.
-                        Thread.Sleep(Pause);
-                        answer = connection.Ask(requests[i % requests.Length]);
-                    }
-
-                    times[place].Add(Stopwatch.GetElapsedTime(asked).TotalMilliseconds);
-                    if (answer.IndexOf("\"error\""u8) >= 0 && Interlocked.Increment(ref refused) == 1)
-                    {
-                        refusal = Encoding.UTF8.GetString(answer);
-                    }
-                }
-            })),
-        ];
-        Array.ForEach(threads, static thread => thread.Start());
-        ready.SignalAndWait();
-        long start = Stopwatch.GetTimestamp();
-        Array.ForEach(threads, static thread => thread.Join());
-        double seconds = Stopwatch.GetElapsedTime(start).TotalSeconds;
-        double[] all = [.. times.SelectMany(static own => own)];
-        Console.WriteLine(JsonSerializer.Serialize(new RpcLoad(all.Length, refused, refusal, seconds, BenchRun.Percentile(all, 0.5), BenchRun.Percentile(all, 0.99))));
+        using RpcAskers askers = new(new IPEndPoint(IPAddress.Parse(server.Host), server.Port), connections, requests, limit);
+        Console.WriteLine(JsonSerializer.Serialize(askers.Run()));
         return 0;
     }
 

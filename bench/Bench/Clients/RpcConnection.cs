@@ -4,52 +4,43 @@ using System.Net.Sockets;
 
 namespace Cloud.Bench.Clients;
 
-/// <summary>One HTTP/1.1 connection that asks and waits. Costs a tenth of what HttpClient does, which on a small machine is taken from the server.</summary>
+/// <summary>One HTTP/1.1 connection with one request at a time. Costs a tenth of what HttpClient does, which on a small machine is taken from the server.</summary>
 internal sealed class RpcConnection : IDisposable
 {
-    private readonly Socket _socket;
     private byte[] _buffer = new byte[1 << 16];
     private int _filled;
 
     public RpcConnection(IPEndPoint server)
     {
-        _socket = new Socket(server.AddressFamily, SocketType.Stream, ProtocolType.Tcp) { NoDelay = true };
-        _socket.Connect(server);
+        Socket = new Socket(server.AddressFamily, SocketType.Stream, ProtocolType.Tcp) { NoDelay = true };
+        Socket.Connect(server);
     }
 
-    /// <summary>Sends a request and reads its answer.</summary>
-    /// <returns>The answer's body, good until the next request.</returns>
-    public ReadOnlySpan<byte> Ask(ReadOnlySpan<byte> request)
+    /// <summary>For who waits for several.</summary>
+    public Socket Socket { get; }
+
+    /// <summary>Sends a request.</summary>
+    public void Send(ReadOnlySpan<byte> request)
     {
-        _socket.Send(request);
+        Socket.Send(request);
         _filled = 0;
-        int head;
-        while ((head = _buffer.AsSpan(0, _filled).IndexOf("\r\n\r\n"u8)) < 0)
-        {
-            Receive();
-        }
-
-        int body = head + 4;
-        if (Field(_buffer.AsSpan(0, head), "content-length:"u8) is { } length)
-        {
-            while (_filled < body + length)
-            {
-                Receive();
-            }
-
-            return _buffer.AsSpan(body, length);
-        }
-
-        // In chunks: the last one is empty.
-        while (!_buffer.AsSpan(0, _filled).EndsWith("\r\n0\r\n\r\n"u8))
-        {
-            Receive();
-        }
-
-        return _buffer.AsSpan(body, _filled - body);
     }
 
-    public void Dispose() => _socket.Dispose();
+    /// <summary>Reads what has come, and waits where nothing has.</summary>
+    /// <param name="answer">The answer's body, until the next request.</param>
+    /// <returns>False where more is to come.</returns>
+    public bool TryReceive(out ReadOnlySpan<byte> answer)
+    {
+        Receive();
+        ReadOnlySpan<byte> received = _buffer.AsSpan(0, _filled);
+        int head = received.IndexOf("\r\n\r\n"u8);
+        answer = head < 0 ? default : received[(head + 4)..];
+
+        // Without a length it comes in chunks: the last one is empty.
+        return head >= 0 && (Field(received[..head], "content-length:"u8) is { } length ? answer.Length >= length : received.EndsWith("\r\n0\r\n\r\n"u8));
+    }
+
+    public void Dispose() => Socket.Dispose();
 
     private static int? Field(ReadOnlySpan<byte> head, ReadOnlySpan<byte> name)
     {
@@ -72,7 +63,7 @@ internal sealed class RpcConnection : IDisposable
             Array.Resize(ref _buffer, 2 * _buffer.Length);
         }
 
-        int received = _socket.Receive(_buffer.AsSpan(_filled));
+        int received = Socket.Receive(_buffer.AsSpan(_filled));
         _filled += received > 0 ? received : throw new IOException("The server has closed the connection.");
     }
 }
