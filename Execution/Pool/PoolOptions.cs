@@ -3,7 +3,7 @@ namespace Cloud.Execution.Pool;
 /// <summary>Bounds and policies of a <see cref="TransactionPool"/>. Local: tuning them changes what this node keeps, never what it accepts in a block.</summary>
 public sealed record PoolOptions
 {
-    /// <summary>Most transactions in the pool, from 1.</summary>
+    /// <summary>Most transactions that wait, from 1. Those in flashblocks do not count: a chunk has limits of its own.</summary>
     public int MaxTransactions { get; init; } = 20_000;
 
     /// <summary>With so many transactions that wait to be built, from 1, the chain counts as congested, as with a full pool.</summary>

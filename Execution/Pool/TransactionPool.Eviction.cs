@@ -17,9 +17,6 @@ public sealed partial class TransactionPool
 
     private RefusedTip? _refused;
 
-    /// <summary>Transactions that wait or are in flashblocks, with one that is linked but not registered yet.</summary>
-    private int Held => _waiting + _committed;
-
     /// <summary>Takes the worst transactions, each the last of its sender, until the bounds hold.</summary>
     /// <param name="entry">The newcomer, linked already; null where there is none.</param>
     /// <param name="victims">Receives what was taken out of the chains.</param>
@@ -31,13 +28,13 @@ public sealed partial class TransactionPool
         {
             most += _options.MaxReturning;
         }
-        else if (Held > most + 1)
+        else if (_waiting > most + 1)
         {
             // What a lost slot gave back goes first, and none of it goes for what is new.
             return RefuseFull(entry);
         }
 
-        while (Held > most || _bytes > _options.MaxBytes || _queued > _options.MaxQueued)
+        while (_waiting > most || _bytes > _options.MaxBytes || _queued > _options.MaxQueued)
         {
             SenderChain? worst = (_worst ??= RankAll()).Min;
             PoolEntry? tail = worst?.Entries[^1];

@@ -190,7 +190,7 @@ internal sealed class ModelPool(PoolOptions options, ulong baseFee)
 
     private bool TrimAll(Item? newcomer)
     {
-        while (Waiting.Count + Committed.Count > options.MaxTransactions || Waiting.Concat(Committed).Sum(item => (long)item.Size) > options.MaxBytes || QueuedCount > options.MaxQueued)
+        while (Waiting.Count > options.MaxTransactions || Waiting.Concat(Committed).Sum(item => (long)item.Size) > options.MaxBytes || QueuedCount > options.MaxQueued)
         {
             Item? worst = Accounts.Keys.Select(Of).Where(own => own.Count > 0)
                 .Select(own => (Tail: own[^1], Rank: own.Min(Rank))).OrderBy(pair => pair.Rank).ThenByDescending(pair => pair.Tail.Sequence)

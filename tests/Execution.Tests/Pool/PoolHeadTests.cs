@@ -33,6 +33,19 @@ public sealed class PoolHeadTests
     }
 
     [Fact]
+    public void What_is_in_flashblocks_leaves_its_room_to_others_and_all_comes_back_when_the_chunk_is_discarded()
+    {
+        PoolFixture fixture = new(new PoolOptions { MaxTransactions = 2, MaxPerSender = 2, MaxQueued = 0, MaxQueuedPerSender = 0 }, rich: Alice);
+        Transaction[] shown = [Alice.Send(0), Alice.Send(1)];
+        Array.ForEach(shown, transaction => fixture.Accept(transaction));
+        Assert.True(fixture.Pool.Commit(fixture.Flashblock(0, fixture.WithNonces((Alice, 2)), shown)));
+        fixture.Accept(Alice.Send(2));
+        fixture.Accept(Alice.Send(3));
+        fixture.Pool.Discard(1);
+        Assert.Equal(4, fixture.Pool.Counts.Pending);
+    }
+
+    [Fact]
     public void Who_observes_drops_hears_of_a_replacement_and_not_of_an_arrival()
     {
         PoolFixture fixture = new(rich: Alice);
