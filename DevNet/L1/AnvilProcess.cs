@@ -192,9 +192,7 @@ public sealed class AnvilProcess : IAsyncDisposable
     {
         try
         {
-            while (await reader.ReadLineAsync().ConfigureAwait(false) is not null)
-            {
-            }
+            await reader.BaseStream.CopyToAsync(Stream.Null).ConfigureAwait(false);
         }
         catch (Exception exception) when (exception is ObjectDisposedException or IOException)
         {

@@ -53,6 +53,18 @@ public sealed class PublicationLaneTests
     }
 
     [Fact]
+    public void What_waits_behind_one_that_the_newest_block_took_is_sent_again_only_with_the_next_block_or_when_its_time_is_short()
+    {
+        LaneState both = PublicationLane.Signed(Decide(Pending(), View(waiting: [Job, Next])).State, 8, Second);
+        both = PublicationLane.Sent(both, 8, Second, 100, new SendOutcome.Accepted(Second)).State;
+        (Hash256, Inclusion)[] mined = [(First, new Inclusion(101, Hash(51), true))];
+
+        Assert.Empty(Decide(both, View(head: 101, nonce: 8, included: mined)).Actions.OfType<LaneAction.Send>());
+        Assert.Contains(new LaneAction.Send(8), Decide(both, View(head: 102, nonce: 8, included: mined)).Actions);
+        Assert.Contains(new LaneAction.Send(8), Decide(both, View(head: 101, nonce: 8, time: Next.Deadline - (4 * Policy.L1BlockTime), included: mined)).Actions);
+    }
+
+    [Fact]
     public void A_spike_doubles_all_three_prices_or_follows_the_market_in_the_next_block()
     {
         MarketFees spike = new(Gwei(80), Gwei(1), Gwei(16));
