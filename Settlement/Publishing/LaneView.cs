@@ -21,4 +21,8 @@ public sealed record LaneView(
     MarketFees Market,
     ImmutableDictionary<Hash256, Inclusion> Included,
     ImmutableHashSet<Hash256> Posted,
-    ImmutableArray<PublicationJob> Waiting);
+    ImmutableArray<PublicationJob> Waiting)
+{
+    /// <summary>The key's first nonce that neither the chain nor the node's pool has; 0 where it is not known.</summary>
+    public ulong PendingNonce { get; init; }
+}

@@ -263,18 +263,16 @@ public static class PublicationLane
             }
 
             Items.Add(item);
-            if (last.SentAt is null || (isDue && !IsInLine(item.Job)))
+            if (last.SentAt is null || (isDue && !IsInLine(item)))
             {
                 Actions.Add(new LaneAction.Send(item.Nonce));
             }
         }
 
         /// <summary>
-        /// Whether the newest block has taken one of the lane's earlier transactions, so that this one is likely just waiting for room. L1's node verifies all blobs of what is sent again, some
-        /// 30 ms each. Where the pool has lost it after all, it is sent a block later: so not when its time is short.
+        /// Whether it only waits for room: the pool has it, and the newest block has taken an earlier one of the lane. L1's node verifies all blobs of what is sent again, some 30 ms each.
         /// </summary>
-        private bool IsInLine(PublicationJob job) =>
-            Items.Exists(earlier => earlier.Inclusion?.BlockNumber == view.Head.Number) && view.Head.Timestamp + ((policy.MarginBlocks + 2) * policy.L1BlockTime) < job.Deadline;
+        private bool IsInLine(LaneItem item) => item.Nonce < view.PendingNonce && Items.Exists(earlier => earlier.Inclusion?.BlockNumber == view.Head.Number);
 
         /// <summary>Gives up a publication that is of no use any more.</summary>
         private void Withdraw(LaneItem item, bool isLast)

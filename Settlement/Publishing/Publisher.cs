@@ -347,7 +347,10 @@ public sealed class Publisher : IDisposable
             }
 
             LaneView laneView = new(
-                view.Head, view.FinalizedNumber, next, owner._keys[signer.Address].Balance, _market, included, [.. _posted], waiting);
+                view.Head, view.FinalizedNumber, next, owner._keys[signer.Address].Balance, _market, included, [.. _posted], waiting)
+            {
+                PendingNonce = await ReadPendingNonceAsync(before, next).ConfigureAwait(false),
+            };
             LaneDecision decision = PublicationLane.Decide(before, laneView, Policy);
             if (!await StoreAsync(before, decision).ConfigureAwait(false))
             {
@@ -380,6 +383,11 @@ public sealed class Publisher : IDisposable
                 }
             }
         }
+
+        /// <summary>Only for a lane with parts in flight. Where the node does not tell, they are sent again.</summary>
+        private async Task<ulong> ReadPendingNonceAsync(LaneState lane, ulong next) =>
+            _ledger.Queue.Any(static queued => queued.Part is not null) && lane.Items.Any(item => item.Nonce >= next)
+                && (await owner._client.GetNonceAsync(lane.Publisher, BlockTag.Pending, cancellationToken).ConfigureAwait(false)).TryGet(out ulong pending, out _) ? pending : 0;
 
         private async Task<ImmutableDictionary<Hash256, Inclusion>?> FindIncludedAsync(LaneState lane)
         {

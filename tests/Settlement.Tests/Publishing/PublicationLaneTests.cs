@@ -53,15 +53,15 @@ public sealed class PublicationLaneTests
     }
 
     [Fact]
-    public void What_waits_behind_one_that_the_newest_block_took_is_sent_again_only_with_the_next_block_or_when_its_time_is_short()
+    public void What_waits_behind_one_that_the_newest_block_took_is_sent_again_only_with_the_next_block_or_where_the_pool_has_lost_it()
     {
         LaneState both = PublicationLane.Signed(Decide(Pending(), View(waiting: [Job, Next])).State, 8, Second);
         both = PublicationLane.Sent(both, 8, Second, 100, new SendOutcome.Accepted(Second)).State;
         (Hash256, Inclusion)[] mined = [(First, new Inclusion(101, Hash(51), true))];
 
-        Assert.Empty(Decide(both, View(head: 101, nonce: 8, included: mined)).Actions.OfType<LaneAction.Send>());
-        Assert.Contains(new LaneAction.Send(8), Decide(both, View(head: 102, nonce: 8, included: mined)).Actions);
-        Assert.Contains(new LaneAction.Send(8), Decide(both, View(head: 101, nonce: 8, time: Next.Deadline - (4 * Policy.L1BlockTime), included: mined)).Actions);
+        Assert.Empty(Decide(both, View(head: 101, nonce: 8, included: mined) with { PendingNonce = 9 }).Actions.OfType<LaneAction.Send>());
+        Assert.Contains(new LaneAction.Send(8), Decide(both, View(head: 102, nonce: 8, included: mined) with { PendingNonce = 9 }).Actions);
+        Assert.Contains(new LaneAction.Send(8), Decide(both, View(head: 101, nonce: 8, included: mined) with { PendingNonce = 8 }).Actions);
     }
 
     [Fact]
