@@ -177,7 +177,11 @@ public sealed class ChunkBuilder : IDisposable
             }
         }
 
-        CollectorBound.Shared.CollectIfGrown();
+        if (!CollectorThread.IsRunning)
+        {
+            CollectorBound.Shared.CollectIfGrown();
+        }
+
         return Chunk!;
     }
 

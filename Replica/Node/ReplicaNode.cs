@@ -433,35 +433,30 @@ public sealed class ReplicaNode : IAsyncDisposable
         await TickAsync();
     }
 
-    private Task<SubmitOutcome> SubmitAsync(ReadOnlyMemory<byte> raw, Hash256? anchor, bool isOwn)
+    private async Task<SubmitOutcome> SubmitAsync(ReadOnlyMemory<byte> raw, Hash256? anchor, bool isOwn)
     {
-        // Decoding, recovering the sender and the pool's checks run on the callers' threads: they are most of the work, and the pool is safe for it.
-        Submission submission = new(_parts, _driver, anchor, isOwn);
-        try
+        if (anchor is { } named && View.FindAnchor(in named) is null)
         {
-            if (anchor is { } named && View.FindAnchor(in named) is null)
-            {
-                submission.SetResult(new SubmitOutcome.AnchorUnknown(named));
-            }
-            else if (!isOwn)
-            {
-                submission.Follow(Pool.Add(raw.Span, anchor));
-            }
-            else if (Pool.TryScreen(raw.Span, out Transaction? transaction, out PoolRefusal? refusal))
-            {
-                _driver.Intake.Take(transaction, submission);
-            }
-            else
-            {
-                submission.Follow(new PoolAdmission.Refused(refusal));
-            }
-        }
-        catch (Exception exception)
-        {
-            submission.TrySetException(exception);
+            return new SubmitOutcome.AnchorUnknown(named);
         }
 
-        return submission.Task;
+        // Decoding, recovering the sender and the pool's checks run on the callers' threads: they are most of the work, and the pool is safe for it.
+        Submission submission = new(_parts, _driver, anchor, isOwn);
+        if (!isOwn)
+        {
+            submission.Follow(Pool.Add(raw.Span, anchor));
+        }
+        else if (Pool.TryScreen(raw.Span, out Transaction? transaction, out PoolRefusal? refusal))
+        {
+            _driver.Intake.Take(transaction, submission);
+        }
+        else
+        {
+            return new SubmitOutcome.Refused(refusal);
+        }
+
+        // Awaited, so that the answer comes on the caller's scheduler also where it is combined with other tasks: a simulation has no other thread.
+        return await submission.Task;
     }
 
     /// <summary>What the pool refuses is skipped. Its sender hears why from the node that accepted it, whose pool gives it up for the same reason.</summary>

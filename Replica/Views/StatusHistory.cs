@@ -5,8 +5,10 @@ using Cloud.Replica.Statuses;
 namespace Cloud.Replica.Views;
 
 /// <summary>The steps of a transaction; by default none. Immutable.</summary>
-/// <remarks>From the lock on all transactions of a slot take each step at once, tens of thousands of them. Those of a chunk share these steps, which so take no memory;
-/// those that came in one turn share the steps before as well.</remarks>
+/// <remarks>
+/// From the lock on all transactions of a slot take each step at once, tens of thousands of them. Those of a chunk share these steps, which so take no memory;
+/// those that came in one turn share the steps before as well.
+/// </remarks>
 public readonly record struct StatusHistory
 {
     /// <summary>Of a transaction that goes back and forth with every reorganisation the first step is kept, and the newest ones up to so many.</summary>
