@@ -20,7 +20,6 @@ using Cloud.Replica.Views;
 using Cloud.Settlement.L1Events;
 using Cloud.Storage;
 using Cloud.Storage.Journals;
-using PoolAdmission = Cloud.Execution.Pool.PoolAdmission;
 
 namespace Cloud.Replica.Node;
 
