@@ -5,7 +5,7 @@ using Cloud.Protocol.Primitives;
 
 namespace Cloud.Protocol.Crypto;
 
-/// <summary>KZG commitments of blobs through c-kzg-4844 and, with tables, <see cref="BlobProver"/>: EIP-4844, and the cells of EIP-7594. Thread-safe; no call allocates managed memory.</summary>
+/// <summary>KZG commitments of blobs through c-kzg-4844 and, with tables, <see cref="BlobProver"/>: EIP-4844, and the cells of EIP-7594. Thread-safe; a call takes no managed memory but pooled buffers.</summary>
 /// <remarks>The first call loads the library and the trusted set-up and throws <see cref="NativeLibraryMissingException"/> where that fails.</remarks>
 public static unsafe partial class Kzg
 {
