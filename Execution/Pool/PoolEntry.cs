@@ -1,10 +1,11 @@
+using System.Collections.Immutable;
 using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Transactions;
 
 namespace Cloud.Execution.Pool;
 
 /// <summary>A transaction in the pool. Everything that can change is guarded by the pool's lock.</summary>
-internal sealed class PoolEntry(Transaction transaction, Address sender, in UInt256 cost, Address[]? authorities)
+internal sealed class PoolEntry(Transaction transaction, Address sender, in UInt256 cost)
 {
     public Transaction Transaction { get; } = transaction;
 
@@ -13,8 +14,8 @@ internal sealed class PoolEntry(Transaction transaction, Address sender, in UInt
     /// <summary>Most that it can cost in wei; the largest number where that has more than 256 bits.</summary>
     public UInt256 Cost { get; } = cost;
 
-    /// <summary>Accounts that it delegates (EIP-7702); null for none.</summary>
-    public Address[]? Authorities { get; } = authorities;
+    /// <summary>Accounts that it delegates (EIP-7702).</summary>
+    public ImmutableArray<Address> Authorities { get; } = transaction.RecoverAuthorities();
 
     /// <summary>The block or state that it was made against; null for any.</summary>
     public Hash256? Anchor { get; init; }

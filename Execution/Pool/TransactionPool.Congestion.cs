@@ -9,13 +9,7 @@ public sealed partial class TransactionPool
 {
     private readonly Congestion _congestion;
 
-    /// <summary>Takes a client's transaction as <see cref="Add(ReadOnlySpan{byte}, Hash256?)"/> does, unless the chain is congested. That refusal comes before the signature is looked at.</summary>
-    /// <param name="raw">EIP-2718 encoding.</param>
-    /// <param name="anchor">The block or state that it was made against; null for none.</param>
-    /// <returns>What became of it.</returns>
-    public PoolAdmission Submit(ReadOnlySpan<byte> raw, Hash256? anchor = null) => TryScreen(raw, out Transaction? transaction, out PoolRefusal? refusal) ? Add(transaction, anchor) : Refuse(refusal);
-
-    /// <summary>The part of <see cref="Submit"/> that comes before the signature is looked at, for who recovers several senders together. <see cref="Add(Transaction, Hash256?)"/> is the rest.</summary>
+    /// <summary>Refuses a client's transaction for what needs no signature, also because the chain is congested. <see cref="Add(Transaction, Hash256?)"/> takes what passes.</summary>
     /// <param name="raw">The encoding.</param>
     /// <param name="transaction">What it says.</param>
     /// <param name="refusal">Why it is not taken, whoever has sent it.</param>
@@ -27,8 +21,13 @@ public sealed partial class TransactionPool
     {
         lock (_gate)
         {
+            if (!_congestion.IsOn || _byHash.ContainsKey(transaction.Hash))
+            {
+                return null;
+            }
+
             _ = EffectiveTip.TryGet(transaction, _head.BaseFeePerGas, out UInt256 tip);
-            return _congestion.IsOn && !_byHash.ContainsKey(transaction.Hash) ? _congestion.Check(in tip) : null;
+            return _congestion.Check(in tip);
         }
     }
 

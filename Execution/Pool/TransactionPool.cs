@@ -295,16 +295,7 @@ public sealed partial class TransactionPool
     {
         bool overflows = UInt256.MultiplyOverflows(transaction.MaxFeePerGas, transaction.GasLimit, out UInt256 cost);
         overflows |= UInt256.AddOverflows(cost, transaction.Value, out cost);
-        List<Address>? authorities = null;
-        foreach (Authorization authorization in transaction.Authorizations)
-        {
-            if (authorization.TryRecoverAuthority(out Address authority) && !(authorities ??= []).Contains(authority))
-            {
-                authorities.Add(authority);
-            }
-        }
-
-        return new PoolEntry(transaction, sender, overflows ? UInt256.MaxValue : cost, authorities?.ToArray()) { Anchor = anchor };
+        return new PoolEntry(transaction, sender, overflows ? UInt256.MaxValue : cost) { Anchor = anchor };
     }
 
     private PoolRefusal? CheckAlone(Transaction transaction)
@@ -458,7 +449,7 @@ public sealed partial class TransactionPool
 
     private PoolRefusal.AuthorityReserved? CheckAuthorities(PoolEntry entry)
     {
-        foreach (Address authority in entry.Authorities ?? [])
+        foreach (Address authority in entry.Authorities)
         {
             if (authority != entry.Sender && _chains.TryGetValue(authority, out SenderChain? chain) && chain.Entries.Count > _options.MaxPerDelegatedSender)
             {
@@ -598,7 +589,7 @@ public sealed partial class TransactionPool
         }
 
         _newest = entry;
-        foreach (Address authority in entry.Authorities ?? [])
+        foreach (Address authority in entry.Authorities)
         {
             _authorities[authority] = _authorities.GetValueOrDefault(authority) + 1;
         }
@@ -628,7 +619,7 @@ public sealed partial class TransactionPool
 
         entry.Older = null;
         entry.Newer = null;
-        foreach (Address authority in entry.Authorities ?? [])
+        foreach (Address authority in entry.Authorities)
         {
             int count = _authorities[authority] - 1;
             if (count == 0)

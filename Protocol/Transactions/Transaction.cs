@@ -15,6 +15,7 @@ public sealed class Transaction : IEquatable<Transaction>
     private readonly TransactionFields _fields;
     private Address _sender;
     private int _senderState;
+    private ImmutableArray<Address> _authorities;
 
     /// <summary>Joins fields and signature, and encodes them.</summary>
     /// <param name="fields">What the transaction says.</param>
@@ -161,6 +162,32 @@ public sealed class Transaction : IEquatable<Transaction>
 
         sender = state == SenderKnown ? _sender : default;
         return state == SenderKnown;
+    }
+
+    /// <summary>Recovers who signed its authorizations, once, and keeps the answer. There can be hundreds, each as costly as a sender.</summary>
+    /// <returns>Each signer once; nobody for an authorization that does not verify.</returns>
+    public ImmutableArray<Address> RecoverAuthorities()
+    {
+        if (Authorizations.IsEmpty)
+        {
+            return [];
+        }
+
+        if (_authorities.IsDefault)
+        {
+            HashSet<Address> signers = [];
+            foreach (Authorization authorization in Authorizations)
+            {
+                if (authorization.TryRecoverAuthority(out Address authority))
+                {
+                    signers.Add(authority);
+                }
+            }
+
+            ImmutableInterlocked.InterlockedInitialize(ref _authorities, [.. signers]);
+        }
+
+        return _authorities;
     }
 
     /// <summary>Writes the transaction as an item of a block body: a legacy one as its list, any other as a string.</summary>

@@ -15,16 +15,10 @@ internal sealed class Intake(SenderCache senders, TurnQueue turns)
     private bool _isAdmitting;
 
     /// <summary>Takes a transaction.</summary>
-    internal void Take(Transaction transaction, Submission submission)
+    internal void Take(Transaction transaction, SubmittedTransaction submission)
     {
-        if (!transaction.Authorizations.IsEmpty)
-        {
-            // The pool recovers these as well, up to hundreds: nobody else waits for that.
-            Flush();
-            submission.Admit(transaction);
-            return;
-        }
-
+        // Before it joins the line, so that nobody else waits for that.
+        _ = transaction.RecoverAuthorities();
         lock (_gate)
         {
             if (_open is null)
@@ -117,7 +111,7 @@ internal sealed class Intake(SenderCache senders, TurnQueue turns)
     {
         internal List<Transaction> Transactions { get; } = new(Secp256k1Batch.BestCount);
 
-        internal List<Submission> Submissions { get; } = new(Secp256k1Batch.BestCount);
+        internal List<SubmittedTransaction> Submissions { get; } = new(Secp256k1Batch.BestCount);
 
         internal int Turns { get; set; }
 

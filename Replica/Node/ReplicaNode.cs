@@ -440,7 +440,7 @@ public sealed class ReplicaNode : IAsyncDisposable
         }
 
         // Decoding, recovering the sender and the pool's checks run on the callers' threads: they are most of the work, and the pool is safe for it.
-        Submission submission = new(_parts, _driver, anchor, isOwn);
+        SubmittedTransaction submission = new(_parts, _driver, anchor, isOwn);
         if (!isOwn)
         {
             submission.Follow(Pool.Add(raw.Span, anchor));

@@ -95,7 +95,8 @@ public sealed class CongestionTests
     private void Start(int maxTransactions, int maxBacklog) =>
         _fixture = new(new PoolOptions { MaxTransactions = maxTransactions, MaxBacklog = maxBacklog, MaxQueued = 64 }, rich: [.. Crowd, Bidder]);
 
-    private PoolAdmission Submit(Transaction transaction) => _fixture.Pool.Submit(transaction.Raw.Span);
+    private PoolAdmission Submit(Transaction transaction) =>
+        _fixture.Pool.TryScreen(transaction.Raw.Span, out Transaction? screened, out PoolRefusal? refusal) ? _fixture.Pool.Add(screened) : new PoolAdmission.Refused(refusal);
 
     private int Send(int count)
     {

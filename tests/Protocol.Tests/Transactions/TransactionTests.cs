@@ -233,6 +233,20 @@ public sealed class TransactionTests
         Assert.False((good with { Signature = good.Signature with { YParity = 2 } }).TryRecoverAuthority(out _));
     }
 
+    [Fact]
+    public void A_transaction_recovers_its_authorities_once_and_names_each_once()
+    {
+        Authorization good = Authorization.Sign(Chain, Address.Zero, 4, Key);
+        Transaction transaction = (Example(TransactionType.SetCode) with
+        {
+            Authorizations = [good, Authorization.Sign(Chain, Address.Zero, 5, Key), good with { Signature = good.Signature with { YParity = 2 } }],
+        }).Sign(Key);
+
+        Assert.Equal("0x9d8a62f656a8d1615c1294fd71e9cfb3e4855a4f", Assert.Single(transaction.RecoverAuthorities()).ToString());
+        Assert.True(transaction.RecoverAuthorities() == transaction.RecoverAuthorities(), "the same array");
+        Assert.Empty(Example(TransactionType.Legacy).Sign(Key).RecoverAuthorities());
+    }
+
     internal static TransactionFields Example(TransactionType type) => new()
     {
         Type = type,

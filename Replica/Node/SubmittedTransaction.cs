@@ -10,7 +10,7 @@ namespace Cloud.Replica.Node;
 /// <param name="driver">Handles it.</param>
 /// <param name="anchor">What it was made against.</param>
 /// <param name="isOwn">Whether it is a client's, not another node's.</param>
-internal sealed class Submission(ReplicaParts parts, ReplicaDriver driver, Hash256? anchor, bool isOwn)
+internal sealed class SubmittedTransaction(ReplicaParts parts, ReplicaDriver driver, Hash256? anchor, bool isOwn)
     : TaskCompletionSource<SubmitOutcome>(TaskCreationOptions.RunContinuationsAsynchronously), ITurnInput
 {
     private PoolAdmission.Added? _added;
