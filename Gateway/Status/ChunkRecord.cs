@@ -8,6 +8,9 @@ namespace Cloud.Gateway.Status;
 /// <summary>What the gateway saw of a chunk.</summary>
 internal sealed class ChunkRecord(ulong slot, uint index, ulong number, Address producer, DateTimeOffset openedAt)
 {
+    // As many as the public stream has frames of a local chunk. With one for each transaction, the remembered slots of a chain at 200 a second take 300 MiB.
+    private const int FlashblocksWithoutProofs = 10;
+
     public ulong Slot => slot;
 
     public uint Index => index;
@@ -53,9 +56,34 @@ internal sealed class ChunkRecord(ulong slot, uint index, ulong number, Address 
     public int Attestations { get; set; }
 
     /// <summary>Signed messages, for proofs; null where they are not kept any more.</summary>
-    public ChunkProofs? Proofs { get; set; } = new();
+    public ChunkProofs? Proofs { get; private set; } = new();
 
     public bool IsLive => !IsPruned && !IsAbandoned;
 
     public bool IsSealed => BlockHash is not null;
+
+    /// <summary>Lets go of the signed messages. Of the flashblocks a few stay, each with the transactions of those that were left out before it.</summary>
+    public void ForgetProofs()
+    {
+        Proofs = null;
+        int count = Flashblocks.Count;
+        if (count <= FlashblocksWithoutProofs)
+        {
+            return;
+        }
+
+        for (int kept = 0, from = 0; kept < FlashblocksWithoutProofs; kept++)
+        {
+            int transactions = 0;
+            for (int end = (kept + 1) * count / FlashblocksWithoutProofs; from < end; from++)
+            {
+                transactions += Flashblocks[from].Transactions;
+            }
+
+            Flashblocks[kept] = Flashblocks[from - 1] with { Transactions = transactions };
+        }
+
+        Flashblocks.RemoveRange(FlashblocksWithoutProofs, count - FlashblocksWithoutProofs);
+        Flashblocks.TrimExcess();
+    }
 }

@@ -102,7 +102,7 @@ internal sealed class SlotStore(StatusOptions options)
         while (_proofBytes > options.MaxProofBytes && _proofOrder.TryDequeue(out ChunkRecord? oldest))
         {
             _proofBytes -= oldest.Proofs?.Bytes ?? 0;
-            oldest.Proofs = null;
+            oldest.ForgetProofs();
         }
     }
 
