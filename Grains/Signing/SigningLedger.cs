@@ -70,14 +70,14 @@ internal sealed partial class SigningLedger(
     }
 
     /// <summary>Enters a slot: the key signs no earlier checkpoint any more, and says up to where it has.</summary>
-    public async Task<(LedgerOutcome Outcome, ulong UnlockedFrom)> EnterAsync(ulong slot)
+    public async Task<(LedgerOutcome Outcome, ulong UnlockedFrom)> EnterAsync(ulong slot, LapsedSlots lapsed)
     {
         if (signer is null)
         {
             return (new LedgerOutcome.Refused("This process does not have the validator's key."), 0);
         }
 
-        Request request = new(Duty.SlotEntry(slot), default, null, writes: true);
+        Request request = new(Duty.SlotEntry(slot), default, null, writes: true) { Lapsed = lapsed };
         _waiting.Enqueue(request);
         Start();
         return (await request.Done.Task, request.UnlockedFrom);
@@ -273,8 +273,7 @@ internal sealed partial class SigningLedger(
             if (request.Duty.Kind == MessageKind.SlotEntry)
             {
                 // What it says depends on what was signed until now.
-                MemberLocks before = MemberLocks.Of(_signed.Where(signed => signed.Key.Slot < request.Duty.Slot));
-                request.UnlockedFrom = Math.Max(before.Locked + 1 ?? 0, before.Attested + 1 ?? 0);
+                request.UnlockedFrom = SaidOnEntering(request.Duty.Slot) ?? SignedEntry.UnlockedFromOf(request.Duty.Slot, _signed.Keys, request.Lapsed);
                 request.Message = _domains.MessageOf(SignedEntry.StatementOf(request.Duty.Slot, request.UnlockedFrom));
             }
 
@@ -327,6 +326,25 @@ internal sealed partial class SigningLedger(
         }
 
         return hasChanged;
+    }
+
+    /// <summary>What the key has said on entering a slot, found by its digest: more may have lapsed since, and it says one thing only. Null where it has not entered.</summary>
+    private ulong? SaidOnEntering(ulong slot)
+    {
+        if (_signed.GetValueOrDefault(Duty.SlotEntry(slot)) is not { } digest)
+        {
+            return null;
+        }
+
+        foreach (ulong said in _signed.Keys.Where(duty => duty.Kind == MessageKind.CheckpointAttestation).Select(duty => duty.Slot + 1).Append(0UL))
+        {
+            if (_domains.Digest(SignedEntry.StatementOf(slot, said)) == digest)
+            {
+                return said;
+            }
+        }
+
+        return null;
     }
 
     private void Load()
@@ -477,6 +495,8 @@ internal sealed partial class SigningLedger(
         public FlashblockPayload? Flashblock { get; init; }
 
         public LockGround? Ground { get; init; }
+
+        public LapsedSlots Lapsed { get; init; }
 
         public LedgerOutcome.Refused? Refusal { get; set; }
 

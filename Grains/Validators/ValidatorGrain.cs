@@ -17,7 +17,6 @@ using Cloud.Protocol.Messages;
 using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Proposing;
 using Cloud.Protocol.Signing;
-using Cloud.Protocol.Validation;
 using Cloud.Settlement.Contracts;
 using Microsoft.Extensions.Logging;
 using Orleans.Concurrency;
@@ -41,9 +40,8 @@ internal sealed partial class ValidatorGrain(
 {
     private readonly SiloContext _silo = node.Context;
     private readonly SortedDictionary<ulong, ProposerDuty> _duties = [];
-    private readonly Dictionary<Hash256, Task<AttestReply<ChunkAttestation>>> _chunks = [];
-    private readonly Dictionary<Hash256, Task<AttestReply<CheckpointAttestation>>> _checkpoints = [];
-    private ulong _newest;
+    private readonly AttestAnswers<ChunkAttestation> _chunks = new(node.Context.Consensus, node.Context.Time);
+    private readonly AttestAnswers<CheckpointAttestation> _checkpoints = new(node.Context.Consensus, node.Context.Time);
     private Address _self;
     private bool _isValidator;
     private SigningLedger? _ledger;
@@ -105,7 +103,7 @@ internal sealed partial class ValidatorGrain(
             && await committees.OfSlot(slot) is Committee committee && committee.ProposerAt(slot) == _self && _silo.Now <= Rollup.Timetable.Consensus.AttestationDeadline(slot)
             && !_duties.ContainsKey(slot))
         {
-            Forget();
+            ForgetDuties(static _ => true);
             ProposerDuty duty = new(node, _ledger!, sender, _self, slot);
             _duties.Add(slot, duty);
             duty.Start();
@@ -142,15 +140,16 @@ internal sealed partial class ValidatorGrain(
         ChunkHeader header = chunk.Proposal.Header;
         return !IsNear(header.Slot) || header.Index >= (uint)Rollup.Timetable.Consensus.Timing.MaxChunksPerSlot
             ? Task.FromResult(new AttestReply<ChunkAttestation>(null, Replies.NoSuchPosition.Reason))
-            : Once(_chunks, header.Hash, header.Slot, () => AttestChunk(chunk));
+            : _chunks.OnceAsync(header.Slot, header.Hash, () => AttestChunk(chunk));
     }
 
     public Task<AttestReply<CheckpointAttestation>> Attest(CheckpointToAttest checkpoint)
     {
+        ForgetEndedDuties();
         CheckpointHeader header = checkpoint.Proposal.Header;
         return !IsNear(header.Slot)
             ? Task.FromResult(new AttestReply<CheckpointAttestation>(null, Replies.NoSuchPosition.Reason))
-            : Once(_checkpoints, header.Hash, header.Slot, () => AttestCheckpoint(checkpoint));
+            : _checkpoints.OnceAsync(header.Slot, header.Hash, () => AttestCheckpoint(checkpoint));
     }
 
     private async Task<AttestReply<ChunkAttestation>> AttestChunk(ChunkToAttest chunk)
@@ -260,7 +259,7 @@ internal sealed partial class ValidatorGrain(
             return new EntryReply(0, [], nameof(LockRefusal.PassesOpenSlot));
         }
 
-        (LedgerOutcome outcome, ulong unlockedFrom) = await _ledger!.EnterAsync(slot);
+        (LedgerOutcome outcome, ulong unlockedFrom) = await _ledger!.EnterAsync(slot, await _silo.Replica.FindLapsedSlotsAsync());
         return outcome switch
         {
             LedgerOutcome.Signed signed => new EntryReply(unlockedFrom, signed.Signature.ToArray(), ""),
@@ -395,40 +394,13 @@ internal sealed partial class ValidatorGrain(
         return true;
     }
 
-    /// <summary>The same question gets the same answer, unless asking again can help.</summary>
-    private async Task<AttestReply<T>> Once<T>(Dictionary<Hash256, Task<AttestReply<T>>> answers, Hash256 payload, ulong slot, Func<Task<AttestReply<T>>> attest)
-        where T : class
+    /// <summary>A duty holds the hashes of all transactions of its slot, and the next own slot may be hundreds away.</summary>
+    private void ForgetEndedDuties() => ForgetDuties(duty => !node.Residents.Proposers.Contains(duty));
+
+    /// <summary>Lets go of the oldest duties, as far as nothing can be attested of their slots any more.</summary>
+    private void ForgetDuties(Func<ProposerDuty, bool> mayGo)
     {
-        if (slot > _newest)
-        {
-            // A slot has few payloads, so that two of them are little to remember.
-            _newest = slot;
-            _chunks.Clear();
-            _checkpoints.Clear();
-        }
-
-        if (!answers.TryGetValue(payload, out Task<AttestReply<T>>? answer))
-        {
-            if (answers.Count >= PoolCaps.Default.ChunksPerPosition * Rollup.Timetable.Consensus.Timing.MaxChunksPerSlot)
-            {
-                return new AttestReply<T>(null, "More payloads of the slot than are kept.");
-            }
-
-            answers[payload] = answer = attest();
-        }
-
-        AttestReply<T> reply = await answer;
-        if (reply.Attestation is null && reply.MayRetry && answers.TryGetValue(payload, out Task<AttestReply<T>>? present) && present == answer)
-        {
-            answers.Remove(payload);
-        }
-
-        return reply;
-    }
-
-    private void Forget()
-    {
-        while (_duties.Count > 0 && _duties.Keys.First() is ulong oldest && _silo.Now > Rollup.Timetable.Consensus.AttestationDeadline(oldest))
+        while (_duties.Count > 0 && _duties.Keys.First() is ulong oldest && _silo.Now > Rollup.Timetable.Consensus.AttestationDeadline(oldest) && mayGo(_duties[oldest]))
         {
             _duties[oldest].Dispose();
             _duties.Remove(oldest);

@@ -7,12 +7,23 @@ namespace Cloud.Protocol.Locks;
 
 /// <summary>A member's word that it has entered a slot: it neither attests nor votes to lock a checkpoint of an earlier one any more.</summary>
 /// <param name="Slot">The slot.</param>
-/// <param name="UnlockedFrom">The first slot above all earlier ones whose checkpoints it has attested, or voted to lock; 0 for none.</param>
+/// <param name="UnlockedFrom">The first slot above all earlier ones whose checkpoints it has voted to lock, or attested unless they have lapsed; 0 for none.</param>
 /// <param name="Signature">Its signature.</param>
 public sealed record SignedEntry(ulong Slot, ulong UnlockedFrom, Signature Signature)
 {
     /// <summary>What the member signed.</summary>
     public Statement Statement => StatementOf(Slot, UnlockedFrom);
+
+    /// <summary>What a member has to say of the slots before one that it enters.</summary>
+    /// <param name="slot">The slot.</param>
+    /// <param name="signed">What its ledger has.</param>
+    /// <param name="lapsed">An attestation of these is left out. Only a lock could still get them to L1, and who enters votes for none; a quorum that told of it could never hand over to the next committee.</param>
+    /// <returns>See <see cref="UnlockedFrom"/>.</returns>
+    public static ulong UnlockedFromOf(ulong slot, IEnumerable<Duty> signed, LapsedSlots lapsed) => signed
+        .Where(duty => duty.Kind == MessageKind.CheckpointAttestation && duty.Slot < slot && (duty.Attestation == AttestationKind.Locked || !lapsed.Contains(duty.Slot)))
+        .Select(duty => duty.Slot + 1)
+        .DefaultIfEmpty()
+        .Max();
 
     /// <summary>What a member signs.</summary>
     /// <param name="slot">The slot.</param>

@@ -97,6 +97,9 @@ public sealed partial class ChainTips
     /// <summary>The first slot whose checkpoint the next L1 block can take without a lock.</summary>
     public ulong LandsFrom => _overThrough + 1 ?? 0;
 
+    /// <summary>The slots that L1 has passed without a checkpoint; none while L1 has one that is not in this chain yet.</summary>
+    public LapsedSlots Lapsed => IsBehindL1 ? default : new(_checkpointedSlot + 1 ?? 0, LandsFrom);
+
     /// <summary>How many chunks are in memory, side branches included.</summary>
     public int Count => _nodes.Count - 1;
 

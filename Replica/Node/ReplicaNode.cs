@@ -321,6 +321,10 @@ public sealed class ReplicaNode : IAsyncDisposable
     public Task<LockGround> FindGroundAsync(ulong slot, Hash256 block) => _turns.AskAsync(_ =>
         new LockGround(slot, _parts.Tree.Find(in block) is { } executed ? _parts.Checkpoints.Below(executed, slot) : []) { LandsFrom = _parts.Tree.Tips.LandsFrom });
 
+    /// <summary>Finds the slots that L1 has passed without a checkpoint.</summary>
+    /// <returns>None where the replica is behind L1.</returns>
+    public Task<LapsedSlots> FindLapsedSlotsAsync() => _turns.AskAsync(_ => _parts.Tree.Tips.Lapsed);
+
     /// <summary>Whether a checkpoint is in the chain for good, as far as L1 allows: locked, or deep in L1.</summary>
     /// <param name="checkpoint">Hash of its header; zero for the chain's start.</param>
     /// <returns>False for one that L1 takes in its slot's window only.</returns>

@@ -1,4 +1,6 @@
+using System.Collections.Immutable;
 using Cloud.Grains.Interfaces.Publishing;
+using Cloud.Grains.Interfaces.Slots;
 using Cloud.Grains.Interfaces.Validators;
 using Cloud.Protocol.Attesting;
 using Cloud.Protocol.Locks;
@@ -95,6 +97,56 @@ public sealed class LockScenarios
         },
         new PipelineSetup { EpochSlots = 4 });
 
+    [Theory]
+    [InlineData(1, 2, 3UL)]
+    [InlineData(2, 2, 4UL)]
+    [InlineData(2, 4, 3UL)]
+    [InlineData(2, 32, 3UL)]
+    public void A_checkpoint_that_all_attested_and_nobody_counted_holds_up_nothing_once_L1_takes_it_no_more(int window, int epochSlots, ulong lost) => PipelineTest.Run(
+        async pipeline =>
+        {
+            pipeline.Load(10);
+            pipeline.Lose = AttestationsOf(lost);
+            await pipeline.UntilSlot(lost + 7);
+            Assert.Equal(pipeline.Validators.Length, pipeline.Signed.Count(signed => signed.Duty == Duty.CheckpointAttestation(lost, AttestationKind.Executed)));
+            ulong[] landed = [.. pipeline.Landed().Select(checkpoint => checkpoint.Header.Slot)];
+            Assert.DoesNotContain(lost, landed);
+            Assert.Contains(lost + 3, landed);
+            Assert.Contains(lost + 4, landed);
+            await pipeline.SettleAsync();
+        },
+        new PipelineSetup { InclusionWindow = window, EpochSlots = epochSlots });
+
+    [Fact]
+    public void A_member_says_the_same_of_a_slot_that_it_has_entered_when_its_attestation_has_lapsed() => PipelineTest.Run(async pipeline =>
+    {
+        pipeline.Load(10);
+        pipeline.Lose = AttestationsOf(3);
+        IValidatorGrain member = pipeline.Grains.Validator(pipeline.Validators[0]);
+        await pipeline.Delay(pipeline.Settings.Timetable.Consensus.AttestationDeadline(3) - pipeline.Now + TimeSpan.FromMilliseconds(1));
+        EntryReply first = await member.Enter(4);
+        Assert.Equal((4UL, ""), (first.UnlockedFrom, first.Reason));
+
+        await pipeline.UntilSlot(6);
+        EntryReply again = await member.Enter(4);
+        Assert.Equal(first.UnlockedFrom, again.UnlockedFrom);
+        Assert.Equal(first.Signature, again.Signature);
+    });
+
+    [Fact]
+    public void A_member_whose_answer_came_too_late_gives_it_again_although_the_next_slot_has_begun() => PipelineTest.Run(async pipeline =>
+    {
+        pipeline.Load(8);
+        await pipeline.Until(() => pipeline.Signed.Count(static signed => signed.Duty is { Slot: 3, Kind: MessageKind.ChunkAttestation }) >= pipeline.Validators.Length, TimeSpan.FromMinutes(2));
+        CheckpointProposal checkpoint = (await pipeline.Grains.Slot(2).View())!.Proposal!;
+        ExecutedBlock last = pipeline.Chunks(0, 2)[^1];
+        foreach (IValidatorGrain member in pipeline.Validators.Select(address => pipeline.Grains.Validator(address)))
+        {
+            Assert.Equal(checkpoint.Header.Hash, (await member.Attest(new CheckpointToAttest(checkpoint, IsValid: true))).Attestation?.CheckpointHash);
+            Assert.Equal(last.Proposal!.Header.Hash, (await member.Attest(new ChunkToAttest(last.Proposal, last.Hash, ChunkVerdict.Valid))).Attestation?.ChunkHash);
+        }
+    });
+
     [Fact]
     public void The_chunks_of_a_slot_that_is_not_on_L1_are_served_while_it_can_be_locked() => PipelineTest.Run(async pipeline =>
     {
@@ -178,4 +230,7 @@ public sealed class LockScenarios
             Assert.DoesNotContain(pipeline.Events(silo), happened => happened is ReplicaEvent.Pruned or ReplicaEvent.StatusChanged { Change.Broken: not null });
         }
     }
+
+    private static Func<SimulatedMessage, bool> AttestationsOf(ulong slot) => message => message is { Interface: nameof(ISlotGrain), Method: nameof(ISlotGrain.Attest) }
+        && message.Argument(0) is ImmutableArray<CheckpointAttestation> and [var first, ..] && first.Slot == slot;
 }

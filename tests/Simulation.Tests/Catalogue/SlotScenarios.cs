@@ -18,6 +18,18 @@ public sealed class SlotScenarios
     private static readonly PipelineSetup FiveChunks = new() { Slot = TimeSpan.FromSeconds(18) };
 
     [Fact]
+    public void A_proposer_lets_go_of_its_slot_without_waiting_for_its_next_one() => PipelineTest.Run(
+        async pipeline =>
+        {
+            pipeline.Load(8);
+            await pipeline.UntilSlot(8, pipeline.Setup.Slot / 2);
+            ulong?[] held = await Task.WhenAll(pipeline.Validators.Select(async validator => (await pipeline.Grains.Validator(validator).Wake(8)).Proposing));
+            Assert.Contains(8UL, held);
+            Assert.DoesNotContain(held, static slot => slot < 6);
+        },
+        new PipelineSetup { Validators = 16 });
+
+    [Fact]
     public void Seed_1_Five_chunks_are_built_and_sent_and_their_checkpoint_is_attested() => PipelineTest.Run(
         async pipeline =>
         {

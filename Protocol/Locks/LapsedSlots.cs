@@ -1,0 +1,12 @@
+namespace Cloud.Protocol.Locks;
+
+/// <summary>The slots above L1's newest checkpoint whose windows are over: attestations alone get nothing of them to L1 any more. The default is none.</summary>
+/// <param name="From">The first one.</param>
+/// <param name="Before">The one after the last.</param>
+public readonly record struct LapsedSlots(ulong From, ulong Before)
+{
+    /// <summary>Whether a slot is one of them.</summary>
+    /// <param name="slot">The slot.</param>
+    /// <returns>False where its checkpoint is on L1, may still get there, or that is not known.</returns>
+    public bool Contains(ulong slot) => slot >= From && slot < Before;
+}
