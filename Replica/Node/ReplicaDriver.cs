@@ -71,6 +71,7 @@ internal sealed class ReplicaDriver : ITurnHandler
 
     public DateTimeOffset NextDeadline()
     {
+        // What has no deadline of its own: forgetting old slots and finished work, expiry in the pool.
         DateTimeOffset latest = _parts.Turns.Now + TimeSpan.FromSeconds(5);
         DateTimeOffset? givesUp = ChainEngine.Earlier(_tree.Tips.NextDeadline()?.AddTicks(1), _parts.Batches?.NextExpiry);
         DateTimeOffset? next = ChainEngine.Earlier(givesUp < _mayGiveUpFrom ? _mayGiveUpFrom : givesUp, Engine.NextDeadline());

@@ -16,7 +16,7 @@ internal sealed class TurnQueue(IWorkRunner work, TimeProvider time, int maxInbo
     private bool _isStopped;
     private Exception? _fault;
     private ITurnHandler? _handler;
-    private ITimer? _timer;
+    private TurnAlarm? _alarm;
 
     /// <summary>Ends with the queue; fails where it had to stop, since nothing can be stored any more, or for a defect.</summary>
     internal Task Completion => _completion.Task;
@@ -120,8 +120,7 @@ internal sealed class TurnQueue(IWorkRunner work, TimeProvider time, int maxInbo
     internal void Attach(ITurnHandler handler) => _handler = handler;
 
     /// <summary>From now on the handler's deadlines cause turns.</summary>
-    internal void StartTimer() =>
-        _timer = time.CreateTimer(static state => ((TurnQueue)state!).TimerFired(), this, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
+    internal void StartTimer() => _alarm = new TurnAlarm(time, () => Tell(_handler!.Tick));
 
     /// <summary>Stops at once: nothing that waits is handled any more.</summary>
     internal void Stop(Exception? exception)
@@ -139,7 +138,7 @@ internal sealed class TurnQueue(IWorkRunner work, TimeProvider time, int maxInbo
             _inbox.Clear();
         }
 
-        _timer?.Dispose();
+        _alarm?.Stop();
         if (exception is null)
         {
             _completion.TrySetResult();
@@ -157,8 +156,6 @@ internal sealed class TurnQueue(IWorkRunner work, TimeProvider time, int maxInbo
 
         _handler!.Stopped();
     }
-
-    private void TimerFired() => Tell(_handler!.Tick);
 
     private void StartPump() => _ = PumpAsync();
 
@@ -230,8 +227,7 @@ internal sealed class TurnQueue(IWorkRunner work, TimeProvider time, int maxInbo
         }
 
         RunAfterwards();
-        TimeSpan wait = _handler!.NextDeadline() - Now;
-        _timer?.Change(wait > TimeSpan.Zero ? wait : TimeSpan.FromMilliseconds(1), Timeout.InfiniteTimeSpan);
+        _alarm?.RingWithin(_handler!.NextDeadline() - Now);
     }
 
     private sealed class Question<T>(Func<DateTimeOffset, T> handle) : ITurnInput

@@ -39,6 +39,21 @@ public sealed class ReplicaNodeTests
     });
 
     [Fact]
+    public void A_node_that_is_never_idle_forgets_old_slots_and_drops_what_has_waited_too_long() => VirtualRun.Run(_time, async () =>
+    {
+        TestNode node = await TestNode.OpenAsync(_rollup, _time, options: new ReplicaOptions { Pool = new PoolOptions { Lifetime = TimeSpan.FromMinutes(1) } });
+        Hash256 behindGap = await node.SubmitAsync(_rollup.Send(_rollup.Accounts[0], 1));
+        for (DateTimeOffset end = _rollup.Timetable.Consensus.FrameStart(8) + TimeSpan.FromMinutes(2); _time.GetUtcNow() < end;)
+        {
+            await node.Node.FindLapsedSlotsAsync();
+            await Task.Delay(TimeSpan.FromSeconds(1), _time);
+        }
+
+        Assert.IsType<TransactionStatus.Dropped>(node.StatusOf(behindGap));
+        Assert.IsType<FeedOutcome.SlotOver>(await node.Node.ChunkAnnouncedAsync(1, 0, behindGap));
+    });
+
+    [Fact]
     public void A_transaction_is_preconfirmed_in_a_flashblock_and_proposed_with_its_chunk() => VirtualRun.Run(_time, async () =>
     {
         TestNode node = await TestNode.OpenAsync(_rollup, _time);
