@@ -58,6 +58,7 @@ internal sealed class ReplicaFollower(SiloContext silo, Residents residents, Tra
             while (await subscription.Reader.WaitToReadAsync(cancellationToken))
             {
                 bool hasMoved = false;
+                bool hasReturned = false;
                 while (subscription.Reader.TryRead(out ReplicaEvent? happened))
                 {
                     after = happened.Sequence;
@@ -81,9 +82,17 @@ internal sealed class ReplicaFollower(SiloContext silo, Residents residents, Tra
                         case ReplicaEvent.TipMoved:
                             hasMoved = true;
                             break;
+                        case ReplicaEvent.FlashblocksWithdrawn or ReplicaEvent.Pruned:
+                            hasReturned = true;
+                            break;
                         default:
                             break;
                     }
+                }
+
+                if (hasReturned)
+                {
+                    gossip.SendAllAgain();
                 }
 
                 TimeSpan pause = gossip.Flush();

@@ -78,7 +78,7 @@ internal sealed class TransactionGossip(SiloContext silo, FeedSender streams, Pe
         return TimeSpan.FromTicks(Math.Clamp(PauseFactor * (peers.RoundTrip - UsualRoundTrip).Ticks, 0, LongestPause.Ticks));
     }
 
-    /// <summary>Nobody knows which of the pool's transactions the others have: before this process started, or while it fell behind.</summary>
+    /// <summary>Nobody knows which of the pool's transactions the others have: before this process started, while it fell behind, or when they come back from what only this silo may have seen.</summary>
     internal void SendAllAgain()
     {
         if (!Resends)

@@ -9,6 +9,7 @@ using Cloud.Protocol.Time;
 using Cloud.Replica.Chain;
 using Cloud.Replica.Events;
 using Cloud.Replica.Node;
+using Cloud.Replica.Statuses;
 using Cloud.Settlement.L1Events;
 using Cloud.Simulation.Doubles;
 using Cloud.Simulation.Pipeline;
@@ -278,6 +279,26 @@ public sealed class RecoveryScenarios
             Assert.Empty(await pipeline.Grains.Slasher().Faults());
         },
         new PipelineSetup { Options = new PipelineOptions { HasOtherSilos = true, ResendTransactionsAfter = TimeSpan.FromSeconds(4) } });
+
+    [Fact]
+    public void What_only_a_restarted_silo_had_in_a_flashblock_goes_to_the_others_when_that_is_withdrawn() => PipelineTest.Run(async pipeline =>
+    {
+        await pipeline.UntilSlot(3, TimeSpan.FromSeconds(0.5));
+        string silo = (await pipeline.Grains.Validator(pipeline.ProposerOf(3)).Wake(3)).Silo;
+        int home = silo[^1] - '0';
+        pipeline.Lose = message => message.Stream is not null || (message.From != message.To && (message.From == silo || message.To == silo));
+        Hash256 sent = Assert.IsType<Hash256>(await pipeline.Submit(user: 1, silo: home));
+        await pipeline.Until(() => pipeline.Replica(home).FindReport(in sent)?.Status is TransactionStatus.Preconfirmed, TimeSpan.FromSeconds(2), "its flashblock");
+        pipeline.Kill(home);
+
+        // Nobody goes on with the slot, and the silo builds no later one.
+        pipeline.Lose = message => message is { Interface: nameof(IValidatorGrain), Method: nameof(IValidatorGrain.Wake) } && (message.Argument(0) is 3UL || message.From == silo || message.To == silo);
+        await pipeline.UntilSlot(4);
+        await pipeline.Restart(home);
+        await pipeline.UntilSlot(7);
+        Assert.Contains(pipeline.Events((home + 1) % 3), happened => happened is ReplicaEvent.TransactionAccepted accepted && accepted.Transaction.Hash == sent);
+        await pipeline.SettleAsync();
+    });
 
     [Theory]
     [InlineData(1)]

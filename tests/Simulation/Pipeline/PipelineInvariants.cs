@@ -161,7 +161,9 @@ public sealed class PipelineInvariants
         {
             if (StandingOf(transaction, silo) is "lost" or "open")
             {
-                Break($"4: transaction {transaction}, accepted by silo {silo}, is {StandingOf(transaction, silo)}");
+                ReplicaNode replica = _pipeline.Replica(silo);
+                string steps = string.Join(" > ", replica.FindReport(in transaction)?.History.Select(static step => $"{step.Status.GetType().Name} {step.At:mm:ss.fff}") ?? []);
+                Break($"4: transaction {transaction}, accepted by silo {silo}, is {StandingOf(transaction, silo)}: {steps}; in the pool {replica.Pool.Status(in transaction)}");
             }
         }
 
