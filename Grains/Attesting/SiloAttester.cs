@@ -22,6 +22,9 @@ internal sealed partial class SiloAttester(SiloContext silo, Residents residents
     // What was begun, by payload; only of slots that are near.
     private readonly Dictionary<Hash256, ulong> _begun = [];
 
+    /// <summary>What the validators here have said that they have.</summary>
+    internal AttestedChunks Attested { get; } = new(silo);
+
     /// <summary>A chunk is announced.</summary>
     internal void Consider(ChunkNotice notice)
     {
@@ -182,6 +185,7 @@ internal sealed partial class SiloAttester(SiloContext silo, Residents residents
             return;
         }
 
+        Attested.Keep(header);
         SigningRound<CheckpointAttestation> round = new(silo, residents, header.Slot);
         for (int attempt = 1; silo.Now <= deadline && !silo.Stopped.IsCancellationRequested; attempt++)
         {

@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using Cloud.Grains.Attesting;
 using Cloud.Grains.Hosting;
 using Cloud.Grains.Interfaces.Archives;
 using Cloud.Grains.Interfaces.Chunks;
@@ -14,7 +15,7 @@ using Cloud.Settlement.L1Events;
 namespace Cloud.Grains.Feed;
 
 /// <summary>Pulls from chunk grains, and what is on L1 from there.</summary>
-internal sealed class FeedSource(SiloContext silo, IL1 l1) : IFeedSource
+internal sealed class FeedSource(SiloContext silo, IL1 l1, AttestedChunks attested) : IFeedSource
 {
     public async Task<ImmutableArray<Validated<ChunkProposal>>> PullChunksAsync(ulong slot, uint from, uint through, CancellationToken cancellationToken)
     {
@@ -73,9 +74,14 @@ internal sealed class FeedSource(SiloContext silo, IL1 l1) : IFeedSource
     public Task<ImmutableArray<ChunkProposal>?> ReadCheckpointAsync(ulong? number, CheckpointHeader header, CancellationToken cancellationToken) =>
         number is { } landed ? l1.ReadAsync(landed, header, cancellationToken) : CollectAsync(header, cancellationToken);
 
-    /// <summary>Gets the chunks of a checkpoint from their grains, the last one first, since only its block is named.</summary>
+    /// <summary>Gets the chunks of a checkpoint that was not attested here from their grains, the last one first, since only its block is named.</summary>
     private async Task<ImmutableArray<ChunkProposal>?> CollectAsync(CheckpointHeader header, CancellationToken cancellationToken)
     {
+        if (attested.Find(header.Hash) is { } kept)
+        {
+            return kept;
+        }
+
         Stack<ChunkProposal> chunks = new();
         Hash256 wanted = header.BlockHash;
         for (uint left = Math.Min(header.Chunks, (uint)silo.Consensus.Timing.MaxChunksPerSlot); left > 0; left--)

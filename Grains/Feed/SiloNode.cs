@@ -170,7 +170,7 @@ public sealed partial class SiloNode : ILifecycleParticipant<ISiloLifecycle>, IS
         }
 
         _receiver = new FeedReceiver(Context, Attester, Certificates, Locks, Streams, Batches?.Certified);
-        Replica.Connect(new FeedSource(Context, _l1));
+        Replica.Connect(new FeedSource(Context, _l1, Attester.Attested));
         Context.InTurn(() => BeginAsync(_receiver).Forget(Context.Logger));
         return Task.CompletedTask;
     }

@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using Cloud.Grains.Interfaces.Chunks;
 using Cloud.Grains.Interfaces.Publishing;
 using Cloud.Grains.Interfaces.Slots;
 using Cloud.Grains.Interfaces.Validators;
@@ -79,6 +80,25 @@ public sealed class LockScenarios
         Assert.True(late.Timestamp >= pipeline.Timetable.InclusionEnd(2), $"slot 2 lands at {late.Timestamp}");
         await pipeline.SettleAsync();
         AssertKept(pipeline);
+    });
+
+    [Fact]
+    public void What_is_locked_after_it_was_given_up_lands_from_those_who_attested_it_where_its_grains_have_lost_it() => PipelineTest.Run(async pipeline =>
+    {
+        pipeline.Load(8);
+        bool isGivenUp = false;
+        pipeline.Lose = message => message switch
+        {
+            { Interface: nameof(IPublisherGrain), Method: nameof(IPublisherGrain.Queue) } => message.Argument(0) is CheckpointCertificate { Slot: 2 },
+            { Interface: nameof(IValidatorGrain), Method: nameof(IValidatorGrain.Lock) } => !isGivenUp && message.Argument(0) is CheckpointProposal { Header.Slot: 2 },
+            { Interface: nameof(IChunkGrain), Method: nameof(IChunkGrain.Pull) } => isGivenUp,
+            _ => false,
+        };
+        await pipeline.Until(
+            () => Enumerable.Range(0, 3).All(silo => pipeline.Events(silo).Any(static happened => happened is ReplicaEvent.Pruned { Slot: 2 })), TimeSpan.FromMinutes(2), "slot 2 given up");
+        isGivenUp = true;
+        await pipeline.Until(() => pipeline.Landed().Any(static landed => landed.Header.Slot == 2), TimeSpan.FromMinutes(2), "slot 2 on L1");
+        await pipeline.SettleAsync();
     });
 
     [Fact]
