@@ -11,7 +11,7 @@ namespace Cloud.Testing.Load;
 /// </remarks>
 public sealed class MemoryMeter
 {
-    /// <summary>Shortest run whose memory has a steady state to judge: the last book is full, at some hundred transactions a second, after four minutes, and the middle comes after that.</summary>
+    /// <summary>Shortest run whose memory has a steady state to judge: the books of transactions are full, at some hundred a second, after four minutes, and the middle comes after that.</summary>
     public static readonly TimeSpan ShortestJudged = TimeSpan.FromMinutes(9);
 
     /// <summary>Time between two samples.</summary>
