@@ -200,6 +200,7 @@ public static class GatewayExtensions
             .AddCheck<ReplicaHealthCheck>("replica", tags: [HealthEndpoints.ReadyTag])
             .AddCheck<L1HealthCheck>("l1", tags: [HealthEndpoints.ReadyTag])
             .AddCheck<PublisherHealthCheck>("publisher", tags: [HealthEndpoints.ReadyTag]);
+        services.AddAlarms();
     }
 
     private static void ApplyLimits(KestrelServerOptions server, LimitOptions limits)

@@ -102,6 +102,13 @@ internal static class DoctorCommand
             skew > MaxSkewSeconds ? "set both by NTP; a chain with an L1 of its own keeps its own clock, which stands still while it is stopped" : null));
         foreach (JsonElement check in overview.GetProperty("health").GetProperty("checks").EnumerateArray())
         {
+            if (check.TryGetProperty("remedy", out JsonElement remedy))
+            {
+                string name = check.GetProperty("name").GetString()!;
+                findings.Add(new Finding(name, check.GetProperty("reason").GetString()!, remedy.GetString()));
+                continue;
+            }
+
             bool isOk = check.GetProperty("status").GetString() == "ok";
             findings.Add(new Finding(check.GetProperty("name").GetString()!, isOk ? "is well" : check.GetProperty("status").GetString()!, isOk ? null : check.GetProperty("reason").GetString()));
         }

@@ -47,7 +47,13 @@ public static class HealthEndpoints
             },
             reasons = report.Entries
                 .Where(entry => entry.Value.Status != HealthStatus.Healthy)
-                .Select(entry => new { check = entry.Key, reason = entry.Value.Description ?? entry.Value.Exception?.Message ?? "failed" }),
+                .SelectMany(entry => ReasonsOf(entry.Key, entry.Value)),
         },
         context.RequestAborted);
+
+    private static IEnumerable<object> ReasonsOf(string check, HealthReportEntry entry) =>
+        AlarmHealthCheck.AlarmsIn(entry.Data) is { IsEmpty: false } alarms
+            ? alarms.Select(object (alarm) =>
+                new { check = alarm.Kind.Name, reason = alarm.Cause, remedy = alarm.Remedy })
+            : [new { check, reason = entry.Description ?? entry.Exception?.Message ?? "failed" }];
 }

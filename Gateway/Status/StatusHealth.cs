@@ -1,6 +1,8 @@
 using System.Collections.Immutable;
 using System.Reflection;
+using Cloud.Gateway.Health;
 using Cloud.Gateway.Status.Documents;
+using Cloud.Settlement.Alarms;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
 using Microsoft.Extensions.Options;
@@ -78,6 +80,12 @@ internal sealed class StatusHealth
                 _since[name] = known = (status, now);
             }
 
+            if (AlarmHealthCheck.AlarmsIn(entry.Data) is { IsEmpty: false } alarms)
+            {
+                checks.AddRange(alarms.Select(DocumentOf));
+                continue;
+            }
+
             checks.Add(new HealthCheckDocument(
                 name,
                 status,
@@ -87,6 +95,7 @@ internal sealed class StatusHealth
                 known.Since));
         }
 
+        isChanged |= !checks.Select(check => check.Name).SequenceEqual(_present.Select(check => check.Name));
         _present = checks.ToImmutable();
         return isChanged ? Present : null;
     }
@@ -109,6 +118,12 @@ internal sealed class StatusHealth
             return new HealthCheckResult(registration.FailureStatus, exception.Message, exception);
         }
     }
+
+    private static HealthCheckDocument DocumentOf(Alarm alarm) =>
+        new(alarm.Kind.Name, AlarmHealthCheck.StatusOf(alarm.Kind), alarm.Cause, null, null, alarm.Since)
+        {
+            Remedy = alarm.Remedy,
+        };
 
     private static string Worst(ImmutableArray<HealthCheckDocument> checks) =>
         checks.Any(check => check.Status == "unavailable") ? "unavailable" : checks.Any(check => check.Status == "degraded") ? "degraded" : "ok";

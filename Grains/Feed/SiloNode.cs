@@ -10,6 +10,7 @@ using Cloud.Grains.Signing;
 using Cloud.Grains.Validators;
 using Cloud.Replica.Node;
 using Cloud.Replica.Work;
+using Cloud.Settlement.Alarms;
 using Cloud.Settlement.L1Events;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
@@ -71,7 +72,10 @@ public sealed partial class SiloNode : ILifecycleParticipant<ISiloLifecycle>, IS
         _l1 = l1;
         _publisher = publisher;
         _services = services;
-        Context = new SiloContext(silo.Name, rollup, options, rollup.GrainsOf(grains), committees, time, logger);
+        Context = new SiloContext(silo.Name, rollup, options, rollup.GrainsOf(grains), committees, time, logger)
+        {
+            Alarms = services.GetRequiredService<AlarmRegistry>(),
+        };
         Certificates = new CertificateBook(Context, Residents, Locks = new LockVoter(Context, Residents, work), work);
         Grounds = new LockGrounds(Context, Certificates, Locks);
         Attester = new SiloAttester(Context, Residents, Certificates, work);

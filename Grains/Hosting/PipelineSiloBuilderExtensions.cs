@@ -4,6 +4,7 @@ using Cloud.Grains.Feed;
 using Cloud.Grains.Publishing;
 using Cloud.Grains.Signing;
 using Cloud.Replica.Work;
+using Cloud.Settlement.Alarms;
 using Cloud.Settlement.L1Events;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.DependencyInjection.Extensions;
@@ -42,6 +43,7 @@ public static class PipelineSiloBuilderExtensions
         services.AddSingleton(options ?? new PipelineOptions());
         services.TryAddSingleton(TimeProvider.System);
         services.TryAddSingleton<IWorkRunner>(static _ => new ThreadPoolWorkRunner());
+        services.TryAddSingleton<AlarmRegistry>();
         services.TryAddSingleton<CommitteeCache>();
         services.AddSingleton<IReexecution, SiloReexecution>();
         services.TryAddSingleton<PublisherPresence>();

@@ -3,6 +3,7 @@ using Cloud.Grains.Interfaces;
 using Cloud.Protocol.Committees;
 using Cloud.Protocol.Time;
 using Cloud.Replica.Node;
+using Cloud.Settlement.Alarms;
 using Microsoft.Extensions.Logging;
 
 namespace Cloud.Grains.Hosting;
@@ -26,11 +27,13 @@ internal sealed class SiloContext(
 
     internal CommitteeCache Committees => committees;
 
-    internal TimeProvider Time => time;
+    internal TimeProvider Time { get; } = time;
 
     internal ILogger Logger => logger;
 
-    internal DateTimeOffset Now => time.GetUtcNow();
+    internal AlarmRegistry Alarms { get; init; } = new(time);
+
+    internal DateTimeOffset Now => Time.GetUtcNow();
 
     internal ConsensusTimetable Consensus => rollup.Timetable.Consensus;
 
@@ -56,7 +59,7 @@ internal sealed class SiloContext(
     internal void Open(ReplicaNode replica, TaskScheduler turns, IDepartures? departures)
     {
         (_replica, _turns, Stopped) = (replica, turns, _stopped.Token);
-        Standstill = departures is null ? null : new Standstill(options.PeerPatience, time, departures.IsMemberAsync);
+        Standstill = departures is null ? null : new Standstill(options.PeerPatience, Time, departures.IsMemberAsync);
     }
 
     internal async Task StopAsync()
@@ -98,7 +101,7 @@ internal sealed class SiloContext(
     {
         try
         {
-            return await call.Within(options.CallTimeout, time, Stopped);
+            return await call.Within(options.CallTimeout, Time, Stopped);
         }
         catch (Exception exception) when (exception is not OperationCanceledException || !Stopped.IsCancellationRequested)
         {

@@ -1,6 +1,7 @@
 using Cloud.Execution.Pool;
 using Cloud.Replica.Chains;
 using Cloud.Replica.Work;
+using Cloud.Settlement.Alarms;
 using Cloud.Storage.Journals;
 
 namespace Cloud.Replica.Node;
@@ -10,6 +11,9 @@ public sealed record ReplicaServices
 {
     /// <summary>The clock.</summary>
     public TimeProvider Time { get; init; } = TimeProvider.System;
+
+    /// <summary>Where the node raises alarms; null for a registry that nobody reads.</summary>
+    public AlarmRegistry? Alarms { get; init; }
 
     /// <summary>Where work runs; null for the thread pool.</summary>
     public IWorkRunner? Work { get; init; }

@@ -8,6 +8,7 @@ using Cloud.Grains.Interfaces;
 using Cloud.Protocol.Crypto;
 using Cloud.Protocol.Primitives;
 using Cloud.Replica.Node;
+using Cloud.Settlement.Alarms;
 using Cloud.Settlement.BlobStores;
 using Cloud.Settlement.Deployment;
 using Cloud.Settlement.JsonRpc;
@@ -64,6 +65,9 @@ public sealed class RollupHost : IAsyncDisposable
 
     /// <summary>The process's replica.</summary>
     public ReplicaNode Replica => Node.Replica;
+
+    /// <summary>The rollup's alarms in this process.</summary>
+    public AlarmRegistry Alarms { get; private set; } = null!;
 
     /// <summary>L1 as this process sees it.</summary>
     public IL1Client L1Client { get; private set; } = null!;
@@ -213,6 +217,7 @@ public sealed class RollupHost : IAsyncDisposable
             await own.OpenAsync(_options.DataFolder, deployment is null, cancellationToken).ConfigureAwait(false);
         }
 
+        Alarms = new AlarmRegistry(Clock);
         Uri[] fallbacks = [.. _options.L1.Skip(1)];
         if (_options.SharedL1 is { } shared)
         {
@@ -265,6 +270,7 @@ public sealed class RollupHost : IAsyncDisposable
 
     private RollupNodeOptions NodeOptionsOf(SiloOptions silo) => new()
     {
+        Alarms = Alarms,
         HoldsLocks = silo.HoldsLocks,
         LongestRest = silo.LongestRest,
         DataFolder = _options.DataFolder,
@@ -317,7 +323,9 @@ public sealed class RollupHost : IAsyncDisposable
 
         builder.Services.AddSingleton<IAttendanceSource>(services => new GrainAttendance(services.GetRequiredService<RollupGrains>()));
         builder.Configuration["Gateway:Status:DashboardFolder"] ??= FindDashboard();
-        _ = IsGateway ? builder.Services.AddGateway(builder.Configuration) : builder.Services.AddMetricsExport();
+        _ = IsGateway
+            ? builder.Services.AddGateway(builder.Configuration)
+            : builder.Services.AddMetricsExport().AddAlarms();
         builder.Services.AddHealthChecks().AddCheck<NodeHealthCheck>("silo", tags: [HealthEndpoints.ReadyTag]);
         builder.AddClusterStoreWatch(silo, HealthEndpoints.ReadyTag);
         _options.Configure?.Invoke(builder);

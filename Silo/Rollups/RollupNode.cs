@@ -12,6 +12,7 @@ using Cloud.Replica.Chains;
 using Cloud.Replica.Genesis;
 using Cloud.Replica.Feed;
 using Cloud.Replica.Node;
+using Cloud.Settlement.Alarms;
 using Cloud.Settlement.BlobStores;
 using Cloud.Settlement.Deployment;
 using Cloud.Settlement.Following;
@@ -119,6 +120,9 @@ public sealed class RollupNode : IAsyncDisposable
     /// <summary>The process's replica.</summary>
     public ReplicaNode Replica { get; }
 
+    /// <summary>The rollup's alarms in this process. The host's services have them too.</summary>
+    public AlarmRegistry Alarms => _options.Alarms!;
+
     /// <summary>Addresses of the validators whose keys this process, or its cluster, holds.</summary>
     public ImmutableArray<Address> Validators => _keys is null ? _deployment.Genesis.Validators : _validators.Validators;
 
@@ -141,6 +145,7 @@ public sealed class RollupNode : IAsyncDisposable
     {
         ArgumentNullException.ThrowIfNull(deployment);
         ArgumentNullException.ThrowIfNull(options);
+        options = options with { Alarms = options.Alarms ?? new AlarmRegistry(time) };
         string folder = options.DataFolder;
 
         // The first proofs of a process take seconds where the machine is busy, and the first checkpoint has a deadline.
@@ -166,7 +171,7 @@ public sealed class RollupNode : IAsyncDisposable
                 // Contracts of version 1, which have no portal, take nothing late.
                 Chain = new ReplicaOptions().Chain with { Late = deployment.Portal is null || !options.HoldsLocks ? null : new LateInclusion(genesis.Committee.SlotsPerEpoch, deployment.ProofWindow) },
             },
-            new ReplicaServices { Time = time }).ConfigureAwait(false);
+            new ReplicaServices { Time = time, Alarms = options.Alarms }).ConfigureAwait(false);
         IPublicationStore? publications = null;
         try
         {
@@ -194,6 +199,7 @@ public sealed class RollupNode : IAsyncDisposable
         IServiceCollection services = builder.Services;
         ContractCommittees committees = new();
         services.AddSingleton(Replica);
+        services.AddSingleton(Alarms);
         if (_publisher is not null)
         {
             services.AddSingleton(_publisher);

@@ -2,6 +2,7 @@ using Cloud.Grains.Hosting;
 using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Proposing;
 using Cloud.Protocol.Time;
+using Cloud.Settlement.Alarms;
 using Cloud.Settlement.BlobStores;
 using Cloud.Settlement.Publishing;
 
@@ -12,6 +13,9 @@ public sealed record RollupNodeOptions
 {
     /// <summary>The folder of this process alone: journal, chain, ledgers and blobs.</summary>
     public required string DataFolder { get; init; }
+
+    /// <summary>The rollup's alarms, if something raises them before the node opens; null for a new registry.</summary>
+    public AlarmRegistry? Alarms { get; init; }
 
     /// <summary>L1's beacon node, for blobs that are not in the data folder; null for none.</summary>
     public Uri? Beacon { get; init; }

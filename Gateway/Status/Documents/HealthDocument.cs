@@ -7,7 +7,12 @@ namespace Cloud.Gateway.Status.Documents;
 internal sealed record HealthDocument(string Status, string Version, DateTimeOffset StartedAt, ImmutableArray<HealthCheckDocument> Checks, ProcessDocument Process);
 
 /// <summary>Schema HealthCheck.</summary>
-internal sealed record HealthCheckDocument(string Name, string Status, string? Reason, double? Value, string? Unit, DateTimeOffset? Since);
+internal sealed record HealthCheckDocument(string Name, string Status, string? Reason, double? Value, string? Unit, DateTimeOffset? Since)
+{
+    /// <summary>What to do; only alarms have it.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? Remedy { get; init; }
+}
 
 /// <summary>What the process uses.</summary>
 internal sealed record ProcessDocument(long MemoryBytes, double? CpuPercent, int Subscribers);
