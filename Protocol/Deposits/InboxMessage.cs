@@ -22,7 +22,7 @@ public sealed record InboxMessage(ulong Index, Address Sender, Address To, UInt2
     /// <summary>Wei that its transaction sends, also of what the sender had on L2 before. The high half of <see cref="Value"/> has one more; zero stands for what it brings.</summary>
     public UInt256 Sent => Value >> 128 is { IsZero: false } sent ? sent - UInt256.One : Value;
 
-    /// <summary>The hash of the message: keccak256 of its fields as ABI words, with the calldata's hash in the place of the calldata (contracts/src/Inbox.sol).</summary>
+    /// <summary>The hash of the message: keccak256 of its fields as ABI words, with the calldata's hash in the place of the calldata (contracts/src/InboxModule.sol).</summary>
     /// <returns>The hash.</returns>
     public Hash256 Hash()
     {

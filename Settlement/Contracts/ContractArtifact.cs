@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using System.Collections.Frozen;
 using System.Text;
 using System.Text.Json;
@@ -9,6 +10,8 @@ namespace Cloud.Settlement.Contracts;
 /// <summary>A contract as it was compiled: creation code, and the selectors of its interface.</summary>
 public sealed class ContractArtifact
 {
+    private static readonly ConcurrentDictionary<string, ContractArtifact> Loaded = new(StringComparer.Ordinal);
+
     private readonly FrozenDictionary<string, Bytes> _functions;
     private readonly FrozenDictionary<string, Hash256> _events;
     private readonly FrozenDictionary<string, AbiError> _errors;
@@ -46,7 +49,7 @@ public sealed class ContractArtifact
         _errors = errors.ToFrozenDictionary(StringComparer.Ordinal);
     }
 
-    /// <summary>The rollup.</summary>
+    /// <summary>The rollup: the code of its core, and the interface of the core and its modules together.</summary>
     public static ContractArtifact Rollup { get; } = Load("Rollup");
 
     /// <summary>Says what signatures prove.</summary>
@@ -73,6 +76,9 @@ public sealed class ContractArtifact
     /// <summary>A token of L1 on the L2.</summary>
     public static ContractArtifact BridgedToken { get; } = Load("BridgedToken");
 
+    /// <summary>The rollup of version 2, which is one contract.</summary>
+    internal static ContractArtifact RollupVersion2 => Load("Rollup.2");
+
     /// <summary>What a creating transaction carries in front of the constructor's arguments.</summary>
     public Bytes CreationCode { get; }
 
@@ -97,7 +103,11 @@ public sealed class ContractArtifact
     public ContractError? Explain(Bytes data) =>
         data.Length >= 4 && _errors.TryGetValue(Hex.Encode(data.Span[..4]), out AbiError? error) ? error.Read(data.Span[4..]) : null;
 
-    private static ContractArtifact Load(string name)
+    internal static ContractArtifact Of(RollupPart part) => Load(part.ToString());
+
+    private static ContractArtifact Load(string name) => Loaded.GetOrAdd(name, Read);
+
+    private static ContractArtifact Read(string name)
     {
         using Stream stream = typeof(ContractArtifact).Assembly.GetManifestResourceStream($"{name}.json")
             ?? throw new InvalidOperationException($"The assembly lacks contracts/artifacts/{name}.json.");

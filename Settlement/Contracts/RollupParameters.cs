@@ -83,15 +83,16 @@ public sealed record RollupParameters
     public static ulong MinExitDelay(uint slotDuration, uint epochSlots, uint committeeLag, uint proofWindow) =>
         ((ulong)committeeLag + proofWindow + 2) * epochSlots * slotDuration;
 
-    /// <summary>The transaction data that deploys the contract.</summary>
+    /// <summary>
+    /// The data of one transaction that deploys a rollup of version 2, which needs 69 million gas under Amsterdam.
+    /// <see cref="Deployment.RollupDeployer.DeployAsync"/> deploys the present version, in smaller transactions.
+    /// </summary>
     /// <returns>Creation code and arguments.</returns>
-    public Bytes CreationData()
-    {
-        AbiTuple arguments = new AbiTuple()
-            .Add(GenesisHash).Add(ChainId).Add(GenesisTime).Add(SlotDuration).Add(EpochSlots).Add(CommitteeSize).Add(CommitteeLag).Add(ChurnLimit)
-            .Add(InclusionWindow).Add(ProofWindow).Add(RingSize).Add(Stake).Add(EquivocationPenalty).Add(PublicationPenalty).Add(ReporterReward)
-            .Add(ExitDelay).Add(Verifier).Add(ForcedAfter).Add(WithdrawalDelay).Add(CloseDelay)
-            .Add(MaxChunks).Add(CallWindow).Add(WithholdingPenalty);
-        return (byte[])[.. ContractArtifact.Rollup.CreationCode.Span, .. arguments.Encode()];
-    }
+    public Bytes CreationData() => (byte[])[.. ContractArtifact.RollupVersion2.CreationCode.Span, .. ToAbi().Encode()];
+
+    internal AbiTuple ToAbi() => new AbiTuple()
+        .Add(GenesisHash).Add(ChainId).Add(GenesisTime).Add(SlotDuration).Add(EpochSlots).Add(CommitteeSize)
+        .Add(CommitteeLag).Add(ChurnLimit).Add(InclusionWindow).Add(ProofWindow).Add(RingSize).Add(Stake)
+        .Add(EquivocationPenalty).Add(PublicationPenalty).Add(ReporterReward).Add(ExitDelay).Add(Verifier)
+        .Add(ForcedAfter).Add(WithdrawalDelay).Add(CloseDelay).Add(MaxChunks).Add(CallWindow).Add(WithholdingPenalty);
 }

@@ -7,7 +7,7 @@ using Cloud.Settlement.Rollups;
 
 namespace Cloud.Settlement.Proving;
 
-/// <summary>What a proof shows: that the checkpoints after the proven one up to a number follow by execution and are attested (contracts/src/Rollup.sol, proofStatement).</summary>
+/// <summary>What a proof shows: that the checkpoints after the proven one up to a number follow by execution and are attested (contracts/src/ProofModule.sol, proofStatement).</summary>
 /// <param name="Proven">Number of the proven checkpoint.</param>
 /// <param name="To">Number of the last one that the proof is about.</param>
 /// <param name="Last">That checkpoint.</param>

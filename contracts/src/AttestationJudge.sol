@@ -3,10 +3,11 @@ pragma solidity 0.8.37;
 
 import {Attestations} from "./Attestations.sol";
 import {BlobOpening} from "./BlobOpening.sol";
+import {IPart} from "./IPart.sol";
 import {Signatures} from "./Signatures.sol";
 
-/// Finds what is wrong with a checkpoint's attestations, in a contract of its own since the rollup's code is as long as a contract's may be.
-contract AttestationJudge is Attestations {
+/// Finds what is wrong with a checkpoint's attestations. It changes nothing.
+contract AttestationJudge is IPart, Attestations {
     // Field element 0 of the first blob: a zero byte, the format's version, the attestations' kind, 12 bytes of the frame, the bitmap of signers (16 bytes).
     uint256 private constant FORMAT_VERSION = 1;
     uint256 private constant ATTESTATION_KIND = 2;
@@ -15,11 +16,15 @@ contract AttestationJudge is Attestations {
     uint256 private constant SIGNATURE_BYTES = 64;
 
     bytes32 private constant ATTESTATION_TYPE = keccak256("CheckpointAttestation(uint64 slot,uint8 kind,bytes32 payloadHash)");
+
+    /// @inheritdoc IPart
+    bytes32 public immutable partId;
     bytes32 private immutable _domain;
 
     /// @param chainId Of the L2.
-    constructor(uint256 chainId) {
-        _domain = Signatures.domain("CheckpointAttestation", chainId, msg.sender);
+    constructor(uint256 chainId, address rollup) {
+        partId = keccak256(abi.encode("AttestationJudge", chainId, rollup));
+        _domain = Signatures.domain("CheckpointAttestation", chainId, rollup);
     }
 
     /// Which fault the openings show; reverts where they show none.

@@ -1,37 +1,24 @@
 // SPDX-License-Identifier: Apache-2.0
 pragma solidity 0.8.37;
 
-import {Parameters} from "./Parameters.sol";
+import {RollupConfig} from "./RollupConfig.sol";
 
 /// Slots and epochs as functions of the block's time.
-abstract contract Clock {
-    error BadParameter(string name);
+abstract contract Clock is RollupConfig {
     error BeforeGenesis(uint256 genesisTime);
 
-    uint256 public immutable genesisTime;
-    uint256 public immutable slotDuration;
-    uint256 public immutable epochSlots;
-
-    constructor(Parameters memory p) {
-        if (p.slotDuration == 0) revert BadParameter("slotDuration");
-        if (p.epochSlots == 0) revert BadParameter("epochSlots");
-        genesisTime = p.genesisTime;
-        slotDuration = p.slotDuration;
-        epochSlots = p.epochSlots;
-    }
-
-    function currentSlot() public view returns (uint256) {
-        if (block.timestamp < genesisTime) revert BeforeGenesis(genesisTime);
+    function _currentSlot() internal view returns (uint256) {
+        if (block.timestamp < _genesisTime) revert BeforeGenesis(_genesisTime);
         unchecked {
-            return (block.timestamp - genesisTime) / slotDuration;
+            return (block.timestamp - _genesisTime) / _slotDuration;
         }
     }
 
-    function currentEpoch() public view returns (uint256) {
-        return _epochOf(currentSlot());
+    function _currentEpoch() internal view returns (uint256) {
+        return _epochOf(_currentSlot());
     }
 
     function _epochOf(uint256 slot) internal view returns (uint256) {
-        return slot / epochSlots;
+        return slot / _epochSlots;
     }
 }

@@ -3,11 +3,12 @@ pragma solidity 0.8.37;
 
 import {Checkpoint} from "./Checkpoint.sol";
 import {Faults} from "./Faults.sol";
+import {IPart} from "./IPart.sol";
 import {IRollup} from "./IRollup.sol";
 import {Signatures} from "./Signatures.sol";
 
-/// Says what signatures prove, and against whom. Every function gives a verdict or reverts with the reason, and changes nothing: the rollup that made it takes the stake.
-contract FaultJudge is Faults {
+/// Says what signatures prove, and against whom. Every function gives a verdict or reverts with the reason, and changes nothing: the rollup that asks takes the stake.
+contract FaultJudge is IPart, Faults {
     // Numbers of the kinds in every encoding of the protocol.
     uint8 private constant FLASHBLOCK = 1;
     uint8 private constant CHUNK_PROPOSAL = 2;
@@ -29,10 +30,14 @@ contract FaultJudge is Faults {
     bytes32 private constant SLOT_ENTRY_TYPE = keccak256("SlotEntry(uint64 slot,uint64 unlockedFrom)");
     bytes32 private constant PUBLICATION_TYPE = keccak256("CheckpointPublication(uint64 slot,bytes32 payloadHash,bytes32 blobsHash)");
 
+    /// Anybody can call any function here through the rollup's `slash`. This one word is too short to decode as a
+    /// verdict; a getter with a longer answer would not be safe.
+    bytes32 public immutable partId;
     uint256 private immutable _chainId;
 
     /// @param chainId Of the L2.
     constructor(uint256 chainId) {
+        partId = keccak256(abi.encode("FaultJudge", chainId));
         _chainId = chainId;
     }
 

@@ -77,8 +77,9 @@ contract Portal is ProvenStates {
     /// Balances and deposits that were paid out after the end of the chain, by the hash of what they are.
     mapping(bytes32 => bool) private _paid;
 
+    /// @param rollup_ The core, which is deployed later.
     /// @param delay Seconds from a withdrawal's proof to its payment.
-    constructor(uint256 delay) ProvenStates(IRollup(msg.sender)) {
+    constructor(IRollup rollup_, uint256 delay) ProvenStates(rollup_) {
         FINALIZATION_PERIOD_SECONDS = delay;
     }
 

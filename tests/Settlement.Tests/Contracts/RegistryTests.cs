@@ -166,7 +166,8 @@ public sealed class RegistryTests(Anvil anvil)
     [InlineData("withholdingPenalty")]
     public async Task A_deployment_with_an_impossible_parameter_names_it(string parameter)
     {
-        Address verifier = (await TestRollup.DeployAsync(anvil, committee: 1)).Parameters.Verifier;
+        TestRollup deployed = await TestRollup.DeployAsync(anvil, committee: 1);
+        Address verifier = deployed.Parameters.Verifier;
         RollupParameters good = new()
         {
             ChainId = 1,
@@ -203,7 +204,9 @@ public sealed class RegistryTests(Anvil anvil)
         };
         foreach ((RollupParameters parameters, bool valid) in ((RollupParameters, bool)[])[(good, true), (bad, false)])
         {
-            System.Text.Json.Nodes.JsonObject call = new() { ["data"] = parameters.CreationData().ToString(), ["gas"] = "0xe4e1c0" };
+            // The first contract that takes the parameters; the other modules and the core share its checks.
+            Bytes creation = deployed.Contracts.Creation(RollupPart.ValidatorModule, parameters).Data;
+            System.Text.Json.Nodes.JsonObject call = new() { ["data"] = creation.ToString(), ["gas"] = "0xe4e1c0" };
             L1Result<System.Text.Json.JsonElement> result = await anvil.Rpc.CallAsync("eth_call", [call, "latest"], TestContext.Current.CancellationToken);
             Assert.Equal(valid, result is L1Result<System.Text.Json.JsonElement>.Ok);
             if (result is L1Result<System.Text.Json.JsonElement>.Failed { Failure: L1Failure.Refused refused })

@@ -1,4 +1,3 @@
-using System.Text.Json;
 using Cloud.Protocol.Primitives;
 using Cloud.Settlement.Contracts;
 using Cloud.Settlement.L1;
@@ -27,7 +26,7 @@ public sealed class DeployedRollupTests(Anvil anvil)
     public async Task A_rollup_of_version_1_is_followed_by_its_own_rules()
     {
         CancellationToken cancel = TestContext.Current.CancellationToken;
-        TestRollup rollup = await TestRollup.DeployAsync(anvil, creation: Version1);
+        TestRollup rollup = await TestRollup.DeployAsync(anvil, version: 1);
         await rollup.GoToSlotAsync(0);
         await rollup.SetUpAsync();
         await rollup.SendAsync(RollupCalls.Deposit(Anvil.Rich, 30_000, [1]), 5UL);
@@ -50,19 +49,37 @@ public sealed class DeployedRollupTests(Anvil anvil)
         Assert.Null((await WithdrawalGuide.FindPortalAsync(anvil.Client, rollup.Address, cancel)).Require());
     }
 
+    [Theory]
+    [InlineData(2)]
+    [InlineData(3)]
+    public async Task A_rollup_with_a_portal_takes_deposits_and_checkpoints_is_proven_and_is_followed(int version)
+    {
+        CancellationToken cancel = TestContext.Current.CancellationToken;
+        TestRollup rollup = await TestRollup.StartAsync(anvil, version: version);
+        await rollup.SendAsync(RollupCalls.Deposit(Anvil.Rich, 30_000, [1]), 5UL);
+        await rollup.ProposeInAsync(0);
+        await rollup.SendAsync(RollupCalls.SubmitProof(1, rollup.Tip, null, await rollup.ProofAsync(1)));
+        await rollup.ProposeInAsync(1);
+
+        RollupWatcher watcher = new(anvil.Client, new WatcherOptions { Rollup = rollup.Address, GenesisHash = default });
+        while (watcher.View is null || watcher.Behind > 0)
+        {
+            (await watcher.PollAsync(cancel)).Require();
+        }
+
+        RollupState state = watcher.State;
+        Assert.Equal((2UL, 1UL, 1UL), (state.Pending.Number, state.Proven.Number, state.Inbox.Count));
+        DeployedRollup read = (await DeployedRollup.ReadAsync(anvil.Client, rollup.Address, cancel)).Require();
+        Assert.Equal((ulong)version, read.Version);
+        Address portal = (await WithdrawalGuide.FindPortalAsync(anvil.Client, rollup.Address, cancel)).Require()!.Value;
+        Assert.Equal((UInt256)5UL, (await anvil.Client.GetBalanceAsync(portal, BlockTag.Latest, cancel)).Require());
+    }
+
     [Fact]
     public async Task What_is_no_rollup_is_refused()
     {
         L1Result<DeployedRollup> read = await DeployedRollup.ReadAsync(anvil.Client, Address.Parse("0x00000000000000000000000000000000000000aa"), TestContext.Current.CancellationToken);
         Assert.False(read.TryGet(out _, out L1Failure? failure));
         Assert.IsType<L1Failure.WrongVersion>(failure);
-    }
-
-    /// <summary>The released contract, which takes the first 17 of today's parameters.</summary>
-    private static Bytes Version1(RollupParameters parameters)
-    {
-        using JsonDocument artifact = JsonDocument.Parse(File.ReadAllText(Path.Combine(RepositoryFolder.Root, "contracts", "released", "Rollup.1.json")));
-        ReadOnlySpan<byte> arguments = parameters.CreationData().Span[ContractArtifact.Rollup.CreationCode.Length..];
-        return (byte[])[.. Hex.Decode(artifact.RootElement.GetProperty("bytecode").GetString()), .. arguments[..(17 * 32)]];
     }
 }

@@ -50,11 +50,14 @@ public sealed class TestRollup
 
     public ulong TipNumber => (ulong)Records.Count - 1;
 
+    /// <summary>Its parts; none before version 3.</summary>
+    internal RollupContracts Contracts { get; private init; } = RollupContracts.None;
+
     public static byte[] Key(string name) => Keccak256.Hash(System.Text.Encoding.UTF8.GetBytes(name)).ToArray();
 
-    /// <summary>Deploys with a committee, before genesis; with no validators where register is false.</summary>
+    /// <summary>Deploys with a committee, before genesis. Versions 1 and 2 are the released contracts.</summary>
     public static async Task<TestRollup> DeployAsync(
-        Anvil anvil, uint committee = 4, uint validators = 0, Func<RollupParameters, RollupParameters>? change = null, Func<RollupParameters, Bytes>? creation = null)
+        Anvil anvil, uint committee = 4, uint validators = 0, Func<RollupParameters, RollupParameters>? change = null, int version = 3)
     {
         byte[][] provers = [Key("prover 0"), Key("prover 1"), Key("prover 2")];
         AbiTuple addresses = new();
@@ -80,9 +83,19 @@ public sealed class TestRollup
             Verifier = verifier.ContractAddress!.Value,
         };
         parameters = change?.Invoke(parameters) ?? parameters;
-        L1Receipt receipt = await anvil.SendAsync(null, creation?.Invoke(parameters) ?? parameters.CreationData());
-        Assert.True(receipt.Succeeded);
-        TestRollup rollup = new(anvil, parameters, receipt.ContractAddress!.Value, provers);
+        TestRollup rollup;
+        if (version < 3)
+        {
+            L1Receipt receipt = await anvil.SendAsync(null, ReleasedContracts.CreationData(version, parameters));
+            Assert.True(receipt.Succeeded);
+            rollup = new(anvil, parameters, receipt.ContractAddress!.Value, provers);
+        }
+        else
+        {
+            RollupContracts contracts = await DeployPartsAsync(anvil, parameters, RollupPart.Rollup);
+            rollup = new(anvil, parameters, contracts.Rollup, provers) { Contracts = contracts };
+        }
+
         for (int i = 0; i < (validators == 0 ? committee : validators); i++)
         {
             await rollup.RegisterAsync(Key($"validator {i}"));
@@ -91,10 +104,27 @@ public sealed class TestRollup
         return rollup;
     }
 
-    /// <summary>Deploys, passes genesis and draws the first committees.</summary>
-    public static async Task<TestRollup> StartAsync(Anvil anvil, uint committee = 4, uint validators = 0, Func<RollupParameters, RollupParameters>? change = null)
+    /// <summary>Deploys the contracts of a rollup in their order, up to and including one.</summary>
+    internal static async Task<RollupContracts> DeployPartsAsync(Anvil anvil, RollupParameters parameters, RollupPart last)
     {
-        TestRollup rollup = await DeployAsync(anvil, committee, validators, change);
+        RollupContracts contracts = RollupContracts.None;
+        foreach (RollupPart part in RollupContracts.Order.Where(part => part <= last))
+        {
+            (Address? to, Bytes data) = contracts.Creation(part, parameters);
+            L1Receipt receipt = await anvil.SendAsync(to, data);
+            Assert.True(receipt.Succeeded, $"{part} was not deployed");
+            contracts = contracts.With(part, receipt);
+        }
+
+        return contracts;
+    }
+
+    /// <summary>Deploys, passes genesis and draws the first committees.</summary>
+    public static async Task<TestRollup> StartAsync(
+        Anvil anvil, uint committee = 4, uint validators = 0, Func<RollupParameters, RollupParameters>? change = null,
+        int version = 3)
+    {
+        TestRollup rollup = await DeployAsync(anvil, committee, validators, change, version);
         await rollup.GoToSlotAsync(0);
         await rollup.SetUpAsync();
         return rollup;

@@ -1,0 +1,153 @@
+// SPDX-License-Identifier: Apache-2.0
+pragma solidity 0.8.37;
+
+import {Aliasing} from "./Aliasing.sol";
+import {CheckpointChain} from "./CheckpointChain.sol";
+import {Links} from "./Links.sol";
+import {Module} from "./Module.sol";
+import {Parameters} from "./Parameters.sol";
+import {Portal} from "./Portal.sol";
+import {Stakes} from "./Stakes.sol";
+
+/// Messages from L1 to L2, in one order. The hash after message n commits to messages 1 to n; before the first one it
+/// is zero.
+/// A checkpoint may leave a message behind only as long as it is young, or where the slot has no room for it.
+contract InboxModule is Module, Stakes, CheckpointChain {
+    error DepositGasOutOfRange(uint256 gasLimit, uint256 minimum, uint256 maximum);
+    error DepositDataTooLong(uint256 length, uint256 maximum);
+    error InboxFull(uint256 boughtGas, uint256 maximum);
+    error OnlyCalls();
+    error ValueTooHigh(uint256 value);
+
+    event DepositQueued(
+        uint256 indexed index,
+        address indexed sender,
+        address indexed to,
+        uint256 value,
+        uint64 gasLimit,
+        bytes data,
+        bytes32 inHash
+    );
+
+    uint256 public constant MAX_DEPOSIT_GAS = 1_000_000;
+    uint256 public constant MAX_DEPOSIT_DATA = 8192;
+    uint256 public constant MAX_SLOT_MESSAGES = SLOT_MESSAGES;
+    uint256 public constant MAX_SLOT_GAS = SLOT_GAS;
+    uint256 private constant BASE_GAS = 21_000;
+    uint256 private constant GAS_PER_BYTE = 40;
+
+    // The price of L2 gas moves like L1's base fee: above the target of a block it rises, below it falls.
+    uint256 private constant MAX_BLOCK_GAS = 4_000_000;
+    uint256 private constant TARGET_BLOCK_GAS = 1_000_000;
+    uint256 private constant PRICE_QUOTIENT = 8;
+    uint256 private constant MIN_BASE_FEE = 1 gwei;
+
+    constructor(Parameters memory p, Links memory links) Module("InboxModule", p, links) {}
+
+    /// Queues a message that the L2 executes as a transaction of the sender with the value minted to it. Its gas has a
+    /// price, which is paid by burning gas here.
+    /// @param to Who is called on L2.
+    /// @param gasLimit Gas of the L2 transaction: at least 21,000 and 40 for each byte of data.
+    /// @return index Place in the order, from 1.
+    function deposit(
+        address to,
+        uint64 gasLimit,
+        bytes calldata data
+    ) external payable onlyThroughRollup returns (uint256 index) {
+        return _queue(to, msg.value, gasLimit, data);
+    }
+
+    /// The same as the OP stack has it: what is paid here is minted to the sender, and the transaction sends a value of
+    /// its own, so that money on the L2 moves without a proposer's leave.
+    /// @param value Wei that the transaction sends, from what the sender then has on the L2.
+    /// @param isCreation Must be false: a message calls.
+    function depositTransaction(
+        address to,
+        uint256 value,
+        uint64 gasLimit,
+        bool isCreation,
+        bytes calldata data
+    ) external payable onlyThroughRollup {
+        if (isCreation) revert OnlyCalls();
+        if (value >= type(uint128).max) revert ValueTooHigh(value);
+        _queue(to, ((value + 1) << 128) | msg.value, gasLimit, data);
+    }
+
+    /// Commitment to the first messages; zero for none.
+    function inHashOf(uint256 count) external view returns (bytes32) {
+        return _inHashOf(count);
+    }
+
+    /// Messages queued since genesis.
+    function depositCount() external view returns (uint256) {
+        return _depositCount;
+    }
+
+    /// Slots after its own in which a message may be left behind; then one checkpoint more.
+    function forcedAfter() external view returns (uint256) {
+        return _forcedAfter;
+    }
+
+    /// Holds the deposits and pays withdrawals.
+    function portal() external view returns (Portal) {
+        return _portal;
+    }
+
+    /// @param value Wei that come from L1 in the low half, in the high half one more than the transaction sends; zero
+    /// there where it sends what comes.
+    function _queue(address to, uint256 value, uint64 gasLimit, bytes calldata data) private returns (uint256 index) {
+        uint256 gasBefore = gasleft();
+        if (data.length > MAX_DEPOSIT_DATA) revert DepositDataTooLong(data.length, MAX_DEPOSIT_DATA);
+        uint256 minimum = BASE_GAS + GAS_PER_BYTE * data.length;
+        if (gasLimit < minimum || gasLimit > MAX_DEPOSIT_GAS)
+            revert DepositGasOutOfRange(gasLimit, minimum, MAX_DEPOSIT_GAS);
+        address sender = Aliasing.callerOnL2();
+        bytes32 previous = _hashes[_depositCount];
+        uint256 place = _places[_depositCount];
+        _places[_depositCount] = place | (block.timestamp < _genesisTime ? 1 : _currentSlot() + 1);
+        index = ++_depositCount;
+        bytes32 message = keccak256(abi.encode(index, sender, to, value, gasLimit, keccak256(data)));
+        bytes32 inHash = keccak256(abi.encodePacked(previous, message));
+        _hashes[index] = inHash;
+        _places[index] = ((uint256(inHash) >> 80) << 80) | ((((place >> 32) & GAS_MASK) + gasLimit) << 32);
+        emit DepositQueued(index, sender, to, value, gasLimit, data, inHash);
+        _keep(msg.value);
+        uint256 cost = _buy(gasLimit);
+        // solhint-disable-next-line no-empty-blocks
+        while (gasBefore - gasleft() < cost) {}
+    }
+
+    /// Puts the money of a deposit where withdrawals are paid from.
+    function _keep(uint256 value) private {
+        uint256 tips_ = _tips;
+        if (tips_ >= CLOSED) revert ChainClosed(tips_ & FIELD_MASK);
+        if (value != 0) _send(address(_portal), value);
+    }
+
+    /// Gas to burn for a message's gas on L2. A message takes a place in its slot however little gas it has.
+    function _buy(uint256 gasLimit) private returns (uint256) {
+        uint256 market = _market;
+        uint256 price = market >> 128;
+        uint256 bought = (market >> 64) & type(uint64).max;
+        uint256 blocks = block.number - (market & type(uint64).max);
+        if (blocks != 0) {
+            if (bought > TARGET_BLOCK_GAS)
+                price += (price * (bought - TARGET_BLOCK_GAS)) / TARGET_BLOCK_GAS / PRICE_QUOTIENT;
+            else --blocks;
+            // Each empty block takes an eighth; after so many nothing is left above the minimum.
+            for (; blocks != 0 && price > MIN_PRICE; --blocks) {
+                price -= price / PRICE_QUOTIENT;
+            }
+
+            if (price < MIN_PRICE) price = MIN_PRICE;
+            bought = 0;
+        }
+
+        uint256 place = MAX_SLOT_GAS / MAX_SLOT_MESSAGES;
+        uint256 amount = gasLimit < place ? place : gasLimit;
+        bought += amount;
+        if (bought > MAX_BLOCK_GAS) revert InboxFull(bought, MAX_BLOCK_GAS);
+        _market = (price << 128) | (bought << 64) | block.number;
+        return (amount * price) / (block.basefee < MIN_BASE_FEE ? MIN_BASE_FEE : block.basefee);
+    }
+}

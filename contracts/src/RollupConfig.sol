@@ -1,0 +1,101 @@
+// SPDX-License-Identifier: Apache-2.0
+pragma solidity 0.8.37;
+
+import {AttestationJudge} from "./AttestationJudge.sol";
+import {IProofVerifier} from "./IProofVerifier.sol";
+import {Links} from "./Links.sol";
+import {Parameters} from "./Parameters.sol";
+import {Portal} from "./Portal.sol";
+
+/// The parameters as immutables, which cost no storage read. Parameters.sol describes them. The core and each module
+/// have their own copy, and the core's constructor checks that the copies are equal.
+abstract contract RollupConfig {
+    error BadParameter(string name);
+
+    uint256 internal constant BASIS_POINTS = 10_000;
+    uint256 internal constant MAX_COMMITTEE = 128;
+    /// The least price of L2 gas that is bought on L1.
+    uint256 internal constant MIN_PRICE = 1 gwei;
+
+    uint256 internal immutable _genesisTime;
+    uint256 internal immutable _slotDuration;
+    uint256 internal immutable _epochSlots;
+    uint256 internal immutable _committeeSize;
+    uint256 internal immutable _committeeLag;
+    uint256 internal immutable _requiredStake;
+    uint256 internal immutable _churnLimit;
+    uint256 internal immutable _reporterReward;
+    uint256 internal immutable _exitDelay;
+    uint256 internal immutable _forcedAfter;
+    uint256 internal immutable _equivocationPenalty;
+    uint256 internal immutable _callWindow;
+    uint256 internal immutable _withholdingPenalty;
+    uint256 internal immutable _inclusionWindow;
+    uint256 internal immutable _proofWindow;
+    uint256 internal immutable _ringSize;
+    uint256 internal immutable _publicationPenalty;
+    IProofVerifier internal immutable _verifier;
+    bytes32 internal immutable _genesisHash;
+    uint256 internal immutable _closeDelay;
+    uint256 internal immutable _maxChunks;
+    uint256 internal immutable _chainId;
+    Portal internal immutable _portal;
+    AttestationJudge internal immutable _attestationJudge;
+    address internal immutable _faultJudge;
+
+    constructor(Parameters memory p, Links memory links) {
+        _checkParameters(p);
+        _genesisTime = p.genesisTime;
+        _slotDuration = p.slotDuration;
+        _epochSlots = p.epochSlots;
+        _committeeSize = p.committeeSize;
+        _committeeLag = p.committeeLag;
+        _requiredStake = p.stake;
+        _churnLimit = p.churnLimit;
+        _reporterReward = p.reporterReward;
+        _exitDelay = p.exitDelay;
+        _forcedAfter = p.forcedAfter;
+        _equivocationPenalty = p.equivocationPenalty;
+        _callWindow = p.callWindow;
+        _withholdingPenalty = p.withholdingPenalty;
+        _inclusionWindow = p.inclusionWindow;
+        _proofWindow = p.proofWindow;
+        _ringSize = p.ringSize;
+        _publicationPenalty = p.publicationPenalty;
+        _verifier = p.verifier;
+        _genesisHash = p.genesisHash;
+        _closeDelay = p.closeDelay;
+        _maxChunks = p.maxChunks;
+        _chainId = p.chainId;
+        _portal = Portal(payable(links.portal));
+        _attestationJudge = AttestationJudge(links.attestationJudge);
+        _faultJudge = links.faultJudge;
+    }
+
+    function _checkParameters(Parameters memory p) private view {
+        if (p.slotDuration == 0) revert BadParameter("slotDuration");
+        if (p.epochSlots == 0) revert BadParameter("epochSlots");
+        if (p.stake == 0) revert BadParameter("stake");
+        if (p.churnLimit == 0) revert BadParameter("churnLimit");
+        if (p.reporterReward > BASIS_POINTS / 2) revert BadParameter("reporterReward");
+        uint256 duties = (uint256(p.committeeLag) + p.proofWindow + 2) * p.epochSlots * p.slotDuration;
+        if (p.exitDelay < duties) revert BadParameter("exitDelay");
+        if (p.committeeSize == 0 || p.committeeSize > MAX_COMMITTEE) revert BadParameter("committeeSize");
+        if (p.committeeLag == 0 || p.committeeLag > 8) revert BadParameter("committeeLag");
+        if (p.equivocationPenalty > BASIS_POINTS) revert BadParameter("equivocationPenalty");
+        if (p.callWindow == 0) revert BadParameter("callWindow");
+        if (p.withholdingPenalty > BASIS_POINTS) revert BadParameter("withholdingPenalty");
+        if (p.forcedAfter == 0) revert BadParameter("forcedAfter");
+        if (p.inclusionWindow == 0) revert BadParameter("inclusionWindow");
+        if (p.proofWindow == 0) revert BadParameter("proofWindow");
+        uint256 size = p.ringSize;
+        if (size & (size - 1) != 0 || size <= uint256(p.epochSlots) * (uint256(p.proofWindow) + 2))
+            revert BadParameter("ringSize");
+        if (p.publicationPenalty > BASIS_POINTS) revert BadParameter("publicationPenalty");
+        if (p.closeDelay < (uint256(p.proofWindow) + 1) * p.epochSlots * p.slotDuration)
+            revert BadParameter("closeDelay");
+        if (p.callWindow > uint256(p.proofWindow) * p.epochSlots) revert BadParameter("callWindow");
+        if (p.maxChunks == 0) revert BadParameter("maxChunks");
+        if (address(p.verifier).code.length == 0) revert BadParameter("verifier");
+    }
+}

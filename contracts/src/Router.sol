@@ -1,0 +1,167 @@
+// SPDX-License-Identifier: Apache-2.0
+pragma solidity 0.8.37;
+
+import {EvidenceModule} from "./EvidenceModule.sol";
+import {IPart} from "./IPart.sol";
+import {InboxModule} from "./InboxModule.sol";
+import {Links} from "./Links.sol";
+import {Parameters} from "./Parameters.sol";
+import {ProofModule} from "./ProofModule.sol";
+import {RollupConfig} from "./RollupConfig.sol";
+import {ValidatorModule} from "./ValidatorModule.sol";
+
+/// Sends each call that the core does not answer to the module that has the function. The modules are fixed for ever.
+abstract contract Router is RollupConfig {
+    struct Modules {
+        address validatorModule;
+        address inboxModule;
+        address proofModule;
+        address evidenceModule;
+    }
+
+    error WrongPart(string name);
+
+    address private immutable _validatorModule;
+    address private immutable _inboxModule;
+    address private immutable _proofModule;
+    address private immutable _evidenceModule;
+
+    /// The checks catch a deployment that mixes parts up. They cannot show that a part has the published code: compare
+    /// the code at the addresses that `parts` gives.
+    constructor(Parameters memory p, Links memory links, Modules memory modules) RollupConfig(p, links) {
+        if (links.rollup != address(this)) revert WrongPart("Rollup");
+        if (
+            _ask(links.portal, abi.encodeCall(_portal.rollup, ())) != bytes32(uint256(uint160(address(this)))) ||
+            _portal.FINALIZATION_PERIOD_SECONDS() != p.withdrawalDelay
+        ) revert WrongPart("Portal");
+        _checkPart(
+            links.attestationJudge,
+            "AttestationJudge",
+            abi.encode("AttestationJudge", p.chainId, address(this))
+        );
+        _checkPart(links.faultJudge, "FaultJudge", abi.encode("FaultJudge", p.chainId));
+        _checkPart(modules.validatorModule, "ValidatorModule", abi.encode("ValidatorModule", p, links));
+        _checkPart(modules.inboxModule, "InboxModule", abi.encode("InboxModule", p, links));
+        _checkPart(modules.proofModule, "ProofModule", abi.encode("ProofModule", p, links));
+        _checkPart(modules.evidenceModule, "EvidenceModule", abi.encode("EvidenceModule", p, links));
+        _validatorModule = modules.validatorModule;
+        _inboxModule = modules.inboxModule;
+        _proofModule = modules.proofModule;
+        _evidenceModule = modules.evidenceModule;
+    }
+
+    /// Ether without a call would belong to nobody.
+    receive() external payable {
+        _refuse();
+    }
+
+    /// Payable, since some functions of the modules are; the others refuse ether themselves.
+    // solhint-disable-next-line no-complex-fallback
+    fallback() external payable {
+        address module = _moduleOf(msg.sig);
+        if (module == address(0)) _refuse();
+        assembly ("memory-safe") {
+            let free := mload(0x40)
+            calldatacopy(free, 0, calldatasize())
+            let done := delegatecall(gas(), module, free, calldatasize(), 0, 0)
+            returndatacopy(free, 0, returndatasize())
+            if iszero(done) {
+                revert(free, returndatasize())
+            }
+            return(free, returndatasize())
+        }
+    }
+
+    /// The contracts that this rollup consists of.
+    function parts() external view returns (Links memory links, Modules memory modules) {
+        links = Links(address(this), address(_portal), address(_attestationJudge), _faultJudge);
+        modules = Modules(_validatorModule, _inboxModule, _proofModule, _evidenceModule);
+    }
+
+    /// Zero for a selector that no module has.
+    function _moduleOf(bytes4 selector) private view returns (address) {
+        if (
+            selector == InboxModule.deposit.selector ||
+            selector == InboxModule.depositTransaction.selector ||
+            selector == InboxModule.inHashOf.selector ||
+            selector == InboxModule.depositCount.selector ||
+            selector == InboxModule.forcedAfter.selector ||
+            selector == InboxModule.portal.selector ||
+            selector == bytes4(keccak256("MAX_DEPOSIT_GAS()")) ||
+            selector == bytes4(keccak256("MAX_DEPOSIT_DATA()")) ||
+            selector == bytes4(keccak256("MAX_SLOT_MESSAGES()")) ||
+            selector == bytes4(keccak256("MAX_SLOT_GAS()"))
+        ) return _inboxModule;
+        if (
+            selector == ProofModule.submitProof.selector ||
+            selector == ProofModule.close.selector ||
+            selector == ProofModule.prune.selector ||
+            selector == ProofModule.warmRing.selector ||
+            selector == ProofModule.proofStatement.selector ||
+            selector == ProofModule.tips.selector ||
+            selector == ProofModule.checkpointHash.selector ||
+            selector == ProofModule.provenHash.selector ||
+            selector == ProofModule.ended.selector ||
+            selector == ProofModule.latePublishers.selector ||
+            selector == ProofModule.currentSlot.selector ||
+            selector == ProofModule.currentEpoch.selector ||
+            selector == ProofModule.genesisHash.selector ||
+            selector == ProofModule.genesisTime.selector ||
+            selector == ProofModule.slotDuration.selector ||
+            selector == ProofModule.epochSlots.selector ||
+            selector == ProofModule.inclusionWindow.selector ||
+            selector == ProofModule.maxChunks.selector ||
+            selector == ProofModule.proofWindow.selector ||
+            selector == ProofModule.ringSize.selector ||
+            selector == ProofModule.closeDelay.selector ||
+            selector == ProofModule.verifier.selector
+        ) return _proofModule;
+        if (
+            selector == ValidatorModule.register.selector ||
+            selector == ValidatorModule.requestExit.selector ||
+            selector == ValidatorModule.withdrawStake.selector ||
+            selector == ValidatorModule.setUpEpoch.selector ||
+            selector == ValidatorModule.proposerOf.selector ||
+            selector == ValidatorModule.validators.selector ||
+            selector == ValidatorModule.validatorCount.selector ||
+            selector == ValidatorModule.validatorAt.selector ||
+            selector == ValidatorModule.pendingChanges.selector ||
+            selector == ValidatorModule.committees.selector ||
+            selector == ValidatorModule.requiredStake.selector ||
+            selector == ValidatorModule.churnLimit.selector ||
+            selector == ValidatorModule.exitDelay.selector ||
+            selector == ValidatorModule.committeeSize.selector ||
+            selector == ValidatorModule.committeeLag.selector
+        ) return _validatorModule;
+        if (
+            selector == EvidenceModule.slashEquivocation.selector ||
+            selector == EvidenceModule.slash.selector ||
+            selector == EvidenceModule.invalidate.selector ||
+            selector == EvidenceModule.callForCheckpoint.selector ||
+            selector == EvidenceModule.slashWithholding.selector ||
+            selector == EvidenceModule.equivocationPenalty.selector ||
+            selector == EvidenceModule.publicationPenalty.selector ||
+            selector == EvidenceModule.withholdingPenalty.selector ||
+            selector == EvidenceModule.reporterReward.selector ||
+            selector == EvidenceModule.callWindow.selector
+        ) return _evidenceModule;
+        return address(0);
+    }
+
+    function _checkPart(address part, string memory name, bytes memory identity) private view {
+        if (_ask(part, abi.encodeCall(IPart.partId, ())) != keccak256(identity)) revert WrongPart(name);
+    }
+
+    /// The word that a view returns; zero where the address has no such view.
+    function _ask(address part, bytes memory call) private view returns (bytes32) {
+        (bool done, bytes memory answer) = part.staticcall(call);
+        return done && answer.length == 32 ? bytes32(answer) : bytes32(0);
+    }
+
+    /// Reverts without data, as a contract does that lacks a function.
+    function _refuse() private pure {
+        assembly ("memory-safe") {
+            revert(0, 0)
+        }
+    }
+}
