@@ -1,4 +1,5 @@
 using System.Globalization;
+using System.Net;
 using System.Text.Json;
 
 namespace Cloud.Cli;
@@ -26,7 +27,10 @@ internal sealed class GatewayClient : IDisposable
     public const string UnreachableRemedy = "start one with ./run.sh, or name another one with --url";
 
     /// <summary>Whether anything has answered, be it with a refusal.</summary>
-    public bool HasAnswered { get; private set; }
+    public bool HasAnswered => LastStatus is not null;
+
+    /// <summary>The status of the last answer; null before the first.</summary>
+    public HttpStatusCode? LastStatus { get; private set; }
 
     /// <summary>Reads a resource.</summary>
     /// <param name="path">Below <c>/api/v1/</c>.</param>
@@ -50,6 +54,28 @@ internal sealed class GatewayClient : IDisposable
     /// <returns>The bytes, or why there are none.</returns>
     public Task<(byte[]? Body, string? Refusal)> GetBytesAsync(string path, CancellationToken cancellationToken) =>
         SendAsync(HttpMethod.Get, $"api/v1/{path}", null, cancellationToken);
+
+    /// <summary>Reads <c>/health/ready</c>, which a silo serves too, also when it is not ready.</summary>
+    /// <param name="cancellationToken">Gives up.</param>
+    /// <returns>The reasons why it is not healthy; null if the answer is not a node's health.</returns>
+    public async Task<JsonElement?> GetHealthReasonsAsync(CancellationToken cancellationToken)
+    {
+        try
+        {
+            Uri path = new("health/ready", UriKind.Relative);
+            using HttpResponseMessage response = await _http.GetAsync(path, cancellationToken).ConfigureAwait(false);
+            byte[] body = await response.Content.ReadAsByteArrayAsync(cancellationToken).ConfigureAwait(false);
+            return JsonElement.Parse(body) is { ValueKind: JsonValueKind.Object } health
+                && health.TryGetProperty("reasons", out JsonElement reasons) && reasons.ValueKind == JsonValueKind.Array
+                ? reasons
+                : null;
+        }
+        catch (Exception exception) when (exception is HttpRequestException or JsonException or TaskCanceledException
+            && !cancellationToken.IsCancellationRequested)
+        {
+            return null;
+        }
+    }
 
     /// <summary>Asks an operator's endpoint.</summary>
     /// <param name="method">GET, POST or DELETE.</param>
@@ -75,7 +101,7 @@ internal sealed class GatewayClient : IDisposable
             }
 
             using HttpResponseMessage response = await _http.SendAsync(request, cancellationToken).ConfigureAwait(false);
-            HasAnswered = true;
+            LastStatus = response.StatusCode;
             byte[] body = await response.Content.ReadAsByteArrayAsync(cancellationToken).ConfigureAwait(false);
             return response.IsSuccessStatusCode ? (body, null) : (null, ProblemOf(body) ?? string.Create(CultureInfo.InvariantCulture, $"the gateway answered {(int)response.StatusCode}"));
         }

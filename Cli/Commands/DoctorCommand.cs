@@ -1,5 +1,6 @@
 using System.CommandLine;
 using System.Globalization;
+using System.Net;
 using System.Text.Json;
 using Cloud.Protocol.Crypto;
 using Spectre.Console;
@@ -89,7 +90,13 @@ internal static class DoctorCommand
         DateTimeOffset after = terminal.Time.GetUtcNow();
         if (document is not { } overview)
         {
-            findings.Add(new Finding("gateway", refusal!, GatewayClient.UnreachableRemedy));
+            // A silo has no status API, and in a cluster most alarms are the silos'.
+            JsonElement? health = client.LastStatus == HttpStatusCode.NotFound
+                ? await client.GetHealthReasonsAsync(cancellationToken).ConfigureAwait(false)
+                : null;
+            findings.AddRange(health is { } reasons
+                ? [new Finding("silo", "answers", null), .. reasons.EnumerateArray().Select(FindingOf)]
+                : [new Finding("gateway", refusal!, GatewayClient.UnreachableRemedy)]);
             return;
         }
 
@@ -121,6 +128,11 @@ internal static class DoctorCommand
             findings.Add(new Finding("balance", $"publisher {address} has {publisher.GetProperty("balance").GetString()} wei", isLow ? $"send ETH to {address}: it lasts for {runway} checkpoints" : null));
         }
     }
+
+    private static Finding FindingOf(JsonElement reason) => new(
+        reason.GetProperty("check").GetString()!,
+        reason.GetProperty("reason").GetString()!,
+        reason.TryGetProperty("remedy", out JsonElement remedy) ? remedy.GetString() : "see the silo's log");
 
     private sealed record Finding(string Name, string Said, string? Remedy);
 }

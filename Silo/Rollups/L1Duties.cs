@@ -3,6 +3,7 @@ using Cloud.Grains.Interfaces;
 using Cloud.Grains.Interfaces.Faults;
 using Cloud.Protocol.Messages;
 using Cloud.Protocol.Primitives;
+using Cloud.Settlement.Alarms;
 using Cloud.Settlement.Deployment;
 using Cloud.Settlement.Following;
 using Cloud.Settlement.Keeping;
@@ -12,6 +13,7 @@ using Cloud.Settlement.Slashing;
 using Cloud.Settlement.Watching;
 using Cloud.Settlement.Withdrawals;
 using Cloud.Settlement.Work;
+using Cloud.Silo.Health;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 
@@ -31,11 +33,14 @@ public sealed partial class L1Duties : BackgroundService
     private readonly Func<bool> _isDuty;
     private readonly PollTimes _polls;
     private readonly ILogger<L1Duties> _logger;
+    private readonly AlarmRegistry _alarms;
+    private readonly ProvingAlarms _proving;
 
     private Hash256 _asked;
 
     internal L1Duties(
-        Prover prover, Keeper keeper, EvidenceSender evidence, LockDuties? locks, RewardCollector? rewards, OutputProposer? outputs, RollupGrains grains, IMeterFactory meters, Func<bool> isDuty, TimeSpan poll, TimeProvider time, ILogger<L1Duties> logger)
+        Prover prover, Keeper keeper, EvidenceSender evidence, LockDuties? locks, RewardCollector? rewards, OutputProposer? outputs, RollupGrains grains, IMeterFactory meters, Func<bool> isDuty, TimeSpan poll, TimeProvider time, ILogger<L1Duties> logger,
+        AlarmRegistry alarms)
     {
         _prover = prover;
         _keeper = keeper;
@@ -50,6 +55,8 @@ public sealed partial class L1Duties : BackgroundService
         _isDuty = isDuty;
         _polls = new PollTimes(poll, time);
         _logger = logger;
+        _alarms = alarms;
+        _proving = new ProvingAlarms(alarms);
     }
 
     private const string MeterName = "PreconfCloud.L1Duties";
@@ -65,10 +72,12 @@ public sealed partial class L1Duties : BackgroundService
             try
             {
                 await StepAsync(stoppingToken).ConfigureAwait(false);
+                _alarms.Clear(NodeAlarms.L1DutiesFailed);
             }
             catch (Exception exception) when (exception is not OperationCanceledException)
             {
-                LogFailed(exception);
+                string cause = $"Proving, committee selection or evidence failed with {exception.GetType().Name}.";
+                _alarms.Raise(NodeAlarms.L1DutiesFailed, cause, exception: exception);
             }
 
             await _polls.NextAsync(stoppingToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
@@ -107,6 +116,7 @@ public sealed partial class L1Duties : BackgroundService
             LogProblem(problem);
         }
 
+        _proving.Observe(step, Followed.L1Block, _prover.Follower.View?.State.Pending.Number);
         _keeper.Learn(step.Events);
         if (isDuty && _prover.Follower.View is { } view)
         {
@@ -184,9 +194,6 @@ public sealed partial class L1Duties : BackgroundService
 
         _steps.Add(1, new KeyValuePair<string, object?>("outcome", step.GetType().Name.ToLowerInvariant()));
     }
-
-    [LoggerMessage(1, LogLevel.Error, "The duties on L1 failed; they are tried again")]
-    private partial void LogFailed(Exception exception);
 
     [LoggerMessage(2, LogLevel.Information, "The follower of L1 found: {Found}")]
     private partial void LogFound(string found);

@@ -29,6 +29,7 @@ using Cloud.Settlement.Transactions;
 using Cloud.Settlement.Watching;
 using Cloud.Settlement.Withdrawals;
 using Cloud.Silo.Clustering;
+using Cloud.Silo.Health;
 using Cloud.Silo.Publishing;
 using Cloud.Silo.States.Version1;
 using Cloud.Storage;
@@ -235,6 +236,7 @@ public sealed class RollupNode : IAsyncDisposable
                 static services => services.GetRequiredService<RollupL1>(),
                 Pipeline.WithPatience(silo.ProbeInterval * SiloOptions.PatienceInProbes));
         });
+        services.AddHostedService(OpenWatch);
         if (_options.DoesL1Duties && _keys is not null)
         {
             services.AddSingleton(services => OpenDuties(services, silo));
@@ -298,6 +300,16 @@ public sealed class RollupNode : IAsyncDisposable
     /// <summary>Whether this process does what has to be done once on L1.</summary>
     private Func<bool> IsPublisher(PublisherPresence presence) => () => !_options.SharesStorage || presence.IsHere;
 
+    private NodeWatch OpenWatch(IServiceProvider services)
+    {
+        (string, Address)[] payers = _keys is not { } keys ? []
+            : [("publisher", keys.Publisher.Address), ("keeper", keys.Keeper.Address), ("prover", keys.Prover.Address)];
+        Func<bool> isPublisher = IsPublisher(services.GetRequiredService<PublisherPresence>());
+        Func<ulong?> runway = () => isPublisher() ? _publisher?.Keys.Min(static key => key.Runway) : null;
+        return ActivatorUtilities.CreateInstance<NodeWatch>(
+            services, this, _clock, new KeyBalances(payers, _client, Alarms), runway);
+    }
+
     private L1Duties OpenDuties(IServiceProvider services, SiloOptions silo)
     {
         GenesisConfig genesis = _deployment.Genesis;
@@ -331,7 +343,8 @@ public sealed class RollupNode : IAsyncDisposable
             IsPublisher(presence),
             _options.L1Poll,
             _time,
-            services.GetRequiredService<ILogger<L1Duties>>());
+            services.GetRequiredService<ILogger<L1Duties>>(),
+            Alarms);
     }
 
     /// <summary>Contracts of version 1, which have no portal, know no locks.</summary>

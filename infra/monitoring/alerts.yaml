@@ -1,4 +1,4 @@
-# Alerts from ratios and windows. The instruments are those of the meter PreconfCloud.Gateway and of Orleans.
+# Alert rules for Prometheus. docs/monitoring.md describes them and their metrics; alerts.test.yaml tests each.
 groups:
   - name: preconf-cloud-gateway
     rules:
@@ -58,3 +58,83 @@ groups:
         annotations:
           summary: Turns of grains block the scheduler of {{ $labels.instance }}
           description: Deadlines of slots are missed first. Look for processor time taken away, and for blocking calls.
+  - name: preconf-cloud-chain
+    rules:
+      - alert: PromisesBroken
+        expr: >-
+          sum without (reason) (preconf_promises_broken_total)
+          - sum without (reason) (preconf_promises_broken_total offset 10m) > 0
+        labels: { severity: page }
+        annotations:
+          summary: Preconfirmations were broken on {{ $labels.instance }}
+          description: /api/v1/broken-promises lists the transactions and the reasons.
+      - alert: QuorumSlow
+        expr: histogram_quantile(0.99, rate(preconf_quorum_duration_seconds_bucket[5m])) > 1
+        for: 10m
+        labels: { severity: ticket }
+        annotations:
+          summary: The p99 of the time to a quorum is above 1 s on {{ $labels.instance }}
+          description: Check the CPU, the storage and the validators' signers.
+  # The metrics from here on come from a whole node, not from the gateway alone.
+  - name: preconf-cloud-node
+    rules:
+      - alert: CheckpointsLate
+        expr: preconf_checkpoint_age_seconds > preconf_idle_limit_seconds + 5 * preconf_slot_duration_seconds
+        for: 2m
+        labels: { severity: page }
+        annotations:
+          summary: No checkpoint has reached L1 for five slots, as {{ $labels.instance }} sees it
+          description: >-
+            Preconfirmations are not becoming final.
+            Run cloud doctor, and check L1, the publisher's balance and the fee caps.
+      - alert: PublisherRunwayLow
+        expr: preconf_publisher_runway < 100
+        for: 5m
+        labels: { severity: page }
+        annotations:
+          summary: The publisher of {{ $labels.instance }} can pay for fewer than 100 checkpoints
+          description: Send ETH to the publisher's key on L1. The chain stops when it cannot publish.
+      - alert: ReplicaBehind
+        expr: preconf_replica_height + 10 < on (rollup) group_left max by (rollup) (preconf_replica_height)
+        for: 2m
+        labels: { severity: ticket }
+        annotations:
+          summary: The replica {{ $labels.instance }} is more than 10 blocks behind the others
+          description: It serves old state. Check its CPU, its disk and its connection to the silos.
+      - alert: ProofsLate
+        expr: preconf_proof_age_seconds > preconf_proof_window_seconds / 4
+        for: 2m
+        labels: { severity: page }
+        annotations:
+          summary: An epoch is unproven after a quarter of the proof window, as {{ $labels.instance }} sees it
+          description: >-
+            The contract drops checkpoints that are not proven within the window.
+            Check the prover and its balance.
+      - alert: KeyBalanceLow
+        expr: preconf_key_balance < preconf_key_reserve
+        for: 2m
+        labels: { severity: page }
+        annotations:
+          summary: The {{ $labels.role }} of {{ $labels.instance }} is nearly out of ETH
+          description: Send ETH to the key on L1. cloud doctor gives its address.
+      - alert: KeyBalanceRunningOut
+        expr: predict_linear(preconf_key_balance[6h], 3 * 86400) < 0
+        for: 1h
+        labels: { severity: ticket }
+        annotations:
+          summary: The {{ $labels.role }} of {{ $labels.instance }} runs out of ETH within three days
+          description: Send ETH to the key on L1.
+      - alert: NodeNotReady
+        expr: preconf_alarms_active{status="unavailable"} > 0
+        for: 1m
+        labels: { severity: page }
+        annotations:
+          summary: "{{ $labels.instance }} is not ready because of {{ $labels.alarm }}"
+          description: cloud doctor and /health/ready give the cause and the remedy.
+      - alert: NodeDegraded
+        expr: preconf_alarms_active{status="degraded"} > 0
+        for: 1m
+        labels: { severity: ticket }
+        annotations:
+          summary: "{{ $labels.instance }} has the alarm {{ $labels.alarm }}"
+          description: cloud doctor and /health/ready give the cause and the remedy.

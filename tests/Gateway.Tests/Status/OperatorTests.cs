@@ -219,7 +219,9 @@ public sealed class OperatorTests
         Assert.NotEmpty(files);
         foreach (string file in files)
         {
-            foreach (Match name in Regex.Matches(await File.ReadAllTextAsync(file, Token), @"\bpreconf_[a-z_]+", RegexOptions.CultureInvariant))
+            // The last group of rules needs a whole node: NodeAlarmTests of Host.Tests checks its instruments.
+            string rules = (await File.ReadAllTextAsync(file, Token)).Split("name: preconf-cloud-node")[0];
+            foreach (Match name in Regex.Matches(rules, @"\bpreconf_[a-z_]+", RegexOptions.CultureInvariant))
             {
                 string instrument = Regex.Replace(name.Value, "_(bucket|sum|count)$", "", RegexOptions.CultureInvariant);
                 Assert.Contains($"# TYPE {instrument} ", text, StringComparison.Ordinal);

@@ -1,0 +1,47 @@
+using Cloud.Settlement.Alarms;
+
+namespace Cloud.Silo.Health;
+
+/// <summary>The alarms that come from watching the chain and L1.</summary>
+internal static class NodeAlarms
+{
+    public static AlarmKind NoCommittee { get; } = new(
+        "no-committee",
+        AlarmSeverity.NotReady,
+        "Check that L1 is reachable, that the keeper's key has ETH, and that enough validators are registered.");
+
+    public static AlarmKind ChainStalled { get; } = new(
+        "chain-stalled",
+        AlarmSeverity.NotReady,
+        "Look at the other alarms and at the log. Check L1, the validators' signers and the storage.");
+
+    public static AlarmKind DutiesMissed { get; } = new(
+        "duties-missed",
+        AlarmSeverity.Degraded,
+        "Check these validators' signer, keys and clock. The log names each signature that failed.");
+
+    public static AlarmKind KeyUnderfunded { get; } = new(
+        "key-underfunded", AlarmSeverity.Degraded, "Send ETH to the key on L1.");
+
+    public static AlarmKind ProofOverdue { get; } = new(
+        "proof-overdue",
+        AlarmSeverity.Degraded,
+        "Check the prover and its balance. The contract drops checkpoints that are not proven within the window.");
+
+    public static AlarmKind ProverFailing { get; } = new(
+        "prover-failing", AlarmSeverity.Degraded, "Check the prover's key, its balance and the data folder.");
+
+    public static AlarmKind StateDiverged { get; } = new(
+        "state-diverged",
+        AlarmSeverity.NotReady,
+        "Do not rely on this chain's state. Keep the data folder, and run cloud prove on another machine: if it "
+        + "follows the checkpoint, delete the folder follower here and restart; if not, the committee is faulty.");
+
+    public static AlarmKind CheckpointUnreadable { get; } = new(
+        "checkpoint-unreadable",
+        AlarmSeverity.Degraded,
+        "Nobody can prove it, so the contract drops it after the proof window. Find out who published it.");
+
+    public static AlarmKind L1DutiesFailed { get; } = new(
+        "l1-duties-failed", AlarmSeverity.Degraded, "The log has the exception. The duties are retried on every poll.");
+}

@@ -1,0 +1,166 @@
+using System.Collections.Immutable;
+using System.Diagnostics.Metrics;
+using Cloud.Execution.Pool;
+using Cloud.Grains.Interfaces;
+using Cloud.Grains.Interfaces.Faults;
+using Cloud.Replica.Node;
+using Cloud.Replica.Views;
+using Cloud.Settlement.Rollups;
+using Cloud.Settlement.Watching;
+using Cloud.Silo.Rollups;
+using Microsoft.Extensions.Hosting;
+using Microsoft.Extensions.Logging;
+
+namespace Cloud.Silo.Health;
+
+/// <summary>Polls the chain, the validators' duties and the keys' balances, for alarms and metrics.</summary>
+internal sealed partial class NodeWatch(
+    RollupNode node,
+    RollupClock clock,
+    KeyBalances balances,
+    Func<ulong?> publisherRunway,
+    RollupL1 l1,
+    RollupGrains grains,
+    IMeterFactory meters,
+    TimeProvider time,
+    ILogger<NodeWatch> logger) : BackgroundService
+{
+    private static readonly TimeSpan BalanceInterval = TimeSpan.FromSeconds(30);
+
+    private readonly ChainRules _rules = new(clock, node.Alarms);
+    private readonly MissedDuties _duties = new(node.Alarms);
+    private DateTimeOffset _balancesDue = DateTimeOffset.MinValue;
+    private ulong? _dutiesReadIn;
+
+    private ReplicaNode Replica => node.Replica;
+
+    private ulong? Slot => Replica.Timetable.Consensus.BuildingSlotAt(time.GetUtcNow());
+
+    private TimeSpan ProofAge => l1.View is { } view ? _rules.ProofAgeOf(view.State, time.GetUtcNow()) : default;
+
+    /// <inheritdoc/>
+    protected override Task ExecuteAsync(CancellationToken stoppingToken)
+    {
+        AddInstruments(meters.Create("PreconfCloud.Node"));
+
+        // Separate loops: when L1 or a silo does not answer, the stall must still be noticed.
+        return Task.WhenAll(
+            PollAsync("chain", CheckChain, stoppingToken),
+            PollAsync("duties", ReadDutiesAsync, stoppingToken),
+            PollAsync("balances", ReadBalancesAsync, stoppingToken));
+    }
+
+    private async Task PollAsync(string name, Func<CancellationToken, Task> poll, CancellationToken stoppingToken)
+    {
+        while (!stoppingToken.IsCancellationRequested)
+        {
+            try
+            {
+                await poll(stoppingToken).ConfigureAwait(false);
+            }
+            catch (Exception) when (stoppingToken.IsCancellationRequested)
+            {
+                return;
+            }
+            catch (Exception exception)
+            {
+                LogPollFailed(name, exception);
+            }
+
+            await Task.Delay(Replica.Genesis.Timing.L1Slot, time, stoppingToken)
+                .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        }
+    }
+
+    private Task CheckChain(CancellationToken cancellationToken)
+    {
+        if (Slot is { } slot)
+        {
+            ReplicaView view = Replica.View;
+            bool? hasCommittee = l1.View?.State.Committees.ContainsKey(clock.EpochOf(slot));
+            _rules.Observe(
+                new ChainObservation(slot, view.Tips.Attested.Number, IsBlockDue(view), hasCommittee, ProofAge));
+        }
+
+        return Task.CompletedTask;
+    }
+
+    private bool IsBlockDue(ReplicaView view)
+    {
+        if (Replica.Options.LongestRest == TimeSpan.Zero || Replica.WaitingDeposits > 0
+            || view.Pending is not null || view.Latest.Number > view.Tips.Attested.Number)
+        {
+            return true;
+        }
+
+        // A pending transaction below the base fee makes no block, and must not make the node unready.
+        using PoolSelection selection = Replica.Pool.Select(Replica.Pool.Head.BaseFeePerGas);
+        return selection.TryNext(out _, out _);
+    }
+
+    private async Task ReadDutiesAsync(CancellationToken cancellationToken)
+    {
+        if (Slot is not { } slot || slot == _dutiesReadIn)
+        {
+            return;
+        }
+
+        _dutiesReadIn = slot;
+        ulong from = Math.Max(_duties.NextSlot, slot - Math.Min(slot, clock.EpochSlots + clock.InclusionWindow));
+        ImmutableArray<SlotReport> reports;
+        try
+        {
+            reports = await grains.Slasher().Reports(from, slot).WaitAsync(cancellationToken).ConfigureAwait(false);
+        }
+        catch (ArgumentException)
+        {
+            // A gateway has started before the first silo, which alone has this grain.
+            return;
+        }
+
+        foreach (SlotReport report in reports)
+        {
+            _duties.Add(report, node.Validators);
+        }
+    }
+
+    private async Task ReadBalancesAsync(CancellationToken cancellationToken)
+    {
+        if (l1.View is WatcherView view && (time.GetUtcNow() >= _balancesDue || balances.IsAnyLow))
+        {
+            _balancesDue = time.GetUtcNow() + BalanceInterval;
+            await balances.RefreshAsync(view.Head.BaseFeePerGas, cancellationToken).ConfigureAwait(false);
+        }
+    }
+
+    private void AddInstruments(Meter meter)
+    {
+        Seconds("preconf.slot.duration", "Length of a slot", () => Replica.Genesis.Timing.Slot);
+        Seconds("preconf.idle.limit", "Longest time that the chain may idle", () => Replica.Options.LongestRest);
+        Seconds("preconf.proof.age", "Time since the end of the oldest unproven epoch", () => ProofAge);
+        Seconds("preconf.proof.window", "Proof age at which checkpoints are dropped", () => _rules.ProofWindow);
+        meter.CreateObservableGauge("preconf.key.balance", () => balances.Balances, "{ether}", "L1 balance by role");
+        meter.CreateObservableGauge(
+            "preconf.key.reserve", () => balances.Reserves, "{ether}", "Least L1 balance at present fees, by role");
+        meter.CreateObservableGauge(
+            "preconf.validators.failing", () => _duties.Failing, "{validator}", "Validators that miss every duty");
+        meter.CreateObservableGauge(
+            "preconf.publisher.runway", Runway, "{checkpoint}", "Checkpoints that the publisher can still pay for");
+
+        // The label tells the replicas of one rollup from those of another.
+        KeyValuePair<string, object?> rollup = new("rollup", Replica.Genesis.Rollup.ToString());
+        meter.CreateObservableGauge(
+            "preconf.replica.height",
+            () => new Measurement<double>(Replica.View.Latest.Number, rollup),
+            "{block}",
+            "Newest block executed here");
+
+        void Seconds(string name, string description, Func<TimeSpan> read) =>
+            meter.CreateObservableGauge(name, () => read().TotalSeconds, "s", description);
+
+        IEnumerable<Measurement<double>> Runway() => publisherRunway() is { } runway ? [new(runway)] : [];
+    }
+
+    [LoggerMessage(1, LogLevel.Warning, "The poll of {Poll} failed; retrying")]
+    private partial void LogPollFailed(string poll, Exception exception);
+}

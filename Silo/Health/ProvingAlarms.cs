@@ -1,0 +1,90 @@
+using Cloud.Settlement.Alarms;
+using Cloud.Settlement.Deployment;
+using Cloud.Settlement.Following;
+using Cloud.Settlement.Proving;
+using static System.FormattableString;
+
+namespace Cloud.Silo.Health;
+
+/// <summary>Raises alarms for what derivation from L1 and the prover find. Not thread-safe.</summary>
+internal sealed class ProvingAlarms(AlarmRegistry alarms)
+{
+    // A proof is refused once when another prover was faster, or when our view of L1 is a block behind.
+    private const int FailingL1Blocks = 3;
+
+    private readonly Streak _failing = new();
+    private (AlarmKind Kind, ulong Number)? _unfollowed;
+
+    /// <summary>Takes a step of the prover.</summary>
+    /// <param name="step">The step.</param>
+    /// <param name="l1Block">Height of L1's newest block.</param>
+    /// <param name="newestCheckpoint">Number of the contract's newest checkpoint; null while history is read.</param>
+    public void Observe(ProverStep step, ulong l1Block, ulong? newestCheckpoint)
+    {
+        foreach (FollowerEvent found in step.Events)
+        {
+            Observe(found);
+        }
+
+        if (newestCheckpoint < _unfollowed?.Number)
+        {
+            // The contract has dropped it.
+            ClearUnfollowed();
+        }
+
+        string? fault = step.Problem ?? step.Submitted switch
+        {
+            SenderOutcome.NotSent unsent => unsent.Message,
+            SenderOutcome.NotMined slow => $"Transaction {slow.Hash} was not mined in time.",
+            SenderOutcome.Reverted reverted => $"Transaction {reverted.Receipt.TransactionHash} reverted.",
+            _ => null,
+        };
+        alarms.Update(
+            NodeAlarms.ProverFailing,
+            _failing.Observe(l1Block, fault is not null) >= FailingL1Blocks
+                ? Invariant($"The proof up to checkpoint {step.Statement?.To} does not reach L1: {fault}")
+                : null);
+    }
+
+    private void Observe(FollowerEvent found)
+    {
+        switch (found)
+        {
+            case FollowerEvent.Diverged diverged:
+                Raise(
+                    NodeAlarms.StateDiverged,
+                    diverged.Number,
+                    Invariant($"Executing chunk {diverged.Chunk} of checkpoint {diverged.Number} from L1 ")
+                    + $"gives another result than the committee signed: {diverged.Reason}.");
+                break;
+            case FollowerEvent.Unreadable unreadable:
+                Raise(
+                    NodeAlarms.CheckpointUnreadable,
+                    unreadable.Number,
+                    Invariant($"The blobs of checkpoint {unreadable.Number} lack its data: {unreadable.Reason}."));
+                break;
+            case FollowerEvent.Followed followed when followed.Checkpoint.Posted.Number >= _unfollowed?.Number:
+                ClearUnfollowed();
+                break;
+            default:
+                break;
+        }
+    }
+
+    private void Raise(AlarmKind kind, ulong number, string cause)
+    {
+        // Derivation stops at the first bad checkpoint, so a second one has replaced the first.
+        ClearUnfollowed();
+        _unfollowed = (kind, number);
+        alarms.Raise(kind, cause);
+    }
+
+    private void ClearUnfollowed()
+    {
+        if (_unfollowed is { } unfollowed)
+        {
+            alarms.Clear(unfollowed.Kind);
+            _unfollowed = null;
+        }
+    }
+}

@@ -1,0 +1,140 @@
+using Cloud.Grains.Interfaces.Faults;
+using Cloud.Protocol.Faults;
+using Cloud.Protocol.Primitives;
+using Cloud.Protocol.Tallies;
+using Cloud.Settlement.Alarms;
+using Cloud.Settlement.Deployment;
+using Cloud.Settlement.Following;
+using Cloud.Settlement.Proving;
+using Cloud.Settlement.Rollups;
+using Cloud.Settlement.Watching;
+using Cloud.Silo.Health;
+
+namespace Cloud.Host.Tests.Health;
+
+public sealed class AlarmRulesTests
+{
+    private static readonly Address First = Address.Parse(new string('1', 40));
+    private static readonly Address Second = Address.Parse(new string('2', 40));
+
+    private readonly AlarmRegistry _alarms = new(TimeProvider.System);
+    private readonly ChainRules _rules;
+
+    public AlarmRulesTests() => _rules = new ChainRules(new RollupClock(1000, 12, 4, 2, 2, 30), _alarms);
+
+    private string[] Active => [.. _alarms.Active.Select(alarm => alarm.Kind.Name)];
+
+    [Fact]
+    public void Three_slots_without_an_attested_block_make_the_node_unready_until_the_next_one()
+    {
+        Observe(10, 13);
+        Assert.Empty(Active);
+        Observe(14, 14);
+        Assert.Equal(["chain-stalled"], Active);
+        Assert.Equal(AlarmSeverity.NotReady, _alarms.Active[0].Kind.Severity);
+        _rules.Observe(new ChainObservation(14, 1, true, true, default));
+        Assert.Empty(Active);
+    }
+
+    [Fact]
+    public void An_idle_chain_a_clock_that_stands_still_and_one_that_jumps_raise_nothing()
+    {
+        Observe(0, 100, isBlockDue: false);
+        for (int poll = 0; poll < 100; poll++)
+        {
+            Observe(100, 100, hasCommittee: false);
+        }
+
+        Observe(1_000_000, 1_000_000, hasCommittee: false);
+        Assert.Empty(Active);
+    }
+
+    [Fact]
+    public void A_whole_slot_without_a_committee_makes_the_node_unready_but_not_while_L1_is_unread()
+    {
+        Observe(0, 7, isBlockDue: false, hasCommittee: null);
+        Observe(8, 9, isBlockDue: false, hasCommittee: false);
+        Assert.Empty(Active);
+        Observe(10, 10, isBlockDue: false, hasCommittee: false);
+        Alarm alarm = Assert.Single(_alarms.Active);
+        Assert.Equal(("no-committee", AlarmSeverity.NotReady), (alarm.Kind.Name, alarm.Kind.Severity));
+        Assert.Contains("epoch 2", alarm.Cause, StringComparison.Ordinal);
+        Observe(10, 10, isBlockDue: false);
+        Assert.Empty(Active);
+    }
+
+    [Fact]
+    public void A_proof_is_overdue_two_epochs_after_its_epoch_has_ended()
+    {
+        Assert.Equal(TimeSpan.Zero, _rules.ProofAgeOf(RollupState.Genesis(default), DateTimeOffset.MaxValue));
+        Observe(0, 5, isBlockDue: false, proofAge: 96);
+        Assert.Empty(Active);
+        Observe(6, 8, isBlockDue: false, proofAge: 97);
+        Assert.Equal(["proof-overdue"], Active);
+        Observe(8, 8, isBlockDue: false);
+        Assert.Empty(Active);
+    }
+
+    [Fact]
+    public void A_validator_that_misses_three_duties_in_a_row_is_named_until_it_attests_or_leaves()
+    {
+        MissedDuties duties = new(_alarms);
+        void Report(SlotResult result, Attendance first, Attendance second) => duties.Add(
+            new SlotReport(duties.NextSlot, First, result, [new(First, first, null), new(Second, second, null)]),
+            [First, Second]);
+
+        // Without a proposal nobody but the proposer has missed anything.
+        for (int slot = 0; slot < 3; slot++)
+        {
+            Assert.Empty(Active);
+            Report(SlotResult.ChunksMissed, Attendance.Missed, Attendance.Missed);
+        }
+
+        Assert.EndsWith($"duties: {First}.", Assert.Single(_alarms.Active).Cause, StringComparison.Ordinal);
+        for (int slot = 0; slot < 3; slot++)
+        {
+            Report(SlotResult.CheckpointValid, Attendance.Sent, Attendance.Missed);
+            Assert.Equal(slot / 2, duties.Failing);
+        }
+
+        Assert.EndsWith($"duties: {Second}.", Assert.Single(_alarms.Active).Cause, StringComparison.Ordinal);
+        duties.Add(new SlotReport(9, First, SlotResult.CheckpointValid, [new(First, Attendance.Sent, null)]), [First]);
+        Assert.Empty(Active);
+    }
+
+    [Fact]
+    public void Another_state_root_on_L1_makes_the_node_unready_until_the_contract_drops_the_checkpoint()
+    {
+        ProvingAlarms proving = new(_alarms);
+        proving.Observe(new ProverStep([new FollowerEvent.Diverged(7, 1, "state root")], null, 0, null, null), 1, 7);
+        proving.Observe(new ProverStep([new FollowerEvent.Skipped(8)], null, 0, null, null), 2, 8);
+        Alarm alarm = Assert.Single(_alarms.Active);
+        Assert.Equal(("state-diverged", AlarmSeverity.NotReady), (alarm.Kind.Name, alarm.Kind.Severity));
+        Assert.Contains("chunk 1 of checkpoint 7", alarm.Cause, StringComparison.Ordinal);
+        proving.Observe(new ProverStep([], null, 0, null, null), 3, 6);
+        Assert.Empty(Active);
+    }
+
+    [Fact]
+    public void A_proof_that_cannot_be_sent_for_three_blocks_of_L1_is_an_alarm_with_its_cause()
+    {
+        ProvingAlarms proving = new(_alarms);
+        for (ulong block = 0; block <= 3; block++)
+        {
+            Assert.Empty(Active);
+            proving.Observe(new ProverStep([], null, 1, new SenderOutcome.NotSent("No ETH."), null), block, 1);
+        }
+
+        Assert.EndsWith("No ETH.", Assert.Single(_alarms.Active).Cause, StringComparison.Ordinal);
+        proving.Observe(new ProverStep([], null, 0, null, null), 4, 1);
+        Assert.Empty(Active);
+    }
+
+    private void Observe(ulong from, ulong through, bool isBlockDue = true, bool? hasCommittee = true, int proofAge = 0)
+    {
+        for (ulong slot = from; slot <= through; slot++)
+        {
+            _rules.Observe(new ChainObservation(slot, 0, isBlockDue, hasCommittee, TimeSpan.FromSeconds(proofAge)));
+        }
+    }
+}
