@@ -1,3 +1,4 @@
+using System.Net;
 using System.Text.Json;
 using System.Text.Json.Nodes;
 using Cloud.Settlement.L1;
@@ -33,6 +34,12 @@ public sealed class FailoverJsonRpc : IJsonRpc, IDisposable
         _time = time;
     }
 
+    /// <summary>
+    /// How long a call waits at most while all servers rest, so that the end of an outage is seen soon. A server
+    /// that limits the request rate gets its whole rest.
+    /// </summary>
+    public TimeSpan LongestWait { get; init; } = TimeSpan.MaxValue;
+
     /// <summary>Connects to servers as every part of the product does: what fails in passing is tried again, and the next one is asked.</summary>
     /// <param name="endpoints">Their addresses, best first, at least one: http, https, ws or wss.</param>
     /// <param name="time">The clock of time-outs and rests.</param>
@@ -48,7 +55,10 @@ public sealed class FailoverJsonRpc : IJsonRpc, IDisposable
             how.Attempts,
             how.Backoff,
             how.MaxBackoff,
-            time);
+            time)
+        {
+            LongestWait = how.LongestWait,
+        };
     }
 
     /// <inheritdoc/>
@@ -75,6 +85,10 @@ public sealed class FailoverJsonRpc : IJsonRpc, IDisposable
             {
                 server = Choose();
                 wait = server.RestsUntil - _time.GetUtcNow();
+                if (wait > LongestWait && !server.AskedForQuiet)
+                {
+                    wait = LongestWait;
+                }
             }
 
             if (wait > TimeSpan.Zero)
@@ -82,20 +96,50 @@ public sealed class FailoverJsonRpc : IJsonRpc, IDisposable
                 await Task.Delay(wait, _time, cancellationToken).ConfigureAwait(false);
             }
 
-            L1Result<JsonElement> result = await server.Rpc.CallAsync(method, (JsonArray)parameters.DeepClone(), cancellationToken).ConfigureAwait(false);
-            bool transient = result is L1Result<JsonElement>.Failed { Failure.IsTransient: true };
+            L1Result<JsonElement> result =
+                await AskAsync(server, method, parameters, cancellationToken).ConfigureAwait(false);
+            if (result is L1Result<JsonElement>.Failed { Failure: L1Failure.Refused { IsPruned: true } })
+            {
+                // The server is healthy, so it does not rest. Only this call goes on to the others.
+                foreach (Server other in Awake().Where(other => other != server))
+                {
+                    if (await AskAsync(other, method, parameters, cancellationToken).ConfigureAwait(false)
+                        is L1Result<JsonElement>.Ok found)
+                    {
+                        (server, result) = (other, found);
+                        break;
+                    }
+                }
+            }
+
             lock (_lock)
             {
                 _last = server;
-                server.Failures = transient ? server.Failures + 1 : 0;
-                server.RestsUntil = transient ? _time.GetUtcNow() + RestAfter(server.Failures) : default;
             }
 
-            if (!transient || attempt >= _attempts)
+            if (result is not L1Result<JsonElement>.Failed { Failure.IsTransient: true } || attempt >= _attempts)
             {
                 return result;
             }
         }
+    }
+
+    /// <inheritdoc/>
+    public async Task<IReadOnlyList<(string Endpoint, JsonElement Result)>> CallOthersAsync(
+        string except, string method, JsonArray parameters, CancellationToken cancellationToken = default)
+    {
+        ArgumentNullException.ThrowIfNull(parameters);
+        List<(string, JsonElement)> results = [];
+        foreach (Server other in Awake().Where(other => other.Rpc.Endpoint != except))
+        {
+            if (await AskAsync(other, method, parameters, cancellationToken).ConfigureAwait(false)
+                is L1Result<JsonElement>.Ok answer)
+            {
+                results.Add((other.Rpc.Endpoint, answer.Value));
+            }
+        }
+
+        return results;
     }
 
     /// <inheritdoc/>
@@ -116,6 +160,32 @@ public sealed class FailoverJsonRpc : IJsonRpc, IDisposable
         foreach (Server server in _servers)
         {
             (server.Rpc as IDisposable)?.Dispose();
+        }
+    }
+
+    private async Task<L1Result<JsonElement>> AskAsync(
+        Server server, string method, JsonArray parameters, CancellationToken cancellationToken)
+    {
+        L1Result<JsonElement> result = await server.Rpc
+            .CallAsync(method, (JsonArray)parameters.DeepClone(), cancellationToken).ConfigureAwait(false);
+        _ = result.TryGet(out _, out L1Failure? failure);
+        lock (_lock)
+        {
+            server.Failures = failure is { IsTransient: true } ? server.Failures + 1 : 0;
+            server.RestsUntil = server.Failures > 0 ? _time.GetUtcNow() + RestAfter(server.Failures) : default;
+            server.AskedForQuiet =
+                failure is L1Failure.Refused { IsRateLimit: true, Code: not (long)HttpStatusCode.ServiceUnavailable };
+        }
+
+        return result;
+    }
+
+    private Server[] Awake()
+    {
+        lock (_lock)
+        {
+            DateTimeOffset now = _time.GetUtcNow();
+            return Array.FindAll(_servers, server => server.RestsUntil <= now);
         }
     }
 
@@ -153,5 +223,7 @@ public sealed class FailoverJsonRpc : IJsonRpc, IDisposable
         public int Failures { get; set; }
 
         public DateTimeOffset RestsUntil { get; set; }
+
+        public bool AskedForQuiet { get; set; }
     }
 }

@@ -1,3 +1,4 @@
+using System.Collections.Frozen;
 using System.Collections.Immutable;
 using System.Runtime.InteropServices;
 using System.Text.Json;
@@ -12,6 +13,17 @@ namespace Cloud.Settlement.L1;
 internal static class Json
 {
     private const ulong MaxTransactionType = 0x7f;
+
+    /// <summary>A block's keys: the header's up to Amsterdam, then those that nodes add and no hash covers.</summary>
+    private static readonly FrozenSet<string> BlockKeys =
+    [
+        "parentHash", "sha3Uncles", "miner", "stateRoot", "transactionsRoot", "receiptsRoot", "logsBloom", "difficulty",
+        "number", "gasLimit", "gasUsed", "timestamp", "extraData", "mixHash", "nonce", "baseFeePerGas",
+        "withdrawalsRoot", "blobGasUsed", "excessBlobGas", "parentBeaconBlockRoot", "requestsHash",
+        "blockAccessListHash", "slotNumber",
+        "hash", "size", "totalDifficulty", "transactions", "uncles", "withdrawals", "requests", "blockAccessList",
+        "author", "sealFields",
+    ];
 
     public static UInt256 Quantity(JsonElement value)
     {
@@ -34,7 +46,7 @@ internal static class Json
     public static Hash256 Hash(JsonElement value) => Hash256.Parse(Text(value));
 
     /// <summary>A header, and the hash that the node gives it.</summary>
-    public static (BlockHeader Header, Hash256 Hash) Header(JsonElement block) => (
+    public static L1Header Header(JsonElement block) => new(
         new BlockHeader
         {
             ParentHash = Hash(Field(block, "parentHash")),
@@ -56,7 +68,10 @@ internal static class Json
             ParentBeaconBlockRoot = Hash(Field(block, "parentBeaconBlockRoot")),
             RequestsHash = Optional(block, "requestsHash") is { } requests ? Hash(requests) : null,
         },
-        Hash(Field(block, "hash")));
+        Hash(Field(block, "hash")),
+        Optional(block, "blockAccessListHash") is { } accessList ? Hash(accessList) : null,
+        Optional(block, "slotNumber") is { } slot ? Number(slot) : null,
+        UnknownKeys(block));
 
     /// <summary>A block's receipts as its root commits to them, with the events of each.</summary>
     public static ImmutableArray<(Receipt Receipt, ImmutableArray<L1Log> Logs)> Receipts(JsonElement receipts) =>
@@ -141,6 +156,16 @@ internal static class Json
 
         return json;
     }
+
+    /// <summary>The names go into logs, so they are few, short, and letters or digits only.</summary>
+    private static ImmutableArray<string> UnknownKeys(JsonElement block) =>
+    [
+        .. block.EnumerateObject()
+            .Where(field => field.Value.ValueKind != JsonValueKind.Null && !BlockKeys.Contains(field.Name))
+            .Select(field => string.Concat(Short(field.Name).Select(c => char.IsAsciiLetterOrDigit(c) ? c : '_')))
+            .Order(StringComparer.Ordinal)
+            .Take(8),
+    ];
 
     private static ulong Number(JsonElement value) =>
         value.ValueKind == JsonValueKind.Number && value.TryGetUInt64(out ulong number) ? number : ULong(value);

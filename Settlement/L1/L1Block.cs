@@ -20,4 +20,10 @@ public sealed record L1Block(
 
     /// <summary>Root of the receipts, with all events.</summary>
     public Hash256 ReceiptsRoot { get; init; } = KnownHashes.EmptyTrieRoot;
+
+    /// <summary>The fork that the header's fields show.</summary>
+    public L1Fork Fork { get; init; }
+
+    /// <summary>Names of header fields that this release does not know, with commas between; empty for none.</summary>
+    public string UnknownFields { get; init; } = "";
 }

@@ -18,6 +18,7 @@ public sealed class L1Client : IL1Client
     private const ulong FewBlocks = 100;
 
     private readonly IJsonRpc _rpc;
+    private readonly HeaderCheck _headers;
 
     /// <summary>By endpoint, as its messages name it.</summary>
     private readonly ConcurrentDictionary<string, LogRange> _logRanges = [];
@@ -28,6 +29,7 @@ public sealed class L1Client : IL1Client
     {
         ArgumentNullException.ThrowIfNull(rpc);
         _rpc = rpc;
+        _headers = new HeaderCheck(rpc);
     }
 
     /// <summary>Makes a client of the endpoints in the settings.</summary>
@@ -76,7 +78,7 @@ public sealed class L1Client : IL1Client
         ArgumentNullException.ThrowIfNull(call);
         L1Result<Bytes> result = await AskAsync("eth_call", [Json.Of(call), block.Text], Json.Data, cancellationToken).ConfigureAwait(false);
         return result.TryGet(out Bytes data, out L1Failure? failure) ? new L1Result<CallOutcome>.Ok(new CallOutcome.Returned(data))
-            : IsRevert(failure) is { } refused ? new L1Result<CallOutcome>.Ok(new CallOutcome.Reverted(refused.Data, refused.Reason))
+            : failure is L1Failure.Refused { IsRevert: true } refused ? new L1Result<CallOutcome>.Ok(new CallOutcome.Reverted(refused.Data, refused.Reason))
             : new L1Result<CallOutcome>.Failed(failure);
     }
 
@@ -150,7 +152,7 @@ public sealed class L1Client : IL1Client
 
             // Whatever the words are: fewer blocks are less to refuse, to answer with, and to search in time. Silence may have other reasons.
             bool isSilent = failure is L1Failure.TimedOut && blocks > FewBlocks;
-            bool isRefused = blocks > 1 && (failure is L1Failure.Refused { IsRateLimit: false } or L1Failure.BadReply);
+            bool isRefused = blocks > 1 && (failure is L1Failure.Refused { IsRateLimit: false, IsPruned: false } or L1Failure.BadReply);
             if (isSilent || isRefused)
             {
                 _logRanges[_rpc.Endpoint] = _logRanges.GetValueOrDefault(_rpc.Endpoint, LogRange.Unknown).WithRefused(blocks);
@@ -206,9 +208,6 @@ public sealed class L1Client : IL1Client
     public Task<L1Result<BlobSchedule>> GetBlobScheduleAsync(CancellationToken cancellationToken = default) =>
         AskAsync("eth_config", [], Json.Schedule, cancellationToken);
 
-    private static L1Failure.Refused? IsRevert(L1Failure failure) =>
-        failure is L1Failure.Refused refused && (refused.Code == 3 || refused.Reason.Contains("revert", StringComparison.OrdinalIgnoreCase)) ? refused : null;
-
     private L1Result<ImmutableArray<L1Log>?> LogsOf(ImmutableArray<(Receipt Receipt, ImmutableArray<L1Log> Logs)> receipts, L1Block block)
     {
         if (Block.ReceiptsRootOf([.. receipts.Select(receipt => receipt.Receipt)]) != block.ReceiptsRoot)
@@ -225,30 +224,23 @@ public sealed class L1Client : IL1Client
     private async Task<L1Result<L1Block?>> AskBlockAsync(string method, string which, CancellationToken cancellationToken)
     {
         L1Result<JsonElement> result = await _rpc.CallAsync(method, [which, false], cancellationToken).ConfigureAwait(false);
-        return result is L1Result<JsonElement>.Failed { Failure: L1Failure.Refused refused } && IsNoSuchBlock(which, refused)
-            ? new L1Result<L1Block?>.Ok(null)
-            : result.Map(value => value.ValueKind == JsonValueKind.Null ? new L1Result<L1Block?>.Ok(null) : Parse(method, value, Json.Header).Map(Check));
+        if (!result.TryGet(out JsonElement value, out L1Failure? failure))
+        {
+            return failure is L1Failure.Refused refused && IsNoSuchBlock(which, refused)
+                ? new L1Result<L1Block?>.Ok(null)
+                : new L1Result<L1Block?>.Failed(failure);
+        }
+
+        return value.ValueKind == JsonValueKind.Null ? new L1Result<L1Block?>.Ok(null)
+            : Parse(method, value, Json.Header).TryGet(out L1Header? header, out failure)
+                ? await _headers.CheckAsync(header, cancellationToken).ConfigureAwait(false)
+            : new L1Result<L1Block?>.Failed(failure);
     }
 
     /// <summary>Nodes that were started lately have no final block yet: some say null, others refuse.</summary>
     private static bool IsNoSuchBlock(string which, L1Failure.Refused refused) =>
         (which == BlockTag.Finalized.Text || which == BlockTag.Safe.Text)
         && (refused.Code == UnknownBlock || refused.Reason.Contains("not found", StringComparison.OrdinalIgnoreCase) || refused.Reason.Contains("unknown block", StringComparison.OrdinalIgnoreCase));
-
-    private L1Result<L1Block?> Check((BlockHeader Header, Hash256 Hash) named)
-    {
-        (BlockHeader header, Hash256 hash) = named;
-        return header.ComputeHash() == hash
-            ? new L1Result<L1Block?>.Ok(
-                new L1Block(
-                    header.Number, hash, header.ParentHash, header.Timestamp, header.BaseFeePerGas, header.GasLimit, header.BlobGasUsed, header.ExcessBlobGas)
-                {
-                    LogsBloom = header.LogsBloom,
-                    ReceiptsRoot = header.ReceiptsRoot,
-                })
-            : new L1Result<L1Block?>.Failed(
-                new L1Failure.Lie(_rpc.Endpoint, $"the header of block {header.Number} does not give its hash {hash}; a fork of L1 that this release does not know does the same"));
-    }
 
     private async Task<L1Result<T>> AskAsync<T>(string method, JsonArray parameters, Func<JsonElement, T> parse, CancellationToken cancellationToken)
     {
@@ -260,7 +252,9 @@ public sealed class L1Client : IL1Client
         where T : class
     {
         L1Result<JsonElement> result = await _rpc.CallAsync(method, parameters, cancellationToken).ConfigureAwait(false);
-        return result.Map(value => value.ValueKind == JsonValueKind.Null ? new L1Result<T?>.Ok(null) : Parse<T?>(method, value, parse));
+        return result is L1Result<JsonElement>.Failed { Failure: L1Failure.Refused { IsIndexing: true } }
+            ? new L1Result<T?>.Ok(null)
+            : result.Map(value => value.ValueKind == JsonValueKind.Null ? new L1Result<T?>.Ok(null) : Parse<T?>(method, value, parse));
     }
 
     private L1Result<T> Parse<T>(string method, JsonElement value, Func<JsonElement, T> parse)

@@ -71,11 +71,24 @@ public abstract record L1Failure
         /// <summary>The code of EIP-1474 for more calls than a node takes.</summary>
         public const long LimitExceeded = -32005;
 
+        /// <summary>The execution API's code for history that a node has expired (EIP-4444).</summary>
+        public const long PrunedHistory = 4444;
+
         // HTTP's own statuses stand in for codes where a gateway answers in the node's place. The others are QuickNode's, Chainstack's and Coinbase's.
         private static readonly ImmutableArray<long> RateLimits = [429, 503, LimitExceeded, -32007, -32012, -32016];
 
         /// <inheritdoc/>
-        public override string Message => $"L1 endpoint {Endpoint} refused {Method}: {Reason} (code {Code}).";
+        public override string Message => $"L1 endpoint {Endpoint} refused {Method}: {Reason} (code {Code})."
+            + (IsPruned ? " It has expired this history. Add an endpoint with full history to --l1." : "");
+
+        /// <summary>Whether the node has expired the history that was asked for. Another node may have it.</summary>
+        public bool IsPruned => Code == PrunedHistory;
+
+        /// <summary>Whether the call was executed and reverted.</summary>
+        public bool IsRevert => Code == 3 || Reason.Contains("revert", StringComparison.OrdinalIgnoreCase);
+
+        /// <summary>Geth's answer in place of null, for a transaction it has not found while it indexes.</summary>
+        internal bool IsIndexing => Reason.Contains("indexing is in progress", StringComparison.OrdinalIgnoreCase);
 
         /// <summary>Whether it refuses because it was asked too much in a short time. Some nodes give the same code for an answer that would be too long, which no waiting helps.</summary>
         public bool IsRateLimit => RateLimits.Contains(Code) && !IsAboutLength;

@@ -26,6 +26,9 @@ public sealed record L1Options
     /// <summary>Longest rest of an endpoint that keeps failing.</summary>
     public TimeSpan MaxBackoff { get; init; } = TimeSpan.FromSeconds(30);
 
+    /// <summary>Longest wait of a call while all endpoints rest after failures other than rate limits.</summary>
+    public TimeSpan LongestWait { get; init; } = TimeSpan.MaxValue;
+
     /// <summary>Largest answer that is read, in bytes.</summary>
     public int MaxReplyLength { get; init; } = 64 << 20;
 

@@ -48,6 +48,13 @@ public abstract record SendOutcome
     public static SendOutcome Classify(string message)
     {
         ArgumentNullException.ThrowIfNull(message);
+
+        // Geth says "minimum needed" of too little gas as well, which no higher price mends.
+        if (TooLittleGas.Any(words => message.Contains(words, StringComparison.OrdinalIgnoreCase)))
+        {
+            return new Refused(message);
+        }
+
         foreach ((string words, SendOutcome outcome) in Known)
         {
             if (message.Contains(words, StringComparison.OrdinalIgnoreCase))
@@ -58,6 +65,8 @@ public abstract record SendOutcome
 
         return new Refused(message);
     }
+
+    private static ImmutableArray<string> TooLittleGas { get; } = ["intrinsic gas", "floor data gas"];
 
     /// <summary>Parts of what nodes say, the more telling ones first: of geth, reth and anvil, Erigon, Nethermind and Besu.</summary>
     private static ImmutableArray<(string Words, SendOutcome Outcome)> Known { get; } =

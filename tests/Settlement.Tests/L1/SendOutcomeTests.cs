@@ -19,6 +19,8 @@ public sealed class SendOutcomeTests
     [InlineData("address already reserved", typeof(SendOutcome.WrongKind))]
     [InlineData("pending sub-pool is full", typeof(SendOutcome.PoolFull))]
     [InlineData("Upfront cost exceeds account balance", typeof(SendOutcome.InsufficientFunds))]
+    [InlineData("intrinsic gas too low: gas 21000, minimum needed 204600", typeof(SendOutcome.Refused))]
+    [InlineData("insufficient gas for floor data gas cost: gas 30000, minimum needed 47000", typeof(SendOutcome.Refused))]
     [InlineData("exceeds block gas limit", typeof(SendOutcome.Refused))]
     public void What_a_pool_did_is_told_from_every_clients_words(string message, Type outcome) => Assert.IsType(outcome, SendOutcome.Classify(message));
 }

@@ -1,0 +1,116 @@
+using System.Collections.Concurrent;
+using System.Text.Json;
+using Cloud.Protocol.Primitives;
+using Cloud.Settlement.JsonRpc;
+
+namespace Cloud.Settlement.L1;
+
+/// <summary>Checks that a header belongs to its hash, also after a fork that adds fields. Thread-safe.</summary>
+/// <remarks>
+/// A header with unknown fields cannot be hashed here. It is compared with the raw header where the endpoint serves
+/// that, and with the other endpoints' answers where it does not. <see cref="L1HeadTracker"/> checks parent links in
+/// every case.
+/// </remarks>
+internal sealed class HeaderCheck(IJsonRpc rpc)
+{
+    private readonly ConcurrentDictionary<string, bool> _lacksRawHeaders = [];
+    private readonly Lock _gate = new();
+
+    /// <summary>The earliest header of Amsterdam that was seen, and who showed it.</summary>
+    private (L1Block Block, string Endpoint)? _amsterdam;
+
+    /// <summary>Checks a header that the endpoint has just given.</summary>
+    public async Task<L1Result<L1Block?>> CheckAsync(L1Header header, CancellationToken cancellationToken)
+    {
+        string endpoint = rpc.Endpoint;
+        bool isComplete = header.IsComplete;
+        L1Block block = header.ToBlock(isComplete);
+        string? lie = isComplete ? FindForkSplit(block, endpoint)
+            : header.UnknownFields.IsEmpty ? $"the header of block {block.Number} does not give its hash {block.Hash}"
+            : await FindContradictionAsync(header, endpoint, cancellationToken).ConfigureAwait(false);
+        return lie is null
+            ? new L1Result<L1Block?>.Ok(block)
+            : new L1Result<L1Block?>.Failed(new L1Failure.Lie(endpoint, lie));
+    }
+
+    /// <summary>A node that was not upgraded follows another chain after the fork's time.</summary>
+    private string? FindForkSplit(L1Block block, string endpoint)
+    {
+        lock (_gate)
+        {
+            if (block.Fork == L1Fork.Amsterdam && block.Timestamp < (_amsterdam?.Block.Timestamp ?? ulong.MaxValue))
+            {
+                _amsterdam = (block, endpoint);
+            }
+
+            return block.Fork == L1Fork.Osaka && _amsterdam is var (first, other) && other != endpoint
+                && block.Timestamp >= first.Timestamp
+                    ? $"its block {block.Number} is from before Amsterdam, which {other} has run since block "
+                        + $"{first.Number}, so the two are on different sides of that fork and one needs an upgrade"
+                    : null;
+        }
+    }
+
+    private async Task<string?> FindContradictionAsync(
+        L1Header header, string endpoint, CancellationToken cancellationToken)
+    {
+        ulong number = header.Fields.Number;
+        if (await ReadRawAsync(header.Hash, endpoint, cancellationToken).ConfigureAwait(false) is { } raw)
+        {
+            return header.IsPrefixOf(raw.Span) ? null : $"the header of block {number} differs from its raw header";
+        }
+
+        byte[] own = header.Encode();
+        foreach ((string other, JsonElement answer) in await rpc
+            .CallOthersAsync(endpoint, "eth_getBlockByHash", [header.Hash.ToString(), false], cancellationToken)
+            .ConfigureAwait(false))
+        {
+            // An endpoint that lags has no such block yet, which contradicts nothing.
+            if (TryRead(answer) is { } theirs && !own.AsSpan().SequenceEqual(theirs.Encode()))
+            {
+                return $"its header of block {number} differs from the one that {other} has under the same hash";
+            }
+        }
+
+        return null;
+    }
+
+    private async Task<Bytes?> ReadRawAsync(Hash256 hash, string endpoint, CancellationToken cancellationToken)
+    {
+        if (_lacksRawHeaders.ContainsKey(endpoint))
+        {
+            return null;
+        }
+
+        L1Result<JsonElement> result =
+            await rpc.CallAsync("debug_getRawHeader", [hash.ToString()], cancellationToken).ConfigureAwait(false);
+        if (result.TryGet(out JsonElement value, out L1Failure? failure))
+        {
+            return value.ValueKind == JsonValueKind.String && Hex.TryDecode(value.GetString(), out byte[] raw)
+                && raw.Length > 0
+                    ? (Bytes?)raw
+                    : default(Bytes?);
+        }
+
+        // Most providers keep the debug namespace closed, each in its own words.
+        if (failure is L1Failure.Refused { IsTransient: false } or L1Failure.BadReply)
+        {
+            _lacksRawHeaders[endpoint] = true;
+        }
+
+        return null;
+    }
+
+    private static L1Header? TryRead(JsonElement block)
+    {
+        try
+        {
+            return Json.Header(block);
+        }
+        catch (FormatException)
+        {
+            // It is null, or unreadable. The endpoint is judged for that when it is asked first.
+            return null;
+        }
+    }
+}

@@ -1,0 +1,72 @@
+using System.Collections.Immutable;
+using Cloud.Protocol.Blocks;
+using Cloud.Protocol.Crypto;
+using Cloud.Protocol.Primitives;
+using Cloud.Protocol.Rlp;
+
+namespace Cloud.Settlement.L1;
+
+/// <summary>A header of L1 as an endpoint reported it. Nothing in it is verified yet.</summary>
+/// <param name="Fields">The fields up to Osaka, which the L2's headers have too.</param>
+/// <param name="Hash">The hash that the endpoint gives the block.</param>
+/// <param name="AccessListHash">Amsterdam's <c>blockAccessListHash</c> (EIP-7928); null before that fork.</param>
+/// <param name="SlotNumber">Amsterdam's <c>slotNumber</c> (EIP-7843); null before that fork.</param>
+/// <param name="UnknownFields">Keys of the JSON object that this release cannot place, in ordinal order.</param>
+internal sealed record L1Header(
+    BlockHeader Fields, Hash256 Hash, Hash256? AccessListHash, ulong? SlotNumber, ImmutableArray<string> UnknownFields)
+{
+    /// <summary>Whether the known fields alone give the hash.</summary>
+    public bool IsComplete => Keccak256.Hash(Encode()) == Hash;
+
+    /// <summary>The RLP list of the known fields.</summary>
+    public byte[] Encode()
+    {
+        using RlpWriter writer = RlpWriter.Rent();
+        int list = writer.BeginList();
+        writer.WriteRaw(PayloadOf(Fields.Encode()));
+        if (AccessListHash is { } accessList)
+        {
+            writer.Write(accessList);
+        }
+
+        if (SlotNumber is { } slot)
+        {
+            writer.Write(slot);
+        }
+
+        writer.EndList(list);
+        return writer.ToArray();
+    }
+
+    /// <summary>Whether a raw header gives the hash and begins with the known fields. Forks append theirs.</summary>
+    public bool IsPrefixOf(ReadOnlySpan<byte> raw) =>
+        Keccak256.Hash(raw) == Hash && PayloadOf(raw).StartsWith(PayloadOf(Encode()));
+
+    /// <summary>The block, for a header that was checked.</summary>
+    /// <param name="isComplete">Whether the known fields gave the hash. If so, other keys are no header fields.</param>
+    public L1Block ToBlock(bool isComplete) => new(
+        Fields.Number,
+        Hash,
+        Fields.ParentHash,
+        Fields.Timestamp,
+        Fields.BaseFeePerGas,
+        Fields.GasLimit,
+        Fields.BlobGasUsed,
+        Fields.ExcessBlobGas)
+    {
+        LogsBloom = Fields.LogsBloom,
+        ReceiptsRoot = Fields.ReceiptsRoot,
+        Fork = !isComplete ? L1Fork.Unknown : AccessListHash is null ? L1Fork.Osaka : L1Fork.Amsterdam,
+        UnknownFields = isComplete ? "" : string.Join(", ", UnknownFields),
+    };
+
+    /// <summary>The items of an RLP list without its prefix; empty for other bytes.</summary>
+    private static ReadOnlySpan<byte> PayloadOf(ReadOnlySpan<byte> list)
+    {
+        const byte LongestShortList = 0xf7;
+        RlpReader reader = new(list);
+        return reader.TryReadList(out _) && reader.TryEnd()
+            ? list[(1 + Math.Max(0, list[0] - LongestShortList))..]
+            : [];
+    }
+}
