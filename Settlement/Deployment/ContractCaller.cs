@@ -1,44 +1,62 @@
 using Cloud.Protocol.Primitives;
 using Cloud.Settlement.Contracts;
 using Cloud.Settlement.L1;
+using Cloud.Settlement.Publishing;
 using Cloud.Settlement.Transactions;
 
 namespace Cloud.Settlement.Deployment;
 
-/// <summary>Calls a contract where it takes the call. A simulation costs nothing and names the reason; a transaction that reverts costs its gas and names none.</summary>
+/// <summary>Calls one contract, and names the rule by which it refuses a call.</summary>
 /// <param name="sender">Who pays, and how much at most.</param>
 /// <param name="client">L1.</param>
 /// <param name="contract">The contract.</param>
 /// <param name="artifact">What knows its errors; null for the rollup contract's.</param>
 public sealed class ContractCaller(L1Sender sender, IL1Client client, Address contract, ContractArtifact? artifact = null)
 {
-    /// <summary>Sends a transaction, and waits for it.</summary>
+    /// <summary>Sends a transaction that succeeds in a simulation, and waits for it.</summary>
+    /// <param name="data">Calldata.</param>
+    /// <param name="sidecar">Its blobs; null for none.</param>
+    /// <param name="cancellationToken">Ends the wait.</param>
+    /// <returns>What became of it.</returns>
+    public Task<ContractCallOutcome> SendAsync(
+        Bytes data, BlobSidecar? sidecar = null, CancellationToken cancellationToken = default) =>
+        SendAsync(new L1Request(contract, data) { Sidecar = sidecar }, cancellationToken);
+
+    /// <summary>Sends a transaction with a fixed gas limit, and waits for it.</summary>
     /// <param name="data">Calldata.</param>
     /// <param name="gasLimit">Most gas that it may use.</param>
     /// <param name="sidecar">Its blobs; null for none.</param>
     /// <param name="cancellationToken">Ends the wait.</param>
     /// <returns>What became of it.</returns>
-    public async Task<ContractCallOutcome> SendAsync(Bytes data, ulong gasLimit, BlobSidecar? sidecar = null, CancellationToken cancellationToken = default)
+    public Task<ContractCallOutcome> SendAsync(Bytes data, ulong gasLimit, BlobSidecar? sidecar = null, CancellationToken cancellationToken = default) =>
+        SendAsync(new L1Request(contract, data) { Sidecar = sidecar, GasLimit = gasLimit }, cancellationToken);
+
+    /// <summary>Simulates a call on the newest block, which costs nothing.</summary>
+    /// <returns>Why it would not be mined; null where the contract takes it.</returns>
+    internal async Task<ContractCallOutcome?> FindObstacleAsync(
+        Bytes data, BlobSidecar? sidecar, CancellationToken cancellationToken)
     {
-        L1Call call = new(contract, data, sender.Address, default, sidecar?.VersionedHashes ?? []);
-        if (!(await client.CallAsync(call, BlockTag.Latest, cancellationToken).ConfigureAwait(false)).TryGet(out CallOutcome? outcome, out L1Failure? failure))
-        {
-            return new ContractCallOutcome.Delayed(failure.Message);
-        }
+        L1Call call = new L1Request(contract, data) { Sidecar = sidecar }.ToCall(sender.Address);
+        L1Result<CallOutcome> result = await client.CallAsync(call, BlockTag.Latest, cancellationToken).ConfigureAwait(false);
+        return !result.TryGet(out CallOutcome? outcome, out L1Failure? failure) ? new ContractCallOutcome.Delayed(failure.Message)
+            : outcome is CallOutcome.Reverted reverted ? Refusal(reverted.Data, reverted.Message)
+            : null;
+    }
 
-        if (outcome is CallOutcome.Reverted reverted)
+    private async Task<ContractCallOutcome> SendAsync(L1Request request, CancellationToken cancellationToken) =>
+        await FindObstacleAsync(request.Data, request.Sidecar, cancellationToken).ConfigureAwait(false)
+        ?? await sender.SendAsync(request, cancellationToken).ConfigureAwait(false) switch
         {
-            ContractError? error = (artifact ?? ContractArtifact.Rollup).Explain(reverted.Data);
-            return new ContractCallOutcome.Refused(error?.Name ?? "", error?.ToString() ?? reverted.Message);
-        }
-
-        return await sender.SendAsync(contract, data, default, gasLimit, sidecar, cancellationToken).ConfigureAwait(false) switch
-        {
-            SenderOutcome.Mined mined => new ContractCallOutcome.Mined(mined.Receipt),
+            SenderOutcome.Mined mined => (ContractCallOutcome)new ContractCallOutcome.Mined(mined.Receipt),
             SenderOutcome.Reverted late => new ContractCallOutcome.Delayed($"transaction {late.Receipt.TransactionHash} was refused"),
             SenderOutcome.NotMined slow => new ContractCallOutcome.Delayed($"transaction {slow.Hash} was not mined within {slow.After}"),
             SenderOutcome.NotSent unsent => new ContractCallOutcome.Delayed(unsent.Message),
             _ => throw new InvalidOperationException("An outcome of an unknown kind."),
         };
+
+    private ContractCallOutcome.Refused Refusal(Bytes data, string message)
+    {
+        ContractError? error = (artifact ?? ContractArtifact.Rollup).Explain(data);
+        return new ContractCallOutcome.Refused(error?.Name ?? "", error?.ToString() ?? message);
     }
 }

@@ -1,21 +1,18 @@
 using Cloud.Protocol.Primitives;
 using Cloud.Settlement.Keys;
 using Cloud.Settlement.L1;
+using Cloud.Settlement.Publishing;
 using Cloud.Settlement.Transactions;
 
 namespace Cloud.Settlement.Deployment;
 
-/// <summary>Sends one transaction after the other and waits for each: for deployment and for what is done now and then. Checkpoints go through a publication lane instead.</summary>
+/// <summary>Hands one transaction at a time to the transaction manager, and waits for it. Thread-safe.</summary>
+/// <remarks>The <see cref="Publisher"/> is the manager's other client: it has a queue, and deadlines.</remarks>
 public sealed class L1Sender
 {
-    private static readonly UInt256 MinBlobFeeCap = 1_000_000_000UL;
-
-    /// <summary>Geth and others refuse a transaction that could cost more than 1 ether for gas (--rpc.txfeecap).</summary>
-    private static readonly UInt256 MostFee = 1_000_000_000_000_000_000UL;
-
     private readonly IL1Client _client;
-    private readonly IL1Signer _signer;
-    private readonly ulong _chainId;
+    private readonly TransactionManager _manager;
+    private readonly FeeMarket _market;
     private readonly TimeSpan _timeout;
     private readonly TimeSpan _poll;
     private readonly TimeProvider _time;
@@ -31,30 +28,46 @@ public sealed class L1Sender
     {
         ArgumentNullException.ThrowIfNull(signer);
         _client = client;
-        _signer = signer;
-        _chainId = chainId;
+        _manager = new TransactionManager(client, signer, chainId);
+        _market = new FeeMarket(client);
         _timeout = timeout;
         _poll = poll;
         _time = time;
     }
 
     /// <summary>Who pays.</summary>
-    public Address Address => _signer.Address;
+    public Address Address => _manager.Address;
 
-    /// <summary>Most that a unit of gas may cost, in wei; above it nothing is sent. Null for no limit.</summary>
+    /// <summary>Bounds of the tip, and the ceilings of the prices.</summary>
+    public PublishingPolicy Policy { get; init; } = new();
+
+    /// <summary>Most that a unit of gas may cost, in wei, in place of the policy's ceiling; null for that.</summary>
     public UInt256? FeeCap { get; init; }
+
+    /// <summary>What was signed. By default it is in memory, and of this sender alone.</summary>
+    public SendJournal Journal { get; init; } = new();
+
+    /// <summary>
+    /// Whether nobody else uses the key, and its requests can be repeated without harm. Then a request replaces what
+    /// the key has in the mempool, also what an earlier process left there. Otherwise it queues behind that.
+    /// </summary>
+    public bool OwnsKey { get; init; }
+
+    private PublishingPolicy Bounds => FeeCap is { } ceiling ? Policy with { MaxFeeCap = ceiling } : Policy;
 
     /// <summary>The gas that a transaction may have at present, so that no node finds that it could cost too much.</summary>
     /// <param name="cancellationToken">Ends the wait.</param>
     /// <returns>Gas; without an answer of L1, which the next transaction will report, as much as any may have.</returns>
     public async Task<ulong> GetMostGasAsync(CancellationToken cancellationToken = default) =>
-        (await _client.GetPriorityFeeAsync(cancellationToken).ConfigureAwait(false)).TryGet(out UInt256 tip, out _)
-        && (await _client.GetBlockAsync(BlockTag.Latest, cancellationToken).ConfigureAwait(false)).TryGet(out L1Block? head, out _) && head is not null
-        && FeeCapOf(tip, head) is { IsZero: false } feeCap && MostFee / feeCap is { IsUInt64: true } gas
+        (await ReadHeadAsync(cancellationToken).ConfigureAwait(false)).TryGet(out L1Block? head, out _)
+        && (await _market.ReadAsync(head, hasBlobs: false, Policy.L1BlockTime, cancellationToken).ConfigureAwait(false))
+            .TryGet(out MarketFees market, out _)
+        && Bounds.Suggest(market).FeeCap is { IsZero: false } feeCap
+        && PublishingPolicy.MostFee / feeCap is { IsUInt64: true } gas
             ? (ulong)gas
             : ulong.MaxValue;
 
-    /// <summary>Sends a transaction and waits until it is mined.</summary>
+    /// <summary>Sends a transaction with a fixed gas limit, without a simulation, and waits until it is mined.</summary>
     /// <param name="to">Whom it calls; null creates a contract.</param>
     /// <param name="data">Calldata, or creation code.</param>
     /// <param name="value">Wei sent along.</param>
@@ -62,105 +75,66 @@ public sealed class L1Sender
     /// <param name="sidecar">Its blobs; null for none.</param>
     /// <param name="cancellationToken">Ends the wait.</param>
     /// <returns>What became of it: mined and good, mined and reverted, or not mined.</returns>
-    public async Task<SenderOutcome> SendAsync(
-        Address? to, Bytes data, UInt256 value, ulong gasLimit, BlobSidecar? sidecar = null, CancellationToken cancellationToken = default)
-    {
-        if (!(await _client.GetNonceAsync(Address, BlockTag.Pending, cancellationToken).ConfigureAwait(false)).TryGet(out ulong nonce, out L1Failure? failure)
-            || !(await _client.GetPriorityFeeAsync(cancellationToken).ConfigureAwait(false)).TryGet(out UInt256 tip, out failure)
-            || !(await _client.GetBlobBaseFeeAsync(cancellationToken).ConfigureAwait(false)).TryGet(out UInt256 blobBaseFee, out failure)
-            || !(await _client.GetBlockAsync(BlockTag.Latest, cancellationToken).ConfigureAwait(false)).TryGet(out L1Block? head, out failure)
-            || head is null)
-        {
-            // A node without a newest block gives no failure but null.
-            return new SenderOutcome.NotSent(failure?.Message ?? "L1 has no newest block. Wait until the node is in sync.");
-        }
+    public Task<SenderOutcome> SendAsync(
+        Address? to, Bytes data, UInt256 value, ulong gasLimit, BlobSidecar? sidecar = null, CancellationToken cancellationToken = default) =>
+        SendAsync(new L1Request(to, data, value) { GasLimit = gasLimit, Sidecar = sidecar }, cancellationToken);
 
-        UInt256 feeCap = FeeCapOf(tip, head);
-        if (FeeCap is { } most && feeCap > most)
+    /// <summary>Simulates a request, sends it, replaces it while it pays too little, and waits for it.</summary>
+    /// <remarks>The same request after <see cref="SenderOutcome.NotMined"/> resumes that transaction.</remarks>
+    /// <param name="request">What to send.</param>
+    /// <param name="cancellationToken">Ends the wait.</param>
+    /// <returns>What became of it.</returns>
+    public Task<SenderOutcome> SendAsync(L1Request request, CancellationToken cancellationToken = default)
+    {
+        ArgumentNullException.ThrowIfNull(request);
+        return Journal.InTurnAsync(async () =>
         {
-            if (tip + head.BaseFeePerGas > most)
+            if (Journal.Unfinished is { } earlier && SendJournal.IdOf(earlier) != SendJournal.IdOf(request))
             {
-                return new SenderOutcome.NotSent($"A unit of gas costs {tip + head.BaseFeePerGas} wei on L1, and may cost {most}.");
+                if (OwnsKey)
+                {
+                    Journal.Store(Address, SendJournal.IdOf(earlier), null);
+                }
+                else if (await RunAsync(earlier, cancellationToken).ConfigureAwait(false) is SenderOutcome.NotMined slow)
+                {
+                    return new SenderOutcome.NotSent(
+                        $"The earlier transaction {slow.Hash} of {Address} is not mined yet. Try again when it is.");
+                }
             }
 
-            feeCap = most;
-        }
-
-        if (feeCap * gasLimit > MostFee)
-        {
-            (gasLimit, feeCap) = await LowerAsync(new L1Call(to ?? default, data, Address, value) { IsCreation = to is null }, gasLimit, feeCap, tip + Growth(head.BaseFeePerGas), cancellationToken).ConfigureAwait(false);
-        }
-
-        L1Transaction transaction = new()
-        {
-            ChainId = _chainId,
-            Nonce = nonce,
-            MaxPriorityFeePerGas = tip,
-            MaxFeePerGas = feeCap,
-            MaxFeePerBlobGas = sidecar is null ? default : blobBaseFee * 2UL > MinBlobFeeCap ? blobBaseFee * 2UL : MinBlobFeeCap,
-            GasLimit = gasLimit,
-            To = to,
-            Value = value,
-            Data = data,
-            Sidecar = sidecar,
-        };
-        SigningOutcome signing = await _signer.SignAsync(transaction.SigningMessage(), cancellationToken).ConfigureAwait(false);
-        if (signing is SigningOutcome.Failed refused)
-        {
-            return new SenderOutcome.NotSent(refused.Message);
-        }
-
-        SignedL1Transaction signed = transaction.With(((SigningOutcome.Signed)signing).Signature);
-        if (!(await _client.SendAsync(signed.Raw.Memory, cancellationToken).ConfigureAwait(false)).TryGet(out SendOutcome? sent, out failure))
-        {
-            return new SenderOutcome.NotSent(failure.Message);
-        }
-
-        // Where the first answer was lost and the call tried again, the transaction may be mined by now.
-        bool isTaken = sent is SendOutcome.Accepted or SendOutcome.AlreadyKnown
-            || (sent is SendOutcome.NonceTooLow && (await _client.GetReceiptAsync(signed.Hash, cancellationToken).ConfigureAwait(false)).TryGet(out L1Receipt? mined, out _) && mined is not null);
-        return isTaken ? await WaitAsync(signed, cancellationToken).ConfigureAwait(false)
-            : sent is SendOutcome.Refused { Reason: { } words } && words.Contains("exceeds the configured cap", StringComparison.OrdinalIgnoreCase)
-                ? new SenderOutcome.NotSent($"L1's gas costs {head.BaseFeePerGas / 1_000_000_000UL} gwei, and the node refuses a transaction that could cost so much: {words}. Wait for a lower price, or raise the node's limit (--rpc.txfeecap of geth).")
-            : new SenderOutcome.NotSent($"L1 did not take the transaction of {Address}: {sent}.");
+            return await RunAsync(request, cancellationToken).ConfigureAwait(false);
+        });
     }
 
-    private static UInt256 FeeCapOf(in UInt256 tip, L1Block head) => tip + (head.BaseFeePerGas * 2UL);
-
-    /// <summary>The highest base fee of the next block: an eighth more.</summary>
-    private static UInt256 Growth(in UInt256 baseFee) => baseFee * 9UL / 8UL;
-
-    private static UInt256 Min(in UInt256 left, in UInt256 right) => left < right ? left : right;
-
-    /// <summary>Brings the highest cost of a transaction below what nodes take: by the gas that it really needs, then by a bid with less room for the base fee to rise.</summary>
-    private async Task<(ulong Gas, UInt256 FeeCap)> LowerAsync(L1Call call, ulong gas, UInt256 feeCap, UInt256 leastCap, CancellationToken cancellationToken)
+    private async Task<SenderOutcome> RunAsync(L1Request request, CancellationToken cancellationToken)
     {
-        if ((await _client.EstimateGasAsync(call, cancellationToken).ConfigureAwait(false)).TryGet(out ulong needed, out _))
-        {
-            gas = Math.Min(gas, needed + (needed / 20));
-        }
-
-        UInt256 affordable = MostFee / gas;
-        return (gas, feeCap <= affordable ? feeCap : affordable >= leastCap ? affordable : Min(feeCap, leastCap));
-    }
-
-    private async Task<SenderOutcome> WaitAsync(SignedL1Transaction signed, CancellationToken cancellationToken)
-    {
+        PendingRequest pending = new(_client, _manager, _market, Journal, request, Bounds, OwnsKey);
         DateTimeOffset deadline = _time.GetUtcNow() + _timeout;
+        Journal.Unfinished = request;
         while (true)
         {
-            // A node that does not answer now may answer before the time is up.
-            if ((await _client.GetReceiptAsync(signed.Hash, cancellationToken).ConfigureAwait(false)).TryGet(out L1Receipt? receipt, out _) && receipt is not null)
+            SenderOutcome? outcome = await pending.FindReceiptAsync(cancellationToken).ConfigureAwait(false)
+                ?? await pending.StepAsync(await ReadHeadAsync(cancellationToken).ConfigureAwait(false), cancellationToken)
+                    .ConfigureAwait(false);
+            if (outcome is not null)
             {
-                return receipt.Succeeded ? new SenderOutcome.Mined(receipt) : new SenderOutcome.Reverted(receipt);
+                Journal.Unfinished = null;
+                return outcome;
             }
 
             if (_time.GetUtcNow() >= deadline)
             {
-                return new SenderOutcome.NotMined(signed.Hash, _timeout);
+                return new SenderOutcome.NotMined(pending.NewestHash, _timeout);
             }
 
             await Task.Delay(_poll, _time, cancellationToken).ConfigureAwait(false);
         }
     }
+
+    private async Task<L1Result<L1Block>> ReadHeadAsync(CancellationToken cancellationToken) =>
+        (await _client.GetBlockAsync(BlockTag.Latest, cancellationToken).ConfigureAwait(false))
+            .Map<L1Block>(head => head is not null
+                ? new L1Result<L1Block>.Ok(head)
+                : new L1Result<L1Block>.Failed(
+                    new L1Failure.Unavailable("L1 has no newest block. Wait until the node is in sync.")));
 }

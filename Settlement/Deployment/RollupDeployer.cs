@@ -1,16 +1,14 @@
 using Cloud.Protocol.Primitives;
 using Cloud.Settlement.Contracts;
 using Cloud.Settlement.Keys;
+using Cloud.Settlement.Publishing;
 
 namespace Cloud.Settlement.Deployment;
 
 /// <summary>Deploys a rollup and registers its validators. Each step may be repeated after a failure.</summary>
 public sealed class RollupDeployer
 {
-    private const ulong DeployGas = 15_000_000;
-    private const ulong CallGas = 400_000;
     private const ulong TransferGas = 21_000;
-    private const ulong SetUpGas = 3_000_000;
 
     // A word that is written for the first time, and the loop around it; what the transaction costs before it is far below the rest.
     private const ulong GasPerPlace = 31_250;
@@ -37,7 +35,7 @@ public sealed class RollupDeployer
         }
 
         byte[] arguments = new AbiTuple().AddArray(list).Add((ulong)threshold).Encode();
-        return _sender.SendAsync(null, (byte[])[.. ContractArtifact.AttestedVerifier.CreationCode.Span, .. arguments], default, DeployGas, cancellationToken: cancellationToken);
+        return _sender.SendAsync(new L1Request(null, (byte[])[.. ContractArtifact.AttestedVerifier.CreationCode.Span, .. arguments]), cancellationToken);
     }
 
     /// <summary>Deploys the rollup.</summary>
@@ -47,7 +45,7 @@ public sealed class RollupDeployer
     public Task<SenderOutcome> DeployAsync(RollupParameters parameters, CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(parameters);
-        return _sender.SendAsync(null, parameters.CreationData(), default, DeployGas, cancellationToken: cancellationToken);
+        return _sender.SendAsync(new L1Request(null, parameters.CreationData()), cancellationToken);
     }
 
     /// <summary>Prepares the places of the checkpoint ring, so that the first checkpoints cost as little as the later ones.</summary>
@@ -64,7 +62,7 @@ public sealed class RollupDeployer
             ulong affordable = await _sender.GetMostGasAsync(cancellationToken).ConfigureAwait(false) / GasPerPlace;
             ulong places = Math.Clamp(affordable, 16, PlacesPerTransaction);
             ulong to = Math.Min(from + places, ringSize);
-            outcome = await _sender.SendAsync(rollup, RollupCalls.WarmRing(from, to), default, places * GasPerPlace, cancellationToken: cancellationToken).ConfigureAwait(false);
+            outcome = await _sender.SendAsync(new L1Request(rollup, RollupCalls.WarmRing(from, to)), cancellationToken).ConfigureAwait(false);
             from = to;
         }
         while (from < ringSize && outcome is SenderOutcome.Mined);
@@ -99,7 +97,7 @@ public sealed class RollupDeployer
         return signing switch
         {
             SigningOutcome.Signed signed => await _sender.SendAsync(
-                rollup, RollupCalls.Register(withdrawer, CompactSignature.From(signed.Signature)), stake, CallGas, cancellationToken: cancellationToken).ConfigureAwait(false),
+                new L1Request(rollup, RollupCalls.Register(withdrawer, CompactSignature.From(signed.Signature)), stake), cancellationToken).ConfigureAwait(false),
             SigningOutcome.Failed failed => new SenderOutcome.NotSent(failed.Message),
             _ => throw new InvalidOperationException($"Unknown outcome {signing}."),
         };
@@ -112,12 +110,12 @@ public sealed class RollupDeployer
     /// <param name="cancellationToken">Ends the wait.</param>
     /// <returns>What became of it on L1; the L2 follows.</returns>
     public Task<SenderOutcome> DepositAsync(Address rollup, Address to, UInt256 value, CancellationToken cancellationToken = default) =>
-        _sender.SendAsync(rollup, RollupCalls.Deposit(to, TransferGas, []), value, CallGas, cancellationToken: cancellationToken);
+        _sender.SendAsync(new L1Request(rollup, RollupCalls.Deposit(to, TransferGas, []), value), cancellationToken);
 
     /// <summary>Draws the committees that are due in this epoch.</summary>
     /// <param name="rollup">The rollup contract.</param>
     /// <param name="cancellationToken">Ends the wait.</param>
     /// <returns>The outcome; the committees are in the receipt's events.</returns>
     public Task<SenderOutcome> SetUpEpochAsync(Address rollup, CancellationToken cancellationToken = default) =>
-        _sender.SendAsync(rollup, RollupCalls.SetUpEpoch(), default, SetUpGas, cancellationToken: cancellationToken);
+        _sender.SendAsync(new L1Request(rollup, RollupCalls.SetUpEpoch()), cancellationToken);
 }

@@ -7,6 +7,7 @@ using Cloud.Replica.Genesis;
 using Cloud.Settlement.Contracts;
 using Cloud.Settlement.Keys;
 using Cloud.Settlement.L1;
+using Cloud.Settlement.Publishing;
 using Cloud.Settlement.Withdrawals;
 using Cloud.Silo.Rollups;
 
@@ -15,7 +16,6 @@ namespace Cloud.Settlement.Deployment;
 /// <summary>Puts a new rollup on L1: contracts, stakes of the validators, and money for the keys that will pay.</summary>
 public sealed class RollupProvisioner
 {
-    private const ulong TransferGas = 21_000;
     private const uint MostWarm = 512;
     private static readonly TimeSpan MineLimit = TimeSpan.FromMinutes(2);
     private static readonly UInt256 KeyMoney = UInt256.Parse("10000000000000000000");
@@ -72,7 +72,7 @@ public sealed class RollupProvisioner
         foreach ((IL1Signer key, string name) in ((IL1Signer, string)[])[(keys.Publisher, "publisher"), (keys.Keeper, "keeper"), (keys.Prover, "prover")])
         {
             progress?.Invoke($"funding the {name} {key.Address}");
-            if (Refusal(await _sender.SendAsync(key.Address, default, KeyMoney, TransferGas, cancellationToken: cancellationToken).ConfigureAwait(false), $"The {name}'s funding") is { } unfunded)
+            if (Refusal(await _sender.SendAsync(new L1Request(key.Address, default, KeyMoney), cancellationToken).ConfigureAwait(false), $"The {name}'s funding") is { } unfunded)
             {
                 return unfunded;
             }
@@ -179,7 +179,7 @@ public sealed class RollupProvisioner
 
         progress?.Invoke($"depositing for {plan.Deposits.Length} accounts");
         UInt256 sum = plan.Deposits.Aggregate(UInt256.Zero, (total, deposit) => total + deposit.Value);
-        if (Refusal(await _sender.SendAsync(keeper.Address, default, sum, TransferGas, cancellationToken: cancellationToken).ConfigureAwait(false), "The money for the deposits") is { } unfunded)
+        if (Refusal(await _sender.SendAsync(new L1Request(keeper.Address, default, sum), cancellationToken).ConfigureAwait(false), "The money for the deposits") is { } unfunded)
         {
             return unfunded;
         }

@@ -25,5 +25,9 @@ public abstract record SenderOutcome
 
     /// <summary>Never sent.</summary>
     /// <param name="Message">Why, and what to do.</param>
-    public sealed record NotSent(string Message) : SenderOutcome;
+    public sealed record NotSent(string Message) : SenderOutcome
+    {
+        /// <summary>What the simulation reverted with, which may be empty; null where the cause is another.</summary>
+        public Bytes? RevertData { get; init; }
+    }
 }

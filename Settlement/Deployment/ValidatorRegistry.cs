@@ -2,6 +2,7 @@ using Cloud.Protocol.Primitives;
 using Cloud.Settlement.Contracts;
 using Cloud.Settlement.Keys;
 using Cloud.Settlement.L1;
+using Cloud.Settlement.Publishing;
 
 namespace Cloud.Settlement.Deployment;
 
@@ -11,8 +12,6 @@ namespace Cloud.Settlement.Deployment;
 /// <param name="rollup">The rollup contract.</param>
 public sealed class ValidatorRegistry(IL1Client client, L1Sender payer, Address rollup)
 {
-    private const ulong CallGas = 400_000;
-
     /// <summary>Who pays.</summary>
     public Address Payer => payer.Address;
 
@@ -95,7 +94,7 @@ public sealed class ValidatorRegistry(IL1Client client, L1Sender payer, Address 
 
         return check(found, DateTimeOffset.FromUnixTimeSeconds((long)(head?.Timestamp ?? 0))) is { } why
             ? new ValidatorOutcome.Refused(why, found, Payer)
-            : await ReportAsync(validator, await payer.SendAsync(rollup, call, default, CallGas, cancellationToken: cancellationToken).ConfigureAwait(false), cancellationToken).ConfigureAwait(false);
+            : await ReportAsync(validator, await payer.SendAsync(new L1Request(rollup, call), cancellationToken).ConfigureAwait(false), cancellationToken).ConfigureAwait(false);
     }
 
     private async Task<ValidatorOutcome> ReportAsync(Address validator, SenderOutcome outcome, CancellationToken cancellationToken) =>

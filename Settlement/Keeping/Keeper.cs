@@ -3,6 +3,7 @@ using Cloud.Protocol.Primitives;
 using Cloud.Settlement.Contracts;
 using Cloud.Settlement.Deployment;
 using Cloud.Settlement.Following;
+using Cloud.Settlement.Publishing;
 using Cloud.Settlement.Rollups;
 using Cloud.Settlement.Watching;
 
@@ -12,15 +13,12 @@ namespace Cloud.Settlement.Keeping;
 /// other transactions of a key that posts blobs. Anybody may run one; a duty that somebody else has done costs nothing. Not safe for several threads.</summary>
 public sealed class Keeper
 {
-    private const ulong SetUpGas = 3_000_000;
-    private const ulong InvalidateGas = 1_500_000;
-    private const ulong PruneGas = 200_000;
-
     private readonly L1Sender _sender;
     private readonly Address _rollup;
     private readonly RollupClock _clock;
     private readonly SortedDictionary<ulong, Accusation> _accusations = [];
     private ulong? _setUp;
+    private Hash256? _refusedAt;
 
     /// <summary>Makes a keeper.</summary>
     /// <param name="sender">Who pays.</param>
@@ -73,20 +71,16 @@ public sealed class Keeper
         }
 
         // Once in an epoch, as early as possible: whoever sends the first transaction of an epoch picks the block.
-        if (!state.Committees.ContainsKey(epoch + _clock.CommitteeLag) && _setUp != epoch)
+        if (!state.Committees.ContainsKey(epoch + _clock.CommitteeLag) && _setUp != epoch && _refusedAt != view.Head.Hash)
         {
-            SenderOutcome outcome = await _sender.SendAsync(_rollup, RollupCalls.SetUpEpoch(), default, SetUpGas, cancellationToken: cancellationToken).ConfigureAwait(false);
-            if (outcome is SenderOutcome.Mined or SenderOutcome.Reverted)
-            {
-                _setUp = epoch;
-            }
-
-            done.Add(new KeeperAction($"setUpEpoch {epoch}", outcome));
+            SenderOutcome outcome = await _sender.SendAsync(new L1Request(_rollup, RollupCalls.SetUpEpoch()), cancellationToken).ConfigureAwait(false);
+            _setUp = outcome is SenderOutcome.Mined ? epoch : _setUp;
+            Report($"setUpEpoch {epoch}", outcome);
         }
 
         if (state.Pending.Number > state.Proven.Number && epoch > _clock.EpochOf(state.At(state.Proven.Number + 1)!.Record.Slot) + _clock.ProofWindow)
         {
-            done.Add(new KeeperAction("prune", await _sender.SendAsync(_rollup, RollupCalls.Prune(), default, PruneGas, cancellationToken: cancellationToken).ConfigureAwait(false)));
+            Report("prune", await _sender.SendAsync(new L1Request(_rollup, RollupCalls.Prune()), cancellationToken).ConfigureAwait(false));
             return done.ToImmutable();
         }
 
@@ -96,8 +90,8 @@ public sealed class Keeper
             _accusations.Remove(number);
             if (number > state.Proven.Number && state.At(number)?.Record == accusation.Checkpoint)
             {
-                SenderOutcome outcome = await _sender.SendAsync(_rollup, RollupCalls.Invalidate(accusation), default, InvalidateGas, cancellationToken: cancellationToken).ConfigureAwait(false);
-                if (outcome is not (SenderOutcome.Mined or SenderOutcome.Reverted))
+                SenderOutcome outcome = await _sender.SendAsync(new L1Request(_rollup, RollupCalls.Invalidate(accusation)), cancellationToken).ConfigureAwait(false);
+                if (outcome is not (SenderOutcome.Mined or SenderOutcome.NotSent { RevertData: not null }))
                 {
                     _accusations[number] = accusation;
                 }
@@ -108,5 +102,18 @@ public sealed class Keeper
         }
 
         return done.ToImmutable();
+
+        // A revert in the simulation means that somebody else has done it. Asking again costs nothing.
+        void Report(string duty, SenderOutcome outcome)
+        {
+            if (outcome is SenderOutcome.NotSent { RevertData: not null })
+            {
+                _refusedAt = view.Head.Hash;
+            }
+            else
+            {
+                done.Add(new KeeperAction(duty, outcome));
+            }
+        }
     }
 }

@@ -78,7 +78,9 @@ public sealed class LatePublisher(LockedCheckpointPoster poster, LatePublisherOp
     }
 
     /// <summary>Whether this process posts the checkpoint of a slot now: the proposers that come after it do so first.</summary>
-    private bool IsTurn(ulong current, ulong slot) => current > slot && (options.Proposes(current) || (options.Patience is { } patience && current > slot + patience));
+    /// <remarks>After an outage of L1 the current slot may have no proposer, so its own proposer posts it too.</remarks>
+    private bool IsTurn(ulong current, ulong slot) => current > slot
+        && (options.Proposes(current) || options.Proposes(slot) || (options.Patience is { } patience && current > slot + patience));
 
     private LateStep.Delayed Delay(ulong slot, string reason) => new(slot, reason, _retries.Failed());
 }

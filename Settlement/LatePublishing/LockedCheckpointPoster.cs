@@ -16,9 +16,6 @@ namespace Cloud.Settlement.LatePublishing;
 /// <param name="context">The rollup.</param>
 public sealed class LockedCheckpointPoster(ContractCaller caller, IL1Signer signer, SigningContext context)
 {
-    private const ulong GasLimit = 1_000_000;
-    private const ulong PartGas = 100_000;
-
     private readonly SigningDomains _domains = new(context);
 
     /// <summary>Posts a checkpoint, and waits for its transaction.</summary>
@@ -49,14 +46,6 @@ public sealed class LockedCheckpointPoster(ContractCaller caller, IL1Signer sign
             return new ContractCallOutcome.Delayed($"the key {signer.Address} does not sign");
         }
 
-        foreach (BlobSidecar part in parts.Skip(1))
-        {
-            if (await caller.SendAsync(RollupCalls.PostBlobs(), PartGas, part, cancellationToken).ConfigureAwait(false) is var outcome and not ContractCallOutcome.Mined)
-            {
-                return outcome;
-            }
-        }
-
         Bytes data = RollupCalls.ProposeWith(
             publication.ParentBlobsHash,
             CompactSignature.From(signed.Signature),
@@ -65,6 +54,36 @@ public sealed class LockedCheckpointPoster(ContractCaller caller, IL1Signer sign
             new CommitteeTree(publication.Committee).ProposerProof(header.Slot),
             [.. parts.Skip(1).Select(part => part.VersionedHashes)],
             CheckpointLock.Of(checkpoint.Lock, publication.Committee));
-        return await caller.SendAsync(data, GasLimit, parts[0], cancellationToken).ConfigureAwait(false);
+        int missing = 1;
+
+        // The contract names the first part that it lacks, so that an earlier attempt's parts are not paid for again.
+        // It does not check the parts of slot 0.
+        if (parts.Count > 1 && header.Slot > 0)
+        {
+            ContractCallOutcome? obstacle = await caller.FindObstacleAsync(data, parts[0], cancellationToken).ConfigureAwait(false);
+            if (obstacle is not (null or ContractCallOutcome.Refused { Rule: "BlobsNotPosted" }))
+            {
+                return obstacle;
+            }
+
+            while (missing < parts.Count && !Names(obstacle, parts[missing]))
+            {
+                missing++;
+            }
+        }
+
+        foreach (BlobSidecar part in parts.Skip(missing))
+        {
+            if (await caller.SendAsync(RollupCalls.PostBlobs(), part, cancellationToken).ConfigureAwait(false) is var outcome and not ContractCallOutcome.Mined)
+            {
+                return outcome;
+            }
+        }
+
+        return await caller.SendAsync(data, parts[0], cancellationToken).ConfigureAwait(false);
     }
+
+    private static bool Names(ContractCallOutcome? obstacle, BlobSidecar part) =>
+        obstacle is ContractCallOutcome.Refused refused
+        && refused.Reason.Contains(CheckpointRecord.HashOfBlobs([.. part.VersionedHashes]).ToString(), StringComparison.Ordinal);
 }

@@ -6,6 +6,7 @@ using Cloud.Settlement.Contracts;
 using Cloud.Settlement.Deployment;
 using Cloud.Settlement.Following;
 using Cloud.Settlement.Keys;
+using Cloud.Settlement.Publishing;
 
 namespace Cloud.Settlement.Proving;
 
@@ -13,7 +14,6 @@ namespace Cloud.Settlement.Proving;
 /// <remarks>Provers find each other's signatures in a store that all of them can reach; nobody trusts it. A verifier of validity proofs takes the place of the signatures without a change elsewhere.</remarks>
 public sealed class Prover
 {
-    private const ulong SubmitGas = 2_000_000;
     private const int ShareLength = CompactSignature.Length;
 
     private readonly Follower _follower;
@@ -79,7 +79,7 @@ public sealed class Prover
             {
                 CheckpointRecord? next = view.State.At(statement.To + 1)?.Record;
                 Bytes data = RollupCalls.SubmitProof(statement.To, statement.Last, next, EpochStatement.Proof(signatures).Span);
-                submitted = await _sender.SendAsync(_options.Rollup, data, default, SubmitGas, cancellationToken: cancellationToken).ConfigureAwait(false);
+                submitted = await _sender.SendAsync(new L1Request(_options.Rollup, data), cancellationToken).ConfigureAwait(false);
             }
 
             return new ProverStep(events, statement, signatures.Count, submitted, null);

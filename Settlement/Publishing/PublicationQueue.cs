@@ -1,4 +1,5 @@
 using Cloud.Protocol.Primitives;
+using Cloud.Settlement.L1;
 
 namespace Cloud.Settlement.Publishing;
 
@@ -94,6 +95,17 @@ public sealed class PublicationQueue
         return payload is null || part is null ? payload : payload with { Part = part.Index };
     }
 
+    /// <summary>Whether a publication's window is closed for every block that can still come.</summary>
+    /// <param name="job">The publication.</param>
+    /// <param name="head">L1's newest block.</param>
+    /// <returns>If so, it is not sent any more.</returns>
+    public bool HasExpired(PublicationJob job, L1Block head)
+    {
+        ArgumentNullException.ThrowIfNull(job);
+        ArgumentNullException.ThrowIfNull(head);
+        return _options.Policy.HasExpired(job, head);
+    }
+
     /// <summary>Reads the ledger again when it is needed next: for a process that lets another one with the same store publish.</summary>
     public void Forget() => _ledger = null;
 
@@ -144,7 +156,7 @@ public sealed class PublicationQueue
                 ahead?.Id ?? payload.Header.Hash,
                 payload.Header.Slot,
                 request.Deadline,
-                part > 0 ? gas : gas + ((ulong)payload.Parts * PublisherOptions.GasOfPart),
+                part > 0 ? gas : gas + ((ulong)payload.Parts * GasLimits.Osaka.PerPart),
                 (payload with { Part = part }).OwnBlobs.Length);
             yield return new QueuedPublication(job, payload.Header.Parent, request.NotBefore, part > 0 ? null : payload.InvalidateFirst, ahead);
         }

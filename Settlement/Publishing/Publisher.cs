@@ -9,7 +9,7 @@ using Cloud.Settlement.Watching;
 
 namespace Cloud.Settlement.Publishing;
 
-/// <summary>Posts what is in the <see cref="Queue"/> with several keys: carries out what <see cref="PublicationLane"/> decides for each of them. Safe for several threads; looks take turns.</summary>
+/// <summary>Posts what is in the <see cref="Queue"/> with several keys: it chooses what is due and who pays, and a transaction manager for each key sends it. Safe for several threads; looks take turns.</summary>
 /// <remarks>
 /// The owner calls <see cref="TickAsync"/> at each new head, after a start before anything else, and after a publication was queued. Every intent is stored before it is signed and every hash
 /// before it is sent. Whatever a crash or an exception leaves undone is decided again at the next look.
@@ -18,10 +18,6 @@ public sealed class Publisher : IDisposable
 {
     // Two checkpoints with the most blobs, each of them in 21 transactions.
     private const int MaxSidecars = 42;
-    private const ulong CancelGas = 21_000;
-
-    /// <summary>L1 blocks after which the blob schedule is read again: an epoch.</summary>
-    private const ulong ScheduleBlocks = 32;
 
     /// <summary>What stays wrong whatever L1 does: posting would only cost.</summary>
     private static readonly ImmutableHashSet<string> LastingErrors =
@@ -30,14 +26,12 @@ public sealed class Publisher : IDisposable
     ];
 
     private readonly IL1Client _client;
-    private readonly ImmutableArray<IL1Signer> _signers;
+    private readonly ImmutableArray<TransactionManager> _managers;
     private readonly PublisherOptions _options;
     private readonly SemaphoreSlim _turn = new(1, 1);
     private readonly ConcurrentDictionary<Hash256, BlobSidecar> _sidecars = [];
     private readonly ConcurrentDictionary<Address, PublisherKeyStatus> _keys = [];
-    private readonly Lazy<BlobSidecar> _cancelBlob = new(() => BlobSidecarBuilder.Build([new byte[BlobSidecar.BlobLength]], parallelism: 1));
-    private BlobSchedule? _schedule;
-    private ulong _scheduleUntil;
+    private readonly FeeMarket _market;
 
     /// <summary>Makes a publisher.</summary>
     /// <param name="client">L1.</param>
@@ -49,8 +43,9 @@ public sealed class Publisher : IDisposable
         ArgumentNullException.ThrowIfNull(options);
         Queue = new PublicationQueue(store, options);
         _client = client;
-        _signers = [.. signers];
-        ArgumentOutOfRangeException.ThrowIfZero(_signers.Length, nameof(signers));
+        _market = new FeeMarket(client);
+        _managers = [.. signers.Select(signer => new TransactionManager(client, signer, options.ChainId))];
+        ArgumentOutOfRangeException.ThrowIfZero(_managers.Length, nameof(signers));
         _options = options;
     }
 
@@ -58,7 +53,7 @@ public sealed class Publisher : IDisposable
     public PublicationQueue Queue { get; }
 
     /// <summary>How the keys stand, as of the last tick.</summary>
-    public ImmutableArray<PublisherKeyStatus> Keys => [.. _signers.Select(signer => _keys.GetValueOrDefault(signer.Address) ?? new PublisherKeyStatus(signer.Address, default, 0, null))];
+    public ImmutableArray<PublisherKeyStatus> Keys => [.. _managers.Select(manager => _keys.GetValueOrDefault(manager.Address) ?? new PublisherKeyStatus(manager.Address, default, 0, null))];
 
     /// <summary>What the publisher remembers: queue, transactions in flight, and the history with every attempt.</summary>
     /// <param name="cancellationToken">Ends the wait.</param>
@@ -99,13 +94,16 @@ public sealed class Publisher : IDisposable
     }
 
     /// <summary>One look at L1.</summary>
-    private sealed class Look(Publisher owner, WatcherView view, PublicationLedger ledger, CancellationToken cancellationToken)
+    private sealed class Look(Publisher owner, WatcherView view, PublicationLedger ledger, CancellationToken cancellationToken) : ILaneOwner
     {
         private readonly ImmutableArray<PublicationOutcome>.Builder _outcomes = ImmutableArray.CreateBuilder<PublicationOutcome>();
         private readonly ImmutableArray<LaneAlarm>.Builder _alarms = ImmutableArray.CreateBuilder<LaneAlarm>();
         private readonly Dictionary<Hash256, string> _refusals = [];
         private readonly HashSet<Hash256> _posted = [];
         private readonly HashSet<Hash256> _ready = [];
+
+        /// <summary>Gas limits of what has no nonce yet, from estimates.</summary>
+        private readonly Dictionary<Hash256, ulong> _estimates = [];
         private L1Failure? _failure;
         private bool _isConflict;
         private MarketFees _market;
@@ -118,14 +116,14 @@ public sealed class Publisher : IDisposable
             if (await PrepareAsync().ConfigureAwait(false) && await SimulateAllAsync().ConfigureAwait(false))
             {
                 Dictionary<Address, ImmutableArray<PublicationJob>> shares = Share();
-                foreach (IL1Signer signer in owner._signers)
+                foreach (TransactionManager manager in owner._managers)
                 {
                     if (_failure is not null || _isConflict)
                     {
                         break;
                     }
 
-                    await RunLaneAsync(signer, shares[signer.Address]).ConfigureAwait(false);
+                    await RunLaneAsync(manager, shares[manager.Address]).ConfigureAwait(false);
                 }
             }
 
@@ -135,55 +133,25 @@ public sealed class Publisher : IDisposable
         /// <summary>Reads prices and balances.</summary>
         private async Task<bool> PrepareAsync()
         {
-            if (!(await owner._client.GetPriorityFeeAsync(cancellationToken).ConfigureAwait(false)).TryGet(out UInt256 tip, out _failure))
+            L1Result<MarketFees> fees =
+                await owner._market.ReadAsync(view.Head, hasBlobs: true, Policy.L1BlockTime, cancellationToken).ConfigureAwait(false);
+            if (!fees.TryGet(out _market, out _failure))
             {
                 return false;
             }
 
-            await ReadScheduleAsync().ConfigureAwait(false);
-            UInt256 blobFee;
-            if (owner._schedule is { } known)
+            foreach (TransactionManager manager in owner._managers)
             {
-                blobFee = known.NextPrice(view.Head, Policy.L1BlockTime);
-            }
-            else if (!(await owner._client.GetBlobBaseFeeAsync(cancellationToken).ConfigureAwait(false)).TryGet(out blobFee, out _failure))
-            {
-                return false;
-            }
-
-            _market = new MarketFees(view.Head.BaseFeePerGas, tip, blobFee);
-            foreach (IL1Signer signer in owner._signers)
-            {
-                L1Result<UInt256> balance = await owner._client.GetBalanceAsync(signer.Address, BlockTag.Of(view.Head.Number), cancellationToken).ConfigureAwait(false);
+                L1Result<UInt256> balance = await owner._client.GetBalanceAsync(manager.Address, BlockTag.Of(view.Head.Number), cancellationToken).ConfigureAwait(false);
                 if (!balance.TryGet(out UInt256 wei, out _failure))
                 {
                     return false;
                 }
 
-                Watch(signer.Address, wei, _ledger.LaneOf(signer.Address).Items.Count(item => item.Inclusion is null));
+                Watch(manager.Address, wei, _ledger.LaneOf(manager.Address).Items.Count(item => item.Inclusion is null));
             }
 
             return true;
-        }
-
-        /// <summary>Forks that change nothing but the blob parameters come with a new configuration of the node (EIP-7892), so that it is asked again now and then. Nodes without eth_config give the price itself.</summary>
-        private async Task ReadScheduleAsync()
-        {
-            if (view.Head.Number < owner._scheduleUntil)
-            {
-                return;
-            }
-
-            L1Result<BlobSchedule> read = await owner._client.GetBlobScheduleAsync(cancellationToken).ConfigureAwait(false);
-            if (read.TryGet(out BlobSchedule? schedule, out L1Failure? failure))
-            {
-                owner._schedule = schedule;
-            }
-
-            if (failure is null or L1Failure.Refused { IsTransient: false })
-            {
-                owner._scheduleUntil = view.Head.Number + ScheduleBlocks;
-            }
         }
 
         /// <summary>Finds out which publications the contract has, would take, or would never take.</summary>
@@ -212,7 +180,32 @@ public sealed class Publisher : IDisposable
                 _ = (_posted.Contains(queued.Checkpoint) ? _posted : _ready).Add(queued.Job.Checkpoint);
             }
 
+            // All parts cost the same, so one estimate serves them.
+            QueuedPublication[] parts = [.. _ledger.Queue.Where(queued => queued.Part is not null
+                && _ready.Contains(queued.Job.Checkpoint) && !begun.Contains(queued.Job.Checkpoint))];
+            if (view.Head.Fork == L1Fork.Unknown && parts is [var first, ..]
+                && await RequestOfAsync(first.Job, signed: null).ConfigureAwait(false) is { } request
+                && await EstimateAsync(first, owner._managers[0], request).ConfigureAwait(false) is { } gas)
+            {
+                Array.ForEach(parts, part => _estimates[part.Job.Checkpoint] = gas);
+            }
+
             return true;
+        }
+
+        /// <summary>Where the endpoint gives no estimate, the table of <see cref="JobOf"/> serves.</summary>
+        private async Task<ulong?> EstimateAsync(QueuedPublication queued, TransactionManager manager, L1Request request) =>
+            (await manager.EstimateAsync(request, view.Head, cancellationToken).ConfigureAwait(false)).TryGet(out ulong gas, out _)
+                ? _estimates[queued.Job.Checkpoint] = gas
+                : null;
+
+        /// <summary>A publication with the gas limit for the fork that L1 has now, not when it was queued.</summary>
+        private PublicationJob JobOf(QueuedPublication queued)
+        {
+            int parts = queued.Part is null ? _ledger.Queue.Count(other => other.Part?.Checkpoint == queued.Checkpoint) : 0;
+            ulong table = GasLimits.Of(view.Head.Fork).ForCheckpoint(parts, queued.InvalidateFirst is not null);
+            ulong gas = Math.Max(table, _estimates.GetValueOrDefault(queued.Job.Checkpoint));
+            return gas > queued.Job.GasLimit ? queued.Job with { GasLimit = gas } : queued.Job;
         }
 
         /// <summary>Publications with a transaction that the contract may still take.</summary>
@@ -235,9 +228,9 @@ public sealed class Publisher : IDisposable
             BlobSidecar sidecar = await SidecarAsync(queued.Job.Checkpoint, payload).ConfigureAwait(false);
 
             // Some nodes want to see the money for the blobs also in a simulation.
-            Address richest = owner._signers.Select(signer => signer.Address).MaxBy(address => owner._keys[address].Balance);
-            L1Call call = new(owner._options.Rollup, payload.Calldata(parent.Record.BlobsHash), richest, default, sidecar.VersionedHashes);
-            L1Result<CallOutcome> result = await owner._client.CallAsync(call, BlockTag.Of(view.Head.Number), cancellationToken).ConfigureAwait(false);
+            TransactionManager richest = owner._managers.MaxBy(manager => owner._keys[manager.Address].Balance)!;
+            L1Request request = new(owner._options.Rollup, payload.Calldata(parent.Record.BlobsHash)) { Sidecar = sidecar };
+            L1Result<CallOutcome> result = await owner._client.CallAsync(request.ToCall(richest.Address), BlockTag.Of(view.Head.Number), cancellationToken).ConfigureAwait(false);
             if (!result.TryGet(out CallOutcome? outcome, out _failure))
             {
                 return false;
@@ -245,6 +238,11 @@ public sealed class Publisher : IDisposable
 
             if (outcome is not CallOutcome.Reverted reverted)
             {
+                if (!isBegun)
+                {
+                    await EstimateAsync(queued, richest, request).ConfigureAwait(false);
+                }
+
                 _ready.Add(queued.Job.Checkpoint);
                 return true;
             }
@@ -284,17 +282,17 @@ public sealed class Publisher : IDisposable
             Dictionary<Address, ImmutableArray<PublicationJob>> shares = [];
             HashSet<Hash256> begun = Begun();
             Dictionary<Address, int> load = [];
-            foreach (IL1Signer signer in owner._signers)
+            foreach (TransactionManager manager in owner._managers)
             {
-                shares[signer.Address] = [];
-                load[signer.Address] = owner._keys[signer.Address].InFlight;
+                shares[manager.Address] = [];
+                load[manager.Address] = owner._keys[manager.Address].InFlight;
             }
 
             FeeBid bid = Policy.Suggest(_market);
             foreach (QueuedPublication queued in _ledger.Queue.Where(queued => !begun.Contains(queued.Job.Checkpoint)))
             {
                 // What is over has to be reported, by whichever key.
-                bool isMoot = _posted.Contains(queued.Job.Checkpoint) || view.Head.Timestamp + Policy.L1BlockTime >= queued.Job.Deadline;
+                bool isMoot = _posted.Contains(queued.Job.Checkpoint) || Policy.HasExpired(queued.Job, view.Head);
                 if (!isMoot && (!_ready.Contains(queued.Job.Checkpoint) || Waits(queued.Job)))
                 {
                     continue;
@@ -302,14 +300,15 @@ public sealed class Publisher : IDisposable
 
                 // A second transaction of a publication comes from the key of the first: its lane knows when it has ended.
                 Address? former = _ledger.Lanes.FirstOrDefault(lane => lane.Items.Any(item => item.Job.Checkpoint == queued.Job.Checkpoint))?.Publisher;
-                Address best = owner._signers
-                    .Select(signer => signer.Address)
+                PublicationJob job = JobOf(queued);
+                Address best = owner._managers
+                    .Select(manager => manager.Address)
                     .OrderBy(address => address != former)
-                    .ThenBy(address => owner._keys[address].Balance < PublicationLane.MaxCost(queued.Job, bid))
+                    .ThenBy(address => owner._keys[address].Balance < PublicationLane.MaxCost(job, bid))
                     .ThenBy(address => load[address])
                     .ThenByDescending(address => owner._keys[address].Balance)
                     .First();
-                shares[best] = shares[best].Add(queued.Job);
+                shares[best] = shares[best].Add(job);
                 load[best]++;
             }
 
@@ -317,7 +316,7 @@ public sealed class Publisher : IDisposable
         }
 
         private bool Waits(PublicationJob job) =>
-            owner._schedule is { } schedule && PostingChoice.Decide(job, view.Blocks, _market, schedule, Policy) is PostingDecision.Wait;
+            owner._market.Schedule is { } schedule && PostingChoice.Decide(job, view.Blocks, _market, schedule, Policy) is PostingDecision.Wait;
 
         private void Watch(Address publisher, UInt256 balance, int inFlight)
         {
@@ -332,56 +331,28 @@ public sealed class Publisher : IDisposable
             }
         }
 
-        private async Task RunLaneAsync(IL1Signer signer, ImmutableArray<PublicationJob> waiting)
+        private async Task RunLaneAsync(TransactionManager manager, ImmutableArray<PublicationJob> waiting)
         {
-            LaneState before = _ledger.LaneOf(signer.Address);
+            LaneState before = _ledger.LaneOf(manager.Address);
             if (before.Items.IsEmpty && waiting.IsEmpty)
             {
                 return;
             }
 
-            L1Result<ulong> nonce = await owner._client.GetNonceAsync(signer.Address, BlockTag.Of(view.Head.Number), cancellationToken).ConfigureAwait(false);
-            if (!nonce.TryGet(out ulong next, out _failure) || await FindIncludedAsync(before).ConfigureAwait(false) is not { } included)
+            L1Result<ulong> nonce = await owner._client.GetNonceAsync(manager.Address, BlockTag.Of(view.Head.Number), cancellationToken).ConfigureAwait(false);
+            if (!nonce.TryGet(out ulong next, out _failure))
             {
                 return;
             }
 
             LaneView laneView = new(
-                view.Head, view.FinalizedNumber, next, owner._keys[signer.Address].Balance, _market, included, [.. _posted], waiting)
+                view.Head, view.FinalizedNumber, next, owner._keys[manager.Address].Balance, _market, [], [.. _posted], waiting)
             {
                 PendingNonce = await ReadPendingNonceAsync(before, next).ConfigureAwait(false),
             };
-            LaneDecision decision = PublicationLane.Decide(before, laneView, Policy);
-            if (!await StoreAsync(before, decision).ConfigureAwait(false))
-            {
-                return;
-            }
-
-            foreach (LaneAction action in decision.Actions)
-            {
-                switch (action)
-                {
-                    case LaneAction.Alarm alarm:
-                        _alarms.Add(alarm.Reason);
-                        break;
-                    case LaneAction.Sign sign:
-                        if (!await SignAsync(signer, sign.Nonce).ConfigureAwait(false) || !await SendAsync(signer, sign.Nonce).ConfigureAwait(false))
-                        {
-                            return;
-                        }
-
-                        break;
-                    case LaneAction.Send send:
-                        if (!await SendAsync(signer, send.Nonce).ConfigureAwait(false))
-                        {
-                            return;
-                        }
-
-                        break;
-                    default:
-                        break;
-                }
-            }
+            LaneStep step = await manager.StepAsync(this, laneView, Policy, cancellationToken).ConfigureAwait(false);
+            _alarms.AddRange(step.Alarms);
+            _failure = step.Failure;
         }
 
         /// <summary>Only for a lane with parts in flight. Where the node does not tell, they are sent again.</summary>
@@ -389,45 +360,21 @@ public sealed class Publisher : IDisposable
             _ledger.Queue.Any(static queued => queued.Part is not null) && lane.Items.Any(item => item.Nonce >= next)
                 && (await owner._client.GetNonceAsync(lane.Publisher, BlockTag.Pending, cancellationToken).ConfigureAwait(false)).TryGet(out ulong pending, out _) ? pending : 0;
 
-        private async Task<ImmutableDictionary<Hash256, Inclusion>?> FindIncludedAsync(LaneState lane)
+        public LaneState LaneOf(Address key) => _ledger.LaneOf(key);
+
+        /// <summary>Until it is final, which takes a hundred blocks, the contract's event says what the receipt would.</summary>
+        public Inclusion? KnownInclusion(LaneItem item, Hash256 attempt) =>
+            item.Inclusion is { Succeeded: true } && view.State.Find(item.Job.Checkpoint) is { } posted && posted.Transaction == attempt
+                ? new Inclusion(posted.Block.Number, posted.Block.Hash, Succeeded: true)
+                : null;
+
+        /// <summary>Everything is decided at one head: a newer block is for the next look.</summary>
+        public bool Accepts(L1Receipt receipt) => receipt.BlockNumber <= view.Head.Number
+            && (view.HashAt(receipt.BlockNumber) is not { } canonical || canonical == receipt.BlockHash);
+
+        public async Task<bool> StoreAsync(LaneDecision decision)
         {
-            ImmutableDictionary<Hash256, Inclusion>.Builder included = ImmutableDictionary.CreateBuilder<Hash256, Inclusion>();
-            foreach (LaneItem item in lane.Items)
-            {
-                foreach (LaneAttempt attempt in item.Attempts)
-                {
-                    if (attempt.Hash is not { } hash)
-                    {
-                        continue;
-                    }
-
-                    // Until it is final, which takes a hundred blocks, the contract's event says what the receipt would.
-                    if (item.Inclusion is { Succeeded: true } && view.State.Find(item.Job.Checkpoint) is { } posted && posted.Transaction == hash)
-                    {
-                        included[hash] = new Inclusion(posted.Block.Number, posted.Block.Hash, Succeeded: true);
-                        continue;
-                    }
-
-                    L1Result<L1Receipt?> result = await owner._client.GetReceiptAsync(hash, cancellationToken).ConfigureAwait(false);
-                    if (!result.TryGet(out L1Receipt? receipt, out _failure) && _failure is not null)
-                    {
-                        return null;
-                    }
-
-                    // Everything is decided at one head: a newer block is for the next look, and one that the watcher's chain does not have is of another chain.
-                    if (receipt is not null && receipt.BlockNumber <= view.Head.Number && (view.HashAt(receipt.BlockNumber) is not { } canonical || canonical == receipt.BlockHash))
-                    {
-                        included[hash] = new Inclusion(receipt.BlockNumber, receipt.BlockHash, receipt.Succeeded);
-                    }
-                }
-            }
-
-            return included.ToImmutable();
-        }
-
-        /// <summary>Writes what was decided, before anything of it is done.</summary>
-        private async Task<bool> StoreAsync(LaneState before, LaneDecision decision)
-        {
+            LaneState before = _ledger.LaneOf(decision.State.Publisher);
             List<PublicationRecord> ended = [];
             foreach (LaneAction.Report report in decision.Actions.OfType<LaneAction.Report>())
             {
@@ -500,104 +447,24 @@ public sealed class Publisher : IDisposable
             return next is not null;
         }
 
-        private async Task<bool> SignAsync(IL1Signer signer, ulong nonce)
+        public Task<L1Request?> RequestOfAsync(LaneItem item) => RequestOfAsync(item.Job, item);
+
+        private async Task<L1Request?> RequestOfAsync(PublicationJob job, LaneItem? signed)
         {
-            LaneState lane = _ledger.LaneOf(signer.Address);
-            LaneItem item = lane.Items.First(item => item.Nonce == nonce);
-            Bytes data = default;
-            if (!item.Last.IsCancel)
+            QueuedPublication? queued = _ledger.Queue.FirstOrDefault(queued => queued.Job.Checkpoint == job.Checkpoint);
+            if (await owner.Queue.FindAsync(job.Checkpoint, cancellationToken).ConfigureAwait(false) is not { } payload)
             {
-                QueuedPublication? queued = _ledger.Queue.FirstOrDefault(queued => queued.Job.Checkpoint == item.Job.Checkpoint);
-                PublicationPayload? payload = await owner.Queue.FindAsync(item.Job.Checkpoint, cancellationToken).ConfigureAwait(false);
-                if (queued is null || payload is null)
-                {
-                    _alarms.Add(new LaneAlarm.PayloadMissing(item.Job.Slot));
-                    return true;
-                }
-
-                // Where the parent is out of the chain at present, the calldata of the attempt before names the one that it had.
-                data = payload.Part > 0 ? payload.Calldata(default)
-                    : ParentOf(queued) is { } parent ? payload.Calldata(parent.Record.BlobsHash)
-                    : item.Attempts.LastOrDefault(attempt => !attempt.IsCancel && attempt.Hash is not null)?.Data ?? default;
-                if (data.IsEmpty)
-                {
-                    return true;
-                }
-            }
-
-            if (await TransactionAsync(item, item.Last with { Data = data }).ConfigureAwait(false) is not { } transaction)
-            {
-                return true;
-            }
-
-            SigningOutcome signing = await signer.SignAsync(transaction.SigningMessage(), cancellationToken).ConfigureAwait(false);
-            if (signing is not SigningOutcome.Signed signed)
-            {
-                _alarms.Add(new LaneAlarm.NotSigned(signer.Address, ((SigningOutcome.Failed)signing).Message));
-                return true;
-            }
-
-            Hash256 hash = transaction.With(signed.Signature).Hash;
-            return await SaveAsync(current => current.With(PublicationLane.Signed(lane, nonce, hash, signed.Signature, data))).ConfigureAwait(false);
-        }
-
-        private async Task<bool> SendAsync(IL1Signer signer, ulong nonce)
-        {
-            LaneState lane = _ledger.LaneOf(signer.Address);
-            LaneItem item = lane.Items.First(item => item.Nonce == nonce);
-            if (item.Last.Hash is not { } hash || await TransactionAsync(item, item.Last).ConfigureAwait(false) is not { } transaction)
-            {
-                return true;
-            }
-
-            SignedL1Transaction raw = transaction.With(item.Last.Signature);
-            L1Result<SendOutcome> result = await owner._client.SendAsync(raw.Raw.Memory, cancellationToken).ConfigureAwait(false);
-            if (!result.TryGet(out SendOutcome? outcome, out L1Failure? failure))
-            {
-                // It may have arrived; the next look tells.
-                _failure = failure;
-                return true;
-            }
-
-            (LaneState after, LaneAlarm? alarm) = PublicationLane.Sent(lane, nonce, hash, view.Head.Number, outcome);
-            if (alarm is not null)
-            {
-                _alarms.Add(alarm);
-            }
-
-            return lane.Items.AsSpan().SequenceEqual(after.Items.AsSpan()) || await SaveAsync(current => current.With(after)).ConfigureAwait(false);
-        }
-
-        /// <summary>The transaction of an attempt; null where its blobs are gone.</summary>
-        private async Task<L1Transaction?> TransactionAsync(LaneItem item, LaneAttempt attempt)
-        {
-            BlobSidecar sidecar;
-            if (attempt.IsCancel)
-            {
-                sidecar = owner._cancelBlob.Value;
-            }
-            else if (await owner.Queue.FindAsync(item.Job.Checkpoint, cancellationToken).ConfigureAwait(false) is { } payload)
-            {
-                sidecar = await SidecarAsync(item.Job.Checkpoint, payload).ConfigureAwait(false);
-            }
-            else
-            {
-                _alarms.Add(new LaneAlarm.PayloadMissing(item.Job.Slot));
+                _alarms.Add(new LaneAlarm.PayloadMissing(job.Slot));
                 return null;
             }
 
-            Address publisher = _ledger.Lanes.First(lane => lane.Items.Any(own => own.Job.Checkpoint == item.Job.Checkpoint && own.Nonce == item.Nonce)).Publisher;
-            return new L1Transaction
+            // Where the parent is out of the chain at present, the calldata of the attempt before names the one that it had.
+            Bytes data = payload.Part > 0 ? payload.Calldata(default)
+                : queued is not null && ParentOf(queued) is { } parent ? payload.Calldata(parent.Record.BlobsHash)
+                : signed?.Attempts.LastOrDefault(attempt => !attempt.IsCancel && attempt.Hash is not null)?.Data ?? default;
+            return data.IsEmpty ? null : new L1Request(owner._options.Rollup, data)
             {
-                ChainId = owner._options.ChainId,
-                Nonce = item.Nonce,
-                MaxPriorityFeePerGas = attempt.Fees.Tip,
-                MaxFeePerGas = attempt.Fees.FeeCap,
-                MaxFeePerBlobGas = attempt.Fees.BlobFeeCap,
-                GasLimit = attempt.IsCancel ? CancelGas : item.Job.GasLimit,
-                To = attempt.IsCancel ? publisher : owner._options.Rollup,
-                Data = attempt.Data,
-                Sidecar = sidecar,
+                Sidecar = await SidecarAsync(job.Checkpoint, payload).ConfigureAwait(false),
             };
         }
 

@@ -5,9 +5,6 @@ namespace Cloud.Settlement.Publishing;
 /// <summary>What a publisher has to know besides its policy.</summary>
 public sealed record PublisherOptions
 {
-    /// <summary>What a checkpoint's gas limit grows by for each transaction whose blobs it names: their hashes in calldata, and where the contract keeps them.</summary>
-    internal const ulong GasOfPart = 30_000;
-
     /// <summary>L1's chain id.</summary>
     public required ulong ChainId { get; init; }
 
@@ -17,11 +14,11 @@ public sealed record PublisherOptions
     /// <summary>How much to pay and how long to wait.</summary>
     public PublishingPolicy Policy { get; init; } = new();
 
-    /// <summary>Gas limit of a checkpoint's transaction: above three times what it costs with the largest committee.</summary>
-    public ulong GasLimit { get; init; } = 200_000;
+    /// <summary>Least gas limit of a checkpoint's transaction. L1's fork or an estimate may raise it.</summary>
+    public ulong GasLimit { get; init; } = GasLimits.Osaka.Checkpoint;
 
-    /// <summary>Gas limit of a transaction that also removes an invalid checkpoint.</summary>
-    public ulong InvalidatingGasLimit { get; init; } = 1_000_000;
+    /// <summary>Least gas limit of a transaction that also removes an invalid checkpoint.</summary>
+    public ulong InvalidatingGasLimit { get; init; } = GasLimits.Osaka.Invalidating;
 
     /// <summary>Publications at today's prices that a key's balance should pay for; below it there is an alarm.</summary>
     public int MinRunway { get; init; } = 50;

@@ -3,6 +3,7 @@ using Cloud.Protocol.Primitives;
 using Cloud.Settlement.Contracts;
 using Cloud.Settlement.Deployment;
 using Cloud.Settlement.L1;
+using Cloud.Settlement.Publishing;
 
 namespace Cloud.Settlement.Rewards;
 
@@ -11,12 +12,6 @@ namespace Cloud.Settlement.Rewards;
 /// <param name="client">L1.</param>
 public sealed class PublicationFund(L1Sender sender, IL1Client client)
 {
-    private const ulong CreationGas = 1_500_000;
-    private const ulong TransferGas = 50_000;
-
-    // 128 members of a committee stand in the calldata.
-    private const ulong ClaimGas = 400_000;
-
     /// <summary>Puts up a fund and gives it money.</summary>
     /// <param name="rollup">The rollup.</param>
     /// <param name="reward">Wei for a proven checkpoint, above zero.</param>
@@ -26,13 +21,13 @@ public sealed class PublicationFund(L1Sender sender, IL1Client client)
     /// <returns>What became of the last transaction, and the fund's address where it is there.</returns>
     public async Task<(SenderOutcome Outcome, Address? Fund)> CreateAsync(Address rollup, UInt256 reward, ushort lateShare, UInt256 money, CancellationToken cancellationToken = default)
     {
-        SenderOutcome created = await sender.SendAsync(null, PublicationFundCalls.Creation(in rollup, in reward, lateShare), default, CreationGas, cancellationToken: cancellationToken).ConfigureAwait(false);
+        SenderOutcome created = await sender.SendAsync(new L1Request(null, PublicationFundCalls.Creation(in rollup, in reward, lateShare)), cancellationToken).ConfigureAwait(false);
         if (created is not SenderOutcome.Mined { Receipt.ContractAddress: { } fund })
         {
             return (created, null);
         }
 
-        return (money.IsZero ? created : await sender.SendAsync(fund, default, money, TransferGas, cancellationToken: cancellationToken).ConfigureAwait(false), fund);
+        return (money.IsZero ? created : await sender.SendAsync(new L1Request(fund, default, money), cancellationToken).ConfigureAwait(false), fund);
     }
 
     /// <summary>Whose checkpoints a fund pays for.</summary>
@@ -62,7 +57,7 @@ public sealed class PublicationFund(L1Sender sender, IL1Client client)
         foreach (ProvenCheckpoint checkpoint in checkpoints)
         {
             Bytes claim = PublicationFundCalls.Claim(checkpoint.Number, checkpoint.Record, checkpoint.Committee);
-            switch (await caller.SendAsync(claim, ClaimGas, cancellationToken: cancellationToken).ConfigureAwait(false))
+            switch (await caller.SendAsync(claim, cancellationToken: cancellationToken).ConfigureAwait(false))
             {
                 case ContractCallOutcome.Mined { Receipt: { } receipt }:
                     paid.AddRange(receipt.Logs.Where(log => log.Address == fund).Select(PublicationReward.Read).OfType<PublicationReward>());

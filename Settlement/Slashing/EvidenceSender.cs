@@ -12,8 +12,6 @@ namespace Cloud.Settlement.Slashing;
 /// another process, not after a restart, and again only where L1 took it back. Not safe for several threads.</summary>
 public sealed class EvidenceSender
 {
-    private const ulong GasLimit = 400_000;
-
     private readonly ContractCaller _caller;
     private readonly EvidenceCalls _calls;
     private readonly IL1Client _client;
@@ -104,7 +102,7 @@ public sealed class EvidenceSender
             return Forget(offender, entry, "what it passes by did not get to L1");
         }
 
-        switch (await _caller.SendAsync(evidence, GasLimit, cancellationToken: cancellationToken).ConfigureAwait(false))
+        switch (await _caller.SendAsync(evidence, cancellationToken: cancellationToken).ConfigureAwait(false))
         {
             case ContractCallOutcome.Mined mined:
                 entry.MinedIn = mined.Receipt.BlockNumber;

@@ -20,8 +20,6 @@ public sealed class WithholdingSender(ContractCaller caller, RollupClock clock, 
 {
     /// <summary>Slots after a checkpoint's window that are left to those who can post it: to call costs as much as to post.</summary>
     private const ulong Patience = 2;
-    private const ulong CallGas = 600_000;
-    private const ulong SlashGas = 300_000;
 
     private readonly HashSet<(Hash256 Checkpoint, Address Proposer)> _useless = [];
     private readonly Retries _retries = new(options.FirstRetry, options.LongestRetry, time);
@@ -59,7 +57,7 @@ public sealed class WithholdingSender(ContractCaller caller, RollupClock clock, 
     private async Task<WithholdingStep> PunishAsync(CalledCheckpoint call, ulong slot, Committee committee, CancellationToken cancellationToken)
     {
         Address proposer = committee.ProposerAt(slot);
-        switch (await caller.SendAsync(RollupCalls.SlashWithholding(call.PayloadHash, slot, committee), SlashGas, cancellationToken: cancellationToken).ConfigureAwait(false))
+        switch (await caller.SendAsync(RollupCalls.SlashWithholding(call.PayloadHash, slot, committee), cancellationToken: cancellationToken).ConfigureAwait(false))
         {
             case ContractCallOutcome.Mined { Receipt: { } receipt }:
                 Mined(receipt.BlockNumber);
@@ -95,7 +93,7 @@ public sealed class WithholdingSender(ContractCaller caller, RollupClock clock, 
         }
 
         Bytes data = RollupCalls.CallForCheckpoint(view.State.Pending.Record.BlobsHash, header.Encode(), deposits, CheckpointLock.Of(locked, committee));
-        switch (await caller.SendAsync(data, CallGas, cancellationToken: cancellationToken).ConfigureAwait(false))
+        switch (await caller.SendAsync(data, cancellationToken: cancellationToken).ConfigureAwait(false))
         {
             case ContractCallOutcome.Mined { Receipt: { } receipt }:
                 Mined(receipt.BlockNumber);

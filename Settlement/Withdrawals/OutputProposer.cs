@@ -5,14 +5,13 @@ using Cloud.Protocol.Primitives;
 using Cloud.Settlement.Contracts;
 using Cloud.Settlement.Deployment;
 using Cloud.Settlement.Following;
+using Cloud.Settlement.Publishing;
 
 namespace Cloud.Settlement.Withdrawals;
 
 /// <summary>Tells the portal of the withdrawals in each proven state, as long as somebody has the state: afterwards users need nobody for their money. Anybody may run one. Not safe for several threads.</summary>
 public sealed class OutputProposer
 {
-    private const ulong GasLimit = 1_000_000;
-
     private readonly L1Sender _sender;
     private readonly Address _portal;
 
@@ -53,10 +52,10 @@ public sealed class OutputProposer
         }
 
         Bytes data = PortalCalls.ProposeOutput(number, proven.Record, proven.Header, proven.Proof.Nodes);
-        SenderOutcome outcome = await _sender.SendAsync(_portal, data, default, GasLimit, cancellationToken: cancellationToken).ConfigureAwait(false);
+        SenderOutcome outcome = await _sender.SendAsync(new L1Request(_portal, data), cancellationToken).ConfigureAwait(false);
 
-        // Reverted: somebody has proposed it, or L1 went back; the next proven checkpoint tries again.
-        if (outcome is SenderOutcome.Mined or SenderOutcome.Reverted)
+        // Refused: somebody has proposed it, or L1 went back; the next proven checkpoint tries again.
+        if (outcome is SenderOutcome.Mined or SenderOutcome.NotSent { RevertData: not null })
         {
             _done = number;
             _told = outcome is SenderOutcome.Mined ? proven.Proof.StorageRoot : _told;

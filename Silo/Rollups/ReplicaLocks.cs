@@ -32,8 +32,11 @@ internal sealed class ReplicaLocks(ReplicaNode replica, RollupGrains grains, Rol
     public async Task<LockCertificate?> FindLockAfterAsync(Hash256 tip, CancellationToken cancellationToken = default)
     {
         LockCertificate? found = replica.View.Locks.FirstOrDefault(held => held.Checkpoint.Parent == tip);
-        bool isOnItsWay = found is not null && queue is not null
-            && (await queue.ReadAsync(cancellationToken).ConfigureAwait(false)).Queue.Any(queued => queued.Job.Checkpoint == found.Checkpoint.Hash);
+
+        // The queue keeps an expired publication until L1 is final, which takes a quarter of an hour on Ethereum.
+        bool isOnItsWay = found is not null && queue is not null && l1.View is { } view
+            && (await queue.ReadAsync(cancellationToken).ConfigureAwait(false)).Queue
+                .Any(queued => queued.Job.Checkpoint == found.Checkpoint.Hash && !queue.HasExpired(queued.Job, view.Head));
         return isOnItsWay ? null : found;
     }
 

@@ -17,6 +17,7 @@ public sealed partial class LayoutTests
         ("DevNet", "Cloud.Testing"),
         ("Traffic/LatencyHistogram.cs", "Cloud.Testing.Load"),
         ("Traffic/LoadPercentiles.cs", "Cloud.Testing.Load"),
+        ("Settlement/Sending", "Cloud.Settlement.Publishing"),
         ("Settlement/Genesis", "Cloud.Replica.Genesis"),
         ("Settlement/Deployment/RollupPlan.cs", "Cloud.Silo.Rollups"),
         ("Settlement/Deployment/RollupDeployment.cs", "Cloud.Silo.Rollups"),

@@ -51,10 +51,12 @@ public sealed class RollupDeployerTests : IAsyncLifetime
     public async Task What_the_contract_refuses_and_what_the_key_cannot_pay_are_told_apart()
     {
         RollupDeployer deployer = new(Sender(Anvil.RichKey));
-        Assert.IsType<SenderOutcome.Reverted>(await deployer.DeployVerifierAsync([], 1, Cancel));
+        Assert.NotNull(Assert.IsType<SenderOutcome.NotSent>(await deployer.DeployVerifierAsync([], 1, Cancel)).RevertData);
+        Assert.Equal(0UL, (await _anvil.Client.GetNonceAsync(Anvil.Rich, BlockTag.Pending, Cancel)).Require());
         RollupDeployer poor = new(Sender(TestRollup.Key("poor")));
         SenderOutcome.NotSent refused = Assert.IsType<SenderOutcome.NotSent>(await poor.DeployVerifierAsync([Anvil.Rich], 1, Cancel));
-        Assert.Contains("InsufficientFunds", refused.Message, StringComparison.Ordinal);
+        Assert.Contains("has insufficient funds", refused.Message, StringComparison.Ordinal);
+        Assert.Null(refused.RevertData);
     }
 
     [Fact]

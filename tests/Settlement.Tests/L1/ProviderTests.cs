@@ -67,8 +67,10 @@ public sealed class ProviderTests : IAsyncLifetime
     {
         await using L1FaultProxy proxy = await ProxyAsync(new ProviderLimits());
         using FailoverJsonRpc rpc = FailoverJsonRpc.Connect([proxy.Address], TimeProvider.System);
+        Address verifier = Anvil.AddressOf(TestRollup.Key("verifier"));
+        await _anvil.AskAsync("anvil_setCode", verifier.ToString(), "0x00");
         await DearAsync(500);
-        RollupParameters parameters = new() { ChainId = 7, GenesisTime = (await _anvil.HeadAsync()).Timestamp + 1000, SlotDuration = 12, CommitteeSize = 3, ExitDelay = RollupParameters.MinExitDelay(12, 32, 2, 1), Verifier = Anvil.Rich };
+        RollupParameters parameters = new() { ChainId = 7, GenesisTime = (await _anvil.HeadAsync()).Timestamp + 1000, SlotDuration = 12, CommitteeSize = 3, ExitDelay = RollupParameters.MinExitDelay(12, 32, 2, 1), Verifier = verifier };
         SenderOutcome.NotSent refused = Assert.IsType<SenderOutcome.NotSent>(await new RollupDeployer(SenderOf(rpc)).DeployAsync(parameters, Cancel));
         Assert.Contains("500 gwei", refused.Message, StringComparison.Ordinal);
         Assert.Contains("--rpc.txfeecap", refused.Message, StringComparison.Ordinal);

@@ -91,6 +91,40 @@ public sealed class PublicationLaneTests
         Assert.Equal(3, state.Items[0].Attempts.Length);
     }
 
+    [Theory]
+    [InlineData(0, 2)]
+    [InlineData(3, 3)]
+    [InlineData(500, 5)]
+    public void The_tip_follows_the_market_between_its_bounds(ulong market, ulong tip) =>
+        Assert.Equal(Gwei(tip), (Policy with { MinTip = Gwei(2), MaxTip = Gwei(5) }).Suggest(Cheap with { Tip = Gwei(market) }).Tip);
+
+    [Fact]
+    public void The_tip_doubles_while_other_blobs_get_in_first_and_stops_at_its_bound()
+    {
+        LaneState state = Pending();
+        List<UInt256> tips = [];
+        for (ulong head = 101; head <= 110; head++)
+        {
+            LaneView view = View(head: head);
+            state = Decide(state, view with { Head = view.Head with { BlobGasUsed = 131_072 } }).State;
+            state = PublicationLane.Signed(state, 7, Hash((byte)head));
+            (state, _) = PublicationLane.Sent(state, 7, Hash((byte)head), head, new SendOutcome.AlreadyKnown());
+            tips.Add(state.Items[0].Last.Fees.Tip);
+        }
+
+        Assert.Equal(((ulong[])[1, 2, 2, 4, 4, 8, 8, 8, 8, 8]).Select(Gwei), tips);
+    }
+
+    [Fact]
+    public void A_transaction_without_blobs_is_replaced_up_to_the_ceiling_where_twice_its_bid_is_above_it()
+    {
+        LaneState state = Decide(Empty, View(waiting: [Job with { Blobs = 0 }])).State;
+        state = PublicationLane.Sent(PublicationLane.Signed(state, 7, First), 7, First, 100, new SendOutcome.Accepted(First)).State;
+        LaneView dear = View(head: 101, market: new MarketFees(Gwei(25), Gwei(1), default));
+        FeeBid bid = PublicationLane.Decide(state, dear, Policy with { MaxFeeCap = Gwei(30) }).State.Items[0].Last.Fees;
+        Assert.Equal((Gwei(2), Gwei(30)), (bid.Tip, bid.FeeCap));
+    }
+
     [Fact]
     public void Above_the_ceiling_the_transaction_stays_as_it_is_with_an_alarm()
     {
@@ -282,6 +316,7 @@ public sealed class PublicationLaneTests
         (string Setting, PublishingPolicy Policy)[] cases =
         [
             ("MaxInFlight", Policy with { MaxInFlight = 17 }),
+            ("MinTip", Policy with { MaxTip = UInt256.One }),
             ("MaxFeeCap", Policy with { MaxFeeCap = UInt256.One }),
             ("MaxBlobFeeCap", Policy with { MaxBlobFeeCap = UInt256.One }),
             ("RetryBlocks", Policy with { RetryBlocks = 0 }),

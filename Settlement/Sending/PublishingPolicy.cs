@@ -1,12 +1,22 @@
 using Cloud.Protocol.Primitives;
+using Cloud.Settlement.L1;
 
 namespace Cloud.Settlement.Publishing;
 
 /// <summary>How much to pay and how long to wait. The section Publishing of the configuration.</summary>
 public sealed record PublishingPolicy
 {
-    /// <summary>Least tip in wei.</summary>
-    public UInt256 MinTip { get; init; } = 1_000_000_000UL;
+    /// <summary>Wei for gas above which geth and others reject a transaction by default (--rpc.txfeecap).</summary>
+    internal static readonly UInt256 MostFee = 1_000_000_000_000_000_000UL;
+
+    /// <summary>Least tip in wei, from 1. The default is the least that geth builds blocks with.</summary>
+    public UInt256 MinTip { get; init; } = 1_000_000UL;
+
+    /// <summary>
+    /// Highest tip in wei that is offered to follow the market or to outbid other blobs. A replacement that a higher
+    /// base fee forces may go above it, since mempools demand a higher tip for every replacement.
+    /// </summary>
+    public UInt256 MaxTip { get; init; } = 10_000_000_000UL;
 
     /// <summary>Least blob fee cap in wei.</summary>
     public UInt256 MinBlobFeeCap { get; init; } = 1_000_000_000UL;
@@ -47,6 +57,11 @@ public sealed record PublishingPolicy
             yield return $"MaxInFlight is {MaxInFlight}; it is from 1 to 16.";
         }
 
+        if (MinTip.IsZero || MaxTip < MinTip)
+        {
+            yield return $"MinTip is {MinTip} wei; it is from 1 to MaxTip, {MaxTip}.";
+        }
+
         if (MaxFeeCap < MinTip * 2UL)
         {
             yield return $"MaxFeeCap is {MaxFeeCap} wei; it is at least twice MinTip, {MinTip}.";
@@ -78,7 +93,7 @@ public sealed record PublishingPolicy
     /// <returns>The bid, not above the ceilings.</returns>
     public FeeBid Suggest(in MarketFees market)
     {
-        UInt256 tip = Max(market.Tip, MinTip);
+        UInt256 tip = TipFor(market);
         FeeBid bid = new(tip, tip + (market.BaseFee * 2UL), Max(market.BlobBaseFee * 2UL, MinBlobFeeCap));
         UInt256 feeCap = Min(bid.FeeCap, MaxFeeCap);
         return new FeeBid(Min(bid.Tip, feeCap), feeCap, Min(bid.BlobFeeCap, MaxBlobFeeCap));
@@ -92,6 +107,29 @@ public sealed record PublishingPolicy
     {
         FeeBid bid = highest.Doubled().Max(Suggest(market));
         return bid.FeeCap > MaxFeeCap || bid.BlobFeeCap > MaxBlobFeeCap || !bid.Covers(market, MinTip) ? null : bid;
+    }
+
+    /// <summary>Whether the next block comes too late for a job.</summary>
+    internal bool HasExpired(PublicationJob job, L1Block head) => head.Timestamp + L1BlockTime >= job.Deadline;
+
+    /// <summary>The market's tip within the bounds.</summary>
+    internal UInt256 TipFor(in MarketFees market) => Max(Min(market.Tip, MaxTip), MinTip);
+
+    /// <summary>A replacement for a transaction without blobs: a tenth more is enough where the ceiling is near.</summary>
+    internal FeeBid? ReplaceWithoutBlobs(in FeeBid highest, in MarketFees market)
+    {
+        FeeBid wanted = highest.Doubled().Max(Suggest(market));
+        UInt256 feeCap = Min(wanted.FeeCap, MaxFeeCap);
+        FeeBid bid = new(Min(wanted.Tip, feeCap), feeCap, highest.BlobFeeCap);
+        bool isEnough = bid.Tip * 10UL > highest.Tip * 11UL && bid.FeeCap * 10UL > highest.FeeCap * 11UL;
+        return isEnough && bid.Covers(market, MinTip) ? bid : null;
+    }
+
+    /// <summary>Lowers the ceiling to what nodes accept for so much gas, as long as the next block's fee fits.</summary>
+    internal PublishingPolicy For(ulong gasLimit, in MarketFees market)
+    {
+        UInt256 nextBlock = TipFor(market) + (market.BaseFee * 9UL / 8UL);
+        return this with { MaxFeeCap = Min(MaxFeeCap, Max(MostFee / Math.Max(gasLimit, 1), nextBlock)) };
     }
 
     private static UInt256 Max(in UInt256 left, in UInt256 right) => left > right ? left : right;

@@ -5,13 +5,16 @@ using Cloud.Settlement.Transactions;
 
 namespace Cloud.Settlement.Publishing;
 
-/// <summary>Decides what a publisher's key does next: a pure function of what it remembers and of what L1 looks like, called at each new head and after a restart.</summary>
+/// <summary>Decides what a key that pays on L1 does next: a pure function of what it remembers and of what L1 looks like, called at each new head and after a restart.</summary>
 /// <remarks>
 /// The order of steps makes every crash harmless: store the intent, sign, store the hash, send, store that it was sent. An attempt without a hash was never sent; one with a hash may have been, and
 /// is looked for on L1 before anything is decided.
 /// </remarks>
 public static class PublicationLane
 {
+    /// <summary>Blocks after which blobs count as outbid. The first may have been built before they arrived.</summary>
+    private const ulong OutbidBlocks = 2;
+
     /// <summary>Decides.</summary>
     /// <param name="state">What the lane remembers.</param>
     /// <param name="view">What L1 looks like.</param>
@@ -70,7 +73,8 @@ public static class PublicationLane
     }
 
     /// <summary>Wei that an attempt can cost at most.</summary>
-    internal static UInt256 MaxCost(PublicationJob job, in FeeBid fees) => (fees.FeeCap * job.GasLimit) + (fees.BlobFeeCap * (BlobSidecar.GasPerBlob * (ulong)job.Blobs));
+    internal static UInt256 MaxCost(PublicationJob job, in FeeBid fees) =>
+        job.Value + (fees.FeeCap * job.GasLimit) + (fees.BlobFeeCap * (BlobSidecar.GasPerBlob * (ulong)job.Blobs));
 
     private static LaneState Change(LaneState state, ulong nonce, Func<LaneAttempt, LaneAttempt> change)
     {
@@ -155,7 +159,7 @@ public static class PublicationLane
                     continue;
                 }
 
-                FeeBid fees = policy.Suggest(view.Market);
+                FeeBid fees = policy.For(job.GasLimit, view.Market).Suggest(view.Market);
                 if (!fees.Covers(view.Market, policy.MinTip))
                 {
                     Actions.Add(new LaneAction.Alarm(new LaneAlarm.FeeCeiling(job.Slot, view.Market)));
@@ -262,6 +266,12 @@ public static class PublicationLane
                 return;
             }
 
+            if (isDue && IsOutbid(item) && ReplacementFor(item) is { } higher && higher.Tip <= policy.MaxTip)
+            {
+                Attempt(item, higher, last.IsCancel);
+                return;
+            }
+
             Items.Add(item);
             if (last.SentAt is null || (isDue && !IsInLine(item)))
             {
@@ -273,6 +283,30 @@ public static class PublicationLane
         /// Whether it only waits for room: the pool has it, and the newest block has taken an earlier one of the lane. L1's node verifies all blobs of what is sent again, some 30 ms each.
         /// </summary>
         private bool IsInLine(LaneItem item) => item.Nonce < view.PendingNonce && Items.Exists(earlier => earlier.Inclusion?.BlockNumber == view.Head.Number);
+
+        /// <summary>Whether it covers the base fees, and still waits because others tip more.</summary>
+        /// <remarks>Blobs have their own scarce room in a block, which the market's tip says nothing about.</remarks>
+        private bool IsOutbid(LaneItem item)
+        {
+            bool isBehindOwn = Items.Exists(earlier => earlier.Inclusion is not { } mined || mined.BlockNumber == view.Head.Number);
+            bool blobsCompete = item.Job.Blobs > 0 && view.Head.BlobGasUsed > 0
+                && view.Head.Number >= item.Last.DecidedAt + OutbidBlocks;
+            return !isBehindOwn && (blobsCompete || item.Last.Fees.Tip < policy.TipFor(view.Market));
+        }
+
+        private FeeBid? ReplacementFor(LaneItem item)
+        {
+            PublishingPolicy bounds = policy.For(item.Job.GasLimit, view.Market);
+            return item.Job.Blobs > 0
+                ? bounds.Replace(item.HighestFees, view.Market)
+                : bounds.ReplaceWithoutBlobs(item.HighestFees, view.Market);
+        }
+
+        private void Attempt(LaneItem item, FeeBid fees, bool isCancel)
+        {
+            Items.Add(item with { Attempts = item.Attempts.Add(new LaneAttempt(fees, isCancel, view.Head.Number)) });
+            Actions.Add(new LaneAction.Sign(item.Nonce));
+        }
 
         /// <summary>Gives up a publication that is of no use any more.</summary>
         private void Withdraw(LaneItem item, bool isLast)
@@ -288,10 +322,9 @@ public static class PublicationLane
 
         private void Replace(LaneItem item, bool isCancel)
         {
-            if (policy.Replace(item.HighestFees, view.Market) is { } fees)
+            if (ReplacementFor(item) is { } fees)
             {
-                Items.Add(item with { Attempts = item.Attempts.Add(new LaneAttempt(fees, isCancel, view.Head.Number)) });
-                Actions.Add(new LaneAction.Sign(item.Nonce));
+                Attempt(item, fees, isCancel);
                 return;
             }
 
@@ -305,7 +338,7 @@ public static class PublicationLane
             }
         }
 
-        private bool IsMoot(PublicationJob job) => view.Head.Timestamp + policy.L1BlockTime >= job.Deadline || view.Posted.Contains(job.Checkpoint);
+        private bool IsMoot(PublicationJob job) => policy.HasExpired(job, view.Head) || view.Posted.Contains(job.Checkpoint);
 
         private void Report(PublicationOutcome outcome) => Actions.Add(new LaneAction.Report(outcome));
     }

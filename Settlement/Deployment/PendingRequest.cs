@@ -1,0 +1,149 @@
+using Cloud.Protocol.Primitives;
+using Cloud.Settlement.L1;
+using Cloud.Settlement.Publishing;
+
+namespace Cloud.Settlement.Deployment;
+
+/// <summary>One request of an <see cref="L1Sender"/> on its way to L1, as a lane with a single item.</summary>
+/// <remarks>A method returns the request's outcome once there is one, and null while it may still be mined.</remarks>
+internal sealed class PendingRequest(
+    IL1Client client,
+    TransactionManager manager,
+    FeeMarket market,
+    SendJournal journal,
+    L1Request request,
+    PublishingPolicy policy,
+    bool ownsKey) : ILaneOwner
+{
+    private readonly Hash256 _id = SendJournal.IdOf(request);
+    private Hash256? _steppedAt;
+    private ulong? _takenNonce;
+
+    /// <summary>The newest transaction that was signed.</summary>
+    public Hash256 NewestHash => Hashes.LastOrDefault();
+
+    private LaneItem? Item => journal.Find(manager.Address, _id);
+
+    private IEnumerable<Hash256> Hashes => (Item?.Attempts ?? []).Select(attempt => attempt.Hash).OfType<Hash256>();
+
+    /// <summary>Asks for the receipts of what was signed. A node that does not answer now may answer later.</summary>
+    public async Task<SenderOutcome?> FindReceiptAsync(CancellationToken cancellationToken)
+    {
+        foreach (Hash256 hash in Hashes.Reverse())
+        {
+            L1Result<L1Receipt?> found = await client.GetReceiptAsync(hash, cancellationToken).ConfigureAwait(false);
+            if (found is L1Result<L1Receipt?>.Ok { Value: { } receipt })
+            {
+                if (request.Name.Length == 0 || !receipt.Succeeded)
+                {
+                    Forget();
+                }
+
+                return receipt.Succeeded ? new SenderOutcome.Mined(receipt) : new SenderOutcome.Reverted(receipt);
+            }
+        }
+
+        return null;
+    }
+
+    /// <summary>Lets the manager act, once for each block.</summary>
+    public async Task<SenderOutcome?> StepAsync(L1Result<L1Block> newest, CancellationToken cancellationToken)
+    {
+        if (!newest.TryGet(out L1Block? head, out L1Failure? failure))
+        {
+            return UnlessSigned(SendRefusals.Of(failure, manager.Address));
+        }
+
+        if (head.Hash == _steppedAt)
+        {
+            return null;
+        }
+
+        // What was never signed starts anew, with today's prices and a new simulation.
+        if (Item is { MayBeSent: false })
+        {
+            Forget();
+        }
+
+        bool isNew = Item is null;
+        if (!(await ReadViewAsync(head, cancellationToken).ConfigureAwait(false)).TryGet(out LaneView? view, out failure))
+        {
+            return UnlessSigned(SendRefusals.Of(failure, manager.Address));
+        }
+
+        LaneStep step = await manager.StepAsync(this, view, policy, cancellationToken).ConfigureAwait(false);
+        _steppedAt = step.Failure is null ? head.Hash : null;
+        if (_takenNonce is { } nonce)
+        {
+            return SendRefusals.NonceTaken(manager.Address, nonce);
+        }
+
+        // Only a first transaction that the mempool has rejected is certain never to be mined.
+        if (!isNew || Item is { Last.SentAt: not null } || (step.Failure is not null && Item is { MayBeSent: true }))
+        {
+            return null;
+        }
+
+        SenderOutcome.NotSent? refusal = step.Alarms.Select(alarm => SendRefusals.Of(alarm, request, view, policy))
+            .FirstOrDefault() ?? (!ownsKey && Item is { Last.IsUnderpriced: true } outbid
+                ? SendRefusals.Underpriced(manager.Address, outbid)
+                : null);
+        if (refusal is not null)
+        {
+            Forget();
+        }
+
+        return refusal;
+    }
+
+    /// <inheritdoc/>
+    public LaneState LaneOf(Address key) => new(key, Item is { } item ? [item] : []);
+
+    /// <inheritdoc/>
+    public Task<bool> StoreAsync(LaneDecision decision)
+    {
+        _takenNonce ??= decision.Actions.OfType<LaneAction.Report>().Select(report => report.Outcome)
+            .OfType<PublicationOutcome.NonceTaken>().FirstOrDefault()?.Nonce;
+        journal.Store(manager.Address, _id, decision.State.Items.SingleOrDefault());
+        return Task.FromResult(true);
+    }
+
+    /// <inheritdoc/>
+    public Task<L1Request?> RequestOfAsync(LaneItem item) => Task.FromResult<L1Request?>(request);
+
+    /// <inheritdoc/>
+    public Inclusion? KnownInclusion(LaneItem item, Hash256 attempt) => null;
+
+    /// <inheritdoc/>
+    public bool Accepts(L1Receipt receipt) => true;
+
+    private void Forget() => journal.Store(manager.Address, _id, null);
+
+    private SenderOutcome.NotSent? UnlessSigned(SenderOutcome.NotSent refusal) =>
+        Item is { MayBeSent: true } ? null : refusal;
+
+    private async Task<L1Result<LaneView>> ReadViewAsync(L1Block head, CancellationToken cancellationToken)
+    {
+        Address key = manager.Address;
+        int blobs = request.Sidecar?.Blobs.Length ?? 0;
+        bool isNew = Item is null;
+        L1Result<ulong> limit = (Item?.Job.GasLimit ?? request.GasLimit) is { } fixedLimit
+            ? new L1Result<ulong>.Ok(fixedLimit)
+            : await manager.EstimateAsync(request, head, cancellationToken).ConfigureAwait(false);
+        BlockTag nonceAt = isNew && !ownsKey ? BlockTag.Pending : BlockTag.Latest;
+        if (!limit.TryGet(out ulong gas, out L1Failure? failure)
+            || !(await market.ReadAsync(head, blobs > 0, policy.L1BlockTime, cancellationToken).ConfigureAwait(false))
+                .TryGet(out MarketFees fees, out failure)
+            || !(await client.GetBalanceAsync(key, BlockTag.Latest, cancellationToken).ConfigureAwait(false))
+                .TryGet(out UInt256 balance, out failure)
+            || !(await client.GetNonceAsync(key, nonceAt, cancellationToken).ConfigureAwait(false))
+                .TryGet(out ulong nonce, out failure))
+        {
+            return new L1Result<LaneView>.Failed(failure);
+        }
+
+        // No block counts as final, so the lane keeps a mined item until its receipt is read above.
+        PublicationJob job = new(_id, Slot: 0, Deadline: ulong.MaxValue, gas, blobs) { Value = request.Value };
+        return new L1Result<LaneView>.Ok(new LaneView(head, 0, nonce, balance, fees, [], [], isNew ? [job] : []));
+    }
+}

@@ -1,0 +1,125 @@
+using System.Text;
+using Cloud.Protocol.Crypto;
+using Cloud.Protocol.Primitives;
+using Cloud.Protocol.Rlp;
+using Cloud.Settlement.Publishing;
+using Cloud.Storage;
+
+namespace Cloud.Settlement.Deployment;
+
+/// <summary>What an <see cref="L1Sender"/> has signed. Senders of one key share a journal, and take turns.</summary>
+/// <remarks>
+/// A named request stays for as long as the journal does. Any other one stays until it is mined. The methods are
+/// called during a turn only.
+/// </remarks>
+public sealed class SendJournal
+{
+    private readonly string? _file;
+    private readonly Dictionary<(Address Key, Hash256 Id), LaneItem> _items = [];
+    private Task _turn = Task.CompletedTask;
+
+    /// <summary>Makes a journal in memory.</summary>
+    public SendJournal()
+    {
+    }
+
+    private SendJournal(string file) => _file = file;
+
+    /// <summary>The request that timed out last, while it may still be mined.</summary>
+    internal L1Request? Unfinished { get; set; }
+
+    /// <summary>Opens a journal that survives the process. The file is made with the first transaction.</summary>
+    /// <param name="file">The file, in a folder that exists.</param>
+    /// <returns>The journal.</returns>
+    /// <exception cref="StorageException">The file cannot be read, or is damaged.</exception>
+    public static SendJournal Open(string file)
+    {
+        SendJournal journal = new(file);
+        foreach (LaneState lane in File.Exists(file) ? Read(file).Lanes : [])
+        {
+            foreach (LaneItem item in lane.Items)
+            {
+                journal._items[(lane.Publisher, item.Job.Checkpoint)] = item;
+            }
+        }
+
+        return journal;
+    }
+
+    /// <summary>Identifies a request by what it does. A name tells equal ones apart.</summary>
+    internal static Hash256 IdOf(L1Request request)
+    {
+        using RlpWriter writer = RlpWriter.Rent();
+        writer.Write(Encoding.UTF8.GetBytes(request.Name).AsSpan());
+        writer.Write(request.To);
+        writer.Write(request.Value);
+        writer.Write(request.Data);
+        foreach (Hash256 blob in request.Sidecar?.VersionedHashes ?? [])
+        {
+            writer.Write(blob);
+        }
+
+        return Keccak256.Hash(writer.WrittenSpan);
+    }
+
+    /// <summary>Runs after all that were begun before it.</summary>
+    internal async Task<T> InTurnAsync<T>(Func<Task<T>> work)
+    {
+        TaskCompletionSource done = new(TaskCreationOptions.RunContinuationsAsynchronously);
+        try
+        {
+            await Interlocked.Exchange(ref _turn, done.Task).ConfigureAwait(false);
+            return await work().ConfigureAwait(false);
+        }
+        finally
+        {
+            done.SetResult();
+        }
+    }
+
+    internal LaneItem? Find(Address key, Hash256 id) => _items.GetValueOrDefault((key, id));
+
+    /// <summary>Stores a request's transactions; null forgets them.</summary>
+    internal void Store(Address key, Hash256 id, LaneItem? item)
+    {
+        if (item == Find(key, id))
+        {
+            return;
+        }
+
+        if (item is null)
+        {
+            _items.Remove((key, id));
+        }
+        else
+        {
+            _items[(key, id)] = item;
+        }
+
+        if (_file is not null)
+        {
+            IEnumerable<LaneState> lanes = _items.GroupBy(
+                entry => entry.Key.Key, entry => entry.Value, (payer, items) => new LaneState(payer, [.. items]));
+            DurableFile.Write(_file, PublicationLedgerCodec.Encode(PublicationLedger.Empty with { Lanes = [.. lanes] }));
+        }
+    }
+
+    private static PublicationLedger Read(string file)
+    {
+        byte[] stored;
+        try
+        {
+            stored = File.ReadAllBytes(file);
+        }
+        catch (Exception exception) when (exception is IOException or UnauthorizedAccessException)
+        {
+            throw StorageException.From(file, exception);
+        }
+
+        return PublicationLedgerCodec.Decode(stored) ?? throw new StorageException(
+            StorageFault.CorruptFile,
+            file,
+            "The record of sent L1 transactions is damaged.",
+            "Restore it from a backup. Without it, the steps that it recorded are paid for again.");
+    }
+}

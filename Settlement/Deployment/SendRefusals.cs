@@ -1,0 +1,85 @@
+using System.Globalization;
+using Cloud.Protocol.Primitives;
+using Cloud.Settlement.Contracts;
+using Cloud.Settlement.L1;
+using Cloud.Settlement.Publishing;
+
+namespace Cloud.Settlement.Deployment;
+
+/// <summary>Says why a request was not sent, and what to do.</summary>
+internal static class SendRefusals
+{
+    private const ulong Gwei = 1_000_000_000;
+
+    private static readonly ContractArtifact[] Contracts =
+    [
+        ContractArtifact.Rollup, ContractArtifact.Portal, ContractArtifact.PublicationFund,
+        ContractArtifact.L1StandardBridge, ContractArtifact.AttestedVerifier,
+    ];
+
+    /// <summary>What nodes say where an estimate reaches their cap, or the block's gas limit.</summary>
+    private static readonly string[] CapWords = ["exceeds allowance", "out of gas", "outofgas", "gas limit"];
+
+    /// <summary>A reading of L1 failed, or the simulation did.</summary>
+    public static SenderOutcome.NotSent Of(L1Failure failure, Address key)
+    {
+        if (failure is not L1Failure.Refused { Method: "eth_estimateGas", IsTransient: false } refused)
+        {
+            return new(failure.Message);
+        }
+
+        if (SendOutcome.Classify(refused.Reason) is SendOutcome.InsufficientFunds || Says(refused.Reason, "OutOfFunds"))
+        {
+            return new($"{key} has insufficient funds for the transaction ({refused.Reason}). Send ETH to it.");
+        }
+
+        if (refused.IsRevert)
+        {
+            string reason = Contracts.Select(contract => contract.Explain(refused.Data)?.ToString())
+                .FirstOrDefault(error => error is not null) ?? refused.Reason;
+            return new($"The transaction would revert with {reason}, so nothing was paid. Correct that and try again.")
+            {
+                RevertData = refused.Data,
+            };
+        }
+
+        return new(CapWords.Any(words => Says(refused.Reason, words))
+            ? $"The transaction needs more gas than {refused.Endpoint} estimates ({refused.Reason}), so nothing was "
+                + "paid. Raise the node's cap (--rpc.gascap of geth), or use another endpoint."
+            : failure.Message);
+    }
+
+    /// <summary>The lane did not begin the request, or the mempool rejected it.</summary>
+    public static SenderOutcome.NotSent Of(LaneAlarm alarm, L1Request request, LaneView view, PublishingPolicy policy) =>
+        new(alarm switch
+        {
+            LaneAlarm.FeeCeiling when view.Market.BlobBaseFee > policy.MaxBlobFeeCap =>
+                $"A unit of blob gas costs {view.Market.BlobBaseFee} wei on L1, and may cost {policy.MaxBlobFeeCap}. "
+                + "Wait for a lower price, or raise the ceiling.",
+            LaneAlarm.FeeCeiling =>
+                $"A unit of gas costs {view.Market.BaseFee + policy.MinTip} wei on L1, and may cost {policy.MaxFeeCap}. "
+                + "Wait for a lower price, or raise the ceiling.",
+            LaneAlarm.Unfunded unfunded =>
+                $"{unfunded.Publisher} has insufficient funds: {unfunded.Balance} wei, and the transaction may need "
+                + $"{unfunded.Needed}{(request.Value.IsZero ? "" : " with its value")}. Send ETH to it.",
+            LaneAlarm.WrongKind kind =>
+                $"{kind.Publisher} has a transaction {(request.Sidecar is null ? "with" : "without")} blobs in the "
+                + "mempool, which takes one kind of a key at a time. Try again when that one is mined.",
+            LaneAlarm.Refused refused when Says(refused.Reason, "exceeds the configured cap") => string.Create(
+                CultureInfo.InvariantCulture,
+                $"L1's gas costs {view.Market.BaseFee / Gwei} gwei, and the node rejects a transaction that could cost "
+                + $"so much: {refused.Reason}. Wait for a lower price, or raise its limit (--rpc.txfeecap of geth)."),
+            LaneAlarm.Refused refused => $"The node rejected the transaction: {refused.Reason}.",
+            LaneAlarm.NotSigned unsigned => unsigned.Reason,
+            _ => alarm.Message,
+        });
+
+    public static SenderOutcome.NotSent Underpriced(Address key, LaneItem item) => new(
+        $"The mempool rejected a tip of {item.Last.Fees.Tip} wei for nonce {item.Nonce} of {key} as too low. "
+        + "Try again when nothing else sends with this key.");
+
+    public static SenderOutcome.NotSent NonceTaken(Address key, ulong nonce) =>
+        new($"Another transaction of {key} has used nonce {nonce}. Try again when nothing else sends with this key.");
+
+    private static bool Says(string reason, string words) => reason.Contains(words, StringComparison.OrdinalIgnoreCase);
+}

@@ -1,0 +1,59 @@
+using Cloud.Protocol.Primitives;
+using Cloud.Settlement.L1;
+
+namespace Cloud.Settlement.Publishing;
+
+/// <summary>Reads what L1 charges. Not thread-safe.</summary>
+internal sealed class FeeMarket(IL1Client client)
+{
+    /// <summary>L1 blocks after which the blob schedule is read again: an epoch.</summary>
+    private const ulong ScheduleBlocks = 32;
+
+    private ulong _scheduleUntil;
+
+    /// <summary>How L1 prices blobs; null before the first reading, and for a node without eth_config.</summary>
+    public BlobSchedule? Schedule { get; private set; }
+
+    /// <summary>The prices after a block.</summary>
+    /// <param name="head">The newest block.</param>
+    /// <param name="hasBlobs">Whether blobs are to be paid for. If not, their price is zero.</param>
+    /// <param name="blockTime">Seconds of an L1 slot.</param>
+    /// <param name="cancellationToken">Ends the wait.</param>
+    public async Task<L1Result<MarketFees>> ReadAsync(
+        L1Block head, bool hasBlobs, ulong blockTime, CancellationToken cancellationToken)
+    {
+        L1Result<UInt256> tips = await client.GetPriorityFeeAsync(cancellationToken).ConfigureAwait(false);
+        if (!tips.TryGet(out UInt256 tip, out L1Failure? failure))
+        {
+            return new L1Result<MarketFees>.Failed(failure);
+        }
+
+        L1Result<UInt256> blobFee = hasBlobs
+            ? await ReadBlobFeeAsync(head, blockTime, cancellationToken).ConfigureAwait(false)
+            : new L1Result<UInt256>.Ok(default);
+        return blobFee.Map(fee => new L1Result<MarketFees>.Ok(new MarketFees(head.BaseFeePerGas, tip, fee)));
+    }
+
+    /// <summary>A fork may change only the blob parameters (EIP-7892), so the schedule is read again.</summary>
+    private async Task<L1Result<UInt256>> ReadBlobFeeAsync(
+        L1Block head, ulong blockTime, CancellationToken cancellationToken)
+    {
+        if (head.Number >= _scheduleUntil)
+        {
+            L1Result<BlobSchedule> read = await client.GetBlobScheduleAsync(cancellationToken).ConfigureAwait(false);
+            if (read.TryGet(out BlobSchedule? schedule, out L1Failure? failure))
+            {
+                Schedule = schedule;
+            }
+
+            if (failure is null or L1Failure.Refused { IsTransient: false })
+            {
+                _scheduleUntil = head.Number + ScheduleBlocks;
+            }
+        }
+
+        return Schedule is { } known
+            ? new L1Result<UInt256>.Ok(known.NextPrice(head, blockTime))
+            : await client.GetBlobBaseFeeAsync(cancellationToken).ConfigureAwait(false);
+    }
+}

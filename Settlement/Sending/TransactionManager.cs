@@ -1,0 +1,188 @@
+using System.Collections.Immutable;
+using Cloud.Protocol.Primitives;
+using Cloud.Settlement.Keys;
+using Cloud.Settlement.L1;
+using Cloud.Settlement.Transactions;
+
+namespace Cloud.Settlement.Publishing;
+
+/// <summary>Signs and sends every transaction that the product pays for on L1. One manager serves one key.</summary>
+/// <remarks>
+/// <see cref="PublicationLane"/> decides nonces, prices and replacements, and this class carries the decisions out.
+/// An intent is stored before it is signed, and its hash before it is sent. Whatever a crash leaves undone is
+/// decided again at the next step.
+/// </remarks>
+internal sealed class TransactionManager(IL1Client client, IL1Signer signer, ulong chainId)
+{
+    /// <summary>Pools replace a transaction that has blobs only by another one that has blobs.</summary>
+    private static readonly Lazy<BlobSidecar> CancelBlob =
+        new(() => BlobSidecarBuilder.Build([new byte[BlobSidecar.BlobLength]], parallelism: 1));
+
+    /// <summary>Who pays.</summary>
+    public Address Address => signer.Address;
+
+    /// <summary>Simulates a request and gives its gas limit. A revert is a failure with the revert data.</summary>
+    public async Task<L1Result<ulong>> EstimateAsync(
+        L1Request request, L1Block head, CancellationToken cancellationToken) =>
+        (await client.EstimateGasAsync(request.ToCall(Address), cancellationToken).ConfigureAwait(false))
+            .Map(gas => new L1Result<ulong>.Ok(GasLimits.WithMargin(gas, request.To is null, head.Fork, head.GasLimit)));
+
+    /// <summary>Finds out what became of the lane's transactions, and signs, sends or replaces what is due.</summary>
+    /// <param name="owner">Whose lane it is.</param>
+    /// <param name="view">L1 as the owner sees it. Its inclusions are filled in here.</param>
+    /// <param name="policy">Bounds of the prices.</param>
+    /// <param name="cancellationToken">Ends it between two actions.</param>
+    public async Task<LaneStep> StepAsync(
+        ILaneOwner owner, LaneView view, PublishingPolicy policy, CancellationToken cancellationToken)
+    {
+        LaneState lane = owner.LaneOf(Address);
+        if (!(await FindIncludedAsync(owner, lane, cancellationToken).ConfigureAwait(false))
+            .TryGet(out ImmutableDictionary<Hash256, Inclusion>? included, out L1Failure? failure))
+        {
+            return new LaneStep([], failure);
+        }
+
+        LaneDecision decision = PublicationLane.Decide(lane, view with { Included = included }, policy);
+        Run run = new(client, signer, chainId, owner, view, cancellationToken);
+        bool goesOn = await owner.StoreAsync(decision).ConfigureAwait(false);
+        for (int i = 0; goesOn && i < decision.Actions.Length; i++)
+        {
+            goesOn = await run.ExecuteAsync(decision.Actions[i]).ConfigureAwait(false);
+        }
+
+        return new LaneStep([.. run.Alarms], run.Failure);
+    }
+
+    private async Task<L1Result<ImmutableDictionary<Hash256, Inclusion>>> FindIncludedAsync(
+        ILaneOwner owner, LaneState lane, CancellationToken cancellationToken)
+    {
+        ImmutableDictionary<Hash256, Inclusion> included = [];
+        foreach (LaneItem item in lane.Items)
+        {
+            foreach (Hash256 hash in item.Attempts.Select(attempt => attempt.Hash).OfType<Hash256>())
+            {
+                if (owner.KnownInclusion(item, hash) is { } known)
+                {
+                    included = included.SetItem(hash, known);
+                    continue;
+                }
+
+                if (!(await client.GetReceiptAsync(hash, cancellationToken).ConfigureAwait(false))
+                    .TryGet(out L1Receipt? receipt, out L1Failure? failure))
+                {
+                    return new L1Result<ImmutableDictionary<Hash256, Inclusion>>.Failed(failure);
+                }
+
+                if (receipt is not null && owner.Accepts(receipt))
+                {
+                    included = included.SetItem(
+                        hash, new Inclusion(receipt.BlockNumber, receipt.BlockHash, receipt.Succeeded));
+                }
+            }
+        }
+
+        return new L1Result<ImmutableDictionary<Hash256, Inclusion>>.Ok(included);
+    }
+
+    /// <summary>The actions of one step. Each returns false where the owner's store refused a write.</summary>
+    private sealed class Run(
+        IL1Client client,
+        IL1Signer signer,
+        ulong chainId,
+        ILaneOwner owner,
+        LaneView view,
+        CancellationToken cancellationToken)
+    {
+        public List<LaneAlarm> Alarms { get; } = [];
+
+        public L1Failure? Failure { get; private set; }
+
+        private LaneState Lane => owner.LaneOf(signer.Address);
+
+        public async Task<bool> ExecuteAsync(LaneAction action)
+        {
+            switch (action)
+            {
+                case LaneAction.Alarm alarm:
+                    Alarms.Add(alarm.Reason);
+                    return true;
+                case LaneAction.Sign sign:
+                    return await SignAsync(ItemOf(sign.Nonce)).ConfigureAwait(false)
+                        && await SendAsync(ItemOf(sign.Nonce)).ConfigureAwait(false);
+                case LaneAction.Send send:
+                    return await SendAsync(ItemOf(send.Nonce)).ConfigureAwait(false);
+                default:
+                    return true;
+            }
+        }
+
+        private LaneItem ItemOf(ulong nonce) => Lane.Items.First(item => item.Nonce == nonce);
+
+        private async Task<bool> SignAsync(LaneItem item)
+        {
+            if (await TransactionOfAsync(item).ConfigureAwait(false) is not { } transaction)
+            {
+                return true;
+            }
+
+            SigningOutcome signing =
+                await signer.SignAsync(transaction.SigningMessage(), cancellationToken).ConfigureAwait(false);
+            if (signing is not SigningOutcome.Signed signed)
+            {
+                Alarms.Add(new LaneAlarm.NotSigned(signer.Address, ((SigningOutcome.Failed)signing).Message));
+                return true;
+            }
+
+            Hash256 hash = transaction.With(signed.Signature).Hash;
+            LaneState after = PublicationLane.Signed(Lane, item.Nonce, hash, signed.Signature, transaction.Data);
+            return await owner.StoreAsync(new LaneDecision(after, [])).ConfigureAwait(false);
+        }
+
+        private async Task<bool> SendAsync(LaneItem item)
+        {
+            if (item.Last.Hash is not { } hash
+                || await TransactionOfAsync(item).ConfigureAwait(false) is not { } transaction)
+            {
+                return true;
+            }
+
+            ReadOnlyMemory<byte> raw = transaction.With(item.Last.Signature).Raw.Memory;
+            if (!(await client.SendAsync(raw, cancellationToken).ConfigureAwait(false))
+                .TryGet(out SendOutcome? outcome, out L1Failure? failure))
+            {
+                // It may have arrived; the next step finds out.
+                Failure = failure;
+                return true;
+            }
+
+            (LaneState after, LaneAlarm? alarm) = PublicationLane.Sent(Lane, item.Nonce, hash, view.Head.Number, outcome);
+            if (alarm is not null)
+            {
+                Alarms.Add(alarm is LaneAlarm.Unfunded unfunded ? unfunded with { Balance = view.Balance } : alarm);
+            }
+
+            return await owner.StoreAsync(new LaneDecision(after, [])).ConfigureAwait(false);
+        }
+
+        private async Task<L1Transaction?> TransactionOfAsync(LaneItem item)
+        {
+            LaneAttempt attempt = item.Last;
+            L1Request? request = attempt.IsCancel
+                ? new L1Request(signer.Address, default) { Sidecar = item.Job.Blobs > 0 ? CancelBlob.Value : null }
+                : await owner.RequestOfAsync(item).ConfigureAwait(false);
+            return request is null ? null : new L1Transaction
+            {
+                ChainId = chainId,
+                Nonce = item.Nonce,
+                MaxPriorityFeePerGas = attempt.Fees.Tip,
+                MaxFeePerGas = attempt.Fees.FeeCap,
+                MaxFeePerBlobGas = request.Sidecar is null ? default : attempt.Fees.BlobFeeCap,
+                GasLimit = attempt.IsCancel ? GasLimits.Transfer : item.Job.GasLimit,
+                To = request.To,
+                Value = request.Value,
+                Data = attempt.Hash is null ? request.Data : attempt.Data,
+                Sidecar = request.Sidecar,
+            };
+        }
+    }
+}

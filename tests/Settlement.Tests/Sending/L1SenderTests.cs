@@ -1,0 +1,233 @@
+using System.Text.Json;
+using System.Text.Json.Nodes;
+using Cloud.Protocol.Primitives;
+using Cloud.Settlement.Deployment;
+using Cloud.Settlement.JsonRpc;
+using Cloud.Settlement.Keys;
+using Cloud.Settlement.L1;
+using Cloud.Settlement.Publishing;
+using Cloud.Settlement.Tests.Publishing;
+using Cloud.Settlement.Tests.Support;
+using Cloud.Settlement.Transactions;
+using Cloud.Storage;
+using Cloud.Testing.L1;
+
+namespace Cloud.Settlement.Tests.Sending;
+
+/// <summary>Anvil behind geth's mempool rules. Time is driven: each poll of a sender takes 12 s and one block.</summary>
+public sealed class L1SenderTests : IAsyncLifetime
+{
+    private const ulong Gwei = 1_000_000_000;
+    private const string Send = "eth_sendRawTransaction";
+    private static readonly TimeSpan Block = TimeSpan.FromSeconds(12);
+    private static readonly Address Receiver = Anvil.AddressOf(TestRollup.Key("receiver"));
+    private static readonly L1Request Payment = new(Receiver, default, 5UL);
+
+    private readonly InstantTime _time = new();
+    private Anvil _anvil = null!;
+    private L1FaultProxy _proxy = null!;
+    private HttpJsonRpc _http = null!;
+    private MiningRpc _l1 = null!;
+
+    private static CancellationToken Cancel => TestContext.Current.CancellationToken;
+
+    public async ValueTask InitializeAsync()
+    {
+        _anvil = await Anvil.StartAsync("--no-mining");
+        _proxy = await L1FaultProxy.StartAsync(new L1FaultProxyOptions { Target = _anvil.Address }, Cancel);
+        _http = new HttpJsonRpc(_proxy.Address, TimeSpan.FromMinutes(1), 1 << 24, TimeProvider.System);
+        _l1 = new MiningRpc(_http, _anvil, _proxy);
+    }
+
+    public async ValueTask DisposeAsync()
+    {
+        _http.Dispose();
+        await _proxy.DisposeAsync();
+        await _anvil.DisposeAsync();
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task A_transaction_that_a_fee_spike_overtakes_is_replaced_and_lands_once(bool hasBlobs)
+    {
+        _l1.Spike(afterBlocks: 1, blocks: 20);
+        BlobSidecar? blobs = hasBlobs ? BlobSidecarBuilder.Build([new byte[BlobSidecar.BlobLength]], 1) : null;
+
+        SenderOutcome outcome = await Sender().SendAsync(Payment with { Sidecar = blobs }, Cancel);
+
+        Assert.InRange(Assert.IsType<SenderOutcome.Mined>(outcome).Receipt.BlockNumber, 3UL, 4UL);
+        await AssertPaidAsync(times: 1);
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task A_transaction_that_waits_out_a_spike_above_its_ceiling_lands_once_afterwards(bool ownsKey)
+    {
+        _l1.Spike(afterBlocks: 1, blocks: 20);
+        L1Sender sender = Sender(ownsKey, ceiling: 50 * Gwei);
+
+        Assert.IsType<SenderOutcome.NotMined>(await sender.SendAsync(Payment, Cancel));
+        SenderOutcome outcome = await sender.SendAsync(Payment, Cancel);
+
+        Assert.InRange(Assert.IsType<SenderOutcome.Mined>(outcome).Receipt.BlockNumber, 22UL, 23UL);
+        await AssertPaidAsync(times: 1);
+    }
+
+    [Fact]
+    public async Task After_a_crash_the_owner_of_a_key_replaces_what_it_left_underpriced()
+    {
+        _l1.Spike(afterBlocks: 1, blocks: 100);
+        Assert.IsType<SenderOutcome.NotMined>(await Sender(ownsKey: true, 50 * Gwei).SendAsync(Payment, Cancel));
+
+        Assert.IsType<SenderOutcome.Mined>(await Sender(ownsKey: true).SendAsync(Payment, Cancel));
+
+        await AssertPaidAsync(times: 1);
+    }
+
+    [Fact]
+    public async Task A_shared_key_sends_nothing_behind_a_transaction_that_is_stuck()
+    {
+        _l1.Spike(afterBlocks: 1, blocks: 100);
+        L1Sender sender = Sender(ceiling: 50 * Gwei);
+        SenderOutcome.NotMined stuck = Assert.IsType<SenderOutcome.NotMined>(await sender.SendAsync(Payment, Cancel));
+
+        SenderOutcome next = await sender.SendAsync(Payment with { Value = 7UL }, Cancel);
+
+        Assert.Contains(stuck.Hash.ToString(), Assert.IsType<SenderOutcome.NotSent>(next).Message, StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData(L1Fault.LoseReply)]
+    [InlineData(L1Fault.Disconnect)]
+    [InlineData(L1Fault.DropTransaction)]
+    [InlineData(L1Fault.Duplicate)]
+    public async Task A_transaction_lands_once_whatever_becomes_of_its_broadcast(L1Fault fault)
+    {
+        _proxy.Expect(Send, fault);
+        Assert.IsType<SenderOutcome.Mined>(await Sender().SendAsync(Payment, Cancel));
+        await AssertPaidAsync(times: 1);
+    }
+
+    [Fact]
+    public async Task A_named_step_is_paid_once_wherever_the_process_dies()
+    {
+        using TemporaryFolder folder = new();
+        string file = Path.Combine(folder.Path, "journal");
+        int steps = 0;
+        for (bool hasDied = true; hasDied;)
+        {
+            L1Request step = Payment with { Name = $"step {++steps}" };
+            _l1.CallsUntilCrash = steps;
+            hasDied = await Record.ExceptionAsync(() => Sender(journal: file).SendAsync(step, Cancel)) is CrashException;
+            _l1.CallsUntilCrash = null;
+            Assert.IsType<SenderOutcome.Mined>(await Sender(journal: file).SendAsync(step, Cancel));
+        }
+
+        Assert.InRange(steps, 7, 30);
+        await AssertPaidAsync(times: (ulong)steps);
+    }
+
+    [Fact]
+    public void A_damaged_journal_is_refused_with_the_remedy()
+    {
+        using TemporaryFolder folder = new();
+        string file = Path.Combine(folder.Path, "journal");
+        File.WriteAllText(file, "damaged");
+        Assert.Equal(StorageFault.CorruptFile, Assert.Throws<StorageException>(() => SendJournal.Open(file)).Fault);
+    }
+
+    [Theory]
+    [InlineData("0x5f5ffd", "would revert")]
+    [InlineData("0x5b5f56", "--rpc.gascap")]
+    public async Task A_call_that_reverts_or_exceeds_the_estimates_cap_costs_nothing(string code, string words)
+    {
+        await _anvil.AskAsync("anvil_setCode", Receiver.ToString(), code);
+
+        SenderOutcome outcome = await Sender().SendAsync(Payment with { Data = new byte[] { 1 } }, Cancel);
+
+        Assert.Contains(words, Assert.IsType<SenderOutcome.NotSent>(outcome).Message, StringComparison.Ordinal);
+        await AssertPaidAsync(times: 0);
+    }
+
+    [Fact]
+    public async Task Blobs_above_their_ceiling_are_not_sent()
+    {
+        L1Sender sender = new(new L1Client(_l1), Key, Anvil.ChainId, Block, Block, _time)
+        {
+            Policy = new PublishingPolicy { MinBlobFeeCap = default, MaxBlobFeeCap = default },
+        };
+
+        SenderOutcome outcome = await sender.SendAsync(
+            Payment with { Sidecar = BlobSidecarBuilder.Build([new byte[BlobSidecar.BlobLength]], 1) }, Cancel);
+
+        Assert.Contains("blob gas costs", Assert.IsType<SenderOutcome.NotSent>(outcome).Message, StringComparison.Ordinal);
+        await AssertPaidAsync(times: 0);
+    }
+
+    [Theory]
+    [InlineData(21_000, false, L1Fork.Amsterdam, 21_000)]
+    [InlineData(100_000, false, L1Fork.Osaka, 147_100)]
+    [InlineData(100_000, false, L1Fork.Unknown, 235_020)]
+    [InlineData(20_000_000, true, L1Fork.Amsterdam, 21_000_000)]
+    [InlineData(16_000_000, false, L1Fork.Osaka, 16_777_216)]
+    [InlineData(59_000_000, false, L1Fork.Amsterdam, 60_000_000)]
+    public void The_margin_on_an_estimate_ends_at_the_cap_of_the_fork(
+        ulong estimate, bool isCreation, L1Fork fork, ulong limit) =>
+        Assert.Equal(limit, GasLimits.WithMargin(estimate, isCreation, fork, 60_000_000));
+
+    private static IL1Signer Key => Assert.IsType<KeyResult.Loaded>(LocalSigner.Create(Anvil.RichKey)).Signer;
+
+    private L1Sender Sender(bool ownsKey = false, ulong? ceiling = null, string? journal = null) =>
+        new(new L1Client(_l1), Key, Anvil.ChainId, Block * 12, Block, _time)
+        {
+            OwnsKey = ownsKey,
+            FeeCap = ceiling,
+            Journal = journal is null ? new SendJournal() : SendJournal.Open(journal),
+        };
+
+    /// <summary>Mines what may still wait at any price, and counts.</summary>
+    private async Task AssertPaidAsync(ulong times)
+    {
+        await _anvil.AskAsync("anvil_setNextBlockBaseFeePerGas", "0x1");
+        await _proxy.ReinjectAsync(Cancel);
+        await _anvil.AskAsync("evm_mine");
+        Assert.Equal(times, (await _anvil.Client.GetNonceAsync(Anvil.Rich, BlockTag.Pending, Cancel)).Require());
+        Assert.Equal(
+            Payment.Value * times, (await _anvil.Client.GetBalanceAsync(Receiver, BlockTag.Latest, Cancel)).Require());
+    }
+
+    /// <summary>Mines a block at 10 gwei, or at 100 in a spike, before each question for the newest one.</summary>
+    private sealed class MiningRpc(IJsonRpc inner, Anvil anvil, L1FaultProxy proxy) : IJsonRpc
+    {
+        private int _blocks;
+        private (int From, int To) _spike;
+
+        public string Endpoint => inner.Endpoint;
+
+        /// <summary>The process dies when so many more calls have reached the node.</summary>
+        public int? CallsUntilCrash { get; set; }
+
+        public void Spike(int afterBlocks, int blocks) => _spike = (afterBlocks, afterBlocks + blocks);
+
+        public async Task<L1Result<JsonElement>> CallAsync(
+            string method, JsonArray parameters, CancellationToken cancellationToken = default)
+        {
+            if (method == "eth_getBlockByNumber")
+            {
+                UInt256 fee = (_blocks >= _spike.From && _blocks < _spike.To ? 100UL : 10UL) * Gwei;
+                _blocks++;
+                await anvil.AskAsync("anvil_setNextBlockBaseFeePerGas", fee.ToQuantity());
+                await proxy.ReinjectAsync(cancellationToken);
+                await anvil.AskAsync("evm_mine");
+            }
+
+            // A fixed tip keeps the bids the same in every version of anvil.
+            L1Result<JsonElement> result = method == "eth_maxPriorityFeePerGas"
+                ? new L1Result<JsonElement>.Ok(JsonSerializer.SerializeToElement(((UInt256)Gwei).ToQuantity()))
+                : await inner.CallAsync(method, parameters, cancellationToken);
+            return --CallsUntilCrash == 0 ? throw new CrashException() : result;
+        }
+    }
+}
