@@ -9,4 +9,12 @@ namespace Cloud.Grains.Interfaces.Validators;
 [GenerateSerializer]
 [Immutable]
 [Alias("EntryReply")]
-public sealed record EntryReply([property: Id(0)] ulong UnlockedFrom, [property: Id(1)] byte[] Signature, [property: Id(2)] string Reason);
+public sealed record EntryReply([property: Id(0)] ulong UnlockedFrom, [property: Id(1)] byte[] Signature, [property: Id(2)] string Reason)
+{
+    /// <summary>
+    /// The member has entered the slot but gives no signature, since lock votes that it does not remember could
+    /// contradict it. Its word then counts only in the cluster that runs the member.
+    /// </summary>
+    [Id(3)]
+    public bool IsUnsigned { get; init; }
+}

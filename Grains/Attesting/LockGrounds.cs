@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using Cloud.Grains.Hosting;
 using Cloud.Grains.Interfaces.Slots;
+using Cloud.Grains.Interfaces.Validators;
 using Cloud.Protocol.Committees;
 using Cloud.Protocol.Crypto;
 using Cloud.Protocol.Locks;
@@ -12,7 +13,7 @@ namespace Cloud.Grains.Attesting;
 /// <summary>What chunks and checkpoints stand on, for the members in this silo that may be locked on something else.</summary>
 internal sealed class LockGrounds(SiloContext silo, CertificateBook certificates, LockVoter locks)
 {
-    // Of slots that pass others by; their signatures were checked.
+    // Of slots that pass others by; signatures were checked where the member gave one.
     private readonly ConcurrentDictionary<(ulong Epoch, ulong Slot, int Member), SlotEntry> _entries = new();
 
     /// <summary>Finds what a block of a slot stands on.</summary>
@@ -109,6 +110,24 @@ internal sealed class LockGrounds(SiloContext silo, CertificateBook certificates
         return null;
     }
 
+    /// <summary>Whether a member has signed its entry. A signed entry that denies a known vote is reported.</summary>
+    private bool CheckSignature(Address member, ulong slot, EntryReply reply)
+    {
+        if (Signature.Decode(reply.Signature, out Signature signature) != SignatureFault.None)
+        {
+            return false;
+        }
+
+        SignedEntry entry = new(slot, reply.UnlockedFrom, signature);
+        if (!silo.Rollup.Domains.TryRecover(entry.Statement, signature, out Address signer) || signer != member)
+        {
+            return false;
+        }
+
+        locks.Compare(in member, entry);
+        return true;
+    }
+
     /// <summary>Has the committee of a slot say that it has entered another one.</summary>
     private async Task<SlotEntries> AskAsync(ulong of, ulong slot, LockRank parent)
     {
@@ -121,11 +140,10 @@ internal sealed class LockGrounds(SiloContext silo, CertificateBook certificates
 
         await Task.WhenAll(committee.Members.Select(async (member, place) =>
         {
-            if (!_entries.ContainsKey((epoch, slot, place)) && await silo.Ask(silo.Grains.Validator(member).Enter(slot)) is { Signature.Length: > 0 } reply
-                && Signature.Decode(reply.Signature, out Signature signature) == SignatureFault.None
-                && silo.Rollup.Domains.TryRecover(SignedEntry.StatementOf(slot, reply.UnlockedFrom), signature, out Address signer) && signer == member)
+            if (!_entries.ContainsKey((epoch, slot, place))
+                && await silo.Ask(silo.Grains.Validator(member).Enter(slot)) is { } reply
+                && (reply.IsUnsigned || CheckSignature(member, slot, reply)))
             {
-                locks.Compare(in member, new SignedEntry(slot, reply.UnlockedFrom, signature));
                 _entries[(epoch, slot, place)] = new SlotEntry(place, slot, reply.UnlockedFrom == 0 ? default : new LockPoint(new LockRank(reply.UnlockedFrom - 1, 1), default));
             }
         }));

@@ -61,12 +61,5 @@ public sealed class RollupSettings
     /// <param name="slot">Any slot.</param>
     /// <param name="now">The present.</param>
     /// <returns>False for slots above the one after the slot under construction.</returns>
-    public bool IsNear(ulong slot, DateTimeOffset now)
-    {
-        ConsensusTimetable consensus = Timetable.Consensus;
-
-        // Clocks differ: by as much as messages may be early, the next slot is near.
-        ulong building = consensus.BuildingSlotAt(now + ConsensusTimetable.ClockTolerance) ?? 0;
-        return slot <= building || slot - building <= 1;
-    }
+    public bool IsNear(ulong slot, DateTimeOffset now) => slot < Timetable.Consensus.FirstUnsignedSlotAt(now);
 }

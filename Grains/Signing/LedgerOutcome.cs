@@ -13,6 +13,9 @@ public abstract record LedgerOutcome
     /// <param name="Signature">The signature.</param>
     public sealed record Signed(Signature Signature) : LedgerOutcome;
 
+    /// <summary>The promise is durable, but the key does not sign it: an unknown past could contradict it.</summary>
+    internal sealed record Recorded : LedgerOutcome;
+
     /// <summary>Signing would be equivocation, or nobody can tell that it would not.</summary>
     /// <param name="Message">What was signed before.</param>
     public sealed record Refused(string Message) : LedgerOutcome;

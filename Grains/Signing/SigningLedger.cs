@@ -38,6 +38,9 @@ internal sealed partial class SigningLedger(
     private bool _isRunning;
     private string? _fault;
 
+    // See UnknownPast.MaySignEntry.
+    private ulong? _firstVote;
+
     /// <summary>Signs, or says why not.</summary>
     /// <param name="duty">What for.</param>
     /// <param name="message">What is signed.</param>
@@ -84,7 +87,7 @@ internal sealed partial class SigningLedger(
     }
 
     /// <summary>Whether the key is locked on something else than what a chunk or checkpoint stands on, as far as is known without asking the store. The signature is decided about again.</summary>
-    public LockRefusal? Refuse(LockGround? ground) => ground is null || !_isLoaded ? null : Promised.RefuseAttestation(ground, rollup.Committees, _domains);
+    public LockRefusal? Refuse(LockGround? ground) => ground is null || !_isLoaded ? null : RefusalOf(ground);
 
     /// <summary>What was signed.</summary>
     public async Task<ValidatorHistory> ExportAsync(Address validator)
@@ -99,9 +102,9 @@ internal sealed partial class SigningLedger(
     }
 
     /// <summary>Adds what was signed elsewhere; nowhere less careful than before.</summary>
-    public async Task<LedgerOutcome?> ImportAsync(ValidatorHistory history)
+    public async Task<LedgerOutcome?> ImportAsync(ValidatorHistory history, DateTimeOffset now)
     {
-        Request request = new(default, default, ledger => ledger.Merge(history), writes: true);
+        Request request = new(default, default, ledger => ledger.Merge(history, now), writes: true);
         _waiting.Enqueue(request);
         Start();
         LedgerOutcome outcome = await request.Done.Task;
@@ -227,6 +230,12 @@ internal sealed partial class SigningLedger(
             return new LedgerOutcome.Signed(default);
         }
 
+        if (request.Duty.Kind == MessageKind.SlotEntry
+            && !UnknownPast.MaySignEntry(request.UnlockedFrom, _watermarks, _firstVote))
+        {
+            return new LedgerOutcome.Recorded();
+        }
+
         try
         {
             Signature signature = await signer!.SignAsync(request.Duty, request.Message);
@@ -254,6 +263,13 @@ internal sealed partial class SigningLedger(
     }
 
     private MemberLocks Promised => MemberLocks.Of(_signed);
+
+    private LockRefusal? RefusalOf(LockGround ground) =>
+        Promised.RefuseAttestation(ground, rollup.Committees, _domains)
+        ?? (UnknownPast.MayAttest(ground, _watermarks) ? null : LockRefusal.PassesOpenSlot);
+
+    private SigningWatermarks SittingOut(SigningWatermarks watermarks, ulong before) =>
+        UnknownPast.SitOut(watermarks, before, rollup.Timetable.Consensus.Timing.InclusionWindow);
 
     /// <summary>Decides about each request against what is stored and those before it in the batch.</summary>
     /// <returns>Whether there is something to write.</returns>
@@ -286,7 +302,7 @@ internal sealed partial class SigningLedger(
                     && Promised.RefuseVote(request.Duty.Slot) is { } left:
                     request.Refusal = new LedgerOutcome.Refused($"{request.Duty}: {left}.");
                     break;
-                case SigningDecision.Sign when request.Ground is { } ground && Promised.RefuseAttestation(ground, rollup.Committees, _domains) is { } locked:
+                case SigningDecision.Sign when request.Ground is { } ground && RefusalOf(ground) is { } locked:
                     request.Refusal = new LedgerOutcome.Refused($"{request.Duty}: {locked}.");
                     break;
                 case SigningDecision.Sign sign:
@@ -295,6 +311,11 @@ internal sealed partial class SigningLedger(
                     {
                         _keepsFlashblocks = true;
                         _flashblocks.Add(flashblock);
+                    }
+
+                    if (request.Duty == Duty.CheckpointAttestation(request.Duty.Slot, AttestationKind.Locked))
+                    {
+                        _firstVote ??= request.Duty.Slot;
                     }
 
                     Pass(sign.Record.Duty);
@@ -357,7 +378,7 @@ internal sealed partial class SigningLedger(
         _isLoaded = true;
         _signed.Clear();
         LedgerState state = store.State ?? new LedgerState();
-        _watermarks = state.ToWatermarks().RaisedTo(signFrom);
+        _watermarks = SittingOut(state.ToWatermarks(), signFrom);
         foreach (LedgerEntry entry in state.Signed)
         {
             SignedDuty signed = entry.ToSigned();
@@ -368,8 +389,15 @@ internal sealed partial class SigningLedger(
         _flashblocks.Load(state.Flashblocks);
     }
 
-    private void Merge(ValidatorHistory history)
+    private void Merge(ValidatorHistory history, DateTimeOffset now)
     {
+        // Only a running process exports, so a key that has signed elsewhere may have gone on after the export.
+        if (_watermarks.Max(history.Watermarks) != _watermarks || history.Signed.Any(IsNew))
+        {
+            _watermarks = SittingOut(_watermarks, rollup.Timetable.Consensus.FirstUnsignedSlotAt(now));
+            _firstVote = null;
+        }
+
         _watermarks = _watermarks.Max(history.Watermarks);
         foreach ((Duty duty, Hash256? root) in history.Signed)
         {
@@ -382,6 +410,10 @@ internal sealed partial class SigningLedger(
         FindNewest();
         RemoveBelowWatermarks();
     }
+
+    private bool IsNew(SignedDuty signed) =>
+        signed.Duty.Slot >= _watermarks.Of(signed.Duty.Kind)
+        && (_signed.TryGetValue(signed.Duty, out Hash256? root) ? root != signed.SigningRoot : !IsPassed(signed.Duty));
 
     /// <summary>The same duty at another index of its chunk, or in another round; null for duties without one.</summary>
     private static Duty? At(in Duty duty, uint index) => duty.Kind switch

@@ -263,6 +263,7 @@ internal sealed partial class ValidatorGrain(
         return outcome switch
         {
             LedgerOutcome.Signed signed => new EntryReply(unlockedFrom, signed.Signature.ToArray(), ""),
+            LedgerOutcome.Recorded => new EntryReply(unlockedFrom, [], "") { IsUnsigned = true },
             LedgerOutcome.Refused refused => new EntryReply(0, [], refused.Message),
             LedgerOutcome.Failed failed => new EntryReply(0, [], failed.Message),
             _ => throw new InvalidOperationException("An outcome of an unknown kind."),
@@ -348,7 +349,8 @@ internal sealed partial class ValidatorGrain(
             case InterchangeReading.Ok ok:
                 foreach (ValidatorHistory history in ok.History.Validators)
                 {
-                    if (history.Validator == _self && await _ledger!.ImportAsync(history) is LedgerOutcome.Failed failed)
+                    if (history.Validator == _self
+                        && await _ledger!.ImportAsync(history, _silo.Now) is LedgerOutcome.Failed failed)
                     {
                         return failed.Message;
                     }

@@ -104,6 +104,11 @@ public sealed class ConsensusTimetable
     /// <returns>The slot number, or null before the frame of slot 0.</returns>
     public ulong? BuildingSlotAt(DateTimeOffset now) => SlotOfFrame(now, FrameOffset);
 
+    /// <summary>The first slot for which no validator has signed yet: each signs at most one slot ahead.</summary>
+    /// <param name="now">The present. Other clocks may be ahead by <see cref="ClockTolerance"/>.</param>
+    /// <returns>A slot number, from 2.</returns>
+    public ulong FirstUnsignedSlotAt(DateTimeOffset now) => (BuildingSlotAt(now + ClockTolerance) ?? 0) + 2;
+
     /// <summary>The start of the frame in which a slot's chunks are built, F.</summary>
     /// <param name="slot">Any slot number.</param>
     /// <returns>The instant; for slot 0 of a pipelined profile it is before genesis.</returns>

@@ -53,7 +53,7 @@ public static class RollupBackup
         return packed.ToArray();
     }
 
-    /// <summary>Makes a data folder of a backup. Its validators sign from the slot after the next one on, so that nothing contradicts what they signed on the machine that is gone.</summary>
+    /// <summary>Makes a data folder of a backup. Its validators sit out every slot that they may have signed elsewhere.</summary>
     /// <param name="file">The backup.</param>
     /// <param name="dataFolder">A folder that holds no rollup.</param>
     /// <param name="now">The time. Whoever runs the rollup elsewhere has stopped before it.</param>
@@ -69,6 +69,9 @@ public static class RollupBackup
         }
 
         Dictionary<string, byte[]> entries = Unpack(file);
+
+        // A file without a slot is refused at the start: a restore that is interrupted leaves no keys that sign.
+        DurableFile.Write(Path.Combine(dataFolder, SignFromFile), "{}"u8.ToArray());
         foreach ((string name, byte[] content) in entries)
         {
             DurableFile.Write(Path.Combine(dataFolder, name), content, isPrivate: name is RollupKeys.FileName or PaymentsFile);
@@ -77,7 +80,11 @@ public static class RollupBackup
         RollupDeployment deployment = RollupDeployment.Load(dataFolder)!;
         deployment.CheckGenesis(dataFolder);
         ConsensusTiming timing = deployment.Genesis.Timing;
-        ulong signFrom = now < timing.Genesis ? 0 : (ulong)((now - timing.Genesis) / timing.Slot) + 2;
+
+        // No committee is drawn before genesis, so nothing is signed by then.
+        ulong signFrom = now < timing.Genesis
+            ? 0
+            : ConsensusTimetable.Create(timing).OrThrow().FirstUnsignedSlotAt(now);
         DurableFile.Write(Path.Combine(dataFolder, SignFromFile), JsonSerializer.SerializeToUtf8Bytes(new { slot = signFrom }));
         return (deployment, signFrom);
     }

@@ -19,6 +19,9 @@ public sealed class MemoryChainStorage(int historyBlocks = 256) : IChainStorage
     private readonly Dictionary<Hash256, ulong> _numbers = [];
     private readonly Dictionary<Hash256, TransactionPlace> _transactions = [];
 
+    /// <summary>A planted defect of execution, see <see cref="MemoryState.EmptyWith"/>; null for none.</summary>
+    public Func<Address, bool>? LosesChange { get; init; }
+
     /// <inheritdoc/>
     public BlockHeader? Head { get; private set; }
 
@@ -43,7 +46,7 @@ public sealed class MemoryChainStorage(int historyBlocks = 256) : IChainStorage
             return head;
         }
 
-        IStateLayer state = MemoryState.Empty.Extend(GenesisBlock.ChangesOf(genesis));
+        IStateLayer state = MemoryState.EmptyWith(LosesChange).Extend(GenesisBlock.ChangesOf(genesis));
         BlockHeader header = GenesisBlock.HeaderOf(genesis, state.Root);
         Add(new Block(header, []), [], state);
         return header;

@@ -29,6 +29,14 @@ public sealed class MemoryState : IStateLayer
     /// <inheritdoc/>
     public Hash256 Root { get; }
 
+    private Func<Address, bool>? LosesChange { get; init; }
+
+    /// <summary>A state without accounts that has a planted defect, and so has every state on top of it.</summary>
+    /// <param name="losesChange">Asked for each account that changes: whether the change is lost.</param>
+    /// <returns>The state.</returns>
+    public static MemoryState EmptyWith(Func<Address, bool>? losesChange) =>
+        new(Empty._accounts, Empty._code, UInt256.Zero) { LosesChange = losesChange };
+
     /// <inheritdoc/>
     public IStateLayer Extend(StateChanges changes)
     {
@@ -42,6 +50,11 @@ public sealed class MemoryState : IStateLayer
         UInt256 sum = _sum;
         foreach ((Address address, AccountChange change) in changes.Accounts)
         {
+            if (LosesChange?.Invoke(address) == true)
+            {
+                continue;
+            }
+
             bool existed = accounts.TryGetValue(address, out Entry? before);
             ImmutableDictionary<UInt256, UInt256> storage = before?.Storage ?? ImmutableDictionary<UInt256, UInt256>.Empty;
             if (existed)
@@ -93,7 +106,10 @@ public sealed class MemoryState : IStateLayer
             accounts[address] = new Entry(after, storage);
         }
 
-        return new MemoryState(accounts.ToImmutable(), _code.SetItems(changes.Code), in sum);
+        return new MemoryState(accounts.ToImmutable(), _code.SetItems(changes.Code), in sum)
+        {
+            LosesChange = LosesChange,
+        };
     }
 
     /// <inheritdoc/>

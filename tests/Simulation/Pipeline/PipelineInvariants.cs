@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using Cloud.Execution.Pool;
 using Cloud.Protocol.Committees;
+using Cloud.Protocol.Locks;
 using Cloud.Protocol.Messages;
 using Cloud.Protocol.Primitives;
 using Cloud.Replica.Chain;
@@ -26,6 +27,7 @@ public sealed class PipelineInvariants
     private readonly HashSet<Hash256> _landed = [];
     private readonly Dictionary<ulong, Hash256> _locked = [];
     private readonly Dictionary<int, List<ReplicaEvent>> _events = [];
+    private readonly List<(Address Validator, ulong Slot, ulong UnlockedFrom)> _entries = [];
     private string? _broken;
 
     internal PipelineInvariants(SimulatedPipeline pipeline) => _pipeline = pipeline;
@@ -62,6 +64,37 @@ public sealed class PipelineInvariants
         }
 
         _signed[(validator, duty)] = digest;
+        if (duty.Kind == MessageKind.SlotEntry)
+        {
+            ulong said = 0;
+            while (said < duty.Slot
+                && _pipeline.Settings.Domains.Digest(SignedEntry.StatementOf(duty.Slot, said)) != digest)
+            {
+                said++;
+            }
+
+            _entries.Add((validator, duty.Slot, said));
+        }
+
+        if (duty.Kind == MessageKind.SlotEntry || duty == Duty.CheckpointAttestation(duty.Slot, AttestationKind.Locked))
+        {
+            CheckEntries(validator);
+        }
+    }
+
+    /// <summary>Rule 8: no slot entry denies a lock vote of its key, by the rule of FaultJudge.sol.</summary>
+    private void CheckEntries(Address validator)
+    {
+        foreach ((_, ulong entered, ulong unlockedFrom) in _entries.Where(entry => entry.Validator == validator))
+        {
+            for (ulong slot = unlockedFrom; slot < entered; slot++)
+            {
+                if (_signed.ContainsKey((validator, Duty.CheckpointAttestation(slot, AttestationKind.Locked))))
+                {
+                    Break($"8: {validator} denies its lock vote of slot {slot} in its entry of slot {entered}");
+                }
+            }
+        }
     }
 
     /// <summary>Rule 2: no checkpoint on L1 without a quorum.</summary>
@@ -88,6 +121,12 @@ public sealed class PipelineInvariants
         }
 
         return AttestationVerdict.Valid;
+    }
+
+    internal void Unwatch(int silo)
+    {
+        _watchers.Remove(silo, out Watcher? former);
+        former?.Subscription.Dispose();
     }
 
     internal void Watch(int silo)

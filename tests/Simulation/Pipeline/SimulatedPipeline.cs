@@ -167,6 +167,9 @@ public sealed class SimulatedPipeline
     /// <summary>What L1's followers find out about the attestations of a posted checkpoint, where whoever posted it replaced them: null for what was sent.</summary>
     public Func<CheckpointPublication, AttestationVerdict?>? Replaced { get; set; }
 
+    /// <summary>Asked whenever an execution changes an account: whether the change is lost. Null for never.</summary>
+    public Func<Address, bool>? LosesChange { get; set; }
+
     /// <summary>Signatures in the order in which they left validators' keys, where the setup keeps a log.</summary>
     public IReadOnlyList<(Address Validator, Duty Duty, DateTimeOffset At)> Signed => _signed;
 
@@ -373,6 +376,14 @@ public sealed class SimulatedPipeline
         _replicas[silo].Abort();
     }
 
+    /// <summary>Takes chain and journal from a silo that was killed: it starts from genesis and L1.</summary>
+    /// <param name="silo">Its number.</param>
+    public void LoseDisk(int silo)
+    {
+        _disks.Remove(silo);
+        Invariants.Unwatch(silo);
+    }
+
     /// <summary>Starts a silo that was killed, on its disk.</summary>
     /// <param name="silo">Its number.</param>
     /// <returns>Its start.</returns>
@@ -470,7 +481,8 @@ public sealed class SimulatedPipeline
 
         if (!_disks.TryGetValue(silo, out (MemoryChainStorage Chain, MemoryJournal Journal) disk))
         {
-            _disks[silo] = disk = (new MemoryChainStorage(), new MemoryJournal());
+            MemoryChainStorage chain = new() { LosesChange = address => LosesChange?.Invoke(address) == true };
+            _disks[silo] = disk = (chain, new MemoryJournal());
         }
 
         ReplicaNode replica = await ReplicaNode.OpenAsync(

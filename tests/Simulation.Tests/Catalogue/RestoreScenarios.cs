@@ -1,0 +1,105 @@
+using Cloud.Grains.Hosting;
+using Cloud.Grains.Interfaces.Validators;
+using Cloud.Protocol.Messages;
+using Cloud.Protocol.Primitives;
+using Cloud.Simulation.Pipeline;
+using Cloud.Simulation.Tests.Support;
+
+namespace Cloud.Simulation.Tests.Catalogue;
+
+/// <summary>Keys on a new machine. The invariants judge each signature against those from the old one.</summary>
+[Trait("Category", "Simulation")]
+public sealed class RestoreScenarios
+{
+    private int _machine;
+    private ulong _signFrom;
+
+    [Theory]
+    [InlineData(1, 4, 0.5)]
+    [InlineData(2, 4, 0.5)]
+    [InlineData(2, 4, 0.95)]
+    [InlineData(2, 32, 0.5)]
+    public void A_chain_that_is_restored_whole_resumes_and_no_key_contradicts_its_past(
+        int window, int epochSlots, double partOfSlot) => PipelineTest.Run(
+        async pipeline =>
+        {
+            pipeline.Load(6);
+            await pipeline.UntilSlot(6, pipeline.Setup.Slot * partOfSlot);
+            Assert.Contains(pipeline.Signed, static signed => signed.Duty.Attestation == AttestationKind.Locked);
+            await MoveAsync(pipeline, isRestore: true);
+
+            // The first slot that is built gets to L1: nothing is preconfirmed that the committee must refuse.
+            ulong first = _signFrom + (ulong)window - 1;
+            await pipeline.UntilSlot(first + 4);
+            Assert.Equal(first, pipeline.Signed.First(signed => signed.Duty.Slot >= _signFrom).Duty.Slot);
+            Assert.Contains(pipeline.Landed(), landed => landed.Header.Slot == first);
+            Assert.Contains(pipeline.Landed(), landed => landed.Header.Slot == first + 1);
+
+            // With lock votes of its own since the restore, a member signs its entries again.
+            await pipeline.Delay(pipeline.Timetable.AttestationDeadline(first + 3) - pipeline.Now);
+            pipeline.RefuseToSign = (_, duty) => duty.Kind == MessageKind.CheckpointProposal;
+            await pipeline.UntilSlot(first + 9);
+            Assert.NotEmpty((await pipeline.Grains.Validator(pipeline.Validators[0]).Enter(first + 8)).Signature);
+        },
+        Setup with { InclusionWindow = window, EpochSlots = epochSlots });
+
+    [Fact]
+    public void Keys_whose_database_is_gone_without_a_restore_do_not_deny_their_locks() => PipelineTest.Run(
+        async pipeline =>
+        {
+            pipeline.Load(6);
+            await pipeline.UntilSlot(6, pipeline.Setup.Slot / 2);
+            await MoveAsync(pipeline, isRestore: false, pause: pipeline.Setup.Slot * 3);
+            await pipeline.UntilSlot(15);
+            Assert.Contains(pipeline.Landed(), static landed => landed.Header.Slot > 9);
+        },
+        Setup);
+
+    [Fact]
+    public void After_an_import_a_key_sits_out_the_slots_that_it_may_have_signed_since_the_export() => PipelineTest.Run(
+        async pipeline =>
+        {
+            pipeline.Load(6);
+            await pipeline.UntilSlot(3);
+            List<(IValidatorGrain Member, byte[] History)> exports = [];
+            foreach (Address validator in pipeline.Validators)
+            {
+                IValidatorGrain member = pipeline.Grains.Validator(validator);
+                exports.Add((member, await member.ExportHistory()));
+            }
+
+            // The old process signs on, and the new one can sign only after the import.
+            await pipeline.UntilSlot(6, pipeline.Setup.Slot / 2);
+            pipeline.RefuseToSign = static (_, _) => true;
+            await MoveAsync(pipeline, isRestore: false);
+            foreach ((IValidatorGrain member, byte[] history) in exports)
+            {
+                Assert.Equal("", await member.ImportHistory(history));
+            }
+
+            int before = pipeline.Signed.Count;
+            pipeline.RefuseToSign = null;
+            await pipeline.UntilSlot(13);
+            Assert.All(pipeline.Signed.Skip(before), static signed => Assert.True(signed.Duty.Slot >= 8));
+            Assert.Contains(pipeline.Landed(), static landed => landed.Header.Slot >= 8);
+        },
+        Setup);
+
+    private PipelineSetup Setup => new()
+    {
+        Silos = 1,
+        EpochSlots = 4,
+        StorageOf = (_, inner) => new RenamedStorage(inner, $" on machine {_machine}"),
+        OptionsOf = _ => new PipelineOptions { Heartbeat = TimeSpan.FromSeconds(1), SignFrom = _signFrom },
+    };
+
+    private async Task MoveAsync(SimulatedPipeline pipeline, bool isRestore, TimeSpan pause = default)
+    {
+        pipeline.Kill(0);
+        pipeline.LoseDisk(0);
+        _machine++;
+        _signFrom = isRestore ? pipeline.Timetable.FirstUnsignedSlotAt(pipeline.Now) : 0;
+        await pipeline.Delay(pause);
+        await pipeline.Restart(0);
+    }
+}
