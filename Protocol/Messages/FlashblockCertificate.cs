@@ -4,7 +4,7 @@ using Cloud.Protocol.Rlp;
 
 namespace Cloud.Protocol.Messages;
 
-/// <summary>A quorum of the committee has re-executed a chunk under construction up to a flashblock, and got the same block.</summary>
+/// <summary>A quorum of the committee has signed a chunk under construction up to a flashblock.</summary>
 /// <param name="Context">The rollup.</param>
 /// <param name="Slot">The slot.</param>
 /// <param name="Producer">Who produces the chunk.</param>

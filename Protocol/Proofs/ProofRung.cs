@@ -50,7 +50,7 @@ public abstract record ProofRung
         public override string Status => "proposed";
     }
 
-    /// <summary>A quorum of the committee re-executed the chunk and signed.</summary>
+    /// <summary>A quorum of the committee signed the chunk.</summary>
     /// <param name="Certificate">Their signatures.</param>
     public sealed record Attested(ChunkCertificate Certificate) : ProofRung
     {
@@ -58,7 +58,7 @@ public abstract record ProofRung
         public override string Status => "attested";
     }
 
-    /// <summary>A quorum of the committee re-executed the chunk while it was built, up to a flashblock with the transaction or a later one, and signed.</summary>
+    /// <summary>A quorum of the committee signed the open chunk up to the transaction's flashblock or beyond.</summary>
     /// <param name="Certificate">Their signatures on the block as if it ended there.</param>
     /// <param name="Header">That block's header.</param>
     /// <param name="TransactionIndex">Place of the transaction in it.</param>

@@ -215,7 +215,7 @@ public sealed class ProofVerifier
             }
 
             return CheckQuorum(rung, certificate.Check, out string detail)
-                ?? new RungVerdict(rung.Status, ProofFault.None, $"{detail} re-executed the chunk and signed", null);
+                ?? new RungVerdict(rung.Status, ProofFault.None, $"{detail} signed the chunk", null);
         }
 
         private RungVerdict Check(ProofRung.AttestedFlashblock rung)
@@ -236,7 +236,7 @@ public sealed class ProofVerifier
             }
 
             return CheckQuorum(rung, certificate.Check, out string detail)
-                ?? new RungVerdict(rung.Status, ProofFault.None, $"{detail} re-executed the chunk up to flashblock {certificate.Index} and signed", null);
+                ?? new RungVerdict(rung.Status, ProofFault.None, $"{detail} signed the chunk up to flashblock {certificate.Index}", null);
         }
 
         private RungVerdict Check(ProofRung.Locked rung)

@@ -34,7 +34,7 @@ internal enum ChunkState
     /// <summary>Flashblocks come.</summary>
     Building,
 
-    /// <summary>Sealed and re-executed here.</summary>
+    /// <summary>Sealed, and built or executed here.</summary>
     Proposed,
 
     /// <summary>It has a certificate, and all before it.</summary>

@@ -230,7 +230,7 @@ class Walk {
     if (kind === stored) {
       throw new Fault('no-quorum', 'the signatures say that the chunk is stored, not that it was executed');
     }
-    return `${this.#quorum('ChunkAttestation', [word(slot), word(BigInt(producer)), word(index), word(kind), hash], signers, slot)} re-executed the chunk and signed`;
+    return `${this.#quorum('ChunkAttestation', [word(slot), word(BigInt(producer)), word(index), word(kind), hash], signers, slot)} signed the chunk`;
   }
 
   /** A quorum signed the chunk while it was built: the header of the block as if it ended with a flashblock. */
@@ -253,7 +253,7 @@ class Walk {
       throw new Fault('transaction-missing', `the block does not hold the transaction at place ${place}`);
     }
     const signed = this.#quorum('FlashblockAttestation', [word(slot), word(BigInt(producer)), word(chunk), word(index), hash], signers, slot);
-    return `${signed} re-executed the chunk up to flashblock ${index} and signed`;
+    return `${signed} signed the chunk up to flashblock ${index}`;
   }
 
   #checkpointed(rung: Record<string, unknown>): { detail: string; toConfirm: L1Anchor } {
