@@ -127,6 +127,7 @@ internal sealed class LandedCheckpoints(ulong settled, L1BlockRef? start, int ma
                     {
                         AttestationVerdict.Valid => null,
                         AttestationVerdict.Insufficient => SkipReason.InsufficientAttestations,
+                        AttestationVerdict.Unreadable => SkipReason.UnreadableData,
                         _ => SkipReason.IncorrectAttestations,
                     };
                 list.Add(new LandedCheckpoint(landed.Number, landed.Header, block, skipped, null));

@@ -11,4 +11,7 @@ public enum SkipReason
 
     /// <summary>It stands on a checkpoint that is skipped.</summary>
     DescendantOfSkipped,
+
+    /// <summary>Its blobs do not hold the chunks that its header names.</summary>
+    UnreadableData,
 }

@@ -133,7 +133,7 @@ internal static class L1UpdateCodec
 
         return kind switch
         {
-            1 => fields.TryReadString(out ReadOnlySpan<byte> encoded) && fields.TryReadUInt64(out ulong verdict) && verdict <= (ulong)AttestationVerdict.Incorrect
+            1 => fields.TryReadString(out ReadOnlySpan<byte> encoded) && fields.TryReadUInt64(out ulong verdict) && verdict <= (ulong)AttestationVerdict.Unreadable
                 && CheckpointHeader.Decode(encoded) is Decoded<CheckpointHeader>.Ok header
                     ? new RollupChange.CheckpointLanded(number, header.Value, (AttestationVerdict)verdict)
                     : null,

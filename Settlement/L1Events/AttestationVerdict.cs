@@ -1,6 +1,6 @@
 namespace Cloud.Settlement.L1Events;
 
-/// <summary>What a follower found out about the attestations of a checkpoint, before it looked at the checkpoint's data. L1 itself does not check them when it is posted.</summary>
+/// <summary>What a follower found out about a checkpoint's attestations and data. L1 checks neither when it is posted.</summary>
 public enum AttestationVerdict
 {
     /// <summary>A quorum of the committee signed this header.</summary>
@@ -11,4 +11,7 @@ public enum AttestationVerdict
 
     /// <summary>A signature is not the member's, or the frame that holds them is malformed.</summary>
     Incorrect,
+
+    /// <summary>A quorum signed the header, but the blobs do not hold its chunks: it can never be proven.</summary>
+    Unreadable,
 }

@@ -16,6 +16,8 @@ namespace Cloud.Settlement.Rollups;
 /// <summary>The real L1: what the contract does by its events, and the loop of the <see cref="Publisher"/>. <see cref="RunAsync"/> must be running. Safe for several threads.</summary>
 public sealed class RollupL1 : IL1, IDisposable
 {
+    private const int PackedKept = 8;
+
     private readonly IL1Client _client;
     private readonly Publisher? _publisher;
     private readonly BlobArchive _blobs;
@@ -28,6 +30,9 @@ public sealed class RollupL1 : IL1, IDisposable
     private readonly SemaphoreSlim _wake = new(0, 1);
     private readonly CheckpointIndex _index = new();
     private volatile WatcherView? _view;
+
+    // Blobs that were packed here last. They are not decoded again when they land.
+    private ImmutableList<Hash256> _packed = [];
 
     /// <summary>Joins the parts.</summary>
     /// <param name="client">L1.</param>
@@ -133,6 +138,12 @@ public sealed class RollupL1 : IL1, IDisposable
         {
             Failed?.Invoke(new L1Failure.Unavailable(
                 $"The blobs of slot {publication.Header.Slot} could not be stored (--blobs). L1 has them for 18 days; until then start again, or read them from there."));
+        }
+
+        if (outcome is PackingOutcome.Packed own)
+        {
+            Hash256 blobsHash = CheckpointRecord.HashOfBlobs(own.VersionedHashes.AsSpan());
+            ImmutableInterlocked.Update(ref _packed, known => [.. known.TakeLast(PackedKept - 1), blobsHash]);
         }
 
         return outcome;
@@ -404,7 +415,11 @@ public sealed class RollupL1 : IL1, IDisposable
                 return new RollupChange.CheckpointLanded(posted.Number, proven, AttestationVerdict.Valid);
             }
 
-            switch (await _reader.ReadHeaderAsync(posted, parent, state, cancellationToken).ConfigureAwait(false))
+            // The contract does not check the body, and anybody may post a locked checkpoint with any blobs.
+            Task<CheckpointReading> reading = Volatile.Read(ref _packed).Contains(posted.Record.BlobsHash)
+                ? _reader.ReadHeaderAsync(posted, parent, state, cancellationToken)
+                : _reader.ReadAsync(posted, parent, state, cancellationToken);
+            switch (await reading.ConfigureAwait(false))
             {
                 case CheckpointReading.Attested attested:
                     return new RollupChange.CheckpointLanded(posted.Number, attested.Header, AttestationVerdict.Valid);
@@ -415,7 +430,7 @@ public sealed class RollupL1 : IL1, IDisposable
                 case CheckpointReading.Invalid invalid:
                     return new RollupChange.UnreadableLanded(posted.Number, posted.Record.PayloadHash, invalid.Verdict);
                 case CheckpointReading.Unreadable { Header: { } header }:
-                    return new RollupChange.CheckpointLanded(posted.Number, header, AttestationVerdict.Valid);
+                    return new RollupChange.CheckpointLanded(posted.Number, header, AttestationVerdict.Unreadable);
                 case CheckpointReading.Unreadable:
                     return new RollupChange.UnreadableLanded(posted.Number, posted.Record.PayloadHash, AttestationVerdict.Valid);
                 case CheckpointReading.Unavailable unavailable:
