@@ -71,7 +71,13 @@ internal sealed record Terminal(IAnsiConsole Console, TextWriter Output, TextWri
     /// <summary>Says what is wrong and what to do.</summary>
     public void Fail(string what, string remedy)
     {
-        Errors.WriteLine($"error: {what}");
-        Errors.WriteLine($"       {remedy}");
+        Errors.WriteLine($"error: {PlainText.Of(what)}");
+        Errors.WriteLine($"       {PlainText.Of(remedy)}");
     }
+
+    /// <summary>Says what does not stop the command.</summary>
+    public void Warn(string what) => Errors.WriteLine($"warning: {PlainText.Of(what)}");
+
+    /// <summary>Writes a line for people, which may hold text from contracts and servers.</summary>
+    public void Say(string line) => Console.WriteLine(PlainText.Of(line));
 }

@@ -105,7 +105,20 @@ internal static class OptionValues
     /// <param name="result">The option's text.</param>
     /// <returns>The address; null with an error where it is none.</returns>
     public static Protocol.Primitives.Address? Account(ArgumentResult result) =>
-        Protocol.Primitives.Address.TryParse(TextOf(result), null, out Protocol.Primitives.Address address) ? address : Refuse<Protocol.Primitives.Address>(result, "an address: 0x and 40 hex digits");
+        Addresses.Read(TextOf(result), out Protocol.Primitives.Address address) is { } rule
+            ? Refuse<Protocol.Primitives.Address>(result, rule)
+            : address;
+
+    /// <summary>Reads the address of an account that is to get funds.</summary>
+    /// <param name="result">The option's text.</param>
+    /// <returns>The address; null with an error where it is none, or the zero address.</returns>
+    public static Protocol.Primitives.Address? Receiver(ArgumentResult result)
+    {
+        Protocol.Primitives.Address? address = Account(result);
+        return address is { IsZero: true }
+            ? Refuse<Protocol.Primitives.Address>(result, "the zero address, where funds are lost for ever")
+            : address;
+    }
 
     private static string TextOf(ArgumentResult result)
     {

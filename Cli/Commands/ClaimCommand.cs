@@ -1,5 +1,6 @@
 using System.CommandLine;
 using Cloud.Cli.CommandLine;
+using Cloud.Cli.Funds;
 using Cloud.Execution.Pool;
 using Cloud.Execution.State;
 using Cloud.Protocol.Deposits;
@@ -8,29 +9,23 @@ using Cloud.Protocol.Primitives;
 using Cloud.Replica.Chains;
 using Cloud.Settlement.BlobStores;
 using Cloud.Settlement.Contracts;
-using Cloud.Settlement.Deployment;
 using Cloud.Settlement.Following;
 using Cloud.Settlement.L1;
 using Cloud.Settlement.Withdrawals;
-using Spectre.Console;
+using Cloud.Silo.Rollups;
 
 namespace Cloud.Cli.Commands;
 
 /// <summary><c>cloud claim</c>: an account's money from a chain whose committee is gone.</summary>
 internal static class ClaimCommand
 {
-    private const ulong CloseGas = 200_000;
-    private const ulong ClaimGas = 1_500_000;
-    private static readonly TimeSpan Patience = TimeSpan.FromMinutes(5);
-    private static readonly TimeSpan Poll = TimeSpan.FromMilliseconds(500);
-
     /// <summary>Makes the command.</summary>
     public static Command Create(Terminal terminal)
     {
         PayerOptions payer = new();
         Option<Uri?> beacon = new("--beacon") { Description = "L1's beacon node, for blobs that the data folder does not have", CustomParser = OptionValues.Server };
         Option<DirectoryInfo> data = RollupOptions.Data();
-        Option<Address?> to = new("--to") { Description = "Who gets the money on L1 (default: the account)", CustomParser = OptionValues.Account };
+        Option<Address?> to = new("--to") { Description = "Who gets the money on L1 (default: the account)", CustomParser = OptionValues.Receiver };
         Option<Address?> token = new("--token") { Description = "An ERC-20 token on L1 that came over the bridge (default: ETH)", CustomParser = OptionValues.Account };
         Option<bool> json = CommonOptions.Json();
         Command command = new(
@@ -59,11 +54,38 @@ internal static class ClaimCommand
                 return CloudCommand.Unusable;
             }
 
-            L1Client client = new(paying.Rpc);
-            L1Sender sender = new(client, paying.Key, deployment.L1ChainId, Patience, Poll, terminal.Time);
-            if (await EndAsync(terminal, client, sender, deployment.Genesis.Rollup, cancellationToken).ConfigureAwait(false) is { } code)
+            return await paying.RunAsync(terminal, deployment.Genesis.Rollup, deployment, OpenAsync, cancellationToken)
+                .ConfigureAwait(false);
+
+            Task<int> OpenAsync(RollupOnL1 rollup) => RunAsync(
+                new BridgeSession(terminal, rollup, null, paying.Key, arguments.GetValue(json), SkipsChecks: false),
+                deployment,
+                portal,
+                arguments,
+                cancellationToken);
+        });
+        return command;
+
+        async Task<int> RunAsync(
+            BridgeSession session,
+            RollupDeployment deployment,
+            Address portal,
+            ParseResult arguments,
+            CancellationToken cancellationToken)
+        {
+            DirectoryInfo folder = arguments.GetRequiredValue(data);
+            Address receiver = arguments.GetValue(to) ?? session.Account;
+            BridgedPair? pair = null;
+            if (arguments.GetValue(token) is { } erc20
+                && !(await ClaimTokens.FindAsync(session, erc20, receiver, cancellationToken).ConfigureAwait(false))
+                    .TryGet(out pair, out Refusal? unknown))
             {
-                return code;
+                return unknown.Report(terminal);
+            }
+
+            if (await EndAsync(session, cancellationToken).ConfigureAwait(false) is { } refusal)
+            {
+                return refusal.Report(terminal);
             }
 
             string rebuilt = Path.Combine(folder.FullName, "claim");
@@ -72,43 +94,43 @@ internal static class ClaimCommand
                 ? new BeaconBlobSource(new BeaconOptions { Endpoint = node, BlockId = BeaconBlockId.Number, SecondsPerSlot = (ulong)deployment.Genesis.Timing.L1Slot.TotalSeconds }, terminal.Time)
                 : null;
             BlobArchive blobs = new(new FileBlobStore(Path.Combine(folder.FullName, "blobs")), source);
-            Follower follower = RebuiltRollup.Follow(deployment, client, blobs, world, new SenderCache(), terminal.Time);
+            Follower follower =
+                RebuiltRollup.Follow(deployment, session.L1.Client, blobs, world, new SenderCache(), terminal.Time);
             if (await RebuildAsync(terminal, follower, cancellationToken).ConfigureAwait(false) is not { } last)
             {
                 return CloudCommand.Unusable;
             }
 
-            Address receiver = arguments.GetValue(to) ?? paying.Key.Address;
-            return arguments.GetValue(token) is { } erc20
-                ? await ClaimTokens.RunAsync(terminal, client, sender, deployment.Genesis.Rollup, erc20, follower, last, receiver, arguments.GetValue(json), cancellationToken).ConfigureAwait(false)
-                : await ClaimAsync(terminal, sender, portal, follower, last, receiver, arguments.GetValue(json), cancellationToken).ConfigureAwait(false);
-        });
-        return command;
+            return pair is null
+                ? await ClaimAsync(session, portal, follower, last, receiver, cancellationToken).ConfigureAwait(false)
+                : await ClaimTokens.RunAsync(session, pair, follower, last, receiver, cancellationToken)
+                    .ConfigureAwait(false);
+        }
     }
 
-    /// <summary>Ends the chain where that is due; an exit code where it goes on, or nothing could be found out.</summary>
-    private static async Task<int?> EndAsync(Terminal terminal, L1Client client, L1Sender sender, Address rollup, CancellationToken cancellationToken)
+    /// <summary>Ends the chain where that is due; a refusal where it goes on.</summary>
+    private static async Task<Refusal?> EndAsync(BridgeSession session, CancellationToken cancellationToken)
     {
-        if (!(await client.CallAsync(new L1Call(rollup, RollupCalls.Close(), sender.Address), BlockTag.Latest, cancellationToken).ConfigureAwait(false)).TryGet(out CallOutcome? outcome, out L1Failure? failure))
+        L1Call close = new(session.Rollup.Address, RollupCalls.Close(), session.Account);
+        Simulation simulation = await session.L1.SimulateAsync(close, cancellationToken).ConfigureAwait(false);
+        switch (FailureReason.Decode(simulation.Output))
         {
-            return L1Options.Fail(terminal, failure);
-        }
-
-        if (outcome is CallOutcome.Reverted reverted)
-        {
-            ContractError? error = ContractArtifact.Rollup.Explain(reverted.Data);
-            if (error?.Name == "ChainClosed")
-            {
+            case { Name: "ChainClosed" }:
                 return null;
-            }
-
-            string from = error?.Name == "ChainAlive" && long.TryParse(error.Values[1].Value, out long closable) ? $"{DateTimeOffset.FromUnixTimeSeconds(closable):u}" : "a later time";
-            terminal.Fail("the chain goes on: its last proof is not old enough", $"withdraw with ./cloud withdraw; without another proof the chain can be ended from {from} on");
-            return CloudCommand.Wrong;
+            case { Name: "ChainAlive" } error:
+                string from = long.TryParse(error.Values[1].Value, out long closable)
+                    ? $"{DateTimeOffset.FromUnixTimeSeconds(closable):u}"
+                    : "a later time";
+                return new Refusal(
+                    "the chain goes on: its last proof is not old enough",
+                    $"withdraw with {Launcher.Cli} withdraw; "
+                        + $"without another proof the chain can be ended from {from} on",
+                    CloudCommand.Wrong);
+            default:
+                return (await session.On(session.L1)
+                    .SendAsync("the transaction that ends the chain", close, "try again", cancellationToken)
+                    .ConfigureAwait(false)).TryGet(out _, out Refusal? refusal) ? null : refusal;
         }
-
-        SenderOutcome ended = await sender.SendAsync(rollup, RollupCalls.Close(), default, CloseGas, cancellationToken: cancellationToken).ConfigureAwait(false);
-        return ended is SenderOutcome.Mined ? null : SenderFailure.Report(terminal, ended);
     }
 
     private static async Task<FollowedCheckpoint?> RebuildAsync(Terminal terminal, Follower follower, CancellationToken cancellationToken)
@@ -138,47 +160,44 @@ internal static class ClaimCommand
     }
 
     private static async Task<int> ClaimAsync(
-        Terminal terminal, L1Sender sender, Address portal, Follower follower, FollowedCheckpoint last, Address to, bool isJson, CancellationToken cancellationToken)
+        BridgeSession session,
+        Address portal,
+        Follower follower,
+        FollowedCheckpoint last,
+        Address to,
+        CancellationToken cancellationToken)
     {
-        UInt256 paid = default;
-        Address account = sender.Address;
+        Address account = session.Account;
+        List<(Bytes Call, UInt256 Amount)> claims = [];
         if (last is { Header: { } header, State: { } state } && state.TryProve(in account, []) is { Account: { Balance: { IsZero: false } balance } } proof)
         {
-            SenderOutcome outcome = await sender.SendAsync(portal, PortalCalls.ClaimBalance(to, last.Posted.Record, header, proof.Nodes), default, ClaimGas, cancellationToken: cancellationToken).ConfigureAwait(false);
-            if (outcome is not SenderOutcome.Mined)
-            {
-                return SenderFailure.Report(terminal, outcome);
-            }
-
-            paid = balance;
+            claims.Add((PortalCalls.ClaimBalance(to, last.Posted.Record, header, proof.Nodes), balance));
         }
 
         Inbox inbox = follower.View!.State.Inbox;
         for (ulong index = last.Posted.Record.DepositCount + 1; index <= inbox.Count; index++)
         {
-            if (inbox[index].Sender != account || inbox[index].Minted.IsZero)
+            if (inbox[index].Sender == account && !inbox[index].Minted.IsZero)
             {
-                continue;
+                claims.Add((PortalCalls.RefundDeposit(to, last.Posted.Record, inbox[index]), inbox[index].Minted));
             }
-
-            SenderOutcome outcome = await sender.SendAsync(portal, PortalCalls.RefundDeposit(to, last.Posted.Record, inbox[index]), default, ClaimGas, cancellationToken: cancellationToken).ConfigureAwait(false);
-            if (outcome is not SenderOutcome.Mined)
-            {
-                return SenderFailure.Report(terminal, outcome);
-            }
-
-            paid += inbox[index].Minted;
         }
 
-        if (isJson)
+        (UInt256 paid, Refusal? refusal) =
+            await ClaimPayments.SendAsync(session, portal, claims, cancellationToken).ConfigureAwait(false);
+        if (refusal is not null && paid.IsZero)
         {
-            terminal.Json(new { account = account.ToString(), to = to.ToString(), wei = paid.ToString(), checkpoint = last.Posted.Number });
-        }
-        else
-        {
-            terminal.Console.WriteLine(paid.IsZero ? $"{account} has nothing in the last state, checkpoint {last.Posted.Number}" : $"{EtherAmount.Text(paid)} are paid to {to}");
+            return refusal.Report(session.Terminal);
         }
 
-        return CloudCommand.Right;
+        if (session.IsJson)
+        {
+            session.Terminal.Json(new { account = account.ToString(), to = to.ToString(), wei = paid.ToString(), checkpoint = last.Posted.Number });
+        }
+
+        session.Say(paid.IsZero
+            ? $"{account} has nothing left to claim in the last state, checkpoint {last.Posted.Number}"
+            : $"{EtherAmount.Text(paid)} are paid to {to}");
+        return refusal?.Report(session.Terminal) ?? CloudCommand.Right;
     }
 }

@@ -1,41 +1,55 @@
+using Cloud.Cli.Funds;
 using Cloud.Protocol.Deposits;
 using Cloud.Protocol.Primitives;
-using Cloud.Settlement.Deployment;
 using Cloud.Settlement.Following;
-using Cloud.Settlement.L1;
 using Cloud.Settlement.Withdrawals;
-using Spectre.Console;
 
 namespace Cloud.Cli.Commands;
 
 /// <summary>An account's tokens from a chain whose committee is gone.</summary>
 internal static class ClaimTokens
 {
-    private const ulong ClaimGas = 2_000_000;
-
-    /// <summary>Has the bridge pay what the account has of a token in the last state, and give back what never arrived.</summary>
-    internal static async Task<int> RunAsync(
-        Terminal terminal, L1Client client, L1Sender sender, Address rollup, Address token, Follower follower, FollowedCheckpoint last, Address to, bool isJson, CancellationToken cancellationToken)
+    /// <summary>Reads a token of L1, and checks the receiver.</summary>
+    internal static async Task<Checked<BridgedPair>> FindAsync(
+        BridgeSession session, Address token, Address to, CancellationToken cancellationToken)
     {
-        TokenBridge bridge = new(rollup);
-        if (!(await TokenBridgeGuide.DescribeAsync(client, bridge, token, cancellationToken).ConfigureAwait(false)).TryGet(out BridgedPair? pair, out L1Failure? failure) && failure is not null)
-        {
-            return L1Options.Fail(terminal, failure);
-        }
-
+        TokenBridge bridge = new(session.Rollup.Address);
+        BridgedPair? pair = session.L1.Require(
+            await TokenBridgeGuide.DescribeAsync(session.L1.Client, bridge, token, cancellationToken)
+                .ConfigureAwait(false));
         if (pair is null)
         {
-            terminal.Fail($"{token} is no ERC-20 token on L1", "give the token's address there with --token");
-            return CloudCommand.Unusable;
+            return new Refusal($"{token} is no ERC-20 token on L1", "give the token's address there with --token");
         }
 
-        UInt256 paid = default;
-        Address account = sender.Address;
+        return Receivers.CheckTakesTokens(bridge, pair, to) is { } refusal ? refusal : pair;
+    }
+
+    /// <summary>
+    /// Has the bridge pay what the account has of a token in the last state, and give back what never arrived.
+    /// </summary>
+    internal static async Task<int> RunAsync(
+        BridgeSession session,
+        BridgedPair pair,
+        Follower follower,
+        FollowedCheckpoint last,
+        Address to,
+        CancellationToken cancellationToken)
+    {
+        TokenBridge bridge = new(session.Rollup.Address);
+        Address account = session.Account;
         UInt256 slot = UInt256.FromBigEndian(TokenBridge.SlotOf(account).ToArray());
         List<(Bytes Call, UInt256 Amount)> calls = [];
-        if (last is { Header: { } header, State: { } state } && state.TryProve(pair.OnL2, [slot]) is { Storage: [{ Value.IsZero: false } balance] } proof)
+        foreach (Address onL2 in await TokenFinder.ListAsync(session.Rollup, bridge, pair, cancellationToken)
+            .ConfigureAwait(false))
         {
-            calls.Add((TokenBridge.Claim(pair.OnL1, pair.OnL2, to, last.Posted.Record, header, proof.Nodes, balance.Nodes), balance.Value));
+            if (last is { Header: { } header, State: { } state }
+                && state.TryProve(onL2, [slot]) is { Storage: [{ Value.IsZero: false } balance] } proof)
+            {
+                Bytes claim =
+                    TokenBridge.Claim(pair.OnL1, onL2, to, last.Posted.Record, header, proof.Nodes, balance.Nodes);
+                calls.Add((claim, balance.Value));
+            }
         }
 
         Inbox inbox = follower.View!.State.Inbox;
@@ -47,26 +61,21 @@ internal static class ClaimTokens
             }
         }
 
-        foreach ((Bytes call, UInt256 amount) in calls)
+        (UInt256 paid, Refusal? refusal) =
+            await ClaimPayments.SendAsync(session, bridge.OnL1, calls, cancellationToken).ConfigureAwait(false);
+        if (refusal is not null && paid.IsZero)
         {
-            SenderOutcome outcome = await sender.SendAsync(bridge.OnL1, call, default, ClaimGas, cancellationToken: cancellationToken).ConfigureAwait(false);
-            if (outcome is not SenderOutcome.Mined)
-            {
-                return SenderFailure.Report(terminal, outcome);
-            }
-
-            paid += amount;
+            return refusal.Report(session.Terminal);
         }
 
-        if (isJson)
+        if (session.IsJson)
         {
-            terminal.Json(new { account = account.ToString(), to = to.ToString(), token = pair.OnL1.ToString(), units = paid.ToString(), checkpoint = last.Posted.Number });
-        }
-        else
-        {
-            terminal.Console.WriteLine(paid.IsZero ? $"{account} has no {pair.Symbol} in the last state, checkpoint {last.Posted.Number}" : $"{paid} of the smallest unit of {pair.Symbol} are paid");
+            session.Terminal.Json(new { account = account.ToString(), to = to.ToString(), token = pair.OnL1.ToString(), units = paid.ToString(), checkpoint = last.Posted.Number });
         }
 
-        return CloudCommand.Right;
+        session.Say(paid.IsZero
+            ? $"{account} has no {TokenAmount.NameOf(pair)} left to claim in checkpoint {last.Posted.Number}"
+            : $"{TokenAmount.Text(paid, pair)} are paid");
+        return refusal?.Report(session.Terminal) ?? CloudCommand.Right;
     }
 }

@@ -1,4 +1,5 @@
 using System.CommandLine;
+using Cloud.Settlement.JsonRpc;
 
 namespace Cloud.Cli.Commands;
 
@@ -11,7 +12,11 @@ internal static class CommonOptions
     /// <summary>Variable with an API key: keys do not belong on a command line, which everybody on the machine can read.</summary>
     public const string KeyVariable = "PRECONF_API_KEY";
 
-    private const string DefaultUrl = "http://127.0.0.1:8080";
+    /// <summary>The gateway where nothing names another.</summary>
+    public const string DefaultUrl = "http://127.0.0.1:8080";
+
+    private const int MaxReplyLength = 64 << 20;
+    private static readonly TimeSpan RpcTimeout = TimeSpan.FromMinutes(1);
 
     /// <summary>Result as JSON.</summary>
     public static Option<bool> Json() => new("--json") { Description = "Write the result as JSON, and nothing else, to standard output" };
@@ -36,5 +41,15 @@ internal static class CommonOptions
         }
 
         return new GatewayClient(address, Environment.GetEnvironmentVariable(KeyVariable));
+    }
+
+    /// <summary>A client of the gateway's JSON-RPC.</summary>
+    /// <param name="terminal">Has the clock.</param>
+    /// <param name="url">An address that <see cref="Connect"/> has accepted.</param>
+    public static HttpJsonRpc ConnectRpc(Terminal terminal, string url)
+    {
+        string? key = Environment.GetEnvironmentVariable(KeyVariable);
+        string path = string.IsNullOrEmpty(key) ? "rpc" : $"rpc/{Uri.EscapeDataString(key)}";
+        return new HttpJsonRpc(new Uri($"{url.TrimEnd('/')}/{path}"), RpcTimeout, MaxReplyLength, terminal.Time);
     }
 }

@@ -1,50 +1,46 @@
 using System.CommandLine;
 using Cloud.Cli.CommandLine;
-using Cloud.Protocol.Deposits;
+using Cloud.Cli.Funds;
 using Cloud.Protocol.Inputs;
 using Cloud.Protocol.Primitives;
-using Cloud.Settlement.Contracts;
-using Cloud.Settlement.Deployment;
-using Cloud.Settlement.JsonRpc;
-using Cloud.Settlement.Keys;
-using Cloud.Settlement.L1;
-using Spectre.Console;
 
 namespace Cloud.Cli.Commands;
 
-/// <summary><c>cloud deposit</c>: money from L1 to L2, or a call there that no proposer can leave out.</summary>
+/// <summary><c>cloud deposit</c>: funds from L1 to the L2, or a call there that no proposer can leave out.</summary>
 internal static class DepositCommand
 {
-    /// <summary>Least gas of a message; see contracts/src/Inbox.sol.</summary>
-    internal const int BaseGas = 21_000;
-
-    /// <summary>Most gas of a message.</summary>
-    internal const int MostGas = 1_000_000;
-
-    private const int GasPerByte = 40;
-    private const int CallGas = 200_000;
-    private const ulong L1Gas = 3_000_000;
-
     /// <summary>Makes the command.</summary>
     public static Command Create(Terminal terminal)
     {
-        Argument<UInt256?> amount = new("amount") { Description = "ETH to bring to the L2, such as 0.5, or tokens; 0 for a call without money", CustomParser = Ether.Read };
-        PayerOptions payer = new();
-        Option<Address?> rollup = RollupOptions.Rollup();
-        Option<DirectoryInfo> data = RollupOptions.Data();
-        Option<Address?> to = new("--to") { Description = "Who gets it on the L2 (default: the account that pays)", CustomParser = OptionValues.Account };
-        Option<Address?> token = new("--token") { Description = "An ERC-20 token on L1 (default: ETH). Who brings the first one puts up the bridge, which opens after a withdrawal's delay", CustomParser = OptionValues.Account };
-        Option<bool> wait = new("--wait") { Description = "With --token: wait until the bridge is open" };
-        Option<string> url = CommonOptions.Url();
+        Option<Address?> token = new("--token")
+        {
+            Description = "An ERC-20 token, by its address on either chain (default: ETH). "
+                + "The first deposit of any token deploys the bridge, which opens after a withdrawal's delay",
+            CustomParser = OptionValues.Account,
+        };
+        Argument<string?> amount = new("amount")
+        {
+            Description = "ETH to bring to the L2, such as 0.5, or tokens; 0 for a call without funds",
+            CustomParser = result => Ether.ReadOrTokens(result, token),
+        };
+        Option<Address?> to = new("--to")
+        {
+            Description = "Who gets it on the L2 (default: the account that pays)",
+            CustomParser = OptionValues.Receiver,
+        };
         Option<string?> call = new("--call") { Description = "Calldata on the L2 in hex (default: none)" };
-        Option<int?> gas = new("--gas") { Description = "Gas on the L2 (default: 21000 and 40 for each byte of calldata, and 200000 more for a call)", CustomParser = result => OptionValues.Number(result, BaseGas, MostGas) };
-        Option<bool> json = CommonOptions.Json();
+        Option<int?> gas = Gas();
+        BridgeOptions options = new("Wait without a time limit for the result on the L2, and for the bridge to open");
         Command command = new(
             "deposit",
-            $"Brings ETH or tokens to the L2, and calls a contract there, as the account that pays on L1. Proposers have to include it. The key is a keystore's, or that in {L1Options.PayerVariable}. Exit code 1: L1 refused it, or the bridge for tokens is not open yet; 2: nothing was sent.")
+            "Brings ETH or tokens to the L2, and calls a contract there, as the account that pays on L1. "
+                + "Proposers have to include it. It is simulated first, and followed on the L2 for two minutes. "
+                + $"The key is a keystore's, or that in {L1Options.PayerVariable}. Exit code 1: it failed on L1 or "
+                + "the L2, or the bridge for tokens is not open yet; 2: the deposit was not sent.")
         {
-            amount, payer.L1, rollup, data, to, token, wait, url, call, gas, payer.Keystore, payer.Password, json,
+            amount, to, token, call, gas,
         };
+        options.AddTo(command);
         command.Validators.Add(result =>
         {
             if (result.GetResult(token) is not null && result.GetResult(call) is not null)
@@ -52,40 +48,44 @@ internal static class DepositCommand
                 result.AddError("Give either --token or --call: tokens come without a call.");
             }
         });
-        command.SetAction(async (arguments, cancellationToken) =>
+        command.SetAction((arguments, cancellationToken) =>
         {
-            if (ReadCalldata(terminal, arguments.GetValue(call)) is not { } payload
-                || RollupOptions.Find(terminal, arguments.GetValue(rollup), arguments.GetRequiredValue(data))?.Rollup is not { } contract)
+            if (ReadCalldata(terminal, arguments.GetValue(call)) is not { } payload)
             {
-                return CloudCommand.Unusable;
+                return Task.FromResult(CloudCommand.Unusable);
             }
 
-            using Payer? paying = payer.Open(terminal, arguments);
-            if (paying is null)
-            {
-                return CloudCommand.Unusable;
-            }
+            bool needsGateway = arguments.GetValue(token) is not null;
+            return options.RunAsync(terminal, arguments, needsGateway, RunAsync, cancellationToken);
 
-            UInt256 sum = arguments.GetValue(amount) ?? default;
-            Address receiver = arguments.GetValue(to) ?? paying.Key.Address;
-            if (arguments.GetValue(token) is not { } erc20)
+            async Task<int> RunAsync(BridgeSession session)
             {
-                return await DepositAsync(
-                    terminal, new L1Client(paying.Rpc), contract, paying.Key, sum, receiver, payload, (ulong)(arguments.GetValue(gas) ?? GasFor(payload.Length)), arguments.GetValue(json), cancellationToken).ConfigureAwait(false);
-            }
+                string number = arguments.GetValue(amount)!;
+                Address receiver = arguments.GetValue(to) ?? session.Account;
+                TimeSpan followFor = options.FollowFor(arguments);
+                if (arguments.GetValue(token) is not { } erc20)
+                {
+                    UInt256 wei = TokenAmount.ToUnits(number, EtherAmount.Decimals)!.Value;
+                    L2Message message =
+                        new("the deposit", receiver, wei, payload, true, (ulong?)arguments.GetValue(gas));
+                    return await DepositAsync(session, message, followFor, cancellationToken).ConfigureAwait(false);
+                }
 
-            using HttpJsonRpc? l2 = WithdrawRun.ConnectL2(terminal, arguments.GetRequiredValue(url));
-            return l2 is null
-                ? CloudCommand.Unusable
-                : await new DepositTokensRun(terminal, paying.Rpc, l2, contract, paying.Key, arguments.GetValue(wait), arguments.GetValue(json)).RunAsync(erc20, sum, receiver, cancellationToken).ConfigureAwait(false);
+                return session.Rollup.Portal is { } portal
+                    ? await new DepositTokensRun(session, portal, arguments.GetValue(options.Wait), followFor)
+                        .RunAsync(erc20, number, receiver, cancellationToken).ConfigureAwait(false)
+                    : session.Rollup.Lacks("a bridge for tokens").Report(terminal);
+            }
         });
         return command;
     }
 
-    /// <summary>The gas of a message where none is given.</summary>
-    /// <param name="calldata">Length of its calldata.</param>
-    /// <returns>Gas on the L2.</returns>
-    internal static int GasFor(int calldata) => calldata == 0 ? BaseGas : Math.Min(MostGas, BaseGas + (GasPerByte * calldata) + CallGas);
+    /// <summary>The gas limit of a message on the L2.</summary>
+    internal static Option<int?> Gas() => new("--gas")
+    {
+        Description = "Gas on the L2 (default: the gateway's estimate and half as much again, at least 125000)",
+        CustomParser = result => OptionValues.Number(result, InboxSender.BaseGas, InboxSender.MostGas),
+    };
 
     /// <summary>Reads calldata.</summary>
     /// <param name="terminal">Where a refusal goes.</param>
@@ -103,30 +103,41 @@ internal static class DepositCommand
     }
 
     private static async Task<int> DepositAsync(
-        Terminal terminal, L1Client client, Address rollup, IL1Signer payer, UInt256 amount, Address to, Bytes call, ulong gas, bool isJson, CancellationToken cancellationToken)
+        BridgeSession session, L2Message message, TimeSpan followFor, CancellationToken cancellationToken)
     {
-        if (await L1Options.OpenAsync(terminal, client, payer, cancellationToken).ConfigureAwait(false) is not { } sender)
+        if (session is { Gateway: { } l2, SkipsChecks: false } && !message.Value.IsZero
+            && await Receivers.CheckExistsAsync(session.L1, l2, message.To, cancellationToken).ConfigureAwait(false)
+                is { } absent)
         {
-            return CloudCommand.Unusable;
+            return absent.Report(session.Terminal);
         }
 
-        SenderOutcome outcome = await sender.SendAsync(rollup, RollupCalls.Deposit(to, gas, call.Span), amount, L1Gas, cancellationToken: cancellationToken).ConfigureAwait(false);
-        if (outcome is not SenderOutcome.Mined mined)
+        if (!(await new InboxSender(session).SendAsync(message, cancellationToken).ConfigureAwait(false))
+            .TryGet(out QueuedMessage? queued, out Refusal? refusal))
         {
-            return SenderFailure.Report(terminal, outcome);
+            return refusal.Report(session.Terminal);
         }
 
-        (InboxMessage message, Hash256 onL2) = ForceSender.Read(mined.Receipt);
-        if (isJson)
+        string amount = EtherAmount.Text(message.Value);
+        session.Say($"message {queued.Message.Index}: {amount} for {message.To}, "
+            + $"in L1 transaction {queued.Receipt.TransactionHash}");
+        Arrival arrival =
+            await Arrival.FollowAsync(session, queued.Transaction, followFor, cancellationToken).ConfigureAwait(false);
+        if (session.IsJson)
         {
-            terminal.Json(new { transaction = mined.Receipt.TransactionHash.ToString(), l2Transaction = onL2.ToString(), index = message.Index, to = to.ToString(), wei = amount.ToString(), gasUsed = mined.Receipt.GasUsed });
-        }
-        else
-        {
-            terminal.Console.WriteLine($"message {message.Index}: {EtherAmount.Text(amount)} for {to}, in L1 transaction {mined.Receipt.TransactionHash}");
-            terminal.Console.WriteLine($"it is on the L2 within a few slots; follow it with: ./cloud tx {onL2}");
+            session.Terminal.Json(new
+            {
+                transaction = queued.Receipt.TransactionHash.ToString(),
+                l2Transaction = queued.Transaction.ToString(),
+                index = queued.Message.Index,
+                to = message.To.ToString(),
+                wei = message.Value.ToString(),
+                gasUsed = queued.Receipt.GasUsed,
+                l2Status = arrival.Status,
+            });
         }
 
-        return CloudCommand.Right;
+        return arrival.Report(
+            session, message.Purpose, $"the {amount} are on the L2, with the sender {session.Account}");
     }
 }

@@ -16,8 +16,6 @@ internal static class LoadCommand
 
     // The first account of the phrase that development tools share: it has money on chains that ./run.sh makes, and on no other.
     private const string DevelopmentKey = "0xac0974bec39a17e36ba4a6b4d238ff944bacb478cbed5efcae784d7bf4f2ff80";
-    private const int MaxReplyLength = 16 << 20;
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(40);
 
     /// <summary>Makes the command.</summary>
     public static Command Create(Terminal terminal)
@@ -76,8 +74,7 @@ internal static class LoadCommand
             return CloudCommand.Unusable;
         }
 
-        string key = Environment.GetEnvironmentVariable(CommonOptions.KeyVariable) is { Length: > 0 } found ? "/" + Uri.EscapeDataString(found) : "";
-        using HttpJsonRpc rpc = new(new Uri($"{url.TrimEnd('/')}/rpc{key}"), Patience, MaxReplyLength, terminal.Time);
+        using HttpJsonRpc rpc = CommonOptions.ConnectRpc(terminal, url);
         GatewayLoad sender = new(rpc, gateway, payer, settings, terminal.Time);
         (LoadResult? result, string? refusal, string? remedy) = await sender.RunAsync(
             step =>
@@ -123,7 +120,7 @@ internal static class LoadCommand
         console.MarkupLineInterpolated($"{(result.Reached ? "all" : "not all")} of it is {result.Until}");
         foreach ((string why, int count) in result.Refusals)
         {
-            console.MarkupLineInterpolated($"refused {count} times: {why}");
+            console.MarkupLineInterpolated($"refused {count} times: {PlainText.Of(why)}");
         }
     }
 }

@@ -1,5 +1,8 @@
+using Cloud.Cli.Funds;
+using Cloud.Protocol.Primitives;
 using Cloud.Settlement.JsonRpc;
 using Cloud.Settlement.Keys;
+using Cloud.Silo.Rollups;
 
 namespace Cloud.Cli.Commands;
 
@@ -8,6 +11,33 @@ namespace Cloud.Cli.Commands;
 /// <param name="Key">The key that pays.</param>
 internal sealed record Payer(FailoverJsonRpc Rpc, IL1Signer Key) : IDisposable
 {
+    /// <summary>Checks that L1 has a rollup, then runs a command and reports a chain that does not answer it.</summary>
+    /// <param name="terminal">Where refusals go.</param>
+    /// <param name="rollup">The address that the user named.</param>
+    /// <param name="deployment">The data folder's deployment; null where only the address is known.</param>
+    /// <param name="run">The command.</param>
+    /// <param name="cancellationToken">Ends the wait.</param>
+    /// <returns>The exit code.</returns>
+    public async Task<int> RunAsync(
+        Terminal terminal,
+        Address rollup,
+        RollupDeployment? deployment,
+        Func<RollupOnL1, Task<int>> run,
+        CancellationToken cancellationToken)
+    {
+        try
+        {
+            return (await RollupOnL1.FindAsync(Chain.L1(Rpc), rollup, deployment, cancellationToken)
+                .ConfigureAwait(false)).TryGet(out RollupOnL1? found, out Refusal? refusal)
+                ? await run(found).ConfigureAwait(false)
+                : refusal.Report(terminal);
+        }
+        catch (ChainException exception)
+        {
+            return exception.Refusal.Report(terminal);
+        }
+    }
+
     /// <inheritdoc/>
     public void Dispose() => Rpc.Dispose();
 }

@@ -1,12 +1,12 @@
 using System.Collections.Immutable;
 using System.CommandLine;
 using Cloud.Cli.CommandLine;
+using Cloud.Cli.Funds;
 using Cloud.Protocol.Inputs;
 using Cloud.Protocol.Primitives;
 using Cloud.Settlement.Deployment;
 using Cloud.Settlement.L1;
 using Cloud.Settlement.Rewards;
-using Cloud.Settlement.Rollups;
 using Spectre.Console;
 
 namespace Cloud.Cli.Commands;
@@ -53,7 +53,7 @@ internal static class RewardCommand
         });
         command.SetAction(async (arguments, cancellationToken) =>
         {
-            if (RollupOptions.Find(terminal, arguments.GetValue(rollup), arguments.GetRequiredValue(data))?.Rollup is not { } contract)
+            if (RollupOptions.Find(terminal, arguments.GetValue(rollup), arguments.GetRequiredValue(data)) is not var (contract, deployment))
             {
                 return CloudCommand.Unusable;
             }
@@ -64,10 +64,27 @@ internal static class RewardCommand
                 return CloudCommand.Unusable;
             }
 
-            L1Client client = new(paying.Rpc);
-            if (!(await DeployedRollup.ReadAsync(client, contract, cancellationToken).ConfigureAwait(false)).TryGet(out DeployedRollup? _, out L1Failure? failure))
+            return await paying.RunAsync(
+                terminal,
+                contract,
+                deployment,
+                found => OfferAsync(found, paying, arguments, cancellationToken),
+                cancellationToken).ConfigureAwait(false);
+        });
+        return command;
+
+        async Task<int> OfferAsync(
+            RollupOnL1 found, Payer paying, ParseResult arguments, CancellationToken cancellationToken)
+        {
+            (L1Client client, Address contract) = (found.L1.Client, found.Address);
+            Refusal? refusal = found.Portal is null
+                ? found.Lacks("rewards")
+                : await new Wallet(found.L1, paying.Key, terminal.Time)
+                    .CheckFundsAsync("the fund", arguments.GetValue(money) ?? default, cancellationToken)
+                    .ConfigureAwait(false);
+            if (refusal is not null)
             {
-                return L1Options.Fail(terminal, failure);
+                return refusal.Report(terminal);
             }
 
             if (await L1Options.OpenAsync(terminal, client, paying.Key, cancellationToken).ConfigureAwait(false) is not { } sender)
@@ -89,13 +106,13 @@ internal static class RewardCommand
             }
             else
             {
-                terminal.Console.WriteLine($"the fund is {address}: it pays {EtherAmount.Text(reward)} ETH for each proven checkpoint");
+                terminal.Console.WriteLine(
+                    $"the fund is {address}: it pays {EtherAmount.Text(reward)} for each proven checkpoint");
             }
 
             // The fund is there in any case; what it was to have may not have arrived.
             return outcome is SenderOutcome.Mined ? CloudCommand.Right : SenderFailure.Report(terminal, outcome);
-        });
-        return command;
+        }
     }
 
     private static Command CreateClaim(Terminal terminal)
@@ -124,16 +141,32 @@ internal static class RewardCommand
                 return CloudCommand.Unusable;
             }
 
-            L1Client client = new(paying.Rpc);
-            if (!(await DeployedRollup.ReadAsync(client, contract, cancellationToken).ConfigureAwait(false)).TryGet(out DeployedRollup? deployed, out L1Failure? failure)
-                || !(await client.GetBlockAsync(BlockTag.Latest, cancellationToken).ConfigureAwait(false)).TryGet(out L1Block? head, out failure))
+            return await paying.RunAsync(
+                terminal,
+                contract,
+                deployment,
+                found => ClaimAsync(found, deployment?.DeploymentBlock ?? 0, paying, arguments, cancellationToken),
+                cancellationToken).ConfigureAwait(false);
+        });
+        return command;
+
+        async Task<int> ClaimAsync(
+            RollupOnL1 found,
+            ulong deploymentBlock,
+            Payer paying,
+            ParseResult arguments,
+            CancellationToken cancellationToken)
+        {
+            (L1Client client, Address contract) = (found.L1.Client, found.Address);
+            if (!(await client.GetBlockAsync(BlockTag.Latest, cancellationToken).ConfigureAwait(false))
+                .TryGet(out L1Block? head, out L1Failure? failure))
             {
                 return L1Options.Fail(terminal, failure);
             }
 
             ulong newest = head?.Number ?? 0;
-            ulong from = Math.Max(deployment?.DeploymentBlock ?? 0, newest - Math.Min(newest, SearchedBlocks));
-            if (!(await new ProvenCheckpointReader(client, contract, deployed.Clock).ReadAsync(from, cancellationToken: cancellationToken).ConfigureAwait(false)).TryGet(out ImmutableArray<ProvenCheckpoint> proven, out failure))
+            ulong from = Math.Max(deploymentBlock, newest - Math.Min(newest, SearchedBlocks));
+            if (!(await new ProvenCheckpointReader(client, contract, found.Deployed.Clock).ReadAsync(from, cancellationToken: cancellationToken).ConfigureAwait(false)).TryGet(out ImmutableArray<ProvenCheckpoint> proven, out failure))
             {
                 return L1Options.Fail(terminal, failure);
             }
@@ -146,7 +179,7 @@ internal static class RewardCommand
 
             if (paysFor != contract)
             {
-                terminal.Fail($"{payingFund} is no fund of the rollup {contract}", "name the address that ./cloud reward offer has shown");
+                terminal.Fail($"{payingFund} is no fund of the rollup {contract}", $"name the address that {Launcher.Cli} reward offer has shown");
                 return CloudCommand.Unusable;
             }
 
@@ -159,13 +192,12 @@ internal static class RewardCommand
             Report(terminal, paid, arguments.GetValue(json));
             if (problem is not null)
             {
-                terminal.Fail($"not all could be paid: {problem}", "fill the fund by sending ETH to its address, or try again; nothing is ever paid twice");
+                terminal.Fail($"L1 did not pay all rewards: {problem}", "fill the fund by sending ETH to its address, or try again; nothing is ever paid twice");
                 return CloudCommand.Wrong;
             }
 
             return CloudCommand.Right;
-        });
-        return command;
+        }
     }
 
     private static void Report(Terminal terminal, ImmutableArray<PublicationReward> paid, bool isJson)
@@ -178,7 +210,7 @@ internal static class RewardCommand
 
         foreach (PublicationReward reward in paid)
         {
-            terminal.Console.WriteLine($"checkpoint {reward.Number}: {EtherAmount.Text(reward.Amount)} ETH to {reward.To}, for {reward.Publisher}");
+            terminal.Console.WriteLine($"checkpoint {reward.Number}: {EtherAmount.Text(reward.Amount)} to {reward.To}, for {reward.Publisher}");
         }
 
         if (paid.IsEmpty)

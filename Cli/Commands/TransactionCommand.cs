@@ -1,6 +1,9 @@
 using System.CommandLine;
 using System.Text.Json;
+using System.Text.Json.Nodes;
+using Cloud.Cli.Funds;
 using Cloud.Protocol.Primitives;
+using Cloud.Settlement.JsonRpc;
 using Spectre.Console;
 
 namespace Cloud.Cli.Commands;
@@ -15,7 +18,7 @@ internal static class TransactionCommand
         Option<string> url = CommonOptions.Url();
         Option<FileInfo?> proof = new("--proof") { Description = "Write the proof of the highest rung to this file" };
         Option<bool> json = CommonOptions.Json();
-        Command command = new("tx", "Shows where a transaction stands. Exit code 0: it is known; 1: it is not; 2: the gateway cannot be reached, or a bad argument.") { hash, url, proof, json };
+        Command command = new("tx", "Shows where a transaction stands, and why it failed where it did. Exit code 0: it is known; 1: it is not; 2: the gateway cannot be reached, or a bad argument.") { hash, url, proof, json };
         command.SetAction((arguments, cancellationToken) => RunAsync(
             terminal, arguments.GetRequiredValue(hash), arguments.GetRequiredValue(url), arguments.GetValue(proof), arguments.GetValue(json), cancellationToken));
         return command;
@@ -54,13 +57,25 @@ internal static class TransactionCommand
             await File.WriteAllBytesAsync(file.FullName, proof, cancellationToken).ConfigureAwait(false);
         }
 
+        string? failure = null;
+        if (transaction.Field("receipt").Text("status") is not (null or "success"))
+        {
+            using HttpJsonRpc rpc = CommonOptions.ConnectRpc(terminal, url);
+            failure = await FailureReason.TraceAsync(rpc, hash, cancellationToken).ConfigureAwait(false);
+        }
+
         if (isJson)
         {
-            terminal.Json(transaction);
+            JsonObject result = JsonObject.Create(transaction)!;
+            result["failure"] = failure;
+            terminal.Json(result);
             return CloudCommand.Right;
         }
 
-        terminal.Console.MarkupLineInterpolated($"{hash} is {transaction.GetProperty("state").GetString()}");
+        string ending = failure is not null ? $", and it failed: {failure}"
+            : transaction.Field("dropped").Text("reason") is { } reason ? $": {reason}"
+            : "";
+        terminal.Say($"{hash} is {transaction.Text("state")}{ending}");
         Table table = new Table().Border(TableBorder.Simple).AddColumns("rung", "at", "after ms", "proof");
         foreach (JsonElement rung in transaction.GetProperty("rungs").EnumerateArray())
         {

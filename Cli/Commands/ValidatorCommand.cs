@@ -1,5 +1,6 @@
 using System.CommandLine;
 using Cloud.Cli.CommandLine;
+using Cloud.Cli.Funds;
 using Cloud.Protocol.Primitives;
 using Cloud.Settlement.Contracts;
 using Cloud.Settlement.Deployment;
@@ -28,7 +29,7 @@ internal static class ValidatorCommand
         Option<FileInfo?> key = new("--key") { Description = "Keystore file with the validator's key (default: a new key)" };
         Option<Uri?> signer = new("--signer") { Description = "Web3Signer that has the validator's key, in place of the data folder; needs --address", CustomParser = OptionValues.Server };
         Option<Address?> address = new("--address") { Description = "Address of the validator's key in the signer", CustomParser = OptionValues.Account };
-        Option<Address?> withdrawer = new("--withdrawer") { Description = "Who may begin the exit, and gets the stake back (default: the account that pays)", CustomParser = OptionValues.Account };
+        Option<Address?> withdrawer = new("--withdrawer") { Description = "Who may begin the exit, and gets the stake back (default: the account that pays)", CustomParser = OptionValues.Receiver };
         Command command = new(
             "register",
             $"Registers one more validator: its key goes into the data folder, and the stake to L1. It joins the set in the next epoch, and signs once the process has been started again. The key that pays is a keystore's, or that in {L1Options.PayerVariable}. Exit code 1: L1 refused it; 2: nothing was paid.")
@@ -63,6 +64,19 @@ internal static class ValidatorCommand
             if (l1 is null)
             {
                 return CloudCommand.Unusable;
+            }
+
+            int checks = await l1.Payer.RunAsync(
+                terminal,
+                deployment.Genesis.Rollup,
+                deployment,
+                async rollup => (await StakeChecks
+                    .CheckAsync(rollup, l1.Payer.Key, arguments.GetValue(withdrawer), terminal.Time, cancellationToken)
+                    .ConfigureAwait(false))?.Report(terminal) ?? CloudCommand.Right,
+                cancellationToken).ConfigureAwait(false);
+            if (checks != CloudCommand.Right)
+            {
+                return checks;
             }
 
             ValidatorOutcome? outcome = await l1.Registry.RegisterAsync(
@@ -170,9 +184,9 @@ internal static class ValidatorCommand
             Address[] addresses = new Address[result.Tokens.Count];
             for (int i = 0; i < addresses.Length; i++)
             {
-                if (!Address.TryParse(result.Tokens[i].Value, null, out addresses[i]))
+                if (Addresses.Read(result.Tokens[i].Value, out addresses[i]) is { } rule)
                 {
-                    result.AddError($"The validator is '{result.Tokens[i].Value}'; it is an address: 0x and 40 hex digits.");
+                    result.AddError($"The validator is '{result.Tokens[i].Value}'; it is {rule}.");
                     return null;
                 }
             }

@@ -1,8 +1,7 @@
 using System.CommandLine;
 using Cloud.Cli.CommandLine;
+using Cloud.Cli.Funds;
 using Cloud.Protocol.Primitives;
-using Cloud.Settlement.JsonRpc;
-using Cloud.Settlement.L1;
 
 namespace Cloud.Cli.Commands;
 
@@ -12,7 +11,16 @@ internal static class WithdrawCommand
     /// <summary>Makes the command.</summary>
     public static Command Create(Terminal terminal)
     {
-        Option<UInt256?> amount = new("--amount") { Description = "ETH to withdraw, such as 0.5, or tokens: begins a withdrawal", CustomParser = Ether.Read };
+        Option<Address?> token = new("--token")
+        {
+            Description = "A token that came over the bridge, by its address on either chain (default: ETH)",
+            CustomParser = OptionValues.Account,
+        };
+        Option<string?> amount = new("--amount")
+        {
+            Description = "ETH to withdraw, such as 0.5, or tokens: begins a withdrawal",
+            CustomParser = result => Ether.ReadOrTokens(result, token),
+        };
         Option<Hash256?> transaction = new("--transaction")
         {
             Description = "L2 transaction of a withdrawal that was begun: goes on with it",
@@ -27,54 +35,76 @@ internal static class WithdrawCommand
                 return null;
             },
         };
-        Option<Address?> to = new("--to") { Description = "Who gets it on L1 (default: the account that withdraws)", CustomParser = OptionValues.Account };
-        Option<Address?> token = new("--token") { Description = "A token that came over the bridge, by its address on either chain (default: ETH)", CustomParser = OptionValues.Account };
+        Option<Address?> to = new("--to")
+        {
+            Description = "With --amount: who gets it on L1 (default: the account that withdraws)",
+            CustomParser = OptionValues.Receiver,
+        };
+        Option<Address?> redirect = new("--redirect")
+        {
+            Description = "With --transaction: pay the ether to this address, where the receiver rejects it",
+            CustomParser = OptionValues.Receiver,
+        };
         Option<bool> forced = new("--forced") { Description = "Begin through L1, where no proposer can leave it out" };
-        Option<bool> wait = new("--wait") { Description = "Wait for each step until the money is paid" };
-        Option<string> url = CommonOptions.Url();
-        PayerOptions payer = new();
-        Option<Address?> rollup = RollupOptions.Rollup();
-        Option<DirectoryInfo> data = RollupOptions.Data();
-        Option<bool> json = CommonOptions.Json();
+        BridgeOptions options = new("Wait for each step until the funds are paid");
         Command command = new(
             "withdraw",
-            $"Withdraws ETH or tokens from the L2: begins with --amount, goes on with --transaction, and says what comes next. The transaction on the L2 is followed by its proof on L1, once the state with it is proven there, and by the payment after the delay. The key, which pays on both chains, is a keystore's, or that in {L1Options.PayerVariable}. Exit code 1: the next step is not possible yet; 2: nothing could be done.")
+            "Withdraws ETH or tokens from the L2: begins with --amount, goes on with --transaction, and says what "
+                + "comes next. The payment on L1 is simulated before anything leaves the L2. The transaction on the L2 "
+                + "is followed by its proof on L1, once the state with it is proven there, and by the payment after "
+                + "the delay. The key, which pays on both chains, is a keystore's, or that in "
+                + $"{L1Options.PayerVariable}. Exit code 1: the next step is not possible yet, or the transaction "
+                + "failed on the L2; 2: nothing could be done.")
         {
-            amount, transaction, to, token, forced, wait, url, payer.L1, rollup, data, payer.Keystore, payer.Password, json,
+            amount, transaction, to, redirect, token, forced,
         };
+        options.AddTo(command);
         command.Validators.Add(result =>
         {
-            if (result.GetResult(amount) is null == result.GetResult(transaction) is null)
+            bool begins = result.GetResult(amount) is not null;
+            if (begins == result.GetResult(transaction) is not null)
             {
                 result.AddError("Give either --amount or --transaction.");
             }
+            else if (begins && result.GetResult(redirect) is not null)
+            {
+                result.AddError("--redirect goes with --transaction; name the receiver of a new withdrawal with --to.");
+            }
         });
-        command.SetAction(async (arguments, cancellationToken) =>
+        command.SetAction((arguments, cancellationToken) =>
         {
-            if (RollupOptions.Find(terminal, arguments.GetValue(rollup), arguments.GetRequiredValue(data)) is not { } found)
-            {
-                return CloudCommand.Unusable;
-            }
+            bool waits = arguments.GetValue(options.Wait);
+            bool isForced = arguments.GetValue(forced);
+            string? number = arguments.GetValue(amount);
+            bool usesL1Only = number is not null && isForced && !waits && arguments.GetValue(token) is null;
+            return options.RunAsync(terminal, arguments, !usesL1Only, RunAsync, cancellationToken);
 
-            using HttpJsonRpc? l2 = WithdrawRun.ConnectL2(terminal, arguments.GetRequiredValue(url));
-            using Payer? paying = l2 is null ? null : payer.Open(terminal, arguments);
-            if (l2 is null || paying is null)
+            async Task<int> RunAsync(BridgeSession session)
             {
-                return CloudCommand.Unusable;
-            }
-
-            WithdrawRun run = new(terminal, new L1Client(paying.Rpc), l2, found.Rollup, paying.Key, arguments.GetValue(wait), arguments.GetValue(json));
-            Hash256? begun = arguments.GetValue(transaction);
-            if (arguments.GetValue(amount) is { } wei)
-            {
-                (begun, int code) = await run.BeginAsync(wei, arguments.GetValue(to) ?? paying.Key.Address, arguments.GetValue(token), arguments.GetValue(forced), cancellationToken).ConfigureAwait(false);
-                if (begun is null || !arguments.GetValue(wait))
+                if (session.Rollup.Portal is not { } portal)
                 {
-                    return code;
+                    return session.Rollup.Lacks("withdrawals").Report(terminal);
                 }
-            }
 
-            return await run.ContinueAsync(begun!.Value, cancellationToken).ConfigureAwait(false);
+                WithdrawRun run = new(session, portal, waits)
+                {
+                    RedirectTo = arguments.GetValue(redirect),
+                    NamedReceiver = arguments.GetValue(to),
+                };
+                if (number is null)
+                {
+                    return await run.ContinueAsync(arguments.GetValue(transaction)!.Value, cancellationToken)
+                        .ConfigureAwait(false);
+                }
+
+                Address receiver = arguments.GetValue(to) ?? session.Account;
+                TimeSpan? forcedFor = isForced ? options.FollowFor(arguments) : null;
+                return (await WithdrawalStart
+                    .PlanAsync(session, portal, number, arguments.GetValue(token), receiver, cancellationToken)
+                    .ConfigureAwait(false)).TryGet(out WithdrawalStart? start, out Refusal? refusal)
+                        ? await run.BeginAsync(start, receiver, forcedFor, cancellationToken).ConfigureAwait(false)
+                        : refusal.Report(terminal);
+            }
         });
         return command;
     }

@@ -1,6 +1,8 @@
 using System.Collections.Concurrent;
 using System.Globalization;
+using Cloud.Cli.Funds;
 using Cloud.Protocol.Crypto;
+using Cloud.Protocol.Inputs;
 using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Transactions;
 using Cloud.Settlement.JsonRpc;
@@ -55,7 +57,6 @@ internal sealed class GatewayLoad : ILoadWatch
     /// <returns>What came of it, or why nothing was sent and what to do.</returns>
     public async Task<(LoadResult? Result, string? Refusal, string? Remedy)> RunAsync(Action<string> progress, CancellationToken cancellationToken)
     {
-        // The client of JSON-RPC below speaks of L1.
         if ((await _gateway.GetAsync("tips", cancellationToken).ConfigureAwait(false)).Refusal is { } refusal && !_gateway.HasAnswered)
         {
             return (null, refusal, GatewayClient.UnreachableRemedy);
@@ -65,7 +66,7 @@ internal sealed class GatewayLoad : ILoadWatch
             || !(await _client.GetPriorityFeeAsync(cancellationToken).ConfigureAwait(false)).TryGet(out _tip, out failure)
             || !(await _client.GetBlockAsync(BlockTag.Latest, cancellationToken).ConfigureAwait(false)).TryGet(out L1Block? head, out failure))
         {
-            return (null, failure.Message, GatewayClient.UnreachableRemedy);
+            return (null, Chain.AboutL2(failure.Message), GatewayClient.UnreachableRemedy);
         }
 
         _maxFee = _tip + ((head?.BaseFeePerGas ?? 0UL) * 10UL);
@@ -135,28 +136,47 @@ internal sealed class GatewayLoad : ILoadWatch
         UInt256 needed = _maxFee * (TransferGas * each);
         if (!(await _client.GetNonceAsync(_payer.Address, BlockTag.Pending, cancellationToken).ConfigureAwait(false)).TryGet(out ulong nonce, out L1Failure? failure))
         {
-            return failure.Message;
+            return Chain.AboutL2(failure.Message);
         }
 
-        foreach (LoadAccount[] wave in senders.Chunk(FundingWave))
+        List<LoadAccount> unfunded = [];
+        foreach (LoadAccount sender in senders)
+        {
+            if (!(await _client.GetBalanceAsync(sender.Address, BlockTag.Pending, cancellationToken)
+                .ConfigureAwait(false)).TryGet(out UInt256 balance, out failure))
+            {
+                return Chain.AboutL2(failure.Message);
+            }
+
+            if (balance < needed)
+            {
+                unfunded.Add(sender);
+            }
+        }
+
+        if (!(await _client.GetBalanceAsync(_payer.Address, BlockTag.Pending, cancellationToken).ConfigureAwait(false))
+            .TryGet(out UInt256 funds, out failure))
+        {
+            return Chain.AboutL2(failure.Message);
+        }
+
+        // A payer that can fund only some of the accounts funds none.
+        UInt256 total = (needed + (_maxFee * TransferGas)) * (ulong)unfunded.Count;
+        if (funds < total)
+        {
+            return $"{_payer.Address} has not enough on chain {_chainId}, the L2: {EtherAmount.Text(funds)}, "
+                + $"and funding {unfunded.Count} accounts needs {EtherAmount.Text(total)}";
+        }
+
+        foreach (LoadAccount[] wave in unfunded.Chunk(FundingWave))
         {
             Hash256? last = null;
             foreach (LoadAccount sender in wave)
             {
-                if (!(await _client.GetBalanceAsync(sender.Address, BlockTag.Pending, cancellationToken).ConfigureAwait(false)).TryGet(out UInt256 balance, out failure))
-                {
-                    return failure.Message;
-                }
-
-                if (balance >= needed)
-                {
-                    continue;
-                }
-
                 SignedL1Transaction transaction = await FundingAsync(nonce, sender.Address, needed, cancellationToken).ConfigureAwait(false);
                 if (!(await _client.SendAsync(transaction.Raw.Memory, cancellationToken).ConfigureAwait(false)).TryGet(out SendOutcome? sent, out failure))
                 {
-                    return failure.Message;
+                    return Chain.AboutL2(failure.Message);
                 }
 
                 if (sent is not SendOutcome.Accepted and not SendOutcome.AlreadyKnown)

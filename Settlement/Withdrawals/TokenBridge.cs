@@ -79,7 +79,19 @@ public sealed class TokenBridge
     /// <param name="amount">How much, in the token's smallest unit.</param>
     /// <returns>Calldata.</returns>
     public static Bytes Send(in Address localToken, in Address remoteToken, in Address to, in UInt256 amount) =>
-        new AbiTuple().Add(localToken).Add(remoteToken).Add(to).Add(amount).Add(0UL).AddBytes([]).EncodeCall(ContractArtifact.L1StandardBridge.Selector("bridgeERC20To").Span);
+        Send(localToken, remoteToken, to, amount, 0);
+
+    /// <summary>The same for a token whose transfer on the other side costs more than that of a common one.</summary>
+    /// <param name="localToken">The token on the side of the contract.</param>
+    /// <param name="remoteToken">The token on the other side.</param>
+    /// <param name="to">Who gets them.</param>
+    /// <param name="amount">How much, in the token's smallest unit.</param>
+    /// <param name="extraGas">The additional gas on the other side.</param>
+    /// <returns>Calldata.</returns>
+    public static Bytes Send(
+        in Address localToken, in Address remoteToken, in Address to, in UInt256 amount, ulong extraGas) =>
+        new AbiTuple().Add(localToken).Add(remoteToken).Add(to).Add(amount).Add(extraGas).AddBytes([])
+            .EncodeCall(ContractArtifact.L1StandardBridge.Selector("bridgeERC20To").Span);
 
     /// <summary>After the end of the chain: calldata of <see cref="OnL1"/> that pays what the sender has of a token in the last state.</summary>
     /// <param name="token">The token on L1.</param>

@@ -39,13 +39,34 @@ public sealed class TokenBridgeGuide
     /// <returns>The token; null where neither chain has one there that crosses.</returns>
     public async Task<L1Result<BridgedPair?>> FindAsync(Address token, CancellationToken cancellationToken = default)
     {
-        // A bridged token names the one on L1.
-        if (!(await AskAsync(_l2, token, "remoteToken", cancellationToken).ConfigureAwait(false)).TryGet(out Bytes remote, out L1Failure? failure))
+        L1Result<BridgedPair?> onL2 = await FindOnL2Async(token, cancellationToken).ConfigureAwait(false);
+        return onL2 is L1Result<BridgedPair?>.Ok { Value: null }
+            ? await DescribeAsync(_l1, Bridge, token, cancellationToken).ConfigureAwait(false)
+            : onL2;
+    }
+
+    /// <summary>Reads a token of the L2, with the name that it was created with.</summary>
+    /// <param name="token">The address on the L2.</param>
+    /// <param name="cancellationToken">Ends the wait.</param>
+    /// <returns>The token; null where the address is none that this bridge has created.</returns>
+    public async Task<L1Result<BridgedPair?>> FindOnL2Async(
+        Address token, CancellationToken cancellationToken = default)
+    {
+        if (!(await AskAsync(_l2, token, "remoteToken", cancellationToken).ConfigureAwait(false))
+            .TryGet(out Bytes remote, out L1Failure? failure))
         {
             return new L1Result<BridgedPair?>.Failed(failure);
         }
 
-        return await DescribeAsync(_l1, Bridge, remote.Length == Hash256.Length ? new Address(remote.Span[^Address.Length..]) : token, cancellationToken).ConfigureAwait(false);
+        if (remote.Length != Hash256.Length)
+        {
+            return new L1Result<BridgedPair?>.Ok(null);
+        }
+
+        // Any contract can name a token of L1. Only the bridge's own has the address that follows from its values.
+        Address onL1 = new(remote.Span[^Address.Length..]);
+        return (await ReadPairAsync(_l2, token, Bridge, onL1, cancellationToken).ConfigureAwait(false))
+            .Map(pair => new L1Result<BridgedPair?>.Ok(pair?.OnL2 == token ? pair : null));
     }
 
     /// <summary>Reads a token of L1.</summary>
@@ -58,21 +79,23 @@ public sealed class TokenBridgeGuide
     {
         ArgumentNullException.ThrowIfNull(l1);
         ArgumentNullException.ThrowIfNull(bridge);
-        if (!(await AskAsync(l1, token, "name", cancellationToken).ConfigureAwait(false)).TryGet(out Bytes name, out L1Failure? failure)
-            || !(await AskAsync(l1, token, "symbol", cancellationToken).ConfigureAwait(false)).TryGet(out Bytes symbol, out failure)
-            || !(await AskAsync(l1, token, "decimals", cancellationToken).ConfigureAwait(false)).TryGet(out Bytes decimals, out failure))
+
+        // ERC-20 requires these two. An ERC-721 contract has the first only, and the bridge could never pay it out.
+        Bytes balanceOf = new AbiTuple().Add(bridge.OnL1)
+            .EncodeCall(ContractArtifact.BridgedToken.Selector("balanceOf").Span);
+        Bytes allowance = new AbiTuple().Add(bridge.OnL1).Add(bridge.OnL1)
+            .EncodeCall(ContractArtifact.BridgedToken.Selector("allowance").Span);
+        if (!(await AskAsync(l1, token, balanceOf, cancellationToken).ConfigureAwait(false))
+                .TryGet(out Bytes balance, out L1Failure? failure)
+            || !(await AskAsync(l1, token, allowance, cancellationToken).ConfigureAwait(false))
+                .TryGet(out Bytes allowed, out failure))
         {
             return new L1Result<BridgedPair?>.Failed(failure);
         }
 
-        if (decimals.Length != Hash256.Length || decimals.Span[..^1].ContainsAnyExcept((byte)0))
-        {
-            return new L1Result<BridgedPair?>.Ok(null);
-        }
-
-        (string Name, string Symbol, byte Decimals) described = (ReadText(name), ReadText(symbol), decimals.Span[^1]);
-        return new L1Result<BridgedPair?>.Ok(new BridgedPair(
-            token, bridge.TokenOnL2(token, described.Name, described.Symbol, described.Decimals), described.Name, described.Symbol, described.Decimals));
+        return balance.Length < Hash256.Length || allowed.Length < Hash256.Length
+            ? new L1Result<BridgedPair?>.Ok(null)
+            : await ReadPairAsync(l1, token, bridge, token, cancellationToken).ConfigureAwait(false);
     }
 
     /// <summary>What lacks before a token can cross.</summary>
@@ -104,8 +127,29 @@ public sealed class TokenBridgeGuide
 
         return !isOpen.Span.ContainsAnyExcept((byte)0) ? await FindOpeningAsync(cancellationToken).ConfigureAwait(false)
             : new L1Result<TokenBridgeStep>.Ok(code.IsEmpty
-                ? new TokenBridgeStep.Send(false, Bridge.OnL2, TokenBridge.CreateToken(pair.OnL1, pair.Name, pair.Symbol, pair.Decimals), default, TokenGas, $"makes {pair.Symbol} on the L2")
+                ? new TokenBridgeStep.Send(false, Bridge.OnL2, TokenBridge.CreateToken(pair.OnL1, pair.Name, pair.Symbol, pair.Decimals), default, TokenGas, $"creates the token {pair.OnL2} on the L2")
                 : new TokenBridgeStep.Ready());
+    }
+
+    /// <summary>Reads name, symbol and decimals, which ERC-20 leaves optional: missing ones are empty and 0.</summary>
+    private static async Task<L1Result<BridgedPair?>> ReadPairAsync(
+        IL1Client chain, Address contract, TokenBridge bridge, Address onL1, CancellationToken cancellationToken)
+    {
+        if (!(await AskAsync(chain, contract, "name", cancellationToken).ConfigureAwait(false))
+                .TryGet(out Bytes nameAnswer, out L1Failure? failure)
+            || !(await AskAsync(chain, contract, "symbol", cancellationToken).ConfigureAwait(false))
+                .TryGet(out Bytes symbolAnswer, out failure)
+            || !(await AskAsync(chain, contract, "decimals", cancellationToken).ConfigureAwait(false))
+                .TryGet(out Bytes decimalsAnswer, out failure))
+        {
+            return new L1Result<BridgedPair?>.Failed(failure);
+        }
+
+        (string name, string symbol) = (ReadText(nameAnswer), ReadText(symbolAnswer));
+        byte decimals =
+            new AbiReader(decimalsAnswer.Span).UInt64() is <= byte.MaxValue and var read ? (byte)read : (byte)0;
+        return new L1Result<BridgedPair?>.Ok(
+            new BridgedPair(onL1, bridge.TokenOnL2(onL1, name, symbol, decimals), name, symbol, decimals));
     }
 
     /// <summary>ABI strings; some old tokens answer with 32 bytes instead.</summary>
@@ -164,10 +208,22 @@ public sealed class TokenBridgeGuide
     }
 
     /// <summary>What a function without arguments answers; nothing where it refuses, or nobody is there.</summary>
-    private static async Task<L1Result<Bytes>> AskAsync(IL1Client chain, Address contract, string function, CancellationToken cancellationToken)
+    private static Task<L1Result<Bytes>> AskAsync(IL1Client chain, Address contract, string function, CancellationToken cancellationToken)
     {
         ContractArtifact artifact = function == "isOpen" ? ContractArtifact.L1StandardBridge : ContractArtifact.BridgedToken;
-        L1Result<CallOutcome> result = await chain.CallAsync(new L1Call(contract, artifact.Selector(function)), BlockTag.Latest, cancellationToken).ConfigureAwait(false);
-        return result.Map(outcome => new L1Result<Bytes>.Ok((outcome as CallOutcome.Returned)?.Data ?? default));
+        return AskAsync(chain, contract, artifact.Selector(function), cancellationToken);
+    }
+
+    private static async Task<L1Result<Bytes>> AskAsync(
+        IL1Client chain, Address contract, Bytes call, CancellationToken cancellationToken)
+    {
+        L1Result<CallOutcome> result =
+            await chain.CallAsync(new L1Call(contract, call), BlockTag.Latest, cancellationToken).ConfigureAwait(false);
+
+        // Contracts from before the REVERT opcode halt on a function that they do not have.
+        return result.TryGet(out CallOutcome? outcome, out L1Failure? failure)
+            || ExecutionFailures.In(failure) is not null
+            ? new L1Result<Bytes>.Ok((outcome as CallOutcome.Returned)?.Data ?? default)
+            : new L1Result<Bytes>.Failed(failure);
     }
 }

@@ -25,7 +25,9 @@ public sealed class ClaimTests : IDisposable
         using CancellationTokenSource limit = CancellationTokenSource.CreateLinkedTokenSource(TestContext.Current.CancellationToken);
         limit.CancelAfter(Limit);
         await using AnvilProcess l1 = await AnvilProcess.StartAsync(["--block-time", "1"], limit.Token);
+        using ClosedPort gateway = new();
         Dictionary<string, string?> user = new() { ["PRECONF_L1_KEY"] = TestAccount.Of(0).PrivateKey, ["PRECONF_L1"] = l1.Address.ToString(), ["PRECONF_API_KEY"] = null };
+        user["PRECONF_URL"] = gateway.Url;
         await CloudProcess.JsonAsync(
             user, "deploy", "--data", _folder, "--committee", "1", "--l1-block", "1s", "--slot", "12s", "--chunk", "2s", "--epoch-slots", "2", "--proof-window", "5", "--close-delay", "1s", "--withdrawal-delay", "1s");
         await CloudProcess.JsonAsync(user, "deposit", "3", "--data", _folder);
@@ -53,12 +55,22 @@ public sealed class ClaimTests : IDisposable
 
         await l1.AskAsync("evm_increaseTime", [600], limit.Token);
         await l1.AskAsync("evm_mine", [], limit.Token);
+        await CloudProcess.RefusedAsync(
+            $"L1 rejects the claim: {token} rejects the call", "--to", user, "claim", "--to", token, "--data", _folder);
         JsonElement claimed = await CloudProcess.JsonAsync(user, "claim", "--to", Receiver.ToString(), "--data", _folder);
 
         // The bridge's side on the L2 was paid by this account.
         UInt256 wei = UInt256.Parse(claimed.GetProperty("wei").GetString()!);
         Assert.True(wei > UInt256.Parse("3400000000000000000") && wei < UInt256.Parse("3500000000000000000"), wei.ToString());
         Assert.Equal(wei, (await l1.Client.GetBalanceAsync(Receiver, BlockTag.Latest, limit.Token)).Require());
+        Assert.Equal(
+            "0", (await CloudProcess.JsonAsync(user, "claim", "--data", _folder)).GetProperty("wei").GetString());
+        (code, _, errors) = await CloudProcess.RunAsync(user, "deposit", "1", "--data", _folder);
+        Assert.Equal(2, code);
+        Assert.Contains("L1 rejects the deposit: the chain has ended", errors, StringComparison.Ordinal);
+
+        // The token's name, in slot 3, becomes "X".
+        await l1.AskAsync("anvil_setStorageAt", [token, "0x3", $"0x58{new string('0', 60)}02"], limit.Token);
         JsonElement tokens = await CloudProcess.JsonAsync(user, "claim", "--token", token, "--to", Receiver.ToString(), "--data", _folder);
         Assert.Equal("100000000", tokens.GetProperty("units").GetString());
         Assert.Equal(100_000_000UL, await TestToken.BalanceAsync(l1.Client, Address.Parse(token), Receiver, limit.Token));

@@ -1,0 +1,167 @@
+using System.Text.Json;
+using System.Text.Json.Nodes;
+using Cloud.Protocol.Primitives;
+using Cloud.Settlement.Contracts;
+using Cloud.Settlement.JsonRpc;
+using Cloud.Settlement.L1;
+
+namespace Cloud.Cli.Funds;
+
+/// <summary>Reads and simulates on L1 or the L2. Methods throw <see cref="ChainException"/> on I/O failures.</summary>
+internal sealed class Chain
+{
+    // Several times what the costliest common token transfer takes.
+    private const ulong SequenceCallGas = 2_000_000;
+
+    private readonly bool _isL1;
+
+    private Chain(IJsonRpc rpc, bool isL1) => (Rpc, Client, _isL1) = (rpc, new L1Client(rpc), isL1);
+
+    /// <summary>The chain's name in a sentence.</summary>
+    public string Name => _isL1 ? "L1" : "the L2";
+
+    /// <summary>Its JSON-RPC.</summary>
+    public IJsonRpc Rpc { get; }
+
+    /// <summary>Its typed client.</summary>
+    public L1Client Client { get; }
+
+    /// <summary>L1, behind an execution node.</summary>
+    public static Chain L1(IJsonRpc rpc) => new(rpc, isL1: true);
+
+    /// <summary>The L2, behind a gateway.</summary>
+    public static Chain L2(IJsonRpc rpc) => new(rpc, isL1: false);
+
+    /// <summary>Adapts a message of the JSON-RPC client, which takes every chain for L1, to the L2.</summary>
+    public static string AboutL2(string message) => message
+        .Replace("L1 endpoint", "the gateway", StringComparison.Ordinal)
+        .Replace("--l1", "--url", StringComparison.Ordinal)
+        .Replace("L1", "the L2", StringComparison.Ordinal);
+
+    /// <summary>Adapts a message of the JSON-RPC client to this chain.</summary>
+    public string About(string message) => _isL1 ? message : AboutL2(message);
+
+    /// <summary>The answer in a result of this chain's client.</summary>
+    public T Require<T>(L1Result<T> result) =>
+        result.TryGet(out T? value, out L1Failure? failure) ? value : throw Unanswered(failure);
+
+    /// <summary>The exception for a request that this chain did not answer.</summary>
+    public ChainException Unanswered(L1Failure failure) => new(new Refusal(
+        About(failure.Message), $"check {(_isL1 ? "--l1" : "--url")} and the node behind it, then try again"));
+
+    /// <summary>An account's balance in wei.</summary>
+    public async Task<UInt256> BalanceAsync(Address account, CancellationToken cancellationToken) =>
+        Require(await Client.GetBalanceAsync(account, BlockTag.Latest, cancellationToken).ConfigureAwait(false));
+
+    /// <summary>An account's code.</summary>
+    public async Task<Bytes> CodeAsync(Address account, CancellationToken cancellationToken) =>
+        Require(await Client.GetCodeAsync(account, BlockTag.Latest, cancellationToken).ConfigureAwait(false));
+
+    /// <summary>The word that a view function returns; zero where the call fails or there is no contract.</summary>
+    public async Task<UInt256> ReadAsync(Address contract, Bytes data, CancellationToken cancellationToken) =>
+        (await SimulateAsync(new L1Call(contract, data), cancellationToken).ConfigureAwait(false)).Word ?? default;
+
+    /// <summary>Runs a call on the latest state.</summary>
+    public Task<Simulation> SimulateAsync(L1Call call, CancellationToken cancellationToken) =>
+        SimulateAsync(call, null, null, cancellationToken);
+
+    /// <summary>Runs a call on the latest state.</summary>
+    /// <param name="call">The call.</param>
+    /// <param name="gas">Its gas limit as a transaction; null for the node's maximum.</param>
+    /// <param name="balance">Wei that the caller is to have; null for what it has.</param>
+    /// <param name="cancellationToken">Ends the wait.</param>
+    public async Task<Simulation> SimulateAsync(
+        L1Call call, ulong? gas, UInt256? balance, CancellationToken cancellationToken)
+    {
+        L1Result<JsonElement> result =
+            await Rpc.CallAsync("eth_call", Parameters(call, gas, balance), cancellationToken).ConfigureAwait(false);
+        if (result.TryGet(out JsonElement output, out L1Failure? failure))
+        {
+            return output.ValueKind == JsonValueKind.String && Hex.TryDecode(output.GetString(), out byte[] bytes)
+                ? new Simulation(bytes, null)
+                : throw Unanswered(new L1Failure.BadReply(Rpc.Endpoint, "eth_call", "the result is not hex"));
+        }
+
+        return ExecutionFailures.In(failure) is { } failed
+            ? new Simulation(failed.Data, FailureReason.Of(failed.Data, failed.Reason))
+            : throw Unanswered(failure);
+    }
+
+    /// <summary>Runs calls one after the other, each on the state that the one before leaves.</summary>
+    /// <returns>What each would do; null where the node does not offer <c>eth_simulateV1</c>.</returns>
+    public async Task<Simulation[]?> SimulateSequenceAsync(L1Call[] calls, CancellationToken cancellationToken)
+    {
+        JsonArray list = [.. calls.Select(call => ToJson(call, SequenceCallGas))];
+        JsonObject request = new() { ["blockStateCalls"] = new JsonArray(new JsonObject { ["calls"] = list }) };
+        L1Result<JsonElement> result =
+            await Rpc.CallAsync("eth_simulateV1", [request, "latest"], cancellationToken).ConfigureAwait(false);
+        return result.TryGet(out JsonElement blocks, out _)
+            && blocks.ValueKind == JsonValueKind.Array && blocks.GetArrayLength() == 1
+            && blocks[0].Field("calls") is { ValueKind: JsonValueKind.Array } results
+            && results.GetArrayLength() == calls.Length
+                ? [.. results.EnumerateArray().Select(Read)]
+                : null;
+
+        static Simulation Read(JsonElement call)
+        {
+            JsonElement error = call.Field("error");
+            Bytes output = call.Data("returnData") is { IsEmpty: false } returned ? returned : error.Data("data");
+            return new Simulation(
+                output,
+                call.Text("status") == "0x1" ? null : FailureReason.Of(output, error.Text("message") ?? "it fails"));
+        }
+    }
+
+    /// <summary>The gas limit that a call needs as a transaction.</summary>
+    /// <param name="call">The call.</param>
+    /// <param name="balance">Wei that the caller is to have; null for what it has.</param>
+    /// <param name="cancellationToken">Ends the wait.</param>
+    /// <returns>Gas, or why the call fails with any limit.</returns>
+    public async Task<(ulong Gas, string? Failure)> EstimateAsync(
+        L1Call call, UInt256? balance, CancellationToken cancellationToken)
+    {
+        const string Method = "eth_estimateGas";
+        L1Result<JsonElement> result =
+            await Rpc.CallAsync(Method, Parameters(call, null, balance), cancellationToken).ConfigureAwait(false);
+        if (result.TryGet(out JsonElement gas, out L1Failure? failure))
+        {
+            return gas.ValueKind == JsonValueKind.String && UInt256.TryParse(gas.GetString(), out UInt256 number)
+                && number <= uint.MaxValue
+                    ? ((ulong)number, null)
+                    : throw Unanswered(new L1Failure.BadReply(Rpc.Endpoint, Method, "the result is no amount of gas"));
+        }
+
+        return ExecutionFailures.In(failure) is { } failed
+            ? (0UL, FailureReason.Of(failed.Data, failed.Reason))
+            : throw Unanswered(failure);
+    }
+
+    private static JsonArray Parameters(L1Call call, ulong? gas, UInt256? balance)
+    {
+        JsonArray parameters = [ToJson(call, gas), BlockTag.Latest.Text];
+        if (balance is { } wei)
+        {
+            JsonObject account = new() { ["balance"] = wei.ToQuantity() };
+            parameters.Add(new JsonObject { [call.From.ToString()] = account });
+        }
+
+        return parameters;
+    }
+
+    private static JsonObject ToJson(L1Call call, ulong? gas)
+    {
+        JsonObject json = new()
+        {
+            ["from"] = call.From.ToString(),
+            ["to"] = call.To.ToString(),
+            ["data"] = call.Data.ToString(),
+            ["value"] = call.Value.ToQuantity(),
+        };
+        if (gas is { } limit)
+        {
+            json["gas"] = ((UInt256)limit).ToQuantity();
+        }
+
+        return json;
+    }
+}

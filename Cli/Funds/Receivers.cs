@@ -1,0 +1,50 @@
+using Cloud.Protocol.Primitives;
+using Cloud.Settlement.L1;
+using Cloud.Settlement.Withdrawals;
+
+namespace Cloud.Cli.Funds;
+
+/// <summary>Checks that a receiver can get funds and use them.</summary>
+internal static class Receivers
+{
+    // EIP-7702: such code belongs to an account with a key, which is the same on every chain.
+    private static ReadOnlySpan<byte> Delegation => [0xef, 0x01, 0x00];
+
+    /// <summary>Refuses a contract of the source chain that the destination lacks: nobody has its key.</summary>
+    public static async Task<Refusal?> CheckExistsAsync(
+        Chain source, Chain destination, Address receiver, CancellationToken cancellationToken)
+    {
+        Bytes code = await source.CodeAsync(receiver, cancellationToken).ConfigureAwait(false);
+        return code.IsEmpty || code.Span.StartsWith(Delegation)
+            || !(await destination.CodeAsync(receiver, cancellationToken).ConfigureAwait(false)).IsEmpty
+                ? null
+                : new Refusal(
+                    $"{receiver} is a contract on {source.Name} but not on {destination.Name}, "
+                        + "where nobody could spend the funds",
+                    $"name a receiver on {destination.Name} with --to, {BridgeSession.OrSkip}");
+    }
+
+    /// <summary>Refuses tokens for the token's own contracts and the bridge's, which never pass them on.</summary>
+    public static Refusal? CheckTakesTokens(TokenBridge bridge, BridgedPair pair, Address receiver) =>
+        receiver == pair.OnL1 || receiver == pair.OnL2 || receiver == bridge.OnL1 || receiver == bridge.OnL2
+            ? new Refusal(
+                $"{receiver} is a contract of the token or of the bridge, where the tokens would be lost",
+                "nothing was sent; name the account that is to get them with --to")
+            : null;
+
+    /// <summary>Simulates a payment of ether by a contract, which need not hold the amount yet.</summary>
+    /// <returns>The gas that the payment needs as a transaction, or why the receiver rejects it.</returns>
+    public static async Task<(ulong Gas, string? Failure)> SimulatePaymentAsync(
+        Chain chain, Address payer, Address receiver, UInt256 wei, CancellationToken cancellationToken)
+    {
+        if ((await chain.CodeAsync(receiver, cancellationToken).ConfigureAwait(false)).IsEmpty)
+        {
+            return (Protocol.Transactions.IntrinsicGas.Base, null);
+        }
+
+        // Not every node takes state overrides, so they are used only where they are needed.
+        bool isCovered = await chain.BalanceAsync(payer, cancellationToken).ConfigureAwait(false) >= wei;
+        return await chain.EstimateAsync(
+            new L1Call(receiver, default, payer, wei), isCovered ? null : wei, cancellationToken).ConfigureAwait(false);
+    }
+}

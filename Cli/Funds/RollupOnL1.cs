@@ -1,0 +1,60 @@
+using Cloud.Protocol.Primitives;
+using Cloud.Settlement.Contracts;
+using Cloud.Settlement.L1;
+using Cloud.Settlement.Rollups;
+using Cloud.Settlement.Withdrawals;
+using Cloud.Silo.Rollups;
+
+namespace Cloud.Cli.Funds;
+
+/// <summary>A rollup that was found on L1.</summary>
+/// <param name="L1">The chain.</param>
+/// <param name="L1ChainId">Its chain id.</param>
+/// <param name="Address">The rollup contract.</param>
+/// <param name="Deployed">What its deployment fixed.</param>
+/// <param name="Portal">The contract that pays withdrawals; null for version 1, which has none.</param>
+internal sealed record RollupOnL1(Chain L1, ulong L1ChainId, Address Address, DeployedRollup Deployed, Address? Portal)
+{
+    /// <summary>Checks that an address is a rollup on this L1, and the one of the data folder.</summary>
+    /// <param name="l1">L1.</param>
+    /// <param name="address">What the user named.</param>
+    /// <param name="deployment">The data folder's deployment; null where only the address is known.</param>
+    /// <param name="cancellationToken">Ends the wait.</param>
+    public static async Task<Checked<RollupOnL1>> FindAsync(
+        Chain l1, Address address, RollupDeployment? deployment, CancellationToken cancellationToken)
+    {
+        const string Remedy = "nothing was sent; check --rollup or --data, and that --l1 is the rollup's L1";
+        ulong chainId = l1.Require(await l1.Client.GetChainIdAsync(cancellationToken).ConfigureAwait(false));
+        if (!(await DeployedRollup.ReadAsync(l1.Client, address, cancellationToken).ConfigureAwait(false))
+            .TryGet(out DeployedRollup? deployed, out L1Failure? failure))
+        {
+            return failure is L1Failure.WrongVersion { Got: null } || ExecutionFailures.In(failure) is not null
+                ? new Refusal($"{address} is no rollup on L1 (chain {chainId})", Remedy)
+                : throw l1.Unanswered(failure);
+        }
+
+        Address? portal = l1.Require(
+            await WithdrawalGuide.FindPortalAsync(l1.Client, address, cancellationToken).ConfigureAwait(false));
+        RollupOnL1 found = new(l1, chainId, address, deployed, portal);
+        return deployment is null || found.Is(address, deployment.L1ChainId, deployment.Genesis.Timing.Genesis)
+            ? found
+            : new Refusal($"the rollup {address} on L1 (chain {chainId}) is not that of the data folder", Remedy);
+    }
+
+    /// <summary>The refusal of something that needs version 2 of the contracts.</summary>
+    public Refusal Lacks(string feature) => new(
+        $"the rollup {Address} is of a version without {feature}",
+        "nothing was sent; that comes with a new deployment");
+
+    /// <summary>Refuses where the chain has ended: it takes no deposit, and no new withdrawal can be proven.</summary>
+    public async Task<Refusal?> CheckRunsAsync(CancellationToken cancellationToken) =>
+        (await L1.ReadAsync(Address, RollupCalls.Query("ended"), cancellationToken).ConfigureAwait(false)).IsZero
+            ? null
+            : new Refusal(
+                "the chain has ended on L1",
+                $"nothing was sent; get the account's funds with {CommandLine.Launcher.Cli} claim");
+
+    /// <summary>Whether this is a certain rollup. Development chains share addresses and chain ids.</summary>
+    public bool Is(Address address, ulong l1ChainId, DateTimeOffset genesis) =>
+        address == Address && l1ChainId == L1ChainId && genesis.ToUnixTimeSeconds() == (long)Deployed.Clock.GenesisTime;
+}

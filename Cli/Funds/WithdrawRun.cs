@@ -1,0 +1,290 @@
+using System.Collections.Immutable;
+using Cloud.Cli.CommandLine;
+using Cloud.Protocol.Inputs;
+using Cloud.Protocol.Primitives;
+using Cloud.Settlement.L1;
+using Cloud.Settlement.Withdrawals;
+
+namespace Cloud.Cli.Funds;
+
+/// <summary>Begins withdrawals and takes their steps on L1.</summary>
+/// <param name="session">The account that pays on both chains.</param>
+/// <param name="portal">The rollup's portal.</param>
+/// <param name="waits">Whether to wait for each step.</param>
+internal sealed class WithdrawRun(BridgeSession session, Address portal, bool waits)
+{
+    private const string Purpose = "the withdrawal";
+    private static readonly TimeSpan Poll = TimeSpan.FromSeconds(2);
+
+    private string _printed = "";
+
+    /// <summary>Who gets the ether in place of the withdrawal's target; null for the target.</summary>
+    public Address? RedirectTo { get; init; }
+
+    /// <summary>Whom the user expects to get the ether; null for whomever the withdrawal names.</summary>
+    public Address? NamedReceiver { get; init; }
+
+    /// <summary>Sends the L2 transaction that withdraws.</summary>
+    /// <param name="start">The transaction.</param>
+    /// <param name="to">The receiver on L1.</param>
+    /// <param name="forcedFor">For one that goes through L1, how long to follow it; null to send it on the L2.</param>
+    /// <param name="cancellationToken">Ends the wait.</param>
+    /// <returns>The exit code.</returns>
+    public async Task<int> BeginAsync(
+        WithdrawalStart start, Address to, TimeSpan? forcedFor, CancellationToken cancellationToken)
+    {
+        Checked<Arrival> sent = forcedFor is { } limit
+            ? await ForceAsync(start.Call, limit, cancellationToken).ConfigureAwait(false)
+            : await SendAsync(start.Call, cancellationToken).ConfigureAwait(false);
+        if (!sent.TryGet(out Arrival? arrival, out Refusal? refusal))
+        {
+            return refusal.Report(session.Terminal);
+        }
+
+        if (arrival.Failure is not null)
+        {
+            return arrival.Report(session, Purpose, "the funds are still on the L2");
+        }
+
+        string state = arrival.Receipt is null ? "leave the L2 when it takes the message from L1" : "left the L2";
+        Print(
+            "begun",
+            arrival.Transaction,
+            $"{start.Amount} for {to} {state}; go on with: {NextCommand(arrival.Transaction)}",
+            isLast: !waits);
+        return waits
+            ? await ContinueAsync(arrival.Transaction, cancellationToken).ConfigureAwait(false)
+            : CloudCommand.Right;
+    }
+
+    /// <summary>Takes the steps of an L2 transaction's withdrawals that are possible now, or waits for all.</summary>
+    /// <returns>The exit code.</returns>
+    public async Task<int> ContinueAsync(Hash256 transaction, CancellationToken cancellationToken)
+    {
+        WithdrawalGuide guide = new(session.L1.Client, session.L2.Rpc, portal);
+        int code = CloudCommand.Right;
+        for (int place = 0, count = 1; place < count; place++)
+        {
+            int step;
+            do
+            {
+                // Looked up each time: a block that misses L1 is dropped, and the transaction is in another one then.
+                if (!(await FindAsync(transaction, cancellationToken).ConfigureAwait(false))
+                    .TryGet(out (ImmutableArray<Withdrawal> All, ulong Block) found, out Refusal? refusal))
+                {
+                    return refusal.Report(session.Terminal);
+                }
+
+                count = found.All.Length;
+                step = place < count
+                    ? await StepAsync(guide, found.All[place], found.Block, transaction, cancellationToken)
+                        .ConfigureAwait(false)
+                    : CloudCommand.Right;
+            }
+            while (step == CloudCommand.Wrong && await WaitsAsync(cancellationToken).ConfigureAwait(false));
+
+            code = Math.Max(code, step);
+        }
+
+        return code;
+    }
+
+    private async Task<Checked<Arrival>> SendAsync(L1Call call, CancellationToken cancellationToken) =>
+        (await session.On(session.L2).SendAsync(Purpose, call, "check the amount", cancellationToken)
+            .ConfigureAwait(false)).TryGet(out L1Receipt? receipt, out Refusal? refusal)
+            ? new Arrival(receipt.TransactionHash, receipt, null)
+            : refusal;
+
+    private async Task<Checked<Arrival>> ForceAsync(L1Call call, TimeSpan limit, CancellationToken cancellationToken)
+    {
+        L2Message message = new(Purpose, call.To, call.Value, call.Data, IsDeposit: false, Gas: null);
+        if (!(await new InboxSender(session).SendAsync(message, cancellationToken).ConfigureAwait(false))
+            .TryGet(out QueuedMessage? queued, out Refusal? refusal))
+        {
+            return refusal;
+        }
+
+        session.Say($"L1 has the withdrawal as message {queued.Message.Index}, L2 transaction {queued.Transaction}");
+        return await Arrival.FollowAsync(session, queued.Transaction, limit, cancellationToken).ConfigureAwait(false);
+    }
+
+    /// <summary>The withdrawals of a transaction, and its block.</summary>
+    private async Task<Checked<(ImmutableArray<Withdrawal> All, ulong Block)>> FindAsync(
+        Hash256 transaction, CancellationToken cancellationToken)
+    {
+        const string Remedy = "give the hash that cloud withdraw --amount printed, and after --forced wait some slots";
+        L1Receipt? receipt;
+        do
+        {
+            receipt = session.L2.Require(
+                await session.L2.Client.GetReceiptAsync(transaction, cancellationToken).ConfigureAwait(false));
+        }
+        while (receipt is null && await WaitsAsync(cancellationToken).ConfigureAwait(false));
+
+        if (receipt is null)
+        {
+            return new Refusal($"transaction {transaction} is in no block of the L2", Remedy, CloudCommand.Wrong);
+        }
+
+        if (!receipt.Succeeded)
+        {
+            string reason =
+                await FailureReason.TraceAsync(session.L2.Rpc, transaction, cancellationToken).ConfigureAwait(false);
+            return new Refusal(
+                $"transaction {transaction} failed on the L2: {reason}", "the funds are still on the L2");
+        }
+
+        ImmutableArray<Withdrawal> all = [.. receipt.Logs.Select(Withdrawal.Read).OfType<Withdrawal>()];
+        return all.IsEmpty
+            ? new Refusal($"transaction {transaction} withdraws nothing", Remedy)
+            : (all, receipt.BlockNumber);
+    }
+
+    /// <summary>Lets some time pass where all steps are waited for.</summary>
+    private async Task<bool> WaitsAsync(CancellationToken cancellationToken)
+    {
+        if (waits)
+        {
+            await Task.Delay(Poll, session.Terminal.Time, cancellationToken).ConfigureAwait(false);
+        }
+
+        return waits;
+    }
+
+    /// <summary>Does what can be done now; <see cref="CloudCommand.Wrong"/> where more is to come.</summary>
+    private async Task<int> StepAsync(
+        WithdrawalGuide guide,
+        Withdrawal withdrawal,
+        ulong block,
+        Hash256 transaction,
+        CancellationToken cancellationToken)
+    {
+        if (await CheckReceiverAsync(withdrawal, cancellationToken).ConfigureAwait(false) is { } impossible)
+        {
+            return impossible.Report(session.Terminal);
+        }
+
+        while (true)
+        {
+            WithdrawalWay way =
+                session.L1.Require(await guide.FindWayAsync(withdrawal, block, cancellationToken)
+                    .ConfigureAwait(false));
+            if (way.Reached is WithdrawalStep.Paid)
+            {
+                // The portal keeps no record of the receiver, and an earlier run may have redirected the payment.
+                Print("paid", transaction, "the withdrawal was paid earlier", isLast: true);
+                return CloudCommand.Right;
+            }
+
+            if (way.Reached is not (WithdrawalStep.Provable or WithdrawalStep.Payable))
+            {
+                string name = way.Reached.ToString().ToLowerInvariant();
+                string position = $"step {(int)way.Reached + 1} of {(int)WithdrawalStep.Paid + 1}";
+                string next = waits ? "" : $", and go on with: {NextCommand(transaction)}";
+                Print(name, transaction, $"{position}, {name}: {way.Next}{next}", isLast: !waits);
+                return CloudCommand.Wrong;
+            }
+
+            Checked<L1Receipt> sent = way.Stage is WithdrawalStage.Provable provable
+                ? await ProveAsync(guide, withdrawal, provable.Output, cancellationToken).ConfigureAwait(false)
+                : await PayAsync(withdrawal, transaction, cancellationToken).ConfigureAwait(false);
+            if (!sent.TryGet(out _, out Refusal? refusal))
+            {
+                // Exit code 1 stands for a step that is not due yet, which --wait would repeat.
+                return (refusal with { Code = CloudCommand.Unusable }).Report(session.Terminal);
+            }
+
+            if (way.Reached is WithdrawalStep.Payable)
+            {
+                // A message to the bridge that is only a selector opens it.
+                bool hasTokens = withdrawal.Data.Length > Hash256.Length
+                    && withdrawal.Sender == new TokenBridge(session.Rollup.Address).OnL2;
+                string done = hasTokens ? "the tokens are paid"
+                    : withdrawal.Value.IsZero ? $"the message to {withdrawal.Target} is delivered"
+                    : $"{EtherAmount.Text(withdrawal.Value)} are paid to {RedirectTo ?? withdrawal.Target}";
+                Print("paid", transaction, done, isLast: true);
+                return CloudCommand.Right;
+            }
+        }
+    }
+
+    private async Task<Refusal?> CheckReceiverAsync(Withdrawal withdrawal, CancellationToken cancellationToken)
+    {
+        if (RedirectTo is not { } to)
+        {
+            return NamedReceiver is { } named && named != withdrawal.Target && !withdrawal.Value.IsZero
+                ? new Refusal(
+                    $"the withdrawal pays {withdrawal.Target}, and --to does not change that",
+                    $"leave --to out, or give --redirect {named}")
+                : null;
+        }
+
+        if (withdrawal.Value.IsZero)
+        {
+            return new Refusal(
+                "the withdrawal carries no ether, and only ether can be redirected", "leave --redirect out");
+        }
+
+        if (withdrawal.Sender != session.Account)
+        {
+            return new Refusal(
+                $"only its sender {withdrawal.Sender} can redirect the withdrawal, "
+                    + $"and the key is that of {session.Account}",
+                "name the sender's keystore with --keystore");
+        }
+
+        return session.SkipsChecks
+            ? null
+            : await Receivers.CheckExistsAsync(session.L2, session.L1, to, cancellationToken).ConfigureAwait(false);
+    }
+
+    private async Task<Checked<L1Receipt>> ProveAsync(
+        WithdrawalGuide guide, Withdrawal withdrawal, ulong output, CancellationToken cancellationToken)
+    {
+        if (!(await guide.ProveAsync(withdrawal, output, cancellationToken).ConfigureAwait(false))
+            .TryGet(out Bytes proof, out L1Failure? failure))
+        {
+            throw session.Unanswered(failure);
+        }
+
+        return await session.On(session.L1)
+            .SendAsync("the withdrawal's proof", new L1Call(portal, proof), "repeat the command", cancellationToken)
+            .ConfigureAwait(false);
+    }
+
+    private async Task<Checked<L1Receipt>> PayAsync(
+        Withdrawal withdrawal, Hash256 transaction, CancellationToken cancellationToken)
+    {
+        UInt256 held = await session.L1.BalanceAsync(portal, cancellationToken).ConfigureAwait(false);
+        if (held < withdrawal.Value)
+        {
+            return new Refusal(
+                $"the portal on L1 holds {EtherAmount.Text(held)}, less than the withdrawal",
+                "the withdrawal stays valid; repeat the command once deposits cover it");
+        }
+
+        Bytes call = RedirectTo is { } to ? PortalCalls.Redirect(withdrawal, to) : PortalCalls.Deliver(withdrawal);
+        string remedy = withdrawal.Value.IsZero
+            ? "the withdrawal stays valid, so repeat the command once its target accepts it"
+            : $"its sender gets the ether with: {Launcher.Cli} withdraw --transaction {transaction} --redirect ADDRESS";
+        return await session.On(session.L1)
+            .SendAsync("the withdrawal's payment", new L1Call(portal, call), remedy, cancellationToken)
+            .ConfigureAwait(false);
+    }
+
+    private string NextCommand(Hash256 transaction) =>
+        $"{Launcher.Cli} withdraw --transaction {transaction}{(RedirectTo is { } to ? $" --redirect {to}" : "")}";
+
+    private void Print(string stage, Hash256 transaction, string sentence, bool isLast)
+    {
+        if (session.IsJson && isLast)
+        {
+            session.Terminal.Json(new { stage, transaction = transaction.ToString(), message = sentence });
+        }
+        else if (sentence != _printed)
+        {
+            _printed = sentence;
+            session.Say(sentence);
+        }
+    }
+}
