@@ -3,6 +3,7 @@ using Cloud.Protocol.Primitives;
 using Cloud.Settlement.Deployment;
 using Cloud.Settlement.Keys;
 using Cloud.Settlement.L1;
+using Cloud.Settlement.Publishing;
 
 namespace Cloud.Cli.Funds;
 
@@ -45,6 +46,7 @@ internal sealed class Wallet(Chain chain, IL1Signer key, TimeProvider time)
             return poor;
         }
 
+        // The sender simulates too, but it knows neither the chain's name nor the words for the bridge's errors.
         (ulong gas, string? failure) = await chain.EstimateAsync(call, null, cancellationToken).ConfigureAwait(false);
         if (failure is not null)
         {
@@ -61,8 +63,7 @@ internal sealed class Wallet(Chain chain, IL1Signer key, TimeProvider time)
 
         ulong chainId = chain.Require(await chain.Client.GetChainIdAsync(cancellationToken).ConfigureAwait(false));
         SenderOutcome outcome = await new L1Sender(chain.Client, key, chainId, MineLimit, Poll, time)
-            .SendAsync(call.To, call.Data, call.Value, gas + (gas / 2), cancellationToken: cancellationToken)
-            .ConfigureAwait(false);
+            .SendAsync(new L1Request(call.To, call.Data, call.Value), cancellationToken).ConfigureAwait(false);
         switch (outcome)
         {
             case SenderOutcome.Mined mined:

@@ -10,6 +10,7 @@ using Cloud.Settlement.Deployment;
 using Cloud.Settlement.JsonRpc;
 using Cloud.Settlement.Keys;
 using Cloud.Settlement.L1;
+using Cloud.Settlement.Publishing;
 using Cloud.Testing;
 
 namespace Cloud.Cli.Tests;
@@ -145,7 +146,7 @@ public sealed class BridgeFixture : IAsyncLifetime
             ulong chainId = (await chain.Client.GetChainIdAsync(Cancel)).Require();
             (TimeSpan limit, TimeSpan poll) = (TimeSpan.FromMinutes(2), TimeSpan.FromMilliseconds(100));
             L1Sender sender = new(chain.Client, key, chainId, limit, poll, TimeProvider.System);
-            SenderOutcome outcome = await sender.SendAsync(to, data, default, 3_000_000, cancellationToken: Cancel);
+            SenderOutcome outcome = await sender.SendAsync(new L1Request(to, data), Cancel);
             return Assert.IsType<SenderOutcome.Mined>(outcome).Receipt;
         }
 
