@@ -79,5 +79,5 @@ public static class DurableFile
         return new FileStream(DraftOf(file), options);
     }
 
-    private static void Finish(string file) => File.Move(DraftOf(file), file, overwrite: true);
+    private static void Finish(string file) => DurableFolder.Rename(DraftOf(file), file);
 }

@@ -52,7 +52,7 @@ public sealed class DevNetL1(Action<string>? progress = null) : IOwnL1
         }
         catch (InvalidOperationException exception)
         {
-            throw new RollupStartException($"The local L1 did not start: {exception.Message}", $"Delete {dataFolder} to begin with a new chain, or free disk space where it is full.", exception);
+            throw new RollupStartException($"The local L1 did not start: {exception.Message}", $"Free disk space where it is full. To begin a new chain, name another folder than {dataFolder} with --data.", exception);
         }
 
         DateTimeOffset head = await _chain.HeadTimeAsync(cancellationToken).ConfigureAwait(false);

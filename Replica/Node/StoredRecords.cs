@@ -97,7 +97,7 @@ internal sealed class StoredRecords
             StorageFault.CorruptFile,
             _folder,
             $"Record {place} of the journal is missing, or none of a node.",
-            "Delete the data folder; the node builds it again from L1. Export the signing ledger first if it is kept there.");
+            StorageRemedy.Rebuild);
     }
 
     private NodeRecord? Decode(long place, long index) => _decoded[index] = NodeRecordCodec.Decode(

@@ -45,7 +45,7 @@ public sealed class FileBlobStore : IBlobStore
                 stream.Flush(flushToDisk: true);
             }
 
-            File.Move(temporary, file, overwrite: true);
+            DurableFolder.Rename(temporary, file);
         }
         catch (Exception exception) when (exception is IOException or UnauthorizedAccessException)
         {

@@ -193,7 +193,7 @@ public sealed class Journal : IJournal
         StorageFault.CorruptFile,
         path,
         $"The record at byte {at} is damaged, and later records were written after it was on disk.",
-        "Restore the folder from a backup, or move it away and let the node catch up from its peers.");
+        StorageRemedy.Rebuild);
 
     /// <returns>Number of the first record.</returns>
     private async Task<long> EnqueueAsync(ReadOnlyMemory<byte>[] records, bool continuesInWriter, CancellationToken cancellationToken)
@@ -268,7 +268,7 @@ public sealed class Journal : IJournal
                     StorageFault.CorruptFile,
                     paths[i],
                     $"The file begins with record {first}, and the one before ends before record {next}.",
-                    "Restore the folder from a backup, or move it away and let the node catch up from its peers.");
+                    StorageRemedy.Rebuild);
             }
 
             next = first;
@@ -325,7 +325,7 @@ public sealed class Journal : IJournal
         {
             RandomAccess.Write(file, JournalFormat.Header(_options.Format, _nextSequence), 0);
             RandomAccess.FlushToDisk(file);
-            FlushDirectory();
+            DurableFolder.Flush(_directory);
         }
         catch
         {
@@ -339,24 +339,6 @@ public sealed class Journal : IJournal
         lock (_gate)
         {
             _segments.Add(new JournalSegment(path, _nextSequence) { DurableLength = JournalFormat.HeaderLength });
-        }
-    }
-
-    // A new name is durable only once its folder is.
-    private void FlushDirectory()
-    {
-        int descriptor = JournalNative.Open(_directory, JournalNative.ReadOnlyDirectory);
-        if (descriptor < 0)
-        {
-            throw StorageException.FromErrno(_directory, System.Runtime.InteropServices.Marshal.GetLastPInvokeError(), "open");
-        }
-
-        int result = JournalNative.Synchronize(descriptor);
-        int error = System.Runtime.InteropServices.Marshal.GetLastPInvokeError();
-        _ = JournalNative.Close(descriptor);
-        if (result != 0)
-        {
-            throw StorageException.FromErrno(_directory, error, "fsync");
         }
     }
 

@@ -6,8 +6,6 @@ namespace Cloud.Storage.Journals;
 /// <summary>What the framework lacks: making a folder durable, and a file without its times.</summary>
 internal static partial class JournalNative
 {
-    public const int ReadOnlyDirectory = 0x10000;
-
     [LibraryImport("libc", EntryPoint = "open", SetLastError = true, StringMarshalling = StringMarshalling.Utf8)]
     public static partial int Open(string path, int flags);
 

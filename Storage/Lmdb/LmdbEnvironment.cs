@@ -230,7 +230,7 @@ public sealed unsafe class LmdbEnvironment : IDisposable
     internal void EndWrite() => Leave();
 
     private StorageException Corrupt(string detail) =>
-        new(StorageFault.CorruptFile, _file, $"The file is damaged ({detail}).", "Restore it from a backup, or delete the folder and let the node build it again.");
+        new(StorageFault.CorruptFile, _file, $"The file is damaged ({detail}).", _options.Remedy);
 
     // LMDB reports a write that the full disk cut short as an I/O error.
     private bool IsDiskFull() => new DriveInfo(Directory).AvailableFreeSpace < NearlyFull;

@@ -7,7 +7,7 @@ public sealed record LmdbOptions
     public long MapSize { get; init; } = 1L << 30;
 
     /// <summary>The map doubles up to this, in bytes, when it is full.</summary>
-    public long MaxMapSize { get; init; } = 1L << 40;
+    public long MaxMapSize { get; init; } = 1L << 44;
 
     /// <summary>Most named databases.</summary>
     public int MaxDatabases { get; init; } = 32;
@@ -26,4 +26,7 @@ public sealed record LmdbOptions
 
     /// <summary>How long growing the map waits for open read transactions to end.</summary>
     public TimeSpan GrowTimeout { get; init; } = TimeSpan.FromSeconds(30);
+
+    /// <summary>What an operator is told to do where the file is damaged.</summary>
+    public string Remedy { get; init; } = StorageRemedy.Restore;
 }

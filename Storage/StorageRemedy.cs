@@ -1,0 +1,16 @@
+namespace Cloud.Storage;
+
+/// <summary>What an operator is told to do about damaged data. No remedy touches keys or slashing protection.</summary>
+public static class StorageRemedy
+{
+    /// <summary>For blocks, state and journal. They depend on each other, so they are only rebuilt together.</summary>
+    public const string Rebuild =
+        "Stop the process, move the whole folders replica, follower and claim (of a prover: state) out of the data "
+        + "folder, and start it again: it rebuilds them from L1. Leave all other files: they hold the keys, the blobs "
+        + "and the slashing protection.";
+
+    /// <summary>For data that L1 cannot rebuild, such as the slashing-protection database.</summary>
+    public const string Restore =
+        "Do not delete it or replace it with an older copy: validators could sign twice. Stop the process, make a new "
+        + "data folder with cloud backup and cloud restore, copy the folder blobs into it, and start there.";
+}
