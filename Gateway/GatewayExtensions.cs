@@ -95,7 +95,7 @@ public static class GatewayExtensions
 
         // Before routing, which is called here since the host would put it first.
         application.Use(next => context => RpcHttpEndpoint.IsPlain(context.Request) ? http.HandleAsync(context) : next(context));
-        application.UseRouting();
+        application.UseRoutingWithHead();
         application.UseCors();
         application.UseResponseCompression();
         application.UseWebSockets();

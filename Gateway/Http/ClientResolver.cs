@@ -60,9 +60,11 @@ internal sealed class ClientResolver(LimitOptions options, Keys.ApiKeyStore keys
         if (options.TrustedProxies > 0)
         {
             string[] hops = context.Request.Headers[ForwardedFor].ToString().Split(',', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries);
-            if (hops.Length >= options.TrustedProxies && IPAddress.TryParse(hops[^options.TrustedProxies], out IPAddress? address))
+
+            // Some proxies, such as Azure's Application Gateway, add the client's port.
+            if (hops.Length >= options.TrustedProxies && IPEndPoint.TryParse(hops[^options.TrustedProxies], out IPEndPoint? hop))
             {
-                return address;
+                return hop.Address;
             }
         }
 

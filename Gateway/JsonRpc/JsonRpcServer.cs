@@ -66,8 +66,9 @@ internal sealed partial class JsonRpcServer
         }
         catch (JsonException exception)
         {
-            string detail = exception.Message.Contains("depth", StringComparison.Ordinal)
+            string detail = exception.Message.Contains("maximum configured depth", StringComparison.Ordinal)
                 ? $"nested deeper than {_options.MaxDepth}"
+                : IsCutOff(request.Span) ? $"invalid JSON: it is incomplete after {request.Length} bytes"
                 : $"invalid JSON at byte {exception.BytePositionInLine ?? 0} of line {exception.LineNumber ?? 0}";
             WriteError(output, default, RpcError.Parse(detail));
             _metrics.Answered(UnknownMethod, RpcErrorCode.Parse, TimeSpan.Zero);
@@ -343,6 +344,21 @@ internal sealed partial class JsonRpcServer
         {
             linked?.Dispose();
             timer?.Dispose();
+        }
+    }
+
+    /// <summary>Whether text that is no JSON is the beginning of some.</summary>
+    private bool IsCutOff(ReadOnlySpan<byte> text)
+    {
+        JsonReaderState start = new(new JsonReaderOptions { MaxDepth = _options.MaxDepth });
+        Utf8JsonReader reader = new(text, isFinalBlock: false, start);
+        try
+        {
+            return !reader.Read() || !reader.TrySkip();
+        }
+        catch (JsonException)
+        {
+            return false;
         }
     }
 

@@ -39,6 +39,11 @@ internal sealed class EventEndpoints(StatusBook book, WebSocketDoor door, PushOp
             response.Headers.CacheControl = "no-cache, no-transform";
             response.Headers["X-Accel-Buffering"] = "no";
             response.Headers[PositionHeaders.Position] = positions.Present;
+            if (HttpMethods.IsHead(context.Request.Method))
+            {
+                return;
+            }
+
             context.Features.Get<IHttpResponseBodyFeature>()?.DisableBuffering();
             metrics.Connection(SseKind, 1);
             try
