@@ -6,7 +6,7 @@ using Cloud.Protocol.Tries;
 
 namespace Cloud.Settlement.Withdrawals;
 
-/// <summary>The message passer's storage, rebuilt from the messages alone. So a proof needs no node that still has the state of an old block.</summary>
+/// <summary>The message passer's storage, rebuilt from the messages alone. It serves where no node has a state that an output fits.</summary>
 public sealed class PassedMessages
 {
     private readonly TrieEntry[] _entries;
@@ -54,10 +54,17 @@ public sealed class PassedMessages
         return place < 0 ? null : SortedTrie.Prove(_entries, _values, place);
     }
 
-    private static Hash256 KeyOf(in Hash256 hash)
+    /// <summary>The slot in which the message passer records a message.</summary>
+    internal static Hash256 SlotOf(in Hash256 hash)
     {
-        Hash256 slot = default;
-        slot = Keccak256.HashPair(Hash256.AsSpan(in hash), Hash256.AsSpan(in slot));
+        Hash256 mapping = default;
+        return Keccak256.HashPair(Hash256.AsSpan(in hash), Hash256.AsSpan(in mapping));
+    }
+
+    /// <summary>That slot's key in the storage trie.</summary>
+    internal static Hash256 KeyOf(in Hash256 hash)
+    {
+        Hash256 slot = SlotOf(in hash);
         return Keccak256.Hash(Hash256.AsSpan(in slot));
     }
 

@@ -68,6 +68,11 @@ public sealed class PortalReader
                 : new L1Result<(Hash256, ulong)?>.Ok(root is { } hash && block is { } number ? (ToHash(hash), (ulong)number) : null);
     }
 
+    /// <summary>How many outputs the portal has.</summary>
+    internal async Task<L1Result<ulong>> CountOutputsAsync(CancellationToken cancellationToken) =>
+        (await AskAsync("nextOutputIndex", null, 0, cancellationToken).ConfigureAwait(false))
+            .Map<ulong>(static count => new L1Result<ulong>.Ok((ulong)count.GetValueOrDefault()));
+
     private static Hash256 ToHash(in UInt256 word)
     {
         Span<byte> bytes = stackalloc byte[Hash256.Length];

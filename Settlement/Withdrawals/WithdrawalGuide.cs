@@ -11,8 +11,6 @@ namespace Cloud.Settlement.Withdrawals;
 /// <summary>Finds out where a withdrawal stands and proves it, from both chains' JSON-RPC alone.</summary>
 public sealed class WithdrawalGuide
 {
-    private const ulong BlocksPerQuestion = 10_000;
-
     private readonly PortalReader _portal;
     private readonly IJsonRpc _rpc;
     private readonly L1Client _l2;
@@ -74,61 +72,17 @@ public sealed class WithdrawalGuide
 
     /// <summary>Proves a withdrawal.</summary>
     /// <param name="withdrawal">The withdrawal.</param>
-    /// <param name="output">The place of an output that has it.</param>
+    /// <param name="output">The place of an output that has it. The proof may be against a newer one.</param>
     /// <param name="cancellationToken">Ends the wait.</param>
     /// <returns>Calldata for the portal.</returns>
-    public async Task<L1Result<Bytes>> ProveAsync(Withdrawal withdrawal, ulong output, CancellationToken cancellationToken = default)
+    public Task<L1Result<Bytes>> ProveAsync(Withdrawal withdrawal, ulong output, CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(withdrawal);
-        if (!(await _portal.FindOutputAsync(output, cancellationToken).ConfigureAwait(false)).TryGet(out (Hash256 Root, ulong Block)? kept, out L1Failure? failure))
-        {
-            return new L1Result<Bytes>.Failed(failure);
-        }
-
-        if (kept is not { } known)
-        {
-            return Missing("eth_call", $"there is no output {output} on L1");
-        }
-
-        if (!(await _rpc.CallAsync("eth_getBlockByNumber", new JsonArray(BlockTag.Of(known.Block).Text, false), cancellationToken).ConfigureAwait(false)).TryGet(out JsonElement header, out failure)
-            || !(await ReadMessagesAsync(known.Block, cancellationToken).ConfigureAwait(false)).TryGet(out PassedMessages? messages, out failure))
-        {
-            return new L1Result<Bytes>.Failed(failure);
-        }
-
-        if (header.ValueKind != JsonValueKind.Object || !Hash256.TryParse(header.GetProperty("stateRoot").GetString(), null, out Hash256 stateRoot)
-            || !Hash256.TryParse(header.GetProperty("hash").GetString(), null, out Hash256 hash))
-        {
-            return Missing("eth_getBlockByNumber", $"block {known.Block} is missing");
-        }
-
-        WithdrawalOutput found = new(output, known.Block, stateRoot, messages.Root, hash);
-        return found.Root != known.Root ? Missing("eth_getLogs", $"the withdrawals up to block {known.Block} are not those that L1 has proven")
-            : messages.Prove(withdrawal.Hash) is { } proof ? new L1Result<Bytes>.Ok(PortalCalls.Prove(withdrawal, found, proof))
-            : Missing("eth_getLogs", $"withdrawal {withdrawal.Hash} is not among those up to block {known.Block}");
+        return new WithdrawalProver(_portal, _rpc).ProveAsync(withdrawal, output, cancellationToken);
     }
-
-    private L1Result<Bytes>.Failed Missing(string method, string what) => new(new L1Failure.BadReply(_l2.Endpoint, method, what));
 
     /// <summary>Whether a tip of the L2 has reached a block; not where a node does not know the tip.</summary>
     private async Task<bool> HasAsync(string tip, ulong block, CancellationToken cancellationToken) =>
         (await _rpc.CallAsync("eth_getBlockByNumber", new JsonArray(tip, false), cancellationToken).ConfigureAwait(false)).TryGet(out JsonElement header, out _)
         && header.ValueKind == JsonValueKind.Object && UInt256.TryParse(header.GetProperty("number").GetString(), out UInt256 number) && number >= block;
-
-    private async Task<L1Result<PassedMessages>> ReadMessagesAsync(ulong last, CancellationToken cancellationToken)
-    {
-        List<Hash256> hashes = [];
-        for (ulong from = 0; from <= last; from += BlocksPerQuestion)
-        {
-            LogFilter filter = new(Withdrawal.MessagePasser, from, Math.Min(last, from + BlocksPerQuestion - 1));
-            if (!(await _l2.GetLogsAsync(filter, cancellationToken).ConfigureAwait(false)).TryGet(out ImmutableArray<L1Log> logs, out L1Failure? failure))
-            {
-                return new L1Result<PassedMessages>.Failed(failure);
-            }
-
-            hashes.AddRange(logs.Select(Withdrawal.Read).OfType<Withdrawal>().Select(withdrawal => withdrawal.Hash));
-        }
-
-        return new L1Result<PassedMessages>.Ok(new PassedMessages(hashes));
-    }
 }
