@@ -28,8 +28,12 @@ public sealed class BlockStore : IDisposable
     private readonly LmdbDatabase _blooms;
     private readonly LmdbDatabase _numbers;
     private readonly TransactionRuns _transactions;
+    private readonly TransactionSegments _segments;
 
-    // Places of transactions by hash, as formats 1 and 2 of the data folder have them. It is read and shrinks, and is empty once their blocks are gone.
+    // The header of each pruned block.
+    private readonly LmdbDatabase _headers;
+
+    // Places of transactions by hash, as formats 1 and 2 of the data folder have them. Nothing is added to it.
     private readonly LmdbDatabase _formerTransactions;
 
     private BlockStore(LmdbEnvironment environment)
@@ -40,6 +44,11 @@ public sealed class BlockStore : IDisposable
         _blooms = environment.OpenDatabase("blooms");
         _numbers = environment.OpenDatabase("numbers");
         _transactions = new TransactionRuns(environment.OpenDatabase("transaction runs"));
+        _segments = new TransactionSegments(
+            _transactions,
+            environment.OpenDatabase("transaction segments"),
+            environment.OpenDatabase("transaction shards"));
+        _headers = environment.OpenDatabase("headers");
         _formerTransactions = environment.OpenDatabase("transactions");
     }
 
@@ -49,17 +58,27 @@ public sealed class BlockStore : IDisposable
         get
         {
             using LmdbReadTransaction transaction = _environment.BeginRead();
-            return Edge(transaction, newest: true);
+            return HeadOf(transaction);
         }
     }
 
-    /// <summary>Number of the oldest block; null without any.</summary>
+    /// <summary>The block from which on none is pruned; null without any block.</summary>
     public ulong? Oldest
     {
         get
         {
             using LmdbReadTransaction transaction = _environment.BeginRead();
-            return Edge(transaction, newest: false);
+            return OldestOf(transaction);
+        }
+    }
+
+    /// <summary>The first block that has at least its header here; null without any block.</summary>
+    public ulong? First
+    {
+        get
+        {
+            using LmdbReadTransaction transaction = _environment.BeginRead();
+            return Edge(transaction, _headers, newest: false) ?? Edge(transaction, _blocks, newest: false);
         }
     }
 
@@ -70,7 +89,13 @@ public sealed class BlockStore : IDisposable
     /// <exception cref="StorageException">The folder is in use, or damaged, or of another format.</exception>
     public static BlockStore Open(string directory, LmdbSyncMode syncMode = LmdbSyncMode.Full)
     {
-        LmdbEnvironment environment = LmdbEnvironment.Open(directory, new LmdbOptions { Format = Format, Migration = new LmdbMigration("preconf-blocks/1", static _ => { }), SyncMode = syncMode });
+        LmdbEnvironment environment = LmdbEnvironment.Open(directory, new LmdbOptions
+        {
+            Format = Format,
+            Migration = new LmdbMigration("preconf-blocks/1", static _ => { }),
+            SyncMode = syncMode,
+            Remedy = StorageRemedy.Rebuild,
+        });
         try
         {
             return new BlockStore(environment);
@@ -100,7 +125,7 @@ public sealed class BlockStore : IDisposable
         _environment.Write(transaction =>
         {
             Span<byte> number = stackalloc byte[NumberLength];
-            if (Edge(transaction, newest: true) is { } head)
+            if (HeadOf(transaction) is { } head)
             {
                 Hash256 parent = HashOf(transaction, head);
                 if (block.Header.Number != head + 1 || block.Header.ParentHash != parent)
@@ -126,7 +151,7 @@ public sealed class BlockStore : IDisposable
     public ImmutableArray<Block> RemoveFrom(ulong number) => _environment.Write(transaction =>
     {
         ImmutableArray<Block>.Builder removed = ImmutableArray.CreateBuilder<Block>();
-        while (Edge(transaction, newest: true) is { } head && head >= number)
+        while (HeadOf(transaction) is { } head && head >= number)
         {
             removed.Add(Load(transaction, head)!);
             Remove(transaction, head);
@@ -136,22 +161,54 @@ public sealed class BlockStore : IDisposable
         return removed.DrainToImmutable();
     });
 
-    /// <summary>Lets go of old blocks.</summary>
-    /// <param name="number">All blocks below go; the newest one stays.</param>
-    /// <returns>How many went.</returns>
+    /// <summary>Prunes old blocks: their transactions and receipts go, their headers and index entries stay.</summary>
+    /// <param name="number">Blocks below it are pruned. The newest one stays.</param>
+    /// <param name="keep">Blocks with such a log stay whole; null for none.</param>
+    /// <returns>By how many blocks <see cref="Oldest"/> rose.</returns>
     /// <exception cref="StorageException">Nothing was written.</exception>
-    public int RemoveBefore(ulong number) => _environment.Write(transaction =>
+    public int RemoveBefore(ulong number, LogFilter? keep = null) => _environment.Write(transaction =>
     {
         int removed = 0;
-        while (Edge(transaction, newest: false) is { } oldest && oldest < number && oldest != Edge(transaction, newest: true))
+        ulong? head = HeadOf(transaction);
+        for (ulong oldest = OldestOf(transaction) ?? 0; oldest < number && oldest < head; oldest++, removed++)
         {
-            Remove(transaction, oldest);
-            removed++;
+            byte[] key = KeyOf(oldest);
+            transaction.Append(_headers, key, HeaderOf(transaction, oldest).ToArray());
+            if (keep is null || !LoadReceipts(transaction, oldest).Any(receipt => receipt.Logs.Any(keep.Matches)))
+            {
+                transaction.Delete(_blocks, key);
+                transaction.Delete(_receipts, key);
+                transaction.Delete(_blooms, key);
+            }
         }
 
-        _transactions.RemoveBefore(transaction, Edge(transaction, newest: false) ?? 0);
         return removed;
     });
+
+    /// <summary>Merges the transaction index, so that lookups stay fast. No block may be taken back afterwards.</summary>
+    /// <param name="steps">Most steps to take; each writes up to 10 MiB. One for each new block keeps up.</param>
+    /// <exception cref="StorageException">The step was not written; the next call repeats it.</exception>
+    public void MergeIndex(int steps)
+    {
+        while (steps > 0 && _environment.Write(_segments.MergeStep))
+        {
+            steps--;
+        }
+    }
+
+    /// <summary>Reads a block's header, also where the block is pruned.</summary>
+    /// <param name="number">Its number.</param>
+    /// <returns>The header; null where there is none.</returns>
+    /// <exception cref="StorageException">What is stored is damaged.</exception>
+    public BlockHeader? TryGetHeader(ulong number)
+    {
+        using LmdbReadTransaction transaction = _environment.BeginRead();
+        ReadOnlySpan<byte> stored = HeaderOf(transaction, number);
+        return stored.IsEmpty ? null
+            : BlockHeader.TryDecode(stored, out BlockHeader? header) is { } refusal
+                ? throw Damaged(number, refusal.Message)
+                : header;
+    }
 
     /// <summary>Reads a block.</summary>
     /// <param name="number">Its number.</param>
@@ -175,14 +232,14 @@ public sealed class BlockStore : IDisposable
         return found;
     }
 
-    /// <summary>Finds a transaction by its hash.</summary>
+    /// <summary>Finds a transaction by its hash, also where its block is pruned.</summary>
     /// <param name="hash">Its hash.</param>
     /// <param name="place">Where it is; the default where the result is false.</param>
     /// <returns>False where there is no such transaction on this chain.</returns>
     public bool TryFindTransaction(in Hash256 hash, out TransactionPlace place)
     {
         using LmdbReadTransaction transaction = _environment.BeginRead();
-        if (_transactions.TryFind(transaction, in hash, out place) && place.BlockNumber >= Edge(transaction, newest: false))
+        if (_transactions.TryFind(transaction, in hash, out place) || _segments.TryFind(transaction, in hash, out place))
         {
             return true;
         }
@@ -254,9 +311,21 @@ public sealed class BlockStore : IDisposable
     private static TransactionPlace ReadPlace(ReadOnlySpan<byte> stored) =>
         new(BinaryPrimitives.ReadUInt64BigEndian(stored), BinaryPrimitives.ReadInt32BigEndian(stored[NumberLength..]));
 
-    private ulong? Edge(LmdbTransaction transaction, bool newest)
+    private static byte[] KeyOf(ulong number)
     {
-        using LmdbCursor cursor = transaction.OpenCursor(_blocks);
+        byte[] key = new byte[NumberLength];
+        BinaryPrimitives.WriteUInt64BigEndian(key, number);
+        return key;
+    }
+
+    private ulong? HeadOf(LmdbTransaction transaction) => Edge(transaction, _blocks, newest: true);
+
+    private ulong? OldestOf(LmdbTransaction transaction) =>
+        (Edge(transaction, _headers, newest: true) + 1) ?? Edge(transaction, _blocks, newest: false);
+
+    private static ulong? Edge(LmdbTransaction transaction, LmdbDatabase database, bool newest)
+    {
+        using LmdbCursor cursor = transaction.OpenCursor(database);
         return (newest ? cursor.MoveToLast() : cursor.MoveToFirst()) ? BinaryPrimitives.ReadUInt64BigEndian(cursor.Key) : null;
     }
 
@@ -307,12 +376,19 @@ public sealed class BlockStore : IDisposable
     }
 
     /// <summary>The hash of a block that is there, without decoding its transactions.</summary>
-    private Hash256 HashOf(LmdbTransaction transaction, ulong number)
+    private Hash256 HashOf(LmdbTransaction transaction, ulong number) => Keccak256.Hash(HeaderOf(transaction, number));
+
+    /// <summary>The RLP of a block's header; empty where there is no such block.</summary>
+    private ReadOnlySpan<byte> HeaderOf(LmdbTransaction transaction, ulong number)
     {
-        Span<byte> key = stackalloc byte[NumberLength];
-        BinaryPrimitives.WriteUInt64BigEndian(key, number);
-        return transaction.TryGet(_blocks, key, out ReadOnlySpan<byte> stored) && new RlpReader(stored).TryReadList(out RlpReader fields) && fields.TryReadItem(out ReadOnlySpan<byte> header)
-            ? Keccak256.Hash(header)
+        byte[] key = KeyOf(number);
+        if (!transaction.TryGet(_blocks, key, out ReadOnlySpan<byte> stored))
+        {
+            return transaction.TryGet(_headers, key, out stored) ? stored : default;
+        }
+
+        return new RlpReader(stored).TryReadList(out RlpReader fields) && fields.TryReadItem(out ReadOnlySpan<byte> header)
+            ? header
             : throw Damaged(number, "it has no header");
     }
 
@@ -369,5 +445,5 @@ public sealed class BlockStore : IDisposable
         StorageFault.CorruptFile,
         _environment.Directory,
         $"Block {number} is damaged ({detail}).",
-        "Restore the folder from a backup, or delete it and let the node build it again.");
+        StorageRemedy.Rebuild);
 }

@@ -44,4 +44,10 @@ public enum HaltReason : byte
 
     /// <summary>A precompiled contract refused its input.</summary>
     PrecompileFailed,
+
+    /// <summary>A deposit sends more than its sender has, so it never began.</summary>
+    InsufficientBalance,
+
+    /// <summary>The nonce of a deposit's sender cannot rise any more (EIP-2681), so it never began.</summary>
+    NonceOverflow,
 }

@@ -273,11 +273,14 @@ public sealed class BlockExecution : IDisposable
         ulong available = AvailableGas;
         bool fits = fields.GasLimit <= (deposit.IsSystem ? long.MaxValue : available);
         IntrinsicGas intrinsic = IntrinsicGas.Of(fields, _rules.Fork);
-        bool canRun = fits && fields.GasLimit >= intrinsic.Minimum && sender.Balance >= fields.Value && nonce < ulong.MaxValue
-            && (fields.To is not null || fields.Data.Length <= GasSchedule.MaxInitCodeSize);
+        HaltReason halt = !fits || fields.GasLimit < intrinsic.Minimum ? HaltReason.OutOfGas
+            : sender.Balance < fields.Value ? HaltReason.InsufficientBalance
+            : nonce == ulong.MaxValue ? HaltReason.NonceOverflow
+            : fields.To is null && fields.Data.Length > GasSchedule.MaxInitCodeSize ? HaltReason.InitCodeTooLarge
+            : HaltReason.None;
         ExecutionResult? execution = null;
         ulong gasUsed = fits ? fields.GasLimit : available;
-        if (canRun)
+        if (halt == HaltReason.None)
         {
             _state.SetNonce(sender, nonce + 1);
             execution = RunCall(fields, deposit.From, nonce, UInt256.Zero, [], intrinsic, tracer);
@@ -285,6 +288,18 @@ public sealed class BlockExecution : IDisposable
         }
         else
         {
+            // Indexers expect a call frame for every transaction of a block.
+            tracer?.OnEnter(new CallInfo
+            {
+                Kind = fields.To is null ? CallKind.Create : CallKind.Call,
+                Depth = 0,
+                From = deposit.From,
+                To = fields.To ?? VirtualMachine.ContractAddress(deposit.From, nonce),
+                Value = fields.Value,
+                Gas = (long)Math.Min(fields.GasLimit, long.MaxValue),
+                Input = fields.Data.Span,
+            });
+            tracer?.OnExit((long)Math.Min(gasUsed, long.MaxValue), [], isReverted: false, halt);
             _state.Revert(minted);
             if (nonce < ulong.MaxValue)
             {

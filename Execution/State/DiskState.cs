@@ -474,6 +474,10 @@ internal sealed class DiskState(LmdbEnvironment environment) : INodeSource, IDis
         StateHead? before = ReadHead(transaction);
         ulong first = before?.OldestBlock ?? head.BlockNumber;
         ulong oldest = Math.Max(first, head.BlockNumber > (ulong)historyBlocks ? head.BlockNumber - (ulong)historyBlocks : 0);
+
+        // After the history was shortened, its backlog goes in parts: one transaction for all would stall the node.
+        const ulong BacklogBlocks = 256;
+        oldest = Math.Min(oldest, first + (head.BlockNumber - (before?.BlockNumber ?? 0)) + BacklogBlocks);
         for (ulong number = first + 1; before is not null && number <= oldest; number++)
         {
             DeleteHistory(transaction, number);

@@ -24,6 +24,12 @@ internal sealed class PastTrie(DiskSnapshot disk)
             return null;
         }
 
+        if (head.BlockNumber - blockNumber > MaxChanges)
+        {
+            // In an archive: each block is read, even where all change the same few accounts.
+            return null;
+        }
+
         Hash256 owner = StateKeys.OfAddress(in address);
         HashSet<Hash256> accounts = [];
         HashSet<Hash256> changed = [];

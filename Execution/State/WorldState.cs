@@ -53,6 +53,18 @@ public sealed class WorldState : IDisposable
         }
     }
 
+    /// <summary>The oldest block whose state can be read.</summary>
+    public ulong OldestBlock
+    {
+        get
+        {
+            lock (_chain)
+            {
+                return _head.OldestBlock;
+            }
+        }
+    }
+
     internal DiskState Disk { get; }
 
     /// <summary>How many accounts the last layer that was made in parts has: the next one will have about as many.</summary>
@@ -68,7 +80,14 @@ public sealed class WorldState : IDisposable
     {
         ArgumentOutOfRangeException.ThrowIfLessThan(options.HistoryBlocks, WorldStateOptions.MinHistoryBlocks);
         LmdbEnvironment environment = LmdbEnvironment.Open(
-            directory, new LmdbOptions { Format = Format, SyncMode = options.SyncMode, MapSize = options.MapSize });
+            directory,
+            new LmdbOptions
+            {
+                Format = Format,
+                SyncMode = options.SyncMode,
+                MapSize = options.MapSize,
+                Remedy = Storage.StorageRemedy.Rebuild,
+            });
         try
         {
             return new WorldState(new DiskState(environment), options);

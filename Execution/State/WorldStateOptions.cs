@@ -8,6 +8,9 @@ public sealed record WorldStateOptions
     /// <summary>Least that <see cref="HistoryBlocks"/> may be: views of layers that are being flattened need a little history.</summary>
     public const int MinHistoryBlocks = 64;
 
+    /// <summary>The value of <see cref="HistoryBlocks"/> that keeps the state of every block.</summary>
+    public const int AllBlocks = int.MaxValue;
+
     /// <summary>How many flattened blocks back the state can be read, in blocks.</summary>
     public int HistoryBlocks { get; init; } = 8_192;
 

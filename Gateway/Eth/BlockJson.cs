@@ -295,7 +295,12 @@ internal static class BlockJson
         {
             writer.WriteHash("sourceHash"u8, deposit.SourceHash);
             writer.WriteQuantity("mint"u8, deposit.Mint);
-            writer.WriteBoolean("isSystemTx"u8, deposit.IsSystem);
+
+            // Left out where it is false, as in op-geth: anvil cannot fork a block whose deposits have it.
+            if (deposit.IsSystem)
+            {
+                writer.WriteBoolean("isSystemTx"u8, true);
+            }
 
             // Nobody signs a deposit, and clients read a signature of every transaction: op-geth sends this one.
             writer.WriteString("v"u8, "0x0"u8);

@@ -82,7 +82,7 @@ internal sealed class BlockMethods(ChainReader chain)
     }
 
     private ValueTask<RpcError?> GetHeader(RpcCall call) =>
-        WithBlock(call, call.Parameters.RequiredBlock(0), (block, writer) => BlockJson.WriteHeader(writer, block));
+        WithBlock(call, call.Parameters.RequiredBlock(0), (block, writer) => BlockJson.WriteHeader(writer, block), isHeader: true);
 
     private ValueTask<RpcError?> GetCount(RpcCall call) =>
         WithBlock(call, call.Parameters.RequiredBlock(0), (block, writer) => writer.WriteQuantity((ulong)block.Transactions.Length));
@@ -109,16 +109,21 @@ internal sealed class BlockMethods(ChainReader chain)
         writer.WriteEndArray();
     });
 
-    private ValueTask<RpcError?> WithBlock(RpcCall call, BlockReference reference, Action<BlockView, Utf8JsonWriter> write)
+    private ValueTask<RpcError?> WithBlock(RpcCall call, BlockReference reference, Action<BlockView, Utf8JsonWriter> write, bool isHeader = false)
     {
         if (call.Parameters.Error is { } error)
         {
             return new(error);
         }
 
-        if (ChainReader.FindBlock(chain.View, reference) is { } block)
+        ReplicaView view = chain.View;
+        if ((isHeader ? ChainReader.FindHeader(view, reference) : ChainReader.FindBlock(view, reference)) is { } block)
         {
             write(block, call.Result);
+        }
+        else if (PrunedErrors.OfBlock(view, reference) is { } pruned)
+        {
+            return new(pruned);
         }
         else
         {
@@ -148,6 +153,10 @@ internal sealed class BlockMethods(ChainReader chain)
         else if (chain.View.FindTransaction(in hash) is { } moved)
         {
             BlockJson.WriteTransaction(call.Result, moved.Block, moved.Index);
+        }
+        else if (PrunedErrors.OfTransaction(chain.View, in hash) is { } pruned)
+        {
+            return new(pruned);
         }
         else
         {
@@ -183,9 +192,10 @@ internal sealed class BlockMethods(ChainReader chain)
         }
 
         Transaction? transaction = chain.View.FindTransaction(in hash)?.Transaction;
-        if (transaction is null)
+        if (transaction is null && !chain.Node.Pool.TryGet(in hash, out transaction)
+            && PrunedErrors.OfTransaction(chain.View, in hash) is { } pruned)
         {
-            _ = chain.Node.Pool.TryGet(in hash, out transaction);
+            return new(pruned);
         }
 
         call.Result.WriteHex(transaction is null ? default : transaction.Raw.Span);
@@ -211,6 +221,10 @@ internal sealed class BlockMethods(ChainReader chain)
         {
             BlockJson.WriteReceipt(call.Result, found.Block, found.Index);
         }
+        else if (PrunedErrors.OfTransaction(chain.View, in hash) is { } pruned)
+        {
+            return new(pruned);
+        }
         else
         {
             call.Result.WriteNullValue();
@@ -222,7 +236,8 @@ internal sealed class BlockMethods(ChainReader chain)
     private ValueTask<RpcError?> GetRawBlock(RpcCall call) =>
         WithNamedBlock(call, (block, writer) => writer.WriteHex(new Protocol.Blocks.Block(block.Header, block.Transactions).Encode()));
 
-    private ValueTask<RpcError?> GetRawHeader(RpcCall call) => WithNamedBlock(call, (block, writer) => writer.WriteHex(block.Header.Encode()));
+    private ValueTask<RpcError?> GetRawHeader(RpcCall call) =>
+        WithNamedBlock(call, (block, writer) => writer.WriteHex(block.Header.Encode()), isHeader: true);
 
     private ValueTask<RpcError?> GetRawReceipts(RpcCall call) => WithNamedBlock(call, (block, writer) =>
     {
@@ -235,7 +250,7 @@ internal sealed class BlockMethods(ChainReader chain)
         writer.WriteEndArray();
     });
 
-    private ValueTask<RpcError?> WithNamedBlock(RpcCall call, Action<BlockView, Utf8JsonWriter> write)
+    private ValueTask<RpcError?> WithNamedBlock(RpcCall call, Action<BlockView, Utf8JsonWriter> write, bool isHeader = false)
     {
         BlockReference reference = call.Parameters.RequiredBlock(0);
         if (call.Parameters.Error is { } error)
@@ -243,9 +258,10 @@ internal sealed class BlockMethods(ChainReader chain)
             return new(error);
         }
 
-        if (ChainReader.FindBlock(chain.View, reference) is not { } block)
+        ReplicaView view = chain.View;
+        if ((isHeader ? ChainReader.FindHeader(view, reference) : ChainReader.FindBlock(view, reference)) is not { } block)
         {
-            return new(ChainReader.BlockNotFound(reference));
+            return new(ChainReader.BlockNotFound(view, reference));
         }
 
         write(block, call.Result);

@@ -45,6 +45,8 @@ internal static class CallErrors
         HaltReason.CodeStoreOutOfGas => "contract creation code storage out of gas",
         HaltReason.AddressCollision => "contract address collision",
         HaltReason.PrecompileFailed => "execution failed in a precompiled contract",
+        HaltReason.InsufficientBalance => "insufficient balance for transfer",
+        HaltReason.NonceOverflow => "nonce uint64 overflow",
         _ => "execution failed",
     };
 

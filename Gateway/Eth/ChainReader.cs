@@ -47,6 +47,15 @@ internal sealed class ChainReader
         _ => throw new InvalidOperationException("Not a known reference."),
     };
 
+    /// <summary>Finds the header that a caller names, also where its block is pruned.</summary>
+    /// <param name="view">The view to look in.</param>
+    /// <param name="reference">Which block.</param>
+    /// <returns>A block that may lack its transactions and receipts; null where there is no header.</returns>
+    public static BlockView? FindHeader(ReplicaView view, BlockReference reference) => FindBlock(view, reference)
+        ?? (NumberOf(view, reference) is { } number && number < view.Oldest && view.FindHeader(number) is { } header
+            ? new BlockView(header, header.ComputeHash(), [], [])
+            : null);
+
     /// <summary>The height that a caller names.</summary>
     /// <param name="view">The view to look in.</param>
     /// <param name="reference">Which block.</param>
@@ -55,6 +64,7 @@ internal sealed class ChainReader
     {
         BlockReference.Tagged tagged => view.NumberOf(TagOf(tagged.Tag)),
         BlockReference.ByNumber byNumber => byNumber.Number,
+        BlockReference.ByHash byHash => FindBlock(view, reference)?.Number ?? view.FindPrunedBlock(byHash.Hash),
         _ => FindBlock(view, reference)?.Number,
     };
 
@@ -73,7 +83,7 @@ internal sealed class ChainReader
             if (found is null && number <= view.Latest.Number)
             {
                 state = null!;
-                return Pruned(view, number);
+                return PrunedErrors.OfState(view, number);
             }
         }
 
@@ -90,9 +100,9 @@ internal sealed class ChainReader
     {
         scene = null!;
         reference = NewestState(reference);
-        if (FindBlock(view, reference) is not { } block)
+        if (FindHeader(view, reference) is not { } block)
         {
-            return HeaderNotFound;
+            return PrunedErrors.OfBlock(view, reference) ?? HeaderNotFound;
         }
 
         RpcError? error = FindState(view, reference, out IStateReader state);
@@ -126,16 +136,12 @@ internal sealed class ChainReader
     public static RpcError HeaderNotFound { get; } = RpcError.Server("header not found");
 
     /// <summary>There is no such block, in go-ethereum's words for methods that want one.</summary>
-    public static RpcError BlockNotFound(BlockReference reference) => RpcError.Server(reference switch
+    public static RpcError BlockNotFound(ReplicaView view, BlockReference reference) => PrunedErrors.OfBlock(view, reference) ?? RpcError.Server(reference switch
     {
         BlockReference.ByNumber byNumber => string.Create(CultureInfo.InvariantCulture, $"block #{byNumber.Number} not found"),
         BlockReference.ByHash byHash => $"block {byHash.Hash} not found",
         _ => "block not found",
     });
-
-    /// <summary>The block's state is not kept any more.</summary>
-    public static RpcError Pruned(ReplicaView view, ulong number) => new(
-        RpcErrorCode.Pruned, string.Create(CultureInfo.InvariantCulture, $"pruned history unavailable: the state of block {number} is not kept any more, the oldest block is {view.Oldest}"));
 
     private static BlockReference NewestState(BlockReference reference) => reference == BlockReference.Latest ? BlockReference.Pending : reference;
 
@@ -156,7 +162,8 @@ internal sealed class ChainReader
         public Hash256 GetBlockHash(ulong number)
         {
             ulong floor = view.Recent[0].Number;
-            return number >= floor && number <= view.Latest.Number ? view.Recent[(int)(number - floor)].Hash : view.FindBlock(number)?.Hash ?? default;
+            return number >= floor && number <= view.Latest.Number ? view.Recent[(int)(number - floor)].Hash
+                : view.FindHeader(number)?.ComputeHash() ?? default;
         }
     }
 }

@@ -36,11 +36,17 @@ internal sealed class ConfigMethods(ChainReader chain)
         {
             writer.WriteStartObject(resource);
             writer.WriteBoolean("disabled"u8, false);
-            writer.WriteQuantity("oldestBlock"u8, view.Oldest);
-            writer.WriteStartObject("deleteStrategy"u8);
-            writer.WriteString("type"u8, "window"u8);
-            writer.WriteQuantity("retentionBlocks"u8, (ulong)chain.Node.Options.State.HistoryBlocks);
-            writer.WriteEndObject();
+            bool isState = resource.StartsWith("state", StringComparison.Ordinal);
+            writer.WriteQuantity("oldestBlock"u8, isState ? view.OldestState : view.Oldest);
+            int kept = isState ? chain.Node.Options.State.HistoryBlocks : chain.Node.Options.BlockHistory;
+            if (kept is not (0 or Execution.State.WorldStateOptions.AllBlocks))
+            {
+                writer.WriteStartObject("deleteStrategy"u8);
+                writer.WriteString("type"u8, "window"u8);
+                writer.WriteQuantity("retentionBlocks"u8, (ulong)kept);
+                writer.WriteEndObject();
+            }
+
             writer.WriteEndObject();
         }
 

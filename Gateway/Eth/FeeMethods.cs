@@ -108,6 +108,11 @@ internal sealed class FeeMethods(ChainReader chain, RpcOptions options)
             return new(RpcError.Server($"request beyond head block: requested {(reference as BlockReference.ByNumber)?.Number ?? 0}, head {view.Latest.Number}"));
         }
 
+        if (PrunedErrors.OfBlock(view, newest) is { } pruned)
+        {
+            return new(pruned);
+        }
+
         count = Math.Min(Math.Min(count, (ulong)options.MaxFeeHistory), newest - Math.Min(newest, view.Oldest) + 1);
         List<BlockView> blocks = [];
         for (ulong number = newest - count + 1; count > 0 && number <= newest; number++)

@@ -5,6 +5,7 @@ using Cloud.Execution.Blocks;
 using Cloud.Gateway.JsonRpc;
 using Cloud.Protocol.Blocks;
 using Cloud.Protocol.Primitives;
+using Cloud.Replica.Chains;
 using Cloud.Replica.Events;
 using Cloud.Replica.Views;
 
@@ -33,11 +34,19 @@ internal sealed class FilterMethods(ChainReader chain, LogMethods logs, RpcOptio
     [
         new("eth_newFilter", 1, NewLogFilter),
         new("eth_newBlockFilter", 0, call => Open(call, new Filter(null, IsBlocks: true, chain.Node.Events.Newest))),
-        new("eth_newPendingTransactionFilter", 1, call => Open(call, new Filter(null, IsBlocks: false, chain.Node.Events.Newest))),
+        new("eth_newPendingTransactionFilter", 1, NewTransactionFilter),
         new("eth_uninstallFilter", 1, Uninstall),
         new("eth_getFilterChanges", 1, GetChanges) { Cost = PollCost, Duration = RpcDuration.Call },
         new("eth_getFilterLogs", 1, GetLogs) { Cost = PollCost, Duration = RpcDuration.Call },
     ];
+
+    private ValueTask<RpcError?> NewTransactionFilter(RpcCall call)
+    {
+        bool isFull = call.Parameters.Boolean(0, false);
+        return call.Parameters.Error is { } error
+            ? new(error)
+            : Open(call, new Filter(null, IsBlocks: false, chain.Node.Events.Newest) { IsFull = isFull });
+    }
 
     private ValueTask<RpcError?> NewLogFilter(RpcCall call)
     {
@@ -140,13 +149,18 @@ internal sealed class FilterMethods(ChainReader chain, LogMethods logs, RpcOptio
             using (subscription)
             {
                 call.Result.WriteStartArray();
+                long sequence = filter.Sequence;
                 while (subscription.Reader.TryRead(out ReplicaEvent? nodeEvent))
                 {
-                    filter.Sequence = nodeEvent.Sequence;
+                    sequence = nodeEvent.Sequence;
                     Write(call.Result, filter, nodeEvent);
                 }
 
                 call.Result.WriteEndArray();
+
+                // An answer that is too large throws, and must not count as delivered.
+                call.Result.Flush();
+                filter.Sequence = sequence;
             }
 
             filter.PolledAt = time.GetTimestamp();
@@ -155,33 +169,45 @@ internal sealed class FilterMethods(ChainReader chain, LogMethods logs, RpcOptio
         return default;
     }
 
-    private void Write(Utf8JsonWriter writer, Filter filter, ReplicaEvent nodeEvent)
+    private static void Write(Utf8JsonWriter writer, Filter filter, ReplicaEvent nodeEvent)
     {
         switch (nodeEvent)
         {
+            case ReplicaEvent.TransactionAccepted accepted when filter.IsFull:
+                BlockJson.WriteTransaction(writer, accepted.Transaction);
+                break;
             case ReplicaEvent.TransactionAccepted accepted when filter is { Logs: null, IsBlocks: false }:
                 writer.WriteHash(accepted.Transaction.Hash);
                 break;
-            case ReplicaEvent.ChunkExecuted executed when filter.IsBlocks:
-                writer.WriteHash(executed.Block.Hash);
+            case ReplicaEvent.TipMoved moved when filter.IsBlocks:
+                foreach (ExecutedBlock block in moved.Added)
+                {
+                    writer.WriteHash(block.Hash);
+                }
+
                 break;
-            case ReplicaEvent.ChunkExecuted executed when filter.Logs is { } query && IsInRange(query, executed.Block.Number):
-                WriteLogs(writer, query.Filter, BlockJson.ViewOf(executed.Block));
+            case ReplicaEvent.TipMoved moved when filter.Logs is { } query:
+                foreach (ExecutedBlock block in moved.Removed.Where(block => IsInRange(query, block.Number)))
+                {
+                    WriteLogs(writer, query.Filter, BlockJson.ViewOf(block), isRemoved: true);
+                }
+
+                foreach (ExecutedBlock block in moved.Added.Where(block => IsInRange(query, block.Number)))
+                {
+                    WriteLogs(writer, query.Filter, BlockJson.ViewOf(block), isRemoved: false);
+                }
+
                 break;
             default:
                 break;
         }
     }
 
-    private bool IsInRange(LogQuery query, ulong number)
-    {
-        ReplicaView view = chain.View;
-        bool isAfter = query.From is not BlockReference.ByNumber from || number >= from.Number;
-        bool isBefore = query.To is not BlockReference.ByNumber to || number <= to.Number;
-        return isAfter && isBefore && number <= view.NumberOf(Replica.Views.BlockTag.Pending);
-    }
+    private static bool IsInRange(LogQuery query, ulong number) =>
+        (query.From is not BlockReference.ByNumber from || number >= from.Number)
+        && (query.To is not BlockReference.ByNumber to || number <= to.Number);
 
-    private static void WriteLogs(Utf8JsonWriter writer, LogFilter filter, BlockView block)
+    private static void WriteLogs(Utf8JsonWriter writer, LogFilter filter, BlockView block, bool isRemoved)
     {
         int logIndex = 0;
         for (int i = 0; i < block.Receipts.Length; i++)
@@ -190,7 +216,7 @@ internal sealed class FilterMethods(ChainReader chain, LogMethods logs, RpcOptio
             {
                 if (filter.Matches(log))
                 {
-                    BlockJson.WriteLog(writer, log, block.Number, block.Hash, block.Header.Timestamp, block.Transactions[i].Hash, i, logIndex, isRemoved: false);
+                    BlockJson.WriteLog(writer, log, block.Number, block.Hash, block.Header.Timestamp, block.Transactions[i].Hash, i, logIndex, isRemoved);
                 }
 
                 logIndex++;
@@ -201,6 +227,9 @@ internal sealed class FilterMethods(ChainReader chain, LogMethods logs, RpcOptio
     private sealed record Filter(LogQuery? Logs, bool IsBlocks, long Start)
     {
         public long Sequence { get; set; } = Start;
+
+        /// <summary>Whether pending transactions are given whole.</summary>
+        public bool IsFull { get; init; }
 
         public long PolledAt { get; set; }
     }

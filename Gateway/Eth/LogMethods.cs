@@ -57,7 +57,7 @@ internal sealed class LogMethods(ChainReader chain, RpcOptions options)
         {
             if (ChainReader.FindBlock(view, new BlockReference.ByHash(hash)) is not { } block)
             {
-                return RpcError.Server("unknown block");
+                return PrunedErrors.OfBlock(view, view.FindPrunedBlock(in hash)) ?? RpcError.Server("unknown block");
             }
 
             return Write(writer, view, query.Filter, block.Number, block.Number, cancellationToken);
@@ -88,7 +88,8 @@ internal sealed class LogMethods(ChainReader chain, RpcOptions options)
 
         if (last >= from && last - from >= options.MaxLogBlocks)
         {
-            return RpcError.Limit($"query exceeds max block range {options.MaxLogBlocks}: from 0x{from:x} to 0x{last:x}");
+            return (view.HasLogs(query.Filter, from) ? null : PrunedErrors.OfBlock(view, from))
+                ?? RpcError.Limit($"query exceeds max block range {options.MaxLogBlocks}: from 0x{from:x} to 0x{last:x}");
         }
 
         return Write(writer, view, query.Filter, from, last, cancellationToken);
@@ -116,7 +117,15 @@ internal sealed class LogMethods(ChainReader chain, RpcOptions options)
             return null;
         }
 
-        switch (view.FindLogs(filter, from, last, options.MaxLogs, cancellationToken))
+        LogSearch search = view.FindLogs(filter, from, last, options.MaxLogs, cancellationToken);
+
+        // After the search, since blocks can be pruned while it runs.
+        if (!view.HasLogs(filter, from) && PrunedErrors.OfBlock(view, from) is { } pruned)
+        {
+            return pruned;
+        }
+
+        switch (search)
         {
             case LogSearch.Found found:
                 writer.WriteStartArray();

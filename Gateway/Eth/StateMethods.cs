@@ -133,7 +133,7 @@ internal sealed class StateMethods(ChainReader chain, CallGate gate, RpcOptions 
     private RpcError PrunedMeanwhile()
     {
         ReplicaView view = chain.View;
-        return ChainReader.Pruned(view, view.Oldest);
+        return PrunedErrors.OfState(view, Math.Max(view.OldestState, 1) - 1);
     }
 
     private ValueTask<RpcError?> GetProof(RpcCall call)
@@ -157,7 +157,7 @@ internal sealed class StateMethods(ChainReader chain, CallGate gate, RpcOptions 
             {
                 if (view.Prove(number, in address, slots.ToArray()) is not { } proof)
                 {
-                    return ChainReader.Pruned(view, number);
+                    return PrunedErrors.OfProof(view, number);
                 }
 
                 WriteProof(call, in address, proof);

@@ -39,6 +39,9 @@ public sealed class RpcOptions
     /// <summary>Most instructions that a trace records, from 1; a longer one is refused unless the caller asks for fewer.</summary>
     public int MaxTraceSteps { get; set; } = 200_000;
 
+    /// <summary>Most blocks of one trace_filter, from 1: each is executed again.</summary>
+    public ulong MaxTraceBlocks { get; set; } = 100;
+
     /// <summary>Most blocks of one eth_getLogs, from 1.</summary>
     public ulong MaxLogBlocks { get; set; } = 10_000;
 

@@ -22,6 +22,7 @@ internal sealed class RpcOptionsValidator : IValidateOptions<RpcOptions>
         Range(faults, nameof(RpcOptions.MaxConcurrentCalls), options.MaxConcurrentCalls, 1, int.MaxValue);
         Range(faults, nameof(RpcOptions.MaxWaitingCalls), options.MaxWaitingCalls, 0, int.MaxValue);
         Range(faults, nameof(RpcOptions.MaxTraceSteps), options.MaxTraceSteps, 1, int.MaxValue);
+        Range(faults, nameof(RpcOptions.MaxTraceBlocks), options.MaxTraceBlocks, 1UL, ulong.MaxValue);
         Range(faults, nameof(RpcOptions.MaxLogBlocks), options.MaxLogBlocks, 1UL, ulong.MaxValue);
         Range(faults, nameof(RpcOptions.MaxLogs), options.MaxLogs, 1, int.MaxValue);
         Range(faults, nameof(RpcOptions.MaxFilterItems), options.MaxFilterItems, 1, int.MaxValue);

@@ -13,11 +13,7 @@ internal sealed class EntriesTracer(TraceBudget budget) : CallTreeRecorder(budge
     public override void Write(Utf8JsonWriter writer, TraceSubject subject)
     {
         writer.WriteStartArray();
-        if (Root is { } root)
-        {
-            Write(writer, root, 0);
-        }
-
+        Write(writer, Root, 0);
         writer.WriteEndArray();
     }
 

@@ -22,11 +22,7 @@ internal sealed class OperationsTracer(TraceBudget budget) : CallTreeRecorder(bu
     public override void Write(Utf8JsonWriter writer, TraceSubject subject)
     {
         writer.WriteStartArray();
-        if (Root is { } root)
-        {
-            WriteInner(writer, root);
-        }
-
+        WriteInner(writer, Root);
         writer.WriteEndArray();
     }
 

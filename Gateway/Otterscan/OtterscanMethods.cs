@@ -22,6 +22,9 @@ internal sealed class OtterscanMethods(ChainReader chain, TraceMethods traces)
     private const int MaxPage = 1000;
     private const int SelectorLength = 4;
 
+    // A page that has something ends after so many blocks: reading the whole chain would outlast the request.
+    private const int BlocksPerPage = 8_192;
+
     /// <summary>The methods.</summary>
     /// <returns>One for each name.</returns>
     public IEnumerable<RpcMethod> All() =>
@@ -53,10 +56,14 @@ internal sealed class OtterscanMethods(ChainReader chain, TraceMethods traces)
     private static BlockReference NumberAt(RpcParameters parameters, int position) =>
         parameters.Raw(position).ValueKind == JsonValueKind.Number ? new BlockReference.ByNumber(UInt64At(parameters, position)) : parameters.Block(position);
 
-    private static ValueTask<RpcError?> WriteNull(RpcCall call)
+    private static ValueTask<RpcError?> WriteNull(RpcCall call, RpcError? pruned)
     {
-        call.Result.WriteNullValue();
-        return default;
+        if (pruned is null)
+        {
+            call.Result.WriteNullValue();
+        }
+
+        return new(pruned);
     }
 
     private ValueTask<RpcError?> HasCode(RpcCall call)
@@ -84,9 +91,9 @@ internal sealed class OtterscanMethods(ChainReader chain, TraceMethods traces)
             return new(error);
         }
 
-        if (ChainReader.FindBlock(chain.View, reference) is not { } block)
+        if (ChainReader.FindHeader(chain.View, reference) is not { } block)
         {
-            return WriteNull(call);
+            return WriteNull(call, PrunedErrors.OfBlock(chain.View, reference));
         }
 
         BlockJson.WriteHeader(call.Result, block);
@@ -102,7 +109,7 @@ internal sealed class OtterscanMethods(ChainReader chain, TraceMethods traces)
 
         if (ChainReader.FindBlock(chain.View, reference) is not { } block)
         {
-            return WriteNull(call);
+            return WriteNull(call, PrunedErrors.OfBlock(chain.View, reference));
         }
 
         UInt256 fees = UInt256.Zero;
@@ -146,7 +153,7 @@ internal sealed class OtterscanMethods(ChainReader chain, TraceMethods traces)
 
         if (ChainReader.FindBlock(chain.View, reference) is not { } block)
         {
-            return WriteNull(call);
+            return WriteNull(call, PrunedErrors.OfBlock(chain.View, reference));
         }
 
         // Page 0 has the block's last transactions.
@@ -239,7 +246,8 @@ internal sealed class OtterscanMethods(ChainReader chain, TraceMethods traces)
         }
 
         ReplicaView view = chain.View;
-        ulong low = view.Oldest;
+        ulong oldest = view.OldestState;
+        ulong low = oldest;
         ulong high = view.NumberOf(Replica.Views.BlockTag.Pending);
         while (low < high)
         {
@@ -266,7 +274,8 @@ internal sealed class OtterscanMethods(ChainReader chain, TraceMethods traces)
             }
         }
 
-        return WriteNull(call);
+        bool isOlder = high == oldest && oldest > 0 && view.FindState(high) is { } first && holds(first);
+        return WriteNull(call, isOlder ? PrunedErrors.OfState(view, high - 1) : PrunedErrors.OfBlock(view, high));
     }
 
     private ValueTask<RpcError?> Search(RpcCall call, bool isBefore)
@@ -281,13 +290,23 @@ internal sealed class OtterscanMethods(ChainReader chain, TraceMethods traces)
 
         ReplicaView view = chain.View;
         ulong newest = view.Latest.Number;
-        ulong first = isBefore ? Math.Min(newest, bound == 0 ? newest : bound - 1) : Math.Max(view.Oldest, bound == 0 ? 0 : bound + 1);
+        ulong first = isBefore ? Math.Min(newest, bound == 0 ? newest : bound - 1) : bound == 0 ? 0 : bound + 1;
         List<(BlockView Block, int Index)> found = [];
         ulong number = first;
         bool isAtEnd = isBefore ? bound == 1 : first > newest;
-        while (!isAtEnd && found.Count < size)
+        for (int read = 0; !isAtEnd && found.Count < size && (found.Count == 0 || read < BlocksPerPage); read++)
         {
             call.Cancellation.ThrowIfCancellationRequested();
+            if (PrunedErrors.OfBlock(view, number) is { } pruned)
+            {
+                if (found.Count == 0)
+                {
+                    return new(pruned);
+                }
+
+                break;
+            }
+
             if (view.FindBlock(number) is { } block)
             {
                 // A page ends with a whole block, and is in descending order in either case.
@@ -301,7 +320,7 @@ internal sealed class OtterscanMethods(ChainReader chain, TraceMethods traces)
                 }
             }
 
-            isAtEnd = isBefore ? number <= view.Oldest : number >= newest;
+            isAtEnd = isBefore ? number == 0 : number >= newest;
             number = isBefore ? number - 1 : number + 1;
         }
 

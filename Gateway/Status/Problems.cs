@@ -1,4 +1,6 @@
 using Cloud.Gateway.Status.Documents;
+using Cloud.Protocol.Primitives;
+using Cloud.Replica.Views;
 using Microsoft.AspNetCore.Http;
 
 namespace Cloud.Gateway.Status;
@@ -17,6 +19,12 @@ internal static class Problems
 
     /// <summary>There was such a thing, and it is not kept any more.</summary>
     public static ProblemDocument Pruned(string detail) => new("/problems/pruned", "Not kept any more", StatusCodes.Status410Gone, detail);
+
+    /// <summary>A transaction was not found: it is pruned, or not known.</summary>
+    public static ProblemDocument NoTransaction(ReplicaView view, in Hash256 hash) =>
+        view.FindPrunedTransaction(in hash) is { } block
+            ? Pruned($"Transaction {hash} is in block {block}, which is pruned here. Ask a node that keeps all blocks.")
+            : NotFound($"Transaction {hash} is not known here.");
 
     /// <summary>The gateway cannot answer now.</summary>
     public static ProblemDocument NotReady(string detail) =>

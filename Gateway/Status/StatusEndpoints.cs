@@ -187,7 +187,7 @@ internal sealed class StatusEndpoints(
             "safe" => view.NumberOf(BlockTag.Safe),
             "finalized" => view.NumberOf(BlockTag.Finalized),
             _ when TryNumber(text, out ulong height) => height,
-            _ when Hash256.TryParse(text, null, out Hash256 hash) => view.FindBlock(in hash)?.Number ?? ulong.MaxValue,
+            _ when Hash256.TryParse(text, null, out Hash256 hash) => view.FindBlock(in hash)?.Number ?? view.FindPrunedBlock(in hash) ?? ulong.MaxValue,
             _ => null,
         };
         return number is not { } wanted ? Problems.Invalid("block", "A height, a hash, or one of pending, latest, safe, finalized is expected.")
@@ -206,7 +206,7 @@ internal sealed class StatusEndpoints(
     private object TransactionAnswer(HttpContext context) =>
         !Hash256.TryParse(RouteText(context, "hash"), null, out Hash256 hash) ? Problems.Invalid("hash", "A transaction hash is expected: 0x and 64 hex digits.")
         : book.Transaction(in hash) is { } document ? document
-        : Problems.NotFound($"Transaction {hash} is not known here.");
+        : Problems.NoTransaction(node.View, in hash);
 
     private object WithdrawalsAnswer(HttpContext context) =>
         !Hash256.TryParse(RouteText(context, "hash"), null, out Hash256 hash) ? Problems.Invalid("hash", "A transaction hash is expected: 0x and 64 hex digits.")
@@ -232,7 +232,7 @@ internal sealed class StatusEndpoints(
 
         if (book.Proof(in hash, rung, out bool isKnown) is not { } proof)
         {
-            return isKnown ? Problems.NoProof("The transaction has not reached the rung, or its proof is not kept any more.") : Problems.NotFound($"Transaction {hash} is not known here.");
+            return isKnown ? Problems.NoProof("The transaction has not reached the rung, or its proof is not kept any more.") : Problems.NoTransaction(node.View, in hash);
         }
 
         context.Response.Headers.ContentDisposition = $"attachment; filename=\"{hash.ToString()[..12]}-{proof.Rungs[^1].Status}.proof.json\"";

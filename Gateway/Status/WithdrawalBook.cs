@@ -29,7 +29,7 @@ internal sealed class WithdrawalBook(ReplicaNode node, IServiceProvider services
         {
             return node.Pool.TryGet(in transaction, out _)
                 ? new WithdrawalsDocument(transaction, null, [])
-                : Problems.NotFound($"Transaction {transaction} is not known here.");
+                : Problems.NoTransaction(view, in transaction);
         }
 
         ulong block = found.Block.Number;

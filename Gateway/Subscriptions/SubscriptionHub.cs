@@ -24,7 +24,6 @@ internal sealed class SubscriptionHub(ReplicaNode node, GatewayMetrics metrics) 
 
     private readonly Lock _gate = new();
     private readonly Subscriber[][] _byKind = [.. Kinds.Select(_ => Array.Empty<Subscriber>())];
-    private readonly RecentBlocks _recent = new();
     private readonly FlashblockCadence _cadence = new(node.Options.Budgets.StreamInterval);
 
     /// <summary>Begins a subscription.</summary>
@@ -57,20 +56,15 @@ internal sealed class SubscriptionHub(ReplicaNode node, GatewayMetrics metrics) 
             case ReplicaEvent.FlashblockShown shown:
                 PushFlashblock(shown.Pending, _cadence.EndsFrame(shown.Flashblock.Payload));
                 break;
-            case ReplicaEvent.ChunkExecuted executed:
-                _recent.Add(executed.Block);
-                PushHead(executed.Block);
-                break;
-            case ReplicaEvent.Stored stored:
-                _recent.ForgetThrough(stored.Through.Number);
-                break;
-            case ReplicaEvent.Pruned pruned:
-                for (int i = pruned.Blocks.Length - 1; i >= 0; i--)
+            case ReplicaEvent.TipMoved moved:
+                foreach (ExecutedBlock removed in moved.Removed)
                 {
-                    if (_recent.Find(pruned.Blocks[i].Hash) is { } block)
-                    {
-                        PushLogs(block, SubscriptionKind.Logs, 0, isRemoved: true);
-                    }
+                    PushLogs(BlockJson.ViewOf(removed), SubscriptionKind.Logs, 0, isRemoved: true);
+                }
+
+                foreach (ExecutedBlock added in moved.Added)
+                {
+                    PushHead(added);
                 }
 
                 break;

@@ -15,17 +15,8 @@ internal sealed class CallTracer(TraceRequest request, TraceBudget budget) : Cal
     /// <inheritdoc/>
     public override void Write(Utf8JsonWriter writer, TraceSubject subject)
     {
-        if (Root is not { } root)
-        {
-            // A deposit that could not even begin.
-            writer.WriteStartObject();
-            writer.WriteString("error"u8, "execution failed"u8);
-            writer.WriteEndObject();
-            return;
-        }
-
         CompleteRoot(subject);
-        Write(writer, root);
+        Write(writer, Root);
     }
 
     private static void Write(Utf8JsonWriter writer, CallNode call)

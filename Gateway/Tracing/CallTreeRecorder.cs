@@ -15,15 +15,16 @@ internal abstract class CallTreeRecorder(TraceBudget budget, bool onlyTop = fals
 
     private readonly Stack<CallNode?> _open = new();
     private int _logs;
+    private CallNode? _root;
 
-    /// <summary>The transaction's own call; null for a deposit that could not even begin.</summary>
-    protected CallNode? Root { get; private set; }
+    /// <summary>The transaction's own call. Every transaction that is included has one.</summary>
+    protected CallNode Root => _root ?? throw new InvalidOperationException("Nothing was traced.");
 
     /// <inheritdoc/>
     public sealed override void OnEnter(in CallInfo call)
     {
         budget.Look();
-        if (Root is not null && onlyTop)
+        if (_root is not null && onlyTop)
         {
             _open.Push(null);
             return;
@@ -36,7 +37,7 @@ internal abstract class CallTreeRecorder(TraceBudget budget, bool onlyTop = fals
             parent.Calls.Add(entered);
         }
 
-        Root ??= entered;
+        _root ??= entered;
         _open.Push(entered);
     }
 
@@ -80,10 +81,7 @@ internal abstract class CallTreeRecorder(TraceBudget budget, bool onlyTop = fals
     /// <summary>Gives the transaction's own call what the receipt says of it: the whole gas limit, and the gas used after refunds.</summary>
     protected void CompleteRoot(TraceSubject subject)
     {
-        if (Root is { } root)
-        {
-            root.Gas = (long)Math.Min(subject.GasLimit, long.MaxValue);
-            root.GasUsed = (long)subject.Included.GasUsed;
-        }
+        Root.Gas = (long)Math.Min(subject.GasLimit, long.MaxValue);
+        Root.GasUsed = (long)subject.Included.GasUsed;
     }
 }

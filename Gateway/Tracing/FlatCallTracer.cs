@@ -11,17 +11,46 @@ namespace Cloud.Gateway.Tracing;
 /// <param name="budget">What may be recorded.</param>
 internal sealed class FlatCallTracer(TraceRequest request, TraceBudget budget) : CallTreeRecorder(budget)
 {
+    /// <summary>What the transaction returned, or its reason to revert.</summary>
+    public Bytes Output => Root.Output;
+
     /// <inheritdoc/>
     public override void Write(Utf8JsonWriter writer, TraceSubject subject)
     {
         writer.WriteStartArray();
-        if (Root is { } root)
-        {
-            CompleteRoot(subject);
-            Write(writer, subject, root, []);
-        }
-
+        WriteCalls(writer, subject, withPlace: true);
         writer.WriteEndArray();
+    }
+
+    /// <summary>Writes the calls into an open array.</summary>
+    /// <param name="writer">Where to.</param>
+    /// <param name="subject">What was traced.</param>
+    /// <param name="withPlace">Whether each call names its block and transaction.</param>
+    /// <param name="accept">Is asked about each call in order; null for all.</param>
+    public void WriteCalls(
+        Utf8JsonWriter writer, TraceSubject subject, bool withPlace, Func<CallNode, bool>? accept = null)
+    {
+        CompleteRoot(subject);
+        List<int> place = [];
+        Visit(Root);
+
+        void Visit(CallNode call)
+        {
+            List<CallNode> calls = request.IncludePrecompiles
+                ? call.Calls
+                : call.Calls.FindAll(inner => !IsPrecompile(subject, inner));
+            if (accept?.Invoke(call) ?? true)
+            {
+                Write(writer, withPlace ? subject : null, call, place, calls.Count);
+            }
+
+            for (int i = 0; i < calls.Count; i++)
+            {
+                place.Add(i);
+                Visit(calls[i]);
+                place.RemoveAt(place.Count - 1);
+            }
+        }
     }
 
     private static ReadOnlySpan<byte> CallTypeOf(CallKind? kind) => kind switch
@@ -44,13 +73,18 @@ internal sealed class FlatCallTracer(TraceRequest request, TraceBudget budget) :
         _ => CallErrors.TextOf(call.Halt),
     };
 
-    private void Write(Utf8JsonWriter writer, TraceSubject subject, CallNode call, List<int> place)
+    private void Write(Utf8JsonWriter writer, TraceSubject? subject, CallNode call, List<int> place, int subtraces)
     {
-        List<CallNode> calls = request.IncludePrecompiles ? call.Calls : call.Calls.FindAll(inner => !IsPrecompile(subject, inner));
         writer.WriteStartObject();
         WriteAction(writer, call);
-        writer.WriteHashOrNull("blockHash"u8, subject.Block is { IsPending: false } block ? block.Hash : null);
-        writer.WriteNumber("blockNumber"u8, subject.Block?.Number ?? 0);
+        if (subject is not null)
+        {
+            writer.WriteHashOrNull("blockHash"u8, subject.Block is { IsPending: false } block ? block.Hash : null);
+            writer.WriteNumber("blockNumber"u8, subject.Block?.Number ?? 0);
+            writer.WriteHashOrNull("transactionHash"u8, subject.Block?.Transactions[subject.Index].Hash);
+            writer.WriteNumber("transactionPosition"u8, subject.Index);
+        }
+
         if (call.HasFailed)
         {
             writer.WriteString("error"u8, request.ConvertParityErrors ? ParityText(call) : call.IsReverted ? "execution reverted" : CallErrors.TextOf(call.Halt));
@@ -62,7 +96,7 @@ internal sealed class FlatCallTracer(TraceRequest request, TraceBudget budget) :
             WriteResult(writer, call);
         }
 
-        writer.WriteNumber("subtraces"u8, calls.Count);
+        writer.WriteNumber("subtraces"u8, subtraces);
         writer.WriteStartArray("traceAddress"u8);
         foreach (int index in place)
         {
@@ -70,16 +104,8 @@ internal sealed class FlatCallTracer(TraceRequest request, TraceBudget budget) :
         }
 
         writer.WriteEndArray();
-        writer.WriteHashOrNull("transactionHash"u8, subject.Block?.Transactions[subject.Index].Hash);
-        writer.WriteNumber("transactionPosition"u8, subject.Index);
         writer.WriteString("type"u8, call.Kind is null ? "suicide"u8 : call.IsCreation ? "create"u8 : "call"u8);
         writer.WriteEndObject();
-        for (int i = 0; i < calls.Count; i++)
-        {
-            place.Add(i);
-            Write(writer, subject, calls[i], place);
-            place.RemoveAt(place.Count - 1);
-        }
     }
 
     private static bool IsPrecompile(TraceSubject subject, CallNode call) => call.Kind is CallKind.Call or CallKind.StaticCall && subject.Precompiles.Contains(call.To);

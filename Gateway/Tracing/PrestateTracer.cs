@@ -95,17 +95,7 @@ internal sealed class PrestateTracer(TraceRequest request, TraceBudget budget) :
 
     private void WriteDiff(Utf8JsonWriter writer, TraceSubject subject)
     {
-        List<(Address Address, AccountChange Change, Account? Before, List<UInt256> Slots)> changes = [];
-        foreach ((Address address, AccountChange change) in subject.Changes.Accounts)
-        {
-            Account? before = subject.Before.TryGetAccount(in address, out Account account) ? account : null;
-            List<UInt256> slots = [.. (change.Storage ?? []).Where(slot => subject.Before.GetStorage(in address, slot.Key) != slot.Value).Select(slot => slot.Key)];
-            if (before != change.After || slots.Count > 0)
-            {
-                changes.Add((address, change, before, slots));
-            }
-        }
-
+        List<(Address Address, AccountChange Change, Account? Before, List<UInt256> Slots)> changes = subject.FindChanges();
         writer.WriteStartObject("post"u8);
         foreach ((Address address, AccountChange change, Account? before, List<UInt256> slots) in changes)
         {
@@ -126,7 +116,7 @@ internal sealed class PrestateTracer(TraceRequest request, TraceBudget budget) :
 
                 if (old.CodeHash != after.CodeHash && !request.DisableCode)
                 {
-                    writer.WriteHex("code"u8, CodeOf(subject, after.CodeHash).Span);
+                    writer.WriteHex("code"u8, subject.CodeOf(after.CodeHash).Span);
                 }
 
                 WriteSlots(writer, slots.Where(slot => !change.Storage![slot].IsZero).Select(slot => (slot, change.Storage![slot])));
@@ -152,9 +142,6 @@ internal sealed class PrestateTracer(TraceRequest request, TraceBudget budget) :
 
         writer.WriteEndObject();
     }
-
-    private static ReadOnlyMemory<byte> CodeOf(TraceSubject subject, in Hash256 codeHash) =>
-        subject.Changes.Code.TryGetValue(codeHash, out ReadOnlyMemory<byte> created) ? created : subject.Before.GetCode(in codeHash);
 
     private void WriteAccount(Utf8JsonWriter writer, IStateReader state, Account? account)
     {

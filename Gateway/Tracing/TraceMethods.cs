@@ -1,8 +1,5 @@
 using System.Text.Json;
-using Cloud.Execution.Evm;
 using Cloud.Execution.Processing;
-using Cloud.Execution.Simulation;
-using Cloud.Execution.State;
 using Cloud.Gateway.Eth;
 using Cloud.Gateway.JsonRpc;
 using Cloud.Protocol.Primitives;
@@ -11,7 +8,7 @@ using Cloud.Replica.Views;
 
 namespace Cloud.Gateway.Tracing;
 
-/// <summary>debug_ methods that run transactions and calls again and tell what they do.</summary>
+/// <summary>debug_ and trace_ methods that run transactions and calls again and tell what they do.</summary>
 /// <param name="chain">The chain.</param>
 /// <param name="calls">Reads calls.</param>
 /// <param name="gate">Where they run.</param>
@@ -29,6 +26,7 @@ internal sealed class TraceMethods(ChainReader chain, CallMethods calls, CallGat
         new("debug_traceCall", 3, TraceCallAsync) { Cost = TraceCost, Duration = RpcDuration.Trace, BlockAt = 1 },
         new("debug_traceBlockByNumber", 2, TraceBlockAsync) { Cost = BlockCost, Duration = RpcDuration.Trace, BlockAt = 0 },
         new("debug_traceBlockByHash", 2, TraceBlockAsync) { Cost = BlockCost, Duration = RpcDuration.Trace },
+        .. new FlatTraceMethods(chain, gate, options).All(),
     ];
 
     /// <summary>Runs a transaction again, and writes what a tracer tells of it.</summary>
@@ -41,7 +39,7 @@ internal sealed class TraceMethods(ChainReader chain, CallMethods calls, CallGat
         ReplicaView view = chain.View;
         return call.Parameters.Error is { } error ? new(error)
             : view.FindTransaction(in hash) is { } found ? gate.RunAsync(execution => Replay(execution, view, found.Block, found.Index, create, call), call.Cancellation)
-            : new(RpcError.Server("transaction not found"));
+            : new(PrunedErrors.OfTransaction(view, in hash) ?? RpcError.Server("transaction not found"));
     }
 
     private ValueTask<RpcError?> TraceTransactionAsync(RpcCall call) => TraceRequest.TryRead(call.Parameters.Raw(1), out TraceRequest request) is { } fault
@@ -62,7 +60,7 @@ internal sealed class TraceMethods(ChainReader chain, CallMethods calls, CallGat
         }
 
         ReplicaView view = chain.View;
-        return ChainReader.FindBlock(view, reference) is not { } block ? new(ChainReader.BlockNotFound(reference))
+        return ChainReader.FindBlock(view, reference) is not { } block ? new(ChainReader.BlockNotFound(view, reference))
             : block.Number == 0 ? new(RpcError.Server("genesis is not traceable"))
             : gate.RunAsync(execution => Replay(execution, view, block, only: null, budget => TraceRecorder.Create(request, budget), call), call.Cancellation);
     }
@@ -100,61 +98,23 @@ internal sealed class TraceMethods(ChainReader chain, CallMethods calls, CallGat
     /// <summary>Runs a block's transactions again, and writes the trace of one of them, or an array with that of each.</summary>
     private RpcError? Replay(BlockExecution execution, ReplicaView view, BlockView block, int? only, Func<TraceBudget, TraceRecorder> create, RpcCall call)
     {
-        if (view.FindState(block.Number - 1) is not { } state)
-        {
-            return ChainReader.Pruned(view, block.Number - 1);
-        }
-
-        BlockContext context = chain.ContextOf(block.Header, view);
-        ForkRules rules = chain.Genesis.Chain.RulesAt(block.Header.Timestamp);
         TraceBudget budget = new(options, call.Cancellation);
-        execution.Open(state, rules, context);
-        execution.RunSystemCalls(block.Header.ParentHash, block.Header.ParentBeaconBlockRoot);
-        int first = only ?? 0;
-        for (int i = 0; i < first; i++)
+        BlockReplay replay = new(chain, view, execution, call.Cancellation);
+        if (only is not null)
         {
-            call.Cancellation.ThrowIfCancellationRequested();
-            execution.Execute(block.Transactions[i]);
+            return replay.Run(block, only, () => create(budget), (tracer, subject) => tracer.Write(call.Result, subject));
         }
 
-        StateChanges earlier = execution.TakeChanges();
-        if (only is null)
+        call.Result.WriteStartArray();
+        RpcError? error = replay.Run(block, only: null, () => create(budget), (tracer, subject) =>
         {
-            call.Result.WriteStartArray();
-        }
-
-        for (int i = first; i <= (only ?? (block.Transactions.Length - 1)); i++)
-        {
-            call.Cancellation.ThrowIfCancellationRequested();
-            Transaction transaction = block.Transactions[i];
-            TraceRecorder tracer = create(budget);
-            if (execution.Execute(transaction, tracer) is not TransactionResult.Included included)
-            {
-                throw new InvalidOperationException($"Transaction {transaction.Hash} of block {block.Number} is refused when it is run again.");
-            }
-
-            StateChanges changes = execution.TakeChanges();
-            if (only is null)
-            {
-                call.Result.WriteStartObject();
-                call.Result.WriteHash("txHash"u8, transaction.Hash);
-                call.Result.WritePropertyName("result"u8);
-            }
-
-            tracer.Write(call.Result, new TraceSubject(included, transaction.GasLimit, new OverlaidState(state, earlier), changes, context.Coinbase, rules, block, i));
-            if (only is null)
-            {
-                call.Result.WriteEndObject();
-            }
-
-            earlier.Append(changes);
-        }
-
-        if (only is null)
-        {
-            call.Result.WriteEndArray();
-        }
-
-        return null;
+            call.Result.WriteStartObject();
+            call.Result.WriteHash("txHash"u8, block.Transactions[subject.Index].Hash);
+            call.Result.WritePropertyName("result"u8);
+            tracer.Write(call.Result, subject);
+            call.Result.WriteEndObject();
+        });
+        call.Result.WriteEndArray();
+        return error;
     }
 }

@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using System.Text.Json;
 using Cloud.Gateway.Eth;
 using Cloud.Gateway.JsonRpc;
@@ -7,6 +8,14 @@ namespace Cloud.Gateway.Tracing;
 /// <summary>How a trace is wanted (the options of debug_traceTransaction and its relatives, as go-ethereum has them).</summary>
 internal sealed record TraceRequest
 {
+    private const string Names = "callTracer, flatCallTracer, prestateTracer, 4byteTracer, muxTracer, noopTracer";
+
+    /// <summary>The flat calls of the trace_ methods.</summary>
+    public static TraceRequest Parity { get; } = new() { Kind = TracerKind.FlatCalls, ConvertParityErrors = true };
+
+    /// <summary>muxTracer: the tracers that it runs.</summary>
+    public ImmutableArray<(string Name, TraceRequest Request)> Tracers { get; private init; } = [];
+
     /// <summary>Which tracer; <see cref="TracerKind.Steps"/> where none is named.</summary>
     public TracerKind Kind { get; private init; }
 
@@ -67,7 +76,7 @@ internal sealed record TraceRequest
             string? name = RpcValues.Text(element.Field("tracer"u8));
             if (KindOf(name) is not { } named)
             {
-                return $"tracer {(name is { Length: <= 64 } ? $"\"{name}\" " : "")}not found: callTracer, flatCallTracer, prestateTracer, 4byteTracer, noopTracer are there";
+                return NotFound(name);
             }
 
             kind = named;
@@ -81,23 +90,64 @@ internal sealed record TraceRequest
             return "limit: a number is expected";
         }
 
-        request = new TraceRequest
+        string? fault = ReadTracer(kind, settings, inner, out request);
+        request = request with
         {
-            Kind = kind,
-            OnlyTopCall = inner.Boolean("onlyTopCall"u8),
-            WithLog = inner.Boolean("withLog"u8),
-            IncludePrecompiles = inner.Boolean("includePrecompiles"u8),
-            ConvertParityErrors = inner.Boolean("convertParityErrors"u8),
-            IsDiff = inner.Boolean("diffMode"u8),
-            DisableCode = inner.Boolean("disableCode"u8),
-            DisableStorage = inner.Boolean("disableStorage"u8) || reader.Boolean("disableStorage"u8),
+            DisableStorage = request.DisableStorage || reader.Boolean("disableStorage"u8),
             DisableStack = reader.Boolean("disableStack"u8),
             EnableMemory = reader.Boolean("enableMemory"u8),
             EnableReturnData = reader.Boolean("enableReturnData"u8),
             Limit = limit,
         };
-        return inner.Fault ?? reader.Fault;
+        return fault ?? reader.Fault;
     }
+
+    private static string? ReadTracer(
+        TracerKind kind, JsonElement settings, CallRequest.Reader reader, out TraceRequest request)
+    {
+        request = new TraceRequest
+        {
+            Kind = kind,
+            OnlyTopCall = reader.Boolean("onlyTopCall"u8),
+            WithLog = reader.Boolean("withLog"u8),
+            IncludePrecompiles = reader.Boolean("includePrecompiles"u8),
+            ConvertParityErrors = reader.Boolean("convertParityErrors"u8),
+            IsDiff = reader.Boolean("diffMode"u8),
+            DisableCode = reader.Boolean("disableCode"u8),
+            DisableStorage = reader.Boolean("disableStorage"u8),
+        };
+        if (kind != TracerKind.Several || settings.ValueKind != JsonValueKind.Object)
+        {
+            return reader.Fault;
+        }
+
+        foreach (JsonProperty named in settings.EnumerateObject())
+        {
+            if (KindOf(named.Name) is not { } innerKind || innerKind == TracerKind.Steps)
+            {
+                return NotFound(named.Name);
+            }
+
+            if (innerKind == TracerKind.Several || request.Tracers.Any(known => known.Name == named.Name))
+            {
+                return "tracerConfig: muxTracer takes each other tracer once at most";
+            }
+
+            TraceRequest inner = new() { Kind = innerKind };
+            if (named.Value.ValueKind != JsonValueKind.Null
+                && ReadTracer(innerKind, named.Value, new CallRequest.Reader(named.Value), out inner) is { } fault)
+            {
+                return $"{named.Name}: {fault}";
+            }
+
+            request = request with { Tracers = request.Tracers.Add((named.Name, inner)) };
+        }
+
+        return null;
+    }
+
+    private static string NotFound(string? name) =>
+        $"tracer {(name is { Length: <= 64 } ? $"\"{name}\" " : "")}not found: {Names} are there";
 
     private static TracerKind? KindOf(string? name) => name switch
     {
@@ -106,6 +156,7 @@ internal sealed record TraceRequest
         "flatCallTracer" => TracerKind.FlatCalls,
         "prestateTracer" => TracerKind.Prestate,
         "4byteTracer" => TracerKind.Selectors,
+        "muxTracer" => TracerKind.Several,
         "noopTracer" => TracerKind.Nothing,
         _ => null,
     };

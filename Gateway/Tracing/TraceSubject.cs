@@ -1,6 +1,7 @@
 using Cloud.Execution.Evm;
 using Cloud.Execution.Processing;
 using Cloud.Execution.State;
+using Cloud.Protocol.Crypto;
 using Cloud.Protocol.Primitives;
 using Cloud.Replica.Views;
 
@@ -22,4 +23,31 @@ internal sealed record TraceSubject(
 
     /// <summary>Addresses of precompiled contracts.</summary>
     public HashSet<Address> Precompiles => _precompiles ??= [.. Rules.Precompiles.Select(precompile => precompile.Value)];
+
+    /// <summary>The accounts that differ afterwards, each with what it was and with the slots that differ.</summary>
+    public List<(Address Address, AccountChange Change, Account? Before, List<UInt256> Slots)> FindChanges()
+    {
+        List<(Address, AccountChange, Account?, List<UInt256>)> changes = [];
+        foreach ((Address address, AccountChange change) in Changes.Accounts)
+        {
+            Account? before = Before.TryGetAccount(in address, out Account account) ? account : null;
+            List<UInt256> slots =
+            [
+                .. (change.Storage ?? [])
+                    .Where(slot => Before.GetStorage(in address, slot.Key) != slot.Value)
+                    .Select(slot => slot.Key),
+            ];
+            if (before != change.After || slots.Count > 0)
+            {
+                changes.Add((address, change, before, slots));
+            }
+        }
+
+        return changes;
+    }
+
+    /// <summary>Code that an account has before or afterwards.</summary>
+    public ReadOnlyMemory<byte> CodeOf(in Hash256 codeHash) => codeHash == Keccak256.OfEmpty ? default
+        : Changes.Code.TryGetValue(codeHash, out ReadOnlyMemory<byte> created) ? created
+        : Before.GetCode(in codeHash);
 }

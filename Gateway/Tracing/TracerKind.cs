@@ -18,6 +18,9 @@ internal enum TracerKind
     /// <summary><c>4byteTracer</c>: which functions are called how often.</summary>
     Selectors,
 
+    /// <summary><c>muxTracer</c>: several of the others.</summary>
+    Several,
+
     /// <summary><c>noopTracer</c>: nothing.</summary>
     Nothing,
 }

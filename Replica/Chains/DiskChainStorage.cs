@@ -16,39 +16,46 @@ public sealed class DiskChainStorage : IChainStorage
     private readonly string _directory;
     private readonly WorldState _world;
     private readonly BlockStore _blocks;
-    private readonly DecodedBlocks _decoded;
-    private readonly ulong _history;
+    private readonly BlockHistory _history;
+    private readonly ulong _keptBlocks;
     private readonly ConditionalWeakTable<StateLayer, StateLayer> _unchanged = [];
 
-    private DiskChainStorage(string directory, WorldState world, BlockStore blocks, int history)
+    private DiskChainStorage(string directory, WorldState world, BlockHistory history, int keptBlocks)
     {
         _directory = directory;
         _world = world;
-        _blocks = blocks;
-        _decoded = new DecodedBlocks(blocks);
-        _history = (ulong)history;
+        _history = history;
+        _blocks = history.Main;
+        _keptBlocks = (ulong)keptBlocks;
     }
 
     /// <inheritdoc/>
     public BlockHeader? Head { get; private set; }
 
     /// <inheritdoc/>
-    public ulong Oldest => _blocks.Oldest ?? 0;
+    public ulong Oldest => _history.Oldest;
+
+    /// <inheritdoc/>
+    public ulong OldestState => _world.OldestBlock;
+
+    /// <summary>How many blocks, from block 0 on, an earlier release deleted; see <see cref="Restore"/>.</summary>
+    public ulong MissingBlocks => _history.Missing;
 
     /// <summary>Opens the folders, and makes them where there are none.</summary>
     /// <param name="directory">A folder for this storage alone.</param>
-    /// <param name="options">How the state is kept; its history is also how many blocks are kept.</param>
+    /// <param name="options">How the state is kept.</param>
+    /// <param name="keptBlocks">How many of the newest blocks keep transactions and receipts; 0 for all.</param>
     /// <returns>The storage, to be disposed.</returns>
     /// <exception cref="StorageException">A folder is in use, or damaged, or of another format.</exception>
-    public static DiskChainStorage Open(string directory, WorldStateOptions options)
+    public static DiskChainStorage Open(string directory, WorldStateOptions options, int keptBlocks = 0)
     {
         ArgumentNullException.ThrowIfNull(options);
         WorldState world = WorldState.Open(Path.Combine(directory, "state"), options);
-        BlockStore? blocks = null;
+        BlockHistory? blocks = null;
         try
         {
-            blocks = BlockStore.Open(Path.Combine(directory, "blocks"), options.SyncMode);
-            DiskChainStorage storage = new(directory, world, blocks, options.HistoryBlocks);
+            blocks = new BlockHistory(directory, options.SyncMode);
+            DiskChainStorage storage = new(directory, world, blocks, keptBlocks);
             storage.Recover();
             return storage;
         }
@@ -134,27 +141,38 @@ public sealed class DiskChainStorage : IChainStorage
         }
 
         Head = last.Header;
-        if (last.Number > _history)
-        {
-            _blocks.RemoveBefore(last.Number - _history);
-        }
+        ulong expired = _keptBlocks > 0 && last.Number > _keptBlocks ? last.Number - _keptBlocks : 0;
+        _history.Maintain(expired, next.Length);
+    }
+
+    /// <summary>Takes one of the <see cref="MissingBlocks"/>. They can be read once all are there.</summary>
+    /// <param name="block">Block 0, or a child of a block that was given before. Later blocks are ignored.</param>
+    /// <param name="receipts">Its receipts.</param>
+    /// <exception cref="StorageException">Nothing was written.</exception>
+    public void Restore(Block block, IReadOnlyList<Receipt> receipts)
+    {
+        ArgumentNullException.ThrowIfNull(block);
+        _history.Restore(block, receipts);
     }
 
     /// <inheritdoc/>
-    public Block? TryGetBlock(ulong number) => number <= Head?.Number ? _decoded.Find(number) : null;
+    public BlockHeader? TryGetHeader(ulong number) => number <= Head?.Number ? _history.FindHeader(number) : null;
 
     /// <inheritdoc/>
-    public ImmutableArray<Receipt> TryGetReceipts(ulong number) => number <= Head?.Number ? _decoded.FindReceipts(number) : default;
+    public Block? TryGetBlock(ulong number) => number <= Head?.Number ? _history.FindBlock(number) : null;
 
     /// <inheritdoc/>
-    public bool TryFindBlock(in Hash256 hash, out ulong number) => _blocks.TryFindBlock(in hash, out number) && number <= Head?.Number;
+    public ImmutableArray<Receipt> TryGetReceipts(ulong number) => number <= Head?.Number ? _history.FindReceipts(number) : default;
 
     /// <inheritdoc/>
-    public bool TryFindTransaction(in Hash256 hash, out TransactionPlace place) => _blocks.TryFindTransaction(in hash, out place) && place.BlockNumber <= Head?.Number;
+    public bool TryFindBlock(in Hash256 hash, out ulong number) => _history.TryFindBlock(in hash, out number) && number <= Head?.Number;
+
+    /// <inheritdoc/>
+    public bool TryFindTransaction(in Hash256 hash, out TransactionPlace place) => _history.TryFindTransaction(in hash, out place) && place.BlockNumber <= Head?.Number;
 
     /// <inheritdoc/>
     public LogSearch FindLogs(LogFilter filter, ulong from, ulong to, int limit, CancellationToken cancellationToken) =>
-        _blocks.FindLogs(filter, from, Math.Min(to, Head?.Number ?? 0), limit, cancellationToken);
+        _history.FindLogs(filter, from, Math.Min(to, Head?.Number ?? 0), limit, cancellationToken);
 
     /// <inheritdoc/>
     public bool TryGetState(ulong number, out IStateReader? state) => _world.TryGetSnapshot(number, out state);
@@ -170,7 +188,7 @@ public sealed class DiskChainStorage : IChainStorage
     /// <inheritdoc/>
     public void Dispose()
     {
-        _blocks.Dispose();
+        _history.Dispose();
         _world.Dispose();
     }
 
@@ -190,7 +208,7 @@ public sealed class DiskChainStorage : IChainStorage
                 StorageFault.CorruptFile,
                 _directory,
                 $"The state is at block {number}, {_world.FlattenedHash}, and the blocks have {(block is null ? "none with that number" : block.Hash)}.",
-                "Delete the folder; the node builds it again from L1.");
+                StorageRemedy.Rebuild);
         }
 
         _blocks.RemoveFrom(number + 1);

@@ -15,8 +15,16 @@ public interface IChainStorage : IDisposable
     /// <summary>The newest stored block; null before <see cref="Initialize"/>.</summary>
     BlockHeader? Head { get; }
 
-    /// <summary>The oldest stored block.</summary>
+    /// <summary>The block from which on none is pruned.</summary>
     ulong Oldest { get; }
+
+    /// <summary>The oldest block whose state can be read.</summary>
+    ulong OldestState => Oldest;
+
+    /// <summary>Reads a stored block's header, also where the block is pruned.</summary>
+    /// <param name="number">Its number.</param>
+    /// <returns>The header; null where it is not stored.</returns>
+    BlockHeader? TryGetHeader(ulong number) => TryGetBlock(number)?.Header;
 
     /// <summary>Puts the genesis state in, where there is no block yet.</summary>
     /// <param name="genesis">The rollup.</param>
@@ -49,13 +57,13 @@ public interface IChainStorage : IDisposable
     /// <returns>One for each transaction; the default where the block is not stored.</returns>
     ImmutableArray<Receipt> TryGetReceipts(ulong number);
 
-    /// <summary>Finds a stored block.</summary>
+    /// <summary>Finds a stored block, also one that is pruned.</summary>
     /// <param name="hash">Its hash.</param>
     /// <param name="number">Its number; 0 where the result is false.</param>
     /// <returns>Whether it is stored.</returns>
     bool TryFindBlock(in Hash256 hash, out ulong number);
 
-    /// <summary>Finds a stored transaction.</summary>
+    /// <summary>Finds a stored transaction, also one whose block is pruned.</summary>
     /// <param name="hash">Its hash.</param>
     /// <param name="place">Where it is; the default where the result is false.</param>
     /// <returns>Whether it is in a stored block.</returns>

@@ -82,7 +82,14 @@ public abstract record ReplicaEvent
     /// <param name="Tip">The view.</param>
     /// <param name="From">The former head.</param>
     /// <param name="To">The head.</param>
-    public sealed record TipMoved(Tip Tip, BlockId From, BlockId To) : ReplicaEvent;
+    public sealed record TipMoved(Tip Tip, BlockId From, BlockId To) : ReplicaEvent
+    {
+        /// <summary>For <see cref="Tip.Proposed"/>: the blocks that left the chain, lowest first.</summary>
+        public ImmutableArray<ExecutedBlock> Removed { get; init; } = [];
+
+        /// <summary>For <see cref="Tip.Proposed"/>: the blocks that joined it after that, lowest first.</summary>
+        public ImmutableArray<ExecutedBlock> Added { get; init; } = [];
+    }
 
     /// <summary>Blocks of one slot left the chain: a reorganisation.</summary>
     /// <param name="Slot">The slot.</param>
@@ -98,6 +105,6 @@ public abstract record ReplicaEvent
     /// <param name="Through">The last one.</param>
     public sealed record Stored(BlockId Through) : ReplicaEvent;
 
-    /// <summary>L1 went back further than the node remembers: its folder has to be deleted, and the node starts again from L1.</summary>
+    /// <summary>L1 went back further than the node remembers: see <see cref="Storage.StorageRemedy.Rebuild"/>.</summary>
     public sealed record RebuildNeeded : ReplicaEvent;
 }

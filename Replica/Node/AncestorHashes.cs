@@ -37,6 +37,6 @@ internal sealed class AncestorHashes(IChainStorage storage)
         public Hash256 GetBlockHash(ulong number) =>
             number > top ? default
             : top - number < (ulong)branch.Count ? branch[(int)(top - number)]
-            : storage.TryGetBlock(number)?.Hash ?? default;
+            : storage.TryGetHeader(number)?.ComputeHash() ?? default;
     }
 }

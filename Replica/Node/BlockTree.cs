@@ -2,6 +2,7 @@ using System.Collections.Immutable;
 using System.Diagnostics.CodeAnalysis;
 using Cloud.Execution.Building;
 using Cloud.Execution.Evm;
+using Cloud.Protocol.Blocks;
 using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Time;
 using Cloud.Protocol.Transactions;
@@ -61,9 +62,12 @@ internal sealed class BlockTree
         GroundCheckpoint = start.CheckpointHash;
         _groundInHash = start.InHash;
         _executed.Clear();
+
+        // Earlier releases deleted headers too. Nothing is built on such a block again, so its number is enough.
+        BlockHeader header = _storage.TryGetHeader(start.Block.Number) ?? new BlockHeader { Number = start.Block.Number };
         _executed.Add(
             start.Block.Hash,
-            start.Block == ground.Id ? ground : new ExecutedBlock { Header = _storage.TryGetBlock(start.Block.Number)!.Header, Hash = start.Block.Hash, State = ground.State });
+            start.Block == ground.Id ? ground : new ExecutedBlock { Header = header, Hash = start.Block.Hash, State = ground.State });
         _hashes.Add(start.Block.Hash, start.Block.Number, _executed[start.Block.Hash].Header.ParentHash);
     }
 

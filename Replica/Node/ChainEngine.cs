@@ -213,6 +213,7 @@ internal sealed class ChainEngine
         List<ExecutedBlock> removed = [];
         List<ExecutedBlock> added = [];
         BlockId? head = null;
+        (int Removed, int Added) reported = default;
         foreach (ChainEffect effect in effects)
         {
             _journal.Raise(_parts.Statuses.Apply(effect, now), now);
@@ -230,8 +231,15 @@ internal sealed class ChainEngine
                     break;
                 case ChainEffect.TipMoved moved:
                     _view.Change();
-                    _journal.Raise(new ReplicaEvent.TipMoved(moved.Tip, moved.From, moved.To), now);
-                    head = moved.Tip == Tip.Proposed ? moved.To : head;
+                    ReplicaEvent.TipMoved change = new(moved.Tip, moved.From, moved.To);
+                    if (moved.Tip == Tip.Proposed)
+                    {
+                        change = change with { Removed = [.. removed[reported.Removed..]], Added = [.. added[reported.Added..]] };
+                        reported = (removed.Count, added.Count);
+                        head = moved.To;
+                    }
+
+                    _journal.Raise(change, now);
                     break;
                 case ChainEffect.FetchCheckpoint fetch:
                     _fetches.Begin(fetch.Number, fetch.Header, now);

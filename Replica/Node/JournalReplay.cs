@@ -3,8 +3,10 @@ using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Tallies;
 using Cloud.Protocol.Transactions;
 using Cloud.Protocol.Validation;
+using Cloud.Replica.Chain;
 using Cloud.Replica.Chains;
 using Cloud.Replica.Events;
+using Cloud.Storage;
 
 namespace Cloud.Replica.Node;
 
@@ -39,6 +41,7 @@ internal sealed class JournalReplay(ReplicaParts parts, ReplicaDriver driver)
         switch (record)
         {
             case NodeRecord.Base start:
+                RequireStored(start.Start.Block);
                 driver.Engine.Restart(start.Start);
                 _journal.Record(record);
                 break;
@@ -109,6 +112,18 @@ internal sealed class JournalReplay(ReplicaParts parts, ReplicaDriver driver)
         }
     }
 
+    private void RequireStored(BlockId start)
+    {
+        if (start.Number > parts.Storage.Head!.Number)
+        {
+            throw new StorageException(
+                StorageFault.CorruptFile,
+                parts.Options.DataFolder,
+                $"The journal starts at block {start.Number}, which is not stored.",
+                StorageRemedy.Rebuild);
+        }
+    }
+
     private void Handle(ChunkProposal proposal, DateTimeOffset at)
     {
         Hash256 hash = proposal.Header.Block.ComputeHash();
@@ -120,15 +135,16 @@ internal sealed class JournalReplay(ReplicaParts parts, ReplicaDriver driver)
         }
 
         // It is stored, with its state: nothing is executed. Its place in memory is for the machines only; readers ask the storage.
-        if (_tree.Find(in hash) is null && parts.Storage.TryGetBlock(number) is { } stored && stored.Hash == hash)
+        // A pruned block has no transactions any more, and no header either where an earlier release pruned it.
+        if (_tree.Find(in hash) is null && (parts.Storage.TryGetHeader(number)?.ComputeHash() ?? hash) == hash)
         {
             ExecutedBlock block = new()
             {
                 Header = proposal.Header.Block,
                 Hash = hash,
                 Proposal = proposal,
-                Transactions = stored.Transactions,
-                Receipts = parts.Storage.TryGetReceipts(number),
+                Transactions = parts.Storage.TryGetBlock(number)?.Transactions ?? [],
+                Receipts = parts.Storage.TryGetReceipts(number) is { IsDefault: false } receipts ? receipts : [],
                 State = _tree.Chain[0].State,
             };
             driver.Engine.Add(block, at);

@@ -70,6 +70,9 @@ public sealed class ReplicaNode : IAsyncDisposable
     /// <summary>The batches that are kept here; null where the rollup has none. Store through the node, so that they are durable.</summary>
     public BatchStore? Batches => _parts.Batches;
 
+    /// <summary>The storage in the data folder; null where the node was given another one.</summary>
+    public DiskChainStorage? Disk => _ownStorage;
+
     /// <summary>Known senders.</summary>
     public SenderCache Senders => _parts.Senders;
 
@@ -121,13 +124,22 @@ public sealed class ReplicaNode : IAsyncDisposable
             throw new ArgumentException(string.Join(" ", faults));
         }
 
-        DiskChainStorage? ownStorage = services.Storage is null ? DiskChainStorage.Open(Path.Combine(options.DataFolder, "chain"), options.State) : null;
+        DiskChainStorage? ownStorage = services.Storage is null ? DiskChainStorage.Open(Path.Combine(options.DataFolder, "chain"), options.State, options.BlockHistory) : null;
         IChainStorage storage = services.Storage ?? ownStorage!;
         Journal? ownJournal = null;
         try
         {
             CheckGenesis(storage, genesis, options.DataFolder);
             ownJournal = services.Journal is null ? Journal.Open(Path.Combine(options.DataFolder, "journal"), new JournalOptions { Format = NodeRecord.Format, ContinuesInWriter = true }, out _) : null;
+            if (options.RequiresJournal && ownJournal is { NextSequence: 0 } && storage.Head!.Number > 0)
+            {
+                throw new StorageException(
+                    StorageFault.CorruptFile,
+                    options.DataFolder,
+                    $"The folder has blocks up to {storage.Head.Number}, and their journal is missing.",
+                    StorageRemedy.Rebuild);
+            }
+
             ReplicaParts parts = new(genesis, options, services, timetable.OrThrow(), storage, services.Journal ?? ownJournal!);
             ReplicaNode node = new(parts, ownStorage, ownJournal);
             await node.BeginAsync(services.Source);
@@ -416,12 +428,12 @@ public sealed class ReplicaNode : IAsyncDisposable
         storage.Initialize(genesis);
 
         // Block 0 may be gone from a pruned store; the state's own checks then have to do.
-        if (storage.TryGetBlock(0) is { } stored && stored.Header != GenesisBlock.HeaderOf(genesis, stored.Header.StateRoot))
+        if (storage.TryGetHeader(0) is { } stored && stored != GenesisBlock.HeaderOf(genesis, stored.StateRoot))
         {
             throw new StorageException(
                 StorageFault.VersionMismatch,
                 folder,
-                $"The folder belongs to another rollup: its block 0 is {stored.Hash}.",
+                $"The folder belongs to another rollup: its block 0 is {stored.ComputeHash()}.",
                 "Use another folder, or the genesis file that the folder was made with.");
         }
     }

@@ -31,6 +31,12 @@ public sealed record ReplicaOptions
     /// <summary>How the world state is kept.</summary>
     public WorldStateOptions State { get; init; } = new();
 
+    /// <summary>How many of the newest blocks keep transactions and receipts, from 64; 0 for all.</summary>
+    public int BlockHistory { get; init; }
+
+    /// <summary>Whether stored blocks without a journal are refused: it alone says how far L1 was followed.</summary>
+    public bool RequiresJournal { get; init; }
+
     /// <summary>Most messages that wait for the node, from 16; further ones are refused.</summary>
     public int MaxInbox { get; init; } = 16_384;
 
@@ -78,6 +84,11 @@ public sealed record ReplicaOptions
         Least(CompactAfter, 64, nameof(CompactAfter));
         Least(MaxBodiesPerPull, 1, nameof(MaxBodiesPerPull));
         Least(State.HistoryBlocks, WorldStateOptions.MinHistoryBlocks, $"{nameof(State)}.{nameof(WorldStateOptions.HistoryBlocks)}");
+        if (BlockHistory != 0)
+        {
+            Least(BlockHistory, WorldStateOptions.MinHistoryBlocks, nameof(BlockHistory));
+        }
+
         if (PullTimeout <= TimeSpan.Zero)
         {
             faults.Add($"{nameof(PullTimeout)} must be above zero, is {PullTimeout}.");

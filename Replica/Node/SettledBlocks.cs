@@ -1,5 +1,4 @@
 using Cloud.Protocol.Primitives;
-using Cloud.Protocol.Transactions;
 using Cloud.Replica.Chain;
 using Cloud.Replica.Chains;
 using Cloud.Replica.Events;
@@ -78,9 +77,9 @@ internal sealed class SettledBlocks(ReplicaParts parts)
     {
         foreach (ExecutedBlock block in blocks)
         {
-            foreach (Transaction transaction in block.Transactions)
+            foreach (Hash256 transaction in block.Proposal?.Header.Transactions ?? [])
             {
-                parts.Histories.Remove(transaction.Hash);
+                parts.Histories.Remove(transaction);
             }
         }
     }

@@ -8,6 +8,7 @@ using Cloud.Protocol.Primitives;
 using Cloud.Replica.Chain;
 using Cloud.Replica.Chains;
 using Cloud.Settlement.L1Events;
+using Cloud.Settlement.Withdrawals;
 
 namespace Cloud.Replica.Views;
 
@@ -119,8 +120,31 @@ public sealed class ReplicaView
     /// <summary>How far this view has come.</summary>
     public ViewPosition Position => Pending is { } pending ? new ViewPosition(pending.Number, pending.Flashblocks.Length) : new ViewPosition(Latest.Number, int.MaxValue);
 
-    /// <summary>Number of the oldest block that can be read.</summary>
+    /// <summary>The block from which on none is pruned.</summary>
     public ulong Oldest => _storage.Oldest;
+
+    /// <summary>The oldest block whose state can be read.</summary>
+    public ulong OldestState => _storage.OldestState;
+
+    /// <summary>Whether a search for logs misses none. Pruning keeps the blocks that have a withdrawal.</summary>
+    /// <param name="filter">Which logs.</param>
+    /// <param name="from">The search's first block.</param>
+    /// <returns>False where logs that match can be pruned.</returns>
+    public bool HasLogs(LogFilter filter, ulong from) => from >= Oldest
+        || (filter?.Addresses is [var only] && only == Withdrawal.MessagePasser && FindHeader(from) is not null);
+
+    /// <summary>The height of a block that is older than <see cref="Oldest"/>.</summary>
+    /// <param name="hash">The block.</param>
+    /// <returns>Null where the block is newer, or unknown.</returns>
+    public ulong? FindPrunedBlock(in Hash256 hash) =>
+        _storage.TryFindBlock(in hash, out ulong number) && number < Oldest ? number : null;
+
+    /// <summary>The height of a transaction's block, where that is older than <see cref="Oldest"/>.</summary>
+    /// <param name="hash">The transaction.</param>
+    /// <returns>Null where the transaction is newer, or unknown.</returns>
+    public ulong? FindPrunedTransaction(in Hash256 hash) =>
+        Oldest is > 0 and var oldest && _storage.TryFindTransaction(in hash, out TransactionPlace place)
+            && place.BlockNumber < oldest ? place.BlockNumber : null;
 
     /// <summary>The height that a tag stands for.</summary>
     /// <param name="tag">The tag.</param>
@@ -152,7 +176,8 @@ public sealed class ReplicaView
         }
 
         return InMemory(number) is { } block ? ViewOf(block)
-            : _storage.TryGetBlock(number) is { } stored ? new BlockView(stored.Header, stored.Hash, stored.Transactions, _storage.TryGetReceipts(number))
+            : _storage.TryGetBlock(number) is { } stored && _storage.TryGetReceipts(number) is { IsDefault: false } receipts
+                ? new BlockView(stored.Header, stored.Hash, stored.Transactions, receipts)
             : null;
     }
 
@@ -180,10 +205,12 @@ public sealed class ReplicaView
         return _storage.TryFindBlock(in hash, out ulong number) && number <= _chain[0].Number ? FindBlock(number) : null;
     }
 
-    /// <summary>Header of a block by its height, without reading its transactions where it is in memory.</summary>
+    /// <summary>Header of a block by its height, also where the block is pruned.</summary>
     /// <param name="number">The height.</param>
     /// <returns>The header; null where there is no such block.</returns>
-    public BlockHeader? FindHeader(ulong number) => number <= Latest.Number && number >= _chain[0].Number ? _chain[(int)(number - _chain[0].Number)].Header : FindBlock(number)?.Header;
+    public BlockHeader? FindHeader(ulong number) => number > Latest.Number ? FindBlock(number)?.Header
+        : number >= _chain[0].Number ? _chain[(int)(number - _chain[0].Number)].Header
+        : _storage.TryGetHeader(number);
 
     /// <summary>The state after a block.</summary>
     /// <param name="tag">Which block.</param>
@@ -230,7 +257,10 @@ public sealed class ReplicaView
             return null;
         }
 
-        return new TransactionView(stored, place.Index);
+        // An index entry can be damaged, or left from a fork: it never yields another transaction.
+        return place.Index < stored.Transactions.Length && stored.Transactions[place.Index].Hash == hash
+            ? new TransactionView(stored, place.Index)
+            : null;
     }
 
     /// <summary>Searches the chain for logs, and the pending block where the range goes so far.</summary>

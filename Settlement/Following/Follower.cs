@@ -66,6 +66,9 @@ public sealed class Follower
         StartOver();
     }
 
+    /// <summary>Raised for each chunk that was executed, in order. Its checkpoint can still be rolled back.</summary>
+    public event Action<VerifiedChunk>? Executed;
+
     /// <summary>The followed checkpoints from the last proven one on, or from the last one on disk where that is older; genesis at first.</summary>
     public IReadOnlyList<FollowedCheckpoint> Chain => _chain;
 
@@ -295,6 +298,7 @@ public sealed class Follower
             parentHash = verified.Hash;
             layer = ((WorldStateLayer)verified.State).Layer;
             _hashes.Add(parent.Number, parentHash);
+            Executed?.Invoke(verified);
             _chunks++;
             _transactions += (ulong)verified.Transactions.Length;
         }

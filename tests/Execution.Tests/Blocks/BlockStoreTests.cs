@@ -56,7 +56,7 @@ public sealed class BlockStoreTests
     }
 
     [Fact]
-    public void Transactions_that_an_older_format_has_in_a_tree_are_found_until_their_blocks_go()
+    public void Transactions_that_an_older_format_has_in_a_tree_are_found_also_after_their_blocks_are_pruned()
     {
         using TemporaryFolder folder = new();
         (Block Block, ImmutableArray<Receipt> Receipts)[] chain = Chain(3);
@@ -82,7 +82,7 @@ public sealed class BlockStoreTests
         Assert.True(store.TryFindTransaction(old, out TransactionPlace place));
         Assert.Equal(new TransactionPlace(100, 2), place);
         Assert.Equal(2, store.RemoveBefore(102));
-        Assert.Equal([false, false, true], chain.Select(link => store.TryFindTransaction(link.Block.Transactions[2].Hash, out _)));
+        Assert.Equal([true, true, true], chain.Select(link => store.TryFindTransaction(link.Block.Transactions[2].Hash, out _)));
     }
 
     [Fact]
@@ -107,6 +107,38 @@ public sealed class BlockStoreTests
         Assert.Equal((102UL, 103UL), (store.Oldest, store.Head));
         Assert.Equal(1, store.RemoveBefore(1000));
         Assert.Equal(103UL, store.Oldest);
+    }
+
+    [Fact]
+    public void Pruning_keeps_headers_places_and_the_blocks_with_wanted_logs()
+    {
+        using TemporaryFolder folder = new();
+        (Block Block, ImmutableArray<Receipt> Receipts)[] chain = Chain(6);
+        using (BlockStore before = BlockStore.Open(folder.Path, LmdbSyncMode.None))
+        {
+            foreach ((Block block, ImmutableArray<Receipt> receipts) in chain)
+            {
+                before.Append(block, receipts);
+            }
+
+            Assert.Equal(2, before.RemoveBefore(102, new LogFilter([Token], [])));
+            Assert.Equal(3, before.RemoveBefore(105, new LogFilter([Token], [])));
+        }
+
+        using BlockStore store = BlockStore.Open(folder.Path, LmdbSyncMode.None);
+        Assert.Equal((100UL, 105UL, 105UL), (store.First, store.Oldest, store.Head));
+        foreach ((Block block, _) in chain)
+        {
+            ulong number = block.Header.Number;
+            bool isWhole = number is 100 or 103 or 105;
+            Assert.Equal((isWhole, isWhole), (store.TryGetBlock(number) is not null, !store.TryGetReceipts(number).IsDefault));
+            Assert.Equal(block.Header, store.TryGetHeader(number));
+            Assert.True(store.TryFindBlock(block.Hash, out ulong found) && found == number);
+            Assert.True(store.TryFindTransaction(block.Transactions[1].Hash, out TransactionPlace place));
+            Assert.Equal(new TransactionPlace(number, 1), place);
+        }
+
+        Assert.Null(store.TryGetHeader(99));
     }
 
     [Fact]

@@ -3,11 +3,14 @@ using System.Text.Json;
 using Cloud.Gateway.Tests.Support;
 using Cloud.Protocol.Checkpoints;
 using Cloud.Protocol.Crypto;
+using Cloud.Protocol.Deposits;
 using Cloud.Protocol.Flashblocks;
 using Cloud.Protocol.Messages;
 using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Tallies;
 using Cloud.Protocol.Validation;
+using Cloud.Replica.Genesis;
+using Cloud.Replica.Node;
 using Cloud.Settlement.L1Events;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.Extensions.DependencyInjection;
@@ -24,18 +27,24 @@ internal sealed class StatusChain : TestChain
     private ulong _checkpoint;
     private Hash256 _parentCheckpoint;
 
-    private StatusChain()
-        : base(null)
+    private StatusChain(Func<GenesisConfig, GenesisConfig>? change)
+        : base(null, change)
     {
     }
+
+    /// <summary>The messages that the next L1 blocks show.</summary>
+    public Inbox Inbox { get; set; } = Inbox.Empty;
 
     public bool IsDraining => Services.GetRequiredService<Gateway.Http.DrainState>().IsDraining;
 
     public void Drain() => Services.GetRequiredService<Gateway.Http.DrainState>().Begin();
 
-    public static Task<StatusChain> StartAsync(Action<WebApplicationBuilder>? configure = null)
+    public static Task<StatusChain> StartAsync(
+        Action<WebApplicationBuilder>? configure = null,
+        ReplicaOptions? options = null,
+        Func<GenesisConfig, GenesisConfig>? change = null)
     {
-        StatusChain chain = new();
+        StatusChain chain = new(change) { Options = options ?? new ReplicaOptions() };
         return OpenAsync(chain, builder =>
         {
             builder.Services.AddSingleton(chain.Time);
@@ -85,7 +94,7 @@ internal sealed class StatusChain : TestChain
     public async Task<L1BlockRef> L1BlockAsync(params RollupChange[] changes)
     {
         L1BlockRef id = new(++_l1Number, Keccak256.Hash(Encoding.UTF8.GetBytes($"l1 {_l1Number}")));
-        await Node.L1MovedAsync(new L1Update.Block(id, _l1Hash, Time.GetUtcNow(), [.. changes]));
+        await Node.L1MovedAsync(new L1Update.Block(id, _l1Hash, Time.GetUtcNow(), [.. changes]) { Inbox = Inbox });
         _l1Hash = id.Hash;
         return id;
     }

@@ -78,6 +78,8 @@ internal class TestChain : IAsyncDisposable, IFlashblockPublisher
 
     public ReplicaNode Node { get; private set; } = null!;
 
+    public ReplicaOptions Options { get; init; } = new();
+
     public HttpClient Http { get; } = new();
 
     public Uri Address { get; private set; } = null!;
@@ -106,7 +108,7 @@ internal class TestChain : IAsyncDisposable, IFlashblockPublisher
         where T : TestChain
     {
         chain.Prepare(Path.Combine(chain._folder, "node"));
-        chain.Node = await ReplicaNode.OpenAsync(chain.Genesis, new ReplicaOptions { DataFolder = Path.Combine(chain._folder, "node") }, new ReplicaServices { Time = chain.Manual?.For(chain) ?? chain.Time, Work = chain._work });
+        chain.Node = await ReplicaNode.OpenAsync(chain.Genesis, chain.Options with { DataFolder = Path.Combine(chain._folder, "node") }, new ReplicaServices { Time = chain.Manual?.For(chain) ?? chain.Time, Work = chain._work });
         WebApplicationBuilder builder = WebHosts.CreateBuilder();
         builder.WebHost.UseUrls("http://127.0.0.1:0");
         builder.Logging.SetMinimumLevel(LogLevel.Error);

@@ -1,0 +1,116 @@
+using System.Collections.Immutable;
+using Cloud.Execution.Pool;
+using Cloud.Execution.State;
+using Cloud.Protocol.Blocks;
+using Cloud.Replica.Chains;
+using Cloud.Replica.Genesis;
+using Cloud.Settlement.Alarms;
+using Cloud.Settlement.BlobStores;
+using Cloud.Settlement.Following;
+using Cloud.Settlement.L1;
+using Microsoft.Extensions.Hosting;
+using Microsoft.Extensions.Logging;
+
+namespace Cloud.Silo.Rollups;
+
+/// <summary>Restores the blocks that an earlier release deleted, from L1 and blobs, while the node runs.</summary>
+/// <remarks>Receipts are in no blob, so it executes the chain from block 0 on a state of its own.</remarks>
+/// <param name="deployment">The rollup.</param>
+/// <param name="client">L1.</param>
+/// <param name="blobs">Where blobs are read.</param>
+/// <param name="storage">Gets the blocks.</param>
+/// <param name="folder">Holds the state until all blocks are restored, so that a restart resumes.</param>
+/// <param name="alarms">Says when it cannot go on.</param>
+/// <param name="time">The clock.</param>
+/// <param name="logger">The log.</param>
+internal sealed partial class HistoryBackfill(
+    RollupDeployment deployment,
+    IL1Client client,
+    IBlobSource blobs,
+    DiskChainStorage storage,
+    string folder,
+    AlarmRegistry alarms,
+    TimeProvider time,
+    ILogger<HistoryBackfill> logger) : BackgroundService
+{
+    private static readonly TimeSpan RetryInterval = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan FailureInterval = TimeSpan.FromMinutes(1);
+    private static readonly TimeSpan ReportInterval = TimeSpan.FromMinutes(1);
+
+    private static readonly AlarmKind Incomplete = new(
+        "history-incomplete",
+        AlarmSeverity.Degraded,
+        "Name a store that has all blobs with --blobs, and an L1 endpoint with the rollup's whole history with --l1.");
+
+    /// <inheritdoc/>
+    protected override async Task ExecuteAsync(CancellationToken stoppingToken)
+    {
+        while (storage.MissingBlocks > 0 || Directory.Exists(folder))
+        {
+            try
+            {
+                if (storage.MissingBlocks > 0)
+                {
+                    await RestoreAsync(stoppingToken).ConfigureAwait(false);
+                }
+
+                Directory.Delete(folder, recursive: true);
+                alarms.Clear(Incomplete);
+            }
+            catch (Exception exception) when (exception is not OperationCanceledException)
+            {
+                // Old blocks are no reason to stop the chain.
+                alarms.Raise(Incomplete, $"Restoring old blocks failed: {exception.Message}", exception: exception);
+                await Task.Delay(FailureInterval, time, stoppingToken).ConfigureAwait(false);
+            }
+        }
+    }
+
+    private async Task RestoreAsync(CancellationToken cancellationToken)
+    {
+        ulong missing = storage.MissingBlocks;
+        LogStarted(missing);
+        using WorldState world = RebuiltRollup.OpenWorld(folder, deployment.Genesis);
+        storage.Restore(new Block(GenesisBlock.HeaderOf(deployment.Genesis, deployment.GenesisStateRoot), []), []);
+        Follower follower = RebuiltRollup.Follow(deployment, client, blobs, world, new SenderCache(), time);
+        follower.Executed += chunk => storage.Restore(new Block(chunk.Header, chunk.Transactions), chunk.Receipts);
+        long reportedAt = time.GetTimestamp();
+        while (storage.MissingBlocks > 0)
+        {
+            FollowerProgress before = follower.Progress;
+            ImmutableArray<FollowerEvent> events = await follower.StepAsync(cancellationToken).ConfigureAwait(false);
+            string? problem = events.OfType<FollowerEvent.Waiting>().FirstOrDefault()?.Message
+                ?? events.OfType<FollowerEvent.Diverged>().FirstOrDefault()?.ToString();
+            if (problem is not null)
+            {
+                alarms.Raise(Incomplete, $"Restoring old blocks waits at block {before.Block} of {missing}: {problem}");
+            }
+            else if (follower.Progress.Block > before.Block)
+            {
+                alarms.Clear(Incomplete);
+            }
+
+            if (follower.Progress.Block > before.Block && time.GetElapsedTime(reportedAt) >= ReportInterval)
+            {
+                reportedAt = time.GetTimestamp();
+                LogProgress(follower.Progress.Block, missing);
+            }
+
+            if (follower.Progress == before)
+            {
+                await Task.Delay(RetryInterval, time, cancellationToken).ConfigureAwait(false);
+            }
+        }
+
+        LogRestored(missing);
+    }
+
+    [LoggerMessage(1, LogLevel.Information, "Restoring the {Missing} oldest blocks from L1 and blobs in the background")]
+    private partial void LogStarted(ulong missing);
+
+    [LoggerMessage(2, LogLevel.Information, "Restoring old blocks: {Block} of {Missing}")]
+    private partial void LogProgress(ulong block, ulong missing);
+
+    [LoggerMessage(3, LogLevel.Information, "Restored the {Missing} oldest blocks")]
+    private partial void LogRestored(ulong missing);
+}

@@ -1,0 +1,112 @@
+using System.Net;
+using System.Text.Json;
+using Cloud.Execution.State;
+using Cloud.Gateway.Tests.Status;
+using Cloud.Gateway.Tests.Support;
+using Cloud.Protocol.Primitives;
+using Cloud.Replica.Genesis;
+using Cloud.Replica.Node;
+using Cloud.Settlement.Contracts;
+using Cloud.Settlement.Withdrawals;
+
+namespace Cloud.Gateway.Tests.Eth;
+
+/// <summary>A chain of 72 blocks whose first one has a log and whose second one has a withdrawal.</summary>
+public sealed class HistoryTests
+{
+    private const int Blocks = 72;
+    private const int Pruned = 4444;
+    private static readonly WorldStateOptions ShortState = new() { HistoryBlocks = 64 };
+
+    [Fact]
+    public async Task Blocks_receipts_and_logs_outlast_the_state_by_default()
+    {
+        await using StatusChain chain = await StartAsync(new ReplicaOptions { State = ShortState });
+        (string logged, _) = await GrowAsync(chain);
+
+        Assert.Equal("0x1", (await chain.ResultAsync("eth_getTransactionReceipt", logged)).GetProperty("status").GetString());
+        Assert.Equal(2, (await chain.ResultAsync("eth_getLogs", new { fromBlock = "0x0" })).GetArrayLength());
+        (int code, string message, _) = await chain.ErrorAsync("eth_getBalance", chain.User(0).ToString(), "0x1");
+        Assert.Equal(Pruned, code);
+        Assert.Contains("the oldest block is 8", message, StringComparison.Ordinal);
+        Assert.Equal(Pruned, (await chain.ErrorAsync("trace_transaction", logged)).Code);
+        Assert.Equal(Pruned, (await chain.ErrorAsync("ots_getTransactionBySenderAndNonce", chain.User(0).ToString(), 0)).Code);
+
+        JsonElement capabilities = await chain.ResultAsync("eth_capabilities");
+        Assert.Equal("""{"disabled":false,"oldestBlock":"0x0"}""", capabilities.GetProperty("logs").GetRawText());
+        Assert.Equal("0x8", capabilities.GetProperty("state").GetProperty("oldestBlock").GetString());
+    }
+
+    [Fact]
+    public async Task What_is_pruned_is_error_4444_and_headers_and_withdrawals_stay()
+    {
+        WorldStateOptions archive = new() { HistoryBlocks = WorldStateOptions.AllBlocks };
+        await using StatusChain chain = await StartAsync(new ReplicaOptions { BlockHistory = 64, State = archive });
+        (string logged, string withdrawn) = await GrowAsync(chain);
+        await TestChain.UntilAsync(() => chain.Node.View.Oldest == Blocks - 64);
+
+        string first = (await chain.ResultAsync("eth_getHeaderByNumber", "0x1")).GetProperty("hash").GetString()!;
+        string user = chain.User(0).ToString();
+        foreach (object[] request in (object[][])
+        [
+            ["eth_getBlockByNumber", "0x1", false], ["eth_getBlockByHash", first, true], ["eth_getBlockReceipts", "0x1"],
+            ["eth_getBlockTransactionCountByHash", first], ["eth_getTransactionByBlockNumberAndIndex", "0x1", "0x0"],
+            ["eth_getTransactionByHash", logged], ["eth_getRawTransactionByHash", logged],
+            ["eth_getTransactionReceipt", logged], ["eth_feeHistory", 1, "0x1"],
+            ["eth_getLogs", new { fromBlock = "0x1" }], ["eth_getLogs", new { blockHash = first }],
+            ["debug_getRawBlock", "0x1"], ["debug_traceTransaction", logged], ["debug_traceBlockByHash", first],
+            ["trace_transaction", logged], ["trace_block", "0x1"], ["trace_filter", new { fromBlock = "0x1" }],
+            ["ots_getBlockDetails", 1], ["ots_searchTransactionsAfter", user, 0, 10],
+            ["ots_searchTransactionsBefore", user, 0, 10],
+        ])
+        {
+            Assert.Equal((request[0], Pruned), (request[0], (await chain.ErrorAsync((string)request[0], request[1..])).Code));
+        }
+
+        await chain.GetAsync($"/api/v1/transactions/{logged}/withdrawals", HttpStatusCode.Gone);
+
+        // What never existed is no error: clients poll for receipts.
+        Assert.Equal(JsonValueKind.Null, (await chain.ResultAsync("eth_getTransactionReceipt", $"0x{7:x64}")).ValueKind);
+        Assert.Equal(JsonValueKind.Null, (await chain.ResultAsync("eth_getBlockByNumber", "0xfff", false)).ValueKind);
+        Assert.Equal(0, (await chain.ResultAsync("eth_getLogs", new { fromBlock = "earliest" })).GetArrayLength());
+
+        Assert.Equal("0x2", (await chain.ResultAsync("eth_getTransactionReceipt", withdrawn)).GetProperty("blockNumber").GetString());
+        JsonElement passed = await chain.ResultAsync("eth_getLogs", new { fromBlock = "0x0", address = Withdrawal.MessagePasser.ToString() });
+        Assert.Equal(withdrawn, Assert.Single(passed.EnumerateArray()).GetProperty("transactionHash").GetString());
+
+        // BLOCKHASH of block 1, and the state after it.
+        Assert.Equal(first, (await chain.ResultAsync("eth_call", new { data = "0x6001405f5260205ff3" }, "latest")).GetString());
+        Assert.Equal("0x1", (await chain.ResultAsync("eth_getTransactionCount", user, first)).GetString());
+    }
+
+    private static Task<StatusChain> StartAsync(ReplicaOptions options) => StatusChain.StartAsync(
+        options: options,
+        change: genesis => genesis with
+        {
+            Accounts =
+            [
+                .. genesis.Accounts,
+                new GenesisAccount(Withdrawal.MessagePasser, UInt256.Zero, 1, ContractArtifact.MessagePasser.Code),
+            ],
+        });
+
+    private static async Task<(string Logged, string Withdrawn)> GrowAsync(StatusChain chain)
+    {
+        Hash256 logged = await chain.SendAsync(
+            chain.Transfer(0, 0, gas: 100_000, value: 0, data: Convert.FromHexString(Contracts.Logger), creates: true));
+        await chain.SealAsync();
+        Hash256 withdrawn = await chain.SendAsync(chain.Transfer(1, 0, Withdrawal.MessagePasser, gas: 200_000));
+        while (chain.Node.View.Latest.Number < Blocks)
+        {
+            await chain.SealAsync();
+            if (chain.Node.View.Latest.Proposal!.Header.IsLast)
+            {
+                await chain.LandAsync(await chain.ProposeCheckpointAsync());
+            }
+        }
+
+        await chain.FinalizeAsync();
+        await TestChain.UntilAsync(() => chain.Node.View.Recent[0].Number == Blocks, () => $"{chain.Node.View.Tips}");
+        return (logged.ToString(), withdrawn.ToString());
+    }
+}

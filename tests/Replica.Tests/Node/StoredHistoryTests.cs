@@ -1,0 +1,122 @@
+using Cloud.Execution.Blocks;
+using Cloud.Execution.State;
+using Cloud.Protocol.Blocks;
+using Cloud.Protocol.Messages;
+using Cloud.Replica.Chain;
+using Cloud.Replica.Chains;
+using Cloud.Replica.Node;
+using Cloud.Replica.Views;
+using Cloud.Settlement.L1Events;
+using Cloud.Simulation.Doubles;
+using Cloud.Storage;
+using Cloud.Storage.Lmdb;
+
+namespace Cloud.Replica.Tests.Node;
+
+public sealed class StoredHistoryTests : IDisposable
+{
+    private const ulong Blocks = 6;
+    private static readonly ReplicaOptions Options = new() { Chain = new ChainOptions { SettleDepth = 1 } };
+    private static readonly WorldStateOptions State = new() { SyncMode = LmdbSyncMode.None };
+
+    private readonly NodeRollup _rollup = new();
+    private readonly ManualTime _time = new(NodeRollup.Start);
+    private readonly TemporaryFolder _folder = new();
+
+    public void Dispose() => _folder.Dispose();
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void A_node_restarts_and_builds_on_although_its_journal_begins_in_pruned_blocks(bool keepsHeaders) =>
+        VirtualRun.Run(_time, async () =>
+    {
+        using IChainStorage storage = keepsHeaders
+            ? DiskChainStorage.Open(_folder.Path, State, keptBlocks: 1)
+            : new MemoryChainStorage(historyBlocks: 2);
+        TestNode node = await GrowAsync(storage);
+        Assert.Equal(Blocks - 1, storage.Oldest);
+        TipSet tips = node.Node.View.Tips;
+
+        TestNode restarted = await node.RestartAsync(Options);
+        Assert.Equal(tips, restarted.Node.View.Tips);
+        await restarted.BuildAsync(2, 0);
+        Assert.Equal(Blocks + 1, restarted.Node.View.Latest.Number);
+    });
+
+    [Fact]
+    public void A_journal_without_its_blocks_is_refused_with_the_remedy_that_spares_the_keys() => VirtualRun.Run(_time, async () =>
+    {
+        using MemoryChainStorage storage = new();
+        using MemoryChainStorage empty = new();
+        await GrowAsync(storage);
+
+        // A new journal starts at the newest stored block.
+        TestNode later = await TestNode.OpenAsync(_rollup, _time, storage);
+        later.Node.Abort();
+        StorageException refusal = await Assert.ThrowsAsync<StorageException>(() => TestNode.OpenAsync(_rollup, _time, empty, later.Journal));
+        Assert.Equal(("The journal starts at block 6, which is not stored.", StorageRemedy.Rebuild), (refusal.Rule, refusal.Remedy));
+    });
+
+    [Fact]
+    public void Blocks_that_an_earlier_release_deleted_are_read_again_once_they_lead_to_the_kept_ones() => VirtualRun.Run(_time, async () =>
+    {
+        List<BlockView> chain;
+        using (DiskChainStorage whole = DiskChainStorage.Open(_folder.Path, State))
+        {
+            TestNode node = await GrowAsync(whole);
+            chain = [.. Enumerable.Range(0, (int)Blocks + 1).Select(number => node.Node.View.FindBlock((ulong)number)!)];
+            node.Node.Abort();
+        }
+
+        Directory.Delete(Path.Combine(_folder.Path, "blocks"), recursive: true);
+        using (BlockStore kept = BlockStore.Open(Path.Combine(_folder.Path, "blocks"), LmdbSyncMode.None))
+        {
+            chain[3..].ForEach(block => kept.Append(new Block(block.Header, block.Transactions), block.Receipts));
+        }
+
+        using (DiskChainStorage storage = DiskChainStorage.Open(_folder.Path, State))
+        {
+            // The third is of a fork that L1 dropped later.
+            Restore(storage, chain[0], chain[1], chain[2] with { Header = chain[2].Header with { Timestamp = 1 } });
+            Assert.Equal((3UL, 3UL), (storage.MissingBlocks, storage.Oldest));
+            Assert.Null(storage.TryGetBlock(1));
+        }
+
+        for (int run = 0; run < 2; run++)
+        {
+            using DiskChainStorage storage = DiskChainStorage.Open(_folder.Path, State);
+            Restore(storage, run == 0 ? [.. chain] : []);
+            Assert.Equal((0UL, 0UL), (storage.MissingBlocks, storage.Oldest));
+            foreach (BlockView block in chain[1..])
+            {
+                Assert.Equal(block.Hash, storage.TryGetBlock(block.Number)!.Hash);
+                Assert.Equal(block.Receipts.AsEnumerable(), storage.TryGetReceipts(block.Number));
+                Assert.True(storage.TryFindBlock(block.Hash, out ulong number) && number == block.Number);
+                Assert.True(storage.TryFindTransaction(block.Transactions[0].Hash, out TransactionPlace place));
+                Assert.Equal(new TransactionPlace(block.Number, 0), place);
+            }
+        }
+
+        static void Restore(DiskChainStorage storage, params BlockView[] blocks) =>
+            Array.ForEach(blocks, block => storage.Restore(new Block(block.Header, block.Transactions), block.Receipts));
+    });
+
+    /// <summary>Builds and settles slot 1, with a transaction in each block.</summary>
+    private async Task<TestNode> GrowAsync(IChainStorage storage)
+    {
+        TestNode node = await TestNode.OpenAsync(_rollup, _time, storage, options: Options);
+        for (uint index = 0; index < Blocks; index++)
+        {
+            await node.SubmitAsync(_rollup.Send(_rollup.Accounts[0], index));
+            await node.BuildAsync(1, index, isLast: index == Blocks - 1);
+        }
+
+        CheckpointHeader checkpoint = node.Checkpoint(1);
+        await node.Node.L1MovedAsync(NodeRollup.L1(100, 12));
+        await node.Node.L1MovedAsync(NodeRollup.L1(101, 14, "", new RollupChange.CheckpointLanded(1, checkpoint, AttestationVerdict.Valid)));
+        await node.Node.L1MovedAsync(NodeRollup.L1(102, 16));
+        Assert.Equal(Blocks, storage.Head!.Number);
+        return node;
+    }
+}
