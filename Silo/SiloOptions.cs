@@ -1,3 +1,5 @@
+using Cloud.Execution.State;
+
 namespace Cloud.Silo;
 
 /// <summary>How a silo runs. Bound from the section <c>Silo</c>.</summary>
@@ -59,6 +61,15 @@ public sealed class SiloOptions
 
     /// <summary>Address of a fund on L1 that pays for checkpoints, see <c>cloud reward</c>. This installation then has it pay for those that it posted, whenever an epoch is proven; empty for none.</summary>
     public string PublicationFund { get; set; } = "";
+
+    /// <summary>How many of the newest blocks keep transactions, receipts and logs, from 64; 0 for all.</summary>
+    public int BlockHistory { get; set; }
+
+    /// <summary>For how many settled blocks the state can be read, called and traced, from 64.</summary>
+    public int StateHistory { get; set; } = new WorldStateOptions().HistoryBlocks;
+
+    /// <summary>Whether the state of every block is kept from now on, whatever <see cref="StateHistory"/> says.</summary>
+    public bool Archive { get; set; }
 
     /// <summary>Whether other processes share this one's grain storage.</summary>
     public bool IsClustered => GrainStorage is GrainStorageKind.PostgreSql or GrainStorageKind.Azure;

@@ -49,7 +49,7 @@ internal sealed class FleetFront : IAsyncDisposable
         _application = builder.Build();
         _forwarder = _application.Services.GetRequiredService<IHttpForwarder>();
         _application.Use(next => context => ForwardAsync(context, next));
-        _application.UseRouting();
+        _application.UseRoutingWithHead();
         _application.MapGet("/health/live", static () => Results.Text("Healthy"));
         _application.MapGet("/health/ready", () => Results.Json(_fleet.All.ToDictionary(rollup => rollup.Name, rollup => StateOf(rollup.State))));
         RouteGroupBuilder operators = _application.MapGroup(Root);

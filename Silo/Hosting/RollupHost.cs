@@ -272,6 +272,8 @@ public sealed class RollupHost : IAsyncDisposable
     {
         Alarms = Alarms,
         HoldsLocks = silo.HoldsLocks,
+        BlockHistory = silo.BlockHistory,
+        StateHistory = silo.Archive ? Execution.State.WorldStateOptions.AllBlocks : silo.StateHistory,
         LongestRest = silo.LongestRest,
         DataFolder = _options.DataFolder,
         SharesStorage = silo.IsClustered,

@@ -164,6 +164,9 @@ public sealed class RollupNode : IAsyncDisposable
                 DataFolder = Path.Combine(folder, ReplicaFolder),
                 Budgets = RollupStagger.Of(genesis, options).Apply(options.BudgetsFor(genesis.Timing)),
                 LongestRest = options.LongestRest,
+                BlockHistory = options.BlockHistory,
+                State = new WorldStateOptions { HistoryBlocks = options.StateHistory },
+                RequiresJournal = true,
                 Pool = new PoolOptions { MaxBacklog = RollupCapacity.BacklogOf(genesis) },
 
                 // A gateway waits longer for flashblocks that a dying silo sent to others only: its readers want all, and no quorum waits for it.
@@ -214,6 +217,15 @@ public sealed class RollupNode : IAsyncDisposable
 
         // L1 is followed before the silo starts, and until it has stopped.
         services.AddHostedService<RollupL1Service>();
+        services.AddHostedService(services => new HistoryBackfill(
+            _deployment,
+            _client,
+            _blobs,
+            Replica.Disk!,
+            Path.Combine(Replica.Options.DataFolder, "backfill"),
+            Alarms,
+            _time,
+            services.GetRequiredService<ILogger<HistoryBackfill>>()));
         if (_publisher is not null && _deployment.Genesis.SlotLimits.Blobs is not null)
         {
             services.AddHostedService(services => new EarlyProofsService(

@@ -1,3 +1,4 @@
+using Cloud.Execution.State;
 using Cloud.Grains.Hosting;
 using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Proposing;
@@ -65,6 +66,12 @@ public sealed record RollupNodeOptions
 
     /// <summary>How long the chain may go without a block where nothing happens on it, see <see cref="SiloOptions.LongestRest"/>.</summary>
     public TimeSpan LongestRest { get; init; }
+
+    /// <summary>How many blocks are kept whole, see <see cref="SiloOptions.BlockHistory"/>.</summary>
+    public int BlockHistory { get; init; }
+
+    /// <summary>For how many blocks the state is kept; <see cref="WorldStateOptions.AllBlocks"/> in an archive.</summary>
+    public int StateHistory { get; init; } = new WorldStateOptions().HistoryBlocks;
 
     /// <summary>Whether what is locked holds, see <see cref="SiloOptions.HoldsLocks"/>.</summary>
     public bool HoldsLocks { get; init; }

@@ -1,0 +1,78 @@
+using Cloud.Execution.Blocks;
+using Cloud.Protocol.Primitives;
+using Cloud.Replica.Views;
+using Cloud.Storage;
+using Cloud.Testing;
+
+namespace Cloud.Host.Tests.StoredData;
+
+/// <summary>Stored folders that lack a part of their chain.</summary>
+[Trait("Category", "EndToEnd")]
+public sealed class HistoryTests : IDisposable
+{
+    private static readonly TimeSpan Limit = TimeSpan.FromMinutes(5);
+    private readonly string _folder = Directory.CreateTempSubdirectory("history").FullName;
+
+    private static CancellationToken Token => TestContext.Current.CancellationToken;
+
+    public void Dispose() => Directory.Delete(_folder, recursive: true);
+
+    [Fact]
+    public async Task Blocks_that_an_earlier_release_deleted_come_back_from_blobs_while_the_node_runs()
+    {
+        string data = await StoredFolder.UnpackAsync(1, _folder);
+        string blocks = Path.Combine(data, "replica", "chain", "blocks");
+        string whole = Path.Combine(_folder, "whole");
+        Directory.Move(blocks, whole);
+        using BlockStore before = BlockStore.Open(whole);
+        ulong head = before.Head!.Value;
+        Assert.True(head > 1, $"only {head} blocks are stored");
+        using (BlockStore pruned = BlockStore.Open(blocks))
+        {
+            pruned.Append(before.TryGetBlock(head)!, before.TryGetReceipts(head));
+        }
+
+        await using PreconfCloud cloud = await StartAsync(data);
+        await UntilAsync(() => cloud.Replica.View.Oldest == 0 && !Directory.Exists(Path.Combine(data, "replica", "backfill")));
+        ReplicaView view = cloud.Replica.View;
+        for (ulong number = 0; number < head; number++)
+        {
+            BlockView block = view.FindBlock(number)!;
+            Assert.Equal(before.TryGetBlock(number)!.Hash, block.Hash);
+            Assert.Equal(before.TryGetReceipts(number).AsEnumerable(), block.Receipts);
+            Assert.All(block.Transactions, included => Assert.Equal(number, view.FindTransaction(included.Hash)!.Block.Number));
+        }
+    }
+
+    [Fact]
+    public async Task Blocks_without_their_journal_are_refused_and_the_printed_remedy_brings_the_chain_back()
+    {
+        string data = await StoredFolder.UnpackAsync(1, _folder);
+        Directory.Delete(Path.Combine(data, "replica", "journal"), recursive: true);
+        StorageException refusal = await Assert.ThrowsAsync<StorageException>(() => StartAsync(data));
+        Assert.Contains("move the whole folders replica, follower", refusal.Remedy, StringComparison.Ordinal);
+
+        Directory.Delete(Path.Combine(data, "replica"), recursive: true);
+        Directory.Delete(Path.Combine(data, "follower"), recursive: true);
+        await using PreconfCloud cloud = await StartAsync(data);
+
+        // The folder's validators had signed up to slot 5.
+        await UntilAsync(() => cloud.Replica.View.Latest.Slot > 5);
+        Hash256 second = Hash256.Parse(StoredFolder.ExpectedOf(1).GetProperty("blocks")[2].GetString()!);
+        Assert.Equal(second, cloud.Replica.View.FindBlock(2)!.Hash);
+    }
+
+    private static Task<PreconfCloud> StartAsync(string data) =>
+        PreconfCloud.StartAsync(new PreconfCloudOptions { DataFolder = data, Accounts = 0 }, Token);
+
+    private static async Task UntilAsync(Func<bool> holds)
+    {
+        using CancellationTokenSource limit = CancellationTokenSource.CreateLinkedTokenSource(Token);
+        limit.CancelAfter(Limit);
+        using PeriodicTimer timer = new(TimeSpan.FromMilliseconds(50));
+        while (!holds())
+        {
+            await timer.WaitForNextTickAsync(limit.Token);
+        }
+    }
+}
