@@ -91,18 +91,28 @@ internal static class ValidatorCommand
         return command;
     }
 
-    private static Command Exit(Terminal terminal) => Change(
-        terminal,
-        "exit",
-        "Begins a validator's exit. It has duties until it is out of the set, and its stake can be withdrawn after the exit delay. The key that pays has to be the withdrawer's.",
-        static (registry, validator, cancellationToken) => registry.ExitAsync(validator, cancellationToken),
-        "keep its key signing until it is out of the set");
+    private static Command Exit(Terminal terminal)
+    {
+        Option<bool> force = new("--force")
+        {
+            Description = "Exits also if too few validators for a committee stay, which stops the chain",
+        };
+        Command command = Change(
+            terminal,
+            "exit",
+            "Begins a validator's exit, unless the chain would stop. It has duties until it is out of the set, and its "
+                + "stake can be withdrawn after the exit delay. The key that pays has to be the withdrawer's.",
+            (registry, arguments) => arguments.GetValue(force) ? registry.ForceExitAsync : registry.ExitAsync,
+            "keep its key signing until it is out of the set");
+        command.Options.Add(force);
+        return command;
+    }
 
     private static Command Withdraw(Terminal terminal) => Change(
         terminal,
         "withdraw",
         "Pays the stake of a validator that has left to its withdrawer. Any key may pay for it.",
-        static (registry, validator, cancellationToken) => registry.WithdrawAsync(validator, cancellationToken),
+        static (registry, _) => registry.WithdrawAsync,
         "");
 
     private static Command Status(Terminal terminal)
@@ -153,7 +163,11 @@ internal static class ValidatorCommand
 
     /// <summary>A command that does one thing with one registered validator.</summary>
     private static Command Change(
-        Terminal terminal, string name, string description, Func<ValidatorRegistry, Address, CancellationToken, Task<ValidatorOutcome>> change, string next)
+        Terminal terminal,
+        string name,
+        string description,
+        Func<ValidatorRegistry, ParseResult, Func<Address, CancellationToken, Task<ValidatorOutcome>>> change,
+        string next)
     {
         Options options = new();
         Argument<Address?> validator = new("validator") { Description = "Address of a validator", Arity = ArgumentArity.ExactlyOne, CustomParser = OptionValues.Account };
@@ -170,7 +184,7 @@ internal static class ValidatorCommand
             using Connection? l1 = await ConnectAsync(terminal, arguments, options, named.Rollup, cancellationToken).ConfigureAwait(false);
             return l1 is null
                 ? CloudCommand.Unusable
-                : Report(terminal, await change(l1.Registry, arguments.GetValue(validator)!.Value, cancellationToken).ConfigureAwait(false), arguments.GetValue(options.Json), next);
+                : Report(terminal, await change(l1.Registry, arguments)(arguments.GetValue(validator)!.Value, cancellationToken).ConfigureAwait(false), arguments.GetValue(options.Json), next);
         });
         return command;
     }
@@ -242,6 +256,8 @@ internal static class ValidatorCommand
         ValidatorRefusal.IsNotInSetYet => "try again in the next epoch",
         ValidatorRefusal.CannotLeave => "cloud inspect lists the validators of the set",
         ValidatorRefusal.HasNotLeft => "begin its exit with cloud validator exit",
+        ValidatorRefusal.WouldStopChain =>
+            "register another validator first (cloud validator register), or stop the chain with --force",
         _ => "try again then",
     };
 

@@ -23,12 +23,19 @@ public interface IHostedValidators
     /// <returns>What became of it.</returns>
     Task<HostedOutcome> RegisterAsync(HostedRegistration registration, CancellationToken cancellationToken = default);
 
-    /// <summary>Begins a validator's exit.</summary>
+    /// <summary>Begins a validator's exit, unless the chain would stop.</summary>
     /// <param name="validator">Its address.</param>
     /// <param name="owner">Whose record it goes into.</param>
     /// <param name="cancellationToken">Gives up.</param>
     /// <returns>What became of it.</returns>
     Task<HostedOutcome> ExitAsync(Address validator, string owner, CancellationToken cancellationToken = default);
+
+    /// <summary>Begins a validator's exit, also if the chain stops until another validator has joined.</summary>
+    /// <param name="validator">Its address.</param>
+    /// <param name="owner">Whose record it goes into.</param>
+    /// <param name="cancellationToken">Gives up.</param>
+    /// <returns>What became of it.</returns>
+    Task<HostedOutcome> ForceExitAsync(Address validator, string owner, CancellationToken cancellationToken = default);
 
     /// <summary>Pays the stake of a validator that has left to its withdrawer.</summary>
     /// <param name="validator">Its address.</param>

@@ -31,6 +31,12 @@ internal sealed partial class OperatorEndpoints
         application.MapGet($"{Root}/validators/payments", Guarded(ApiScope.OperatorRead | ApiScope.Validators, null, context => Task.FromResult<object>(Payments(KeyOf(context)))));
         application.MapGet($"{Root}/validators/{{address}}", Guarded(ApiScope.OperatorRead | ApiScope.Validators, null, FindAsync));
         application.MapPost($"{Root}/validators/{{address}}/exit", Guarded(ApiScope.Operator | ApiScope.Validators, "exit-validator", context => ChangeAsync(context, static hosted => hosted.ExitAsync)));
+
+        // The owner of one validator may not stop the chain of all.
+        application.MapPost($"{Root}/validators/{{address}}/force-exit", Guarded(
+            ApiScope.Operator,
+            "force-exit-validator",
+            context => ChangeAsync(context, static hosted => hosted.ForceExitAsync)));
         application.MapPost($"{Root}/validators/{{address}}/withdraw", Guarded(ApiScope.Operator | ApiScope.Validators, "withdraw-validator", context => ChangeAsync(context, static hosted => hosted.WithdrawAsync)));
         application.MapGet($"{Root}/validators/{{address}}/ledger", Guarded(ApiScope.Operator, "export-ledger", ExportAsync));
         application.MapPost($"{Root}/validators/{{address}}/ledger", Guarded(ApiScope.Operator, "import-ledger", ImportAsync));
@@ -123,6 +129,9 @@ internal sealed partial class OperatorEndpoints
         HostedOutcome.Asked asked => asked.Outcome switch
         {
             ValidatorOutcome.Done done => DocumentOf(done.Validator),
+            ValidatorOutcome.Refused { Why: ValidatorRefusal.WouldStopChain } refused => Problems.Invalid(
+                "address",
+                $"It is refused: {refused.Message}. Register another validator first, or have an operator force-exit."),
             ValidatorOutcome.Refused refused => Problems.Invalid("address", $"It is refused: {refused.Message}."),
             ValidatorOutcome.Unknown unknown => Problems.NotReady(unknown.Failure.Message),
             ValidatorOutcome.NotDone { Outcome: SenderOutcome.Reverted reverted } => Problems.Invalid("address", $"The contract refused transaction {reverted.Receipt.TransactionHash}."),

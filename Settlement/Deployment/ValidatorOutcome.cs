@@ -16,7 +16,7 @@ public abstract record ValidatorOutcome
     /// <param name="Receipt">The transaction's receipt.</param>
     public sealed record Done(RegisteredValidator Validator, L1Receipt Receipt) : ValidatorOutcome;
 
-    /// <summary>Nothing was sent, since the contract would refuse it.</summary>
+    /// <summary>Nothing was sent, since the contract would refuse it or the chain would stop.</summary>
     /// <param name="Why">Which rule forbids it.</param>
     /// <param name="Validator">The validator as it is.</param>
     /// <param name="Payer">Who would have paid.</param>
@@ -29,6 +29,8 @@ public abstract record ValidatorOutcome
             ValidatorRefusal.OthersWithdraw => $"only {Validator.Withdrawer} may begin the exit of {Validator.Address}, and {Payer} pays",
             ValidatorRefusal.IsNotInSetYet => $"{Validator.Address} is not in the set yet",
             ValidatorRefusal.CannotLeave => $"{Validator.Address} cannot leave: {Validator.Describe()}",
+            ValidatorRefusal.WouldStopChain =>
+                $"the exit of {Validator.Address} would stop the chain: too few validators for a committee would stay",
             _ => $"the stake of {Validator.Address} cannot be withdrawn: {Validator.Describe()}",
         };
     }

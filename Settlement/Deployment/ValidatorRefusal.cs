@@ -20,4 +20,7 @@ public enum ValidatorRefusal
 
     /// <summary>The exit delay is not over.</summary>
     IsTooEarly,
+
+    /// <summary>Fewer validators than a committee would be left, and the contract would draw none.</summary>
+    WouldStopChain,
 }

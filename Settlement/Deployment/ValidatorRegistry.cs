@@ -59,11 +59,22 @@ public sealed class ValidatorRegistry(IL1Client client, L1Sender payer, Address 
             : null;
     }
 
-    /// <summary>Begins a validator's exit. It has duties until it is out of the set.</summary>
+    /// <summary>Begins a validator's exit, unless the chain would stop. It has duties until it has left.</summary>
     /// <param name="validator">Its address.</param>
     /// <param name="cancellationToken">Ends the wait.</param>
     /// <returns>What became of it.</returns>
-    public Task<ValidatorOutcome> ExitAsync(Address validator, CancellationToken cancellationToken = default) => ChangeAsync(
+    public Task<ValidatorOutcome> ExitAsync(Address validator, CancellationToken cancellationToken = default) =>
+        ExitAsync(validator, needsSpare: true, cancellationToken);
+
+    /// <summary>Begins a validator's exit, also if the chain stops until another validator has joined.</summary>
+    /// <param name="validator">Its address.</param>
+    /// <param name="cancellationToken">Ends the wait.</param>
+    /// <returns>What became of it.</returns>
+    public Task<ValidatorOutcome> ForceExitAsync(Address validator, CancellationToken cancellationToken = default) =>
+        ExitAsync(validator, needsSpare: false, cancellationToken);
+
+    private Task<ValidatorOutcome> ExitAsync(
+        Address validator, bool needsSpare, CancellationToken cancellationToken) => ChangeAsync(
         validator,
         RollupCalls.RequestExit(validator),
         (found, _) => found.Status switch
@@ -72,6 +83,7 @@ public sealed class ValidatorRegistry(IL1Client client, L1Sender payer, Address 
             RegistrationStatus.Queued => ValidatorRefusal.IsNotInSetYet,
             _ => ValidatorRefusal.CannotLeave,
         },
+        needsSpare,
         cancellationToken);
 
     /// <summary>Pays the stake of a validator that has left to its withdrawer.</summary>
@@ -82,9 +94,15 @@ public sealed class ValidatorRegistry(IL1Client client, L1Sender payer, Address 
         validator,
         RollupCalls.WithdrawStake(validator),
         static (found, now) => found.WithdrawableAt is not { } at ? ValidatorRefusal.HasNotLeft : at > now ? ValidatorRefusal.IsTooEarly : null,
+        needsSpare: false,
         cancellationToken);
 
-    private async Task<ValidatorOutcome> ChangeAsync(Address validator, Bytes call, Func<RegisteredValidator, DateTimeOffset, ValidatorRefusal?> check, CancellationToken cancellationToken)
+    private async Task<ValidatorOutcome> ChangeAsync(
+        Address validator,
+        Bytes call,
+        Func<RegisteredValidator, DateTimeOffset, ValidatorRefusal?> check,
+        bool needsSpare,
+        CancellationToken cancellationToken)
     {
         if (!(await FindAsync(validator, cancellationToken).ConfigureAwait(false)).TryGet(out RegisteredValidator? found, out L1Failure? failure)
             || !(await client.GetBlockAsync(BlockTag.Latest, cancellationToken).ConfigureAwait(false)).TryGet(out L1Block? head, out failure))
@@ -92,7 +110,19 @@ public sealed class ValidatorRegistry(IL1Client client, L1Sender payer, Address 
             return new ValidatorOutcome.Unknown(failure);
         }
 
-        return check(found, DateTimeOffset.FromUnixTimeSeconds((long)(head?.Timestamp ?? 0))) is { } why
+        ValidatorRefusal? refusal = check(found, DateTimeOffset.FromUnixTimeSeconds((long)(head?.Timestamp ?? 0)));
+        if (refusal is null && needsSpare)
+        {
+            if (!(await ValidatorSetSize.ReadAsync(client, rollup, head?.Number ?? 0, cancellationToken)
+                .ConfigureAwait(false)).TryGet(out ValidatorSetSize? size, out failure))
+            {
+                return new ValidatorOutcome.Unknown(failure);
+            }
+
+            refusal = size.HasSpare ? null : ValidatorRefusal.WouldStopChain;
+        }
+
+        return refusal is { } why
             ? new ValidatorOutcome.Refused(why, found, Payer)
             : await ReportAsync(validator, await payer.SendAsync(new L1Request(rollup, call), cancellationToken).ConfigureAwait(false), cancellationToken).ConfigureAwait(false);
     }

@@ -69,10 +69,20 @@ internal sealed class HostedValidators(RollupNode node, ValidatorRegistry regist
         cancellationToken);
 
     /// <inheritdoc/>
-    public Task<HostedOutcome> ExitAsync(Address validator, string owner, CancellationToken cancellationToken = default) => InTurnAsync(
+    public Task<HostedOutcome> ExitAsync(
+        Address validator, string owner, CancellationToken cancellationToken = default) =>
+        ExitAsync(() => registry.ExitAsync(validator, cancellationToken), owner, cancellationToken);
+
+    /// <inheritdoc/>
+    public Task<HostedOutcome> ForceExitAsync(
+        Address validator, string owner, CancellationToken cancellationToken = default) =>
+        ExitAsync(() => registry.ForceExitAsync(validator, cancellationToken), owner, cancellationToken);
+
+    private Task<HostedOutcome> ExitAsync(
+        Func<Task<ValidatorOutcome>> exit, string owner, CancellationToken cancellationToken) => InTurnAsync(
         async () =>
         {
-            ValidatorOutcome outcome = await registry.ExitAsync(validator, cancellationToken).ConfigureAwait(false);
+            ValidatorOutcome outcome = await exit().ConfigureAwait(false);
             if (outcome is ValidatorOutcome.Done done)
             {
                 Note(owner, "exit", done, default, default);

@@ -3,6 +3,7 @@ using Cloud.Host.Tests;
 using Cloud.Protocol.Primitives;
 using Cloud.Settlement.Deployment;
 using Cloud.Settlement.Keys;
+using Cloud.Silo.Rollups;
 using Cloud.Testing;
 using Cloud.Testing.L1;
 
@@ -57,6 +58,14 @@ public sealed class ValidatorTests : IDisposable
         Assert.Equal("active", Status((await CloudProcess.JsonAsync(Payer, ["validator", "status", validator, .. where]))[0]));
         await CloudProcess.RefusedAsync("only", "--keystore", Stranger, ["validator", "exit", validator, .. where]);
         Assert.Equal("exiting", Status(await CloudProcess.JsonAsync(Payer, ["validator", "exit", validator, .. where])));
+
+        // Of four, one is on its way out: one more may leave a committee of two.
+        string[] last = [.. RollupDeployment.Load(where[^1])!.Genesis.Validators.Select(static one => one.ToString())];
+        Assert.Equal("exiting", Status(await CloudProcess.JsonAsync(Payer, ["validator", "exit", address, .. where])));
+        await CloudProcess.RefusedAsync("stop the chain", "--force", Payer, ["validator", "exit", last[0], .. where]);
+        Assert.Equal(
+            "exiting",
+            Status(await CloudProcess.JsonAsync(Payer, ["validator", "exit", last[0], "--force", .. where])));
         await CloudProcess.RefusedAsync("cannot be withdrawn", "cloud validator exit", Stranger, ["validator", "withdraw", validator, .. where]);
 
         await ReachNextCommitteeAsync(l1, rollup, TimeSpan.FromSeconds(96));

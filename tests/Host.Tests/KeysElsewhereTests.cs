@@ -78,6 +78,7 @@ public sealed class KeysElsewhereTests : IDisposable
         Assert.Contains("may cost 1.5 ETH", (await AskAsync(http, owner, "validators", new { }, HttpStatusCode.Forbidden)).GetProperty("detail").GetString(), StringComparison.Ordinal);
         Assert.Contains("not in the set yet", (await AskAsync(http, owner, $"validators/{validator}/exit", new { }, HttpStatusCode.BadRequest)).GetProperty("detail").GetString(), StringComparison.Ordinal);
         await AskAsync(http, owner, $"validators/{addresses[1]}/exit", new { }, HttpStatusCode.NotFound);
+        await AskAsync(http, owner, $"validators/{validator}/force-exit", new { }, HttpStatusCode.Forbidden);
         JsonElement record = Assert.Single((await AskAsync(http, OperatorKey, "validators/payments")).EnumerateArray());
         Assert.Equal(("acme", "register"), (record.GetProperty("owner").GetString(), record.GetProperty("payments")[0].GetProperty("action").GetString()));
 

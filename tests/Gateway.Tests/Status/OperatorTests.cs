@@ -22,6 +22,7 @@ public sealed class OperatorTests
     [InlineData("GET", "validators/payments")]
     [InlineData("GET", "validators/0x0000000000000000000000000000000000000001")]
     [InlineData("POST", "validators/0x0000000000000000000000000000000000000001/exit")]
+    [InlineData("POST", "validators/0x0000000000000000000000000000000000000001/force-exit")]
     [InlineData("POST", "validators/0x0000000000000000000000000000000000000001/withdraw")]
     [InlineData("GET", "validators/0x0000000000000000000000000000000000000001/ledger")]
     [InlineData("POST", "validators/0x0000000000000000000000000000000000000001/ledger")]
