@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using Cloud.Protocol.Committees;
+using Cloud.Protocol.Crypto;
 using Cloud.Protocol.Messages;
 using Cloud.Protocol.Primitives;
 using Cloud.Settlement.Contracts;
@@ -22,7 +23,16 @@ public sealed class LockedCheckpointPoster(ContractCaller caller, IL1Signer sign
     /// <param name="publication">The checkpoint.</param>
     /// <param name="cancellationToken">Ends the wait.</param>
     /// <returns>What became of it.</returns>
-    public async Task<ContractCallOutcome> PostAsync(LatePublication publication, CancellationToken cancellationToken = default)
+    public Task<ContractCallOutcome> PostAsync(
+        LatePublication publication, CancellationToken cancellationToken = default) =>
+        PostAsync(publication, null, SignAsync, cancellationToken);
+
+    /// <summary>Posts a checkpoint on top of the chain, or in place of the tip, signed by any key.</summary>
+    internal async Task<ContractCallOutcome> PostAsync(
+        LatePublication publication,
+        ReplacedCheckpoint? replaced,
+        PublicationSigner sign,
+        CancellationToken cancellationToken)
     {
         ArgumentNullException.ThrowIfNull(publication);
         LockedCheckpoint checkpoint = publication.Checkpoint;
@@ -40,20 +50,20 @@ public sealed class LockedCheckpointPoster(ContractCaller caller, IL1Signer sign
         }
 
         Hash256 blobsHash = CheckpointRecord.HashOfBlobs([.. parts.SelectMany(part => part.VersionedHashes)]);
-        byte[] message = RollupDigests.Publication(context.ChainId, context.Rollup, header.Slot, header.Hash, blobsHash);
-        if (await signer.SignAsync(message, cancellationToken).ConfigureAwait(false) is not SigningOutcome.Signed signed)
+        if (await sign(publication, blobsHash, cancellationToken).ConfigureAwait(false) is not { } signature)
         {
-            return new ContractCallOutcome.Delayed($"the key {signer.Address} does not sign");
+            return new ContractCallOutcome.Delayed(
+                replaced is null ? $"the key {signer.Address} does not sign" : "no member of its committee signs here");
         }
 
         Bytes data = RollupCalls.ProposeWith(
             publication.ParentBlobsHash,
-            CompactSignature.From(signed.Signature),
+            CompactSignature.From(signature),
             header.Encode(),
             publication.DepositCount,
             new CommitteeTree(publication.Committee).ProposerProof(header.Slot),
             [.. parts.Skip(1).Select(part => part.VersionedHashes)],
-            CheckpointLock.Of(checkpoint.Lock, publication.Committee));
+            CheckpointLock.Of(checkpoint.Lock, publication.Committee) with { Replaced = replaced });
         int missing = 1;
 
         // The contract names the first part that it lacks, so that an earlier attempt's parts are not paid for again.
@@ -81,6 +91,16 @@ public sealed class LockedCheckpointPoster(ContractCaller caller, IL1Signer sign
         }
 
         return await caller.SendAsync(data, parts[0], cancellationToken).ConfigureAwait(false);
+    }
+
+    private async Task<Signature?> SignAsync(
+        LatePublication publication, Hash256 blobsHash, CancellationToken cancellationToken)
+    {
+        CheckpointHeader header = publication.Checkpoint.Header;
+        byte[] message =
+            RollupDigests.Publication(context.ChainId, context.Rollup, header.Slot, header.Hash, blobsHash);
+        SigningOutcome outcome = await signer.SignAsync(message, cancellationToken).ConfigureAwait(false);
+        return (outcome as SigningOutcome.Signed)?.Signature;
     }
 
     private static bool Names(ContractCallOutcome? obstacle, BlobSidecar part) =>

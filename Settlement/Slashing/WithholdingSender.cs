@@ -25,6 +25,13 @@ public sealed class WithholdingSender(ContractCaller caller, RollupClock clock, 
     private readonly Retries _retries = new(options.FirstRetry, options.LongestRetry, time);
     private ulong _minedIn;
 
+    /// <summary>The validators whose keys this installation holds; none by default.</summary>
+    /// <remarks>
+    /// They are never slashed from here, and while there is one no call is made. A call's window begins when L1 mines
+    /// it, which has no bound, so any validator can be a proposer in it; and anybody may then slash that proposer.
+    /// </remarks>
+    public Func<IReadOnlyCollection<Address>> OwnValidators { get; init; } = static () => [];
+
     /// <summary>Does what is due next, and waits for its transaction.</summary>
     /// <param name="view">L1 as a watcher saw it last.</param>
     /// <param name="locks">What is locked.</param>
@@ -39,19 +46,21 @@ public sealed class WithholdingSender(ContractCaller caller, RollupClock clock, 
             return null;
         }
 
+        IReadOnlyCollection<Address> own = OwnValidators();
         foreach (CalledCheckpoint call in view.State.Calls)
         {
             for (ulong slot = call.FirstSlot; current > call.LastSlot && slot <= call.LastSlot; slot++)
             {
                 if (view.State.Committees.TryGetValue(clock.EpochOf(slot), out Committee? committee) && committee.ProposerAt(slot) is var proposer
-                    && !call.Paid.Contains(proposer) && !_useless.Contains((call.PayloadHash, proposer)))
+                    && !own.Contains(proposer) && !call.Paid.Contains(proposer)
+                    && !_useless.Contains((call.PayloadHash, proposer)))
                 {
                     return await PunishAsync(call, slot, committee, cancellationToken).ConfigureAwait(false);
                 }
             }
         }
 
-        return await CallAsync(view, current, locks, cancellationToken).ConfigureAwait(false);
+        return own.Count > 0 ? null : await CallAsync(view, current, locks, cancellationToken).ConfigureAwait(false);
     }
 
     private async Task<WithholdingStep> PunishAsync(CalledCheckpoint call, ulong slot, Committee committee, CancellationToken cancellationToken)

@@ -40,7 +40,8 @@ internal static class NodeAlarms
     public static AlarmKind CheckpointUnreadable { get; } = new(
         "checkpoint-unreadable",
         AlarmSeverity.Degraded,
-        "Nobody can prove it, so the contract drops it after the proof window. Find out who published it.");
+        "The node posts it again if the contract allows that. If the alarm stays, the chain waits until the contract "
+        + "drops it after the proof window. Find out who published it.");
 
     public static AlarmKind L1DutiesFailed { get; } = new(
         "l1-duties-failed", AlarmSeverity.Degraded, "The log has the exception. The duties are retried on every poll.");

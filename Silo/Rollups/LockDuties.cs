@@ -8,7 +8,13 @@ using Microsoft.Extensions.Logging;
 namespace Cloud.Silo.Rollups;
 
 /// <summary>What somebody has to do on L1 for locked checkpoints that do not come: post them, call for them, and make those pay who withhold them.</summary>
-internal sealed partial class LockDuties(LatePublisher publisher, WithholdingSender? withholding, ILockedCheckpoints locks, IMeterFactory meters, ILogger<LockDuties> logger)
+internal sealed partial class LockDuties(
+    LatePublisher publisher,
+    CheckpointRepairer repairer,
+    WithholdingSender? withholding,
+    ReplicaLocks locks,
+    IMeterFactory meters,
+    ILogger<LockDuties> logger)
 {
     private readonly Counter<long> _steps = meters.Create("PreconfCloud.LockDuties")
         .CreateCounter<long>("preconf.locked.late", "{attempt}", "Locked checkpoints that were not posted in time, by what was done: posted, called, punished, useless or delayed");
@@ -18,7 +24,10 @@ internal sealed partial class LockDuties(LatePublisher publisher, WithholdingSen
     /// <param name="cancellationToken">Ends the wait.</param>
     internal async Task StepAsync(WatcherView view, CancellationToken cancellationToken)
     {
-        switch (await publisher.TickAsync(view, locks, cancellationToken).ConfigureAwait(false))
+        Task<LateStep?> step = await locks.FindDamagedAsync(view.State.Pending).ConfigureAwait(false) is { } damaged
+            ? repairer.TickAsync(view, damaged, locks, cancellationToken)
+            : publisher.TickAsync(view, locks, cancellationToken);
+        switch (await step.ConfigureAwait(false))
         {
             case LateStep.Posted posted:
                 LogPosted(posted.Slot, posted.Transaction);

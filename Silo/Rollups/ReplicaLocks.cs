@@ -1,5 +1,7 @@
 using System.Collections.Immutable;
 using Cloud.Grains.Interfaces;
+using Cloud.Grains.Interfaces.Validators;
+using Cloud.Protocol.Crypto;
 using Cloud.Protocol.Locks;
 using Cloud.Protocol.Messages;
 using Cloud.Protocol.Primitives;
@@ -8,6 +10,7 @@ using Cloud.Replica.Views;
 using Cloud.Settlement.LatePublishing;
 using Cloud.Settlement.Publishing;
 using Cloud.Settlement.Rollups;
+using Cloud.Settlement.Watching;
 
 namespace Cloud.Silo.Rollups;
 
@@ -23,7 +26,7 @@ internal sealed class ReplicaLocks(ReplicaNode replica, RollupGrains grains, Rol
 
     /// <inheritdoc/>
     public async Task<LatePublication?> FindNextAsync(CancellationToken cancellationToken = default) =>
-        l1.View is { State: { } state } && replica.View.Locks.FirstOrDefault(held => held.Checkpoint.Parent == state.Pending.Record.PayloadHash) is { } next
+        l1.View is { State: { } state } && FindOn(state.Pending.Record.PayloadHash) is { } next
             && await CompleteAsync(next, cancellationToken).ConfigureAwait(false) is { } complete
             ? LatePublication.Of(complete, state, clock)
             : null;
@@ -31,7 +34,7 @@ internal sealed class ReplicaLocks(ReplicaNode replica, RollupGrains grains, Rol
     /// <inheritdoc/>
     public async Task<LockCertificate?> FindLockAfterAsync(Hash256 tip, CancellationToken cancellationToken = default)
     {
-        LockCertificate? found = replica.View.Locks.FirstOrDefault(held => held.Checkpoint.Parent == tip);
+        LockCertificate? found = FindOn(tip);
 
         // The queue keeps an expired publication until L1 is final, which takes a quarter of an hour on Ethereum.
         bool isOnItsWay = found is not null && queue is not null && l1.View is { } view
@@ -58,5 +61,40 @@ internal sealed class ReplicaLocks(ReplicaNode replica, RollupGrains grains, Rol
                 is PackingOutcome.Packed packed
             ? _last = new LockedCheckpoint(locked, packed.Request.Payload.Blobs)
             : null;
+    }
+
+    /// <summary>The lock of L1's tip if the replica skips that tip for its blobs; null otherwise.</summary>
+    internal async Task<LockCertificate?> FindDamagedAsync(PostedCheckpoint tip) =>
+        replica.View.Locks.FirstOrDefault(held => held.Checkpoint.Hash == tip.Record.PayloadHash) is { } locked
+        && (await replica.FindL1TipAsync().ConfigureAwait(false)).FirstSkipped == tip.Number
+            ? locked
+            : null;
+
+    /// <summary>Has a local member of the checkpoint's committee sign, through its slashing protection.</summary>
+    internal async Task<Signature?> SignAsync(
+        IEnumerable<Address> local, LatePublication publication, Hash256 blobsHash, CancellationToken cancellationToken)
+    {
+        CheckpointHeader header = publication.Checkpoint.Header;
+        foreach (Address member in local.Intersect(publication.Committee.Members))
+        {
+            SignReply reply = await grains.Validator(member).SignPublication(header.Slot, header.Hash, blobsHash)
+                .WaitAsync(cancellationToken).ConfigureAwait(false);
+            if (Signature.Decode(reply.Signature, out Signature signature) == SignatureFault.None)
+            {
+                return signature;
+            }
+        }
+
+        return null;
+    }
+
+    /// <summary>The lock that builds on L1's tip, once the replica has accepted the tip's blobs.</summary>
+    /// <remarks>A checkpoint on top of wrong blobs could never be proven, and would keep them from repair.</remarks>
+    private LockCertificate? FindOn(Hash256 tip)
+    {
+        ImmutableArray<LockCertificate> unposted = replica.View.Locks;
+        return unposted.Any(held => held.Checkpoint.Hash == tip)
+            ? null
+            : unposted.FirstOrDefault(held => held.Checkpoint.Parent == tip);
     }
 }

@@ -376,10 +376,23 @@ public sealed class RollupNode : IAsyncDisposable
             Proposes = slot => l1.View?.State.Committees.GetValueOrDefault(_clock.EpochOf(slot)) is { } committee && Validators.Contains(committee.ProposerAt(slot)),
             Patience = silo.PublishesForOthers ? 1 : null,
         };
+        ReplicaLocks locks = services.GetRequiredService<ReplicaLocks>();
+        L1Sender payer = Sender(key, (UInt256)silo.CheckpointMaxGwei * 1_000_000_000UL);
+        LockedCheckpointPoster poster = new(new ContractCaller(payer, _client, genesis.Rollup), key, genesis.Context);
+        WithholdingSender withholding = new(
+            new ContractCaller(Sender(key, feeCap), _client, genesis.Rollup),
+            _clock,
+            new EvidenceSenderOptions { Rollup = genesis.Rollup },
+            _time)
+        {
+            OwnValidators = () => Validators,
+        };
         return new LockDuties(
-            new LatePublisher(new LockedCheckpointPoster(new ContractCaller(Sender(key, (UInt256)silo.CheckpointMaxGwei * 1_000_000_000UL), _client, genesis.Rollup), key, genesis.Context), options, _time),
-            silo.EvidenceMaxGwei == 0 ? null : new WithholdingSender(new ContractCaller(Sender(key, feeCap), _client, genesis.Rollup), _clock, new EvidenceSenderOptions { Rollup = genesis.Rollup }, _time),
-            services.GetRequiredService<ReplicaLocks>(),
+            new LatePublisher(poster, options, _time),
+            new CheckpointRepairer(
+                poster, (late, blobs, token) => locks.SignAsync(Validators, late, blobs, token), options, _time),
+            silo.EvidenceMaxGwei == 0 ? null : withholding,
+            locks,
             services.GetRequiredService<IMeterFactory>(),
             services.GetRequiredService<ILogger<LockDuties>>());
     }

@@ -157,6 +157,30 @@ public sealed class LatePublishingTests : IAsyncLifetime, ILockedCheckpoints
         Assert.All(punished, step => Assert.Equal(_rollup.Parameters.Stake * 17UL / 100UL, step.Amount));
     }
 
+    [Fact]
+    public async Task An_installation_with_validators_makes_no_call_and_slashes_only_the_proposers_of_others()
+    {
+        await LockAsync(1, default);
+        Address own = _rollup.CommitteeOf(5).ProposerAt(5);
+        ContractCaller caller = new(Sender("stranger"), _anvil.Client, _rollup.Address);
+        EvidenceSenderOptions options = new() { Rollup = _rollup.Address };
+        WithholdingSender keeper = new(caller, Clock, options, _time) { OwnValidators = () => [own] };
+        await _rollup.GoToSlotAsync(4);
+        Assert.Null(await keeper.TickAsync(await ViewAsync(), this, Cancel));
+        Assert.Empty((await ViewAsync()).State.Calls);
+
+        WithholdingSender outsider = new(caller, Clock, options, _time);
+        Assert.IsType<WithholdingStep.Called>(await outsider.TickAsync(await ViewAsync(), this, Cancel));
+        await _rollup.GoToSlotAsync(7);
+        while (await keeper.TickAsync(await ViewAsync(), this, Cancel) is { } step)
+        {
+            Assert.IsType<WithholdingStep.Punished>(step);
+        }
+
+        Address other = _rollup.CommitteeOf(6).ProposerAt(6);
+        Assert.Equal(other == own ? [] : [other], Assert.Single((await ViewAsync()).State.Calls).Paid);
+    }
+
     private async Task<CheckpointData> LockAsync(ulong slot, Hash256 parent)
     {
         if (Clock.SlotAt((await _anvil.HeadAsync()).Timestamp) < slot)
