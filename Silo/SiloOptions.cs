@@ -71,6 +71,15 @@ public sealed class SiloOptions
     /// <summary>Whether the state of every block is kept from now on, whatever <see cref="StateHistory"/> says.</summary>
     public bool Archive { get; set; }
 
+    /// <summary>Who gets the tips of the slots that validators here propose; empty for the proposer's key.</summary>
+    public string FeeRecipient { get; set; } = "";
+
+    /// <summary>
+    /// Whether each validator executes every chunk on a fork of its own before it attests. Otherwise the validators of
+    /// a process share one execution besides the builder's.
+    /// </summary>
+    public bool Isolated { get; set; }
+
     /// <summary>Whether other processes share this one's grain storage.</summary>
     public bool IsClustered => GrainStorage is GrainStorageKind.PostgreSql or GrainStorageKind.Azure;
 }

@@ -38,6 +38,13 @@ public sealed class SiloOptionsValidator : IValidateOptions<SiloOptions>
             options.PublicationFund is "" || Protocol.Primitives.Address.TryParse(options.PublicationFund, null, out _),
             nameof(options.PublicationFund),
             "must be an address, 0x and 40 hex digits, or empty for none");
+        Require(
+            failures,
+            options.FeeRecipient is ""
+                || (Protocol.Primitives.Address.TryParse(options.FeeRecipient, null, out Protocol.Primitives.Address to)
+                    && to != default),
+            nameof(options.FeeRecipient),
+            "must be an address other than zero, 0x and 40 hex digits, or empty for the proposer's key");
         Require(failures, Enum.IsDefined(options.Role), nameof(options.Role), $"must be {string.Join(", ", Enum.GetNames<SiloRole>())}");
         Require(
             failures,

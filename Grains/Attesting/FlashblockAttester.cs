@@ -56,16 +56,21 @@ internal sealed class FlashblockAttester(SiloContext silo, Residents residents)
             transactions[i] = pending.Transactions[i].Hash;
         }
 
-        AttestAsync(new FlashblockToAttest(
+        AttestAsync(payload, new FlashblockToAttest(
             payload.Slot, payload.Producer, payload.Chunk, payload.Index, pending.Header.ParentHash, payload.Diff.BlockHash, count, FlashblockPrefix.HashOf(transactions))).Forget(silo.Logger);
     }
 
     private static int CountAt(PendingBlock pending, uint index) => index < (uint)pending.Counts.Length ? pending.Counts[(int)index] : 0;
 
-    private async Task AttestAsync(FlashblockToAttest flashblock)
+    private async Task AttestAsync(FlashblockPayload payload, FlashblockToAttest flashblock)
     {
         try
         {
+            if (!await silo.Replica.WaitForReexecutionAsync(payload).WaitAsync(silo.Stopped))
+            {
+                return;
+            }
+
             long begin = silo.Time.GetTimestamp();
             SignReply?[] replies = await Task.WhenAll(residents.Validators.Values.Select(validator => silo.Ask(validator.Attest(flashblock))));
             TimeSpan signing = silo.Time.GetElapsedTime(begin);

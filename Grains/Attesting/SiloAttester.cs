@@ -12,6 +12,7 @@ using Cloud.Protocol.Tallies;
 using Cloud.Protocol.Validation;
 using Cloud.Replica.Node;
 using Cloud.Replica.Work;
+using Cloud.Settlement.Alarms;
 using Microsoft.Extensions.Logging;
 
 namespace Cloud.Grains.Attesting;
@@ -19,6 +20,16 @@ namespace Cloud.Grains.Attesting;
 /// <summary>From a proposal to the attestations of the validators that are here: one re-execution, one batch. Runs in the silo's turns.</summary>
 internal sealed partial class SiloAttester(SiloContext silo, Residents residents, CertificateBook certificates, IWorkRunner work)
 {
+    private static readonly AlarmKind Mismatch = new(
+        "execution-mismatch",
+        AlarmSeverity.Degraded,
+        "The chunk gets no attestation here. Check this machine's memory and disk, and that all silos run one release.")
+    {
+        Lifetime = TimeSpan.FromHours(1),
+    };
+
+    private readonly IsolatedVerdicts? _isolated = silo.Options.Isolated ? new IsolatedVerdicts(silo) : null;
+
     // What was begun, by payload; only of slots that are near.
     private readonly Dictionary<Hash256, ulong> _begun = [];
 
@@ -105,6 +116,7 @@ internal sealed partial class SiloAttester(SiloContext silo, Residents residents
             }
 
             certificates.ForgetBefore(oldest);
+            _isolated?.ForgetBefore(oldest);
         }
 
         return true;
@@ -128,6 +140,12 @@ internal sealed partial class SiloAttester(SiloContext silo, Residents residents
                 else
                 {
                     LogNotAttested(silo.Logger, slot, index, check.Verdict.ToString(), check.Detail);
+                    if (VerdictTable.BlameOf(check.Verdict) == Blame.Proposer)
+                    {
+                        silo.Alarms.Raise(
+                            Mismatch, $"Re-execution disagrees with chunk {index} of slot {slot}: {check.Detail}.");
+                    }
+
                     if (!VerdictTable.IsRetryable(check.Verdict))
                     {
                         return;
@@ -139,7 +157,9 @@ internal sealed partial class SiloAttester(SiloContext silo, Residents residents
             {
                 await round.AskAsync(async validator =>
                 {
-                    ChunkVerdict verdict = silo.Options.Isolated ? (await silo.Replica.ExecuteIsolatedAsync(proposal, deadline, silo.Stopped)).Verdict : ChunkVerdict.Valid;
+                    ChunkVerdict verdict = _isolated is null
+                        ? ChunkVerdict.Valid
+                        : await _isolated.CheckAsync(validator, [proposal]);
                     return await silo.Ask(validator.Attest(new ChunkToAttest(proposal, blockHash, verdict)));
                 });
                 // A silo without validators wants to know of the certificate too.
@@ -189,7 +209,9 @@ internal sealed partial class SiloAttester(SiloContext silo, Residents residents
         SigningRound<CheckpointAttestation> round = new(silo, residents, header.Slot);
         for (int attempt = 1; silo.Now <= deadline && !silo.Stopped.IsCancellationRequested; attempt++)
         {
-            await round.AskAsync(validator => silo.Ask(validator.Attest(new CheckpointToAttest(proposal, IsValid: true)))!);
+            await round.AskAsync(async validator => await HasExecuted(validator, header)
+                ? await silo.Ask(validator.Attest(new CheckpointToAttest(proposal, IsValid: true)))
+                : null);
             if (!round.Given.IsEmpty && (await silo.Ask(silo.Grains.Slot(header.Slot).Attest(round.Given)))?.IsCertified == true)
             {
                 return;
@@ -203,6 +225,12 @@ internal sealed partial class SiloAttester(SiloContext silo, Residents residents
             await Task.Delay(silo.Options.BackOff(attempt), silo.Time, silo.Stopped);
         }
     }
+
+    /// <summary>An isolated validator attests a checkpoint only after its own execution of every chunk.</summary>
+    private async Task<bool> HasExecuted(IValidatorGrain validator, CheckpointHeader header) =>
+        _isolated is null
+        || (Attested.Find(header.Hash) is { } chunks
+            && await _isolated.CheckAsync(validator, chunks) == ChunkVerdict.Valid);
 
     private async Task<ChunkCheck> WaitForVerdict(Hash256 chunkHash, DateTimeOffset deadline)
     {

@@ -1,4 +1,5 @@
 using Cloud.Protocol.Attesting;
+using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Proposing;
 
 namespace Cloud.Grains.Hosting;
@@ -14,6 +15,9 @@ public sealed record PipelineOptions
 
     /// <summary>How long the chain may go without a block where nothing happens on it; zero where each slot has one. The same as the replica's.</summary>
     public TimeSpan LongestRest { get; init; }
+
+    /// <summary>Who gets the tips of the slots that its validators propose; null for the proposer's own key.</summary>
+    public Address? FeeRecipient { get; init; }
 
     /// <summary>What its proposers decide by themselves.</summary>
     public ProposerOptions Proposer { get; init; } = new();

@@ -72,6 +72,10 @@ internal sealed partial class ProposerDuty : IFlashblockPublisher, IDisposable
     private DateTimeOffset? NewestTransactionAt =>
         _silo.Options is { IsAlone: true, LongestRest.Ticks: > 0 } && _silo.Now - _silo.Replica.AwaitedAt > Attention ? DateTimeOffset.MinValue : _node.Follower.NewestTransactionAt;
 
+    /// <summary>A slot has one, also if it is resumed by a process with another setting.</summary>
+    private Address FeeRecipient =>
+        _chunks.Count > 0 ? _chunks[0].Header.Block.FeeRecipient : _silo.Options.FeeRecipient ?? _self;
+
     private DateTimeOffset ReceiveDeadline => _silo.Consensus.ReceiveDeadline(Slot);
 
     public void Dispose()
@@ -312,7 +316,7 @@ internal sealed partial class ProposerDuty : IFlashblockPublisher, IDisposable
             build.Index,
             parent,
             _self,
-            _self,
+            FeeRecipient,
             build.Deadline,
             build.MinTransactions,
             build.IsLast,

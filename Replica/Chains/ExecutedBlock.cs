@@ -6,6 +6,7 @@ using Cloud.Protocol.Messages;
 using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Transactions;
 using Cloud.Replica.Chain;
+using Cloud.Replica.Node;
 
 namespace Cloud.Replica.Chains;
 
@@ -38,6 +39,9 @@ public sealed class ExecutedBlock
 
     /// <summary>What the chunks of its slot use up to this one.</summary>
     public ChunkLimits UsedInSlot { get; init; }
+
+    /// <summary>What checks the builder's result; null if the verifier gave the block.</summary>
+    internal SecondExecution? Second { get; set; }
 
     /// <summary>Height.</summary>
     public ulong Number => Header.Number;

@@ -128,6 +128,7 @@ internal sealed class ChainEngine
                 PendingChunks.Take(session, flashblock, built);
                 _parts.Own.Shown(session.Slot, session.Chunk);
                 News.Show(session, flashblock, now);
+                _parts.Second.Follow(session);
             }
         }
 
@@ -170,7 +171,7 @@ internal sealed class ChainEngine
                 _ = Add(known, now);
             }
 
-            _parts.Verdicts.Decide(proposal.Header.Hash, new ChunkCheck(ChunkVerdict.Valid, blockHash));
+            _parts.Second.Decide(known, proposal.Header.Hash);
             return;
         }
 
@@ -189,7 +190,7 @@ internal sealed class ChainEngine
         _journal.Record(new NodeRecord.Executed(now, block.Proposal!));
         _journal.Raise(new ReplicaEvent.ChunkExecuted(block), now);
         Apply(step.Effects, now);
-        _parts.Verdicts.Decide(block.Proposal!.Header.Hash, new ChunkCheck(ChunkVerdict.Valid, block.Hash));
+        _parts.Second.Decide(block, block.Proposal!.Header.Hash);
         if (work is not null)
         {
             work.State = ChunkWorkState.Done;
@@ -387,6 +388,12 @@ internal sealed class ChainEngine
         if (PendingChunks.Take(run, result))
         {
             News.Show(session, run.Flashblock, now);
+            if (session.Second is not null)
+            {
+                // It was begun here, and another silo has taken it over.
+                _parts.Second.Follow(session);
+            }
+
             Execute(session);
         }
 
@@ -437,7 +444,7 @@ internal sealed class ChainEngine
                     // Another way was quicker: the proposer here built the same.
                     work.State = ChunkWorkState.Done;
                     _chunks.Remove(work);
-                    _parts.Verdicts.Decide(work.Header.Hash, new ChunkCheck(ChunkVerdict.Valid, block.Hash));
+                    _parts.Second.Decide(block, work.Header.Hash);
                 }
                 else if (Add(block, now, work) is var outcome and not ChainOutcome.Accepted)
                 {

@@ -11,7 +11,8 @@ using Cloud.Replica.Genesis;
 namespace Cloud.Replica.Node;
 
 /// <summary>Proposed checkpoints and certified chunks: which checkpoint ends with a block, and whether a proposed one is what its chunks give.</summary>
-internal sealed class CheckpointBook(BlockTree tree, ConsensusTimetable timetable, GenesisConfig genesis, TurnQueue turns)
+internal sealed class CheckpointBook(
+    BlockTree tree, ConsensusTimetable timetable, GenesisConfig genesis, TurnQueue turns, SecondExecutions second)
 {
     private readonly SortedDictionary<ulong, (CheckpointProposal Proposal, DateTimeOffset At)> _proposed = [];
     private readonly Dictionary<Hash256, (ulong Slot, DateTimeOffset At)> _certified = [];
@@ -157,10 +158,10 @@ internal sealed class CheckpointBook(BlockTree tree, ConsensusTimetable timetabl
         return CheckpointAssembly.HeaderOf(timetable, EndingWith(below).Hash, above.ToArray(), Hash256.Zero).Hash;
     }
 
-    /// <summary>Compares a checkpoint with the chunks of its slot; null as long as they are not all here.</summary>
+    /// <summary>Compares a checkpoint with the chunks of its slot; null until all are here and re-executed.</summary>
     private CheckpointCheck? Check(CheckpointHeader header)
     {
-        if (tree.Find(header.BlockHash) is not { } last)
+        if (tree.Find(header.BlockHash) is not { } last || !second.IsAgreed(last))
         {
             return null;
         }

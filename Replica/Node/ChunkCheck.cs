@@ -15,17 +15,19 @@ public sealed record ChunkCheck(ChunkVerdict Verdict, Hash256 BlockHash, string?
     /// <summary>What executing a chunk as a whole says about it.</summary>
     internal static ChunkCheck Of(ChunkProposal proposal, in Hash256 blockHash, VerificationResult result)
     {
-        ChunkVerdict verdict = result switch
-        {
-            VerificationResult.Valid => ChunkVerdict.Valid,
-            VerificationResult.StateMismatch => ChunkVerdict.StateMismatch,
-            VerificationResult.FailedTransaction => ChunkVerdict.InvalidTransaction,
-            VerificationResult.LimitsExceeded => ChunkVerdict.LimitExceeded,
-            VerificationResult.ParentUnknown => ChunkVerdict.ParentNotFound,
-            VerificationResult.TransactionsMissing => ChunkVerdict.TransactionsMissing,
-            _ => ChunkVerdict.TimedOut,
-        };
+        ChunkVerdict verdict = VerdictOf(result);
         Evidence? evidence = result.Fault is { } fault ? new Evidence.InvalidChunk(proposal.WithoutBodies(), new ReexecutionClaim(fault, Hash256.Zero)) : null;
         return new ChunkCheck(verdict, blockHash, result is VerificationResult.Valid ? null : result.ToString(), evidence);
     }
+
+    internal static ChunkVerdict VerdictOf(VerificationResult result) => result switch
+    {
+        VerificationResult.Valid => ChunkVerdict.Valid,
+        VerificationResult.StateMismatch => ChunkVerdict.StateMismatch,
+        VerificationResult.FailedTransaction => ChunkVerdict.InvalidTransaction,
+        VerificationResult.LimitsExceeded => ChunkVerdict.LimitExceeded,
+        VerificationResult.ParentUnknown => ChunkVerdict.ParentNotFound,
+        VerificationResult.TransactionsMissing => ChunkVerdict.TransactionsMissing,
+        _ => ChunkVerdict.TimedOut,
+    };
 }

@@ -329,7 +329,8 @@ internal sealed class ChunkExecutions(
 
     private ChunkStep Accept(ChunkWork work, PendingSession session, PendingBlock block) =>
         tree.Find(session.ParentHash) is { } parent && storage.Seal(block.State, block.Number) is { } state
-            ? new ChunkStep.Accept(Block(work.Proposal, block.Header, block.Hash, block.Transactions, block.Receipts, state, block.Changes, block.Used, parent))
+            ? new ChunkStep.Accept(Block(work.Proposal, block.Header, block.Hash, block.Transactions, block.Receipts, state, block.Changes, block.Used, parent,
+                session.Second))
             : new ChunkStep.Reject(ChunkVerdict.ParentNotFound, "the parent's state is gone");
 
     private static ExecutedBlock Block(
@@ -341,7 +342,8 @@ internal sealed class ChunkExecutions(
         IStateLayer state,
         ImmutableArray<Execution.State.StateChanges> changes,
         in ChunkLimits used,
-        ExecutedBlock parent)
+        ExecutedBlock parent,
+        SecondExecution? second = null)
     {
         ChunkLimits before = BlockTree.UsedInSlot(parent, proposal.Header.Slot);
         return new ExecutedBlock
@@ -354,6 +356,7 @@ internal sealed class ChunkExecutions(
             State = state,
             Changes = changes,
             Used = used,
+            Second = second,
             UsedInSlot = new ChunkLimits(before.Gas + used.Gas, before.Transactions + used.Transactions, before.Data + used.Data),
         };
     }

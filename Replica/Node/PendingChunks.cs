@@ -28,6 +28,10 @@ internal sealed class PendingChunks(BlockTree tree, L1Inbox inbox, IChainStorage
     internal PendingBlock? FindSoundOn(Hash256 parent) =>
         _sessions.Find(session => session.ParentHash == parent && session is { IsBroken: false, Block: not null })?.Block;
 
+    /// <summary>The chunk whose last flashblock gives a block.</summary>
+    internal PendingSession? FindComplete(Hash256 hash) =>
+        _sessions.Find(session => session.Block is { IsComplete: true } block && block.Hash == hash);
+
     internal PendingSession[] StandingOn(Hash256 parent) => [.. _sessions.Where(session => session.ParentHash == parent)];
 
     internal PendingSession[] ToArray() => [.. _sessions];
@@ -58,8 +62,7 @@ internal sealed class PendingChunks(BlockTree tree, L1Inbox inbox, IChainStorage
             return new ParentState(block.Header, block.Hash, block.State, block.Slot, block.UsedInSlot, tree.InHashOf(block));
         }
 
-        Hash256 wanted = hash;
-        if (_sessions.Find(session => session is { IsBroken: false, Block.IsComplete: true } && session.Block.Hash == wanted) is { Block: { } pending } open
+        if (FindComplete(hash) is { IsBroken: false, Block: { } pending } open
             && storage.Seal(pending.State, pending.Number) is { } state)
         {
             ChunkLimits below = open.UsedBelow;
@@ -142,7 +145,6 @@ internal sealed class PendingChunks(BlockTree tree, L1Inbox inbox, IChainStorage
     /// <summary>Takes an own flashblock as it was built.</summary>
     internal static void Take(PendingSession session, Flashblock flashblock, ChunkPrefix built)
     {
-        session.IsOwn = true;
         PendingBlock? before = session.Block;
         session.Add(
             flashblock,

@@ -47,8 +47,8 @@ internal sealed class PendingSession(Flashblock first) : IDisposable
 
     internal bool IsDropped { get; private set; }
 
-    /// <summary>Whether this process builds it.</summary>
-    internal bool IsOwn { get; set; }
+    /// <summary>What checks the builder's result; null unless this process builds the chunk.</summary>
+    internal SecondExecution? Second { get; set; }
 
     /// <summary>What the slot's chunks below it use.</summary>
     internal ChunkLimits UsedBelow { get; set; }
@@ -90,6 +90,7 @@ internal sealed class PendingSession(Flashblock first) : IDisposable
     public void Dispose()
     {
         IsDropped = true;
+        Second?.End();
         if (!IsExecuting)
         {
             Verification?.Dispose();

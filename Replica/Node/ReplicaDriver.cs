@@ -257,6 +257,7 @@ internal sealed class ReplicaDriver : ITurnHandler
             return AdoptOutcome.NotBuiltHere.Instance;
         }
 
+        block.Second = _parts.Second.Of(block);
         ChainOutcome outcome = Engine.Add(block, now);
         if (outcome is not ChainOutcome.Accepted)
         {

@@ -97,6 +97,9 @@ public sealed class ReplicaNode : IAsyncDisposable
     /// <summary>How many chunks were executed as a whole: those that were neither built here nor shown here by their flashblocks.</summary>
     public long WholeExecutions => _driver.Engine.WholeExecutions;
 
+    /// <summary>How many flashblocks that were built here gave the same block hash in their second execution.</summary>
+    public long SecondExecutions => _parts.Second.Agreed;
+
     /// <summary>How many forks re-execution holds open: one for each chunk whose flashblocks come in, and for each chunk that is executed now.</summary>
     public int OpenForks => _parts.Verifier.OpenCount;
 
@@ -271,6 +274,21 @@ public sealed class ReplicaNode : IAsyncDisposable
     public Task<ChunkCheck> WaitForVerdictAsync(Hash256 chunkHash, CancellationToken cancellationToken = default) =>
         _parts.Verdicts.WaitAsync(chunkHash, cancellationToken);
 
+    /// <summary>Waits until an execution besides the builder's has reached a flashblock that is shown here.</summary>
+    /// <param name="flashblock">The flashblock.</param>
+    /// <returns>Whether it gave the flashblock's block hash; false also if the chunk is not open any more.</returns>
+    public async Task<bool> WaitForReexecutionAsync(FlashblockPayload flashblock)
+    {
+        ArgumentNullException.ThrowIfNull(flashblock);
+        TaskCompletionSource<bool> answer = new(TaskCreationOptions.RunContinuationsAsynchronously);
+        _ = await _turns.AskAsync(_ =>
+        {
+            _parts.Second.Decide(flashblock, answer.SetResult);
+            return true;
+        });
+        return await answer.Task;
+    }
+
     /// <summary>Executes a chunk once more for this caller alone, on a fork of its own.</summary>
     /// <param name="proposal">A chunk whose parent is here.</param>
     /// <param name="deadline">When to give up.</param>
@@ -367,7 +385,7 @@ public sealed class ReplicaNode : IAsyncDisposable
         return _producer.BuildAsync(request, publisher, cancellationToken);
     }
 
-    /// <summary>Takes a signed chunk over that was built here, without executing it again.</summary>
+    /// <summary>Takes a signed chunk over that was built here. Its verdict waits for the second execution.</summary>
     /// <returns>Completes when it is durable: before, it must not go out.</returns>
     public async Task<AdoptOutcome> AdoptAsync(ChunkProposal proposal)
     {
@@ -406,7 +424,8 @@ public sealed class ReplicaNode : IAsyncDisposable
         _turns.Stop(null);
 
         // Nothing may read the files after they are closed; what still runs ends within a flashblock.
-        while ((_ownStorage is not null || _ownJournal is not null) && (_turns.IsPumping || _parts.Lane.IsRunning))
+        while ((_ownStorage is not null || _ownJournal is not null)
+            && (_turns.IsPumping || _parts.Lane.IsRunning || _parts.SecondLane.IsRunning))
         {
             await Task.Delay(TimeSpan.FromMilliseconds(1), TimeProvider.System);
         }

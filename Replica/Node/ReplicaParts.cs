@@ -33,6 +33,8 @@ internal sealed class ReplicaParts
         Journal = new NodeJournal(journal, options.DataFolder, Events, Histories);
         Turns = new TurnQueue(Work, Time, options.MaxInbox, Journal);
         Lane = new WorkLane(Work, Turns);
+        SecondLane = new WorkLane(Work, Turns);
+        Second = new SecondExecutions(this);
         Pulls = new FeedPulls(Work, Time, options.PullTimeout, Turns);
         Tree = new BlockTree(storage, timetable, options.Chain);
         Batches = genesis.Batches is { } batches ? new BatchStore(batches, timetable.Consensus) : null;
@@ -42,7 +44,7 @@ internal sealed class ReplicaParts
         Pending = new PendingChunks(Tree, Inbox, storage, Rules, Verifier, Journal);
         Chunks = new ChunkExecutions(Tree, Pending, Inbox, Pool, storage, Rules, timetable.Consensus, options, Journal);
         Verdicts = new ChunkVerdicts(Turns);
-        Checkpoints = new CheckpointBook(Tree, timetable.Consensus, genesis, Turns);
+        Checkpoints = new CheckpointBook(Tree, timetable.Consensus, genesis, Turns, Second);
         Own = new OwnChunks(Tree, Pending, Inbox, Checkpoints, storage, Rules, timetable, options, genesis.Context);
         Attested = new AttestedFlashblocks(Proofs);
         View = new CurrentView(storage, Tree, Pending, Inbox, Journal);
@@ -85,6 +87,11 @@ internal sealed class ReplicaParts
     internal TurnQueue Turns { get; }
 
     internal WorkLane Lane { get; }
+
+    /// <summary>For second executions, so that the quorum does not wait while settled blocks go to disk.</summary>
+    internal WorkLane SecondLane { get; }
+
+    internal SecondExecutions Second { get; }
 
     internal FeedPulls Pulls { get; }
 

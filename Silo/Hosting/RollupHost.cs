@@ -272,6 +272,11 @@ public sealed class RollupHost : IAsyncDisposable
     {
         Alarms = Alarms,
         HoldsLocks = silo.HoldsLocks,
+        Pipeline = RollupNodeOptions.DefaultPipeline with
+        {
+            Isolated = silo.Isolated,
+            FeeRecipient = silo.FeeRecipient is "" ? null : Protocol.Primitives.Address.Parse(silo.FeeRecipient),
+        },
         BlockHistory = silo.BlockHistory,
         StateHistory = silo.Archive ? Execution.State.WorldStateOptions.AllBlocks : silo.StateHistory,
         LongestRest = silo.LongestRest,

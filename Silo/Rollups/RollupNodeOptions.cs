@@ -43,7 +43,9 @@ public sealed record RollupNodeOptions
     public TimeSpan L1Poll { get; init; } = TimeSpan.FromMilliseconds(500);
 
     /// <summary>What it decides about the slot pipeline.</summary>
-    public PipelineOptions Pipeline { get; init; } = new()
+    public PipelineOptions Pipeline { get; init; } = DefaultPipeline;
+
+    internal static PipelineOptions DefaultPipeline { get; } = new()
     {
         AttestsFlashblocks = true,
         Proposer = new ProposerOptions { StaysAwakeFor = TimeSpan.FromMinutes(3) },

@@ -19,6 +19,7 @@ public sealed class SiloOptionsTests
     [InlineData(nameof(SiloOptions.ClientPort))]
     [InlineData(nameof(SiloOptions.GrainStorage))]
     [InlineData(nameof(SiloOptions.Role))]
+    [InlineData(nameof(SiloOptions.FeeRecipient))]
     [InlineData(nameof(SiloOptions.ProbeInterval))]
     public void A_bad_setting_is_refused_by_its_name(string option)
     {
@@ -27,6 +28,9 @@ public sealed class SiloOptionsTests
         {
             case nameof(SiloOptions.DataFolder):
                 options.DataFolder = " ";
+                break;
+            case nameof(SiloOptions.FeeRecipient):
+                options.FeeRecipient = "0x0000000000000000000000000000000000000000";
                 break;
             case nameof(SiloOptions.ClusterId):
                 options.ClusterId = "a/b";

@@ -1,0 +1,194 @@
+using System.Collections.Immutable;
+using Cloud.Execution.Building;
+using Cloud.Execution.Verification;
+using Cloud.Protocol.Attesting;
+using Cloud.Protocol.Blocks;
+using Cloud.Protocol.Flashblocks;
+using Cloud.Protocol.Primitives;
+using Cloud.Protocol.Transactions;
+using Cloud.Replica.Chains;
+
+namespace Cloud.Replica.Node;
+
+/// <summary>
+/// Holds back the verdict on what this process built, and on all that builds on it, until an execution besides the
+/// builder's gave the same block hash. Nothing is attested without a verdict. Called in turns only.
+/// </summary>
+/// <remarks>Nothing here is journaled: a replay executes every flashblock and chunk with the verifier anyway.</remarks>
+internal sealed class SecondExecutions(ReplicaParts parts)
+{
+    // Each tries to answer somebody, and says whether it did.
+    private readonly List<Func<bool>> _waiters = [];
+    private long _agreed;
+
+    /// <summary>How many parts gave the builder's block hash. Thread-safe.</summary>
+    internal long Agreed => Interlocked.Read(ref _agreed);
+
+    /// <summary>A flashblock was added to a chunk that is built here.</summary>
+    internal void Follow(PendingSession session)
+    {
+        PendingBlock block = session.Block!;
+        if (session.Second is { } second)
+        {
+            second.Add(block.Transactions[block.Counts[^2]..], block.Header);
+        }
+        else
+        {
+            // A chunk that is resumed has earlier flashblocks, which the fork needs too.
+            session.Second = second = Open(session.Slot, session.Chunk, block.Header, block.Transactions);
+        }
+
+        if (block.IsComplete)
+        {
+            second.End();
+        }
+
+        // After the flashblock is durable and its preconfirmations are out.
+        parts.Turns.Afterwards(second.Run);
+    }
+
+    /// <summary>The second execution of a chunk that was built here; null if the verifier has executed it.</summary>
+    internal SecondExecution? Of(ExecutedBlock built)
+    {
+        (ulong slot, uint index) = (built.Slot!.Value, built.Proposal!.Header.Index);
+        if (parts.Pending.Find(slot, index) is { IsBroken: false, Block: { IsComplete: true } shown } session
+            && shown.Hash == built.Hash)
+        {
+            return session.Second;
+        }
+
+        SecondExecution whole = Open(slot, index, built.Header, built.Transactions);
+        whole.End();
+        parts.Turns.Afterwards(whole.Run);
+        return whole;
+    }
+
+    /// <summary>Gives the verdict on a block of the tree, as soon as there is one.</summary>
+    internal void Decide(ExecutedBlock block, Hash256 chunkHash) => Try(() =>
+    {
+        if (Check(block.Second, block.Hash, block.Header.ParentHash) is not { } check)
+        {
+            return false;
+        }
+
+        parts.Verdicts.Decide(chunkHash, check);
+        if (parts.Tree.Find(block.Hash) is null)
+        {
+            // It left the tree while it waited.
+            parts.Verdicts.Forget(chunkHash);
+        }
+
+        return true;
+    });
+
+    /// <summary>Whether a block of the tree may be attested now.</summary>
+    internal bool IsAgreed(ExecutedBlock block) =>
+        Check(block.Second, block.Hash, block.Header.ParentHash)?.Verdict == ChunkVerdict.Valid;
+
+    /// <summary>Tells whether a chunk may be attested up to a flashblock, as soon as that is known.</summary>
+    internal void Decide(FlashblockPayload flashblock, Action<bool> answer)
+    {
+        Hash256 hash = flashblock.Diff.BlockHash;
+        if (parts.Pending.Find(flashblock.Slot, flashblock.Chunk) is not { Block.Flashblocks: var shown } session
+            || flashblock.Index >= (uint)shown.Length || shown[(int)flashblock.Index].Payload.Diff.BlockHash != hash)
+        {
+            answer(false);
+            return;
+        }
+
+        Try(() =>
+        {
+            if (Check(session.Second, hash, session.ParentHash) is not { } check)
+            {
+                return false;
+            }
+
+            answer(check.Verdict == ChunkVerdict.Valid);
+            return true;
+        });
+    }
+
+    private void Try(Func<bool> waiter)
+    {
+        if (!waiter())
+        {
+            _waiters.Add(waiter);
+        }
+    }
+
+    /// <summary>The verdict on a block and on all below it that L1 does not have; null while one is open.</summary>
+    private ChunkCheck? Check(SecondExecution? second, Hash256 hash, Hash256 parent)
+    {
+        ChunkCheck? own = second is null ? new ChunkCheck(ChunkVerdict.Valid, hash) : second.Check(in hash);
+        if (own?.Verdict != ChunkVerdict.Valid)
+        {
+            return own;
+        }
+
+        for (Hash256 at = parent; FindUnposted(at) is var (below, next); at = next)
+        {
+            if (below is null)
+            {
+                continue;
+            }
+
+            if (below.Check(in at) is not { } check)
+            {
+                return null;
+            }
+
+            if (check.Verdict != ChunkVerdict.Valid)
+            {
+                return new ChunkCheck(ChunkVerdict.ParentNotFound, hash, $"its ancestor {at} failed re-execution");
+            }
+        }
+
+        return own;
+    }
+
+    private (SecondExecution? Second, Hash256 Parent)? FindUnposted(Hash256 hash)
+    {
+        if (parts.Tree.Find(in hash) is { } block)
+        {
+            return block.Number > parts.Tree.Tips.Tips.Checkpointed.Number
+                ? (block.Second, block.Header.ParentHash)
+                : null;
+        }
+
+        return parts.Pending.FindComplete(hash) is { } session ? (session.Second, session.ParentHash) : null;
+    }
+
+    private SecondExecution Open(ulong slot, uint index, BlockHeader header, ImmutableArray<Transaction> transactions)
+    {
+        if (parts.Pending.FindParent(header.ParentHash) is not { } parent)
+        {
+            return Start(() => throw new ForkDiscardedException(header.Number));
+        }
+
+        ChunkLimits limits = parts.Rules.LimitsAfter(parent.UsedInSlot(slot));
+        ChunkContext context = parts.Rules.ContextOf(
+            parent.Header, parent.Hash, slot, index, header.FeeRecipient, parts.Tree.HashesAbove(parent.Hash)) with
+        {
+            Deposits = L1Inbox.Leading(transactions),
+        };
+        return Start(() => parts.Verifier.Open(parent.State, context, limits));
+
+        SecondExecution Start(Func<ChunkVerification> open)
+        {
+            SecondExecution second = new(open, parts.SecondLane, OnProgress);
+            second.Add(transactions, header);
+            return second;
+        }
+    }
+
+    private void OnProgress(bool agrees, DateTimeOffset now)
+    {
+        if (agrees)
+        {
+            Interlocked.Increment(ref _agreed);
+        }
+
+        _waiters.RemoveAll(static waiter => waiter());
+        parts.Checkpoints.Answer(now);
+    }
+}

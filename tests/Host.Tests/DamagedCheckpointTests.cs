@@ -1,0 +1,129 @@
+using System.Net.Http.Json;
+using Cloud.Protocol.Committees;
+using Cloud.Protocol.Messages;
+using Cloud.Protocol.Primitives;
+using Cloud.Replica.Chain;
+using Cloud.Replica.Events;
+using Cloud.Settlement.Contracts;
+using Cloud.Settlement.Deployment;
+using Cloud.Settlement.Keys;
+using Cloud.Settlement.LatePublishing;
+using Cloud.Settlement.Transactions;
+using Cloud.Silo.Hosting;
+using Cloud.Silo.Rollups;
+using Cloud.Testing;
+using Cloud.Testing.L1;
+using Microsoft.Extensions.Configuration;
+using Microsoft.Extensions.DependencyInjection;
+
+namespace Cloud.Host.Tests;
+
+/// <summary>A node on a local L1, where a key without stake posts a locked checkpoint with one wrong byte.</summary>
+[Trait("Category", "EndToEnd")]
+public sealed class DamagedCheckpointTests : IDisposable
+{
+    private static readonly Address FeeRecipient = Address.Parse("0x00000000000000000000000000000000000fee01");
+
+    private readonly string _folder = Directory.CreateTempSubdirectory("damaged-").FullName;
+    private readonly CancellationTokenSource _limit =
+        CancellationTokenSource.CreateLinkedTokenSource(TestContext.Current.CancellationToken);
+
+    public void Dispose()
+    {
+        _limit.Dispose();
+        Directory.Delete(_folder, recursive: true);
+    }
+
+    [Fact]
+    public async Task A_locked_checkpoint_that_is_posted_with_a_wrong_body_is_skipped_and_replaced()
+    {
+        _limit.CancelAfter(TimeSpan.FromMinutes(4));
+        await using RollupHost host = await StartAsync();
+        using EventSubscription landings = ((Subscribing.Subscribed)host.Replica.Events.Subscribe(
+            null, 1000, static seen => seen is ReplicaEvent.CheckpointLanded)).Subscription;
+
+        // Without ETH the publisher misses the window, which leaves the time to others.
+        Address publisher = RollupKeys.LoadOrCreate(Path.Combine(_folder, RollupKeys.FileName), 0).Publisher.Address;
+        using HttpClient http = new();
+        string[] balance = [publisher.ToString(), "0x0"];
+        object drain = new { jsonrpc = "2.0", id = 1, method = "anvil_setBalance", @params = balance };
+        using HttpResponseMessage drained = await http.PostAsJsonAsync(host.L1Address, drain, _limit.Token);
+        drained.EnsureSuccessStatusCode();
+
+        ILatePublications locked = host.Services.GetRequiredService<ILatePublications>();
+        LatePublication? target;
+        while ((target = await locked.FindNextAsync(_limit.Token)) is null || !await PostDamagedAsync(host, target))
+        {
+            await PollAsync();
+        }
+
+        CheckpointHeader header = target.Checkpoint.Header;
+        List<SkipReason?> seen = [];
+        while (!seen.Contains(null))
+        {
+            ReplicaEvent.CheckpointLanded landed =
+                (ReplicaEvent.CheckpointLanded)await landings.Reader.ReadAsync(_limit.Token);
+            seen.AddRange(landed.Header == header ? [landed.Skipped] : []);
+        }
+
+        Assert.Equal([SkipReason.UnreadableData, null], seen);
+
+        // The prover reads L1 and the blobs alone.
+        L1Duties duties = host.Services.GetRequiredService<L1Duties>();
+        while (duties.Followed.Block < header.FirstBlock)
+        {
+            await PollAsync();
+        }
+
+        // The settings have reached the node, and each kind of re-execution has run.
+        Assert.Equal(FeeRecipient, header.FeeRecipient);
+        Assert.True(host.Replica.SecondExecutions > 0);
+        Assert.True(host.Replica.IsolatedExecutions >= 3 * header.Chunks);
+    }
+
+    private Task PollAsync() => Task.Delay(TimeSpan.FromMilliseconds(100), TimeProvider.System, _limit.Token);
+
+    /// <summary>False while the contract refuses it: a checkpoint is locked before its slot begins on L1.</summary>
+    private async Task<bool> PostDamagedAsync(RollupHost host, LatePublication target)
+    {
+        CheckpointHeader header = target.Checkpoint.Header;
+        Address rollup = host.Deployment.Genesis.Rollup;
+        if (host.Clock.GetUtcNow() < host.Replica.Timetable.Consensus.SlotStart(header.Slot))
+        {
+            return false;
+        }
+
+        byte[] blob = Assert.Single(target.Checkpoint.Blobs).ToArray();
+        blob[5_000] ^= 1;
+        BlobSidecar sidecar = BlobSidecarBuilder.Build([blob]);
+        Hash256 blobsHash = CheckpointRecord.HashOfBlobs([.. sidecar.VersionedHashes]);
+        SigningOutcome signed = await LocalL1.Rich.SignAsync(
+            RollupDigests.Publication(host.ChainId, rollup, header.Slot, header.Hash, blobsHash), _limit.Token);
+        Bytes call = RollupCalls.ProposeWith(
+            target.ParentBlobsHash,
+            CompactSignature.From(Assert.IsType<SigningOutcome.Signed>(signed).Signature),
+            header.Encode(),
+            target.DepositCount,
+            new CommitteeTree(target.Committee).ProposerProof(header.Slot),
+            [],
+            CheckpointLock.Of(target.Checkpoint.Lock, target.Committee));
+        (TimeSpan timeout, TimeSpan poll) = (TimeSpan.FromMinutes(1), TimeSpan.FromMilliseconds(100));
+        L1Sender sender = new(host.L1Client, LocalL1.Rich, AnvilProcess.ChainId, timeout, poll, TimeProvider.System);
+        return await new ContractCaller(sender, host.L1Client, rollup).SendAsync(call, sidecar, _limit.Token)
+            is ContractCallOutcome.Mined;
+    }
+
+    private Task<RollupHost> StartAsync() => RollupHost.StartAsync(
+        new RollupHostOptions
+        {
+            DataFolder = _folder,
+            Plan = PreconfCloudOptions.Quick with { CommitteeSize = 4, Slot = TimeSpan.FromSeconds(6) },
+            Payer = LocalL1.Rich,
+            OwnL1 = new DevNetL1(static _ => { }),
+            Listen = "http://127.0.0.1:0",
+            Settings = new ConfigurationBuilder()
+                .AddInMemoryCollection([new("Silo:Isolated", "true"), new("Silo:FeeRecipient", $"{FeeRecipient}")])
+                .Build(),
+        },
+        _limit.Token);
+}
