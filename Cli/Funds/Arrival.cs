@@ -26,6 +26,20 @@ internal sealed record Arrival(Hash256 Transaction, L1Receipt? Receipt, string? 
     public static async Task<Arrival> FollowAsync(
         BridgeSession session, Hash256 transaction, TimeSpan limit, CancellationToken cancellationToken)
     {
+        try
+        {
+            return await PollAsync(session, transaction, limit, cancellationToken).ConfigureAwait(false);
+        }
+        catch (OperationCanceledException) when (cancellationToken.IsCancellationRequested)
+        {
+            // Ctrl-C ends the wait, not the message: the command still prints its hashes.
+            return new Arrival(transaction, null, null);
+        }
+    }
+
+    private static async Task<Arrival> PollAsync(
+        BridgeSession session, Hash256 transaction, TimeSpan limit, CancellationToken cancellationToken)
+    {
         TimeProvider time = session.Terminal.Time;
         long start = time.GetTimestamp();
         while (session.Gateway is { } l2 && time.GetElapsedTime(start) < limit)

@@ -52,9 +52,25 @@ internal sealed class WithdrawRun(BridgeSession session, Address portal, bool wa
             arrival.Transaction,
             $"{start.Amount} for {to} {state}; go on with: {NextCommand(arrival.Transaction)}",
             isLast: !waits);
-        return waits
-            ? await ContinueAsync(arrival.Transaction, cancellationToken).ConfigureAwait(false)
-            : CloudCommand.Right;
+        if (!waits)
+        {
+            return CloudCommand.Right;
+        }
+
+        int code = CloudCommand.Unusable;
+        try
+        {
+            code = await ContinueAsync(arrival.Transaction, cancellationToken).ConfigureAwait(false);
+            return code;
+        }
+        finally
+        {
+            // Whatever ends the wait, the user must not take it for a withdrawal that was never sent.
+            if (code != CloudCommand.Right)
+            {
+                session.Terminal.Warn($"the withdrawal is sent; go on with: {NextCommand(arrival.Transaction)}");
+            }
+        }
     }
 
     /// <summary>Takes the steps of an L2 transaction's withdrawals that are possible now, or waits for all.</summary>
