@@ -15,7 +15,6 @@ public static class RollupBackup
     public const string PaymentsFile = "validators.json";
 
     private const string SignFromFile = "sign-from.json";
-    private const int MaxEntryLength = 16 << 20;
     private static readonly string[] Files = [RollupKeys.FileName, .. RollupDeployment.FileNames];
 
     /// <summary>Copies a rollup. The process that runs it may go on.</summary>
@@ -68,7 +67,7 @@ public static class RollupBackup
             throw new StorageException(StorageFault.AccessDenied, Path.Combine(dataFolder, found), "The folder holds a rollup.", "Name another folder with --data.");
         }
 
-        Dictionary<string, byte[]> entries = Unpack(file);
+        Dictionary<string, byte[]> entries = BackupArchive.Read(file, Files, PaymentsFile);
 
         // A file without a slot is refused at the start: a restore that is interrupted leaves no keys that sign.
         DurableFile.Write(Path.Combine(dataFolder, SignFromFile), "{}"u8.ToArray());
@@ -104,33 +103,5 @@ public static class RollupBackup
         {
             throw new StorageException(StorageFault.CorruptFile, file, "The file does not say from which slot on the validators sign.", "Restore the backup into another folder.", exception);
         }
-    }
-
-    private static Dictionary<string, byte[]> Unpack(string file)
-    {
-        Dictionary<string, byte[]> entries = [];
-        try
-        {
-            using FileStream packed = File.OpenRead(file);
-            using GZipStream zip = new(packed, CompressionMode.Decompress);
-            using TarReader tar = new(zip);
-            while (tar.GetNextEntry(copyData: false) is { } entry)
-            {
-                if ((Files.Contains(entry.Name) || entry.Name == PaymentsFile) && entry.DataStream is { } data && entry.Length <= MaxEntryLength)
-                {
-                    byte[] content = new byte[entry.Length];
-                    data.ReadExactly(content);
-                    entries[entry.Name] = content;
-                }
-            }
-        }
-        catch (Exception exception) when (exception is IOException or InvalidDataException or UnauthorizedAccessException)
-        {
-            throw new StorageException(StorageFault.CorruptFile, file, $"The backup cannot be read: {exception.Message}", "Name a file that cloud backup has written.", exception);
-        }
-
-        return Array.Find(Files, name => !entries.ContainsKey(name)) is { } missing
-            ? throw new StorageException(StorageFault.CorruptFile, file, $"The backup has no {missing}.", "Name a file that cloud backup has written.")
-            : entries;
     }
 }
