@@ -1,6 +1,9 @@
 using Cloud.Cli;
+using Cloud.Cli.CommandLine;
 using Spectre.Console;
 
+LineEnds.RemoveFromVariables();
+args = LineEnds.RemoveFrom(args);
 if (Console.IsOutputRedirected)
 {
     // Lines for other programs are not folded.

@@ -1,3 +1,4 @@
+using Cloud.Cli.CommandLine;
 using Cloud.Silo.Fleet;
 using Cloud.Silo.Hosting;
 
@@ -24,7 +25,7 @@ internal static class FleetRun
             Console.WriteLine($"""
 
                 {fleet.Names.Count} rollups of {folder} at {url}/NAME/ and at host names that begin with NAME
-                {(key.Length > 0 ? $"Add one with: ./cloud rollup add NAME --data FOLDER --url {url}" : "Set Gateway__Keys__OperatorKey to add and remove rollups while it runs.")}
+                {(key.Length > 0 ? $"Add one with: {Launcher.Cli} rollup add NAME --data FOLDER --url {url}" : "Set Gateway__Keys__OperatorKey to add and remove rollups while it runs.")}
                 """);
             await fleet.WaitForShutdownAsync(cancellationToken).ConfigureAwait(false);
         }

@@ -1,8 +1,11 @@
 using System.CommandLine;
 using System.CommandLine.Invocation;
+using Cloud.Cli.CommandLine;
 using Cloud.Execution.Building;
 using Cloud.Host;
 
+LineEnds.RemoveFromVariables();
+args = LineEnds.RemoveFrom(args);
 RunCommand command = new();
 SettingsHelp.AddTo(command);
 IConfiguration? file = null;

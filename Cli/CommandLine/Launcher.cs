@@ -12,4 +12,9 @@ internal static class Launcher
 
     /// <summary>Starts a node.</summary>
     public static string Node => IsCheckout ? "./run.sh" : "preconf-cloud";
+
+    /// <summary>What to do about a native library that is missing.</summary>
+    public static string NativeRemedy => IsCheckout
+        ? "run ./run.sh, which installs and builds the native libraries"
+        : "install the tool again, from a package that was built for this platform";
 }

@@ -1,4 +1,5 @@
 using System.CommandLine;
+using Cloud.Cli.CommandLine;
 using Cloud.Settlement.Deployment;
 using Cloud.Silo.Rollups;
 using Cloud.Storage;
@@ -35,7 +36,7 @@ internal static class BackupCommand
             string folder = arguments.GetRequiredValue(data).FullName;
             (RollupDeployment deployment, ulong signFrom) = RollupBackup.Restore(arguments.GetRequiredValue(file).FullName, folder, terminal.Time.GetUtcNow());
             terminal.Console.WriteLine($"{folder} holds the rollup {deployment.Genesis.Rollup}; its validators sign from slot {signFrom} on");
-            terminal.Console.WriteLine($"run it with: ./run.sh --l1 URL --l1-beacon URL --data {folder}");
+            terminal.Console.WriteLine($"run it with: {Launcher.Node} --l1 URL --l1-beacon URL --data {folder}");
         }));
         return restore;
     }

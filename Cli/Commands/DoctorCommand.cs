@@ -2,6 +2,7 @@ using System.CommandLine;
 using System.Globalization;
 using System.Net;
 using System.Text.Json;
+using Cloud.Cli.CommandLine;
 using Cloud.Protocol.Crypto;
 using Spectre.Console;
 
@@ -66,7 +67,7 @@ internal static class DoctorCommand
         }
         catch (Exception exception) when (exception is NativeLibraryMissingException or DllNotFoundException)
         {
-            return new Finding(name, exception.Message, "run ./run.sh, which installs and builds the native libraries");
+            return new Finding(name, exception.Message, Launcher.NativeRemedy);
         }
     }
 

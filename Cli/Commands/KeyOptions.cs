@@ -36,7 +36,8 @@ internal static class KeyOptions
             return null;
         }
 
-        if (!string.IsNullOrEmpty(password))
+        // An empty variable may have been a carriage return when the keystore was encrypted.
+        if (!string.IsNullOrEmpty(password) || (password is not null && file is null && !isNew))
         {
             return password;
         }

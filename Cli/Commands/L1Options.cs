@@ -42,7 +42,8 @@ internal static class L1Options
 
         terminal.Fail(
             string.IsNullOrWhiteSpace(variable) ? "no L1 is named" : $"{L1Variable} is '{variable}', which is no http address",
-            $"give the http address of its JSON-RPC with --l1 or in {L1Variable}; ./run.sh prints that of its own L1");
+            $"give the http address of its JSON-RPC with --l1 or in {L1Variable}; "
+                + $"{Launcher.Node} prints that of its own L1");
         return null;
     }
 

@@ -44,7 +44,7 @@ internal static class LoadCommand
         Option<bool> json = CommonOptions.Json();
         Command command = new(
             "load",
-            $"Sends transfers to a gateway at a fixed rate and reports how fast they are preconfirmed and whether any is lost. Who pays: --keystore, else the key in {PayerVariable}, else the development account that ./run.sh funds. Exit code 0: all arrived; 1: some did not; 2: nothing was sent.")
+            $"Sends transfers to a gateway at a fixed rate and reports how fast they are preconfirmed and whether any is lost. Who pays: --keystore, else the key in {PayerVariable}, else the development account that {Launcher.Node} funds. Exit code 0: all arrived; 1: some did not; 2: nothing was sent.")
         {
             url, rate, duration, senders, until, keystore, password, json,
         };

@@ -1,5 +1,6 @@
 using System.CommandLine;
 using System.Text.Json;
+using Cloud.Cli.CommandLine;
 using Cloud.Protocol.Messages;
 using Cloud.Protocol.Primitives;
 using Cloud.Settlement.Deployment;
@@ -87,7 +88,7 @@ internal static class PublishCommand
                 terminal.Console.WriteLine($"the checkpoint of slot {header.Slot} is on L1: transaction {receipt.TransactionHash}");
                 return CloudCommand.Right;
             case ContractCallOutcome.Refused refused:
-                terminal.Fail($"the checkpoint of slot {header.Slot} cannot be posted: {refused.Reason}", "nothing was sent; somebody else may have been quicker, which ./cloud status tells");
+                terminal.Fail($"the checkpoint of slot {header.Slot} cannot be posted: {refused.Reason}", $"nothing was sent; somebody else may have been quicker, which {Launcher.Cli} status tells");
                 return CloudCommand.Wrong;
             case ContractCallOutcome.Delayed delayed:
                 terminal.Fail(delayed.Reason, "try again; what is on L1 already is never posted twice");

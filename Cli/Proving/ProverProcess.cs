@@ -1,4 +1,5 @@
 using System.Globalization;
+using Cloud.Cli.CommandLine;
 using Cloud.Execution.Pool;
 using Cloud.Execution.State;
 using Cloud.Protocol.Crypto;
@@ -43,7 +44,7 @@ internal static class ProverProcess
         }
         catch (NativeLibraryMissingException e)
         {
-            return Fail(terminal, e.Message, "run ./run.sh once, which installs and builds the native libraries");
+            return Fail(terminal, e.Message, Launcher.NativeRemedy);
         }
         catch (OperationCanceledException) when (cancellationToken.IsCancellationRequested)
         {

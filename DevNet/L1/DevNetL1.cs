@@ -48,7 +48,7 @@ public sealed class DevNetL1(Action<string>? progress = null) : IOwnL1
         }
         catch (FileNotFoundException exception)
         {
-            throw new RollupStartException(exception.Message, "Run ./run.sh, which installs it.", exception);
+            throw new RollupStartException(exception.Message, "Install anvil, or name another L1 with --l1. In a checkout, ./run.sh installs it.", exception);
         }
         catch (InvalidOperationException exception)
         {

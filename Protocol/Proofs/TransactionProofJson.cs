@@ -94,7 +94,7 @@ public static class TransactionProofJson
 
         try
         {
-            using JsonDocument document = JsonDocument.Parse(text, ReaderOptions);
+            using JsonDocument document = JsonDocument.Parse(Inputs.Utf8Text.Of(text), ReaderOptions);
             return new Parser().Parse(document.RootElement);
         }
         catch (JsonException exception)

@@ -88,7 +88,7 @@ public sealed class RollupKeys
             }
 
             keys["validators"]!.AsArray().Add(Hex.Encode(validator));
-            DurableFile.Write(file, JsonSerializer.SerializeToUtf8Bytes(found[Keystore] is null ? keys : Seal(keys, password!)), isPrivate: true);
+            DurableFile.Write(file, JsonSerializer.SerializeToUtf8Bytes(found[Keystore] is null ? keys : Seal(keys, OrEmptyLine(password))), isPrivate: true);
             return true;
         });
     }
@@ -160,15 +160,21 @@ public sealed class RollupKeys
         return new JsonObject { [Keystore] = JsonNode.Parse(KeystoreFile.Encrypt(Hex.Decode(secret), password)), [Sealed] = Convert.ToBase64String(box) };
     }
 
+    /// <summary>
+    /// An empty variable in a .env file with Windows line ends has sealed keys with a carriage return.
+    /// </summary>
+    private static string OrEmptyLine(string? password) => string.IsNullOrEmpty(password) ? "\r" : password;
+
     private static JsonNode Open(string file, JsonNode found, string? password)
     {
-        if (string.IsNullOrEmpty(password))
+        KeyResult opened =
+            KeystoreFile.Decrypt(found[Keystore]!.ToJsonString(), OrEmptyLine(password), out byte[] secret);
+        if (opened is KeyResult.Refused && string.IsNullOrEmpty(password))
         {
             throw new StorageException(
                 StorageFault.AccessDenied, file, "The keys are sealed, and no password is given.", $"Set the variable {KeystoreFile.PasswordVariable}, or name a file that holds the password with --password-file.");
         }
 
-        KeyResult opened = KeystoreFile.Decrypt(found[Keystore]!.ToJsonString(), password, out byte[] secret);
         if (opened is KeyResult.Refused refused)
         {
             throw new StorageException(StorageFault.AccessDenied, file, $"The keys cannot be opened: {refused.Message}.", $"Correct the password ({KeystoreFile.PasswordVariable} or --password-file).");

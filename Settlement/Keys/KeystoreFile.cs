@@ -69,20 +69,26 @@ public static class KeystoreFile
                 return new KeyResult.Refused("the keystore holds no 32-byte key with a 16-byte iv");
             }
 
-            if (Derive(crypto, Encoding.UTF8.GetBytes(password), out byte[] derived) is { } refusal)
+            // A password from a .env file with Windows line ends has encrypted keys with its carriage return.
+            string[] candidates = password.EndsWith('\r') ? [password] : [password, password + '\r'];
+            foreach (string candidate in candidates)
             {
-                return refusal;
+                if (Derive(crypto, Encoding.UTF8.GetBytes(candidate), out byte[] derived) is { } refusal)
+                {
+                    return refusal;
+                }
+
+                Hash256 mac =
+                    Keccak256.HashPair(derived.AsSpan(CipherKeyLength, DerivedLength - CipherKeyLength), ciphertext);
+                if (CryptographicOperations.FixedTimeEquals(Hash256.AsSpan(in mac), Bytes(crypto, "mac")))
+                {
+                    CipherInPlace(derived.AsSpan(0, CipherKeyLength), iv, ciphertext);
+                    key = ciphertext;
+                    return LocalSigner.Create(ciphertext);
+                }
             }
 
-            Hash256 mac = Keccak256.HashPair(derived.AsSpan(CipherKeyLength, DerivedLength - CipherKeyLength), ciphertext);
-            if (!CryptographicOperations.FixedTimeEquals(Hash256.AsSpan(in mac), Bytes(crypto, "mac")))
-            {
-                return new KeyResult.Refused("the password does not open the keystore, or the file is damaged");
-            }
-
-            CipherInPlace(derived.AsSpan(0, CipherKeyLength), iv, ciphertext);
-            key = ciphertext;
-            return LocalSigner.Create(ciphertext);
+            return new KeyResult.Refused("the password does not open the keystore, or the file is damaged");
         }
         catch (Exception exception) when (exception is JsonException or FormatException or InvalidOperationException or OverflowException)
         {

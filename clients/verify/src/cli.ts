@@ -22,7 +22,7 @@ try {
     ...(values.chain === undefined ? {} : { chainId: whole(values.chain, '--chain') }), ...(values.rollup === undefined ? {} : { rollup: values.rollup }), ...(values.committee === undefined ? {} : { committee: values.committee }),
     ...(values['slots-per-epoch'] === undefined ? {} : { slotsPerEpoch: whole(values['slots-per-epoch'], '--slots-per-epoch') }),
   };
-  const verdict = verify(JSON.parse(readFileSync(file, 'utf8')), trust);
+  const verdict = verify(JSON.parse(readText(file)), trust);
   if (values.json === true) {
     console.log(JSON.stringify(verdict, null, 2));
   } else {
@@ -43,6 +43,13 @@ try {
 } catch (error) {
   console.error(`error: ${error instanceof Error ? error.message : String(error)}`);
   process.exitCode = 2;
+}
+
+// Editors and PowerShell save text with a byte order mark, also as UTF-16. The decoder drops the mark.
+function readText(file: string): string {
+  const bytes = readFileSync(file);
+  const mark = bytes.subarray(0, 2).toString('hex');
+  return new TextDecoder(mark === 'fffe' ? 'utf-16le' : mark === 'feff' ? 'utf-16be' : 'utf-8').decode(bytes);
 }
 
 function whole(text: string, option: string): number {

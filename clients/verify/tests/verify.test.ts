@@ -1,6 +1,8 @@
 import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
-import { readFileSync } from 'node:fs';
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
 import { test } from 'node:test';
 import { fileURLToPath } from 'node:url';
 import { decode } from '../src/rlp.js';
@@ -144,4 +146,16 @@ test('the command tells by its exit code', () => {
   assert.equal(missing.status, 2);
   assert.match(missing.stderr, /^error: /);
   assert.equal(run(file, '--chain', 'x').status, 2);
+});
+
+test('the command reads a proof that was saved with a byte order mark', (context) => {
+  const scratch = mkdtempSync(join(tmpdir(), 'verify-'));
+  context.after(() => rmSync(scratch, { recursive: true }));
+  const text = `\ufeff${readFileSync(file, 'utf8')}`;
+  for (const bytes of [Buffer.from(text), Buffer.from(text, 'utf16le'), Buffer.from(text, 'utf16le').swap16()]) {
+    const saved = join(scratch, 'proof.json');
+    writeFileSync(saved, bytes);
+    const run = spawnSync(process.execPath, ['--import', 'tsx', 'src/cli.ts', saved], { cwd: folder, encoding: 'utf8' });
+    assert.match(run.stdout, /valid: finalized/, run.stderr);
+  }
 });
