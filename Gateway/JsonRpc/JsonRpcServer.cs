@@ -249,9 +249,9 @@ internal sealed partial class JsonRpcServer
         long start = _time.GetTimestamp();
         RpcError? error = TryReadHead(request, out string name, out JsonElement parameters);
         RpcMethod? method = error is null ? _methods.Find(name) : null;
-        error ??= method is null ? RpcError.MethodNotFound(name) : null;
+        error ??= method is null ? RpcError.MethodNotFound(name) : method.Refuse(session.Client.ApiKey);
         TimeSpan? retryAfter = null;
-        if (_rates.TryTake(session.Client, method?.Cost ?? 1) is { } refusal)
+        if (_rates.TryTake(session.Client, error is null ? method!.Cost : 1) is { } refusal)
         {
             error = RpcError.Limit(refusal.Message);
             retryAfter = refusal.RetryAfter;

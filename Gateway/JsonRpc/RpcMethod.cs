@@ -1,3 +1,5 @@
+using Cloud.Gateway.Keys;
+
 namespace Cloud.Gateway.JsonRpc;
 
 /// <summary>A method that can be called.</summary>
@@ -23,4 +25,20 @@ internal sealed record RpcMethod(string Name, int MaxParameters, RpcHandler Hand
 
     /// <summary>Whether it needs a connection that results can be pushed on.</summary>
     public bool NeedsConnection { get; init; }
+
+    /// <summary>Why a key may not call it; null if it may, and for a client without a key.</summary>
+    public RpcError? Refuse(ApiKey? key)
+    {
+        if (key is null)
+        {
+            return null;
+        }
+
+        bool isDebug = Duration == RpcDuration.Trace || Name.StartsWith("debug_", StringComparison.Ordinal);
+        return key.Allows(isDebug ? ApiScope.Debug : ApiScope.Rpc)
+            ? null
+            : new RpcError(
+                RpcErrorCode.Unauthorized,
+                $"the key {key.Id} does not have the scope {(isDebug ? "debug" : "rpc")}, which {Name} needs");
+    }
 }

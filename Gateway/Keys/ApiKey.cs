@@ -10,4 +10,15 @@ namespace Cloud.Gateway.Keys;
 /// <param name="ExpiresAt">Until when it is valid; null for ever.</param>
 /// <param name="Quota">What may be used up with it; null for no bound.</param>
 /// <param name="MaxEther">Most that the validators which it brings may cost altogether, in ETH; null for no bound.</param>
-internal sealed record ApiKey(string Id, string Hash, ApiScope Scopes, RateLimit? Rate, DateTimeOffset? ExpiresAt, KeyQuota? Quota = null, decimal? MaxEther = null);
+/// <param name="Makers">The bounded keys above it, whose bounds hold for it too; null for none.</param>
+internal sealed record ApiKey(
+    string Id, string Hash, ApiScope Scopes, RateLimit? Rate, DateTimeOffset? ExpiresAt, KeyQuota? Quota = null,
+    decimal? MaxEther = null, KeyMaker[]? Makers = null)
+{
+    /// <summary>Whether it has all of some scopes. The scope operator includes every other but host.</summary>
+    public bool Allows(ApiScope scopes) =>
+        (scopes & ~(Scopes.HasFlag(ApiScope.Operator) ? Scopes | ~ApiScope.Host : Scopes)) == 0;
+
+    /// <summary>Whether a bounded key of a name is above it.</summary>
+    public bool IsMadeBy(string id) => Makers?.Any(maker => maker.Id == id) == true;
+}

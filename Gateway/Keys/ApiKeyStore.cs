@@ -9,6 +9,12 @@ namespace Cloud.Gateway.Keys;
 /// <summary>The API keys, in memory and in a file that only this process writes. Safe for several threads.</summary>
 internal sealed class ApiKeyStore
 {
+    /// <summary>Name of the host's key. It comes from the configuration alone, and is never in the file.</summary>
+    public const string ConfiguredId = "configured-operator";
+
+    private const ApiScope ConfiguredScopes =
+        ApiScope.Rpc | ApiScope.Debug | ApiScope.Webhooks | ApiScope.OperatorRead | ApiScope.Operator | ApiScope.Host;
+
     private const string Prefix = "pck_";
     private const int SecretBytes = 32;
     private const int MaxShownLength = 256;
@@ -31,7 +37,9 @@ internal sealed class ApiKeyStore
             try
             {
                 ApiKey[] keys = JsonSerializer.Deserialize(File.ReadAllBytes(file), KeysJson.Default.ApiKeyArray) ?? [];
-                foreach (ApiKey key in keys)
+
+                // Earlier releases saved the configured key, which then outlived its replacement.
+                foreach (ApiKey key in keys.Where(static key => key.Id != ConfiguredId))
                 {
                     _byHash[key.Hash] = key;
                 }
@@ -60,66 +68,52 @@ internal sealed class ApiKeyStore
     }
 
     /// <summary>Makes a key.</summary>
-    /// <param name="id">Its name.</param>
-    /// <param name="scopes">What it allows.</param>
-    /// <param name="rate">Its own rate; null for that of addresses.</param>
-    /// <param name="expiresAt">Until when; null for ever.</param>
-    /// <param name="quota">What may be used up with it; null for no bound.</param>
-    /// <param name="maxEther">Most that its validators may cost, in ETH; null for no bound.</param>
+    /// <param name="key">The key, but for its hash.</param>
     /// <returns>The secret, which is told this once; null where the name is taken.</returns>
-    public string? TryCreate(string id, ApiScope scopes, Limits.RateLimit? rate, DateTimeOffset? expiresAt, KeyQuota? quota = null, decimal? maxEther = null)
+    /// <exception cref="StorageException">It cannot be stored, and is not made.</exception>
+    public string? TryCreate(ApiKey key)
     {
         string secret = Prefix + Convert.ToHexStringLower(RandomNumberGenerator.GetBytes(SecretBytes));
-        return TryAdd(new ApiKey(id, HashOf(secret), scopes, rate, expiresAt, quota, maxEther)) ? secret : null;
+        key = key with { Hash = HashOf(secret) };
+        lock (_gate)
+        {
+            if (key.Id == ConfiguredId || _byHash.Values.Any(known => known.Id == key.Id))
+            {
+                return null;
+            }
+
+            Save([.. All, key]);
+            _byHash[key.Hash] = key;
+            return secret;
+        }
     }
 
-    /// <summary>Takes a key whose secret the caller chose, as the configuration's operator key is.</summary>
-    /// <param name="id">Its name.</param>
+    /// <summary>Takes the host's key, whose secret is in the configuration.</summary>
     /// <param name="secret">The secret.</param>
-    /// <param name="scopes">What it allows.</param>
-    public void AddConfigured(string id, string secret, ApiScope scopes) => _byHash[HashOf(secret)] = new ApiKey(id, HashOf(secret), scopes, null, null);
+    public void AddConfigured(string secret) =>
+        _byHash[HashOf(secret)] = new ApiKey(ConfiguredId, HashOf(secret), ConfiguredScopes, null, null);
 
     /// <summary>Takes a key away.</summary>
-    /// <param name="id">Its name.</param>
-    /// <returns>False where there is none.</returns>
-    public bool Remove(string id)
+    /// <param name="key">The key.</param>
+    /// <exception cref="StorageException">That cannot be stored, and the key stays.</exception>
+    public void Remove(ApiKey key)
     {
         lock (_gate)
         {
-            ApiKey? key = _byHash.Values.FirstOrDefault(known => known.Id == id);
-            if (key is null)
-            {
-                return false;
-            }
-
+            Save(All.Where(known => known.Hash != key.Hash));
             _byHash.TryRemove(key.Hash, out _);
-            Save();
-            return true;
         }
     }
 
     private static string HashOf(string secret) => Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(secret)));
 
-    private bool TryAdd(ApiKey key)
-    {
-        lock (_gate)
-        {
-            if (_byHash.Values.Any(known => known.Id == key.Id))
-            {
-                return false;
-            }
-
-            _byHash[key.Hash] = key;
-            Save();
-            return true;
-        }
-    }
-
-    private void Save()
+    private void Save(IEnumerable<ApiKey> keys)
     {
         if (_file is not null)
         {
-            DurableFile.Write(_file, JsonSerializer.SerializeToUtf8Bytes([.. All], KeysJson.Default.ApiKeyArray), isPrivate: true);
+            ApiKey[] stored = [.. keys.Where(static key => key.Id != ConfiguredId)];
+            byte[] content = JsonSerializer.SerializeToUtf8Bytes(stored, KeysJson.Default.ApiKeyArray);
+            DurableFile.Write(_file, content, isPrivate: true);
         }
     }
 }

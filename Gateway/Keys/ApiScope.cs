@@ -19,9 +19,12 @@ public enum ApiScope
     /// <summary>Looking at validators, publishers and ledgers.</summary>
     OperatorRead = 8,
 
-    /// <summary>Draining, importing ledgers, managing keys.</summary>
+    /// <summary>Importing ledgers, managing keys, and every other scope but <see cref="Host"/>.</summary>
     Operator = 16,
 
     /// <summary>Bringing validators, and managing those.</summary>
     Validators = 32,
+
+    /// <summary>What only those do who run the process: draining it, and deleting keys with this scope.</summary>
+    Host = 64,
 }

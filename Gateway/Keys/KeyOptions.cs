@@ -34,7 +34,7 @@ public sealed class KeyOptions
         ApiKeyStore store = new(options.File.Length > 0 ? options.File : null, services.GetRequiredService<TimeProvider>());
         if (options.OperatorKey.Length > 0)
         {
-            store.AddConfigured("configured-operator", options.OperatorKey, ApiScope.Rpc | ApiScope.Debug | ApiScope.Webhooks | ApiScope.OperatorRead | ApiScope.Operator);
+            store.AddConfigured(options.OperatorKey);
         }
 
         return store;

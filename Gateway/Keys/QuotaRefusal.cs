@@ -4,4 +4,5 @@ namespace Cloud.Gateway.Keys;
 /// <param name="Period">What it counts over.</param>
 /// <param name="Units">How many units it is.</param>
 /// <param name="ResetsAt">When it counts anew.</param>
-internal sealed record QuotaRefusal(QuotaPeriod Period, long Units, DateTimeOffset ResetsAt);
+/// <param name="Maker">The key above whose quota it is; null for the own quota.</param>
+internal sealed record QuotaRefusal(QuotaPeriod Period, long Units, DateTimeOffset ResetsAt, string? Maker = null);

@@ -57,18 +57,32 @@ internal sealed class UsageBook
     /// <param name="key">The key's name.</param>
     /// <param name="quota">Its quota; null for none.</param>
     /// <param name="cost">In units.</param>
+    /// <param name="makers">The keys above it. It counts for those with a quota too.</param>
     /// <returns>Which quota is used up; null where the request counts.</returns>
-    public QuotaRefusal? TryUse(string key, KeyQuota? quota, double cost)
+    public QuotaRefusal? TryUse(string key, KeyQuota? quota, double cost, ReadOnlySpan<KeyMaker> makers = default)
     {
         DateTimeOffset now = _time.GetUtcNow();
         lock (_gate)
         {
             KeyUsage usage = Find(key, now);
-            QuotaRefusal? refusal = quota is null ? null
-                : usage.Today.Units + cost > quota.PerDay ? new QuotaRefusal(QuotaPeriod.Day, quota.PerDay.Value, ResetOf(QuotaPeriod.Day, now))
-                : usage.Month.Units + cost > quota.PerMonth ? new QuotaRefusal(QuotaPeriod.Month, quota.PerMonth.Value, ResetOf(QuotaPeriod.Month, now))
-                : null;
+            QuotaRefusal? refusal = RefusalOf(usage, quota, cost, now);
+            foreach (KeyMaker maker in makers)
+            {
+                if (refusal is null && RefusalOf(Find(maker.Id, now), maker.Quota, cost, now) is { } shared)
+                {
+                    refusal = shared with { Maker = maker.Id };
+                }
+            }
+
             _byKey[key] = refusal is null ? usage.Served(cost, now) : usage.Turned(now);
+            foreach (KeyMaker maker in makers)
+            {
+                if (refusal is null && maker.Quota is not null)
+                {
+                    _byKey[maker.Id] = Find(maker.Id, now).Served(cost, now);
+                }
+            }
+
             _isChanged = true;
             return refusal;
         }
@@ -140,6 +154,14 @@ internal sealed class UsageBook
             throw;
         }
     }
+
+    private static QuotaRefusal? RefusalOf(KeyUsage usage, KeyQuota? quota, double cost, DateTimeOffset now) =>
+        quota is null ? null
+        : usage.Today.Units + cost > quota.PerDay
+            ? new QuotaRefusal(QuotaPeriod.Day, quota.PerDay.Value, ResetOf(QuotaPeriod.Day, now))
+        : usage.Month.Units + cost > quota.PerMonth
+            ? new QuotaRefusal(QuotaPeriod.Month, quota.PerMonth.Value, ResetOf(QuotaPeriod.Month, now))
+        : null;
 
     private KeyUsage Find(string key, DateTimeOffset now) =>
         _byKey.TryGetValue(key, out KeyUsage? known) ? known.At(now) : new KeyUsage(key, UsageCounts.None, UsageCounts.None, UsageCounts.None, now);

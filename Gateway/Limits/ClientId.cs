@@ -15,8 +15,15 @@ internal readonly record struct ClientId(IPAddress Address, string? Key, RateLim
     /// <summary>A client of this process itself.</summary>
     public static ClientId Local { get; } = new(IPAddress.Loopback, null);
 
+    /// <summary>The API key that the client showed; null for none.</summary>
+    public ApiKey? ApiKey { get; init; }
+
     /// <summary>What rates are counted by: the key where there is one, otherwise the address.</summary>
-    public string Partition => Key is null ? $"ip:{Address}" : $"key:{Key}";
+    public string Partition => Key is null ? $"ip:{Address}" : PartitionOf(Key);
+
+    /// <summary>What the rate of a key is counted by.</summary>
+    /// <param name="key">The key's name.</param>
+    public static string PartitionOf(string key) => $"key:{key}";
 
     /// <summary>Makes the identity of a client.</summary>
     /// <param name="address">The network address; null where the transport has none.</param>

@@ -23,7 +23,18 @@ internal sealed class RateGate(LimitOptions options, ClientLimiter limiter, Usag
         }
 
         RateLimit limit = client.Rate ?? new RateLimit(options.AddressPerSecond, options.AddressBurst);
-        if (!limiter.TryTake(client.Partition, in limit, cost, out TimeSpan wait))
+        ReadOnlySpan<KeyMaker> makers = client.ApiKey?.Makers;
+        bool isTaken = limiter.TryTake(client.Partition, in limit, cost, out TimeSpan wait);
+        foreach (KeyMaker maker in makers)
+        {
+            if (isTaken && maker.Rate is { } shared)
+            {
+                limit = shared;
+                isTaken = limiter.TryTake(ClientId.PartitionOf(maker.Id), in limit, cost, out wait);
+            }
+        }
+
+        if (!isTaken)
         {
             if (client.Key is { } refused)
             {
@@ -37,7 +48,7 @@ internal sealed class RateGate(LimitOptions options, ClientLimiter limiter, Usag
                     $"rate limit exceeded: {limit.PerSecond} units a second, {limit.Burst} at once; ask again in {Math.Max(1, (int)wait.TotalMilliseconds)} ms"));
         }
 
-        if (client.Key is not { } key || usage.TryUse(key, client.Quota, cost) is not { } quota)
+        if (client.Key is not { } key || usage.TryUse(key, client.Quota, cost, makers) is not { } quota)
         {
             return null;
         }
@@ -46,6 +57,6 @@ internal sealed class RateGate(LimitOptions options, ClientLimiter limiter, Usag
             quota.ResetsAt - time.GetUtcNow(),
             string.Create(
                 CultureInfo.InvariantCulture,
-                $"quota exceeded: the key {key} has {quota.Units} units a {(quota.Period == QuotaPeriod.Day ? "day" : "month")}; it resets at {quota.ResetsAt:yyyy-MM-dd'T'HH:mm:ss'Z'}"));
+                $"quota exceeded: the key {quota.Maker ?? key} has {quota.Units} units a {(quota.Period == QuotaPeriod.Day ? "day" : "month")}; it resets at {quota.ResetsAt:yyyy-MM-dd'T'HH:mm:ss'Z'}"));
     }
 }

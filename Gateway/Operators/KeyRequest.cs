@@ -4,7 +4,7 @@ namespace Cloud.Gateway.Operators;
 
 /// <summary>A key to make.</summary>
 /// <param name="Id">Its name, 1 to 64 letters, digits, dots, hyphens and underscores.</param>
-/// <param name="Scopes">What it allows: rpc, debug, webhooks, validators, operator-read, operator.</param>
+/// <param name="Scopes">What it allows: rpc, debug, webhooks, validators, operator-read, operator, host.</param>
 /// <param name="PerSecond">Units per second; null for the rate of addresses.</param>
 /// <param name="Burst">Units that it can have saved up, from 100; ten seconds' worth where it is absent.</param>
 /// <param name="ExpiresAt">Until when; null for ever.</param>

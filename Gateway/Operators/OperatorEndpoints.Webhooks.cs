@@ -28,18 +28,15 @@ internal sealed partial class OperatorEndpoints
 
     private async Task<object> CreateWebhookAsync(HttpContext context)
     {
-        WebhookRequest? request;
-        try
+        const string Expected = """JSON such as {"id": "ledger", "url": "https://example.org/events"}""";
+        byte[]? body = await ReadAsync(context).ConfigureAwait(false);
+        if (!TryParse(body, Expected, out WebhookRequest? request, out ProblemDocument? refusal))
         {
-            request = JsonSerializer.Deserialize<WebhookRequest>(await ReadAsync(context).ConfigureAwait(false) ?? [], Reading);
-        }
-        catch (JsonException exception)
-        {
-            return Problems.Invalid("body", $"JSON such as {{\"id\": \"ledger\", \"url\": \"https://example.org/events\"}} is expected: {FaultOf<WebhookRequest>(exception)}");
+            return refusal;
         }
 
-        string? made = request?.Secret is null ? SecretPrefix + Convert.ToHexStringLower(RandomNumberGenerator.GetBytes(SecretBytes)) : null;
-        StoredWebhook hook = new(request?.Id ?? "", request?.Url ?? "", request?.Secret ?? made!, request?.Types ?? [], KeyOf(context).Id, time.GetUtcNow());
+        string? made = request.Secret is null ? SecretPrefix + Convert.ToHexStringLower(RandomNumberGenerator.GetBytes(SecretBytes)) : null;
+        StoredWebhook hook = new(request.Id ?? "", request.Url ?? "", request.Secret ?? made!, request.Types ?? [], KeyOf(context).Id, time.GetUtcNow());
         if (WebhookRules.FaultsOf(hook.Id, hook.Url, hook.Secret, hook.Types, webhookOptions.AllowPrivateAddresses) is [var (part, rule), ..])
         {
             return Problems.Invalid(JsonNamingPolicy.CamelCase.ConvertName(part), $"{part} {rule}.");

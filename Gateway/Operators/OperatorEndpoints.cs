@@ -28,17 +28,23 @@ internal sealed partial class OperatorEndpoints(
     SettlementBook settlement,
     WebhookService webhooks,
     WebhookOptions webhookOptions,
+    LimitOptions limits,
     TimeProvider time,
     IServiceProvider services)
 {
     private const string Root = "/operator/v1";
     private const int MaxBody = 1 << 20;
-    private const int MaxIdLength = 64;
     private const int MaxAudit = 200;
     private const double LeastBurst = 100;
     private const int BurstSeconds = 10;
 
-    private static readonly JsonSerializerOptions Reading = new(JsonSerializerDefaults.Web) { MaxDepth = 8, UnmappedMemberHandling = JsonUnmappedMemberHandling.Disallow };
+    private static readonly JsonSerializerOptions Reading = new(JsonSerializerDefaults.Web)
+    {
+        MaxDepth = 8,
+        UnmappedMemberHandling = JsonUnmappedMemberHandling.Disallow,
+        AllowDuplicateProperties = false,
+    };
+
     private static readonly Dictionary<string, ApiScope> Scopes = new(StringComparer.Ordinal)
     {
         ["rpc"] = ApiScope.Rpc,
@@ -47,6 +53,7 @@ internal sealed partial class OperatorEndpoints(
         ["validators"] = ApiScope.Validators,
         ["operator-read"] = ApiScope.OperatorRead,
         ["operator"] = ApiScope.Operator,
+        ["host"] = ApiScope.Host,
     };
 
     private readonly IValidatorControl? _validators = services.GetService<IValidatorControl>();
@@ -58,14 +65,16 @@ internal sealed partial class OperatorEndpoints(
         application.MapGet($"{Root}/state", Guarded(ApiScope.OperatorRead, null, StateAsync));
         application.MapGet($"{Root}/keys", Guarded(ApiScope.OperatorRead, null, _ => Task.FromResult<object>(keys.All.Select(KeyDocument).ToImmutableArray())));
         application.MapPost($"{Root}/keys", Guarded(ApiScope.Operator, "create-key", CreateKeyAsync));
-        application.MapDelete($"{Root}/keys/{{id}}", Guarded(ApiScope.Operator, "remove-key", RemoveKeyAsync));
+        application.MapDelete(
+            $"{Root}/keys/{{id}}",
+            Guarded(ApiScope.Operator, "remove-key", context => Task.FromResult(RemoveKey(context))));
         MapValidators(application);
         application.MapGet($"{Root}/usage", Guarded(ApiScope.OperatorRead, null, _ => Task.FromResult<object>(Usage())));
         application.MapGet($"{Root}/webhooks", Guarded(ApiScope.OperatorRead | ApiScope.Webhooks, null, ListWebhooksAsync));
         application.MapPost($"{Root}/webhooks", Guarded(ApiScope.Operator | ApiScope.Webhooks, "create-webhook", CreateWebhookAsync));
         application.MapDelete($"{Root}/webhooks/{{id}}", Guarded(ApiScope.Operator | ApiScope.Webhooks, "remove-webhook", RemoveWebhookAsync));
         application.MapPost($"{Root}/webhooks/{{id}}/enable", Guarded(ApiScope.Operator | ApiScope.Webhooks, "enable-webhook", EnableWebhookAsync));
-        application.MapPost($"{Root}/drain", Guarded(ApiScope.Operator, "drain", DrainAsync));
+        application.MapPost($"{Root}/drain", Guarded(ApiScope.Host, "drain", DrainAsync));
         application.MapGet($"{Root}/audit", Guarded(ApiScope.OperatorRead, null, _ => Task.FromResult<object>(audit.Newest(MaxAudit))));
     }
 
@@ -124,6 +133,7 @@ internal sealed partial class OperatorEndpoints(
         key.Quota?.PerDay,
         key.Quota?.PerMonth,
         key.MaxEther,
+        CountsFor = (key.Makers ?? []).Select(maker => maker.Id).ToImmutableArray(),
     };
 
     private ImmutableArray<object> Usage()
@@ -207,25 +217,22 @@ internal sealed partial class OperatorEndpoints(
 
     private async Task<object> CreateKeyAsync(HttpContext context)
     {
-        KeyRequest? request;
-        try
+        const string Expected = """JSON such as {"id": "wallet", "scopes": ["rpc"]}""";
+        byte[]? body = await ReadAsync(context).ConfigureAwait(false);
+        if (!TryParse(body, Expected, out KeyRequest? request, out ProblemDocument? refusal))
         {
-            request = JsonSerializer.Deserialize<KeyRequest>(await ReadAsync(context).ConfigureAwait(false) ?? [], Reading);
-        }
-        catch (JsonException exception)
-        {
-            return Problems.Invalid("body", $"JSON such as {{\"id\": \"wallet\", \"scopes\": [\"rpc\"]}} is expected: {FaultOf<KeyRequest>(exception)}");
+            return refusal;
         }
 
-        if (request?.Id is not { Length: >= 1 and <= MaxIdLength } id || !id.All(character => char.IsAsciiLetterOrDigit(character) || character is '.' or '-' or '_'))
+        if (request.Id is not { } id || !ResourceName.IsValid(id))
         {
-            return Problems.Invalid("id", $"1 to {MaxIdLength} letters, digits, dots, hyphens and underscores are expected.") with { Limit = MaxIdLength };
+            return Problems.Invalid("id", $"An id has {ResourceName.Rule}.") with { Limit = ResourceName.MaxLength };
         }
 
         ApiScope scopes = ApiScope.None;
         foreach (string name in request.Scopes ?? [])
         {
-            if (!Scopes.TryGetValue(name, out ApiScope scope))
+            if (name is null || !Scopes.TryGetValue(name, out ApiScope scope))
             {
                 return Problems.Invalid("scopes", $"Scopes are {string.Join(", ", Scopes.Keys)}.");
             }
@@ -233,7 +240,7 @@ internal sealed partial class OperatorEndpoints(
             scopes |= scope;
         }
 
-        if (request.PerSecond is < 0 || request.Burst < LeastBurst)
+        if (request.PerSecond is < 0 or double.NaN || request.Burst is < LeastBurst or double.NaN)
         {
             return Problems.Invalid(request.Burst < LeastBurst ? "burst" : "perSecond", $"perSecond is a number from 0, burst one from {LeastBurst}.");
         }
@@ -248,23 +255,57 @@ internal sealed partial class OperatorEndpoints(
             return Problems.Invalid("maxEther", "It is an amount of ETH from 0.");
         }
 
-        RateLimit? rate = request.PerSecond is { } perSecond ? new RateLimit(perSecond, request.Burst ?? Math.Max(LeastBurst, perSecond * BurstSeconds)) : null;
-        KeyQuota? quota = request.PerDay is null && request.PerMonth is null ? null : new KeyQuota(request.PerDay, request.PerMonth);
-        return keys.TryCreate(id, scopes, rate, request.ExpiresAt, quota, request.MaxEther) is { } secret
-            ? new { Id = id, Secret = secret }
-            : Problems.Invalid("id", $"There is a key {id} already.");
+        ApiKey maker = KeyOf(context);
+        RateLimit usualRate = new(limits.AddressPerSecond, limits.AddressBurst);
+        double mostBurst = KeyGrant.MostRateOf(maker, usualRate)?.Burst ?? double.MaxValue;
+        RateLimit? rate = request.PerSecond is { } perSecond
+            ? new(perSecond, request.Burst ?? Math.Min(mostBurst, Math.Max(LeastBurst, perSecond * BurstSeconds)))
+            : null;
+        KeyQuota quota = new(request.PerDay, request.PerMonth);
+        ApiKey wanted = new(id, "", scopes, rate, request.ExpiresAt, quota, request.MaxEther);
+        return KeyGrant.Of(maker, wanted, usualRate) switch
+        {
+            KeyGrant.Refused refused =>
+                Problems.Forbidden($"The key {maker.Id} cannot make a key with {refused.Excess}.") with
+                {
+                    Parameter = refused.Parameter,
+                },
+            KeyGrant.Granted granted when keys.TryCreate(granted.Key) is { } secret => new { Id = id, Secret = secret },
+            _ => Problems.Invalid("id", $"There is a key {id} already."),
+        };
     }
 
-    private Task<object> RemoveKeyAsync(HttpContext context)
+    private object RemoveKey(HttpContext context)
     {
         string id = context.Request.RouteValues["id"] as string ?? "";
-        if (!keys.Remove(id))
+        if (keys.All.FirstOrDefault(known => known.Id == id) is not { } key)
         {
-            return Task.FromResult<object>(Problems.NotFound($"There is no key {id}."));
+            return Problems.NotFound($"There is no key {id}.");
         }
 
-        usage.Remove(id);
-        return Task.FromResult<object>(new { Id = id, Removed = true });
+        if (id == ApiKeyStore.ConfiguredId)
+        {
+            return Problems.Forbidden($"The key {id} is the host's. It changes with Gateway:Keys:OperatorKey alone.");
+        }
+
+        if (!KeyOf(context).Allows(key.Scopes))
+        {
+            return Problems.Forbidden($"The key {id} has the scope host; only such a key can delete it.");
+        }
+
+        keys.Remove(key);
+
+        // A maker's usage stays as long as a key counts for it.
+        IReadOnlyList<ApiKey> left = keys.All;
+        foreach (string name in (key.Makers ?? []).Select(maker => maker.Id).Append(id))
+        {
+            if (!left.Any(known => known.Id == name || known.IsMadeBy(name)))
+            {
+                usage.Remove(name);
+            }
+        }
+
+        return new { Id = id, Removed = true };
     }
 
     private Task<object> DrainAsync(HttpContext context)

@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using System.Net;
+using Cloud.Gateway.Keys;
 using Cloud.Gateway.Status;
 
 namespace Cloud.Gateway.Webhooks;
@@ -10,7 +11,6 @@ internal static class WebhookRules
     /// <summary>Most hooks in all.</summary>
     public const int MaxHooks = 64;
 
-    private const int MaxIdLength = 64;
     private const int MaxUrlLength = 2048;
     private const int LeastSecret = 32;
     private const int MostSecret = 256;
@@ -25,9 +25,9 @@ internal static class WebhookRules
     public static ImmutableArray<(string Part, string Rule)> FaultsOf(string id, string address, string secret, IEnumerable<string> types, bool allowsPrivate)
     {
         ImmutableArray<(string Part, string Rule)>.Builder faults = ImmutableArray.CreateBuilder<(string Part, string Rule)>();
-        if (id.Length is < 1 or > MaxIdLength || !id.All(character => char.IsAsciiLetterOrDigit(character) || character is '.' or '-' or '_'))
+        if (!ResourceName.IsValid(id))
         {
-            faults.Add((nameof(WebhookEntry.Id), $"must be 1 to {MaxIdLength} letters, digits, dots, hyphens and underscores"));
+            faults.Add((nameof(WebhookEntry.Id), $"must be {ResourceName.Rule}"));
         }
 
         if (address.Length > MaxUrlLength || !Uri.TryCreate(address, UriKind.Absolute, out Uri? url) || !(url.Scheme == Uri.UriSchemeHttps || (allowsPrivate && url.Scheme == Uri.UriSchemeHttp)))

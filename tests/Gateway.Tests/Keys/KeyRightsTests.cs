@@ -1,0 +1,196 @@
+using System.Net;
+using System.Net.Http.Headers;
+using System.Text;
+using System.Text.Json;
+using Cloud.Gateway.Tests.Status;
+
+namespace Cloud.Gateway.Tests.Keys;
+
+/// <summary>What a customer's key can and cannot do.</summary>
+public sealed class KeyRightsTests : IDisposable
+{
+    private const string Host = "the-key-of-the-host-with-32-characters";
+
+    private readonly string _folder = Directory.CreateTempSubdirectory("keys-").FullName;
+
+    private static CancellationToken Token => TestContext.Current.CancellationToken;
+
+    private string KeysFile => Path.Combine(_folder, "api-keys.json");
+
+    public void Dispose() => Directory.Delete(_folder, recursive: true);
+
+    [Fact]
+    public async Task A_replaced_operator_key_is_invalid_also_where_an_earlier_release_saved_it()
+    {
+        string wallet;
+        await using (StatusChain before = await StartAsync())
+        {
+            wallet = await MakeAsync(before, Host, """{"id":"wallet","scopes":["operator"]}""");
+        }
+
+        string stored = await File.ReadAllTextAsync(KeysFile, Token);
+        Assert.DoesNotContain("configured-operator", stored, StringComparison.Ordinal);
+        await using (StatusChain rotated = await StartAsync($"{Host}-2"))
+        {
+            Assert.Equal(HttpStatusCode.Unauthorized, (await SendAsync(rotated, "GET keys", Host)).Status);
+            Assert.Equal(HttpStatusCode.OK, (await SendAsync(rotated, "GET keys", wallet)).Status);
+        }
+
+        await File.WriteAllTextAsync(KeysFile, stored.Replace("wallet", "configured-operator"), Token);
+        await using StatusChain upgraded = await StartAsync();
+        Assert.Equal(HttpStatusCode.Unauthorized, (await SendAsync(upgraded, "GET keys", wallet)).Status);
+    }
+
+    [Fact]
+    public async Task The_key_and_the_web_hook_in_files_of_93745d0_are_still_there()
+    {
+        string archive = Path.Combine(Tools.Root ?? "", "../shared/data/stored-93745d0/folder.tar.xz");
+        Assert.SkipUnless(File.Exists(archive), "the stored data of 93745d0 is not beside the repository");
+        string[] unpack = ["-xf", archive, "-C", _folder, "--strip-components=1", "--wildcards", "*/api-keys.json"];
+        using (var tar = System.Diagnostics.Process.Start("tar", [.. unpack, "*/webhooks.json"]))
+        {
+            await tar.WaitForExitAsync(Token);
+        }
+
+        // Without AllowPrivateAddresses the hook is listed, and nothing is sent to its address.
+        await using StatusChain chain = await StartAsync();
+        JsonElement keys = (await SendAsync(chain, "GET keys", Host)).Answer;
+        Assert.Equal(["configured-operator", "wallet"], keys.EnumerateArray().Select(key => Text(key, "id")));
+        Assert.Equal(100_000, keys[1].GetProperty("perDay").GetInt64());
+        Assert.Equal("books", Text((await SendAsync(chain, "GET webhooks", Host)).Answer[0], "id"));
+    }
+
+    [Fact]
+    public async Task A_key_makes_none_with_more_than_it_has_and_passes_on_the_bounds_that_are_left_out()
+    {
+        await using StatusChain chain = await StartAsync();
+        string admin = await MakeAsync(chain, Host, """
+            {"id":"admin","scopes":["operator"],"maxEther":0,"perDay":50,"perMonth":90,"perSecond":20,
+             "expiresAt":"2100-01-01T00:00:00Z"}
+            """);
+        foreach (string field in (string[])
+        [
+            """ "maxEther":0.1 """, """ "perDay":51 """, """ "perMonth":91 """, """ "perSecond":21 """,
+            """ "perSecond":0 """, """ "burst":201,"perSecond":1 """, """ "scopes":["host"] """,
+            """ "expiresAt":"2101-01-01T00:00:00Z" """,
+        ])
+        {
+            var (status, problem) = await SendAsync(chain, "POST keys", admin, $$"""{"id":"more",{{field}}}""");
+            Assert.Equal((HttpStatusCode.Forbidden, field.Split('"')[1]), (status, Text(problem, "parameter")));
+        }
+
+        await MakeAsync(chain, admin, """{"id":"staker","scopes":["validators","rpc"]}""");
+        JsonElement made = (await SendAsync(chain, "GET keys", Host)).Answer[2];
+        Assert.Equal(
+            ["staker", "0", "50", "90", "20", "2100-01-01T00:00:00.000Z"],
+            ((string[])["id", "maxEther", "perDay", "perMonth", "perSecond", "expiresAt"])
+                .Select(field => made.GetProperty(field).ToString()));
+    }
+
+    [Theory]
+    [InlineData("\"perDay\":3", 3, "the key admin has 3 units a day")]
+    [InlineData("\"perSecond\":1,\"burst\":100", 100, "rate limit exceeded")]
+    public async Task Making_and_deleting_keys_multiplies_no_bound(string bound, int units, string refusal)
+    {
+        await using StatusChain chain = await StartAsync();
+        string admin = await MakeAsync(chain, Host, $$"""{"id":"admin","scopes":["operator"],{{bound}}}""");
+        string first = await MakeAsync(chain, admin, """{"id":"first","scopes":["rpc"]}""");
+        for (int i = 0; i < units; i++)
+        {
+            Assert.Contains("\"result\"", await CallAsync(chain, first, "eth_chainId"), StringComparison.Ordinal);
+        }
+
+        string second = await MakeAsync(chain, admin, """{"id":"second","scopes":["operator"]}""");
+        Assert.Equal(HttpStatusCode.OK, (await SendAsync(chain, "DELETE keys/first", second)).Status);
+        Assert.Equal(HttpStatusCode.OK, (await SendAsync(chain, "DELETE keys/admin", second)).Status);
+        Assert.Contains(refusal, await CallAsync(chain, second, "eth_chainId"), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task Only_the_host_drains_and_no_customer_deletes_its_keys()
+    {
+        await using StatusChain chain = await StartAsync();
+        string admin = await MakeAsync(chain, Host, """{"id":"admin","scopes":["operator"]}""");
+        string deploys = await MakeAsync(chain, Host, """{"id":"deploys","scopes":["host"]}""");
+        foreach (string route in (string[])["DELETE keys/configured-operator", "DELETE keys/deploys", "POST drain"])
+        {
+            Assert.Equal(HttpStatusCode.Forbidden, (await SendAsync(chain, route, admin)).Status);
+        }
+
+        Assert.False(chain.IsDraining);
+        Assert.Equal(HttpStatusCode.OK, (await SendAsync(chain, "POST drain", deploys)).Status);
+        Assert.True(chain.IsDraining);
+    }
+
+    [Fact]
+    public async Task Json_rpc_needs_the_scope_rpc_and_traces_the_scope_debug()
+    {
+        await using StatusChain chain = await StartAsync();
+        string rpc = await MakeAsync(chain, Host, """{"id":"wallet","scopes":["rpc"]}""");
+        string debug = await MakeAsync(chain, Host, """{"id":"tracer","scopes":["debug"]}""");
+        Assert.Contains("\"result\"", await CallAsync(chain, rpc, "eth_chainId"), StringComparison.Ordinal);
+        Assert.Contains("the scope rpc", await CallAsync(chain, debug, "eth_chainId"), StringComparison.Ordinal);
+        foreach (string method in (string[])["debug_traceTransaction", "debug_getRawHeader", "ots_traceTransaction"])
+        {
+            Assert.Contains("the scope debug", await CallAsync(chain, rpc, method), StringComparison.Ordinal);
+            Assert.Contains("argument", await CallAsync(chain, debug, method), StringComparison.Ordinal);
+        }
+    }
+
+    [Fact]
+    public async Task Bodies_that_are_too_long_or_malformed_and_ids_of_dots_are_refused_by_name()
+    {
+        await using StatusChain chain = await StartAsync();
+        string tooLong = "{}" + new string(' ', (1 << 20) - 1);
+        string[] paying = ["POST keys", "POST webhooks"];
+        (string Route, string Body, string Parameter)[] cases =
+        [
+            .. from route in paying
+            from body in (string[])[tooLong, "null", "{", "[]", " ", """{"amount":1}"""]
+            select (route, body, "body"),
+            ("POST keys", """{"id":".."}""", "id"),
+            ("POST keys", """{"id":"."}""", "id"),
+            ("POST keys", """{"id":"configured-operator"}""", "id"),
+            ("POST keys", """{"id":"a","scopes":[null]}""", "scopes"),
+            ("POST webhooks", """{"id":".."}""", "id"),
+        ];
+        foreach ((string route, string body, string parameter) in cases)
+        {
+            (HttpStatusCode status, JsonElement problem) = await SendAsync(chain, route, Host, body);
+            Assert.Equal((route, HttpStatusCode.BadRequest), (route, status));
+            Assert.Equal(parameter, Text(problem, "parameter"));
+            Assert.True(body != tooLong || problem.GetProperty("limit").GetInt32() == 1 << 20);
+        }
+    }
+
+    private static string Text(JsonElement element, string field) => element.GetProperty(field).GetString()!;
+
+    private static async Task<string> MakeAsync(StatusChain chain, string maker, string body) =>
+        Text((await SendAsync(chain, "POST keys", maker, body)).Answer, "secret");
+
+    private static async Task<string> CallAsync(StatusChain chain, string key, string method)
+    {
+        using StringContent call = new(
+            $$"""{"jsonrpc":"2.0","id":1,"method":"{{method}}","params":[]}""", Encoding.UTF8, "application/json");
+        using HttpResponseMessage response = await chain.Http.PostAsync($"/rpc/{key}", call, Token);
+        return await response.Content.ReadAsStringAsync(Token);
+    }
+
+    private static async Task<(HttpStatusCode Status, JsonElement Answer)> SendAsync(
+        StatusChain chain, string route, string key, string? body = null)
+    {
+        string[] parts = route.Split(' ');
+        using HttpRequestMessage request = new(new HttpMethod(parts[0]), $"/operator/v1/{parts[1]}");
+        request.Headers.Authorization = new AuthenticationHeaderValue("Bearer", key);
+        request.Content = body is null ? null : new StringContent(body, Encoding.UTF8, "application/json");
+        using HttpResponseMessage response = await chain.Http.SendAsync(request, Token);
+        return (response.StatusCode, JsonElement.Parse(await response.Content.ReadAsStringAsync(Token)));
+    }
+
+    private Task<StatusChain> StartAsync(string operatorKey = Host) => StatusChain.StartAsync(builder =>
+    {
+        builder.Configuration["Gateway:Keys:OperatorKey"] = operatorKey;
+        builder.Configuration["Gateway:Keys:File"] = KeysFile;
+        builder.Configuration["Gateway:Webhooks:File"] = Path.Combine(_folder, "webhooks.json");
+    });
+}
