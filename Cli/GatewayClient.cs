@@ -7,8 +7,6 @@ namespace Cloud.Cli;
 /// <summary>Reads a gateway's status API.</summary>
 internal sealed class GatewayClient : IDisposable
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(10);
-
     private readonly HttpClient _http;
 
     /// <summary>Makes a client.</summary>
@@ -16,7 +14,7 @@ internal sealed class GatewayClient : IDisposable
     /// <param name="key">An API key; null for none.</param>
     public GatewayClient(Uri address, string? key)
     {
-        _http = new HttpClient { BaseAddress = address, Timeout = Patience };
+        _http = new HttpClient { BaseAddress = address, Timeout = TimeSpan.FromSeconds(10) };
         if (!string.IsNullOrEmpty(key))
         {
             _http.DefaultRequestHeaders.Authorization = new System.Net.Http.Headers.AuthenticationHeaderValue("Bearer", key);
@@ -25,6 +23,13 @@ internal sealed class GatewayClient : IDisposable
 
     /// <summary>What to do where the gateway cannot be reached.</summary>
     public const string UnreachableRemedy = "start one with ./run.sh, or name another one with --url";
+
+    /// <summary>How long a request may take. It can be set until the first one is sent.</summary>
+    public TimeSpan Patience
+    {
+        get => _http.Timeout;
+        set => _http.Timeout = value;
+    }
 
     /// <summary>Whether anything has answered, be it with a refusal.</summary>
     public bool HasAnswered => LastStatus is not null;

@@ -44,6 +44,7 @@ public static class GatewayExtensions
         services.AddSingleton<PositionHeaders>();
         services.AddSingleton(provider => new ChainReader(provider.GetRequiredService<ReplicaNode>()));
         services.AddSingleton<CallGate>();
+        services.AddSingleton<AdmissionGate>();
         AddSink<TransactionWaiters>(services);
         AddSink<SubscriptionHub>(services);
         AddSink<PositionGate>(services);
@@ -228,6 +229,7 @@ public static class GatewayExtensions
         LogMethods logs = services.GetRequiredService<LogMethods>();
         CallMethods calls = new(chain, gate, options);
         TraceMethods traces = new(chain, calls, gate, options);
+        TransactionWaiters waiters = services.GetRequiredService<TransactionWaiters>();
         SealGate seals = new(chain, services.GetRequiredService<PositionGate>());
         IEnumerable<RpcMethod> methods =
         [
@@ -244,7 +246,7 @@ public static class GatewayExtensions
             .. logs.All(),
             .. new FilterMethods(chain, logs, options, time).All(),
             .. new PoolMethods(chain).All(),
-            .. new SubmitMethods(chain, services.GetRequiredService<TransactionWaiters>(), options, time).All(),
+            .. new SubmitMethods(chain, waiters, options, time, services.GetRequiredService<AdmissionGate>()).All(),
             .. new SubscriptionMethods(services.GetRequiredService<SubscriptionHub>(), options).All(),
         ];
         return new RpcMethodTable(methods.Select(seals.Guard));

@@ -12,6 +12,9 @@ internal static class RollupCommand
 {
     private const string Remedy = $"check --url and the operator's key in {CommonOptions.KeyVariable}";
 
+    // A removal waits for L1, for up to ten slots.
+    private static readonly TimeSpan ChangePatience = TimeSpan.FromHours(1);
+
     /// <summary>Makes the command.</summary>
     public static Command Create(Terminal terminal) => new("rollup", $"The rollups of a process that hosts several. Needs its operator's key in {CommonOptions.KeyVariable}.")
     {
@@ -61,6 +64,7 @@ internal static class RollupCommand
         Command add = new("add", "Takes a rollup in while the process runs. Whoever ran it before must have stopped.") { name, data, backup, url };
         add.SetAction((arguments, cancellationToken) => With(terminal, arguments.GetRequiredValue(url), async client =>
         {
+            client.Patience = ChangePatience;
             byte[] content;
             try
             {
@@ -88,10 +92,16 @@ internal static class RollupCommand
         Argument<string> name = Name();
         Option<string> url = CommonOptions.Url();
         Option<FileInfo?> backup = new("--backup") { Description = "Where its keys and deployment go, for cloud rollup add or cloud restore elsewhere" };
-        Command remove = new("remove", "Stops a rollup and takes it out. Its data folder is kept on the machine, beside the others.") { name, backup, url };
+        Option<bool> force = Force();
+        const string Description = "Waits until a rollup's transactions are on L1, stops it and takes it out. "
+            + "Its data folder is kept on the machine, beside the others.";
+        Command remove = new("remove", Description) { name, backup, force, url };
         remove.SetAction((arguments, cancellationToken) => With(terminal, arguments.GetRequiredValue(url), async client =>
         {
-            (byte[]? content, string? refusal) = await client.OperateAsync(HttpMethod.Delete, Path(arguments.GetRequiredValue(name)), null, cancellationToken).ConfigureAwait(false);
+            client.Patience = ChangePatience;
+            string path = RemovalPath(arguments.GetRequiredValue(name), arguments.GetValue(force));
+            (byte[]? content, string? refusal) =
+                await client.OperateAsync(HttpMethod.Delete, path, null, cancellationToken).ConfigureAwait(false);
             if (content is null)
             {
                 return Fail(terminal, refusal!);
@@ -112,7 +122,10 @@ internal static class RollupCommand
         Argument<string> name = Name();
         Option<string> url = CommonOptions.Url();
         Option<string> to = new("--to") { Description = "Address of the process that goes on with it; the same operator's key must do there", Required = true };
-        Command move = new("move", "Moves a rollup to another process. It signs again from the slot after the next one on, so that nothing contradicts what it signed before.") { name, to, url };
+        Option<bool> force = Force();
+        const string Description = "Waits until a rollup's transactions are on L1, and moves it to another process "
+            + "with its API keys, usage and web-hooks. It sits out the slots that it may have signed before.";
+        Command move = new("move", Description) { name, to, force, url };
         move.SetAction((arguments, cancellationToken) => With(terminal, arguments.GetRequiredValue(url), async from =>
         {
             string rollup = arguments.GetRequiredValue(name);
@@ -123,29 +136,66 @@ internal static class RollupCommand
             }
 
             // Whoever cannot take it must say so before it stops.
-            (byte[]? answer, string? refusal) = await target.OperateAsync(HttpMethod.Get, "rollups", null, cancellationToken).ConfigureAwait(false);
-            if (answer is null)
+            from.Patience = target.Patience = ChangePatience;
+            (bool? isThere, string? refusal) = await HasAsync(target, rollup, cancellationToken).ConfigureAwait(false);
+            if (isThere != false)
             {
-                return Fail(terminal, refusal!);
+                return Fail(terminal, refusal ?? $"the target has a rollup {rollup} already");
             }
 
-            (byte[]? content, refusal) = await from.OperateAsync(HttpMethod.Delete, Path(rollup), null, cancellationToken).ConfigureAwait(false);
-            if (content is null)
-            {
-                return Fail(terminal, refusal!);
-            }
-
-            int outcome = await PutAsync(terminal, target, rollup, content, CancellationToken.None).ConfigureAwait(false);
-            if (outcome != CloudCommand.Right)
-            {
-                terminal.Console.WriteLine("it goes on where it was");
-                await PutAsync(terminal, from, rollup, content, CancellationToken.None).ConfigureAwait(false);
-            }
-
-            return outcome;
+            string path = RemovalPath(rollup, arguments.GetValue(force));
+            (byte[]? content, refusal) =
+                await from.OperateAsync(HttpMethod.Delete, path, null, cancellationToken).ConfigureAwait(false);
+            return content is null
+                ? Fail(terminal, refusal!)
+                : await HandOverAsync(terminal, from, target, rollup, content).ConfigureAwait(false);
         }));
         return move;
     }
+
+    /// <summary>The rollup runs nowhere at this point, so nothing here can be cancelled.</summary>
+    private static async Task<int> HandOverAsync(
+        Terminal terminal, GatewayClient from, GatewayClient target, string rollup, byte[] content)
+    {
+        CancellationToken never = CancellationToken.None;
+        if (await PutAsync(terminal, target, rollup, content, never).ConfigureAwait(false) == CloudCommand.Right)
+        {
+            return CloudCommand.Right;
+        }
+
+        // The answer may have been lost, and two processes with one rollup would sign against each other.
+        if ((await HasAsync(target, rollup, never).ConfigureAwait(false)).IsThere == false
+            && await PutAsync(terminal, from, rollup, content, never).ConfigureAwait(false) == CloudCommand.Right)
+        {
+            terminal.Console.WriteLine("it goes on where it was");
+            return CloudCommand.Wrong;
+        }
+
+        string file = System.IO.Path.GetFullPath($"{rollup}-{terminal.Time.GetUtcNow().ToUnixTimeSeconds()}.tar.gz");
+        DurableFile.Write(file, content, isPrivate: true);
+        terminal.Fail(
+            $"it is not known whether {rollup} runs anywhere",
+            $"run cloud rollup list on both; if neither has it: cloud rollup add {rollup} --backup {file}");
+        return CloudCommand.Wrong;
+    }
+
+    /// <summary>Whether a process has a rollup of a name; null, with the reason, if it does not say.</summary>
+    private static async Task<(bool? IsThere, string? Refusal)> HasAsync(
+        GatewayClient client, string name, CancellationToken cancellationToken)
+    {
+        (byte[]? answer, string? refusal) =
+            await client.OperateAsync(HttpMethod.Get, "rollups", null, cancellationToken).ConfigureAwait(false);
+        return answer is null
+            ? (null, refusal)
+            : (JsonElement.Parse(answer).EnumerateArray().Any(one => one.GetProperty("name").ValueEquals(name)), null);
+    }
+
+    private static Option<bool> Force() => new("--force")
+    {
+        Description = "Does not wait for L1: transactions that are not there are lost, also preconfirmed ones",
+    };
+
+    private static string RemovalPath(string name, bool isForced) => isForced ? $"{Path(name)}?force=true" : Path(name);
 
     private static Argument<string> Name() => new("name") { Description = "The rollup's name: small letters, digits and hyphens" };
 

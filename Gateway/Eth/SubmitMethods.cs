@@ -14,7 +14,9 @@ namespace Cloud.Gateway.Eth;
 /// <param name="waiters">Who waits for a transaction.</param>
 /// <param name="options">Bounds.</param>
 /// <param name="time">The clock.</param>
-internal sealed class SubmitMethods(ChainReader chain, TransactionWaiters waiters, RpcOptions options, TimeProvider time)
+/// <param name="admission">Passes transactions to the node.</param>
+internal sealed class SubmitMethods(
+    ChainReader chain, TransactionWaiters waiters, RpcOptions options, TimeProvider time, AdmissionGate admission)
 {
     private const int SubmitCost = 5;
 
@@ -27,8 +29,9 @@ internal sealed class SubmitMethods(ChainReader chain, TransactionWaiters waiter
         new("base_transactionStatus", 1, GetPoolStatus),
     ];
 
-    private static RpcError? ErrorOf(SubmitOutcome outcome) => outcome switch
+    private static RpcError? ErrorOf(SubmitOutcome? outcome) => outcome switch
     {
+        null => RpcError.Server("the rollup is being moved or removed and accepts no transactions; try again later"),
         SubmitOutcome.Accepted => null,
         SubmitOutcome.Refused refused => RpcError.Server(refused.Reason.Message),
         SubmitOutcome.AnchorUnknown unknown => RpcError.Server($"anchor not in the chain: {unknown.Anchor}"),
@@ -46,7 +49,8 @@ internal sealed class SubmitMethods(ChainReader chain, TransactionWaiters waiter
             return error;
         }
 
-        SubmitOutcome outcome = await chain.Node.SubmitAsync(raw.Memory, anchor).WaitAsync(call.Cancellation).ConfigureAwait(false);
+        SubmitOutcome? outcome =
+            await admission.SubmitAsync(raw.Memory, anchor).WaitAsync(call.Cancellation).ConfigureAwait(false);
         if (outcome is SubmitOutcome.Accepted accepted)
         {
             call.Result.WriteHash(accepted.Hash);
@@ -75,7 +79,8 @@ internal sealed class SubmitMethods(ChainReader chain, TransactionWaiters waiter
 
         // Wait first, then send, then look once: however fast it is included, it is noticed.
         using TransactionWaiters.Waiting waiting = waiters.Wait(in hash);
-        SubmitOutcome outcome = await chain.Node.SubmitAsync(raw.Memory, anchor).WaitAsync(call.Cancellation).ConfigureAwait(false);
+        SubmitOutcome? outcome =
+            await admission.SubmitAsync(raw.Memory, anchor).WaitAsync(call.Cancellation).ConfigureAwait(false);
         if (outcome is not SubmitOutcome.Accepted and not SubmitOutcome.Refused { Reason: PoolRefusal.AlreadyKnown })
         {
             return ErrorOf(outcome);

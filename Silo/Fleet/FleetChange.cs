@@ -12,7 +12,7 @@ public abstract record FleetChange
     public sealed record Done(string Name) : FleetChange;
 
     /// <summary>The rollup was taken out. Its folder is kept beside the others, where nothing starts it.</summary>
-    /// <param name="Backup">Its keys and deployment, with which another process can go on.</param>
+    /// <param name="Backup">Its keys, deployment and tenants' data, with which another process can go on.</param>
     public sealed record Removed(byte[] Backup) : FleetChange;
 
     /// <summary>There is no such rollup.</summary>

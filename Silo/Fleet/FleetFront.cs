@@ -7,6 +7,7 @@ using Microsoft.AspNetCore.Hosting;
 using Microsoft.AspNetCore.Hosting.Server;
 using Microsoft.AspNetCore.Hosting.Server.Features;
 using Microsoft.AspNetCore.Http;
+using Microsoft.AspNetCore.Http.Features;
 using Microsoft.AspNetCore.Routing;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
@@ -19,7 +20,7 @@ namespace Cloud.Silo.Fleet;
 internal sealed class FleetFront : IAsyncDisposable
 {
     private const string Root = "/operator/v1/rollups";
-    private const int MaxBackup = 32 << 20;
+    private const int MaxBackup = RollupHandover.MaxLength;
 
     // A stream of events says something every few seconds; a call may take as long as the gateway lets it.
     private static readonly ForwarderRequestConfig Forwarding = new() { ActivityTimeout = TimeSpan.FromMinutes(5) };
@@ -58,7 +59,7 @@ internal sealed class FleetFront : IAsyncDisposable
         operators.MapGet("/", () => Results.Json(_fleet.All.Select(Describe)));
         operators.MapGet("/{name}", (string name) => _fleet.Find(name) is { } rollup ? Results.Json(Describe(rollup)) : Unknown(name));
         operators.MapPut("/{name}", AddAsync);
-        operators.MapDelete("/{name}", async (string name) => ResultOf(await _fleet.RemoveAsync(name).ConfigureAwait(false)));
+        operators.MapDelete("/{name}", RemoveAsync);
         _application.MapFallback((HttpContext context) => Results.Problem(
             $"No rollup is at {context.Request.Host}{context.Request.Path}: name one in the path, such as /NAME/rpc, or in the host name.", statusCode: StatusCodes.Status404NotFound));
     }
@@ -92,7 +93,8 @@ internal sealed class FleetFront : IAsyncDisposable
         _client.Dispose();
     }
 
-    private static IResult Unknown(string name) => Results.Problem($"There is no rollup {name} here.", statusCode: StatusCodes.Status404NotFound);
+    private static IResult Unknown(string name) =>
+        Results.Problem($"There is no rollup {RollupName.Quote(name)} here.", statusCode: StatusCodes.Status404NotFound);
 
     private static IResult ResultOf(FleetChange change) => change switch
     {
@@ -131,10 +133,16 @@ internal sealed class FleetFront : IAsyncDisposable
             return Results.Problem($"A backup has at most {MaxBackup >> 20} MiB, and this one has {length >> 20}.", statusCode: StatusCodes.Status413PayloadTooLarge);
         }
 
+        // The server's own limit is lower than ours.
+        request.HttpContext.Features.GetRequiredFeature<IHttpMaxRequestBodySizeFeature>().MaxRequestBodySize = length;
         byte[] backup = new byte[length];
         await request.Body.ReadExactlyAsync(backup, request.HttpContext.RequestAborted).ConfigureAwait(false);
         return ResultOf(await _fleet.AddAsync(name, backup, request.HttpContext.RequestAborted).ConfigureAwait(false));
     }
+
+    private async Task<IResult> RemoveAsync(string name, bool? force, CancellationToken aborted) => ResultOf(
+        await (force == true ? _fleet.ForceRemoveAsync(name, aborted) : _fleet.RemoveAsync(name, aborted))
+            .ConfigureAwait(false));
 
     private bool IsAllowed(HttpContext context)
     {

@@ -1,6 +1,11 @@
+using Cloud.Gateway.Eth;
+using Cloud.Replica.Node;
+using Cloud.Replica.Views;
 using Cloud.Settlement.Work;
 using Cloud.Silo.Hosting;
+using Cloud.Silo.Rollups;
 using Cloud.Storage;
+using Microsoft.Extensions.DependencyInjection;
 
 namespace Cloud.Silo.Fleet;
 
@@ -10,12 +15,18 @@ namespace Cloud.Silo.Fleet;
 /// <param name="starts">Lets as many start at once as there are processors.</param>
 internal sealed class HostedRollup(string name, RollupHostOptions options, SemaphoreSlim starts) : IAsyncDisposable
 {
+    private const int DrainSlots = 10;
+    private static readonly TimeSpan DrainPoll = TimeSpan.FromMilliseconds(50);
+
     private readonly CancellationTokenSource _ended = new();
     private readonly Retries _retries = new(TimeSpan.FromSeconds(1), TimeSpan.FromMinutes(1), TimeProvider.System);
     private Task _life = Task.CompletedTask;
     private volatile HostedState _state = new HostedState.Starting();
 
     internal string Name => name;
+
+    /// <summary>Its node, also after that has stopped; null before its first start.</summary>
+    internal ReplicaNode? Replica { get; private set; }
 
     internal string Folder => options.DataFolder;
 
@@ -26,12 +37,70 @@ internal sealed class HostedRollup(string name, RollupHostOptions options, Semap
 
     internal void Start() => _life = Task.Run(LiveAsync);
 
+    /// <summary>Closes it to transactions and waits until all that can run are on L1, then runs an action.</summary>
+    /// <param name="drained">The action. If the rollup still runs after it, it accepts transactions again.</param>
+    /// <param name="cancellationToken">Gives up.</param>
+    /// <returns>What the action gives, or why it was not run.</returns>
+    internal async Task<FleetChange> DrainAsync(Func<Task<FleetChange>> drained, CancellationToken cancellationToken)
+    {
+        const string Force = "--force removes it at once, and loses what is not on L1.";
+        while (_state is HostedState.Starting && !_life.IsCompleted)
+        {
+            await Task.Delay(DrainPoll, cancellationToken).ConfigureAwait(false);
+        }
+
+        if (_state is not HostedState.Running running)
+        {
+            // Without a chain in its folder it has promised nothing here.
+            return Directory.Exists(Path.Combine(Folder, RollupNode.ReplicaFolder))
+                ? new FleetChange.Refused($"The rollup {name} does not run, so it cannot be drained.", Force)
+                : await drained().ConfigureAwait(false);
+        }
+
+        ReplicaNode replica = Replica!;
+        TimeSpan limit = replica.Genesis.Timing.Slot * DrainSlots;
+        long begin = TimeProvider.System.GetTimestamp();
+        running.Admission?.Close();
+        try
+        {
+            while (running.Admission?.IsDrained == false || !IsSettled(replica))
+            {
+                if (TimeProvider.System.GetElapsedTime(begin) > limit || !ReferenceEquals(_state, running))
+                {
+                    return new FleetChange.Refused(
+                        $"What the rollup {name} has accepted did not reach L1 within {DrainSlots} slots; it stays.",
+                        $"Run cloud doctor on it. {Force}");
+                }
+
+                await Task.Delay(DrainPoll, cancellationToken).ConfigureAwait(false);
+            }
+
+            return await drained().ConfigureAwait(false);
+        }
+        finally
+        {
+            running.Admission?.Open();
+        }
+    }
+
     /// <summary>Stops it. What is in its folder stays.</summary>
     public async ValueTask DisposeAsync()
     {
         await _ended.CancelAsync().ConfigureAwait(false);
         await _life.ConfigureAwait(false);
         _ended.Dispose();
+    }
+
+    /// <summary>Even an empty locked checkpoint must reach L1, and the next process could not post it.</summary>
+    private static bool IsSettled(ReplicaNode replica)
+    {
+        if (ReplicaBacklog.HasExecutable(replica) || replica.Pool.Counts.InFlashblock > 0)
+        {
+            return false;
+        }
+
+        ReplicaView view = replica.View;
+        return ReplicaBacklog.CountOffL1(view) == 0 && view.Tips.Locked.Number <= view.Tips.Checkpointed.Number;
     }
 
     private async Task LiveAsync()
@@ -86,8 +155,16 @@ internal sealed class HostedRollup(string name, RollupHostOptions options, Semap
         await using (host.ConfigureAwait(false))
         {
             _retries.Succeeded();
-            _state = new HostedState.Running(host.Address, host.Deployment.Genesis.Rollup, host.ChainId);
+            Replica = host.Replica;
+            _state = new HostedState.Running(
+                host.Address, host.Deployment.Genesis.Rollup, host.ChainId, host.Services.GetService<AdmissionGate>());
             options.Progress?.Invoke($"runs, chain id {host.ChainId}");
+            if (HandedOverPool.Load(Folder) is { } pool)
+            {
+                int accepted = await pool.SubmitAsync(host.Replica, Folder, _ended.Token).ConfigureAwait(false);
+                options.Progress?.Invoke($"accepted {accepted} of {pool.Transactions.Count} handed-over transactions");
+            }
+
             await host.Replica.Completion.WaitAsync(_ended.Token).ConfigureAwait(false);
         }
     }

@@ -1,3 +1,4 @@
+using Cloud.Gateway.Eth;
 using Cloud.Protocol.Primitives;
 
 namespace Cloud.Silo.Fleet;
@@ -16,7 +17,8 @@ internal abstract record HostedState
     /// <param name="Address">Its own gateway, on loopback.</param>
     /// <param name="Rollup">Its contract.</param>
     /// <param name="ChainId">Chain id of the L2.</param>
-    internal sealed record Running(Uri Address, Address Rollup, ulong ChainId) : HostedState;
+    /// <param name="Admission">Its gateway's gate for transactions; null in a process that is only a silo.</param>
+    internal sealed record Running(Uri Address, Address Rollup, ulong ChainId, AdmissionGate? Admission) : HostedState;
 
     /// <summary>It could not start or go on, and will be tried again.</summary>
     /// <param name="Reason">Why, with the remedy where one is known.</param>

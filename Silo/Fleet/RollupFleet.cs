@@ -69,6 +69,12 @@ public sealed class RollupFleet : IAsyncDisposable
             throw;
         }
 
+        if (fleet.ReadSettings()["Gateway:Webhooks:File"] is { Length: > 0 } shared)
+        {
+            options.Progress?.Invoke(
+                $"{shared} is not used: each rollup keeps its web-hooks in its own folder. Make those in it again.");
+        }
+
         foreach (string folder in Directory.EnumerateDirectories(options.Folder))
         {
             string name = Path.GetFileName(folder);
@@ -87,14 +93,14 @@ public sealed class RollupFleet : IAsyncDisposable
 
     /// <summary>Takes a rollup in, from a backup of it. Whoever ran it before has stopped.</summary>
     /// <param name="name">Its name here.</param>
-    /// <param name="backup">What <c>cloud backup</c> has written.</param>
+    /// <param name="backup">What <c>cloud backup</c> has written, or a removal has given.</param>
     /// <param name="cancellationToken">Gives up.</param>
     /// <returns>What came of it. The rollup is being started then.</returns>
     public async Task<FleetChange> AddAsync(string name, ReadOnlyMemory<byte> backup, CancellationToken cancellationToken = default)
     {
         if (!RollupName.IsValid(name))
         {
-            return new FleetChange.Refused($"{name} cannot be a rollup's name.", RollupName.Rule);
+            return new FleetChange.Refused($"{RollupName.Quote(name)} cannot be a rollup's name.", RollupName.Rule);
         }
 
         await _changes.WaitAsync(cancellationToken).ConfigureAwait(false);
@@ -112,6 +118,7 @@ public sealed class RollupFleet : IAsyncDisposable
             string file = Path.Combine(coming, "backup.tar.gz");
             DurableFile.Write(file, backup.Span, isPrivate: true);
             (RollupDeployment deployment, _) = RollupBackup.Restore(file, coming, TimeProvider.System.GetUtcNow());
+            RollupHandover.Unpack(file, coming);
             File.Delete(file);
             if (FindOther(deployment.Genesis.Rollup) is { } other)
             {
@@ -137,26 +144,69 @@ public sealed class RollupFleet : IAsyncDisposable
         }
     }
 
-    /// <summary>Stops a rollup and takes it out.</summary>
+    /// <summary>Waits until what a rollup has accepted is on L1, then stops it and takes it out.</summary>
+    /// <param name="name">Its name.</param>
+    /// <param name="cancellationToken">Gives up, as long as it has not been stopped; it runs on then.</param>
+    /// <returns>What came of it.</returns>
+    public async Task<FleetChange> RemoveAsync(string name, CancellationToken cancellationToken = default) =>
+        Find(name) is { } rollup
+            ? await rollup.DrainAsync(() => TakeOutAsync(rollup, isDrained: true, cancellationToken), cancellationToken)
+                .ConfigureAwait(false)
+            : new FleetChange.Unknown(name);
+
+    /// <summary>Stops a rollup at once and takes it out. Transactions that are not on L1 stay behind.</summary>
     /// <param name="name">Its name.</param>
     /// <param name="cancellationToken">Gives up, as long as it has not begun.</param>
     /// <returns>What came of it.</returns>
-    public async Task<FleetChange> RemoveAsync(string name, CancellationToken cancellationToken = default)
+    public async Task<FleetChange> ForceRemoveAsync(string name, CancellationToken cancellationToken = default) =>
+        Find(name) is { } rollup
+            ? await TakeOutAsync(rollup, isDrained: false, cancellationToken).ConfigureAwait(false)
+            : new FleetChange.Unknown(name);
+
+    /// <inheritdoc/>
+    public async ValueTask DisposeAsync()
     {
+        if (_front is { } front)
+        {
+            await front.DisposeAsync().ConfigureAwait(false);
+        }
+
+        await Task.WhenAll(_rollups.Values.Select(rollup => rollup.DisposeAsync().AsTask())).ConfigureAwait(false);
+        _rollups.Clear();
+        _l1.Dispose();
+        _folder.Dispose();
+        _changes.Dispose();
+        _starts.Dispose();
+    }
+
+    internal HostedRollup? Find(string name) => _rollups.GetValueOrDefault(name);
+
+    private async Task<FleetChange> TakeOutAsync(
+        HostedRollup rollup, bool isDrained, CancellationToken cancellationToken)
+    {
+        string name = rollup.Name;
         await _changes.WaitAsync(cancellationToken).ConfigureAwait(false);
         try
         {
-            if (!_rollups.TryGetValue(name, out HostedRollup? rollup))
+            if (Find(name) != rollup)
             {
                 return new FleetChange.Unknown(name);
             }
 
             await rollup.DisposeAsync().ConfigureAwait(false);
             _rollups.TryRemove(name, out _);
+            if (isDrained && rollup.Replica is { } replica && ReplicaBacklog.CountOffL1(replica.View) > 0)
+            {
+                // A deposit, or a transaction that a falling base fee let in, came after the drain.
+                Host(name, rollup.Folder);
+                return new FleetChange.Refused($"The rollup {name} built on as it stopped; it stays.", "Try again.");
+            }
+
             byte[] backup;
             try
             {
-                backup = RollupBackup.Read(rollup.Folder);
+                HandedOverPool pool = isDrained ? HandedOverPool.Of(rollup.Replica, rollup.Folder) : new(0, []);
+                backup = RollupHandover.Pack(rollup.Folder, pool);
             }
             catch (StorageException exception)
             {
@@ -176,23 +226,10 @@ public sealed class RollupFleet : IAsyncDisposable
         }
     }
 
-    /// <inheritdoc/>
-    public async ValueTask DisposeAsync()
-    {
-        if (_front is { } front)
-        {
-            await front.DisposeAsync().ConfigureAwait(false);
-        }
-
-        await Task.WhenAll(_rollups.Values.Select(rollup => rollup.DisposeAsync().AsTask())).ConfigureAwait(false);
-        _rollups.Clear();
-        _l1.Dispose();
-        _folder.Dispose();
-        _changes.Dispose();
-        _starts.Dispose();
-    }
-
-    internal HostedRollup? Find(string name) => _rollups.GetValueOrDefault(name);
+    private IConfigurationRoot ReadSettings() => new ConfigurationBuilder()
+        .AddConfiguration(_options.Rollup.Settings ?? new ConfigurationBuilder().Build())
+        .AddEnvironmentVariables()
+        .Build();
 
     private string? FindOther(Address rollup) => All.FirstOrDefault(other => RollupDeployment.Load(other.Folder)?.Genesis.Rollup == rollup)?.Name;
 
@@ -217,13 +254,14 @@ public sealed class RollupFleet : IAsyncDisposable
     /// <summary>Each rollup has keys, usage and records of its own. Of the process's variables those count that are no rollup's.</summary>
     private RollupHostOptions OptionsOf(string name, string folder)
     {
-        IConfiguration configured = new ConfigurationBuilder().AddConfiguration(_options.Rollup.Settings ?? new ConfigurationBuilder().Build()).AddEnvironmentVariables().Build();
+        IConfigurationRoot configured = ReadSettings();
         int proxies = configured.GetValue("Gateway:Limits:TrustedProxies", 0);
         Dictionary<string, string?> own = new()
         {
-            ["Gateway:Keys:File"] = Path.Combine(folder, "api-keys.json"),
-            ["Gateway:Keys:UsageFile"] = Path.Combine(folder, "usage.json"),
-            ["Gateway:Keys:AuditFile"] = Path.Combine(folder, "audit.jsonl"),
+            ["Gateway:Keys:File"] = Path.Combine(folder, RollupHandover.KeysFile),
+            ["Gateway:Keys:UsageFile"] = Path.Combine(folder, RollupHandover.UsageFile),
+            ["Gateway:Keys:AuditFile"] = Path.Combine(folder, RollupHandover.AuditFile),
+            ["Gateway:Webhooks:File"] = Path.Combine(folder, RollupHandover.WebhooksFile),
 
             // Most of what a quiet rollup costs are checkpoints in which nothing is.
             ["Silo:LongestRest"] = configured["Silo:LongestRest"] ?? "01:00:00",

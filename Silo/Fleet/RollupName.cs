@@ -12,6 +12,9 @@ internal static partial class RollupName
 
     internal static bool IsValid(string name) => Form().IsMatch(name) && !Reserved.Contains(name, StringComparer.Ordinal);
 
-    [GeneratedRegex("^[a-z](?:[a-z0-9-]{0,38}[a-z0-9])?$")]
+    /// <summary>What somebody gave as a name, fit for a message that may reach a terminal.</summary>
+    internal static string Quote(string name) => Uri.EscapeDataString(name);
+
+    [GeneratedRegex("^[a-z](?:[a-z0-9-]{0,38}[a-z0-9])?\\z")]
     private static partial Regex Form();
 }

@@ -1,6 +1,5 @@
 using System.Collections.Immutable;
 using System.Diagnostics.Metrics;
-using Cloud.Execution.Pool;
 using Cloud.Grains.Interfaces;
 using Cloud.Grains.Interfaces.Faults;
 using Cloud.Replica.Node;
@@ -85,18 +84,12 @@ internal sealed partial class NodeWatch(
         return Task.CompletedTask;
     }
 
-    private bool IsBlockDue(ReplicaView view)
-    {
-        if (Replica.Options.LongestRest == TimeSpan.Zero || Replica.WaitingDeposits > 0
-            || view.Pending is not null || view.Latest.Number > view.Tips.Attested.Number)
-        {
-            return true;
-        }
-
-        // A pending transaction below the base fee makes no block, and must not make the node unready.
-        using PoolSelection selection = Replica.Pool.Select(Replica.Pool.Head.BaseFeePerGas);
-        return selection.TryNext(out _, out _);
-    }
+    private bool IsBlockDue(ReplicaView view) =>
+        Replica.Options.LongestRest == TimeSpan.Zero
+        || Replica.WaitingDeposits > 0
+        || view.Pending is not null
+        || view.Latest.Number > view.Tips.Attested.Number
+        || ReplicaBacklog.HasExecutable(Replica);
 
     private async Task ReadDutiesAsync(CancellationToken cancellationToken)
     {

@@ -18,7 +18,7 @@ namespace Cloud.Host.Tests.Fleet;
 
 /// <summary>Several rollups in one process, on one L1.</summary>
 [Trait("Category", "EndToEnd")]
-public sealed class FleetTests : IAsyncLifetime, IDisposable
+public sealed partial class FleetTests : IAsyncLifetime, IDisposable
 {
     private const string OperatorKey = "a key of the operator of all rollups here";
     private static readonly TimeSpan Patience = TimeSpan.FromMinutes(3);
@@ -46,9 +46,9 @@ public sealed class FleetTests : IAsyncLifetime, IDisposable
     [Fact]
     public async Task Rollups_come_and_go_while_others_run_and_know_nothing_of_each_other()
     {
-        byte[] bakery = await DeployAsync("bakery", 701);
+        byte[] bakery = await DeployAsync("bakery", 701, new GenesisAccount(User.Address, 1_000_000_000_000_000_000UL));
         byte[] brewery = await DeployAsync("brewery", 702);
-        await using RollupFleet fleet = await StartAsync();
+        await using RollupFleet fleet = await StartAsync(WebhookSettings);
         Assert.Equal(HttpStatusCode.Unauthorized, (await _http.GetAsync(new Uri(fleet.Address, "operator/v1/rollups"), _token)).StatusCode);
         Assert.Equal(HttpStatusCode.Created, (await AskAsync(fleet, HttpMethod.Put, "bakery", bakery)).StatusCode);
         Assert.Equal(HttpStatusCode.Created, (await AskAsync(fleet, HttpMethod.Put, "brewery", brewery)).StatusCode);
@@ -76,7 +76,9 @@ public sealed class FleetTests : IAsyncLifetime, IDisposable
         Assert.Equal(HttpStatusCode.Unauthorized, await StatusOf(fleet, "brewery/operator/v1/keys", secret));
         Assert.Equal(HttpStatusCode.Unauthorized, await StatusOf(fleet, "operator/v1/rollups", secret));
 
-        HttpResponseMessage removed = await AskAsync(fleet, HttpMethod.Delete, "bakery");
+        await using RollupFleet target = await StartInAsync("target", WebhookSettings);
+        await MoveBakeryAsync(fleet, target);
+        HttpResponseMessage removed = await AskAsync(target, HttpMethod.Delete, "bakery");
         Assert.Equal("application/gzip", removed.Content.Headers.ContentType!.MediaType);
         Assert.Equal(HttpStatusCode.NotFound, await StatusOf(fleet, "bakery/api/v1/overview", null));
         Assert.Equal(702UL, await ChainIdAsync(fleet, "brewery/rpc"));
@@ -101,6 +103,12 @@ public sealed class FleetTests : IAsyncLifetime, IDisposable
         HttpResponseMessage broken = await _http.GetAsync(new Uri(fleet.Address, "broken/api/v1/overview"), _token);
         Assert.Equal(HttpStatusCode.ServiceUnavailable, broken.StatusCode);
         Assert.Contains("keys.json", await broken.Content.ReadAsStringAsync(_token), StringComparison.Ordinal);
+
+        // With a chain in its folder it may have promised what is not on L1.
+        Directory.CreateDirectory(Path.Combine(folder, "broken", "replica"));
+        string refusal = await RefusalOf(AskAsync(fleet, HttpMethod.Delete, "broken"));
+        Assert.Contains("--force", refusal, StringComparison.Ordinal);
+        Assert.Equal(HttpStatusCode.OK, (await AskAsync(fleet, HttpMethod.Delete, "broken?force=true")).StatusCode);
     }
 
     [Fact]
@@ -135,10 +143,13 @@ public sealed class FleetTests : IAsyncLifetime, IDisposable
         },
         _token))).What;
 
-    private Task<RollupFleet> StartAsync(params KeyValuePair<string, string?>[] settings) => RollupFleet.StartAsync(
+    private Task<RollupFleet> StartAsync(params KeyValuePair<string, string?>[] settings) =>
+        StartInAsync("rollups", settings);
+
+    private Task<RollupFleet> StartInAsync(string folder, KeyValuePair<string, string?>[] settings) => RollupFleet.StartAsync(
         new FleetOptions
         {
-            Folder = Path.Combine(_folder, "rollups"),
+            Folder = Path.Combine(_folder, folder),
             Listen = "http://127.0.0.1:0",
             OperatorKey = OperatorKey,
             Rollup = new RollupHostOptions
@@ -153,11 +164,11 @@ public sealed class FleetTests : IAsyncLifetime, IDisposable
         },
         _token);
 
-    private async Task<byte[]> DeployAsync(string name, ulong chainId)
+    private async Task<byte[]> DeployAsync(string name, ulong chainId, params GenesisAccount[] accounts)
     {
         string folder = Path.Combine(_folder, "deployed", name);
         Directory.CreateDirectory(folder);
-        RollupPlan plan = PreconfCloudOptions.Quick with { ChainId = chainId, CommitteeSize = 1 };
+        RollupPlan plan = PreconfCloudOptions.Quick with { ChainId = chainId, CommitteeSize = 1, Accounts = [.. accounts] };
         RollupKeys keys = RollupKeys.LoadOrCreate(Path.Combine(folder, RollupKeys.FileName), plan.CommitteeSize);
         RollupProvisioner provisioner = new(_l1.Client, AnvilProcess.ChainId, LocalL1.Rich, TimeSpan.FromMilliseconds(50), TimeProvider.System);
         L1Block head = (await _l1.Client.GetBlockAsync(BlockTag.Latest, _token)).Require()!;

@@ -1,0 +1,36 @@
+using Cloud.Protocol.Primitives;
+using Cloud.Replica.Node;
+
+namespace Cloud.Gateway.Eth;
+
+/// <summary>Passes clients' transactions to the node, unless the rollup is being taken away. Thread-safe.</summary>
+/// <param name="node">The node.</param>
+public sealed class AdmissionGate(ReplicaNode node)
+{
+    private int _closed;
+    private int _submitting;
+
+    /// <summary>Whether the gate is closed and every transaction that passed it has reached the mempool.</summary>
+    public bool IsDrained => Volatile.Read(ref _closed) > 0 && Volatile.Read(ref _submitting) == 0;
+
+    /// <summary>Rejects transactions until <see cref="Open"/> is called as often as this.</summary>
+    public void Close() => Interlocked.Increment(ref _closed);
+
+    /// <summary>Undoes one <see cref="Close"/>.</summary>
+    public void Open() => Interlocked.Decrement(ref _closed);
+
+    /// <summary>Submits a transaction; null if the gate is closed.</summary>
+    internal async Task<SubmitOutcome?> SubmitAsync(ReadOnlyMemory<byte> raw, Hash256? anchor)
+    {
+        // Counted before the check: whoever has closed the gate then either sees the count or is seen here.
+        Interlocked.Increment(ref _submitting);
+        try
+        {
+            return Volatile.Read(ref _closed) > 0 ? null : await node.SubmitAsync(raw, anchor).ConfigureAwait(false);
+        }
+        finally
+        {
+            Interlocked.Decrement(ref _submitting);
+        }
+    }
+}

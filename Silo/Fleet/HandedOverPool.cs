@@ -1,0 +1,95 @@
+using System.Text.Json;
+using Cloud.Execution.Pool;
+using Cloud.Protocol.Primitives;
+using Cloud.Protocol.Transactions;
+using Cloud.Replica.Node;
+using Cloud.Storage;
+
+namespace Cloud.Silo.Fleet;
+
+/// <summary>The mempool of a rollup that moves: what waits for a nonce, for funds or for a lower base fee.</summary>
+/// <param name="Block">The newest block on L1 at the time. The transactions are valid on top of it.</param>
+/// <param name="Transactions">Each sender's transactions in the order of their nonces.</param>
+internal sealed record HandedOverPool(ulong Block, IReadOnlyList<PooledTransaction> Transactions)
+{
+    /// <summary>Its file in a data folder and in a backup.</summary>
+    public const string FileName = "pool.json";
+
+    private static readonly TimeSpan Poll = TimeSpan.FromMilliseconds(100);
+
+    private static readonly JsonSerializerOptions Json = new(JsonSerializerDefaults.Web)
+    {
+        RespectNullableAnnotations = true,
+        RespectRequiredConstructorParameters = true,
+    };
+
+    /// <summary>Takes a node's mempool, and what an earlier move left in its folder.</summary>
+    /// <param name="replica">The node; null if it does not run.</param>
+    /// <param name="folder">Its data folder.</param>
+    /// <exception cref="StorageException">The folder's file is damaged.</exception>
+    public static HandedOverPool Of(ReplicaNode? replica, string folder)
+    {
+        HandedOverPool earlier = Load(folder) ?? new HandedOverPool(0, []);
+        if (replica is null)
+        {
+            return earlier;
+        }
+
+        TransactionPool pool = replica.Pool;
+        List<PooledTransaction> transactions = [.. earlier.Transactions];
+        foreach (Address sender in pool.Senders())
+        {
+            (IReadOnlyList<Transaction> pending, IReadOnlyList<Transaction> queued) = pool.Content(sender);
+            transactions.AddRange(pending.Concat(queued).Select(transaction =>
+                new PooledTransaction(transaction.Raw.Memory.ToArray(), pool.AnchorOf(transaction.Hash)?.ToArray())));
+        }
+
+        return new HandedOverPool(Math.Max(earlier.Block, replica.View.Tips.Checkpointed.Number), transactions);
+    }
+
+    /// <summary>Reads a folder's file; null if it has none.</summary>
+    /// <exception cref="StorageException">The file is damaged.</exception>
+    public static HandedOverPool? Load(string folder)
+    {
+        string file = Path.Combine(folder, FileName);
+        try
+        {
+            HandedOverPool? pool =
+                File.Exists(file) ? JsonSerializer.Deserialize<HandedOverPool>(DurableFile.Read(file), Json) : null;
+            return pool?.Transactions.Any(static one => one is not { Anchor: null or { Length: Hash256.Length } }) == true
+                ? throw new JsonException("A transaction is null, or its anchor is no hash.")
+                : pool;
+        }
+        catch (JsonException exception)
+        {
+            throw new StorageException(
+                StorageFault.CorruptFile, file, "The file holds no transactions.", "Use an intact backup.", exception);
+        }
+    }
+
+    /// <summary>The content of its file.</summary>
+    public byte[] Encode() => JsonSerializer.SerializeToUtf8Bytes(this, Json);
+
+    /// <summary>Submits the transactions once the chain is rebuilt from L1, and deletes the folder's file.</summary>
+    /// <returns>How many the mempool accepted.</returns>
+    public async Task<int> SubmitAsync(ReplicaNode replica, string folder, CancellationToken cancellationToken)
+    {
+        while (replica.View.Latest.Number < Block)
+        {
+            await Task.WhenAny(replica.Completion, Task.Delay(Poll, cancellationToken)).Unwrap().ConfigureAwait(false);
+            ObjectDisposedException.ThrowIf(replica.Completion.IsCompleted, replica);
+        }
+
+        int accepted = 0;
+        foreach (PooledTransaction transaction in Transactions)
+        {
+            Hash256? anchor = transaction.Anchor is { } bytes ? new Hash256(bytes) : null;
+            SubmitOutcome outcome =
+                await replica.SubmitAsync(transaction.Raw, anchor).WaitAsync(cancellationToken).ConfigureAwait(false);
+            accepted += outcome is SubmitOutcome.Accepted ? 1 : 0;
+        }
+
+        File.Delete(Path.Combine(folder, FileName));
+        return accepted;
+    }
+}

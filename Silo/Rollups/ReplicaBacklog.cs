@@ -1,0 +1,22 @@
+using Cloud.Execution.Pool;
+using Cloud.Replica.Node;
+using Cloud.Replica.Views;
+
+namespace Cloud.Silo.Rollups;
+
+/// <summary>What a replica has accepted and not finished.</summary>
+internal static class ReplicaBacklog
+{
+    /// <summary>Whether the mempool has a transaction for the next block. One below the base fee is none.</summary>
+    public static bool HasExecutable(ReplicaNode replica)
+    {
+        using PoolSelection selection = replica.Pool.Select(replica.Pool.Head.BaseFeePerGas);
+        return selection.TryNext(out _, out _);
+    }
+
+    /// <summary>How many transactions are preconfirmed and not on L1.</summary>
+    public static int CountOffL1(ReplicaView view) =>
+        view.PendingBlocks.Sum(static block => block.Transactions.Length)
+        + view.Recent.Where(block => block.Number > view.Tips.Checkpointed.Number)
+            .Sum(static block => block.Transactions.Length);
+}

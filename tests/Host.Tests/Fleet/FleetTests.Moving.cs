@@ -1,0 +1,105 @@
+using System.Net;
+using System.Net.Http.Json;
+using System.Text.Json;
+using Cloud.Protocol.Primitives;
+using Cloud.Protocol.Transactions;
+using Cloud.Silo.Fleet;
+using Cloud.Testing;
+
+namespace Cloud.Host.Tests.Fleet;
+
+public sealed partial class FleetTests
+{
+    private static readonly TestAccount User = TestAccount.Of(5);
+
+    private KeyValuePair<string, string?>[] WebhookSettings =>
+    [
+        new("Gateway:Webhooks:File", Path.Combine(_folder, "hooks.json")),
+        new("Gateway:Webhooks:AllowPrivateAddresses", "true"),
+    ];
+
+    [Theory]
+    [InlineData("bakery\n")]
+    [InlineData("bakery\u001b[2J")]
+    public async Task A_name_with_control_characters_is_refused_without_repeating_them(string name)
+    {
+        await using RollupFleet fleet = await StartAsync();
+        FleetChange.Refused refused = Assert.IsType<FleetChange.Refused>(await fleet.AddAsync(name, default, _token));
+        Assert.Contains("cannot be a rollup's name", refused.What, StringComparison.Ordinal);
+        Assert.DoesNotContain(refused.What, char.IsControl);
+    }
+
+    /// <summary>
+    /// Moves the bakery while a transaction is preconfirmed and another waits behind a gap. Both survive, and so do
+    /// its keys, its usage and its own web-hooks. Part of another test, since a deployment takes long.
+    /// </summary>
+    private async Task MoveBakeryAsync(RollupFleet from, RollupFleet to)
+    {
+        string key = (await OperateAsync(from, "bakery", "keys", new { id = "wallet", scopes = (string[])["rpc"] }))
+            .GetProperty("secret").GetString()!;
+        foreach (string rollup in (string[])["bakery", "brewery"])
+        {
+            object hook = new { id = rollup, url = new Uri(to.Address, "hook"), types = (string[])["evidence"] };
+            await OperateAsync(from, rollup, "webhooks", hook);
+        }
+
+        Transaction promised = Transfer(0);
+        Transaction behindGap = Transfer(2);
+        await CallAsync(from, key, "eth_sendRawTransaction", promised.Raw.ToString());
+        await CallAsync(from, key, "eth_sendRawTransaction", behindGap.Raw.ToString());
+        await UntilAsync(() => HasAsync(from, "eth_getTransactionReceipt", promised));
+        JsonElement receipt = await CallAsync(from, "", "eth_getTransactionReceipt", promised.Hash.ToString());
+
+        (int code, _, string errors) = await Command.RunAsync(
+            _folder,
+            new Dictionary<string, string?> { ["PRECONF_API_KEY"] = OperatorKey },
+            "dotnet",
+            Path.Combine(AppContext.BaseDirectory, "cloud.dll"),
+            "rollup", "move", "bakery", "--url", from.Address.ToString(), "--to", to.Address.ToString());
+        Assert.True(code == 0, errors);
+
+        Assert.Equal(["brewery"], from.Names);
+        await UntilAsync(async () => await ChainIdAsync(to, "bakery/rpc") == 701);
+        JsonElement usage = (await OperateAsync(to, "bakery", "usage")).EnumerateArray().Last();
+        Assert.Equal(2, usage.GetProperty("total").GetProperty("requests").GetInt32());
+        JsonElement kept = Assert.Single((await OperateAsync(to, "bakery", "webhooks")).EnumerateArray());
+        Assert.Equal("bakery", kept.GetProperty("id").GetString());
+        await UntilAsync(() => HasAsync(to, "eth_getTransactionByHash", behindGap));
+        JsonElement after = await CallAsync(to, key, "eth_getTransactionReceipt", promised.Hash.ToString());
+        Assert.Equal(receipt.GetProperty("blockNumber").GetString(), after.GetProperty("blockNumber").GetString());
+    }
+
+    private static Transaction Transfer(ulong nonce) => User.Sign(new TransactionFields
+    {
+        ChainId = 701,
+        Nonce = nonce,
+        MaxPriorityFeePerGas = 1_000_000,
+        MaxFeePerGas = 10_000_000_000,
+        GasLimit = 21_000,
+        To = Address.Parse(new string('a', 40)),
+    });
+
+    private async Task<bool> HasAsync(RollupFleet fleet, string method, Transaction transaction) =>
+        (await CallAsync(fleet, "", method, transaction.Hash.ToString())).ValueKind == JsonValueKind.Object;
+
+    private async Task<JsonElement> CallAsync(RollupFleet fleet, string key, string method, string argument)
+    {
+        using HttpResponseMessage response = await _http.PostAsJsonAsync(
+            new Uri(fleet.Address, $"bakery/rpc/{key}".TrimEnd('/')),
+            new { jsonrpc = "2.0", id = 1, method, @params = (string[])[argument] },
+            _token);
+        JsonElement answer = await response.Content.ReadFromJsonAsync<JsonElement>(_token);
+        Assert.True(answer.TryGetProperty("result", out JsonElement result), answer.ToString());
+        return result;
+    }
+
+    private async Task<JsonElement> OperateAsync(RollupFleet fleet, string rollup, string path, object? body = null)
+    {
+        using HttpRequestMessage request = Operator(
+            body is null ? HttpMethod.Get : HttpMethod.Post, new Uri(fleet.Address, $"{rollup}/operator/v1/{path}"));
+        request.Content = body is null ? null : JsonContent.Create(body);
+        using HttpResponseMessage response = await _http.SendAsync(request, _token);
+        Assert.Equal(HttpStatusCode.OK, response.StatusCode);
+        return await response.Content.ReadFromJsonAsync<JsonElement>(_token);
+    }
+}
