@@ -1,6 +1,7 @@
 using System.Globalization;
 using System.Net;
 using System.Text.Json;
+using Cloud.Cli.CommandLine;
 
 namespace Cloud.Cli;
 
@@ -22,7 +23,7 @@ internal sealed class GatewayClient : IDisposable
     }
 
     /// <summary>What to do where the gateway cannot be reached.</summary>
-    public const string UnreachableRemedy = "start one with ./run.sh, or name another one with --url";
+    public static string UnreachableRemedy => $"start one with {Launcher.Node}, or name another one with --url";
 
     /// <summary>How long a request may take. It can be set until the first one is sent.</summary>
     public TimeSpan Patience

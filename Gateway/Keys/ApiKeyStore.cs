@@ -36,7 +36,7 @@ internal sealed class ApiKeyStore
         {
             try
             {
-                ApiKey[] keys = JsonSerializer.Deserialize(File.ReadAllBytes(file), KeysJson.Default.ApiKeyArray) ?? [];
+                ApiKey[] keys = JsonSerializer.Deserialize(File.ReadAllText(file), KeysJson.Default.ApiKeyArray) ?? [];
 
                 // Earlier releases saved the configured key, which then outlived its replacement.
                 foreach (ApiKey key in keys.Where(static key => key.Id != ConfiguredId))

@@ -10,7 +10,7 @@ namespace Cloud.Settlement.Deployment;
 /// </summary>
 internal static class BackupArchive
 {
-    private const string Remedy = "Name a file that cloud backup has written.";
+    private const string Remedy = "Name a file that cloud backup has written, as tar.gz, tar or zip.";
 
     // In bytes, of the archive and of what it unpacks to. A backup has some kilobytes.
     private const long MaxLength = 64 << 20;
