@@ -34,6 +34,9 @@ public sealed class L1HeadTracker
     /// <summary>The newest block seen; null before the first look.</summary>
     public L1Block? Head => _chain.Count == 0 ? null : _chain[^1];
 
+    /// <summary>Height of L1 at the last look; above <see cref="Head"/> where that look was limited.</summary>
+    internal ulong NewestNumber { get; private set; }
+
     /// <summary>The block remembered at a height.</summary>
     /// <param name="number">The height.</param>
     /// <returns>The block; null where it is not remembered.</returns>
@@ -42,9 +45,19 @@ public sealed class L1HeadTracker
     /// <summary>Looks at the head once.</summary>
     /// <param name="cancellationToken">Ends the wait.</param>
     /// <returns>The change, empty where there is none; or why L1 did not answer, with nothing changed.</returns>
-    public async Task<L1Result<L1HeadChange>> PollAsync(CancellationToken cancellationToken = default)
+    public Task<L1Result<L1HeadChange>> PollAsync(CancellationToken cancellationToken = default) =>
+        PollAsync(ulong.MaxValue, cancellationToken);
+
+    /// <summary>Looks at the chain up to a height, so that a gap of any length can be closed piece by piece.</summary>
+    internal async Task<L1Result<L1HeadChange>> PollAsync(ulong highest, CancellationToken cancellationToken)
     {
         L1Result<L1Block?> latest = await _client.GetBlockAsync(BlockTag.Latest, cancellationToken).ConfigureAwait(false);
+        if (latest is L1Result<L1Block?>.Ok { Value.Number: var newest })
+        {
+            NewestNumber = newest;
+            latest = newest > highest ? await _client.GetBlockAsync(BlockTag.Of(highest), cancellationToken).ConfigureAwait(false) : latest;
+        }
+
         if (!latest.TryGet(out L1Block? head, out L1Failure? failure) && failure is not null)
         {
             return new L1Result<L1HeadChange>.Failed(failure);

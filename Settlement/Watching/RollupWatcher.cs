@@ -245,7 +245,10 @@ public sealed class RollupWatcher
 
     private async Task<L1Failure?> FollowAsync(L1HeadTracker tracker, List<WatchStep> steps, CancellationToken cancellationToken)
     {
-        if (!(await tracker.PollAsync(cancellationToken).ConfigureAwait(false)).TryGet(out L1HeadChange? change, out L1Failure? failure))
+        // After an outage L1 is further ahead than the tracker remembers. It catches up in pieces that leave a quarter
+        // of its memory for a reorganisation. Reading everything again would look like one back to the deployment.
+        ulong highest = Position!.Value.Number + (ulong)Math.Max(1, _options.ReorgDepth * 3 / 4);
+        if (!(await tracker.PollAsync(highest, cancellationToken).ConfigureAwait(false)).TryGet(out L1HeadChange? change, out L1Failure? failure))
         {
             return failure;
         }
@@ -271,13 +274,13 @@ public sealed class RollupWatcher
         }
 
         failure = await AddAsync(tracker, head, steps, cancellationToken).ConfigureAwait(false);
-        if (_tracker is null)
+        Behind = tracker.NewestNumber - Math.Min(tracker.NewestNumber, Position?.Number ?? 0);
+        if (tracker.NewestNumber > head.Number)
         {
-            return null;
+            // Nothing is decided by an old block.
+            _isUncertain = true;
         }
-
-        Behind = head.Number - Math.Min(head.Number, Position?.Number ?? 0);
-        if (failure is null && _isUncertain && _blocks.Count > 0)
+        else if (failure is null && _isUncertain && _blocks.Count > 0)
         {
             failure = await CompareAsync(steps, cancellationToken).ConfigureAwait(false);
             if (_tracker is null)
@@ -296,13 +299,7 @@ public sealed class RollupWatcher
         List<WatchedBlock> added = [];
         for (ulong number = Position!.Value.Number + 1; number <= head.Number; number++)
         {
-            if (tracker.At(number) is not { } header)
-            {
-                // The tracker has gone further than it remembers while events could not be had: what is between is read again.
-                StartAgain(steps);
-                return null;
-            }
-
+            L1Block header = tracker.At(number) ?? throw new InvalidOperationException($"The tracker has run ahead of block {number}.");
             if (!(await _client.GetLogsAsync(header, _options.Rollup, cancellationToken).ConfigureAwait(false)).TryGet(out ImmutableArray<L1Log>? logs, out L1Failure? failure))
             {
                 return failure;

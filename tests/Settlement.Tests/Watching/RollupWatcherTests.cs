@@ -63,6 +63,31 @@ public sealed class RollupWatcherTests(Anvil anvil)
     }
 
     [Fact]
+    public async Task After_an_outage_longer_than_the_reorganisation_depth_it_reports_each_block_and_no_reorganisation()
+    {
+        (TestRollup rollup, WatcherOptions options) = await StartAsync();
+        RollupWatcher watcher = new(anvil.Client, options);
+        await CatchUpAsync(watcher);
+        ulong seen = watcher.Head!.Number;
+        await rollup.ProposeInAsync(1);
+        await anvil.AskAsync("anvil_mine", 4 * Depth);
+        ulong newest = (await anvil.HeadAsync()).Number;
+
+        List<WatchStep> steps = [];
+        while (watcher.Head?.Number != newest)
+        {
+            Assert.True(steps.Count == 0 || watcher.View is null, "an old block is offered as L1's newest");
+            steps.AddRange((await watcher.PollAsync(Cancel)).Require());
+        }
+
+        Assert.Empty(steps.OfType<WatchStep.Reorged>());
+        Assert.Equal(
+            Enumerable.Range((int)seen + 1, (int)(newest - seen)),
+            steps.OfType<WatchStep.Added>().Select(added => (int)added.Block.Header.Number));
+        Assert.Equal(1UL, watcher.View!.State.Pending.Number);
+    }
+
+    [Fact]
     public async Task What_it_missed_while_events_could_not_be_had_is_read_again()
     {
         (TestRollup rollup, WatcherOptions options) = await StartAsync();
