@@ -35,6 +35,8 @@ Of a new rollup; a folder that has one keeps what it has:
                      that a quorum stores (default: leader)
   --batch-interval TIME    with certified: time between two batches of one member (default: 250ms)
   --batch-signatures NAME  with certified: ecdsa or bls (default: ecdsa)
+  --realistic-l1     a local L1 with Ethereum's habits: finality after 64 blocks, the proof window of cloud deploy,
+                     Amsterdam's headers from block 128, and history that expires after 8,192 blocks
   --l1 URL           JSON-RPC of an L1, in place of a local one; PRECONF_L1_KEY has the private key that pays for the deployment
                      (default: the variable PRECONF_L1); several, separated by commas, are asked in their order
   --l1-beacon URL    the L1's beacon node, for blobs (default: PRECONF_L1_BEACON, else the same address)
@@ -49,7 +51,7 @@ while [ $# -gt 0 ]; do
       [ $# -ge 2 ] || fail "$1 needs a value" "see ./run.sh --help"
       if [ "$1" = --data ]; then data=$2; else arguments+=("$1" "$2"); fi
       shift ;;
-    --demo) arguments+=("$1") ;;
+    --demo|--realistic-l1) arguments+=("$1") ;;
     --no-build) build=no ;;
     -h|--help) usage; exit 0 ;;
     *) fail "unknown option: $1" "see ./run.sh --help" ;;

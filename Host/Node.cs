@@ -130,7 +130,7 @@ internal static class Node
         Plan = FundedAccounts.AddTo(options.Plan, LoadOptions.FundedAccounts, throughInbox: options.L1 is null),
         Payer = options.L1 is not null && Preflight.ReadPayer() is KeyResult.Loaded loaded ? loaded.Signer : LocalL1.Rich,
         L1 = options.L1 is { } l1 ? [l1, .. options.L1Fallbacks] : [],
-        OwnL1 = options.L1 is null ? new DevNetL1(Say) : null,
+        OwnL1 = options.L1 is null ? new DevNetL1(Say) { Habits = options.L1Habits } : null,
         L1Beacon = options.L1Beacon,
         Listen = options.Listen,
         Settings = options.Settings,

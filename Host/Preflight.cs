@@ -37,6 +37,11 @@ internal static class Preflight
             return ("--report needs --duration", "say how long to send, such as --duration 120s");
         }
 
+        if (options.L1Habits is not null && options.L1 is not null)
+        {
+            return ("--realistic-l1 is for the local L1, and --l1 names another one", "leave one of the two out");
+        }
+
         if (options.Rollups is not null && (options.L1 is null || options.HasLoad))
         {
             return options.L1 is null ? ("--rollups needs --l1", "name the L1 on which the rollups are") : ("--rollups sends no load", "leave --demo, --tps and --duration out, and send with cloud load");

@@ -4,6 +4,7 @@ using Cloud.Cli.CommandLine;
 using Cloud.Protocol.Batches;
 using Cloud.Protocol.Time;
 using Cloud.Settlement.Keys;
+using Cloud.Testing.L1;
 
 namespace Cloud.Host;
 
@@ -17,6 +18,12 @@ internal sealed class RunCommand : RootCommand
     {
         Description = "JSON-RPC of an L1; several, separated by commas, are asked in their order where one fails (default: a local one is started). The key that pays there is in the variable PRECONF_L1_KEY",
         CustomParser = OptionValues.Servers,
+    };
+
+    private readonly Option<bool> _realisticL1 = new("--realistic-l1")
+    {
+        Description = "Give a new local L1 Ethereum's habits: finality after 64 blocks, the proof window of cloud deploy, "
+            + "Amsterdam's headers from block 128, and history that expires after 8,192 blocks",
     };
 
     private readonly Option<Uri?> _l1Beacon = new("--l1-beacon") { Description = "Beacon node of the L1, for blobs (default: the same address as the L1)", CustomParser = OptionValues.Server };
@@ -45,7 +52,7 @@ internal sealed class RunCommand : RootCommand
         : base("Runs a rollup's L1, committee, publisher and gateway in one process until Ctrl-C. Started again it goes on where it was.")
     {
         foreach (Option option in (Option[])[
-            _data, _rollups, _listen, _l1, _l1Beacon, _blobs, _passwordFile, _committee, _profile, _slot, _chunk, _l1Block, _maxGas, _maxData, _maxBlobs,
+            _data, _rollups, _listen, _l1, _realisticL1, _l1Beacon, _blobs, _passwordFile, _committee, _profile, _slot, _chunk, _l1Block, _maxGas, _maxData, _maxBlobs,
             _ingest, _batchInterval, _batchSignatures, _l1Reserve, _flashblock, _demo, _duration, _rate, _report, Config])
         {
             Options.Add(option);
@@ -72,6 +79,7 @@ internal sealed class RunCommand : RootCommand
             Listen = arguments.GetRequiredValue(_listen),
             L1 = servers.Count > 0 ? servers[0] : null,
             L1Fallbacks = [.. servers.Skip(1)],
+            L1Habits = arguments.GetValue(_realisticL1) ? new L1Habits() : null,
             L1Beacon = arguments.GetValue(_l1Beacon),
             Blobs = arguments.GetValue(_blobs),
             PasswordFile = arguments.GetValue(_passwordFile)?.FullName,

@@ -27,6 +27,9 @@ internal sealed record RunOptions
     /// <summary>Where L1 is asked when the first address does not answer, best first.</summary>
     public IReadOnlyList<Uri> L1Fallbacks { get; init; } = [];
 
+    /// <summary>In what a new local L1 behaves like Ethereum; null for a plain one.</summary>
+    public L1Habits? L1Habits { get; init; }
+
     public Uri? L1Beacon { get; init; }
 
     /// <summary>Where the blobs of all checkpoints are kept for ever.</summary>
@@ -79,7 +82,7 @@ internal sealed record RunOptions
     {
         get
         {
-            RollupPlan plan = L1 is null ? DevNetL1.Plan : RollupPlan.On(L1Block ?? RollupPlan.EthereumSlot);
+            RollupPlan plan = L1 is null ? DevNetL1.PlanWith(DevNetL1.Plan, L1Habits) : RollupPlan.On(L1Block ?? RollupPlan.EthereumSlot);
             return plan with
             {
                 Profile = Profile ?? plan.Profile,

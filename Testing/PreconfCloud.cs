@@ -28,7 +28,7 @@ public sealed class PreconfCloud : IAsyncDisposable
     {
         _options = options;
         _isTemporary = options.DataFolder is null;
-        _l1 = options.L1 is null ? new DevNetL1(options.Progress) : null;
+        _l1 = options.L1 is null ? new DevNetL1(options.Progress) { Habits = options.L1Habits } : null;
         DataFolder = options.DataFolder ?? Directory.CreateTempSubdirectory("preconf-cloud-").FullName;
     }
 
@@ -167,7 +167,8 @@ public sealed class PreconfCloud : IAsyncDisposable
         }
     }
 
-    private RollupPlan DefaultPlan() => _isTemporary ? PreconfCloudOptions.Quick : _l1 is not null ? DevNetL1.Plan : new RollupPlan();
+    private RollupPlan DefaultPlan() => DevNetL1.PlanWith(
+        _isTemporary ? PreconfCloudOptions.Quick : _l1 is not null ? DevNetL1.Plan : new RollupPlan(), _options.L1Habits);
 
     private async Task OpenAsync(CancellationToken cancellationToken)
     {

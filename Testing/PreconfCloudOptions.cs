@@ -21,6 +21,12 @@ public sealed record PreconfCloudOptions
     /// <summary>L1's JSON-RPC; null for an L1 of its own.</summary>
     public Uri? L1 { get; init; }
 
+    /// <summary>
+    /// In what a new L1 of the chain's own behaves like Ethereum; null for a plain one. Unless <see cref="Plan"/> says
+    /// otherwise, the rollup then has the proof window of <c>cloud deploy</c>.
+    /// </summary>
+    public L1Habits? L1Habits { get; init; }
+
     /// <summary>Where L1 is asked when <see cref="L1"/> does not answer, best first.</summary>
     public IReadOnlyList<Uri> L1Fallbacks { get; init; } = [];
 

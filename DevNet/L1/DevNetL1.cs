@@ -23,6 +23,9 @@ public sealed class DevNetL1(Action<string>? progress = null) : IOwnL1
     /// <summary>A rollup on such an L1. Nobody waits an hour for money that is worth nothing.</summary>
     public static RollupPlan Plan { get; } = new() { ProofWindow = ProofWindow, WithdrawalDelay = TimeSpan.FromMinutes(1) };
 
+    /// <summary>In what a new chain behaves like Ethereum; null for a plain one.</summary>
+    public L1Habits? Habits { get; init; }
+
     /// <summary>The chain.</summary>
     public LocalL1 Chain => _chain ?? throw new InvalidOperationException("L1 is not open.");
 
@@ -35,6 +38,16 @@ public sealed class DevNetL1(Action<string>? progress = null) : IOwnL1
     /// <inheritdoc/>
     public TimeSpan DeploymentTime => Past;
 
+    /// <summary>A rollup for an L1 with or without habits: with them its proof window is that of a real one.</summary>
+    /// <param name="plan">The rollup on a plain L1.</param>
+    /// <param name="habits">The habits; null for none.</param>
+    /// <returns>The rollup.</returns>
+    public static RollupPlan PlanWith(RollupPlan plan, L1Habits? habits)
+    {
+        ArgumentNullException.ThrowIfNull(plan);
+        return habits is null ? plan : plan with { ProofWindow = new RollupPlan().ProofWindow };
+    }
+
     /// <inheritdoc/>
     public async Task OpenAsync(string dataFolder, bool isNew, CancellationToken cancellationToken = default)
     {
@@ -44,7 +57,7 @@ public sealed class DevNetL1(Action<string>? progress = null) : IOwnL1
         DateTimeOffset begin = isNew ? now - Past : ClockFile.Read(_clockPath) ?? now;
         try
         {
-            _chain = await LocalL1.StartAsync(Path.Combine(dataFolder, "l1"), begin, cancellationToken: cancellationToken).ConfigureAwait(false);
+            _chain = await LocalL1.StartWithAsync(Path.Combine(dataFolder, "l1"), begin, Habits, cancellationToken).ConfigureAwait(false);
         }
         catch (FileNotFoundException exception)
         {
@@ -53,6 +66,13 @@ public sealed class DevNetL1(Action<string>? progress = null) : IOwnL1
         catch (InvalidOperationException exception)
         {
             throw new RollupStartException($"The local L1 did not start: {exception.Message}", $"Free disk space where it is full. To begin a new chain, name another folder than {dataFolder} with --data.", exception);
+        }
+
+        if (Habits is not null && _chain.Habits is null)
+        {
+            throw new RollupStartException(
+                $"The local L1 in {dataFolder} began without Ethereum's habits, and cannot get them later.",
+                "Leave --realistic-l1 out, or name another data folder for a new chain.");
         }
 
         DateTimeOffset head = await _chain.HeadTimeAsync(cancellationToken).ConfigureAwait(false);

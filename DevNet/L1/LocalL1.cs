@@ -2,6 +2,7 @@ using System.Globalization;
 using System.Text.Json;
 using System.Text.Json.Nodes;
 using Cloud.Protocol.Primitives;
+using Cloud.Settlement.JsonRpc;
 using Cloud.Settlement.Keys;
 using Cloud.Settlement.L1;
 using Cloud.Storage;
@@ -13,6 +14,8 @@ public sealed class LocalL1 : IAsyncDisposable
 {
     // The first account of anvil's well-known phrase; it has a billion ETH on this chain and none elsewhere.
     private const string WellKnownKey = "0xac0974bec39a17e36ba4a6b4d238ff944bacb478cbed5efcae784d7bf4f2ff80";
+
+    private const int PlainEpochBlocks = 4;
 
     private static readonly TimeSpan SaveInterval = TimeSpan.FromMinutes(1);
 
@@ -27,19 +30,27 @@ public sealed class LocalL1 : IAsyncDisposable
     private readonly CancellationTokenSource _stopped = new();
     private readonly Task _saving;
     private (DateTimeOffset Time, long Stamp)? _clock;
+    private HabitsProxy? _proxy;
+    private HttpJsonRpc? _throughProxy;
 
     private LocalL1(AnvilProcess anvil, string state)
     {
         _anvil = anvil;
         _state = state;
+        Client = anvil.Client;
         _saving = SaveAsync();
     }
 
     /// <summary>Where it listens: JSON-RPC, and the beacon node's endpoints for blobs.</summary>
-    public Uri Address => _anvil.Address;
+    public Uri Address => _proxy?.Address ?? _anvil.Address;
 
     /// <summary>The chain.</summary>
-    public IL1Client Client => _anvil.Client;
+    public IL1Client Client { get; private set; }
+
+    /// <summary>In what it behaves like Ethereum; null for a plain one.</summary>
+    public L1Habits? Habits => _proxy?.Habits;
+
+    private string HabitsFile => HabitsFileIn(Path.GetDirectoryName(_state)!);
 
     /// <summary>An account with all the money.</summary>
     public static IL1Signer Rich => LocalSigner.Create(Hex.Decode(WellKnownKey)) is KeyResult.Loaded loaded ? loaded.Signer : throw new InvalidOperationException("The well-known key is none.");
@@ -53,7 +64,56 @@ public sealed class LocalL1 : IAsyncDisposable
     /// <exception cref="FileNotFoundException">Anvil is not installed.</exception>
     /// <exception cref="InvalidOperationException">It ended at once; the message says why.</exception>
     /// <exception cref="StorageException">Another one has gone on running in the folder for a minute, or the folder cannot be written.</exception>
-    public static async Task<LocalL1> StartAsync(string folder, DateTimeOffset begin, int epochBlocks = 4, CancellationToken cancellationToken = default)
+    public static Task<LocalL1> StartAsync(string folder, DateTimeOffset begin, int epochBlocks = PlainEpochBlocks, CancellationToken cancellationToken = default) =>
+        OpenAsync(folder, begin, epochBlocks, null, cancellationToken);
+
+    /// <summary>Starts one with Ethereum's habits. A chain in the folder keeps the habits that it began with.</summary>
+    /// <param name="folder">Where its chain is kept; it goes on where it was.</param>
+    /// <param name="begin">What time it is where the chain begins anew.</param>
+    /// <param name="habits">The habits of a new chain; null for a plain one.</param>
+    /// <param name="cancellationToken">Ends the start.</param>
+    /// <returns>It listens.</returns>
+    public static Task<LocalL1> StartWithAsync(
+        string folder, DateTimeOffset begin, L1Habits? habits, CancellationToken cancellationToken = default) =>
+        OpenAsync(folder, begin, PlainEpochBlocks, habits, cancellationToken);
+
+    /// <summary>Schedules its next fork, see <see cref="L1Habits.Forks"/>.</summary>
+    /// <param name="afterBlocks">Blocks that still come before it; at least one, which may be shown already.</param>
+    /// <param name="cancellationToken">Ends the wait.</param>
+    /// <returns>Height of the fork's first block.</returns>
+    /// <exception cref="InvalidOperationException">It is a plain one.</exception>
+    public async Task<ulong> ForkAsync(ulong afterBlocks = 1, CancellationToken cancellationToken = default)
+    {
+        HabitsProxy proxy = _proxy ?? throw new InvalidOperationException("Only an L1 with habits can fork.");
+        ulong height = await proxy.HeightAsync(cancellationToken).ConfigureAwait(false) + Math.Max(afterBlocks, 1) + 1;
+        proxy.Habits = proxy.Habits with { Forks = proxy.Habits.Forks.Add(height).Sort() };
+        DurableFile.Write(HabitsFile, JsonSerializer.SerializeToUtf8Bytes(proxy.Habits));
+        return height;
+    }
+
+    private static string HabitsFileIn(string folder) => Path.Combine(folder, "habits.json");
+
+    /// <summary>Other forks would give the blocks that the rollup has seen other hashes.</summary>
+    private static L1Habits? KeepHabits(string folder, L1Habits? wanted, bool isNew)
+    {
+        string file = HabitsFileIn(folder);
+        if (isNew && wanted is not null)
+        {
+            DurableFile.Write(file, JsonSerializer.SerializeToUtf8Bytes(wanted));
+        }
+
+        try
+        {
+            return File.Exists(file) ? JsonSerializer.Deserialize<L1Habits>(DurableFile.Read(file)) : null;
+        }
+        catch (JsonException exception)
+        {
+            throw new StorageException(StorageFault.CorruptFile, file, "It is no JSON.", "Restore it from a backup.", exception);
+        }
+    }
+
+    private static async Task<LocalL1> OpenAsync(
+        string folder, DateTimeOffset begin, int epochBlocks, L1Habits? habits, CancellationToken cancellationToken)
     {
         await WaitUntilFreeAsync(folder, cancellationToken).ConfigureAwait(false);
         string state = Path.Combine(folder, "state.json");
@@ -64,6 +124,9 @@ public sealed class LocalL1 : IAsyncDisposable
         {
             File.Move(ended, state, overwrite: true);
         }
+
+        habits = KeepHabits(folder, habits, isNew: !File.Exists(state));
+        epochBlocks = habits?.EpochBlocks ?? epochBlocks;
 
         // States of old blocks would fill the disk; the deepest reorganisation that is followed needs fewer than these.
         List<string> arguments = ["--dump-state", ended, "--prune-history", "256", "--slots-in-an-epoch", epochBlocks.ToString(CultureInfo.InvariantCulture)];
@@ -76,7 +139,23 @@ public sealed class LocalL1 : IAsyncDisposable
             arguments.AddRange(["--timestamp", begin.ToUnixTimeSeconds().ToString(CultureInfo.InvariantCulture)]);
         }
 
-        return new LocalL1(await AnvilProcess.StartAsync(arguments, Path.Combine(folder, DirectoryLock.FileName), cancellationToken).ConfigureAwait(false), state);
+        LocalL1 l1 = new(await AnvilProcess.StartAsync(arguments, Path.Combine(folder, DirectoryLock.FileName), cancellationToken).ConfigureAwait(false), state);
+        try
+        {
+            if (habits is not null)
+            {
+                l1._proxy = await HabitsProxy.StartAsync(l1._anvil, habits, cancellationToken).ConfigureAwait(false);
+                l1._throughProxy = new HttpJsonRpc(l1.Address, TimeSpan.FromMinutes(1), 64 << 20, TimeProvider.System);
+                l1.Client = new L1Client(l1._throughProxy);
+            }
+
+            return l1;
+        }
+        catch
+        {
+            await l1.DisposeAsync().ConfigureAwait(false);
+            throw;
+        }
     }
 
     /// <summary>Time of its newest block.</summary>
@@ -140,6 +219,12 @@ public sealed class LocalL1 : IAsyncDisposable
         await _stopped.CancelAsync().ConfigureAwait(false);
         await _saving.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         _stopped.Dispose();
+        _throughProxy?.Dispose();
+        if (_proxy is not null)
+        {
+            await _proxy.DisposeAsync().ConfigureAwait(false);
+        }
+
         await _anvil.DisposeAsync().ConfigureAwait(false);
     }
 

@@ -8,6 +8,9 @@ namespace Cloud.Settlement.JsonRpc;
 /// <summary>Several servers as one. A call goes to the first that is not resting; one that fails rests, longer each time, and the next one is asked.</summary>
 public sealed class FailoverJsonRpc : IJsonRpc, IDisposable
 {
+    /// <summary>A fallback that hangs must not hold up the answers of a server that works.</summary>
+    private static readonly TimeSpan SecondOpinionTimeout = TimeSpan.FromSeconds(2);
+
     private readonly Server[] _servers;
     private readonly int _attempts;
     private readonly TimeSpan _backoff;
@@ -132,10 +135,22 @@ public sealed class FailoverJsonRpc : IJsonRpc, IDisposable
         List<(string, JsonElement)> results = [];
         foreach (Server other in Awake().Where(other => other.Rpc.Endpoint != except))
         {
-            if (await AskAsync(other, method, parameters, cancellationToken).ConfigureAwait(false)
-                is L1Result<JsonElement>.Ok answer)
+            using CancellationTokenSource deadline = new(SecondOpinionTimeout, TimeProvider.System);
+            using CancellationTokenSource both = CancellationTokenSource.CreateLinkedTokenSource(deadline.Token, cancellationToken);
+            try
             {
-                results.Add((other.Rpc.Endpoint, answer.Value));
+                if (await AskAsync(other, method, parameters, both.Token).ConfigureAwait(false)
+                    is L1Result<JsonElement>.Ok answer)
+                {
+                    results.Add((other.Rpc.Endpoint, answer.Value));
+                }
+            }
+            catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested)
+            {
+                lock (_lock)
+                {
+                    other.RestsUntil = _time.GetUtcNow() + _maxBackoff;
+                }
             }
         }
 

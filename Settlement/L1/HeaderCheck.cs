@@ -13,18 +13,31 @@ namespace Cloud.Settlement.L1;
 /// </remarks>
 internal sealed class HeaderCheck(IJsonRpc rpc)
 {
+    /// <summary>L1 blocks between two looks at whether the other endpoints have forked: an epoch.</summary>
+    private const ulong ComparisonBlocks = 32;
+
     private readonly ConcurrentDictionary<string, bool> _lacksRawHeaders = [];
     private readonly Lock _gate = new();
 
     /// <summary>The earliest header of Amsterdam that was seen, and who showed it.</summary>
     private (L1Block Block, string Endpoint)? _amsterdam;
+    private ulong _nextComparison;
 
     /// <summary>Checks a header that the endpoint has just given.</summary>
-    public async Task<L1Result<L1Block?>> CheckAsync(L1Header header, CancellationToken cancellationToken)
+    /// <param name="header">The header.</param>
+    /// <param name="isNewest">Whether it is the endpoint's newest block.</param>
+    /// <param name="cancellationToken">Ends the wait.</param>
+    public async Task<L1Result<L1Block?>> CheckAsync(L1Header header, bool isNewest, CancellationToken cancellationToken)
     {
         string endpoint = rpc.Endpoint;
         bool isComplete = header.IsComplete;
         L1Block block = header.ToBlock(isComplete);
+        if (isNewest && block.Fork == L1Fork.Osaka && block.Number >= Volatile.Read(ref _nextComparison))
+        {
+            Volatile.Write(ref _nextComparison, block.Number + ComparisonBlocks);
+            await RecordOthersForksAsync(block.Number, endpoint, cancellationToken).ConfigureAwait(false);
+        }
+
         string? lie = isComplete ? FindForkSplit(block, endpoint)
             : header.UnknownFields.IsEmpty ? $"the header of block {block.Number} does not give its hash {block.Hash}"
             : await FindContradictionAsync(header, endpoint, cancellationToken).ConfigureAwait(false);
@@ -33,7 +46,21 @@ internal sealed class HeaderCheck(IJsonRpc rpc)
             : new L1Result<L1Block?>.Failed(new L1Failure.Lie(endpoint, lie));
     }
 
-    /// <summary>A node that was not upgraded follows another chain after the fork's time.</summary>
+    private async Task RecordOthersForksAsync(ulong number, string endpoint, CancellationToken cancellationToken)
+    {
+        foreach ((string other, JsonElement answer) in await rpc
+            .CallOthersAsync(endpoint, "eth_getBlockByNumber", [BlockTag.Of(number).Text, false], cancellationToken)
+            .ConfigureAwait(false))
+        {
+            if (TryRead(answer) is { IsComplete: true } theirs)
+            {
+                _ = FindForkSplit(theirs.ToBlock(isComplete: true), other);
+            }
+        }
+    }
+
+    /// <summary>Records a block of Amsterdam, or finds that a block should be one.</summary>
+    /// <remarks>A node that was not upgraded follows another chain after the fork.</remarks>
     private string? FindForkSplit(L1Block block, string endpoint)
     {
         lock (_gate)
@@ -44,9 +71,9 @@ internal sealed class HeaderCheck(IJsonRpc rpc)
             }
 
             return block.Fork == L1Fork.Osaka && _amsterdam is var (first, other) && other != endpoint
-                && block.Timestamp >= first.Timestamp
-                    ? $"its block {block.Number} is from before Amsterdam, which {other} has run since block "
-                        + $"{first.Number}, so the two are on different sides of that fork and one needs an upgrade"
+                && (block.Timestamp >= first.Timestamp || block.Number >= first.Number)
+                    ? $"its block {block.Number} lacks Amsterdam's fields, which block {first.Number} of {other} has, "
+                        + "so it is on the other side of that fork and needs an upgrade"
                     : null;
         }
     }

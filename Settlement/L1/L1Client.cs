@@ -233,7 +233,7 @@ public sealed class L1Client : IL1Client
 
         return value.ValueKind == JsonValueKind.Null ? new L1Result<L1Block?>.Ok(null)
             : Parse(method, value, Json.Header).TryGet(out L1Header? header, out failure)
-                ? await _headers.CheckAsync(header, cancellationToken).ConfigureAwait(false)
+                ? await _headers.CheckAsync(header, which == BlockTag.Latest.Text, cancellationToken).ConfigureAwait(false)
             : new L1Result<L1Block?>.Failed(failure);
     }
 

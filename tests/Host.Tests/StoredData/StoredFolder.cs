@@ -1,6 +1,7 @@
 using System.Formats.Tar;
 using System.IO.Compression;
 using System.Text.Json;
+using Cloud.Testing.L1;
 
 namespace Cloud.Host.Tests.StoredData;
 
@@ -19,6 +20,18 @@ internal static class StoredFolder
         await using BrotliStream tar = new(packed, CompressionMode.Decompress);
         await TarFile.ExtractToDirectoryAsync(tar, into, overwriteFiles: false);
         return Directory.GetDirectories(into).Single();
+    }
+
+    /// <summary>Lets the folder's own L1 switch to Amsterdam's headers three blocks after its next start.</summary>
+    internal static void ScheduleAmsterdam(string data)
+    {
+        string l1 = Path.Combine(data, "l1");
+        ulong height = Directory.GetFiles(l1, "state*.json").Max(file =>
+        {
+            using JsonDocument state = JsonDocument.Parse(File.ReadAllBytes(file));
+            return state.RootElement.GetProperty("best_block_number").GetUInt64();
+        });
+        File.WriteAllText(Path.Combine(l1, "habits.json"), JsonSerializer.Serialize(new L1Habits { Forks = [height + 3] }));
     }
 
     /// <summary>What must be read from it.</summary>

@@ -73,11 +73,12 @@ public sealed class Version1Tests : IDisposable
 
     [Fact]
     [Trait("Category", "EndToEnd")]
-    public async Task The_whole_folder_opens_answers_as_it_did_and_goes_on_without_signing_twice()
+    public async Task The_whole_folder_opens_answers_as_it_did_and_goes_on_across_Amsterdam_without_signing_twice()
     {
         CancellationToken token = TestContext.Current.CancellationToken;
         string data = await StoredFolder.UnpackAsync(1, _folder);
         JsonElement expected = StoredFolder.ExpectedOf(1);
+        StoredFolder.ScheduleAmsterdam(data);
         using HostProcess host = new(data, SiloPorts.FindFree(), "--tps", "5");
         await host.StartedAsync();
         using HttpClient client = new() { BaseAddress = host.Address };

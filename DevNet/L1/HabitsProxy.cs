@@ -1,0 +1,155 @@
+using System.Net;
+using System.Net.Http.Json;
+using System.Text.Json;
+using System.Text.Json.Nodes;
+using Cloud.Gateway.Http;
+using Cloud.Protocol.Primitives;
+using Cloud.Settlement.L1;
+using Microsoft.AspNetCore.Builder;
+using Microsoft.AspNetCore.Hosting;
+using Microsoft.AspNetCore.Http;
+using Microsoft.Extensions.Logging;
+
+namespace Cloud.Testing.L1;
+
+/// <summary>Stands before anvil on a free loopback port, and gives it forks and an expiring history.</summary>
+internal sealed class HabitsProxy : IAsyncDisposable
+{
+    private readonly AnvilProcess _anvil;
+    private readonly WebApplication _server;
+    private readonly HttpClient _http = new();
+    private readonly ForkedHeaders _headers;
+    private volatile L1Habits _habits;
+
+    private HabitsProxy(AnvilProcess anvil, L1Habits habits, WebApplication server)
+    {
+        _anvil = anvil;
+        _habits = habits;
+        _server = server;
+        _headers = new ForkedHeaders(anvil.Rpc, () => _habits.Forks);
+    }
+
+    public Uri Address => new(_server.Urls.First());
+
+    public L1Habits Habits
+    {
+        get => _habits;
+        set => _habits = value;
+    }
+
+    public static async Task<HabitsProxy> StartAsync(
+        AnvilProcess anvil, L1Habits habits, CancellationToken cancellationToken)
+    {
+        WebApplicationBuilder builder = WebHosts.CreateBuilder();
+        builder.Logging.ClearProviders();
+        builder.WebHost.ConfigureKestrel(kestrel => kestrel.Listen(IPAddress.Loopback, 0));
+        HabitsProxy proxy = new(anvil, habits, builder.Build());
+        proxy._server.Run(proxy.HandleAsync);
+
+        // After a restart, clients ask for blocks by the hashes that they were shown before.
+        await proxy.ShowBlockAsync("eth_getBlockByNumber", "latest", cancellationToken).ConfigureAwait(false);
+        await proxy._server.StartAsync(cancellationToken).ConfigureAwait(false);
+        return proxy;
+    }
+
+    public async ValueTask DisposeAsync()
+    {
+        await _server.DisposeAsync().ConfigureAwait(false);
+        _http.Dispose();
+    }
+
+    private static JsonObject Reply(JsonObject request, string key, JsonNode? value) =>
+        new() { ["jsonrpc"] = "2.0", ["id"] = request["id"]?.DeepClone(), [key] = value };
+
+    private static JsonObject Error(JsonObject request, long code, string message) =>
+        Reply(request, "error", new JsonObject { ["code"] = code, ["message"] = message });
+
+    private async Task HandleAsync(HttpContext context)
+    {
+        CancellationToken aborted = context.RequestAborted;
+        if (HttpMethods.IsGet(context.Request.Method))
+        {
+            // The Beacon API names blocks by their height here, so it needs no rewriting.
+            UriBuilder target = new(_anvil.Address) { Path = context.Request.Path, Query = context.Request.QueryString.Value };
+            using HttpResponseMessage answer = await _http.GetAsync(target.Uri, aborted).ConfigureAwait(false);
+            context.Response.StatusCode = (int)answer.StatusCode;
+            context.Response.ContentType = answer.Content.Headers.ContentType?.ToString();
+            await answer.Content.CopyToAsync(context.Response.Body, aborted).ConfigureAwait(false);
+            return;
+        }
+
+        JsonNode reply;
+        try
+        {
+            JsonNode? body = await JsonNode.ParseAsync(context.Request.Body, cancellationToken: aborted).ConfigureAwait(false);
+            reply = body is JsonArray batch
+                ? new JsonArray(await Task.WhenAll(batch.Select(call => AnswerAsync(call, aborted))).ConfigureAwait(false))
+                : await AnswerAsync(body, aborted).ConfigureAwait(false);
+        }
+        catch (JsonException)
+        {
+            reply = Error([], -32700, "parse error");
+        }
+
+        await context.Response.WriteAsJsonAsync(reply, aborted).ConfigureAwait(false);
+    }
+
+    private async Task<JsonNode> AnswerAsync(JsonNode? call, CancellationToken cancellationToken)
+    {
+        if (call is not JsonObject request)
+        {
+            return Error([], -32600, "invalid request");
+        }
+
+        _headers.ToReal(request["params"]);
+        string? method = request["method"]?.ToString();
+        JsonNode? first = request["params"] is JsonArray { Count: > 0 } parameters ? parameters[0] : null;
+        if (method == "debug_getRawHeader")
+        {
+            return !_habits.ServesRawHeaders
+                ? Error(request, L1Failure.Refused.MethodNotFound, $"the method {method} does not exist")
+                : Reply(request, "result", await FindBlockAsync(first, cancellationToken).ConfigureAwait(false) is { } block
+                    ? Hex.Encode(_headers.Encode(block))
+                    : null);
+        }
+
+        using HttpResponseMessage response =
+            await _http.PostAsJsonAsync(_anvil.Address, request, cancellationToken).ConfigureAwait(false);
+        JsonObject reply = (await response.Content.ReadFromJsonAsync<JsonObject>(cancellationToken).ConfigureAwait(false))!;
+        JsonNode? result = reply["result"];
+        JsonNode? oldest = _habits.HistoryBlocks is null ? null : method switch
+        {
+            "eth_getBlockByNumber" or "eth_getBlockByHash" => result?["number"],
+            "eth_getBlockReceipts" => (await FindBlockAsync(first, cancellationToken).ConfigureAwait(false))?["number"],
+            "eth_getTransactionByHash" or "eth_getTransactionReceipt" => result?["blockNumber"],
+            "eth_getLogs" => (first as JsonObject)?["fromBlock"],
+            _ => null,
+        };
+        if (ForkedHeaders.NumberOf(oldest) is { } number
+            && number + _habits.HistoryBlocks <= await HeightAsync(cancellationToken).ConfigureAwait(false))
+        {
+            return Error(request, L1Failure.Refused.PrunedHistory, "pruned history unavailable");
+        }
+
+        await _headers.ShowAsync(result, cancellationToken).ConfigureAwait(false);
+        return reply;
+    }
+
+    /// <summary>The height of the newest block.</summary>
+    public async Task<ulong> HeightAsync(CancellationToken cancellationToken) =>
+        (ulong)UInt256.Parse((await _anvil.AskAsync("eth_blockNumber", [], cancellationToken).ConfigureAwait(false)).GetString()!);
+
+    private Task<JsonObject?> FindBlockAsync(JsonNode? name, CancellationToken cancellationToken)
+    {
+        string text = name?.ToString() ?? "latest";
+        return ShowBlockAsync(text.Length == 66 ? "eth_getBlockByHash" : "eth_getBlockByNumber", text, cancellationToken);
+    }
+
+    private async Task<JsonObject?> ShowBlockAsync(string method, string name, CancellationToken cancellationToken)
+    {
+        L1Result<JsonElement> answer = await _anvil.Rpc.CallAsync(method, [name, false], cancellationToken).ConfigureAwait(false);
+        JsonObject? block = answer.TryGet(out JsonElement found, out _) ? JsonObject.Create(found) : null;
+        await _headers.ShowAsync(block, cancellationToken).ConfigureAwait(false);
+        return block;
+    }
+}
