@@ -50,6 +50,12 @@ public sealed class SiloOptions
     /// <summary>Most that a unit of blob gas may cost on L1, in gwei, for checkpoints.</summary>
     public uint CheckpointMaxBlobGwei { get; set; } = 3000;
 
+    /// <summary>Least tip on L1 for a unit of gas, in gwei. The tip follows the market between the two bounds.</summary>
+    public decimal MinTipGwei { get; set; } = 0.001m;
+
+    /// <summary>Highest tip on L1 in gwei, but for a replacement that a higher base fee forces.</summary>
+    public decimal MaxTipGwei { get; set; } = 10;
+
     /// <summary>Whether this installation posts locked checkpoints on L1 also where their proposers, and those of the next slot, are not its own. It costs what posting costs; its own proposers always post what is missing before them.</summary>
     public bool PublishesForOthers { get; set; }
 

@@ -32,6 +32,16 @@ public sealed class SiloOptionsValidator : IValidateOptions<SiloOptions>
         Require(failures, options.StateHistory >= Least, nameof(options.StateHistory), $"must be at least {Least}; Silo:Archive keeps all");
         Require(failures, !options.Archive || options.BlockHistory == 0, nameof(options.BlockHistory), "must be 0 with Silo:Archive");
         Require(failures, options.CheckpointMaxGwei >= 2, nameof(options.CheckpointMaxGwei), "must be at least 2: a tip of 1 gwei has to fit");
+        Require(
+            failures,
+            options.MinTipGwei >= 0.000000001m && options.MinTipGwei <= options.CheckpointMaxGwei / 2m,
+            nameof(options.MinTipGwei),
+            $"must be from 0.000000001, which is 1 wei, to half of {nameof(options.CheckpointMaxGwei)}");
+        Require(
+            failures,
+            options.MaxTipGwei >= options.MinTipGwei && options.MaxTipGwei <= uint.MaxValue,
+            nameof(options.MaxTipGwei),
+            $"must be from {nameof(options.MinTipGwei)} to {uint.MaxValue}");
         Require(failures, options.CheckpointMaxBlobGwei >= 1, nameof(options.CheckpointMaxBlobGwei), "must be at least 1");
         Require(
             failures,

@@ -1,3 +1,4 @@
+using Cloud.Protocol.Batches;
 using Cloud.Protocol.Crypto;
 using Cloud.Protocol.Messages;
 using Cloud.Protocol.Primitives;
@@ -16,4 +17,11 @@ public interface IValidatorSigner
     /// <param name="cancellationToken">Ends the wait.</param>
     /// <returns>The signature.</returns>
     ValueTask<Signature> SignAsync(Duty duty, TypedMessage message, CancellationToken cancellationToken = default);
+
+    /// <summary>The secret of its BLS key. By default it comes from a signature that is the same each time.</summary>
+    /// <param name="context">The rollup.</param>
+    /// <param name="cancellationToken">Ends the wait.</param>
+    /// <returns>The secret.</returns>
+    async ValueTask<BlsSecret> GetBlsSecretAsync(SigningContext context, CancellationToken cancellationToken = default) =>
+        new(await SignAsync(default, BlsSecret.SeedMessage(context), cancellationToken));
 }

@@ -1,4 +1,5 @@
 using Cloud.Protocol.Primitives;
+using Cloud.Settlement.Alarms;
 using Cloud.Settlement.Keys;
 using Cloud.Settlement.L1;
 using Cloud.Settlement.Publishing;
@@ -52,6 +53,9 @@ public sealed class L1Sender
     /// the key has in the mempool, also what an earlier process left there. Otherwise it queues behind that.
     /// </summary>
     public bool OwnsKey { get; init; }
+
+    /// <summary>Told while a transaction cannot be sent or is stuck; null for nobody.</summary>
+    public AlarmRegistry? Alarms { get; init; }
 
     private PublishingPolicy Bounds => FeeCap is { } ceiling ? Policy with { MaxFeeCap = ceiling } : Policy;
 
@@ -119,11 +123,17 @@ public sealed class L1Sender
             if (outcome is not null)
             {
                 Journal.Unfinished = null;
+                string? obstacle = outcome is SenderOutcome.NotSent { RevertData: null } unsent && !pending.WasOvertaken
+                    ? unsent.Message
+                    : null;
+                Alarms?.Update(AlarmKind.L1TransactionStuck, obstacle, Address.ToString());
                 return outcome;
             }
 
             if (_time.GetUtcNow() >= deadline)
             {
+                string cause = $"Transaction {pending.NewestHash} of {Address} was not mined within {_timeout}.";
+                Alarms?.Raise(AlarmKind.L1TransactionStuck, cause, Address.ToString());
                 return new SenderOutcome.NotMined(pending.NewestHash, _timeout);
             }
 

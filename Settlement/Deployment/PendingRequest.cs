@@ -22,6 +22,9 @@ internal sealed class PendingRequest(
     /// <summary>The newest transaction that was signed.</summary>
     public Hash256 NewestHash => Hashes.LastOrDefault();
 
+    /// <summary>Whether another transaction of the key took its nonce, such as one from before a restart.</summary>
+    public bool WasOvertaken => _takenNonce is not null;
+
     private LaneItem? Item => journal.Find(manager.Address, _id);
 
     private IEnumerable<Hash256> Hashes => (Item?.Attempts ?? []).Select(attempt => attempt.Hash).OfType<Hash256>();

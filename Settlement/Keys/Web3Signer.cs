@@ -122,6 +122,14 @@ public sealed class Web3Signer
         {
             return ("", new SigningOutcome.Failed($"{Name} did not answer within {_timeout.TotalSeconds:0.###} s. Check that it runs; what other keys sign goes on.", true));
         }
+        catch (HttpRequestException exception) when (_server.Scheme == Uri.UriSchemeHttps && exception.HttpRequestError != HttpRequestError.ConnectionError)
+        {
+            // With TLS 1.3 a server that rejects the client's certificate just closes the connection.
+            return ("", new SigningOutcome.Failed(
+                $"{Name} gave no answer over TLS: {exception.GetBaseException().Message.TrimEnd('.')}. "
+                + $"Check {_setting}Certificate and {_setting}Authority; what other keys sign goes on.",
+                true));
+        }
         catch (HttpRequestException exception)
         {
             return ("", new SigningOutcome.Failed($"{Name} cannot be reached: {exception.Message.TrimEnd('.')}. Start it, or correct its address; what other keys sign goes on.", true));

@@ -4,6 +4,8 @@ using Cloud.Grains.Interfaces;
 using Cloud.Grains.Interfaces.Faults;
 using Cloud.Replica.Node;
 using Cloud.Replica.Views;
+using Cloud.Settlement.Alarms;
+using Cloud.Settlement.L1;
 using Cloud.Settlement.Rollups;
 using Cloud.Settlement.Watching;
 using Cloud.Silo.Rollups;
@@ -73,6 +75,9 @@ internal sealed partial class NodeWatch(
 
     private Task CheckChain(CancellationToken cancellationToken)
     {
+        node.Alarms.Update(
+            AlarmKind.L1HeaderUnknown,
+            l1.View?.Head is { Fork: L1Fork.Unknown } head ? $"L1's headers have unknown fields: {head.UnknownFields}." : null);
         if (Slot is { } slot)
         {
             ReplicaView view = Replica.View;

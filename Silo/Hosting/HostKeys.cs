@@ -9,7 +9,7 @@ namespace Cloud.Silo.Hosting;
 internal sealed class HostKeys : IDisposable
 {
     private readonly KeySettings _settings;
-    private readonly HttpClient _http = new();
+    private readonly HttpClient _http;
     private readonly Web3Signer? _signer;
     private readonly string? _password;
     private IL1Signer? _publisher;
@@ -21,6 +21,7 @@ internal sealed class HostKeys : IDisposable
     {
         _settings = settings;
         _password = settings.PasswordFile.Length == 0 ? password : ReadPassword(settings.PasswordFile);
+        _http = SignerConnection.Open(settings, _password);
         if (settings.Signer.Length > 0)
         {
             _signer = Uri.TryCreate(settings.Signer.Trim(), UriKind.Absolute, out Uri? server) && server.Scheme is "http" or "https"

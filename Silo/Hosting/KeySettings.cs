@@ -12,6 +12,12 @@ public sealed class KeySettings
     /// <summary>Longest time for a signature of it.</summary>
     public TimeSpan SignerTimeout { get; set; } = TimeSpan.FromSeconds(2);
 
+    /// <summary>File with the TLS client certificate for it and its key, PKCS #12 or PEM; empty for none.</summary>
+    public string SignerCertificate { get; set; } = "";
+
+    /// <summary>PEM file with the certificates by which its own is trusted; empty for the system's.</summary>
+    public string SignerAuthority { get; set; } = "";
+
     /// <summary>Validators beside those of the data folder, with commas between them: addresses of keys that the signer has, keystore files, folders of such.</summary>
     public string Validators { get; set; } = "";
 

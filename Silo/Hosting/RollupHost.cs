@@ -35,6 +35,9 @@ namespace Cloud.Silo.Hosting;
 /// <summary>A process that runs a rollup: silo, replica, publisher, keeper, prover, follower and gateway, over its L1.</summary>
 public sealed class RollupHost : IAsyncDisposable
 {
+    /// <summary>How often an L1 that is down is tried: the chain waits for it, so its return must be seen at once.</summary>
+    private static readonly TimeSpan OutagePoll = TimeSpan.FromMilliseconds(500);
+
     private readonly List<Func<ValueTask>> _owned = [];
     private readonly RollupHostOptions _options;
     private WebApplication _application = null!;
@@ -134,7 +137,7 @@ public sealed class RollupHost : IAsyncDisposable
 
     /// <summary>Connects to L1's endpoints, best first.</summary>
     internal static FailoverJsonRpc Connect(IEnumerable<Uri> endpoints) =>
-        FailoverJsonRpc.Connect(endpoints, TimeProvider.System, new L1Options { RequestTimeout = TimeSpan.FromSeconds(30), Attempts = 5 });
+        FailoverJsonRpc.Connect(endpoints, TimeProvider.System, new L1Options { RequestTimeout = TimeSpan.FromSeconds(30), Attempts = 5, LongestWait = OutagePoll });
 
     private static RollupStartException DatabaseFault(string fault, Exception? exception = null) => new($"The cluster's database cannot be used: {fault}", ClusterStore.Remedy, exception);
 
@@ -288,6 +291,8 @@ public sealed class RollupHost : IAsyncDisposable
         L1Reserve = _options.Plan.L1Reserve,
         MaxFeeCap = (UInt256)silo.CheckpointMaxGwei * 1_000_000_000UL,
         MaxBlobFeeCap = (UInt256)silo.CheckpointMaxBlobGwei * 1_000_000_000UL,
+        MinTip = (ulong)(silo.MinTipGwei * 1_000_000_000),
+        MaxTip = (ulong)(silo.MaxTipGwei * 1_000_000_000),
         L1Poll = L1Poll,
     };
 
@@ -323,7 +328,10 @@ public sealed class RollupHost : IAsyncDisposable
         if (!silo.IsClustered)
         {
             // In a cluster each silo has the keys, and nobody could give them to the others.
-            L1Sender payer = new(L1Client, _options.Payer, Deployment.L1ChainId, Deployment.Genesis.Timing.L1Slot * 20, L1Poll, TimeProvider.System);
+            L1Sender payer = new(L1Client, _options.Payer, Deployment.L1ChainId, Deployment.Genesis.Timing.L1Slot * 20, L1Poll, TimeProvider.System)
+            {
+                Policy = Node.L1Policy,
+            };
             builder.Services.AddSingleton<IHostedValidators>(_ => new HostedValidators(
                 Node, new ValidatorRegistry(L1Client, payer, Deployment.Genesis.Rollup), ChainId, _options.DataFolder, _options.KeyPassword, Clock));
         }

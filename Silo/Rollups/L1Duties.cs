@@ -9,6 +9,7 @@ using Cloud.Settlement.Following;
 using Cloud.Settlement.Keeping;
 using Cloud.Settlement.Proving;
 using Cloud.Settlement.Rewards;
+using Cloud.Settlement.Rollups;
 using Cloud.Settlement.Slashing;
 using Cloud.Settlement.Watching;
 using Cloud.Settlement.Withdrawals;
@@ -34,13 +35,15 @@ public sealed partial class L1Duties : BackgroundService
     private readonly PollTimes _polls;
     private readonly ILogger<L1Duties> _logger;
     private readonly AlarmRegistry _alarms;
+    private readonly RollupL1 _l1;
     private readonly ProvingAlarms _proving;
 
     private Hash256 _asked;
 
     internal L1Duties(
         Prover prover, Keeper keeper, EvidenceSender evidence, LockDuties? locks, RewardCollector? rewards, OutputProposer? outputs, RollupGrains grains, IMeterFactory meters, Func<bool> isDuty, TimeSpan poll, TimeProvider time, ILogger<L1Duties> logger,
-        AlarmRegistry alarms)
+        AlarmRegistry alarms,
+        RollupL1 l1)
     {
         _prover = prover;
         _keeper = keeper;
@@ -56,6 +59,7 @@ public sealed partial class L1Duties : BackgroundService
         _polls = new PollTimes(poll, time);
         _logger = logger;
         _alarms = alarms;
+        _l1 = l1;
         _proving = new ProvingAlarms(alarms);
     }
 
@@ -65,36 +69,39 @@ public sealed partial class L1Duties : BackgroundService
     public FollowerProgress Followed => _prover.Follower.Progress;
 
     /// <inheritdoc/>
-    protected override async Task ExecuteAsync(CancellationToken stoppingToken)
+    /// <remarks>Locked checkpoints have a loop of their own: the chain waits for them, and not for a proof.</remarks>
+    protected override Task ExecuteAsync(CancellationToken stoppingToken) => Task.WhenAll(
+        RepeatAsync("Proving, committee selection or evidence", "", StepAsync, stoppingToken),
+        RepeatAsync("Late publication", "late publication", PostLockedAsync, stoppingToken));
+
+    private async Task RepeatAsync(
+        string duty, string subject, Func<CancellationToken, Task> step, CancellationToken stoppingToken)
     {
         while (!stoppingToken.IsCancellationRequested)
         {
             try
             {
-                await StepAsync(stoppingToken).ConfigureAwait(false);
-                _alarms.Clear(NodeAlarms.L1DutiesFailed);
+                await step(stoppingToken).ConfigureAwait(false);
+                _alarms.Clear(NodeAlarms.L1DutiesFailed, subject);
             }
             catch (Exception exception) when (exception is not OperationCanceledException)
             {
-                string cause = $"Proving, committee selection or evidence failed with {exception.GetType().Name}.";
-                _alarms.Raise(NodeAlarms.L1DutiesFailed, cause, exception: exception);
+                string cause = $"{duty} failed with {exception.GetType().Name}.";
+                _alarms.Raise(NodeAlarms.L1DutiesFailed, cause, subject, exception: exception);
             }
 
             await _polls.NextAsync(stoppingToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
     }
 
+    private Task PostLockedAsync(CancellationToken cancellationToken) => _locks is not null && _isDuty() && _l1.View is { } view
+        ? _locks.StepAsync(view, cancellationToken)
+        : Task.CompletedTask;
+
     private async Task StepAsync(CancellationToken cancellationToken)
     {
         // Somebody does it once; the others follow, so that they know what there is to do when it is their turn.
         bool isDuty = _isDuty();
-
-        // What has to get to L1 in this slot comes before what has an epoch's time.
-        if (isDuty && _locks is not null && _prover.Follower.View is { } last)
-        {
-            await _locks.StepAsync(last, cancellationToken).ConfigureAwait(false);
-        }
-
         ProverStep step = isDuty
             ? await _prover.StepAsync(cancellationToken).ConfigureAwait(false)
             : new ProverStep(await _prover.Follower.StepAsync(cancellationToken).ConfigureAwait(false), null, 0, null, null);

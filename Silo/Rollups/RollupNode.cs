@@ -59,6 +59,7 @@ public sealed class RollupNode : IAsyncDisposable
     private readonly RollupClock _clock;
     private readonly IPublicationStore? _publications;
     private readonly Publisher? _publisher;
+    private readonly NodeSenders _senders;
     private readonly BeaconBlobSource? _beacon;
     private readonly WorldState _followed;
     private readonly BlobArchive _blobs;
@@ -75,7 +76,7 @@ public sealed class RollupNode : IAsyncDisposable
     {
         _deployment = deployment;
         _keys = keys;
-        _validators = new SiloValidatorKeys(keys?.Signers ?? []);
+        _validators = new SiloValidatorKeys(keys, deployment.Genesis.Batches?.BlsKeys ?? []);
         _client = client;
         _options = options;
         _time = time;
@@ -93,6 +94,20 @@ public sealed class RollupNode : IAsyncDisposable
             (uint)genesis.Committee.ValidatorSetLag,
             deployment.ProofWindow);
         ulong l1Slot = (ulong)genesis.Timing.L1Slot.TotalSeconds;
+        L1Policy = new PublishingPolicy
+        {
+            L1BlockTime = l1Slot,
+            MaxWaitBlocks = 0,
+            MarginBlocks = 1,
+            MinTip = options.MinTip,
+            MaxTip = options.MaxTip,
+            MaxFeeCap = options.MaxFeeCap,
+            MaxBlobFeeCap = options.MaxBlobFeeCap,
+
+            // A checkpoint of many blobs is in several transactions.
+            MaxInFlight = genesis.SlotLimits.Blobs > BlobSidecar.MaxBlobs ? 12 : new PublishingPolicy().MaxInFlight,
+        };
+        _senders = new NodeSenders(client, deployment.L1ChainId, L1Policy, options.L1Poll, time, Alarms);
         _publisher = keys is null || publications is null ? null : new Publisher(
             client,
             [keys.Publisher],
@@ -101,17 +116,7 @@ public sealed class RollupNode : IAsyncDisposable
             {
                 ChainId = deployment.L1ChainId,
                 Rollup = genesis.Rollup,
-                Policy = new PublishingPolicy
-                {
-                    L1BlockTime = l1Slot,
-                    MaxWaitBlocks = 0,
-                    MarginBlocks = 1,
-                    MaxFeeCap = options.MaxFeeCap,
-                    MaxBlobFeeCap = options.MaxBlobFeeCap,
-
-                    // A checkpoint of many blobs is in several transactions.
-                    MaxInFlight = genesis.SlotLimits.Blobs > BlobSidecar.MaxBlobs ? 12 : new PublishingPolicy().MaxInFlight,
-                },
+                Policy = L1Policy,
             });
         _beacon = options.Beacon is { } beacon ? new BeaconBlobSource(new BeaconOptions { Endpoint = beacon, BlockId = BeaconBlockId.Detected, SecondsPerSlot = l1Slot }, time) : null;
         FileBlobStore own = new(Path.Combine(options.DataFolder, "blobs"));
@@ -130,6 +135,9 @@ public sealed class RollupNode : IAsyncDisposable
     /// <summary>Takes one more validator's key, which signs from the next slot on in which the validator has duties.</summary>
     /// <param name="validator">The key.</param>
     public void Add(Settlement.Keys.IL1Signer validator) => _validators.Add(validator);
+
+    /// <summary>What this process pays on L1.</summary>
+    internal PublishingPolicy L1Policy { get; }
 
     /// <summary>Blobs of posted checkpoints.</summary>
     public BlobArchive Blobs => _blobs;
@@ -332,7 +340,7 @@ public sealed class RollupNode : IAsyncDisposable
             follower,
             keys.Prover,
             new FileBlobStore(Path.Combine(_options.DataFolder, "proofs")),
-            Sender(keys.Prover),
+            _senders.ForUpkeep(keys.Prover),
             new ProverOptions
             {
                 ChainId = _deployment.L1ChainId,
@@ -345,18 +353,19 @@ public sealed class RollupNode : IAsyncDisposable
         PublisherPresence presence = services.GetRequiredService<PublisherPresence>();
         return new L1Duties(
             prover,
-            new Keeper(Sender(keys.Keeper), genesis.Rollup, _clock),
-            new EvidenceSender(Sender(keys.Keeper, feeCap), _client, new EvidenceSenderOptions { Rollup = genesis.Rollup, DeploymentBlock = _deployment.DeploymentBlock }, _time),
+            new Keeper(_senders.ForUpkeep(keys.Keeper), genesis.Rollup, _clock),
+            new EvidenceSender(_senders.WithCeiling(keys.Keeper, feeCap), _client, new EvidenceSenderOptions { Rollup = genesis.Rollup, DeploymentBlock = _deployment.DeploymentBlock }, _time),
             OpenLockDuties(services, silo, feeCap),
             OpenRewards(silo, feeCap),
-            _deployment.Portal is { } portal ? new OutputProposer(Sender(keys.Keeper), in portal) : null,
+            _deployment.Portal is { } portal ? new OutputProposer(_senders.ForUpkeep(keys.Keeper), in portal) : null,
             services.GetRequiredService<RollupGrains>(),
             services.GetRequiredService<IMeterFactory>(),
             IsPublisher(presence),
             _options.L1Poll,
             _time,
             services.GetRequiredService<ILogger<L1Duties>>(),
-            Alarms);
+            Alarms,
+            services.GetRequiredService<RollupL1>());
     }
 
     /// <summary>Contracts of version 1, which have no portal, know no locks.</summary>
@@ -375,12 +384,16 @@ public sealed class RollupNode : IAsyncDisposable
             Clock = _clock,
             Proposes = slot => l1.View?.State.Committees.GetValueOrDefault(_clock.EpochOf(slot)) is { } committee && Validators.Contains(committee.ProposerAt(slot)),
             Patience = silo.PublishesForOthers ? 1 : null,
+
+            // The chain waits for it, and an attempt that fails costs nothing: once in each block of L1.
+            FirstRetry = genesis.Timing.L1Slot / 2,
+            LongestRetry = genesis.Timing.L1Slot,
         };
         ReplicaLocks locks = services.GetRequiredService<ReplicaLocks>();
-        L1Sender payer = Sender(key, (UInt256)silo.CheckpointMaxGwei * 1_000_000_000UL);
+        L1Sender payer = _senders.ForCheckpoints(key);
         LockedCheckpointPoster poster = new(new ContractCaller(payer, _client, genesis.Rollup), key, genesis.Context);
         WithholdingSender withholding = new(
-            new ContractCaller(Sender(key, feeCap), _client, genesis.Rollup),
+            new ContractCaller(_senders.WithCeiling(key, feeCap), _client, genesis.Rollup),
             _clock,
             new EvidenceSenderOptions { Rollup = genesis.Rollup },
             _time)
@@ -413,9 +426,6 @@ public sealed class RollupNode : IAsyncDisposable
             DeploymentBlock = _deployment.DeploymentBlock,
             IsOwn = publisher => publisher == key.Address || Validators.Contains(publisher),
         };
-        return new RewardCollector(new PublicationFund(Sender(key, feeCap), _client), _client, options, _time);
+        return new RewardCollector(new PublicationFund(_senders.WithCeiling(key, feeCap), _client), _client, options, _time);
     }
-
-    private L1Sender Sender(IL1Signer key, UInt256? feeCap = null) =>
-        new(_client, key, _deployment.L1ChainId, _settings.Timetable.Consensus.Timing.L1Slot * 10, _options.L1Poll, _time) { FeeCap = feeCap };
 }

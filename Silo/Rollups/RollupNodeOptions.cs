@@ -39,6 +39,12 @@ public sealed record RollupNodeOptions
     /// <summary>Most that a unit of blob gas may cost for checkpoints, in wei.</summary>
     public UInt256 MaxBlobFeeCap { get; init; } = new PublishingPolicy().MaxBlobFeeCap;
 
+    /// <summary>Least tip on L1, in wei.</summary>
+    public UInt256 MinTip { get; init; } = new PublishingPolicy().MinTip;
+
+    /// <summary>Highest tip on L1, in wei, see <see cref="PublishingPolicy.MaxTip"/>.</summary>
+    public UInt256 MaxTip { get; init; } = new PublishingPolicy().MaxTip;
+
     /// <summary>How often L1 is looked at.</summary>
     public TimeSpan L1Poll { get; init; } = TimeSpan.FromMilliseconds(500);
 

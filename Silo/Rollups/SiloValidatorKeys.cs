@@ -1,15 +1,19 @@
 using System.Collections.Immutable;
 using Cloud.Grains.Signing;
+using Cloud.Protocol.Batches;
 using Cloud.Protocol.Primitives;
+using Cloud.Settlement.Deployment;
 using Cloud.Settlement.Keys;
 
 namespace Cloud.Silo.Rollups;
 
 /// <summary>The validators' keys of a process. One that is added signs from the next slot on. Safe for several threads.</summary>
-/// <param name="keys">The keys at the start.</param>
-internal sealed class SiloValidatorKeys(IEnumerable<IL1Signer> keys) : IValidatorKeys
+/// <param name="keys">The keys at the start; null for a process that only follows.</param>
+/// <param name="blsKeys">The BLS keys of the genesis file.</param>
+internal sealed class SiloValidatorKeys(RollupKeys? keys, ImmutableArray<BlsKey> blsKeys) : IValidatorKeys
 {
-    private ImmutableList<ValidatorKey> _keys = [.. keys.Select(static key => new ValidatorKey(key))];
+    private ImmutableList<ValidatorKey> _keys =
+        keys is { Keeper: var local } ? [.. keys.Signers.Select(key => new ValidatorKey(key, local, blsKeys))] : [];
 
     /// <inheritdoc/>
     public ImmutableArray<Address> Validators => [.. _keys.Select(static key => key.Address)];
@@ -19,5 +23,8 @@ internal sealed class SiloValidatorKeys(IEnumerable<IL1Signer> keys) : IValidato
 
     /// <summary>Adds a key; nothing where it is there already.</summary>
     /// <param name="key">The key.</param>
-    public void Add(IL1Signer key) => ImmutableInterlocked.Update(ref _keys, static (present, added) => present.Exists(known => known.Address == added.Address) ? present : present.Add(new ValidatorKey(added)), key);
+    public void Add(IL1Signer key) => ImmutableInterlocked.Update(
+        ref _keys,
+        static (present, added) => present.Exists(known => known.Address == added.Address) ? present : present.Add(added),
+        new ValidatorKey(key, keys?.Keeper ?? key, blsKeys));
 }

@@ -1,4 +1,6 @@
+using System.Collections.Immutable;
 using Cloud.Grains.Signing;
+using Cloud.Protocol.Batches;
 using Cloud.Protocol.Crypto;
 using Cloud.Protocol.Messages;
 using Cloud.Protocol.Primitives;
@@ -8,7 +10,9 @@ namespace Cloud.Silo.Rollups;
 
 /// <summary>A validator's key, wherever it is. Its ledger decides what it signs, before any signer is asked.</summary>
 /// <param name="key">Signs.</param>
-internal sealed class ValidatorKey(IL1Signer key) : IValidatorSigner
+/// <param name="local">A key of the data folder, see <see cref="BlsSecrets"/>.</param>
+/// <param name="blsKeys">The BLS keys of the genesis file.</param>
+internal sealed class ValidatorKey(IL1Signer key, IL1Signer local, ImmutableArray<BlsKey> blsKeys) : IValidatorSigner
 {
     /// <inheritdoc/>
     public Address Address => key.Address;
@@ -22,4 +26,12 @@ internal sealed class ValidatorKey(IL1Signer key) : IValidatorSigner
             SigningOutcome.Failed failed => throw new IOException(failed.Message),
             _ => throw new InvalidOperationException("An outcome of an unknown kind."),
         };
+
+    /// <inheritdoc/>
+    /// <exception cref="IOException">The signer fails, or no key here gives the validator's BLS key.</exception>
+    public async ValueTask<BlsSecret> GetBlsSecretAsync(SigningContext context, CancellationToken cancellationToken = default)
+    {
+        Bytes publicKey = blsKeys.First(blsKey => blsKey.Validator == Address).PublicKey;
+        return await new BlsSecrets(context, local).FindAsync(key, publicKey, cancellationToken).ConfigureAwait(false);
+    }
 }

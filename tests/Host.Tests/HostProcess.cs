@@ -90,9 +90,9 @@ internal sealed partial class HostProcess : IDisposable
 
     /// <summary>Waits for the end.</summary>
     /// <returns>The exit code and what was written as errors.</returns>
-    public async Task<(int ExitCode, string Errors)> EndedAsync()
+    public async Task<(int ExitCode, string Errors)> EndedAsync(TimeSpan? limit = null)
     {
-        using CancellationTokenSource deadline = new(Deadline);
+        using CancellationTokenSource deadline = new(limit ?? Deadline);
         Task<string> rest = _process.StandardOutput.ReadToEndAsync(deadline.Token);
         await _process.WaitForExitAsync(deadline.Token);
         await rest;

@@ -19,6 +19,7 @@ public sealed class SettingsTests : IDisposable
         ["--rollups"] = "/tmp/rollups",
         ["--listen"] = "http://127.0.0.1:9000",
         ["--l1"] = "http://one.example,http://two.example/key",
+        ["--realistic-l1"] = "true",
         ["--l1-beacon"] = "http://beacon.example",
         ["--blobs"] = "/tmp/blobs",
         ["--password-file"] = "/tmp/password",
@@ -198,6 +199,6 @@ public sealed class SettingsTests : IDisposable
         : setting.Name == "Silo:GrainStorage" ? "Azure"
         : setting.Name is "Silo:SiloPort" or "Silo:ClientPort" ? "1234"
         : setting.Value.EndsWith('s') && int.TryParse(setting.Value[..^1], CultureInfo.InvariantCulture, out int seconds) ? string.Create(CultureInfo.InvariantCulture, $"{seconds + 1}s")
-        : long.TryParse(setting.Value, CultureInfo.InvariantCulture, out long number) ? (number + 1).ToString(CultureInfo.InvariantCulture)
+        : decimal.TryParse(setting.Value, CultureInfo.InvariantCulture, out decimal number) ? (number + 1).ToString(CultureInfo.InvariantCulture)
         : "other";
 }

@@ -3,7 +3,9 @@ using System.Text.Json;
 using Cloud.Protocol.Crypto;
 using Cloud.Protocol.Primitives;
 using Microsoft.AspNetCore.Builder;
+using Microsoft.AspNetCore.Hosting;
 using Microsoft.AspNetCore.Http;
+using Microsoft.AspNetCore.Server.Kestrel.Https;
 using Microsoft.Extensions.Logging;
 
 namespace Cloud.Host.Tests;
@@ -25,12 +27,15 @@ internal sealed class SignerServer : IAsyncDisposable
     /// <summary>The key for which it answers that its slashing protection forbids a signature; null for none.</summary>
     internal byte[]? Protected { get; set; }
 
-    internal static async Task<SignerServer> StartAsync(params byte[][] keys)
+    internal static Task<SignerServer> StartAsync(params byte[][] keys) => StartAsync(tls: null, keys);
+
+    internal static async Task<SignerServer> StartAsync(Action<HttpsConnectionAdapterOptions>? tls, params byte[][] keys)
     {
         WebApplicationBuilder builder = WebApplication.CreateSlimBuilder();
         builder.Logging.ClearProviders();
+        builder.WebHost.UseKestrelHttpsConfiguration().ConfigureKestrel(kestrel => kestrel.ConfigureHttpsDefaults(https => tls?.Invoke(https)));
         WebApplication application = builder.Build();
-        application.Urls.Add("http://127.0.0.1:0");
+        application.Urls.Add($"{(tls is null ? "http" : "https")}://127.0.0.1:0");
         SignerServer server = new(application);
         Dictionary<string, byte[]> byPublicKey = keys.ToDictionary(PublicKeyOf, StringComparer.OrdinalIgnoreCase);
         application.MapGet("/api/v1/eth1/publicKeys", () => Results.Json(byPublicKey.Keys));

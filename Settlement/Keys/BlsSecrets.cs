@@ -1,0 +1,68 @@
+using Cloud.Protocol.Batches;
+using Cloud.Protocol.Crypto;
+using Cloud.Protocol.Messages;
+using Cloud.Protocol.Primitives;
+
+namespace Cloud.Settlement.Keys;
+
+/// <summary>Derives a validator's BLS secret, so that it is the same at each start.</summary>
+/// <remarks>
+/// The seed is the validator's own signature where its signer is deterministic (RFC 6979). A key vault may give
+/// another signature each time. Then the seed is a signature of a local key of the data folder.
+/// </remarks>
+/// <param name="context">The rollup.</param>
+/// <param name="local">A key of the data folder.</param>
+public sealed class BlsSecrets(SigningContext context, IL1Signer local)
+{
+    /// <summary>Chooses the secret of a validator that has no BLS key yet.</summary>
+    /// <param name="validator">The validator's key.</param>
+    /// <param name="cancellationToken">Ends the wait.</param>
+    /// <returns>The secret.</returns>
+    /// <exception cref="IOException">A signer refuses, or does not answer.</exception>
+    public async Task<BlsSecret> CreateAsync(IL1Signer validator, CancellationToken cancellationToken = default)
+    {
+        ArgumentNullException.ThrowIfNull(validator);
+        BlsSecret first = await OwnAsync(validator, cancellationToken).ConfigureAwait(false);
+        BlsSecret second = await OwnAsync(validator, cancellationToken).ConfigureAwait(false);
+        return first.PublicKey == second.PublicKey
+            ? first
+            : await LocalAsync(validator.Address, cancellationToken).ConfigureAwait(false);
+    }
+
+    /// <summary>Finds the secret of a validator's BLS key.</summary>
+    /// <param name="validator">The validator's key.</param>
+    /// <param name="publicKey">Its BLS key in the genesis file.</param>
+    /// <param name="cancellationToken">Ends the wait.</param>
+    /// <returns>The secret.</returns>
+    /// <exception cref="IOException">A signer refuses or does not answer, or no seed gives that key.</exception>
+    public async Task<BlsSecret> FindAsync(
+        IL1Signer validator, Bytes publicKey, CancellationToken cancellationToken = default)
+    {
+        ArgumentNullException.ThrowIfNull(validator);
+        BlsSecret secret = await LocalAsync(validator.Address, cancellationToken).ConfigureAwait(false);
+        if (secret.PublicKey != publicKey)
+        {
+            secret = await OwnAsync(validator, cancellationToken).ConfigureAwait(false);
+        }
+
+        return secret.PublicKey == publicKey ? secret : throw new IOException(
+            $"Neither the signer of validator {validator.Address} nor the data folder's keys give its BLS key. "
+            + "Use the signer and the keys.json that the rollup was deployed with.");
+    }
+
+    private Task<BlsSecret> OwnAsync(IL1Signer validator, CancellationToken cancellationToken) =>
+        DeriveAsync(validator, BlsSecret.SeedMessage(context), cancellationToken);
+
+    /// <summary>An address is no BLS key, so nobody else has a reason to ask for this signature.</summary>
+    private Task<BlsSecret> LocalAsync(Address validator, CancellationToken cancellationToken) =>
+        DeriveAsync(local, BlsKey.MessageOf(context, Address.AsSpan(in validator).ToArray()), cancellationToken);
+
+    private static async Task<BlsSecret> DeriveAsync(
+        IL1Signer key, TypedMessage message, CancellationToken cancellationToken)
+    {
+        SigningOutcome outcome = await key.SignAsync(message.ToEnvelope(), cancellationToken).ConfigureAwait(false);
+        return outcome is SigningOutcome.Signed { Signature: Signature seed }
+            ? new BlsSecret(seed)
+            : throw new IOException(((SigningOutcome.Failed)outcome).Message);
+    }
+}
