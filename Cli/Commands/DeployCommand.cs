@@ -63,17 +63,27 @@ internal static class DeployCommand
                 return [.. accounts];
             },
         };
+        Option<L1Network?> network = new("--network")
+        {
+            Description = "mainnet, sepolia or hoodi: sets L1's block time, and checks that --l1 is that network",
+            CustomParser = result => OptionValues.Choice<L1Network>(result, "mainnet, sepolia or hoodi"),
+        };
+        Option<bool> dryRun = new("--dry-run")
+        {
+            Description = "Print the steps and their cost at today's prices, and send nothing",
+        };
         Option<FileInfo?> keystore = KeyOptions.Keystore();
         Option<FileInfo?> password = KeyOptions.PasswordFile();
         Option<bool> json = CommonOptions.Json();
         Command command = new(
             "deploy",
-            $"Deploys a rollup's contracts on an L1, registers its validators, and writes the data folder with which ./run.sh --l1 URL --data FOLDER runs it. The key that pays is a keystore's, or that in {L1Options.PayerVariable}: 1 ETH of stake for each validator, 30 ETH for publisher, keeper and prover, and gas. Exit code 2: nothing was deployed.")
+            $"Deploys a rollup's contracts on an L1, registers its validators, and writes the data folder with which ./run.sh --l1 URL --data FOLDER runs it. The key that pays is a keystore's, or that in {L1Options.PayerVariable}: 1 ETH of stake for each validator, 30 ETH for publisher, keeper and prover, and gas. Exit code 2: the rollup is not deployed. The same command resumes an interrupted deployment.")
         {
             l1, data, chainId, committee, profile, l1Block, slot, chunk, maxGas, maxData, maxBlobs, ingest, batchInterval, batchSignatures,
-            epochSlots, proofWindow, withdrawalDelay, closeDelay, withholding, fund, keystore, password, json,
+            epochSlots, proofWindow, withdrawalDelay, closeDelay, withholding, fund, network, dryRun,
+            keystore, password, json,
         };
-        command.SetAction((arguments, cancellationToken) =>
+        command.SetAction(async (arguments, cancellationToken) =>
         {
             RollupPlan plan = RollupPlan.On(arguments.GetValue(l1Block) ?? RollupPlan.EthereumSlot);
             plan = plan with
@@ -94,83 +104,155 @@ internal static class DeployCommand
                 WithdrawalDelay = arguments.GetValue(withdrawalDelay) ?? plan.WithdrawalDelay,
                 Accounts = [.. (arguments.GetValue(fund) ?? []).Distinct().Select(static account => new GenesisAccount(account, Funds))],
             };
-            return RunAsync(
-                terminal, plan, arguments.GetValue(l1), arguments.GetRequiredValue(data), arguments.GetValue(keystore), arguments.GetValue(password), arguments.GetValue(json), cancellationToken);
+            if (!Fits(terminal, plan, arguments.GetValue(network)))
+            {
+                return CloudCommand.Unusable;
+            }
+
+            using FailoverJsonRpc? rpc = L1Options.Connect(terminal, arguments.GetValue(l1));
+            if (rpc is null)
+            {
+                return CloudCommand.Unusable;
+            }
+
+            L1Client client = new(rpc);
+            if (arguments.GetValue(network) is { } named
+                && await CheckNetworkAsync(terminal, client, named, cancellationToken)
+                    .ConfigureAwait(false) is { } refused)
+            {
+                return refused;
+            }
+
+            DirectoryInfo folder = arguments.GetRequiredValue(data);
+            bool isJson = arguments.GetValue(json);
+            try
+            {
+                return await (arguments.GetValue(dryRun)
+                    ? DryRunAsync(terminal, plan, client, folder, isJson, cancellationToken)
+                    : RunAsync(
+                        terminal, plan, client, folder, arguments.GetValue(keystore), arguments.GetValue(password),
+                        isJson, cancellationToken)).ConfigureAwait(false);
+            }
+            catch (StorageException exception)
+            {
+                terminal.Fail($"{exception.File}: {exception.Rule}", exception.Remedy);
+                return CloudCommand.Unusable;
+            }
         });
         return command;
     }
 
-    private static async Task<int> RunAsync(
-        Terminal terminal, RollupPlan plan, IReadOnlyList<Uri>? l1, DirectoryInfo data, FileInfo? keystore, FileInfo? passwordFile, bool isJson, CancellationToken cancellationToken)
+    private static bool Fits(Terminal terminal, RollupPlan plan, L1Network? network)
     {
+        if (network is { } named && plan.L1Slot != RollupPlan.EthereumSlot)
+        {
+            terminal.Fail(
+                $"{named} has a block each {RollupPlan.EthereumSlot.TotalSeconds} s, "
+                + $"and --l1-block says {plan.L1Slot.TotalSeconds} s",
+                "leave out --l1-block, or --network");
+            return false;
+        }
+
         if (plan.Check() is { IsEmpty: false } faults)
         {
             terminal.Fail($"these options do not fit together: {string.Join(' ', faults)}", "change --slot, --chunk, --l1-block, --profile, --committee or --epoch-slots");
-            return CloudCommand.Unusable;
+            return false;
         }
 
-        using FailoverJsonRpc? rpc = L1Options.Connect(terminal, l1);
-        if (rpc is null || KeyOptions.ReadPayer(terminal, keystore, passwordFile, L1Options.PayerVariable) is not { } payer)
+        return true;
+    }
+
+    /// <summary>An exit code where L1 is not the named network.</summary>
+    private static async Task<int?> CheckNetworkAsync(
+        Terminal terminal, L1Client client, L1Network network, CancellationToken cancellationToken)
+    {
+        if (!(await client.GetChainIdAsync(cancellationToken).ConfigureAwait(false))
+            .TryGet(out ulong chainId, out L1Failure? failure))
+        {
+            return L1Options.Fail(terminal, failure);
+        }
+
+        if (chainId == (ulong)network)
+        {
+            return null;
+        }
+
+        terminal.Fail(
+            $"{network} is chain {(ulong)network}, but {client.Endpoint} is on chain {chainId}, so nothing was sent",
+            $"name an endpoint of {network} with --l1, or change --network");
+        return CloudCommand.Unusable;
+    }
+
+    private static bool HoldsRollup(Terminal terminal, DirectoryInfo data)
+    {
+        if (RollupDeployment.Load(data.FullName) is not { } other)
+        {
+            return false;
+        }
+
+        terminal.Fail($"{data.FullName} holds the rollup {other.Genesis.Rollup}", "name another folder with --data for a new rollup");
+        return true;
+    }
+
+    private static Task<int> DryRunAsync(
+        Terminal terminal, RollupPlan plan, L1Client client, DirectoryInfo data, bool isJson,
+        CancellationToken cancellationToken) =>
+        HoldsRollup(terminal, data)
+            ? Task.FromResult(CloudCommand.Unusable)
+            : DeployDryRun.RunAsync(terminal, client, plan, data.FullName, isJson, cancellationToken);
+
+    private static async Task<int> RunAsync(
+        Terminal terminal, RollupPlan plan, L1Client client, DirectoryInfo data, FileInfo? keystore,
+        FileInfo? passwordFile, bool isJson, CancellationToken cancellationToken)
+    {
+        if (KeyOptions.ReadPayer(terminal, keystore, passwordFile, L1Options.PayerVariable) is not { } payer)
         {
             return CloudCommand.Unusable;
         }
 
-        try
+        using DirectoryLock folder = DirectoryLock.Take(data.FullName);
+        if (HoldsRollup(terminal, data))
         {
-            using DirectoryLock folder = DirectoryLock.Take(data.FullName);
-            if (RollupDeployment.Load(data.FullName) is { } other)
-            {
-                terminal.Fail($"{data.FullName} holds the rollup {other.Genesis.Rollup}", "name another folder with --data for a new rollup");
-                return CloudCommand.Unusable;
-            }
-
-            bool isSealing = passwordFile is not null || Environment.GetEnvironmentVariable(KeyOptions.PasswordVariable) is { Length: > 0 };
-            string? password = isSealing ? KeyOptions.ReadPassword(terminal, passwordFile, isNew: !RollupKeys.IsSealed(Path.Combine(data.FullName, RollupKeys.FileName))) : null;
-            if (isSealing && password is null)
-            {
-                return CloudCommand.Unusable;
-            }
-
-            RollupKeys keys = RollupKeys.LoadOrCreate(Path.Combine(data.FullName, RollupKeys.FileName), plan.CommitteeSize, password);
-            if (keys.Validators.Length != plan.CommitteeSize)
-            {
-                terminal.Fail($"{data.FullName} holds the keys of {keys.Validators.Length} validators", $"give --committee {keys.Validators.Length}, or name another folder with --data");
-                return CloudCommand.Unusable;
-            }
-
-            int code = await DeployAsync(terminal, plan, keys, new L1Client(rpc), payer, data, isJson, cancellationToken).ConfigureAwait(false);
-            if (code == CloudCommand.Right && password is null && !isJson)
-            {
-                terminal.Console.WriteLine($"its keys are not sealed: a start with --password-file or {KeyOptions.PasswordVariable} seals them");
-            }
-
-            return code;
-        }
-        catch (StorageException exception)
-        {
-            terminal.Fail($"{exception.File}: {exception.Rule}", exception.Remedy);
             return CloudCommand.Unusable;
         }
+
+        bool isSealing = passwordFile is not null || Environment.GetEnvironmentVariable(KeyOptions.PasswordVariable) is { Length: > 0 };
+        string? password = isSealing ? KeyOptions.ReadPassword(terminal, passwordFile, isNew: !RollupKeys.IsSealed(Path.Combine(data.FullName, RollupKeys.FileName))) : null;
+        if (isSealing && password is null)
+        {
+            return CloudCommand.Unusable;
+        }
+
+        RollupKeys keys = RollupKeys.LoadOrCreate(Path.Combine(data.FullName, RollupKeys.FileName), plan.CommitteeSize, password);
+        if (keys.Validators.Length != plan.CommitteeSize)
+        {
+            terminal.Fail($"{data.FullName} holds the keys of {keys.Validators.Length} validators", $"give --committee {keys.Validators.Length}, or name another folder with --data");
+            return CloudCommand.Unusable;
+        }
+
+        int code = await DeployAsync(terminal, plan, keys, client, payer, data, isJson, cancellationToken)
+            .ConfigureAwait(false);
+        if (code == CloudCommand.Right && password is null && !isJson)
+        {
+            terminal.Console.WriteLine($"its keys are not sealed: a start with --password-file or {KeyOptions.PasswordVariable} seals them");
+        }
+
+        return code;
     }
 
     private static async Task<int> DeployAsync(
         Terminal terminal, RollupPlan plan, RollupKeys keys, L1Client client, IL1Signer payer, DirectoryInfo data, bool isJson, CancellationToken cancellationToken)
     {
-        if (!(await client.GetChainIdAsync(cancellationToken).ConfigureAwait(false)).TryGet(out ulong l1ChainId, out L1Failure? failure)
-            || !(await client.GetBlockAsync(BlockTag.Latest, cancellationToken).ConfigureAwait(false)).TryGet(out L1Block? head, out failure))
+        if (!(await client.GetChainIdAsync(cancellationToken).ConfigureAwait(false))
+            .TryGet(out ulong l1ChainId, out L1Failure? failure))
         {
             return L1Options.Fail(terminal, failure);
         }
 
-        if (head is null)
-        {
-            terminal.Fail("L1 has no newest block", "wait until the L1 node is in sync, then try again");
-            return CloudCommand.Unusable;
-        }
-
-        DateTimeOffset genesis = DateTimeOffset.FromUnixTimeSeconds((long)head.Timestamp) + RollupProvisioner.TimeFor(plan);
-        ProvisioningOutcome outcome = await new RollupProvisioner(client, l1ChainId, payer, Poll, terminal.Time).DeployAsync(
-            plan, keys, genesis, null, isJson ? null : step => terminal.Console.WriteLine(step), cancellationToken).ConfigureAwait(false);
+        RollupProvisioner provisioner = new(client, l1ChainId, payer, Poll, terminal.Time);
+        ProvisioningOutcome outcome = await provisioner.DeployIntoAsync(
+            data.FullName, plan, keys, isJson ? null : step => terminal.Console.WriteLine(step), cancellationToken)
+                .ConfigureAwait(false);
         if (outcome is ProvisioningOutcome.Failed failed)
         {
             terminal.Fail(failed.What, failed.Remedy);
@@ -178,7 +260,6 @@ internal static class DeployCommand
         }
 
         RollupDeployment deployment = ((ProvisioningOutcome.Deployed)outcome).Deployment;
-        deployment.Save(data.FullName);
         if (isJson)
         {
             terminal.Json(new
@@ -190,7 +271,7 @@ internal static class DeployCommand
                 verifier = deployment.Verifier.ToString(),
                 deploymentBlock = deployment.DeploymentBlock,
                 deploymentHash = deployment.DeploymentHash.ToString(),
-                genesis,
+                genesis = deployment.Genesis.Timing.Genesis,
                 validators = deployment.Genesis.Validators.Select(static validator => validator.ToString()),
                 publisher = keys.Publisher.Address.ToString(),
                 keeper = keys.Keeper.Address.ToString(),

@@ -4,7 +4,7 @@ using Cloud.Settlement.L1;
 
 namespace Cloud.Cli.Funds;
 
-/// <summary>Sends messages through the inbox (contracts/src/Inbox.sol), after a simulation on both chains.</summary>
+/// <summary>Sends messages through the inbox (contracts/src/InboxModule.sol), simulated on both chains first.</summary>
 /// <param name="session">The account and the chains.</param>
 internal sealed class InboxSender(BridgeSession session)
 {

@@ -13,7 +13,7 @@ public abstract record ProvisioningOutcome
     /// <param name="Deployment">What to remember of it.</param>
     public sealed record Deployed(RollupDeployment Deployment) : ProvisioningOutcome;
 
-    /// <summary>It does not; what was sent to L1 is of no use any more.</summary>
+    /// <summary>It does not. A deployment into a data folder can be resumed.</summary>
     /// <param name="What">What failed.</param>
     /// <param name="Remedy">What to do.</param>
     public sealed record Failed(string What, string Remedy) : ProvisioningOutcome;

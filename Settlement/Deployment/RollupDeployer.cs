@@ -1,18 +1,19 @@
 using Cloud.Protocol.Primitives;
 using Cloud.Settlement.Contracts;
 using Cloud.Settlement.Keys;
+using Cloud.Settlement.L1;
 using Cloud.Settlement.Publishing;
 
 namespace Cloud.Settlement.Deployment;
 
-/// <summary>Deploys a rollup and registers its validators. Each step may be repeated after a failure.</summary>
+/// <summary>
+/// Deploys a rollup's contracts and registers its validators. It keeps no record: <see cref="RollupProvisioner"/> runs
+/// a whole deployment, and resumes one that was interrupted.
+/// </summary>
 public sealed class RollupDeployer
 {
+    /// <summary>Gas of a transfer on the L2.</summary>
     private const ulong TransferGas = 21_000;
-
-    // A word that is written for the first time, and the loop around it; what the transaction costs before it is far below the rest.
-    private const ulong GasPerPlace = 31_250;
-    private const ulong PlacesPerTransaction = 512;
 
     private readonly L1Sender _sender;
 
@@ -28,24 +29,35 @@ public sealed class RollupDeployer
     public Task<SenderOutcome> DeployVerifierAsync(IReadOnlyList<Address> provers, int threshold, CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(provers);
-        AbiTuple list = new();
-        foreach (Address prover in provers)
-        {
-            list.Add(prover);
-        }
-
-        byte[] arguments = new AbiTuple().AddArray(list).Add((ulong)threshold).Encode();
-        return _sender.SendAsync(new L1Request(null, (byte[])[.. ContractArtifact.AttestedVerifier.CreationCode.Span, .. arguments]), cancellationToken);
+        return _sender.SendAsync(VerifierRequest(provers, threshold), cancellationToken);
     }
 
-    /// <summary>Deploys the rollup.</summary>
+    /// <summary>Deploys the rollup's contracts, each by a transaction of its own.</summary>
     /// <param name="parameters">What it fixes for ever.</param>
     /// <param name="cancellationToken">Ends the wait.</param>
-    /// <returns>The outcome; the contract's address is in the receipt.</returns>
-    public Task<SenderOutcome> DeployAsync(RollupParameters parameters, CancellationToken cancellationToken = default)
+    /// <returns>The outcome of the first that failed, or of the last, whose receipt has the rollup's address.</returns>
+    public async Task<SenderOutcome> DeployAsync(
+        RollupParameters parameters, CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(parameters);
-        return _sender.SendAsync(new L1Request(null, parameters.CreationData()), cancellationToken);
+        RollupContracts contracts = RollupContracts.None;
+        L1Receipt? last = null;
+        foreach (RollupPart part in RollupContracts.Order)
+        {
+            SenderOutcome outcome =
+                await _sender.SendAsync(PartRequest(contracts, part, parameters), cancellationToken)
+                    .ConfigureAwait(false);
+            if (outcome is not SenderOutcome.Mined mined)
+            {
+                return outcome;
+            }
+
+            last = mined.Receipt;
+            contracts = contracts.With(part, last);
+        }
+
+        // The factory creates the core, so L1's own receipt names no contract.
+        return new SenderOutcome.Mined(last! with { ContractAddress = contracts.Rollup });
     }
 
     /// <summary>Prepares the places of the checkpoint ring, so that the first checkpoints cost as little as the later ones.</summary>
@@ -55,18 +67,18 @@ public sealed class RollupDeployer
     /// <returns>The outcome of the last transaction, or of the first that failed.</returns>
     public async Task<SenderOutcome> WarmAsync(Address rollup, uint ringSize, CancellationToken cancellationToken = default)
     {
-        SenderOutcome outcome;
-        ulong from = 0;
-        do
+        SenderOutcome? outcome = null;
+        foreach (DeploymentStep.Warm step in DeploymentStep.Warming(ringSize))
         {
-            ulong affordable = await _sender.GetMostGasAsync(cancellationToken).ConfigureAwait(false) / GasPerPlace;
-            ulong places = Math.Clamp(affordable, 16, PlacesPerTransaction);
-            ulong to = Math.Min(from + places, ringSize);
-            outcome = await _sender.SendAsync(new L1Request(rollup, RollupCalls.WarmRing(from, to)), cancellationToken).ConfigureAwait(false);
-            from = to;
+            L1Request request = new(rollup, RollupCalls.WarmRing(step.From, step.To));
+            outcome = await _sender.SendAsync(request, cancellationToken).ConfigureAwait(false);
+            if (outcome is not SenderOutcome.Mined)
+            {
+                break;
+            }
         }
-        while (from < ringSize && outcome is SenderOutcome.Mined);
-        return outcome;
+
+        return outcome!;
     }
 
     /// <summary>Registers a validator with the sender's money; the sender gets the stake back.</summary>
@@ -110,7 +122,7 @@ public sealed class RollupDeployer
     /// <param name="cancellationToken">Ends the wait.</param>
     /// <returns>What became of it on L1; the L2 follows.</returns>
     public Task<SenderOutcome> DepositAsync(Address rollup, Address to, UInt256 value, CancellationToken cancellationToken = default) =>
-        _sender.SendAsync(new L1Request(rollup, RollupCalls.Deposit(to, TransferGas, []), value), cancellationToken);
+        _sender.SendAsync(DepositRequest(rollup, to, value), cancellationToken);
 
     /// <summary>Draws the committees that are due in this epoch.</summary>
     /// <param name="rollup">The rollup contract.</param>
@@ -118,4 +130,25 @@ public sealed class RollupDeployer
     /// <returns>The outcome; the committees are in the receipt's events.</returns>
     public Task<SenderOutcome> SetUpEpochAsync(Address rollup, CancellationToken cancellationToken = default) =>
         _sender.SendAsync(new L1Request(rollup, RollupCalls.SetUpEpoch()), cancellationToken);
+
+    internal static L1Request VerifierRequest(IReadOnlyList<Address> provers, int threshold)
+    {
+        AbiTuple list = new();
+        foreach (Address prover in provers)
+        {
+            list.Add(prover);
+        }
+
+        byte[] arguments = new AbiTuple().AddArray(list).Add((ulong)threshold).Encode();
+        return new L1Request(null, (byte[])[.. ContractArtifact.AttestedVerifier.CreationCode.Span, .. arguments]);
+    }
+
+    internal static L1Request PartRequest(RollupContracts contracts, RollupPart part, RollupParameters parameters)
+    {
+        (Address? to, Bytes data) = contracts.Creation(part, parameters);
+        return new L1Request(to, data);
+    }
+
+    internal static L1Request DepositRequest(Address rollup, Address to, UInt256 value) =>
+        new(rollup, RollupCalls.Deposit(to, TransferGas, []), value);
 }

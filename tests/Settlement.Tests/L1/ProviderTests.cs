@@ -69,10 +69,10 @@ public sealed class ProviderTests : IAsyncLifetime
         using FailoverJsonRpc rpc = FailoverJsonRpc.Connect([proxy.Address], TimeProvider.System);
         Address verifier = Anvil.AddressOf(TestRollup.Key("verifier"));
         await _anvil.AskAsync("anvil_setCode", verifier.ToString(), "0x00");
-        await DearAsync(500);
+        await DearAsync(1000);
         RollupParameters parameters = new() { ChainId = 7, GenesisTime = (await _anvil.HeadAsync()).Timestamp + 1000, SlotDuration = 12, CommitteeSize = 3, ExitDelay = RollupParameters.MinExitDelay(12, 32, 2, 1), Verifier = verifier };
         SenderOutcome.NotSent refused = Assert.IsType<SenderOutcome.NotSent>(await new RollupDeployer(SenderOf(rpc)).DeployAsync(parameters, Cancel));
-        Assert.Contains("500 gwei", refused.Message, StringComparison.Ordinal);
+        Assert.Contains("1000 gwei", refused.Message, StringComparison.Ordinal);
         Assert.Contains("--rpc.txfeecap", refused.Message, StringComparison.Ordinal);
         Assert.Equal(0UL, (await _anvil.Client.GetNonceAsync(Anvil.Rich, BlockTag.Latest, Cancel)).Require());
     }
@@ -80,8 +80,8 @@ public sealed class ProviderTests : IAsyncLifetime
     [Fact]
     public async Task A_rollup_is_deployed_while_gas_is_dear_and_the_node_refuses_fees_above_one_ether()
     {
-        // The rollup takes 11.4 million gas in one transaction.
-        const int gwei = 80;
+        // The largest transaction takes 2.9 million gas, and a quarter more is signed.
+        const int gwei = 200;
         await using L1FaultProxy proxy = await ProxyAsync(new ProviderLimits());
         using FailoverJsonRpc rpc = FailoverJsonRpc.Connect([proxy.Address], TimeProvider.System);
         RollupDeployer deployer = new(SenderOf(rpc));

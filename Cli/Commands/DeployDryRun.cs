@@ -1,0 +1,71 @@
+using System.Globalization;
+using Cloud.Protocol.Primitives;
+using Cloud.Settlement.Deployment;
+using Cloud.Settlement.L1;
+using Cloud.Silo.Rollups;
+using Spectre.Console;
+
+namespace Cloud.Cli.Commands;
+
+/// <summary><c>cloud deploy --dry-run</c>: the steps of a deployment and their cost. It needs no key.</summary>
+internal static class DeployDryRun
+{
+    private const double WeiPerGwei = 1e9;
+    private const double WeiPerEther = 1e18;
+
+    /// <summary>Prints the quote.</summary>
+    /// <returns>The exit code.</returns>
+    public static async Task<int> RunAsync(
+        Terminal terminal, IL1Client client, RollupPlan plan, string data, bool isJson,
+        CancellationToken cancellationToken)
+    {
+        if (!(await DeploymentQuote.ReadAsync(client, plan, data, cancellationToken).ConfigureAwait(false))
+            .TryGet(out DeploymentQuote? quote, out L1Failure? failure))
+        {
+            return L1Options.Fail(terminal, failure);
+        }
+
+        if (isJson)
+        {
+            terminal.Json(new
+            {
+                fork = quote.Fork.ToString(),
+                gasPriceWei = quote.GasPrice.ToString(),
+                steps = quote.Steps.Select(step => new
+                {
+                    name = step.Name,
+                    gas = step.Gas,
+                    feeWei = (quote.GasPrice * step.Gas).ToString(),
+                    valueWei = step.Value.ToString(),
+                }),
+                gas = quote.Gas,
+                feesWei = quote.Fees.ToString(),
+                valueWei = quote.Value.ToString(),
+                totalWei = (quote.Fees + quote.Value).ToString(),
+            });
+            return CloudCommand.Right;
+        }
+
+        Table table = new Table().Border(TableBorder.Simple).AddColumn("step")
+            .AddColumns([.. ((string[])["gas", "fee in ETH", "value in ETH"])
+                .Select(name => new TableColumn(name).RightAligned())]);
+        foreach (DeploymentQuote.Line step in quote.Steps.Add(new("all", quote.Gas, quote.Value)))
+        {
+            string gas = step.Gas.ToString("N0", CultureInfo.InvariantCulture);
+            table.AddRow(Markup.Escape(step.Name), gas, Ether(quote.GasPrice * step.Gas), Ether(step.Value));
+        }
+
+        terminal.Console.Write(table);
+        string rules = quote.Fork == L1Fork.Osaka ? "Osaka" : "Amsterdam";
+        terminal.Console.WriteLine(
+            $"{quote.Steps.Length} transactions cost about {Ether(quote.Fees + quote.Value)} ETH at "
+            + $"{Scaled(quote.GasPrice, WeiPerGwei)} gwei, under {rules}'s gas rules");
+        terminal.Console.WriteLine("nothing was sent");
+        return CloudCommand.Right;
+    }
+
+    private static string Ether(UInt256 wei) => Scaled(wei, WeiPerEther);
+
+    private static string Scaled(UInt256 wei, double unit) =>
+        ((double)(System.Numerics.BigInteger)wei / unit).ToString("0.######", CultureInfo.InvariantCulture);
+}

@@ -1,0 +1,62 @@
+using Cloud.Settlement.Contracts;
+using Cloud.Settlement.L1;
+using Cloud.Settlement.Publishing;
+
+namespace Cloud.Settlement.Deployment;
+
+/// <summary>
+/// What the steps of a deployment use, for a quote. L1 cannot estimate a step before the earlier ones are mined.
+/// No transaction is signed with these figures. AmsterdamTests compares them with real transactions.
+/// </summary>
+/// <param name="Funding">A transfer to a new account.</param>
+/// <param name="Creation">A creation, without its code.</param>
+/// <param name="CodeByte">A byte of deployed code, with its calldata.</param>
+/// <param name="NewSlot">Writing a storage slot that was empty.</param>
+/// <param name="Registration">A registration before genesis.</param>
+/// <param name="FirstDeposit">The first deposit, at a base fee of 1 gwei or less.</param>
+/// <param name="Deposit">A later one.</param>
+/// <param name="Drawing">The first drawing, without its members.</param>
+/// <param name="DrawnMember">A member of the first drawing.</param>
+internal sealed record DeploymentGas(
+    ulong Funding,
+    ulong Creation,
+    ulong CodeByte,
+    ulong NewSlot,
+    ulong Registration,
+    ulong FirstDeposit,
+    ulong Deposit,
+    ulong Drawing,
+    ulong DrawnMember)
+{
+    /// <summary>The provers' list has a length and one address.</summary>
+    private const ulong SlotsOfVerifier = 2;
+
+    /// <summary>The tips, the price of deposits, and checkpoint 0.</summary>
+    private const ulong SlotsOfCore = 3;
+
+    private static readonly DeploymentGas Osaka =
+        new(21_000, 60_000, 219, 22_500, 107_000, 151_000, 151_000, 135_000, 7_500);
+
+    private static readonly DeploymentGas Amsterdam =
+        new(204_600, 215_000, 1_548, 110_200, 379_000, 500_000, 305_000, 481_000, 7_500);
+
+    internal static DeploymentGas Of(L1Fork fork) => fork == L1Fork.Osaka ? Osaka : Amsterdam;
+
+    internal ulong For(DeploymentStep step, int committeeSize) => step switch
+    {
+        DeploymentStep.Fund => Funding,
+        DeploymentStep.FundDeposits => GasLimits.Transfer,
+        DeploymentStep.Verifier => For(ContractArtifact.AttestedVerifier) + (SlotsOfVerifier * NewSlot),
+        DeploymentStep.Create { Part: RollupPart.Rollup } => For(ContractArtifact.Rollup) + (SlotsOfCore * NewSlot),
+        DeploymentStep.Create create => For(ContractArtifact.Of(create.Part)),
+
+        // The first one also writes the length of the set.
+        DeploymentStep.Register register => Registration + (register.Index == 0 ? NewSlot : 0),
+        DeploymentStep.Warm warm => (warm.To - warm.From) * NewSlot,
+        DeploymentStep.Deposit deposit => deposit.Index == 0 ? FirstDeposit : Deposit,
+        DeploymentStep.Draw => Drawing + ((ulong)committeeSize * DrawnMember),
+        _ => throw new InvalidOperationException($"Unknown step {step}."),
+    };
+
+    private ulong For(ContractArtifact contract) => Creation + ((ulong)contract.Code.Length * CodeByte);
+}

@@ -1,0 +1,60 @@
+using System.Collections.Immutable;
+using Cloud.Protocol.Primitives;
+using Cloud.Settlement.L1;
+using Cloud.Settlement.Publishing;
+using Cloud.Silo.Rollups;
+
+namespace Cloud.Settlement.Deployment;
+
+/// <summary>What a deployment costs at L1's present prices.</summary>
+/// <param name="Fork">L1's fork, which decides the gas.</param>
+/// <param name="GasPrice">Base fee and tip of a unit of gas, in wei.</param>
+/// <param name="Steps">The transactions that are still to be paid for, in order.</param>
+public sealed record DeploymentQuote(L1Fork Fork, UInt256 GasPrice, ImmutableArray<DeploymentQuote.Line> Steps)
+{
+    /// <summary>Gas of all steps.</summary>
+    public ulong Gas => Steps.Aggregate(0UL, (sum, step) => sum + step.Gas);
+
+    /// <summary>Wei for the gas of all steps.</summary>
+    public UInt256 Fees => GasPrice * Gas;
+
+    /// <summary>Wei that go to stakes, keys and deposits.</summary>
+    public UInt256 Value => Steps.Aggregate(UInt256.Zero, (sum, step) => sum + step.Value);
+
+    /// <summary>Reads L1's prices. Sends nothing and writes nothing.</summary>
+    /// <param name="client">L1.</param>
+    /// <param name="plan">A plan that passed <see cref="RollupPlan.Check"/>.</param>
+    /// <param name="dataFolder">A data folder, which need not exist. What was mined for it is left out.</param>
+    /// <param name="cancellationToken">Ends the wait.</param>
+    /// <returns>The quote, or why L1 gave none.</returns>
+    /// <exception cref="Storage.StorageException">The record of an unfinished deployment cannot be read.</exception>
+    public static async Task<L1Result<DeploymentQuote>> ReadAsync(
+        IL1Client client, RollupPlan plan, string dataFolder, CancellationToken cancellationToken = default)
+    {
+        ArgumentNullException.ThrowIfNull(client);
+        ArgumentNullException.ThrowIfNull(plan);
+        if (!(await client.GetBlockAsync(BlockTag.Latest, cancellationToken).ConfigureAwait(false))
+                .TryGet(out L1Block? head, out L1Failure? failure)
+            || !(await client.GetPriorityFeeAsync(cancellationToken).ConfigureAwait(false))
+                .TryGet(out UInt256 tip, out failure)
+            || head is null)
+        {
+            return new L1Result<DeploymentQuote>.Failed(
+                failure ?? new L1Failure.Unavailable("L1 has no newest block. Wait until the node is in sync."));
+        }
+
+        DeploymentGas gas = DeploymentGas.Of(head.Fork);
+        ImmutableArray<DeploymentStep> steps = DeploymentStep.Of(plan);
+        int done = DeploymentRecord.Load(dataFolder)?.MinedSteps ?? 0;
+        return new L1Result<DeploymentQuote>.Ok(new DeploymentQuote(
+            head.Fork,
+            head.BaseFeePerGas + new PublishingPolicy().TipFor(new MarketFees(head.BaseFeePerGas, tip, default)),
+            [.. steps.Skip(done).Select(step => new Line(step.Name, gas.For(step, plan.CommitteeSize), step.Value))]));
+    }
+
+    /// <summary>One transaction.</summary>
+    /// <param name="Name">What it does.</param>
+    /// <param name="Gas">About how much gas it uses.</param>
+    /// <param name="Value">Wei that the payer sends along.</param>
+    public sealed record Line(string Name, ulong Gas, UInt256 Value);
+}

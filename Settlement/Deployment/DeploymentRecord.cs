@@ -1,0 +1,105 @@
+using System.Collections.Immutable;
+using System.Text.Json;
+using System.Text.Json.Nodes;
+using Cloud.Protocol.Primitives;
+using Cloud.Storage;
+
+namespace Cloud.Settlement.Deployment;
+
+/// <summary>
+/// What an unfinished deployment has decided. With it a later run builds the same requests again, and the
+/// <see cref="SendJournal"/> beside it knows which of them were paid for.
+/// </summary>
+/// <param name="L1ChainId">The L1 that it was begun on.</param>
+/// <param name="Payer">Who began it. The factory obeys nobody else.</param>
+internal sealed record DeploymentRecord(ulong L1ChainId, Address Payer)
+{
+    internal const string FileName = "deploying.json";
+    internal const string JournalFileName = "deploying.transactions";
+
+    /// <summary>How many steps were seen mined.</summary>
+    internal int MinedSteps { get; init; }
+
+    /// <summary>The transaction of the last of them.</summary>
+    internal Hash256 LastMined { get; init; }
+
+    /// <summary>Start of slot 0 in Unix seconds; null until a contract needs it.</summary>
+    internal long? Genesis { get; init; }
+
+    /// <summary>
+    /// Hash of the parameters, keys and deposits that were fixed together with <see cref="Genesis"/>.
+    /// </summary>
+    internal Hash256 Plan { get; init; }
+
+    /// <summary>Calldata of the registrations so far. A remote signer need not give the same signature twice.</summary>
+    internal ImmutableArray<Bytes> Registrations { get; init; } = [];
+
+    /// <summary>Reads the record of a folder; null where it has none.</summary>
+    internal static DeploymentRecord? Load(string folder)
+    {
+        string file = Path.Combine(folder, FileName);
+        if (!File.Exists(file))
+        {
+            return null;
+        }
+
+        try
+        {
+            using JsonDocument document = JsonDocument.Parse(DurableFile.Read(file));
+            JsonElement json = document.RootElement;
+            JsonElement genesis = json.GetProperty("genesis");
+            return new(json.GetProperty("l1ChainId").GetUInt64(), Address.Parse(Text(json.GetProperty("payer"))))
+            {
+                MinedSteps = json.GetProperty("minedSteps").GetInt32(),
+                LastMined = Hash256.Parse(Text(json.GetProperty("lastMined"))),
+                Genesis = genesis.ValueKind == JsonValueKind.Null ? null : genesis.GetInt64(),
+                Plan = Hash256.Parse(Text(json.GetProperty("plan"))),
+                Registrations = [.. json.GetProperty("registrations").EnumerateArray().Select(Text)
+                    .Select(hex => Bytes.FromHex(hex))],
+            };
+        }
+        catch (Exception exception)
+            when (exception is JsonException or FormatException or InvalidOperationException or KeyNotFoundException)
+        {
+            throw new StorageException(
+                StorageFault.CorruptFile,
+                file,
+                $"The record of the unfinished deployment is damaged: {exception.Message}",
+                "Put the original file back, or deploy anew into another data folder.",
+                exception);
+        }
+
+        static string Text(JsonElement value) => value.GetString() ?? throw new FormatException("A value is null.");
+    }
+
+    /// <summary>Removes the record, and the journal after it.</summary>
+    internal static void Delete(string folder)
+    {
+        foreach (string file in (string[])[Path.Combine(folder, FileName), Path.Combine(folder, JournalFileName)])
+        {
+            try
+            {
+                File.Delete(file);
+            }
+            catch (Exception exception) when (exception is IOException or UnauthorizedAccessException)
+            {
+                throw StorageException.From(file, exception);
+            }
+        }
+    }
+
+    internal void Save(string folder)
+    {
+        JsonObject json = new()
+        {
+            ["l1ChainId"] = L1ChainId,
+            ["payer"] = Payer.ToString(),
+            ["minedSteps"] = MinedSteps,
+            ["lastMined"] = LastMined.ToString(),
+            ["genesis"] = Genesis,
+            ["plan"] = Plan.ToString(),
+            ["registrations"] = new JsonArray([.. Registrations.Select(call => JsonValue.Create(call.ToString()))]),
+        };
+        DurableFile.Write(Path.Combine(folder, FileName), JsonSerializer.SerializeToUtf8Bytes(json));
+    }
+}

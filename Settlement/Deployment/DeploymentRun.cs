@@ -1,0 +1,237 @@
+using System.Collections.Immutable;
+using Cloud.Protocol.Crypto;
+using Cloud.Protocol.Primitives;
+using Cloud.Settlement.Contracts;
+using Cloud.Settlement.Keys;
+using Cloud.Settlement.L1;
+using Cloud.Settlement.Publishing;
+using Cloud.Settlement.Rollups;
+using Cloud.Silo.Rollups;
+
+namespace Cloud.Settlement.Deployment;
+
+/// <summary>Sends the steps of one deployment.</summary>
+/// <remarks>
+/// A run that resumes another goes through all steps from the first. Each is a named request, so the sender answers
+/// one that was mined with its receipt, and takes over one that is pending.
+/// </remarks>
+/// <param name="client">L1.</param>
+/// <param name="payer">Sends all steps but the deposits.</param>
+/// <param name="keeper">Sends the deposits.</param>
+/// <param name="plan">The plan.</param>
+/// <param name="keys">The rollup's keys.</param>
+/// <param name="record">What earlier runs have decided.</param>
+internal sealed class DeploymentRun(
+    IL1Client client, L1Sender payer, L1Sender keeper, RollupPlan plan, RollupKeys keys, DeploymentRecord record)
+{
+    private const string Resume = "then repeat the command; what is mined is not paid for again.";
+
+    private L1Receipt? _lastRegistration;
+
+    /// <summary>Stores the record durably; null to keep it in memory.</summary>
+    internal Action<DeploymentRecord>? Store { get; init; }
+
+    /// <summary>Waits until L1 has a block of a time.</summary>
+    internal required Func<DateTimeOffset, CancellationToken, Task> Reach { get; init; }
+
+    internal Action<string>? Progress { get; init; }
+
+    internal DeploymentRecord Record { get; private set; } = record;
+
+    internal RollupContracts Contracts { get; private set; } = RollupContracts.None;
+
+    internal Address Verifier { get; private set; }
+
+    /// <summary>The receipt of the core's creation.</summary>
+    internal L1Receipt? Creation { get; private set; }
+
+    /// <summary>Whether a transaction of this deployment is or may be mined.</summary>
+    internal bool HasSent { get; private set; } = record.MinedSteps > 0;
+
+    /// <summary>Before genesis is fixed, the parts read only parameters that do not depend on it.</summary>
+    private RollupParameters Parameters =>
+        plan.ParametersFrom(DateTimeOffset.FromUnixTimeSeconds(Record.Genesis ?? int.MaxValue), Verifier);
+
+    /// <summary>What must stay the same once a contract has the parameters.</summary>
+    internal static Hash256 HashOf(RollupPlan plan, RollupKeys keys, long genesis)
+    {
+        AbiTuple values = plan.ParametersFrom(DateTimeOffset.FromUnixTimeSeconds(genesis), default).ToAbi();
+        foreach (IL1Signer key in (IL1Signer[])[keys.Publisher, keys.Keeper, keys.Prover, .. keys.Signers])
+        {
+            values.Add(key.Address);
+        }
+
+        foreach ((Address to, UInt256 value) in plan.Deposits)
+        {
+            values.Add(to).Add(value);
+        }
+
+        return Keccak256.Hash(values.Encode());
+    }
+
+    /// <summary>Sends what is not mined yet.</summary>
+    /// <returns>Null where all steps are mined.</returns>
+    internal async Task<ProvisioningOutcome.Failed?> RunAsync(CancellationToken cancellationToken)
+    {
+        ImmutableArray<DeploymentStep> steps = DeploymentStep.Of(plan);
+        for (int i = 0; i < steps.Length; i++)
+        {
+            DeploymentStep step = steps[i];
+            if (i >= Record.MinedSteps)
+            {
+                Progress?.Invoke($"{step.Name} (step {i + 1} of {steps.Length})");
+            }
+
+            SenderOutcome outcome = await SendAsync(step, cancellationToken).ConfigureAwait(false);
+            HasSent |= outcome is not SenderOutcome.NotSent;
+            if (outcome is not SenderOutcome.Mined { Receipt: var receipt })
+            {
+                // Anybody may draw, and the contract refuses a second drawing in one epoch.
+                bool isDone =
+                    step is DeploymentStep.Draw && await IsDrawnAsync(cancellationToken).ConfigureAwait(false);
+                return isDone ? null : Refusal(step, outcome);
+            }
+
+            Apply(step, receipt);
+            if (i >= Record.MinedSteps)
+            {
+                Update(Record with { MinedSteps = i + 1, LastMined = receipt.TransactionHash });
+            }
+        }
+
+        return null;
+    }
+
+    private async Task<SenderOutcome> SendAsync(DeploymentStep step, CancellationToken cancellationToken)
+    {
+        SenderOutcome.NotSent? unprepared = step switch
+        {
+            DeploymentStep.Create { Part: RollupPart.ValidatorModule } when Record.Genesis is null =>
+                await FixGenesisAsync(cancellationToken).ConfigureAwait(false),
+            DeploymentStep.Register { Index: var index } when index >= Record.Registrations.Length =>
+                await SignRegistrationAsync(keys.Signers[index], cancellationToken).ConfigureAwait(false),
+            DeploymentStep.Draw => await WaitForValidatorsAsync(cancellationToken).ConfigureAwait(false),
+            _ => null,
+        };
+        return unprepared ?? await SenderOf(step)
+            .SendAsync(RequestOf(step) with { Name = step.Name }, cancellationToken).ConfigureAwait(false);
+    }
+
+    private L1Sender SenderOf(DeploymentStep step) => step is DeploymentStep.Deposit ? keeper : payer;
+
+    private L1Request RequestOf(DeploymentStep step) => step switch
+    {
+        DeploymentStep.Fund fund => new(fund.Receiver(keys), default, fund.Value),
+        DeploymentStep.FundDeposits => new(keys.Keeper.Address, default, step.Value),
+        DeploymentStep.Verifier => RollupDeployer.VerifierRequest([keys.Prover.Address], 1),
+        DeploymentStep.Create create => RollupDeployer.PartRequest(Contracts, create.Part, Parameters),
+        DeploymentStep.Register register => new(Contracts.Rollup, Record.Registrations[register.Index], register.Value),
+        DeploymentStep.Warm warm => new(Contracts.Rollup, RollupCalls.WarmRing(warm.From, warm.To)),
+        DeploymentStep.Deposit deposit => RollupDeployer.DepositRequest(Contracts.Rollup, deposit.To, deposit.Amount),
+        DeploymentStep.Draw => new(Contracts.Rollup, RollupCalls.SetUpEpoch()),
+        _ => throw new InvalidOperationException($"Unknown step {step}."),
+    };
+
+    private void Apply(DeploymentStep step, L1Receipt receipt)
+    {
+        switch (step)
+        {
+            case DeploymentStep.Verifier:
+                Verifier = receipt.ContractAddress!.Value;
+                break;
+            case DeploymentStep.Create create:
+                Contracts = Contracts.With(create.Part, receipt);
+                Creation = receipt;
+                break;
+            case DeploymentStep.Register:
+                _lastRegistration = receipt;
+                break;
+        }
+    }
+
+    /// <summary>As late as possible, and with two L1 blocks for each step up to the last registration.</summary>
+    private async Task<SenderOutcome.NotSent?> FixGenesisAsync(CancellationToken cancellationToken)
+    {
+        L1Result<L1Block?> newest =
+            await client.GetBlockAsync(BlockTag.Latest, cancellationToken).ConfigureAwait(false);
+        if (!newest.TryGet(out L1Block? head, out L1Failure? failure) || head is null)
+        {
+            return NoBlock(failure);
+        }
+
+        int steps = RollupContracts.Order.Count(part => part >= RollupPart.ValidatorModule) + plan.CommitteeSize;
+        long genesis = (long)head.Timestamp + ((long)plan.L1Slot.TotalSeconds * 2 * (steps + 1));
+        Update(Record with { Genesis = genesis, Plan = HashOf(plan, keys, genesis) });
+        return null;
+    }
+
+    private async Task<SenderOutcome.NotSent?> SignRegistrationAsync(
+        IL1Signer validator, CancellationToken cancellationToken)
+    {
+        byte[] message = RollupDigests.Registration(plan.ChainId, Contracts.Rollup, payer.Address);
+        SigningOutcome signing = await validator.SignAsync(message, cancellationToken).ConfigureAwait(false);
+        if (signing is not SigningOutcome.Signed signed)
+        {
+            return new SenderOutcome.NotSent(((SigningOutcome.Failed)signing).Message);
+        }
+
+        Bytes call = RollupCalls.Register(payer.Address, CompactSignature.From(signed.Signature));
+        Update(Record with { Registrations = Record.Registrations.Add(call) });
+        return null;
+    }
+
+    /// <summary>A validator that registers before genesis joins at once, and a later one in the next epoch.</summary>
+    private async Task<SenderOutcome.NotSent?> WaitForValidatorsAsync(CancellationToken cancellationToken)
+    {
+        L1Result<L1Block?> found =
+            await client.GetBlockAsync(_lastRegistration!.BlockHash, cancellationToken).ConfigureAwait(false);
+        if (!found.TryGet(out L1Block? block, out L1Failure? failure) || block is null)
+        {
+            return NoBlock(failure);
+        }
+
+        RollupClock clock = RollupClock.Of(Parameters);
+        ulong epoch = (clock.EpochAt(block.Timestamp) + 1) ?? 0;
+        DateTimeOffset start = DateTimeOffset.FromUnixTimeSeconds((long)clock.StartOf(epoch * clock.EpochSlots));
+        if (epoch > 0)
+        {
+            Progress?.Invoke(
+                $"validators have registered after genesis, and join when epoch {epoch} begins at {start:u}");
+        }
+
+        await Reach(start, cancellationToken).ConfigureAwait(false);
+        return null;
+    }
+
+    private async Task<bool> IsDrawnAsync(CancellationToken cancellationToken) =>
+        await client.GetBlockAsync(BlockTag.Latest, cancellationToken).ConfigureAwait(false)
+            is L1Result<L1Block?>.Ok { Value: { } head }
+        && RollupClock.Of(Parameters).EpochAt(head.Timestamp) is { } epoch
+        && await client.CallAsync(
+            new L1Call(Contracts.Rollup, RollupCalls.Query("committees", epoch)), BlockTag.Latest, cancellationToken)
+            .ConfigureAwait(false) is L1Result<CallOutcome>.Ok { Value: CallOutcome.Returned commitment }
+        && commitment.Data.Span.ContainsAnyExcept((byte)0);
+
+    private void Update(DeploymentRecord next)
+    {
+        Store?.Invoke(next);
+        Record = next;
+    }
+
+    private static SenderOutcome.NotSent NoBlock(L1Failure? failure) =>
+        new(failure?.Message ?? "L1 lacks a block that it should have. Wait until the node is in sync.");
+
+    private ProvisioningOutcome.Failed Refusal(DeploymentStep step, SenderOutcome outcome) => outcome switch
+    {
+        SenderOutcome.Reverted reverted => new(
+            $"The step '{step.Name}' reverted in transaction {reverted.Receipt.TransactionHash}.",
+            $"Check that L1 has the opcodes and precompiles of Prague, {Resume}"),
+        SenderOutcome.NotMined waiting => new(
+            $"The step '{step.Name}' was not mined within {waiting.After.TotalSeconds:0} s.",
+            $"Check that L1 makes blocks, {Resume}"),
+        SenderOutcome.NotSent refused => new(
+            $"The step '{step.Name}' was not sent: {refused.Message}",
+            $"Check that {SenderOf(step).Address} has ETH on L1 and that L1 can be reached, {Resume}"),
+        _ => throw new InvalidOperationException($"Unknown outcome {outcome}."),
+    };
+}

@@ -1,0 +1,76 @@
+using System.Collections.Immutable;
+using Cloud.Protocol.Primitives;
+using Cloud.Settlement.Contracts;
+using Cloud.Silo.Rollups;
+
+namespace Cloud.Settlement.Deployment;
+
+/// <summary>One transaction of a deployment.</summary>
+/// <param name="Name">Shown to the operator, and the step's key in the files of an unfinished deployment.</param>
+/// <param name="Value">Wei that the payer sends along.</param>
+internal abstract record DeploymentStep(string Name, UInt256 Value = default)
+{
+    /// <summary>Later places of the ring are first written by their checkpoints.</summary>
+    private const uint MostWarm = 512;
+
+    /// <summary>A place costs 110,000 gas under Amsterdam, so a transaction needs 14 million.</summary>
+    private const uint PlacesPerTransaction = 128;
+
+    /// <summary>10 ETH.</summary>
+    private static readonly UInt256 KeyMoney = UInt256.Parse("10000000000000000000");
+
+    /// <summary>The steps of a plan, in order.</summary>
+    internal static ImmutableArray<DeploymentStep> Of(RollupPlan plan)
+    {
+        RollupParameters parameters = plan.ParametersFrom(DateTimeOffset.UnixEpoch.AddDays(365), default);
+        UInt256 deposited = plan.Deposits.Aggregate(UInt256.Zero, (sum, deposit) => sum + deposit.Value);
+        return
+        [
+            new Fund("funding the publisher", KeyMoney, keys => keys.Publisher.Address),
+            new Fund("funding the keeper", KeyMoney, keys => keys.Keeper.Address),
+            new Fund("funding the prover", KeyMoney, keys => keys.Prover.Address),
+            new Verifier(),
+            .. RollupContracts.Order.Select(part => new Create(part)),
+            .. Enumerable.Range(0, plan.CommitteeSize).Select(index => new Register(index, parameters.Stake)),
+            .. Warming(Math.Min(parameters.RingSize, MostWarm)),
+            .. plan.Deposits.IsEmpty ? [] : (DeploymentStep[])[new FundDeposits(deposited)],
+            .. plan.Deposits.Select((deposit, index) => new Deposit(index, deposit.To, deposit.Value)),
+            new Draw(),
+        ];
+    }
+
+    /// <summary>The steps that write the first places of the ring; at least one.</summary>
+    internal static IEnumerable<Warm> Warming(uint places)
+    {
+        ulong from = 0;
+        do
+        {
+            yield return new Warm(from, Math.Min(from + PlacesPerTransaction, places));
+            from += PlacesPerTransaction;
+        }
+        while (from < places);
+    }
+
+    internal sealed record Fund(string Name, UInt256 Value, Func<RollupKeys, Address> Receiver)
+        : DeploymentStep(Name, Value);
+
+    internal sealed record FundDeposits(UInt256 Value) : DeploymentStep("funding the deposits", Value);
+
+    internal sealed record Verifier() : DeploymentStep("deploying AttestedVerifier");
+
+    internal sealed record Create(RollupPart Part) : DeploymentStep($"deploying {Part}");
+
+    internal sealed record Register(int Index, UInt256 Value)
+        : DeploymentStep($"registering validator {Index + 1}", Value);
+
+    internal sealed record Warm(ulong From, ulong To) : DeploymentStep($"preparing the checkpoint ring up to {To}");
+
+    /// <summary>
+    /// Sent by the keeper, with ether that the payer has given it. A deposit uses a nonce of its sender's account on
+    /// the L2, and the payer's account may be in use there.
+    /// </summary>
+    internal sealed record Deposit(int Index, Address To, UInt256 Amount)
+        : DeploymentStep($"making deposit {Index + 1}");
+
+    internal sealed record Draw() : DeploymentStep("drawing the first committees");
+}
