@@ -88,6 +88,7 @@ install_test_tools() {
   [ -d /usr/lib/postgresql ] || missing+=(postgresql)
   install_debian "${missing[@]}"
   install_compose
+  install_node22
 }
 
 # Docker Compose reads the compose file of infra/ in a test, which is left out where neither it nor micromamba is here.
@@ -100,6 +101,17 @@ install_compose() {
   export PATH="$PATH:$folder/bin"
 }
 
+# Hardhat, an L1 with Amsterdam's rules, needs Node.js 22. It stays off PATH: the rest runs on the machine's Node.js.
+install_node22() {
+  local folder="$root/artifacts/tools/node22"
+  [ "$(node -p 'process.versions.node.split(".")[0]')" -lt 22 ] || return 0
+  if [ ! -x "$folder/bin/node" ] && have micromamba; then
+    say "installing Node.js 22"
+    micromamba create -y -q -p "$folder" -c conda-forge nodejs=22 >/dev/null \
+      || say "Node.js 22 could not be installed; the tests on Hardhat are left out"
+  fi
+}
+
 install_linters() {
   install_npm "$root/scripts/lint"
   have shellcheck || install_debian shellcheck
@@ -109,7 +121,7 @@ install_all() {
   require_toolchains
   install_debian_packages
   local folder
-  for folder in native contracts dashboard clients/verify tests/clients tests/azurite bench/uniswap; do
+  for folder in native contracts dashboard clients/verify tests/clients tests/azurite tests/amsterdam bench/uniswap; do
     [ -f "$root/$folder/package-lock.json" ] && install_npm "$root/$folder"
   done
   [ -x "$root/native/build.sh" ] && "$root/native/build.sh"

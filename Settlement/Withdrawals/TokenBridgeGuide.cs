@@ -168,6 +168,20 @@ public sealed class TokenBridgeGuide
             return new L1Result<TokenBridgeStep?>.Failed(failure);
         }
 
+        if (isOnL1 && code.IsEmpty && deployer.IsEmpty)
+        {
+            L1Result<L1Block?> newest =
+                await chain.GetBlockAsync(BlockTag.Latest, cancellationToken).ConfigureAwait(false);
+
+            // The deployer's transaction is signed with 100,000 gas, less than a new account costs under Amsterdam.
+            if (!newest.TryGet(out L1Block? head, out failure) || head?.Fork > L1Fork.Osaka)
+            {
+                return new L1Result<TokenBridgeStep?>.Failed(failure ?? new L1Failure.Unavailable(
+                    $"L1 lacks the CREATE2 deployer {TokenBridge.Deployer}, which cannot be created under Amsterdam's "
+                    + "gas rules. Use an L1 that has it, or put its code into the genesis of this one."));
+            }
+        }
+
         return new L1Result<TokenBridgeStep?>.Ok(
             !code.IsEmpty ? null
             : !deployer.IsEmpty ? new TokenBridgeStep.Send(isOnL1, TokenBridge.Deployer, creation, default, $"puts up the bridge's side on {name}")

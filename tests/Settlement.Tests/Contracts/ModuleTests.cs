@@ -33,7 +33,8 @@ public sealed class ModuleTests(Anvil anvil)
         string[] present = [.. Entries(Artifact(RollupPart.Rollup)).Select(Describe)];
         string[] released = [.. Entries(ReleasedContracts.Artifact("Rollup", 2)).Select(Describe)];
         Assert.Empty(released.Except(present));
-        Assert.Equal(["WrongPart", "parts"], present.Except(released).Select(entry => entry.Split(' ')[0]).Order(StringComparer.Ordinal));
+        Assert.Equal(["WrongPart", "parts"],
+            present.Except(released).Select(entry => entry.Split(' ')[0]).Order(StringComparer.Ordinal));
     }
 
     [Fact]
@@ -48,7 +49,8 @@ public sealed class ModuleTests(Anvil anvil)
             string expected = function switch
             {
                 "VERSION" => $"0x{3:x64}",
-                "portal" => Bytes.CopyOf(new AbiTuple().Add(present.Contracts.Addresses[RollupPart.Portal]).Encode()).ToString(),
+                "portal" => Bytes.CopyOf(new AbiTuple().Add(present.Contracts.Addresses[RollupPart.Portal]).Encode())
+                    .ToString(),
                 _ => await AnswerAsync(released.Address, data),
             };
             Assert.Equal((function, expected), (function, await AnswerAsync(present.Address, data)));
@@ -84,11 +86,13 @@ public sealed class ModuleTests(Anvil anvil)
         RollupContracts own = await TestRollup.DeployPartsAsync(anvil, parameters, RollupPart.EvidenceModule);
         foreach (RollupPart part in RollupContracts.Order.Except([RollupPart.RollupFactory, RollupPart.Rollup]))
         {
-            Address otherJob = own.Addresses[part == RollupPart.InboxModule ? RollupPart.ProofModule : RollupPart.InboxModule];
+            Address otherJob =
+                own.Addresses[part == RollupPart.InboxModule ? RollupPart.ProofModule : RollupPart.InboxModule];
             foreach (Address wrong in (Address[])[other.Contracts.Addresses[part], otherJob, Anvil.Rich])
             {
                 RollupContracts mixed = new(own.Addresses.SetItem(part, wrong));
-                Assert.Equal($"WrongPart(name: {part})", await ErrorAsync(CoreOf(mixed, parameters), RollupPart.Rollup));
+                Assert.Equal(
+                    $"WrongPart(name: {part})", await ErrorAsync(CoreOf(mixed, parameters), RollupPart.Rollup));
             }
         }
 
@@ -125,7 +129,8 @@ public sealed class ModuleTests(Anvil anvil)
             $"NotTheDeployer(caller: {stranger})",
             await ErrorAsync(CoreOf(waiting, parameters) with { From = stranger }, RollupPart.RollupFactory));
 
-        L1Call elsewhere = CoreOf(deployed.Contracts, parameters) with { To = waiting.Addresses[RollupPart.RollupFactory] };
+        L1Call elsewhere =
+            CoreOf(deployed.Contracts, parameters) with { To = waiting.Addresses[RollupPart.RollupFactory] };
         Assert.Equal("WrongPart(name: Rollup)", await ErrorAsync(elsewhere, RollupPart.Rollup));
     }
 
@@ -138,12 +143,16 @@ public sealed class ModuleTests(Anvil anvil)
         Assert.Equal("reverted 0x", await AnswerAsync(rollup.Address, slash));
     }
 
-    /// <summary>The addresses of a bridge and its tokens follow from this code, and the message passer is in genesis.</summary>
+    /// <summary>
+    /// The addresses of a bridge and its tokens follow from this code, and the message passer is in genesis.
+    /// </summary>
     [Fact]
     public void The_code_that_rollups_in_use_depend_on_is_that_of_version_2()
     {
-        Assert.Equal(ReleasedContracts.CreationCode("L1StandardBridge", 2), ContractArtifact.L1StandardBridge.CreationCode);
-        Assert.Equal(ReleasedContracts.CreationCode("L2StandardBridge", 2), ContractArtifact.L2StandardBridge.CreationCode);
+        Assert.Equal(
+            ReleasedContracts.CreationCode("L1StandardBridge", 2), ContractArtifact.L1StandardBridge.CreationCode);
+        Assert.Equal(
+            ReleasedContracts.CreationCode("L2StandardBridge", 2), ContractArtifact.L2StandardBridge.CreationCode);
         Assert.Equal(ReleasedContracts.CreationCode("BridgedToken", 2), ContractArtifact.BridgedToken.CreationCode);
         Assert.Equal(ReleasedContracts.CreationCode("MessagePasser", 2), ContractArtifact.MessagePasser.CreationCode);
     }
@@ -175,7 +184,8 @@ public sealed class ModuleTests(Anvil anvil)
         return $"{NameOf(entry)} {Field(entry, "type")} {Field(entry, "stateMutability")} "
             + $"{Types(entry, "inputs")} {Types(entry, "outputs")}";
 
-        static string Field(JsonElement of, string name) => of.TryGetProperty(name, out JsonElement value) ? $"{value}" : "";
+        static string Field(JsonElement of, string name) =>
+            of.TryGetProperty(name, out JsonElement value) ? $"{value}" : "";
 
         static string Types(JsonElement of, string name) => of.TryGetProperty(name, out JsonElement list)
             ? $"({string.Join(',', list.EnumerateArray().Select(Type))})"
@@ -185,7 +195,8 @@ public sealed class ModuleTests(Anvil anvil)
     }
 
     private async Task<string> AnswerAsync(Address contract, Bytes data, UInt256 value = default) =>
-        (await anvil.Client.CallAsync(new L1Call(contract, data, Anvil.Rich, value), BlockTag.Latest, Cancel)).Require() switch
+        (await anvil.Client.CallAsync(new L1Call(contract, data, Anvil.Rich, value), BlockTag.Latest, Cancel))
+            .Require() switch
         {
             CallOutcome.Returned returned => returned.Data.ToString(),
             CallOutcome other => $"reverted {Assert.IsType<CallOutcome.Reverted>(other).Data}",
