@@ -20,14 +20,17 @@ internal sealed class BridgeGas
     private const ulong DepositGas = 30_000;
     private const ulong Value = 1_000;
 
+    private readonly AmsterdamGas _amsterdam;
     private readonly Withdrawal _withdrawal;
     private readonly PassedMessages _messages;
     private readonly TrieEntry[] _accounts;
     private readonly byte[] _account;
 
     /// <summary>Makes a withdrawal and the state of an L2 with it.</summary>
-    internal BridgeGas(in Address sender)
+    internal BridgeGas(in Address sender, AmsterdamGas amsterdam)
     {
+        _amsterdam = amsterdam;
+
         // To an account that exists, as in the OP stack's tests: a new one costs 25,000 more.
         _withdrawal = new Withdrawal(UInt256.One << 240, sender, sender, Value, 50_000, default);
         _messages = new PassedMessages([_withdrawal.Hash]);
@@ -57,20 +60,26 @@ internal sealed class BridgeGas
         BenchRun bench, AnvilProcess anvil, L1Sender sender, Address rollup, (ulong Number, CheckpointRecord Record, CheckpointHeader Header) proven, CancellationToken cancellation)
     {
         Address portal = (await WithdrawalGuide.FindPortalAsync(anvil.Client, rollup, cancellation).ConfigureAwait(false)).Require()!.Value;
-        ulong deposit = await SendAsync(rollup, RollupCalls.Deposit(sender.Address, DepositGas, []), Value).ConfigureAwait(false);
+        ulong deposit = await SendAsync("deposit of ether", rollup, RollupCalls.Deposit(sender.Address, DepositGas, []),
+            Value).ConfigureAwait(false);
         ImmutableArray<Bytes> accountProof = SortedTrie.Prove(_accounts, _account, 0);
-        ulong output = await SendAsync(portal, PortalCalls.ProposeOutput(proven.Number, proven.Record, proven.Header, accountProof), default).ConfigureAwait(false);
+        ulong output = await SendAsync(
+            "telling the portal of a proven state", portal, PortalCalls.ProposeOutput(
+                proven.Number, proven.Record, proven.Header, accountProof), default).ConfigureAwait(false);
         WithdrawalOutput made = new(0, proven.Header.FirstBlock + proven.Header.Chunks - 1, StateRoot, _messages.Root, proven.Header.BlockHash);
-        ulong proof = await SendAsync(portal, PortalCalls.Prove(_withdrawal, made, _messages.Prove(_withdrawal.Hash)!.Value), default).ConfigureAwait(false);
-        ulong payment = await SendAsync(portal, PortalCalls.Deliver(_withdrawal), default).ConfigureAwait(false);
+        ulong proof = await SendAsync(
+            "proof of a withdrawal", portal, PortalCalls.Prove(
+                _withdrawal, made, _messages.Prove(_withdrawal.Hash)!.Value), default).ConfigureAwait(false);
+        ulong payment = await SendAsync("payment of a withdrawal", portal, PortalCalls.Deliver(_withdrawal), default)
+            .ConfigureAwait(false);
         bench.AddLowerIsBetter("deposit of ether, beside the OP stack", "gas", deposit, PeerDeposit);
         bench.AddLowerIsBetter("proof of a withdrawal, beside the OP stack", "gas", proof, PeerProof);
         bench.AddLowerIsBetter("payment of a withdrawal, beside the OP stack", "gas", payment, PeerPayment);
         bench.AddLowerIsBetter("telling the portal of a proven state", "gas", output);
 
-        async Task<ulong> SendAsync(Address to, Bytes data, UInt256 value) =>
+        async Task<ulong> SendAsync(string name, Address to, Bytes data, UInt256 value) =>
             await sender.SendAsync(to, data, value, 1_500_000, cancellationToken: cancellation).ConfigureAwait(false) is SenderOutcome.Mined mined
-                ? mined.Receipt.GasUsed
+                ? _amsterdam.Add(name, mined.Receipt)
                 : throw new InvalidOperationException("A transaction of the bridge failed.");
     }
 }

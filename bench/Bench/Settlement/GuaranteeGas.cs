@@ -15,7 +15,10 @@ namespace Cloud.Bench.Settlement;
 /// <param name="keys">The validators' keys.</param>
 /// <param name="committees">Committees by epoch.</param>
 /// <param name="callWindow">The deployment's <see cref="RollupParameters.CallWindow"/>.</param>
-internal sealed class GuaranteeGas(SigningContext context, IReadOnlyDictionary<Address, byte[]> keys, IReadOnlyDictionary<ulong, Committee> committees, ulong callWindow)
+/// <param name="amsterdam">Is told of each transaction.</param>
+internal sealed class GuaranteeGas(
+    SigningContext context, IReadOnlyDictionary<Address, byte[]> keys, IReadOnlyDictionary<ulong, Committee> committees,
+    ulong callWindow, AmsterdamGas amsterdam)
 {
     private readonly SigningDomains _domains = new(context);
 
@@ -74,7 +77,7 @@ internal sealed class GuaranteeGas(SigningContext context, IReadOnlyDictionary<A
         {
             SenderOutcome outcome = await sender.SendAsync(context.Rollup, data, default, 1_000_000, blobs, cancellation).ConfigureAwait(false);
             L1Receipt receipt = outcome is SenderOutcome.Mined mined ? mined.Receipt : throw new InvalidOperationException($"{name}: {outcome}.");
-            bench.AddLowerIsBetter(name, "gas", receipt.GasUsed);
+            bench.AddLowerIsBetter(name, "gas", amsterdam.Add(name, receipt));
         }
     }
 

@@ -31,7 +31,7 @@ public sealed class SettlementSubject : ISubject
 
     public string Name => "settlement";
 
-    public string Summary => "gas of a checkpoint, blob encoding and proofs";
+    public string Summary => "gas under Osaka and Amsterdam, blob encoding and proofs";
 
     public async Task RunAsync(BenchRun bench, CancellationToken cancellation)
     {
@@ -166,7 +166,9 @@ public sealed class SettlementSubject : ISubject
             Verifier = verifier,
             WithdrawalDelay = 0,
         };
-        Address rollup = Receipt(await deployer.DeployAsync(parameters, cancellation).ConfigureAwait(false)).ContractAddress!.Value;
+        L1Receipt created = Receipt(await deployer.DeployAsync(parameters, cancellation).ConfigureAwait(false));
+        Address rollup = created.ContractAddress!.Value;
+        AmsterdamGas amsterdam = new();
         Receipt(await deployer.WarmAsync(rollup, parameters.RingSize, cancellation).ConfigureAwait(false));
         Dictionary<Address, byte[]> keys = [];
         for (int i = 0; i < CommitteeSize; i++)
@@ -186,7 +188,7 @@ public sealed class SettlementSubject : ISubject
         CommitteeTree tree = new(committee);
         CheckpointRecord tip = CheckpointRecord.Genesis(default);
         Hash256 blobsHash = CheckpointRecord.HashOfBlobs(sidecar.VersionedHashes.AsSpan());
-        BridgeGas bridge = new(sender.Address);
+        BridgeGas bridge = new(sender.Address, amsterdam);
         CheckpointHeader last = null!;
         CheckpointHeader before = null!;
         double total = 0;
@@ -198,7 +200,9 @@ public sealed class SettlementSubject : ISubject
             byte[] message = RollupDigests.Publication(ChainId, rollup, slot, header.Hash, blobsHash);
             Signature signature = Secp256k1.Sign(keys[committee.ProposerAt(slot)], Keccak256.Hash(message));
             Bytes data = RollupCalls.Propose(tip.BlobsHash, CompactSignature.From(signature), header.Encode(), 0, tree.ProposerProof(slot));
-            total += Receipt(await sender.SendAsync(rollup, data, default, 200_000, sidecar, cancellation).ConfigureAwait(false)).GasUsed;
+            SenderOutcome posted =
+                await sender.SendAsync(rollup, data, default, 200_000, sidecar, cancellation).ConfigureAwait(false);
+            total += amsterdam.Add($"propose, committee of {CommitteeSize}", Receipt(posted));
             tip = new CheckpointRecord(header.Hash, blobsHash, slot, 0);
             (before, last) = (last, header);
         }
@@ -206,9 +210,11 @@ public sealed class SettlementSubject : ISubject
         await ProveAsync(anvil, sender, rollup, verifier, tip, cancellation).ConfigureAwait(false);
         await bridge.MeasureAsync(bench, anvil, sender, rollup, (Slots, tip, last), cancellation).ConfigureAwait(false);
         CheckpointHeader missing = new(Slots + 1, tip.PayloadHash, 2_000_000, 6, tip.PayloadHash, tip.PayloadHash, bridge.StateRoot, default, default, head.Timestamp, sender.Address, 30_000_000);
-        await new GuaranteeGas(new SigningContext(ChainId, rollup), keys, committees, parameters.CallWindow).MeasureAsync(
+        SigningContext context = new(ChainId, rollup);
+        await new GuaranteeGas(context, keys, committees, parameters.CallWindow, amsterdam).MeasureAsync(
             bench, sender, tip, (Slots, last, before), missing, sidecar, slot => GoToAsync(anvil, parameters.GenesisTime + (slot * SlotDuration), cancellation), cancellation).ConfigureAwait(false);
 
+        await amsterdam.ReportAsync(bench, anvil.Address, created.TransactionHash, cancellation).ConfigureAwait(false);
         return total / Slots;
     }
 
