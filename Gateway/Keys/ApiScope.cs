@@ -25,6 +25,6 @@ public enum ApiScope
     /// <summary>Bringing validators, and managing those.</summary>
     Validators = 32,
 
-    /// <summary>What only those do who run the process: draining it, and deleting keys with this scope.</summary>
+    /// <summary>What only those do who run the process: draining it, forcing an exit, deleting such keys.</summary>
     Host = 64,
 }

@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using Cloud.Protocol.Primitives;
 
 namespace Cloud.Gateway.Operators;
@@ -8,4 +9,8 @@ namespace Cloud.Gateway.Operators;
 /// <param name="Keystore">Keystore of version 3 with the key; null for a new one.</param>
 /// <param name="Password">Opens the keystore.</param>
 /// <param name="Withdrawer">Who may begin the exit and gets the stake back; null for who pays.</param>
-public sealed record HostedRegistration(string Owner, UInt256? Limit, string? Keystore, string? Password, Address? Withdrawer);
+public sealed record HostedRegistration(string Owner, UInt256? Limit, string? Keystore, string? Password, Address? Withdrawer)
+{
+    /// <summary>The keys above the owner with their limits in wei. The cost counts for each of them too.</summary>
+    public ImmutableArray<(string Id, UInt256 Limit)> Sponsors { get; init; } = [];
+}

@@ -2,12 +2,25 @@ using System.Diagnostics.CodeAnalysis;
 using System.Text.Json;
 using Cloud.Gateway.Status;
 using Cloud.Gateway.Status.Documents;
+using Microsoft.AspNetCore.Http;
 
 namespace Cloud.Gateway.Operators;
 
 /// <summary>Bodies of requests. One that is not understood is refused, never taken for an empty one.</summary>
 internal sealed partial class OperatorEndpoints
 {
+    private static readonly byte[] EmptyObject = "{}"u8.ToArray();
+
+    /// <summary>For a route that spends money and takes no parameters: a body would be ignored in silence.</summary>
+    private static async Task<ProblemDocument?> RefuseBodyAsync(HttpContext context)
+    {
+        const string Expected = "No body, or {},";
+        byte[]? body = await ReadAsync(context).ConfigureAwait(false);
+        return !TryParse(body is [] ? EmptyObject : body, Expected, out Dictionary<string, object>? fields, out var bad)
+            ? bad
+            : fields.Count > 0 ? Problems.Invalid("body", $"{Expected} is expected: this route has no fields.") : null;
+    }
+
     /// <summary>Parses a body.</summary>
     /// <param name="body">What <see cref="ReadAsync"/> gave; null for a body that is too long.</param>
     /// <param name="expected">What is expected, as the subject of a sentence.</param>

@@ -32,9 +32,9 @@ internal sealed partial class OperatorEndpoints
         application.MapGet($"{Root}/validators/{{address}}", Guarded(ApiScope.OperatorRead | ApiScope.Validators, null, FindAsync));
         application.MapPost($"{Root}/validators/{{address}}/exit", Guarded(ApiScope.Operator | ApiScope.Validators, "exit-validator", context => ChangeAsync(context, static hosted => hosted.ExitAsync)));
 
-        // The owner of one validator may not stop the chain of all.
+        // It stops the chain for good, which no customer's key may do.
         application.MapPost($"{Root}/validators/{{address}}/force-exit", Guarded(
-            ApiScope.Operator,
+            ApiScope.Host,
             "force-exit-validator",
             context => ChangeAsync(context, static hosted => hosted.ForceExitAsync)));
         application.MapPost($"{Root}/validators/{{address}}/withdraw", Guarded(ApiScope.Operator | ApiScope.Validators, "withdraw-validator", context => ChangeAsync(context, static hosted => hosted.WithdrawAsync)));
@@ -84,21 +84,23 @@ internal sealed partial class OperatorEndpoints
 
     private async Task<object> RegisterAsync(HttpContext context)
     {
-        ValidatorRequest? request;
-        try
+        const string Expected = """Nothing, for a new key, or JSON such as {"keystore": {...}, "password": "..."}""";
+        byte[]? body = await ReadAsync(context).ConfigureAwait(false);
+        if (!TryParse(body is [] ? EmptyObject : body, Expected, out ValidatorRequest? request, out var refusal))
         {
-            byte[] body = await ReadAsync(context).ConfigureAwait(false) ?? [];
-            request = body.Length == 0 ? new ValidatorRequest(null, null, null) : JsonSerializer.Deserialize<ValidatorRequest>(body, Reading);
+            return refusal;
         }
-        catch (JsonException exception)
+
+        if (request.Keystore is not { ValueKind: JsonValueKind.Object } && request is not (null, null, _))
         {
-            return Problems.Invalid("body", $"JSON such as {{\"keystore\": {{...}}, \"password\": \"...\"}} is expected, or nothing for a new key: {FaultOf<ValidatorRequest>(exception)}");
+            return Problems.Invalid("keystore", "A keystore as a JSON object is expected, or no password either.");
         }
 
         Address withdrawer = default;
-        if (request?.Withdrawer is { } named && !Address.TryParse(named, null, out withdrawer))
+        if (request.Withdrawer is { } named
+            && (!Address.TryParse(named, null, out withdrawer) || withdrawer == default))
         {
-            return Problems.Invalid("withdrawer", "An address is expected: 0x and 40 hex digits.");
+            return Problems.Invalid("withdrawer", "An address is expected: 0x and 40 hex digits, not all zero.");
         }
 
         ApiKey key = KeyOf(context);
@@ -107,17 +109,34 @@ internal sealed partial class OperatorEndpoints
             return NotHosted();
         }
 
-        _ = EtherAmount.TryParse(key.MaxEther?.ToString(CultureInfo.InvariantCulture), out UInt256 limit);
-        HostedOutcome outcome = await _hosted.RegisterAsync(
-            new HostedRegistration(key.Id, key.MaxEther is null ? null : limit, request?.Keystore?.GetRawText(), request?.Password, request?.Withdrawer is null ? null : withdrawer), context.RequestAborted).ConfigureAwait(false);
+        HostedRegistration registration = new(
+            key.Id,
+            key.MaxEther is { } most ? WeiOf(most) : null,
+            request.Keystore?.GetRawText(),
+            request.Password,
+            request.Withdrawer is null ? null : withdrawer)
+        {
+            Sponsors =
+            [
+                .. from maker in key.Makers ?? []
+                where maker.MaxEther is not null
+                select (maker.Id, WeiOf(maker.MaxEther.GetValueOrDefault())),
+            ],
+        };
+        HostedOutcome outcome = await _hosted.RegisterAsync(registration, context.RequestAborted).ConfigureAwait(false);
         ShowHosted();
         return AnswerTo(outcome);
     }
 
     private async Task<object> ChangeAsync(HttpContext context, Func<IHostedValidators, Func<Address, string, CancellationToken, Task<HostedOutcome>>> change) =>
-        FindValidator(context, out Address validator) is { } refusal ? refusal
+        await RefuseBodyAsync(context).ConfigureAwait(false) is { } unwanted ? unwanted
+        : FindValidator(context, out Address validator) is { } refusal ? refusal
         : _hosted is null ? NotHosted()
         : AnswerTo(await change(_hosted)(validator, OwnerOf(validator) ?? KeyOf(context).Id, context.RequestAborted).ConfigureAwait(false));
+
+    /// <summary>A limit that is no amount of wei allows nothing.</summary>
+    private static UInt256 WeiOf(decimal ether) =>
+        EtherAmount.TryParse(ether.ToString(CultureInfo.InvariantCulture), out UInt256 wei) ? wei : default;
 
     private static ProblemDocument NotHosted() => Problems.NotFound("This process pays for no validators: use cloud validator where the keys are.");
 
@@ -131,7 +150,7 @@ internal sealed partial class OperatorEndpoints
             ValidatorOutcome.Done done => DocumentOf(done.Validator),
             ValidatorOutcome.Refused { Why: ValidatorRefusal.WouldStopChain } refused => Problems.Invalid(
                 "address",
-                $"It is refused: {refused.Message}. Register another validator first, or have an operator force-exit."),
+                $"It is refused: {refused.Message}. Register another validator first, or have the host force-exit."),
             ValidatorOutcome.Refused refused => Problems.Invalid("address", $"It is refused: {refused.Message}."),
             ValidatorOutcome.Unknown unknown => Problems.NotReady(unknown.Failure.Message),
             ValidatorOutcome.NotDone { Outcome: SenderOutcome.Reverted reverted } => Problems.Invalid("address", $"The contract refused transaction {reverted.Receipt.TransactionHash}."),

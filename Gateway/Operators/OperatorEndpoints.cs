@@ -65,9 +65,7 @@ internal sealed partial class OperatorEndpoints(
         application.MapGet($"{Root}/state", Guarded(ApiScope.OperatorRead, null, StateAsync));
         application.MapGet($"{Root}/keys", Guarded(ApiScope.OperatorRead, null, _ => Task.FromResult<object>(keys.All.Select(KeyDocument).ToImmutableArray())));
         application.MapPost($"{Root}/keys", Guarded(ApiScope.Operator, "create-key", CreateKeyAsync));
-        application.MapDelete(
-            $"{Root}/keys/{{id}}",
-            Guarded(ApiScope.Operator, "remove-key", context => Task.FromResult(RemoveKey(context))));
+        application.MapDelete($"{Root}/keys/{{id}}", Guarded(ApiScope.Operator, "remove-key", RemoveKeyAsync));
         MapValidators(application);
         application.MapGet($"{Root}/usage", Guarded(ApiScope.OperatorRead, null, _ => Task.FromResult<object>(Usage())));
         application.MapGet($"{Root}/webhooks", Guarded(ApiScope.OperatorRead | ApiScope.Webhooks, null, ListWebhooksAsync));
@@ -275,9 +273,15 @@ internal sealed partial class OperatorEndpoints(
         };
     }
 
-    private object RemoveKey(HttpContext context)
+    private Task<object> RemoveKeyAsync(HttpContext context)
     {
         string id = context.Request.RouteValues["id"] as string ?? "";
+        return Task.FromResult<object>(
+            TryRemoveKey(KeyOf(context), id) is { } refusal ? refusal : new { Id = id, Removed = true });
+    }
+
+    private ProblemDocument? TryRemoveKey(ApiKey remover, string id)
+    {
         if (keys.All.FirstOrDefault(known => known.Id == id) is not { } key)
         {
             return Problems.NotFound($"There is no key {id}.");
@@ -288,7 +292,7 @@ internal sealed partial class OperatorEndpoints(
             return Problems.Forbidden($"The key {id} is the host's. It changes with Gateway:Keys:OperatorKey alone.");
         }
 
-        if (!KeyOf(context).Allows(key.Scopes))
+        if (!remover.Allows(key.Scopes))
         {
             return Problems.Forbidden($"The key {id} has the scope host; only such a key can delete it.");
         }
@@ -305,7 +309,7 @@ internal sealed partial class OperatorEndpoints(
             }
         }
 
-        return new { Id = id, Removed = true };
+        return null;
     }
 
     private Task<object> DrainAsync(HttpContext context)

@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using Cloud.Protocol.Primitives;
 
 namespace Cloud.Gateway.Operators;
@@ -10,4 +11,8 @@ namespace Cloud.Gateway.Operators;
 /// <param name="Transaction">The transaction.</param>
 /// <param name="PaidWei">Stake and gas.</param>
 /// <param name="ReturnedWei">The stake that came back to who pays.</param>
-public sealed record ValidatorPayment(DateTimeOffset At, string Owner, Address Validator, string Action, Hash256 Transaction, UInt256 PaidWei, UInt256 ReturnedWei);
+public sealed record ValidatorPayment(DateTimeOffset At, string Owner, Address Validator, string Action, Hash256 Transaction, UInt256 PaidWei, UInt256 ReturnedWei)
+{
+    /// <summary>Of a registration: ids of the API keys above the owner whose limits the validator counts for.</summary>
+    public ImmutableArray<string> Sponsors { get; init; } = [];
+}

@@ -93,8 +93,8 @@ internal sealed class FleetFront : IAsyncDisposable
         _client.Dispose();
     }
 
-    private static IResult Unknown(string name) =>
-        Results.Problem($"There is no rollup {RollupName.Quote(name)} here.", statusCode: StatusCodes.Status404NotFound);
+    private static IResult Unknown(string name) => Results.Problem(
+        $"There is no rollup {RollupName.Quote(name)} here.", statusCode: StatusCodes.Status404NotFound);
 
     private static IResult ResultOf(FleetChange change) => change switch
     {

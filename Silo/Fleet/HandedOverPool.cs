@@ -56,9 +56,9 @@ internal sealed record HandedOverPool(ulong Block, IReadOnlyList<PooledTransacti
         {
             HandedOverPool? pool =
                 File.Exists(file) ? JsonSerializer.Deserialize<HandedOverPool>(DurableFile.Read(file), Json) : null;
-            return pool?.Transactions.Any(static one => one is not { Anchor: null or { Length: Hash256.Length } }) == true
-                ? throw new JsonException("A transaction is null, or its anchor is no hash.")
-                : pool;
+            return (pool?.Transactions ?? []).All(static one => one is { Anchor: null or { Length: Hash256.Length } })
+                ? pool
+                : throw new JsonException("A transaction is null, or its anchor is no hash.");
         }
         catch (JsonException exception)
         {

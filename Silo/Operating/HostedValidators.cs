@@ -42,11 +42,19 @@ internal sealed class HostedValidators(RollupNode node, ValidatorRegistry regist
             IL1Signer validator = ((KeyResult.Loaded)LocalSigner.Create(secret)).Signer;
             HostedOutcome.TooDear? tooDear = null;
             UInt256 stake = default;
-            ValidatorOutcome? outcome = await registry.RegisterAsync(validator, chainId, registration.Withdrawer, Keep, cancellationToken).ConfigureAwait(false);
-            if (outcome is ValidatorOutcome.Done done)
+
+            // A client that hangs up must not end the wait: the stake would leave without a record.
+            ValidatorOutcome? outcome = await registry
+                .RegisterAsync(validator, chainId, registration.Withdrawer, Keep, CancellationToken.None)
+                .ConfigureAwait(false);
+            if (ChargeOf(outcome, stake) is var (transaction, paid))
             {
                 node.Add(validator);
-                Note(registration.Owner, "register", done, stake, default);
+                _book.Add(new ValidatorPayment(
+                    time.GetUtcNow(), registration.Owner, validator.Address, "register", transaction, paid, default)
+                {
+                    Sponsors = [.. registration.Sponsors.Select(static sponsor => sponsor.Id)],
+                });
             }
 
             return outcome is null ? tooDear! : new HostedOutcome.Asked(outcome);
@@ -54,11 +62,16 @@ internal sealed class HostedValidators(RollupNode node, ValidatorRegistry regist
             bool Keep(UInt256 required)
             {
                 stake = required;
-                UInt256 cost = _book.CostOf(registration.Owner);
-                if (registration.Limit is { } limit && cost + stake > limit)
+                ImmutableArray<(string, UInt256)> limits = registration.Limit is { } own
+                    ? [(registration.Owner, own), .. registration.Sponsors]
+                    : registration.Sponsors;
+                foreach ((string key, UInt256 limit) in limits)
                 {
-                    tooDear = new HostedOutcome.TooDear(cost, stake, limit);
-                    return false;
+                    if (_book.CostOf(key) is var cost && cost + stake > limit)
+                    {
+                        tooDear = new HostedOutcome.TooDear(cost, stake, limit);
+                        return false;
+                    }
                 }
 
                 // Where it is there already, an earlier attempt ended before L1 had it.
@@ -108,6 +121,19 @@ internal sealed class HostedValidators(RollupNode node, ValidatorRegistry regist
         cancellationToken);
 
     public void Dispose() => _turn.Dispose();
+
+    /// <summary>What a registration costs. One whose fate is unknown is charged, since it may be mined.</summary>
+    /// <param name="outcome">What became of it.</param>
+    /// <param name="stake">The stake; zero if it did not come to sending.</param>
+    private static (Hash256 Transaction, UInt256 Paid)? ChargeOf(ValidatorOutcome? outcome, UInt256 stake) =>
+        outcome switch
+        {
+            ValidatorOutcome.Done { Receipt: var receipt } =>
+                (receipt.TransactionHash, stake + (receipt.EffectiveGasPrice * receipt.GasUsed)),
+            ValidatorOutcome.NotDone { Outcome: SenderOutcome.NotMined slow } => (slow.Hash, stake),
+            ValidatorOutcome.Unknown when !stake.IsZero => (Hash256.Zero, stake),
+            _ => null,
+        };
 
     private void Note(string owner, string action, ValidatorOutcome.Done done, UInt256 stake, UInt256 returned) =>
         _book.Add(new ValidatorPayment(time.GetUtcNow(), owner, done.Validator.Address, action, done.Receipt.TransactionHash, stake + (done.Receipt.EffectiveGasPrice * done.Receipt.GasUsed), returned));

@@ -31,8 +31,33 @@ internal sealed class PaymentBook
     /// <summary>All payments, oldest first.</summary>
     internal ImmutableArray<ValidatorPayment> All => _payments;
 
-    /// <summary>What an owner's validators cost at present, in wei.</summary>
-    internal UInt256 CostOf(string owner) => _payments.Where(payment => payment.Owner == owner).Aggregate(UInt256.Zero, static (sum, payment) => sum + payment.PaidWei - payment.ReturnedWei);
+    /// <summary>What the validators of a key, and of the keys that it has made, cost at present, in wei.</summary>
+    internal UInt256 CostOf(string key)
+    {
+        HashSet<Address> staked = [];
+        UInt256 cost = default;
+        foreach (ValidatorPayment payment in _payments)
+        {
+            bool counts = payment.Owner == key || payment.Sponsors.Contains(key);
+            if (payment.Action == "register")
+            {
+                _ = counts ? staked.Add(payment.Validator) : staked.Remove(payment.Validator);
+            }
+
+            if (staked.Contains(payment.Validator))
+            {
+                cost += payment.PaidWei;
+                cost -= payment.ReturnedWei < cost ? payment.ReturnedWei : cost;
+            }
+            else if (counts)
+            {
+                // A stake that comes back is no credit for a key that was never charged for it.
+                cost += payment.PaidWei;
+            }
+        }
+
+        return cost;
+    }
 
     /// <summary>Adds a payment, which is durable when this returns.</summary>
     internal void Add(ValidatorPayment payment)
@@ -44,9 +69,17 @@ internal sealed class PaymentBook
 
     private sealed record Line(DateTimeOffset At, string Owner, string Validator, string Action, string Transaction, string PaidWei, string ReturnedWei)
     {
-        internal static Line Of(ValidatorPayment payment) =>
-            new(payment.At, payment.Owner, payment.Validator.ToString(), payment.Action, payment.Transaction.ToString(), payment.PaidWei.ToString(), payment.ReturnedWei.ToString());
+        public ImmutableArray<string> Sponsors { get; init; } = [];
 
-        internal ValidatorPayment Read() => new(At, Owner, Address.Parse(Validator), Action, Hash256.Parse(Transaction), UInt256.Parse(PaidWei), UInt256.Parse(ReturnedWei));
+        internal static Line Of(ValidatorPayment payment) =>
+            new(payment.At, payment.Owner, payment.Validator.ToString(), payment.Action, payment.Transaction.ToString(), payment.PaidWei.ToString(), payment.ReturnedWei.ToString())
+            {
+                Sponsors = payment.Sponsors,
+            };
+
+        internal ValidatorPayment Read() => new(At, Owner, Address.Parse(Validator), Action, Hash256.Parse(Transaction), UInt256.Parse(PaidWei), UInt256.Parse(ReturnedWei))
+        {
+            Sponsors = Sponsors,
+        };
     }
 }

@@ -66,7 +66,10 @@ public sealed class KeysElsewhereTests : IDisposable
         Assert.All(addresses[1..], address => Assert.Contains(address, host.Node.Validators));
 
         using HttpClient http = new() { BaseAddress = new Uri(host.Address, "/operator/v1/") };
-        JsonElement made = await AskAsync(http, OperatorKey, "keys", new { id = "acme", scopes = new[] { "validators" }, maxEther = 1.5 });
+        object bounded = new { id = "admin", scopes = (string[])["operator"], maxEther = 1.5 };
+        string admin = (await AskAsync(http, OperatorKey, "keys", bounded)).GetProperty("secret").GetString()!;
+        JsonElement made =
+            await AskAsync(http, admin, "keys", new { id = "acme", scopes = new[] { "validators" }, maxEther = 1.5 });
         string owner = made.GetProperty("secret").GetString()!;
         Assert.Equal(0, (await AskAsync(http, owner, "validators")).GetArrayLength());
         byte[] brought = RollupKeys.CreateKey();
@@ -76,6 +79,15 @@ public sealed class KeysElsewhereTests : IDisposable
         Assert.Equal([validator], (await AskAsync(http, owner, "validators")).EnumerateArray().Select(item => item.GetString()!));
         Assert.Contains(host.Node.Validators, address => address.ToString() == validator);
         Assert.Contains("may cost 1.5 ETH", (await AskAsync(http, owner, "validators", new { }, HttpStatusCode.Forbidden)).GetProperty("detail").GetString(), StringComparison.Ordinal);
+
+        // The stake counts for the key that made its owner, and so for every other key that this one makes.
+        JsonElement sibling =
+            await AskAsync(http, admin, "keys", new { id = "more", scopes = (string[])["validators"] });
+        foreach (string key in (string[])[admin, sibling.GetProperty("secret").GetString()!])
+        {
+            await AskAsync(http, key, "validators", new { }, HttpStatusCode.Forbidden);
+        }
+
         Assert.Contains("not in the set yet", (await AskAsync(http, owner, $"validators/{validator}/exit", new { }, HttpStatusCode.BadRequest)).GetProperty("detail").GetString(), StringComparison.Ordinal);
         await AskAsync(http, owner, $"validators/{addresses[1]}/exit", new { }, HttpStatusCode.NotFound);
         await AskAsync(http, owner, $"validators/{validator}/force-exit", new { }, HttpStatusCode.Forbidden);

@@ -10,6 +10,7 @@ namespace Cloud.Gateway.Tests.Keys;
 public sealed class KeyRightsTests : IDisposable
 {
     private const string Host = "the-key-of-the-host-with-32-characters";
+    private const string ValidatorPath = "validators/0x0000000000000000000000000000000000000001";
 
     private readonly string _folder = Directory.CreateTempSubdirectory("keys-").FullName;
 
@@ -112,7 +113,11 @@ public sealed class KeyRightsTests : IDisposable
         await using StatusChain chain = await StartAsync();
         string admin = await MakeAsync(chain, Host, """{"id":"admin","scopes":["operator"]}""");
         string deploys = await MakeAsync(chain, Host, """{"id":"deploys","scopes":["host"]}""");
-        foreach (string route in (string[])["DELETE keys/configured-operator", "DELETE keys/deploys", "POST drain"])
+        string[] routes =
+        [
+            "DELETE keys/configured-operator", "DELETE keys/deploys", "POST drain", $"POST {ValidatorPath}/force-exit",
+        ];
+        foreach (string route in routes)
         {
             Assert.Equal(HttpStatusCode.Forbidden, (await SendAsync(chain, route, admin)).Status);
         }
@@ -142,12 +147,15 @@ public sealed class KeyRightsTests : IDisposable
     {
         await using StatusChain chain = await StartAsync();
         string tooLong = "{}" + new string(' ', (1 << 20) - 1);
-        string[] paying = ["POST keys", "POST webhooks"];
+        string[] paying = ["POST validators", $"POST {ValidatorPath}/exit", $"POST {ValidatorPath}/withdraw"];
         (string Route, string Body, string Parameter)[] cases =
         [
             .. from route in paying
             from body in (string[])[tooLong, "null", "{", "[]", " ", """{"amount":1}"""]
             select (route, body, "body"),
+            ("POST validators", """{"withdrawer":null,"withdrawer":null}""", "body"),
+            ("POST validators", """{"keystore":null,"password":"a word"}""", "keystore"),
+            ("POST validators", $$"""{"withdrawer":"0x{{new string('0', 40)}}"}""", "withdrawer"),
             ("POST keys", """{"id":".."}""", "id"),
             ("POST keys", """{"id":"."}""", "id"),
             ("POST keys", """{"id":"configured-operator"}""", "id"),

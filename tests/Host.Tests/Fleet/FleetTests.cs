@@ -146,7 +146,8 @@ public sealed partial class FleetTests : IAsyncLifetime, IDisposable
     private Task<RollupFleet> StartAsync(params KeyValuePair<string, string?>[] settings) =>
         StartInAsync("rollups", settings);
 
-    private Task<RollupFleet> StartInAsync(string folder, KeyValuePair<string, string?>[] settings) => RollupFleet.StartAsync(
+    private Task<RollupFleet> StartInAsync(
+        string folder, KeyValuePair<string, string?>[] settings) => RollupFleet.StartAsync(
         new FleetOptions
         {
             Folder = Path.Combine(_folder, folder),
@@ -168,7 +169,8 @@ public sealed partial class FleetTests : IAsyncLifetime, IDisposable
     {
         string folder = Path.Combine(_folder, "deployed", name);
         Directory.CreateDirectory(folder);
-        RollupPlan plan = PreconfCloudOptions.Quick with { ChainId = chainId, CommitteeSize = 1, Accounts = [.. accounts] };
+        RollupPlan plan =
+            PreconfCloudOptions.Quick with { ChainId = chainId, CommitteeSize = 1, Accounts = [.. accounts] };
         RollupKeys keys = RollupKeys.LoadOrCreate(Path.Combine(folder, RollupKeys.FileName), plan.CommitteeSize);
         RollupProvisioner provisioner = new(_l1.Client, AnvilProcess.ChainId, LocalL1.Rich, TimeSpan.FromMilliseconds(50), TimeProvider.System);
         L1Block head = (await _l1.Client.GetBlockAsync(BlockTag.Latest, _token)).Require()!;

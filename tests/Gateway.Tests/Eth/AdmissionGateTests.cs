@@ -1,0 +1,28 @@
+using Cloud.Gateway.Eth;
+using Cloud.Gateway.Tests.Support;
+using Cloud.Protocol.Transactions;
+using Microsoft.Extensions.DependencyInjection;
+
+namespace Cloud.Gateway.Tests.Eth;
+
+public sealed class AdmissionGateTests
+{
+    [Fact]
+    public async Task A_closed_gate_rejects_transactions_until_it_is_opened()
+    {
+        await using TestChain chain = await TestChain.StartAsync();
+        AdmissionGate gate = chain.Services.GetRequiredService<AdmissionGate>();
+        Transaction transfer = chain.Transfer(0, 0);
+        gate.Close();
+        foreach (string method in (string[])["eth_sendRawTransaction", "eth_sendRawTransactionSync"])
+        {
+            string error = (await chain.ErrorAsync(method, transfer.Raw.ToString())).ToString();
+            Assert.Contains("being moved or removed", error, StringComparison.Ordinal);
+        }
+
+        Assert.True(gate.IsDrained);
+        Assert.Equal(0, chain.Node.Pool.Counts.Pending);
+        gate.Open();
+        await chain.SendAsync(transfer);
+    }
+}

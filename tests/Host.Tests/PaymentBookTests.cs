@@ -1,0 +1,28 @@
+using Cloud.Gateway.Operators;
+using Cloud.Protocol.Primitives;
+using Cloud.Silo.Operating;
+
+namespace Cloud.Host.Tests;
+
+public sealed class PaymentBookTests : IDisposable
+{
+    private static readonly Address Brought = Address.Parse(new string('1', 40));
+    private static readonly Address OfGenesis = Address.Parse(new string('2', 40));
+
+    private readonly string _folder = Directory.CreateTempSubdirectory("payments-").FullName;
+
+    public void Dispose() => Directory.Delete(_folder, recursive: true);
+
+    [Fact]
+    public void A_stake_counts_for_the_keys_above_its_owner_until_it_is_back_and_another_stake_is_no_credit()
+    {
+        string file = Path.Combine(_folder, "validators.json");
+        ValidatorPayment stake = new(default, "child", Brought, "register", default, 101UL, default);
+        new PaymentBook(file).Add(stake with { Sponsors = ["admin"] });
+        PaymentBook book = new(file);
+        book.Add(new ValidatorPayment(default, "admin", OfGenesis, "withdraw", default, 1UL, 100UL));
+        Assert.Equal<UInt256>([101UL, 102UL], [book.CostOf("child"), book.CostOf("admin")]);
+        book.Add(new ValidatorPayment(default, "child", Brought, "withdraw", default, 1UL, 100UL));
+        Assert.Equal<UInt256>([2UL, 3UL], [book.CostOf("child"), book.CostOf("admin")]);
+    }
+}
