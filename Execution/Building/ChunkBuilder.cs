@@ -95,7 +95,7 @@ public sealed class ChunkBuilder : IDisposable
     public BuiltChunk? Chunk { get; private set; }
 
     /// <summary>Told of transactions that made the EVM throw: defects of ours or of the disk, never of the transaction. They are left out.</summary>
-    public Action<Transaction, Exception>? Faulted { get; init; }
+    public Action<Transaction, Exception>? Faulted { get; set; }
 
     /// <summary>Whether the garbage collector is asked to come between flashblocks: see <see cref="CollectorPace"/>.</summary>
     public bool PacesCollector { get; set; } = true;

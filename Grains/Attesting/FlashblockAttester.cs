@@ -56,8 +56,9 @@ internal sealed class FlashblockAttester(SiloContext silo, Residents residents)
             transactions[i] = pending.Transactions[i].Hash;
         }
 
-        AttestAsync(payload, new FlashblockToAttest(
-            payload.Slot, payload.Producer, payload.Chunk, payload.Index, pending.Header.ParentHash, payload.Diff.BlockHash, count, FlashblockPrefix.HashOf(transactions))).Forget(silo.Logger);
+        Task attesting = AttestAsync(payload, new FlashblockToAttest(
+            payload.Slot, payload.Producer, payload.Chunk, payload.Index, pending.Header.ParentHash, payload.Diff.BlockHash, count, FlashblockPrefix.HashOf(transactions)));
+        silo.Watch(attesting, TaskFailures.Attest, payload.Slot);
     }
 
     private static int CountAt(PendingBlock pending, uint index) => index < (uint)pending.Counts.Length ? pending.Counts[(int)index] : 0;

@@ -27,7 +27,7 @@ internal sealed partial class LockVoter(SiloContext silo, Residents residents, I
     internal void Begin(CheckpointCertificate certificate)
     {
         _attested.TryAdd(certificate.CheckpointHash, (certificate.Slot, silo.Now));
-        VoteAsync(certificate).Forget(silo.Logger);
+        silo.Watch(VoteAsync(certificate), TaskFailures.Attest, certificate.Slot);
     }
 
     /// <summary>A lock reached the silo.</summary>

@@ -88,7 +88,7 @@ internal sealed partial class SiloAttester(SiloContext silo, Residents residents
     {
         if (MayBegin(slot, chunkHash))
         {
-            Attest(slot, index, chunkHash, blockHash).Forget(silo.Logger);
+            silo.Watch(Attest(slot, index, chunkHash, blockHash), TaskFailures.Attest, slot);
         }
     }
 
@@ -96,7 +96,7 @@ internal sealed partial class SiloAttester(SiloContext silo, Residents residents
     {
         if (MayBegin(proposal.Header.Slot, proposal.Header.Hash))
         {
-            Attest(proposal.WithoutLastChunk()).Forget(silo.Logger);
+            silo.Watch(Attest(proposal.WithoutLastChunk()), TaskFailures.Attest, proposal.Header.Slot);
         }
     }
 

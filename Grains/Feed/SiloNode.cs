@@ -75,6 +75,7 @@ public sealed partial class SiloNode : ILifecycleParticipant<ISiloLifecycle>, IS
         Context = new SiloContext(silo.Name, rollup, options, rollup.GrainsOf(grains), committees, time, logger)
         {
             Alarms = services.GetRequiredService<AlarmRegistry>(),
+            Meter = services.GetService<IMeterFactory>()?.Create("PreconfCloud.Silo"),
         };
         Certificates = new CertificateBook(Context, Residents, Locks = new LockVoter(Context, Residents, work), work);
         Grounds = new LockGrounds(Context, Certificates, Locks);
@@ -86,8 +87,13 @@ public sealed partial class SiloNode : ILifecycleParticipant<ISiloLifecycle>, IS
         Batches = rollup.Batches is { } batches ? new SiloBatches(Context, batches, _peers, work) : null;
         _gossip = new TransactionGossip(Context, Streams, _peers, Batches);
         Follower = new ReplicaFollower(Context, Residents, _gossip);
-        services.GetService<IMeterFactory>()?.Create("PreconfCloud.Silo")
+        Context.Meter?
             .CreateObservableGauge("preconf.validators.awake", () => Residents.Validators.Count, "{validator}", "Validators that sign in this process");
+        Context.Meter?.CreateObservableCounter(
+            "preconf.evm.exceptions",
+            () => Context.StartedReplica?.EvmExceptions ?? 0,
+            "{exception}",
+            "Exceptions of the EVM while blocks were built");
     }
 
     /// <summary>Name of the silo.</summary>

@@ -1,20 +1,22 @@
+using System.Runtime.CompilerServices;
 using Microsoft.Extensions.Logging;
 
 namespace Cloud.Grains.Hosting;
 
-/// <summary>Calls whose answer nobody waits for.</summary>
+/// <summary>Calls whose answer nobody waits for. The tasks of a slot use <see cref="TaskFailures"/>.</summary>
 internal static partial class CallExtensions
 {
     /// <summary>Lets a call go; a failure is logged.</summary>
-    internal static void Forget(this Task call, ILogger logger)
+    internal static void Forget(
+        this Task call, ILogger logger, [CallerArgumentExpression(nameof(call))] string name = "")
     {
         if (!call.IsCompletedSuccessfully)
         {
-            _ = Observe(call, logger);
+            _ = Observe(call, logger, name);
         }
     }
 
-    private static async Task Observe(Task call, ILogger logger)
+    private static async Task Observe(Task call, ILogger logger, string name)
     {
         try
         {
@@ -22,10 +24,15 @@ internal static partial class CallExtensions
         }
         catch (Exception exception)
         {
-            LogFailed(logger, exception);
+            LogLevel level = IsRoutine(exception) ? LogLevel.Debug : LogLevel.Error;
+            LogFailed(logger, level, name, exception);
         }
     }
 
-    [LoggerMessage(90, LogLevel.Debug, "A call that nobody waits for failed")]
-    private static partial void LogFailed(ILogger logger, Exception exception);
+    /// <summary>What a call meets when a silo stops or cannot be reached. Its caller repeats it.</summary>
+    private static bool IsRoutine(Exception exception) =>
+        exception is OperationCanceledException or ObjectDisposedException or TimeoutException or OrleansException;
+
+    [LoggerMessage(EventId = 90, Message = "The background call {Call} failed")]
+    private static partial void LogFailed(ILogger logger, LogLevel level, string call, Exception exception);
 }

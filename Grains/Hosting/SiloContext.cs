@@ -1,3 +1,4 @@
+using System.Diagnostics.Metrics;
 using Cloud.Grains.Committees;
 using Cloud.Grains.Interfaces;
 using Cloud.Protocol.Committees;
@@ -33,6 +34,12 @@ internal sealed class SiloContext(
 
     internal AlarmRegistry Alarms { get; init; } = new(time);
 
+    /// <summary>Null in a host without metrics.</summary>
+    internal Meter? Meter { get; init; }
+
+    /// <summary>Made on first use, when <see cref="Alarms"/> and <see cref="Meter"/> are set.</summary>
+    internal TaskFailures Failures => field ??= new TaskFailures(Alarms, Meter, logger);
+
     internal DateTimeOffset Now => Time.GetUtcNow();
 
     internal ConsensusTimetable Consensus => rollup.Timetable.Consensus;
@@ -59,6 +66,7 @@ internal sealed class SiloContext(
     internal void Open(ReplicaNode replica, TaskScheduler turns, IDepartures? departures)
     {
         (_replica, _turns, Stopped) = (replica, turns, _stopped.Token);
+        Failures.PublishZeros();
         Standstill = departures is null ? null : new Standstill(options.PeerPatience, Time, departures.IsMemberAsync);
     }
 
@@ -94,6 +102,10 @@ internal sealed class SiloContext(
             result.SetFromTask(running);
         }
     }
+
+    /// <summary>Lets a task of a slot run until the silo stops, and reports its failure.</summary>
+    internal void Watch(Task work, string task, ulong slot) =>
+        Failures.Watch(work, task, slot, () => Stopped.IsCancellationRequested);
 
     /// <summary>An answer, or null where none came in time: then it is asked for again.</summary>
     internal async Task<T?> Ask<T>(Task<T> call)

@@ -76,6 +76,8 @@ internal sealed partial class ProposerDuty : IFlashblockPublisher, IDisposable
     private Address FeeRecipient =>
         _chunks.Count > 0 ? _chunks[0].Header.Block.FeeRecipient : _silo.Options.FeeRecipient ?? _self;
 
+    private bool IsEnded => _ended.IsCancellationRequested || _silo.Stopped.IsCancellationRequested;
+
     private DateTimeOffset ReceiveDeadline => _silo.Consensus.ReceiveDeadline(Slot);
 
     public void Dispose()
@@ -93,7 +95,7 @@ internal sealed partial class ProposerDuty : IFlashblockPublisher, IDisposable
     internal void Start()
     {
         _node.Residents.Join(this);
-        StartAsync().Forget(_logger);
+        Watch(StartAsync(), TaskFailures.Propose);
     }
 
     // What others tell, from any thread.
@@ -205,9 +207,13 @@ internal sealed partial class ProposerDuty : IFlashblockPublisher, IDisposable
     {
         if (!_ended.IsCancellationRequested)
         {
-            Task.Factory.StartNew(turn, CancellationToken.None, TaskCreationOptions.DenyChildAttach, _turns).Forget(_logger);
+            Watch(
+                Task.Factory.StartNew(turn, CancellationToken.None, TaskCreationOptions.DenyChildAttach, _turns),
+                TaskFailures.Propose);
         }
     }
+
+    private void Watch(Task work, string task) => _silo.Failures.Watch(work, task, Slot, () => IsEnded);
 
     private Task<T> InTurn<T>(Func<Task<T>> turn) => Unwrap(Task.Factory.StartNew(turn, CancellationToken.None, TaskCreationOptions.DenyChildAttach, _turns));
 
@@ -226,7 +232,7 @@ internal sealed partial class ProposerDuty : IFlashblockPublisher, IDisposable
 
         if (before != _machine.State && _machine.State is ProposerState.Collecting)
         {
-            SyncParent().Forget(_logger);
+            Watch(SyncParent(), TaskFailures.Propose);
         }
     }
 
@@ -235,29 +241,29 @@ internal sealed partial class ProposerDuty : IFlashblockPublisher, IDisposable
         switch (effect)
         {
             case ProposerEffect.BuildChunk build:
-                Build(build).Forget(_logger);
+                Watch(Build(build), TaskFailures.Build);
                 break;
             case ProposerEffect.Sign sign:
-                Sign(sign.Statement).Forget(_logger);
+                Watch(Sign(sign.Statement), TaskFailures.Sign);
                 break;
             case ProposerEffect.StoreChunk store:
-                Store(store.Proposal).Forget(_logger);
+                Watch(Store(store.Proposal), TaskFailures.Store);
                 break;
             case ProposerEffect.BroadcastChunk broadcast:
                 // Also when the validator goes on in another silo, which may lack the chunk.
-                _messages.Send(broadcast.Proposal, _silo.Stopped).Forget(_logger);
+                Watch(_messages.Send(broadcast.Proposal, _silo.Stopped), TaskFailures.Broadcast);
                 break;
             case ProposerEffect.StoreCheckpoint store:
-                Store(store.Proposal).Forget(_logger);
+                Watch(Store(store.Proposal), TaskFailures.Store);
                 break;
             case ProposerEffect.SendCheckpoint send:
-                _messages.Send(send.Proposal, _silo.Stopped).Forget(_logger);
+                Watch(_messages.Send(send.Proposal, _silo.Stopped), TaskFailures.Broadcast);
                 break;
             case ProposerEffect.RequestPublish publish:
-                Publish(publish).Forget(_logger);
+                Watch(Publish(publish), TaskFailures.Publish);
                 break;
             case ProposerEffect.WakeAt wake:
-                Wake(wake.At).Forget(_logger);
+                Watch(Wake(wake.At), TaskFailures.Propose);
                 break;
             case ProposerEffect.Abandon abandon:
                 if (!_mayRest || abandon.Reason != AbandonReason.NoChunks)
@@ -332,7 +338,11 @@ internal sealed partial class ProposerDuty : IFlashblockPublisher, IDisposable
                 Apply(new ProposerInput.TooFewTransactions());
                 break;
             default:
-                if (outcome is not BuildOutcome.Stopped)
+                if (outcome is BuildOutcome.StorageFailed failed)
+                {
+                    _silo.Failures.Report(TaskFailures.Build, Slot, failed.Message);
+                }
+                else if (outcome is not BuildOutcome.Stopped)
                 {
                     LogNotBuilt(_logger, Slot, build.Index, outcome.ToString());
                 }
@@ -346,8 +356,18 @@ internal sealed partial class ProposerDuty : IFlashblockPublisher, IDisposable
     private async Task Sign(Statement statement) =>
         Apply(await SignInTime(statement) is LedgerOutcome.Signed signed ? new ProposerInput.Signed(signed.Signature) : new ProposerInput.SigningRefused());
 
-    private Task<LedgerOutcome> SignInTime(Statement statement, FlashblockPayload? flashblock = null) =>
-        _ledger.SignBefore(_silo, ReceiveDeadline, statement.Duty, _silo.Rollup.Domains.MessageOf(statement), flashblock, cancellationToken: _ended.Token);
+    private async Task<LedgerOutcome> SignInTime(Statement statement, FlashblockPayload? flashblock = null)
+    {
+        TypedMessage message = _silo.Rollup.Domains.MessageOf(statement);
+        LedgerOutcome outcome = await _ledger.SignBefore(
+            _silo, ReceiveDeadline, statement.Duty, message, flashblock, cancellationToken: _ended.Token);
+        if (outcome is LedgerOutcome.Failed failed && !IsEnded)
+        {
+            _silo.Failures.Report(TaskFailures.Sign, Slot, failed.Message);
+        }
+
+        return outcome;
+    }
 
     private async Task Store(ChunkProposal proposal)
     {
@@ -363,7 +383,7 @@ internal sealed partial class ProposerDuty : IFlashblockPublisher, IDisposable
         }
         else
         {
-            LogNotStored(_logger, Slot, outcome.ToString());
+            ReportNotStored(outcome.ToString());
             Apply(new ProposerInput.StorageFailed());
         }
     }
@@ -388,10 +408,13 @@ internal sealed partial class ProposerDuty : IFlashblockPublisher, IDisposable
         }
         catch (Exception exception)
         {
-            LogNotStored(_logger, Slot, exception.Message);
+            ReportNotStored(exception.Message);
             Apply(new ProposerInput.StorageFailed());
         }
     }
+
+    private void ReportNotStored(string reason) => _silo.Failures.Report(
+        TaskFailures.Store, Slot, $"a signed message could not be stored and does not go out: {reason}");
 
     /// <summary>Follows L1 until it is clear what it has before the slot.</summary>
     private async Task SyncParent()
@@ -422,7 +445,4 @@ internal sealed partial class ProposerDuty : IFlashblockPublisher, IDisposable
 
     [LoggerMessage(5, LogLevel.Warning, "Chunk {Index} of slot {Slot} was not built: {Outcome}")]
     private static partial void LogNotBuilt(ILogger logger, ulong slot, uint index, string outcome);
-
-    [LoggerMessage(6, LogLevel.Error, "Slot {Slot}: a signed message could not be stored and does not go out: {Outcome}")]
-    private static partial void LogNotStored(ILogger logger, ulong slot, string outcome);
 }

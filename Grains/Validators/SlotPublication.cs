@@ -36,10 +36,15 @@ internal sealed partial class SlotPublication(SiloContext silo, SigningLedger le
                 if (await Complete(publish.Header, chunks, cancellationToken) && certificate?.CheckpointHash == publish.Header.Hash)
                 {
                     ulong? invalidateFirst = (await silo.Replica.FindL1TipAsync()).FirstSkipped;
-                    await sender.SendAsync(
+                    bool isQueued = await sender.SendAsync(
                         new CheckpointPublication(publish.Header, certificate, [.. chunks], publish.NotBefore, publish.Expires, invalidateFirst),
                         request => ledger.SignAsync(Duty.CheckpointPublication(slot), request.MessageFor(silo.Rollup.Context)),
                         cancellationToken);
+                    if (!isQueued)
+                    {
+                        silo.Failures.Report(TaskFailures.Publish, slot, "the checkpoint was not queued for L1");
+                    }
+
                     return;
                 }
             }
@@ -51,7 +56,7 @@ internal sealed partial class SlotPublication(SiloContext silo, SigningLedger le
             await Task.Delay(silo.Options.BackOff(attempt), silo.Time, cancellationToken);
         }
 
-        LogIncomplete(silo.Logger, slot);
+        silo.Failures.Report(TaskFailures.Publish, slot, "its transactions or certificate were not found in time");
     }
 
     /// <summary>Adds what is missing. After a hand-over the replica here may not have executed the chunks yet, or may have the checkpoint only: then they come from the chunks' grains.</summary>
@@ -109,7 +114,4 @@ internal sealed partial class SlotPublication(SiloContext silo, SigningLedger le
 
     [LoggerMessage(1, LogLevel.Information, "Slot {Slot} is not put together for L1 yet, attempt {Attempt}")]
     private static partial void LogAgain(ILogger logger, Exception exception, ulong slot, int attempt);
-
-    [LoggerMessage(2, LogLevel.Error, "Slot {Slot} is not published: its transactions or its certificate were not found in time")]
-    private static partial void LogIncomplete(ILogger logger, ulong slot);
 }

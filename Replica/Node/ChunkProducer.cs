@@ -1,7 +1,6 @@
 using Cloud.Execution.Building;
 using Cloud.Protocol.Flashblocks;
 using Cloud.Protocol.Primitives;
-using Cloud.Protocol.Transactions;
 using Cloud.Storage;
 
 namespace Cloud.Replica.Node;
@@ -78,7 +77,7 @@ internal sealed class ChunkProducer(ReplicaParts parts, ReplicaDriver driver)
         BuiltFlashblock? repeated = null;
         if (plan.Emitted.IsEmpty)
         {
-            builder = new ChunkBuilder(plan.Chunk, parts.Pool, parts.Time) { Faulted = ReportFault };
+            builder = new ChunkBuilder(plan.Chunk, parts.Pool, parts.Time);
         }
         else
         {
@@ -96,6 +95,7 @@ internal sealed class ChunkProducer(ReplicaParts parts, ReplicaDriver driver)
             }
         }
 
+        builder.Faulted = (transaction, exception) => parts.EvmFaults.Report(request.Slot, transaction, exception);
         builder.PacesCollector = parts.Options.PacesCollector;
         builder.BacksOff = !publisher.IsAlone;
         using (builder)
@@ -177,10 +177,5 @@ internal sealed class ChunkProducer(ReplicaParts parts, ReplicaDriver driver)
     {
         TimeSpan interval = parts.Timetable.Budgets.FlashblockInterval;
         return left < interval ? left + TimeSpan.FromMilliseconds(1) : interval;
-    }
-
-    private static void ReportFault(Transaction transaction, Exception exception)
-    {
-        // Left out of the chunk; the builder counts, and gives up after too many.
     }
 }

@@ -97,6 +97,9 @@ public sealed class ReplicaNode : IAsyncDisposable
     /// <summary>How many chunks were executed as a whole: those that were neither built here nor shown here by their flashblocks.</summary>
     public long WholeExecutions => _driver.Engine.WholeExecutions;
 
+    /// <summary>How often the EVM threw an exception while a block was built here.</summary>
+    public long EvmExceptions => _parts.EvmFaults.Count;
+
     /// <summary>How many flashblocks that were built here gave the same block hash in their second execution.</summary>
     public long SecondExecutions => _parts.Second.Agreed;
 

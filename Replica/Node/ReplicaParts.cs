@@ -23,6 +23,7 @@ internal sealed class ReplicaParts
         Timetable = timetable;
         Storage = storage;
         Time = services.Time;
+        EvmFaults = new EvmFaults(services.Alarms);
         Work = services.Work ?? new ThreadPoolWorkRunner();
         Senders = services.Senders ?? new SenderCache();
         Rules = new BlockRules(genesis, timetable.Consensus);
@@ -57,6 +58,8 @@ internal sealed class ReplicaParts
     internal Timetable Timetable { get; }
 
     internal TimeProvider Time { get; }
+
+    internal EvmFaults EvmFaults { get; }
 
     internal IWorkRunner Work { get; }
 

@@ -49,6 +49,8 @@ public sealed class NodeAlarmTests
         string metrics = await http.GetStringAsync("/metrics", token);
         Assert.Contains("preconf_key_balance{role=\"prover\"} 0\n", metrics, StringComparison.Ordinal);
         Assert.Contains("{alarm=\"no-committee\",status=\"unavailable\"} 1", metrics, StringComparison.Ordinal);
+        Assert.Contains("preconf_tasks_failed_total{task=\"build\"} ", metrics, StringComparison.Ordinal);
+        Assert.Contains("preconf_evm_exceptions_total 0", metrics, StringComparison.Ordinal);
         string rules = await File.ReadAllTextAsync(Path.Combine(Tools.Root!, "infra/monitoring/alerts.yaml"), token);
         Assert.All(
             Regex.Matches(rules.Split("name: preconf-cloud-node")[1], @"\bpreconf_[a-z_]+"),

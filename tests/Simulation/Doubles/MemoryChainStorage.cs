@@ -22,6 +22,9 @@ public sealed class MemoryChainStorage(int historyBlocks = 256) : IChainStorage
     /// <summary>A planted defect of execution, see <see cref="MemoryState.EmptyWith"/>; null for none.</summary>
     public Func<Address, bool>? LosesChange { get; init; }
 
+    /// <summary>Wraps the genesis state, which all others extend; null to leave it as it is.</summary>
+    public Func<IStateLayer, IStateLayer>? WrapState { get; init; }
+
     /// <inheritdoc/>
     public BlockHeader? Head { get; private set; }
 
@@ -48,7 +51,7 @@ public sealed class MemoryChainStorage(int historyBlocks = 256) : IChainStorage
 
         IStateLayer state = MemoryState.EmptyWith(LosesChange).Extend(GenesisBlock.ChangesOf(genesis));
         BlockHeader header = GenesisBlock.HeaderOf(genesis, state.Root);
-        Add(new Block(header, []), [], state);
+        Add(new Block(header, []), [], WrapState?.Invoke(state) ?? state);
         return header;
     }
 

@@ -1,3 +1,4 @@
+using Cloud.Execution.Building;
 using Cloud.Grains.Hosting;
 using Cloud.Protocol.Batches;
 using Cloud.Protocol.Time;
@@ -85,6 +86,12 @@ public sealed record PipelineSetup
 
     /// <summary>A planted defect.</summary>
     public PlantedDefect Defect { get; init; }
+
+    /// <summary>Whether the silos have instruments.</summary>
+    public bool HasMetrics { get; init; }
+
+    /// <summary>Wraps each replica's genesis state, which all others extend; null to leave it as it is.</summary>
+    public Func<IStateLayer, IStateLayer>? WrapState { get; init; }
 
     /// <summary>Longest simulated time.</summary>
     public TimeSpan MaxTime { get; init; } = TimeSpan.FromHours(2);

@@ -19,6 +19,7 @@ using Cloud.Replica.Events;
 using Cloud.Replica.Genesis;
 using Cloud.Replica.Node;
 using Cloud.Replica.Work;
+using Cloud.Settlement.Alarms;
 using Cloud.Settlement.L1Events;
 using Cloud.Settlement.Publishing;
 using Cloud.Simulation.Doubles;
@@ -434,6 +435,11 @@ public sealed class SimulatedPipeline
             OpenL1,
             Setup.OptionsOf?.Invoke(number) ?? Setup.Options);
         silo.AddSimulatedPublisher(Genesis.Rollup, OpenL1);
+        if (Setup.HasMetrics)
+        {
+            silo.Services.AddMetrics();
+        }
+
         if (Setup.KeepsLog)
         {
             silo.Services.AddSingleton<ILoggerProvider>(new LogBook(line => _log.Add($"{Now:mm:ss.fff} silo {number} {line}")));
@@ -481,7 +487,11 @@ public sealed class SimulatedPipeline
 
         if (!_disks.TryGetValue(silo, out (MemoryChainStorage Chain, MemoryJournal Journal) disk))
         {
-            MemoryChainStorage chain = new() { LosesChange = address => LosesChange?.Invoke(address) == true };
+            MemoryChainStorage chain = new()
+            {
+                LosesChange = address => LosesChange?.Invoke(address) == true,
+                WrapState = Setup.WrapState,
+            };
             _disks[silo] = disk = (chain, new MemoryJournal());
         }
 
@@ -495,6 +505,7 @@ public sealed class SimulatedPipeline
                 Storage = disk.Chain,
                 Journal = disk.Journal,
                 Senders = Senders,
+                Alarms = services.GetRequiredService<AlarmRegistry>(),
             });
         _replicas[silo] = replica;
         if (_isWatching)
