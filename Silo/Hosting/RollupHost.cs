@@ -258,17 +258,25 @@ public sealed class RollupHost : IAsyncDisposable
         ulong chainId = await l1.ChainIdAsync(cancellationToken).ConfigureAwait(false);
         IOwnL1? own = _options.OwnL1;
         RollupProvisioner provisioner = new(L1Client, chainId, _options.Payer, TimeSpan.FromMilliseconds(own is null ? 250 : 5), TimeProvider.System);
-        DateTimeOffset head = await l1.HeadTimeAsync(cancellationToken).ConfigureAwait(false);
-        ProvisioningOutcome outcome = await provisioner.DeployAsync(
-            _options.Plan, keys, head + (own?.DeploymentTime ?? RollupProvisioner.TimeFor(_options.Plan)), own is null ? null : own.ReachAsync, _options.Progress, cancellationToken).ConfigureAwait(false);
-        if (outcome is ProvisioningOutcome.Failed failed)
+        ProvisioningOutcome outcome;
+        if (own is null)
         {
-            throw new RollupStartException(failed.What, failed.Remedy);
+            outcome = await provisioner.DeployIntoAsync(
+                _options.DataFolder, _options.Plan, keys, _options.Progress, cancellationToken).ConfigureAwait(false);
+        }
+        else
+        {
+            // Nothing is resumed on the process's own L1: its ether is free, and a kill can lose its newest blocks.
+            DateTimeOffset head = await l1.HeadTimeAsync(cancellationToken).ConfigureAwait(false);
+            outcome = await provisioner.DeployAsync(
+                _options.Plan, keys, head + own.DeploymentTime, own.ReachAsync, _options.Progress, cancellationToken)
+                .ConfigureAwait(false);
+            (outcome as ProvisioningOutcome.Deployed)?.Deployment.Save(_options.DataFolder);
         }
 
-        RollupDeployment deployment = ((ProvisioningOutcome.Deployed)outcome).Deployment;
-        deployment.Save(_options.DataFolder);
-        return deployment;
+        return outcome is ProvisioningOutcome.Failed failed
+            ? throw new RollupStartException(failed.What, failed.Remedy)
+            : ((ProvisioningOutcome.Deployed)outcome).Deployment;
     }
 
     private RollupNodeOptions NodeOptionsOf(SiloOptions silo) => new()
