@@ -1,3 +1,4 @@
+using Cloud.Execution.Journal;
 using Cloud.Protocol.Primitives;
 
 namespace Cloud.Execution.Evm;
@@ -34,4 +35,11 @@ public readonly ref struct StepInfo
 
     /// <summary>Why the instruction cannot even begin; none where it runs.</summary>
     public required HaltReason Halt { get; init; }
+
+    internal JournaledState State { get; init; }
+
+    /// <summary>The length of an account's code at this moment. Asking does not warm the account.</summary>
+    /// <param name="address">The account.</param>
+    /// <returns>In bytes.</returns>
+    public int CodeSizeOf(in Address address) => State.GetCode(State.GetAccount(in address)).Length;
 }

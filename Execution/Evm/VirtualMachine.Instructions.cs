@@ -427,5 +427,6 @@ public sealed unsafe partial class VirtualMachine
         ReturnData = new ReadOnlySpan<byte>(_returnData, _returnLength),
         Refund = _state.Refund,
         Halt = halt,
+        State = _state,
     });
 }

@@ -10,7 +10,7 @@ namespace Cloud.Gateway.Tracing;
 /// <summary>Tells the tree of calls (go-ethereum's callTracer).</summary>
 /// <param name="request">What is wanted.</param>
 /// <param name="budget">What may be recorded.</param>
-internal sealed class CallTracer(TraceRequest request, TraceBudget budget) : CallTreeRecorder(budget, request.OnlyTopCall, request.WithLog)
+internal class CallTracer(TraceRequest request, TraceBudget budget) : CallTreeRecorder(budget, request.OnlyTopCall, request.WithLog)
 {
     /// <inheritdoc/>
     public override void Write(Utf8JsonWriter writer, TraceSubject subject)
@@ -19,7 +19,12 @@ internal sealed class CallTracer(TraceRequest request, TraceBudget budget) : Cal
         Write(writer, Root);
     }
 
-    private static void Write(Utf8JsonWriter writer, CallNode call)
+    /// <summary>Writes further fields into a call's open object.</summary>
+    protected virtual void WriteMore(Utf8JsonWriter writer, CallNode call)
+    {
+    }
+
+    private void Write(Utf8JsonWriter writer, CallNode call)
     {
         writer.WriteStartObject();
         writer.WriteAddress("from"u8, call.From);
@@ -66,6 +71,7 @@ internal sealed class CallTracer(TraceRequest request, TraceBudget budget) : Cal
             writer.WriteQuantity("value"u8, call.Value);
         }
 
+        WriteMore(writer, call);
         writer.WriteString("type"u8, TypeOf(call.Kind));
         writer.WriteEndObject();
     }

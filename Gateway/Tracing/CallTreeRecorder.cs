@@ -20,6 +20,9 @@ internal abstract class CallTreeRecorder(TraceBudget budget, bool onlyTop = fals
     /// <summary>The transaction's own call. Every transaction that is included has one.</summary>
     protected CallNode Root => _root ?? throw new InvalidOperationException("Nothing was traced.");
 
+    /// <summary>The call that runs; null where it is not recorded.</summary>
+    protected CallNode? Current => _open.Peek();
+
     /// <inheritdoc/>
     public sealed override void OnEnter(in CallInfo call)
     {

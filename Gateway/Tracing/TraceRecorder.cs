@@ -16,6 +16,7 @@ internal abstract class TraceRecorder : Tracer
         TracerKind.FlatCalls => new FlatCallTracer(request, budget),
         TracerKind.Prestate => new PrestateTracer(request, budget),
         TracerKind.Selectors => new SelectorTracer(budget),
+        TracerKind.Erc7562 => new Erc7562Tracer(request, budget),
         TracerKind.Several => new MuxTracer(request, budget),
         TracerKind.Nothing => new EmptyTracer(budget),
         _ => new StepTracer(request, budget),

@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using System.Text.Json;
+using Cloud.Execution.Evm;
 using Cloud.Gateway.Eth;
 using Cloud.Gateway.JsonRpc;
 
@@ -8,13 +9,17 @@ namespace Cloud.Gateway.Tracing;
 /// <summary>How a trace is wanted (the options of debug_traceTransaction and its relatives, as go-ethereum has them).</summary>
 internal sealed record TraceRequest
 {
-    private const string Names = "callTracer, flatCallTracer, prestateTracer, 4byteTracer, muxTracer, noopTracer";
+    private const string Names =
+        "callTracer, flatCallTracer, prestateTracer, 4byteTracer, erc7562Tracer, muxTracer, noopTracer";
 
     /// <summary>The flat calls of the trace_ methods.</summary>
     public static TraceRequest Parity { get; } = new() { Kind = TracerKind.FlatCalls, ConvertParityErrors = true };
 
     /// <summary>muxTracer: the tracers that it runs.</summary>
     public ImmutableArray<(string Name, TraceRequest Request)> Tracers { get; private init; } = [];
+
+    /// <summary>erc7562Tracer: the opcodes that it does not count; null for its default.</summary>
+    public HashSet<Opcode>? IgnoredOpcodes { get; private init; }
 
     /// <summary>Which tracer; <see cref="TracerKind.Steps"/> where none is named.</summary>
     public TracerKind Kind { get; private init; }
@@ -116,6 +121,12 @@ internal sealed record TraceRequest
             DisableCode = reader.Boolean("disableCode"u8),
             DisableStorage = reader.Boolean("disableStorage"u8),
         };
+        if (kind == TracerKind.Erc7562 && settings.ValueKind == JsonValueKind.Object && reader.Has("ignoredOpcodes"u8))
+        {
+            request = request with { IgnoredOpcodes = ReadOpcodes(settings.Field("ignoredOpcodes"u8)) };
+            return request.IgnoredOpcodes is null ? "ignoredOpcodes: an array of 0x0 to 0xff is expected" : reader.Fault;
+        }
+
         if (kind != TracerKind.Several || settings.ValueKind != JsonValueKind.Object)
         {
             return reader.Fault;
@@ -146,6 +157,27 @@ internal sealed record TraceRequest
         return null;
     }
 
+    private static HashSet<Opcode>? ReadOpcodes(JsonElement array)
+    {
+        if (array.ValueKind != JsonValueKind.Array)
+        {
+            return null;
+        }
+
+        HashSet<Opcode> opcodes = [];
+        foreach (JsonElement element in array.EnumerateArray())
+        {
+            if (RpcValues.TryReadUInt64(element, out ulong value) is not null || value > byte.MaxValue)
+            {
+                return null;
+            }
+
+            opcodes.Add((Opcode)value);
+        }
+
+        return opcodes;
+    }
+
     private static string NotFound(string? name) =>
         $"tracer {(name is { Length: <= 64 } ? $"\"{name}\" " : "")}not found: {Names} are there";
 
@@ -156,6 +188,7 @@ internal sealed record TraceRequest
         "flatCallTracer" => TracerKind.FlatCalls,
         "prestateTracer" => TracerKind.Prestate,
         "4byteTracer" => TracerKind.Selectors,
+        "erc7562Tracer" => TracerKind.Erc7562,
         "muxTracer" => TracerKind.Several,
         "noopTracer" => TracerKind.Nothing,
         _ => null,

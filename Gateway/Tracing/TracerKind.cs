@@ -18,6 +18,9 @@ internal enum TracerKind
     /// <summary><c>4byteTracer</c>: which functions are called how often.</summary>
     Selectors,
 
+    /// <summary><c>erc7562Tracer</c>: the tree of calls with what bundlers check.</summary>
+    Erc7562,
+
     /// <summary><c>muxTracer</c>: several of the others.</summary>
     Several,
 

@@ -183,6 +183,36 @@ public sealed class IndexerTests
         }
     }
 
+    [Fact]
+    public async Task The_tracer_of_bundlers_gives_each_frames_opcodes_slots_and_code_reads()
+    {
+        await using TestChain chain = await TestChain.StartAsync();
+        Address counter = await chain.DeployAsync(Contracts.Counter, 0, 0);
+
+        // TIMESTAMP; GAS alone; a hash of one zero byte; a test for code at 0xb1; the code hash of 0xb2; TSTORE; a call.
+        string code = $"0x42505a5060015f205060b13b155060b23f505f5f5d5f5f5f5f5f73{$"{counter}"[2..]}5af1";
+        Dictionary<string, object> stateOverrides = new() { [$"{Receiver}"] = new { code } };
+        object call = new { to = $"{Receiver}" };
+        JsonElement root = await chain.ResultAsync("debug_traceCall", call, "latest", new { tracer = "erc7562Tracer", stateOverrides });
+        Dictionary<string, int> used = ((string[])["0x42", "0x5a", "0x20", "0x3b", "0x3f", "0x5d", "0xf1", "0x0"]).ToDictionary(opcode => opcode, _ => 1);
+        Same(used, root.GetProperty("usedOpcodes"));
+        Same((string[])[$"0x{0xb2:x40}"], root.GetProperty("extCodeAccessInfo"));
+        Same((string[])["0x00"], root.GetProperty("keccak"));
+        Same(new { contractSize = Contracts.Counter.Length / 2, opcode = 0xf1 }, root.GetProperty("contractSize").GetProperty($"{counter}"));
+        Same(Slot(0, 1), root.GetProperty("accessedSlots").GetProperty("transientWrites"));
+        Same(
+            new { reads = Slot(5, (string[])[$"0x{0:x64}"]), writes = Slot(5, 1), transientReads = new { }, transientWrites = new { } },
+            root.GetProperty("calls")[0].GetProperty("accessedSlots"));
+        Assert.False(root.GetProperty("outOfGas").GetBoolean());
+
+        object tracerConfig = new { ignoredOpcodes = (string[])["0x42"] };
+        JsonElement counted = (await chain.ResultAsync("debug_traceCall", call, "latest", new { tracer = "erc7562Tracer", stateOverrides, tracerConfig }))
+            .GetProperty("usedOpcodes");
+        Assert.Equal((false, 5), (counted.TryGetProperty("0x42", out _), counted.GetProperty("0x50").GetInt32()));
+
+        static Dictionary<string, object> Slot(int slot, object value) => new() { [$"0x{slot:x64}"] = value };
+    }
+
     private static void Same(object expected, JsonElement actual)
     {
         JsonElement wanted = JsonSerializer.SerializeToElement(expected);
