@@ -24,7 +24,7 @@ internal static class PrunedErrors
 
     /// <summary>The error for a block whose state cannot be read.</summary>
     public static RpcError OfState(ReplicaView view, ulong number) => Error(
-        $"the state of block {number} is not kept any more, the oldest block is {view.OldestState}; ask an archive node");
+        $"the state of block {number} is not kept any more, the oldest block is {view.OldestState}; ask an archive");
 
     /// <summary>The error for a block whose state cannot be proven.</summary>
     public static RpcError OfProof(ReplicaView view, ulong number) => number < view.OldestState

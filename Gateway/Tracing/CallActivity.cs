@@ -23,7 +23,7 @@ internal sealed class CallActivity
     /// <summary>Accounts whose code it looked at, other than to see whether they have any.</summary>
     public List<Address> CodeReads { get; } = [];
 
-    /// <summary>The code size of each account that it called or looked at, with the first instruction that did.</summary>
+    /// <summary>The code size of each account that it called or looked at, and the first opcode that did.</summary>
     public Dictionary<Address, (int Size, Opcode Opcode)> CodeSizes { get; } = [];
 
     /// <summary>The frame's last instruction and its first operand: some rules depend on what follows.</summary>

@@ -5,7 +5,7 @@ using Cloud.Protocol.Primitives;
 namespace Cloud.Gateway.Tracing;
 
 /// <summary>The call tree with the opcodes, slots and code that each frame used. ERC-4337 bundlers check it.</summary>
-/// <remarks>The output is that of go-ethereum's erc7562Tracer; the rules OP-012 and so on are those of ERC-7562.</remarks>
+/// <remarks>The output is that of go-ethereum's erc7562Tracer; OP-012 and OP-051 are rules of ERC-7562.</remarks>
 internal sealed class Erc7562Tracer : CallTracer
 {
     private const int EntryBytes = 150;
@@ -57,8 +57,8 @@ internal sealed class Erc7562Tracer : CallTracer
             case Opcode.Keccak256 when stack.Length >= 2:
                 AddPreimage(step.Memory, stack[^1], stack[^2]);
                 break;
-            case var opcode when (ReadsCode(opcode) ? 1 : IsCall(opcode) ? 2 : 0) is > 0 and var at && stack.Length >= at:
-                Address account = AddressOf(stack[^at]);
+            case var opcode when (ReadsCode(opcode) && stack.Length >= 1) || (IsCall(opcode) && stack.Length >= 2):
+                Address account = AddressOf(IsCall(opcode) ? stack[^2] : stack[^1]);
                 if (activity.CodeSizes.TryAdd(account, (step.CodeSizeOf(in account), opcode)))
                 {
                     _budget.Take(EntryBytes);
@@ -95,7 +95,8 @@ internal sealed class Erc7562Tracer : CallTracer
 
     /// <summary>Stack operations and common arithmetic, which are not counted unless the caller names others.</summary>
     private static bool IsPlain(Opcode opcode) => opcode is (>= Opcode.Push0 and <= Opcode.Swap16) or Opcode.Pop
-        or (>= Opcode.Add and <= Opcode.Div) or (>= Opcode.Lt and <= Opcode.Or) or Opcode.Not or Opcode.Shl or Opcode.Shr;
+        or (>= Opcode.Add and <= Opcode.Div) or (>= Opcode.Lt and <= Opcode.Or)
+        or Opcode.Not or Opcode.Shl or Opcode.Shr;
 
     private static Address AddressOf(in UInt256 word)
     {

@@ -1,4 +1,5 @@
 using System.Text.Json;
+using Cloud.Execution.Processing;
 using Cloud.Gateway.Eth;
 using Cloud.Gateway.JsonRpc;
 using Cloud.Protocol.Primitives;
@@ -147,22 +148,26 @@ internal sealed class FlatTraceMethods(ChainReader chain, CallGate gate, RpcOpti
         }
 
         ReplicaView view = chain.View;
-        if (ChainReader.NumberOf(view, filter.From) is not { } from || ChainReader.NumberOf(view, filter.To) is not { } to
+        if (ChainReader.NumberOf(view, filter.From) is not { } from
+            || ChainReader.NumberOf(view, filter.To) is not { } to
             || to > view.Latest.Number)
         {
-            return new(RpcError.InvalidParams($"block range extends beyond current head block 0x{view.Latest.Number:x}"));
+            return new(RpcError.InvalidParams(
+                $"block range extends beyond current head block 0x{view.Latest.Number:x}"));
         }
 
         return from > to ? new(RpcError.InvalidParams("invalid block range params: fromBlock is above toBlock"))
             : to - from >= options.MaxTraceBlocks
                 ? new(RpcError.Limit($"query exceeds max block range {options.MaxTraceBlocks} (MaxTraceBlocks)"))
             : gate.RunAsync(
-                execution => Filter(call, view, new BlockReplay(chain, view, execution, call.Cancellation), filter, from, to),
+                execution => Filter(call, view, execution, filter, from, to),
                 call.Cancellation);
     }
 
-    private RpcError? Filter(RpcCall call, ReplicaView view, BlockReplay replay, TraceFilter filter, ulong from, ulong to)
+    private RpcError? Filter(
+        RpcCall call, ReplicaView view, BlockExecution execution, TraceFilter filter, ulong from, ulong to)
     {
+        BlockReplay replay = new(chain, view, execution, call.Cancellation);
         call.Result.WriteStartArray();
         for (ulong number = from; number <= to && !filter.IsFull; number++)
         {

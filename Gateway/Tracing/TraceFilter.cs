@@ -35,7 +35,8 @@ internal sealed class TraceFilter
             return "mode: union or intersection is expected";
         }
 
-        return JsonFields.UnknownIn(element, "fromBlock", "toBlock", "fromAddress", "toAddress", "mode", "after", "count")
+        return JsonFields.UnknownIn(
+                element, "fromBlock", "toBlock", "fromAddress", "toAddress", "mode", "after", "count")
             ?? ReadBlock(element.Field("fromBlock"u8), "fromBlock", block => From = block)
             ?? ReadBlock(element.Field("toBlock"u8), "toBlock", block => To = block)
             ?? ReadAddresses(element.Field("fromAddress"u8), "fromAddress", maxAddresses, _senders)

@@ -107,7 +107,7 @@ internal sealed class BlockHistory : IDisposable
         }
     }
 
-    /// <summary>Takes a missing block. Blocks come in order, from one thread; a later fork replaces an earlier one.</summary>
+    /// <summary>Takes missing blocks in order, from one thread. A later fork replaces an earlier one.</summary>
     internal void Restore(Block block, IReadOnlyList<Receipt> receipts)
     {
         ulong number = block.Header.Number;

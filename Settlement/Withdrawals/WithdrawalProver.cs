@@ -11,8 +11,8 @@ namespace Cloud.Settlement.Withdrawals;
 /// <summary>Proves a withdrawal against an output on L1, with what an L2 node still has.</summary>
 /// <remarks>
 /// The message passer's storage only grows, so every later output has the withdrawal too, and any state with the same
-/// storage root serves for an output. Where the node has no such state, the storage is rebuilt from the message passer's
-/// logs, which pruning keeps.
+/// storage root serves for an output. Where the node has no such state, the storage is rebuilt from the message
+/// passer's logs, which pruning keeps.
 /// </remarks>
 /// <param name="portal">The portal on L1.</param>
 /// <param name="rpc">The L2's JSON-RPC.</param>
@@ -27,7 +27,8 @@ internal sealed class WithdrawalProver(PortalReader portal, IJsonRpc rpc)
     /// <param name="withdrawal">The withdrawal.</param>
     /// <param name="first">Index of an output that has it.</param>
     /// <param name="cancellationToken">Ends the wait.</param>
-    internal async Task<L1Result<Bytes>> ProveAsync(Withdrawal withdrawal, ulong first, CancellationToken cancellationToken)
+    internal async Task<L1Result<Bytes>> ProveAsync(
+        Withdrawal withdrawal, ulong first, CancellationToken cancellationToken)
     {
         if (!(await portal.CountOutputsAsync(cancellationToken).ConfigureAwait(false))
             .TryGet(out ulong count, out L1Failure? failure))
@@ -47,8 +48,8 @@ internal sealed class WithdrawalProver(PortalReader portal, IJsonRpc rpc)
             oldest ??= output;
             foreach (string block in (string[])[BlockTag.Of(output.Block).Text, "proven", "latest"])
             {
-                if (await ReadProofAsync(withdrawal, block, cancellationToken).ConfigureAwait(false) is var (root, nodes)
-                    && output.With(root) is { } found)
+                if (await ReadProofAsync(withdrawal, block, cancellationToken).ConfigureAwait(false)
+                    is var (root, nodes) && output.With(root) is { } found)
                 {
                     return new L1Result<Bytes>.Ok(PortalCalls.Prove(withdrawal, found, nodes));
                 }
@@ -61,7 +62,9 @@ internal sealed class WithdrawalProver(PortalReader portal, IJsonRpc rpc)
     }
 
     private static JsonElement Field(JsonElement element, string name) =>
-        element.ValueKind == JsonValueKind.Object && element.TryGetProperty(name, out JsonElement value) ? value : default;
+        element.ValueKind == JsonValueKind.Object && element.TryGetProperty(name, out JsonElement value)
+            ? value
+            : default;
 
     private static Hash256? HashOf(JsonElement element) =>
         element.ValueKind == JsonValueKind.String && Hash256.TryParse(element.GetString(), null, out Hash256 hash)
@@ -99,7 +102,7 @@ internal sealed class WithdrawalProver(PortalReader portal, IJsonRpc rpc)
                 : Missing<Output>("eth_getBlockByNumber", $"block {known.Block} is missing"));
     }
 
-    /// <summary>The storage root after a block, and the nodes to the withdrawal; null where the node gives no such proof.</summary>
+    /// <summary>The storage root after a block and the withdrawal's proof; null where the node has none.</summary>
     private async Task<(Hash256 Root, ImmutableArray<Bytes> Nodes)?> ReadProofAsync(
         Withdrawal withdrawal, string block, CancellationToken cancellationToken)
     {
@@ -145,10 +148,12 @@ internal sealed class WithdrawalProver(PortalReader portal, IJsonRpc rpc)
 
         PassedMessages messages = new(hashes);
         return output.With(messages.Root) is not { } found
-            ? Missing<Bytes>("eth_getLogs", $"the withdrawals up to block {output.Block} are not those that L1 has proven")
+            ? Missing<Bytes>(
+                "eth_getLogs", $"the withdrawals up to block {output.Block} are not those that L1 has proven")
             : messages.Prove(withdrawal.Hash) is { } proof
                 ? new L1Result<Bytes>.Ok(PortalCalls.Prove(withdrawal, found, proof))
-                : Missing<Bytes>("eth_getLogs", $"withdrawal {withdrawal.Hash} is not among those up to block {output.Block}");
+                : Missing<Bytes>(
+                    "eth_getLogs", $"withdrawal {withdrawal.Hash} is not among those up to block {output.Block}");
     }
 
     private L1Result<T>.Failed Missing<T>(string method, string what) =>

@@ -57,7 +57,7 @@ internal sealed partial class HistoryBackfill(
                 Directory.Delete(folder, recursive: true);
                 alarms.Clear(Incomplete);
             }
-            catch (Exception exception) when (exception is not OperationCanceledException)
+            catch (Exception exception) when (!stoppingToken.IsCancellationRequested)
             {
                 // Old blocks are no reason to stop the chain.
                 alarms.Raise(Incomplete, $"Restoring old blocks failed: {exception.Message}", exception: exception);
@@ -105,7 +105,7 @@ internal sealed partial class HistoryBackfill(
         LogRestored(missing);
     }
 
-    [LoggerMessage(1, LogLevel.Information, "Restoring the {Missing} oldest blocks from L1 and blobs in the background")]
+    [LoggerMessage(1, LogLevel.Information, "Restoring the {Missing} oldest blocks from L1 and blobs")]
     private partial void LogStarted(ulong missing);
 
     [LoggerMessage(2, LogLevel.Information, "Restoring old blocks: {Block} of {Missing}")]

@@ -12,6 +12,17 @@ public sealed class SiloOptionsTests
     }
 
     [Theory]
+    [InlineData(63, 64, false, "Silo:BlockHistory must be at least 64")]
+    [InlineData(-1, 64, false, "Silo:BlockHistory must be at least 64")]
+    [InlineData(0, 0, false, "Silo:StateHistory must be at least 64")]
+    [InlineData(64, 64, true, "Silo:BlockHistory must be 0 with Silo:Archive")]
+    public void A_history_that_is_too_short_or_contradicts_the_archive_is_refused(int blocks, int state, bool archive, string words)
+    {
+        SiloOptions options = new() { BlockHistory = blocks, StateHistory = state, Archive = archive };
+        Assert.StartsWith(words, new SiloOptionsValidator().Validate(null, options).FailureMessage, StringComparison.Ordinal);
+    }
+
+    [Theory]
     [InlineData(nameof(SiloOptions.DataFolder))]
     [InlineData(nameof(SiloOptions.ClusterId))]
     [InlineData(nameof(SiloOptions.ServiceId))]

@@ -24,13 +24,15 @@ public sealed class HistoryTests
         await using StatusChain chain = await StartAsync(new ReplicaOptions { State = ShortState });
         (string logged, _) = await GrowAsync(chain);
 
-        Assert.Equal("0x1", (await chain.ResultAsync("eth_getTransactionReceipt", logged)).GetProperty("status").GetString());
+        Assert.Equal(
+            "0x1", (await chain.ResultAsync("eth_getTransactionReceipt", logged)).GetProperty("status").GetString());
         Assert.Equal(2, (await chain.ResultAsync("eth_getLogs", new { fromBlock = "0x0" })).GetArrayLength());
         (int code, string message, _) = await chain.ErrorAsync("eth_getBalance", chain.User(0).ToString(), "0x1");
         Assert.Equal(Pruned, code);
         Assert.Contains("the oldest block is 8", message, StringComparison.Ordinal);
         Assert.Equal(Pruned, (await chain.ErrorAsync("trace_transaction", logged)).Code);
-        Assert.Equal(Pruned, (await chain.ErrorAsync("ots_getTransactionBySenderAndNonce", chain.User(0).ToString(), 0)).Code);
+        Assert.Equal(
+            Pruned, (await chain.ErrorAsync("ots_getTransactionBySenderAndNonce", chain.User(0).ToString(), 0)).Code);
 
         JsonElement capabilities = await chain.ResultAsync("eth_capabilities");
         Assert.Equal("""{"disabled":false,"oldestBlock":"0x0"}""", capabilities.GetProperty("logs").GetRawText());
@@ -49,7 +51,8 @@ public sealed class HistoryTests
         string user = chain.User(0).ToString();
         foreach (object[] request in (object[][])
         [
-            ["eth_getBlockByNumber", "0x1", false], ["eth_getBlockByHash", first, true], ["eth_getBlockReceipts", "0x1"],
+            ["eth_getBlockByNumber", "0x1", false], ["eth_getBlockByHash", first, true],
+            ["eth_getBlockReceipts", "0x1"],
             ["eth_getBlockTransactionCountByHash", first], ["eth_getTransactionByBlockNumberAndIndex", "0x1", "0x0"],
             ["eth_getTransactionByHash", logged], ["eth_getRawTransactionByHash", logged],
             ["eth_getTransactionReceipt", logged], ["eth_feeHistory", 1, "0x1"],
@@ -60,22 +63,27 @@ public sealed class HistoryTests
             ["ots_searchTransactionsBefore", user, 0, 10],
         ])
         {
-            Assert.Equal((request[0], Pruned), (request[0], (await chain.ErrorAsync((string)request[0], request[1..])).Code));
+            Assert.Equal(
+                (request[0], Pruned), (request[0], (await chain.ErrorAsync((string)request[0], request[1..])).Code));
         }
 
         await chain.GetAsync($"/api/v1/transactions/{logged}/withdrawals", HttpStatusCode.Gone);
 
         // What never existed is no error: clients poll for receipts.
-        Assert.Equal(JsonValueKind.Null, (await chain.ResultAsync("eth_getTransactionReceipt", $"0x{7:x64}")).ValueKind);
+        Assert.Equal(
+            JsonValueKind.Null, (await chain.ResultAsync("eth_getTransactionReceipt", $"0x{7:x64}")).ValueKind);
         Assert.Equal(JsonValueKind.Null, (await chain.ResultAsync("eth_getBlockByNumber", "0xfff", false)).ValueKind);
         Assert.Equal(0, (await chain.ResultAsync("eth_getLogs", new { fromBlock = "earliest" })).GetArrayLength());
 
-        Assert.Equal("0x2", (await chain.ResultAsync("eth_getTransactionReceipt", withdrawn)).GetProperty("blockNumber").GetString());
-        JsonElement passed = await chain.ResultAsync("eth_getLogs", new { fromBlock = "0x0", address = Withdrawal.MessagePasser.ToString() });
+        Assert.Equal("0x2",
+            (await chain.ResultAsync("eth_getTransactionReceipt", withdrawn)).GetProperty("blockNumber").GetString());
+        JsonElement passed = await chain.ResultAsync(
+            "eth_getLogs", new { fromBlock = "0x0", address = Withdrawal.MessagePasser.ToString() });
         Assert.Equal(withdrawn, Assert.Single(passed.EnumerateArray()).GetProperty("transactionHash").GetString());
 
         // BLOCKHASH of block 1, and the state after it.
-        Assert.Equal(first, (await chain.ResultAsync("eth_call", new { data = "0x6001405f5260205ff3" }, "latest")).GetString());
+        Assert.Equal(
+            first, (await chain.ResultAsync("eth_call", new { data = "0x6001405f5260205ff3" }, "latest")).GetString());
         Assert.Equal("0x1", (await chain.ResultAsync("eth_getTransactionCount", user, first)).GetString());
     }
 

@@ -28,35 +28,41 @@ public sealed class IndexerTests
         }
 
         await chain.SealAsync();
-        JsonElement deposit = (await chain.ResultAsync("eth_getBlockByNumber", "0x1", true)).GetProperty("transactions")[0];
+        JsonElement deposit = await chain.ResultAsync("eth_getTransactionByBlockNumberAndIndex", "0x1", "0x0");
         Assert.False(deposit.TryGetProperty("isSystemTx", out _));
         string hash = deposit.GetProperty("hash").GetString()!;
 
+        (string from, string to, string wei, string limit) = ($"{Sender}", $"{Receiver}", $"0x{sent:x}", $"0x{gas:x}");
         Same(
-            new { type = "CALL", from = $"{Sender}", to = $"{Receiver}", value = $"0x{sent:x}", gas = $"0x{gas:x}", gasUsed = $"0x{gas:x}", input = "0xab", error },
+            new { type = "CALL", from, to, value = wei, gas = limit, gasUsed = limit, input = "0xab", error },
             await chain.ResultAsync("debug_traceTransaction", hash, new { tracer = "callTracer" }));
-        JsonElement flat = Assert.Single((await chain.ResultAsync("debug_traceTransaction", hash, new { tracer = "flatCallTracer" })).EnumerateArray());
+        JsonElement flat = Assert.Single((await chain.ResultAsync(
+            "debug_traceTransaction", hash, new { tracer = "flatCallTracer" })).EnumerateArray());
         Same(
-            new { callType = "call", from = $"{Sender}", to = $"{Receiver}", value = $"0x{sent:x}", gas = $"0x{gas:x}", input = "0xab" },
+            new { callType = "call", from, to, value = wei, gas = limit, input = "0xab" },
             flat.GetProperty("action"));
         Assert.Equal(error, flat.GetProperty("error").GetString());
         Same(
             new { gas, failed = true, returnValue = "0x", structLogs = Array.Empty<int>() },
             await chain.ResultAsync("debug_traceTransaction", hash));
 
-        JsonElement touched = await chain.ResultAsync("debug_traceTransaction", hash, new { tracer = "prestateTracer" });
+        JsonElement touched = await chain.ResultAsync(
+            "debug_traceTransaction", hash, new { tracer = "prestateTracer" });
         Assert.All([Sender, Receiver], account => Same(new { balance = "0x0" }, touched.GetProperty($"{account}")));
         JsonElement diff = await chain.ResultAsync(
             "debug_traceTransaction", hash, new { tracer = "prestateTracer", tracerConfig = new { diffMode = true } });
-        Same(new { pre = new { }, post = new Dictionary<string, object> { [$"{Sender}"] = new { balance = "0x5", nonce = 1 } } }, diff);
+        Dictionary<string, object> post = new() { [from] = new { balance = "0x5", nonce = 1 } };
+        Same(new { pre = new { }, post }, diff);
 
         Same(
-            new[] { new { type = "CALL", depth = 0, from = $"{Sender}", to = $"{Receiver}", value = $"0x{sent:x}", input = "0xab", output = "0x" } },
+            new[] { new { type = "CALL", depth = 0, from, to, value = wei, input = "0xab", output = "0x" } },
             await chain.ResultAsync("ots_traceTransaction", hash));
         Assert.Equal(0, (await chain.ResultAsync("ots_getInternalOperations", hash)).GetArrayLength());
-        JsonElement replayed = (await chain.ResultAsync("trace_replayBlockTransactions", "0x1", (string[])["trace", "stateDiff"]))[0];
+        JsonElement replayed =
+            (await chain.ResultAsync("trace_replayBlockTransactions", "0x1", (string[])["trace", "stateDiff"]))[0];
         Assert.Equal(1, replayed.GetProperty("trace").GetArrayLength());
-        Assert.Equal("0x5", replayed.GetProperty("stateDiff").GetProperty($"{Sender}").GetProperty("balance").GetProperty("+").GetString());
+        JsonElement balance = replayed.GetProperty("stateDiff").GetProperty(from).GetProperty("balance");
+        Assert.Equal("0x5", balance.GetProperty("+").GetString());
     }
 
     [Fact]
@@ -68,7 +74,8 @@ public sealed class IndexerTests
         string eager = (await chain.ResultAsync("eth_newFilter", new { })).GetString()!;
         string late = (await chain.ResultAsync("eth_newFilter", new { })).GetString()!;
         string blocks = (await chain.ResultAsync("eth_newBlockFilter")).GetString()!;
-        await chain.SendAsync(chain.Transfer(0, 0, gas: 100_000, value: 0, data: Convert.FromHexString(Contracts.Logger), creates: true));
+        await chain.SendAsync(chain.Transfer(
+            0, 0, gas: 100_000, value: 0, data: Convert.FromHexString(Contracts.Logger), creates: true));
         await chain.SealAsync();
         string lost = chain.Node.View.Latest.Hash.ToString();
         Assert.Equal((lost, false), Summary(await socket.NextAsync(subscription)));
@@ -120,31 +127,39 @@ public sealed class IndexerTests
         await chain.SealAsync();
 
         JsonElement calls = await chain.ResultAsync("trace_transaction", hash);
-        Assert.Equal([$"{forwarder}", $"{counter}"], calls.EnumerateArray().Select(call => call.GetProperty("action").GetProperty("to").GetString()));
+        Assert.Equal([$"{forwarder}", $"{counter}"],
+            calls.EnumerateArray().Select(call => call.GetProperty("action").GetProperty("to").GetString()));
         Same(await chain.ResultAsync("debug_traceTransaction", hash, new { tracer = "flatCallTracer" }), calls);
         Same(calls, await chain.ResultAsync("trace_block", "0x2"));
         Assert.Equal(0, (await chain.ResultAsync("trace_block", "0x0")).GetArrayLength());
         Assert.Equal(JsonValueKind.Null, (await chain.ResultAsync("trace_transaction", $"0x{7:x64}")).ValueKind);
 
         Assert.Equal(4, (await chain.ResultAsync("trace_filter", new { fromBlock = "0x0" })).GetArrayLength());
-        Same(new[] { calls[0] }, await chain.ResultAsync("trace_filter", new { fromBlock = "0x0", after = 2, count = 1 }));
+        Same(new[] { calls[0] },
+            await chain.ResultAsync("trace_filter", new { fromBlock = "0x0", after = 2, count = 1 }));
         (string[] fromAddress, string[] toAddress) = ([$"{forwarder}"], [$"{counter}"]);
-        Same(new[] { calls[1] }, await chain.ResultAsync("trace_filter", new { fromBlock = "0x0", fromAddress, toAddress }));
-        Assert.Equal(2, (await chain.ResultAsync("trace_filter", new { fromBlock = "0x0", fromAddress, toAddress, mode = "union" })).GetArrayLength());
+        Same(new[] { calls[1] },
+            await chain.ResultAsync("trace_filter", new { fromBlock = "0x0", fromAddress, toAddress }));
+        Assert.Equal(2, (await chain.ResultAsync(
+            "trace_filter", new { fromBlock = "0x0", fromAddress, toAddress, mode = "union" })).GetArrayLength());
 
         JsonElement replayed = await chain.ResultAsync("trace_replayTransaction", hash, (string[])["stateDiff"]);
-        Same(new[] { replayed }, await chain.ResultAsync("trace_replayBlockTransactions", "0x2", (string[])["stateDiff"]));
-        Assert.Equal(($"0x{1:x64}", 0), (replayed.GetProperty("output").GetString(), replayed.GetProperty("trace").GetArrayLength()));
+        Same(new[] { replayed },
+            await chain.ResultAsync("trace_replayBlockTransactions", "0x2", (string[])["stateDiff"]));
+        Assert.Equal(($"0x{1:x64}", 0),
+            (replayed.GetProperty("output").GetString(), replayed.GetProperty("trace").GetArrayLength()));
         Dictionary<string, object> slot = new() { ["*"] = new { from = $"0x{0:x64}", to = $"0x{1:x64}" } };
+        Dictionary<string, object> storage = new() { [$"0x{5:x64}"] = slot };
         Same(
-            new { balance = "=", code = "=", nonce = "=", storage = new Dictionary<string, object> { [$"0x{5:x64}"] = slot } },
+            new { balance = "=", code = "=", nonce = "=", storage },
             replayed.GetProperty("stateDiff").GetProperty($"{counter}"));
     }
 
     [Fact]
     public async Task What_the_trace_methods_cannot_do_is_refused_by_name()
     {
-        await using TestChain chain = await TestChain.StartAsync(configure: builder => builder.Configuration["Gateway:Rpc:MaxTraceBlocks"] = "1");
+        await using TestChain chain = await TestChain.StartAsync(
+            configure: builder => builder.Configuration["Gateway:Rpc:MaxTraceBlocks"] = "1");
         await chain.SealAsync();
         foreach ((string words, object[] request) in ((string, object[])[])
         [
@@ -156,11 +171,14 @@ public sealed class IndexerTests
             ("mode", ["trace_filter", new { mode = 1 }]),
             ("toAddress", ["trace_filter", new { toAddress = "0x12" }]),
             ("vmTrace", ["trace_replayBlockTransactions", "0x1", (string[])["vmTrace"]]),
-            ("\"nothing\" not found", ["debug_traceBlockByNumber", "0x1", new { tracer = "muxTracer", tracerConfig = new { nothing = new { } } }]),
-            ("once at most", ["debug_traceBlockByNumber", "0x1", new { tracer = "muxTracer", tracerConfig = new { muxTracer = new { } } }]),
+            ("\"nothing\" not found", ["debug_traceBlockByNumber", "0x1",
+                new { tracer = "muxTracer", tracerConfig = new { nothing = new { } } }]),
+            ("once at most", ["debug_traceBlockByNumber", "0x1",
+                new { tracer = "muxTracer", tracerConfig = new { muxTracer = new { } } }]),
         ])
         {
-            Assert.Contains(words, (await chain.ErrorAsync((string)request[0], request[1..])).Message, StringComparison.Ordinal);
+            Assert.Contains(
+                words, (await chain.ErrorAsync((string)request[0], request[1..])).Message, StringComparison.Ordinal);
         }
     }
 
@@ -168,18 +186,21 @@ public sealed class IndexerTests
     public async Task The_mux_tracer_gives_what_each_tracer_gives_alone()
     {
         await using TestChain chain = await TestChain.StartAsync();
-        object call = new { from = $"{chain.User(1)}", to = $"{await chain.DeployAsync(Contracts.Counter, 0, 0)}", data = "0x12345678" };
+        Address counter = await chain.DeployAsync(Contracts.Counter, 0, 0);
+        object call = new { from = $"{chain.User(1)}", to = $"{counter}", data = "0x12345678" };
         Dictionary<string, object?> tracers = new()
         {
             ["callTracer"] = new { withLog = true },
             ["prestateTracer"] = new { diffMode = true },
             ["4byteTracer"] = null,
         };
-        JsonElement all = await chain.ResultAsync("debug_traceCall", call, "latest", new { tracer = "muxTracer", tracerConfig = tracers });
+        JsonElement all = await chain.ResultAsync(
+            "debug_traceCall", call, "latest", new { tracer = "muxTracer", tracerConfig = tracers });
         Assert.Equal(tracers.Keys, all.EnumerateObject().Select(result => result.Name));
         foreach ((string tracer, object? tracerConfig) in tracers)
         {
-            Same(await chain.ResultAsync("debug_traceCall", call, "latest", new { tracer, tracerConfig }), all.GetProperty(tracer));
+            Same(await chain.ResultAsync("debug_traceCall", call, "latest", new { tracer, tracerConfig }),
+                all.GetProperty(tracer));
         }
     }
 
@@ -189,24 +210,29 @@ public sealed class IndexerTests
         await using TestChain chain = await TestChain.StartAsync();
         Address counter = await chain.DeployAsync(Contracts.Counter, 0, 0);
 
-        // TIMESTAMP; GAS alone; a hash of one zero byte; a test for code at 0xb1; the code hash of 0xb2; TSTORE; a call.
+        // TIMESTAMP; GAS alone; a hash of one byte; a test for code at 0xb1; the code hash of 0xb2; TSTORE; a call.
         string code = $"0x42505a5060015f205060b13b155060b23f505f5f5d5f5f5f5f5f73{$"{counter}"[2..]}5af1";
         Dictionary<string, object> stateOverrides = new() { [$"{Receiver}"] = new { code } };
         object call = new { to = $"{Receiver}" };
-        JsonElement root = await chain.ResultAsync("debug_traceCall", call, "latest", new { tracer = "erc7562Tracer", stateOverrides });
-        Dictionary<string, int> used = ((string[])["0x42", "0x5a", "0x20", "0x3b", "0x3f", "0x5d", "0xf1", "0x0"]).ToDictionary(opcode => opcode, _ => 1);
+        JsonElement root = await chain.ResultAsync(
+            "debug_traceCall", call, "latest", new { tracer = "erc7562Tracer", stateOverrides });
+        Dictionary<string, int> used = ((string[])["0x42", "0x5a", "0x20", "0x3b", "0x3f", "0x5d", "0xf1", "0x0"])
+            .ToDictionary(opcode => opcode, _ => 1);
         Same(used, root.GetProperty("usedOpcodes"));
         Same((string[])[$"0x{0xb2:x40}"], root.GetProperty("extCodeAccessInfo"));
         Same((string[])["0x00"], root.GetProperty("keccak"));
-        Same(new { contractSize = Contracts.Counter.Length / 2, opcode = 0xf1 }, root.GetProperty("contractSize").GetProperty($"{counter}"));
+        Same(new { contractSize = Contracts.Counter.Length / 2, opcode = 0xf1 },
+            root.GetProperty("contractSize").GetProperty($"{counter}"));
         Same(Slot(0, 1), root.GetProperty("accessedSlots").GetProperty("transientWrites"));
         Same(
-            new { reads = Slot(5, (string[])[$"0x{0:x64}"]), writes = Slot(5, 1), transientReads = new { }, transientWrites = new { } },
+            new { reads = Slot(5, (string[])[$"0x{0:x64}"]), writes = Slot(5, 1), transientReads = new { },
+                transientWrites = new { } },
             root.GetProperty("calls")[0].GetProperty("accessedSlots"));
         Assert.False(root.GetProperty("outOfGas").GetBoolean());
 
         object tracerConfig = new { ignoredOpcodes = (string[])["0x42"] };
-        JsonElement counted = (await chain.ResultAsync("debug_traceCall", call, "latest", new { tracer = "erc7562Tracer", stateOverrides, tracerConfig }))
+        JsonElement counted = (await chain.ResultAsync(
+            "debug_traceCall", call, "latest", new { tracer = "erc7562Tracer", stateOverrides, tracerConfig }))
             .GetProperty("usedOpcodes");
         Assert.Equal((false, 5), (counted.TryGetProperty("0x42", out _), counted.GetProperty("0x50").GetInt32()));
 

@@ -16,11 +16,13 @@ public sealed class ProxyAndMonitorTests
     public async Task Head_answers_as_get_does_without_a_body()
     {
         await using TestChain chain = await TestChain.StartAsync();
-        foreach (string path in (string[])["/api/v1/overview", "/api/v1/events", "/api/v1/nothing", "/metrics", "/operator/v1/state"])
+        foreach (string path in (string[])["/api/v1/overview", "/api/v1/events", "/api/v1/nothing", "/metrics",
+            "/operator/v1/state"])
         {
             using HttpRequestMessage request = new(HttpMethod.Head, path);
             using HttpResponseMessage head = await chain.Http.SendAsync(request, Token);
-            using HttpResponseMessage get = await chain.Http.GetAsync(path, HttpCompletionOption.ResponseHeadersRead, Token);
+            using HttpResponseMessage get = await chain.Http.GetAsync(
+                path, HttpCompletionOption.ResponseHeadersRead, Token);
             Assert.Equal((path, get.StatusCode), (path, head.StatusCode));
             Assert.Equal(get.Content.Headers.ContentType, head.Content.Headers.ContentType);
             Assert.Empty(await head.Content.ReadAsByteArrayAsync(Token));
@@ -34,7 +36,8 @@ public sealed class ProxyAndMonitorTests
         await using TestChain chain = await TestChain.StartAsync();
         for (int length = 1; length < Whole.Length; length++)
         {
-            Assert.Contains($"incomplete after {length} bytes", await PostAsync(Whole[..length]), StringComparison.Ordinal);
+            Assert.Contains(
+                $"incomplete after {length} bytes", await PostAsync(Whole[..length]), StringComparison.Ordinal);
         }
 
         Assert.Contains("invalid JSON at byte", await PostAsync(Whole + "}"), StringComparison.Ordinal);
@@ -61,7 +64,8 @@ public sealed class ProxyAndMonitorTests
         {
             DefaultHttpContext context = new() { Connection = { RemoteIpAddress = IPAddress.Loopback } };
             context.Request.Headers["X-Forwarded-For"] = header;
-            Assert.True(chain.Services.GetRequiredService<ClientResolver>().TryResolve(context, out _, out ClientId client));
+            Assert.True(
+                chain.Services.GetRequiredService<ClientResolver>().TryResolve(context, out _, out ClientId client));
             Assert.Equal(ClientId.Of(IPAddress.Parse(address)), client);
         }
     }

@@ -33,14 +33,16 @@ public sealed class HistoryTests : IDisposable
         }
 
         await using PreconfCloud cloud = await StartAsync(data);
-        await UntilAsync(() => cloud.Replica.View.Oldest == 0 && !Directory.Exists(Path.Combine(data, "replica", "backfill")));
+        await UntilAsync(
+            () => cloud.Replica.View.Oldest == 0 && !Directory.Exists(Path.Combine(data, "replica", "backfill")));
         ReplicaView view = cloud.Replica.View;
         for (ulong number = 0; number < head; number++)
         {
             BlockView block = view.FindBlock(number)!;
             Assert.Equal(before.TryGetBlock(number)!.Hash, block.Hash);
             Assert.Equal(before.TryGetReceipts(number).AsEnumerable(), block.Receipts);
-            Assert.All(block.Transactions, included => Assert.Equal(number, view.FindTransaction(included.Hash)!.Block.Number));
+            Assert.All(block.Transactions,
+                included => Assert.Equal(number, view.FindTransaction(included.Hash)!.Block.Number));
         }
     }
 

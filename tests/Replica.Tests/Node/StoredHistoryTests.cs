@@ -45,7 +45,8 @@ public sealed class StoredHistoryTests : IDisposable
     });
 
     [Fact]
-    public void A_journal_without_its_blocks_is_refused_with_the_remedy_that_spares_the_keys() => VirtualRun.Run(_time, async () =>
+    public void A_journal_without_its_blocks_is_refused_with_the_remedy_that_spares_the_keys() =>
+        VirtualRun.Run(_time, async () =>
     {
         using MemoryChainStorage storage = new();
         using MemoryChainStorage empty = new();
@@ -54,18 +55,22 @@ public sealed class StoredHistoryTests : IDisposable
         // A new journal starts at the newest stored block.
         TestNode later = await TestNode.OpenAsync(_rollup, _time, storage);
         later.Node.Abort();
-        StorageException refusal = await Assert.ThrowsAsync<StorageException>(() => TestNode.OpenAsync(_rollup, _time, empty, later.Journal));
-        Assert.Equal(("The journal starts at block 6, which is not stored.", StorageRemedy.Rebuild), (refusal.Rule, refusal.Remedy));
+        StorageException refusal = await Assert.ThrowsAsync<StorageException>(
+            () => TestNode.OpenAsync(_rollup, _time, empty, later.Journal));
+        Assert.Equal(("The journal starts at block 6, which is not stored.", StorageRemedy.Rebuild),
+            (refusal.Rule, refusal.Remedy));
     });
 
     [Fact]
-    public void Blocks_that_an_earlier_release_deleted_are_read_again_once_they_lead_to_the_kept_ones() => VirtualRun.Run(_time, async () =>
+    public void Blocks_that_an_earlier_release_deleted_are_read_again_once_they_lead_to_the_kept_ones() =>
+        VirtualRun.Run(_time, async () =>
     {
         List<BlockView> chain;
         using (DiskChainStorage whole = DiskChainStorage.Open(_folder.Path, State))
         {
             TestNode node = await GrowAsync(whole);
-            chain = [.. Enumerable.Range(0, (int)Blocks + 1).Select(number => node.Node.View.FindBlock((ulong)number)!)];
+            chain = [.. Enumerable.Range(0, (int)Blocks + 1).Select(
+                number => node.Node.View.FindBlock((ulong)number)!)];
             node.Node.Abort();
         }
 
@@ -99,7 +104,8 @@ public sealed class StoredHistoryTests : IDisposable
         }
 
         static void Restore(DiskChainStorage storage, params BlockView[] blocks) =>
-            Array.ForEach(blocks, block => storage.Restore(new Block(block.Header, block.Transactions), block.Receipts));
+            Array.ForEach(
+                blocks, block => storage.Restore(new Block(block.Header, block.Transactions), block.Receipts));
     });
 
     /// <summary>Builds and settles slot 1, with a transaction in each block.</summary>
@@ -114,7 +120,8 @@ public sealed class StoredHistoryTests : IDisposable
 
         CheckpointHeader checkpoint = node.Checkpoint(1);
         await node.Node.L1MovedAsync(NodeRollup.L1(100, 12));
-        await node.Node.L1MovedAsync(NodeRollup.L1(101, 14, "", new RollupChange.CheckpointLanded(1, checkpoint, AttestationVerdict.Valid)));
+        await node.Node.L1MovedAsync(
+            NodeRollup.L1(101, 14, "", new RollupChange.CheckpointLanded(1, checkpoint, AttestationVerdict.Valid)));
         await node.Node.L1MovedAsync(NodeRollup.L1(102, 16));
         Assert.Equal(Blocks, storage.Head!.Number);
         return node;

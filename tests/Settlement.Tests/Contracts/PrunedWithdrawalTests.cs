@@ -38,7 +38,8 @@ public sealed class PrunedWithdrawalTests
 
     private static async Task<Withdrawal> WithdrawAsync(TwoChains chains)
     {
-        L1Receipt receipt = await chains.ActAsync(User, Withdrawal.MessagePasser, Withdrawal.Initiate(User, 100_000, []));
+        L1Receipt receipt = await chains.ActAsync(
+            User, Withdrawal.MessagePasser, Withdrawal.Initiate(User, 100_000, []));
         return Assert.Single(receipt.Logs.Select(Withdrawal.Read).OfType<Withdrawal>());
     }
 
@@ -54,7 +55,8 @@ public sealed class PrunedWithdrawalTests
             {
                 "eth_getHeaderByNumber" => inner.CallAsync(
                     "eth_getBlockByNumber", new JsonArray(parameters[0]!.DeepClone(), false), cancellationToken),
-                "eth_getProof" when (string?)parameters[2] == "latest" => inner.CallAsync(method, parameters, cancellationToken),
+                "eth_getProof" when (string?)parameters[2] == "latest" => inner.CallAsync(
+                    method, parameters, cancellationToken),
                 "eth_getLogs" when HasLogs => inner.CallAsync(method, parameters, cancellationToken),
                 _ => Task.FromResult<L1Result<JsonElement>>(new L1Result<JsonElement>.Failed(
                     new L1Failure.Refused(Endpoint, method, 4444, "pruned history unavailable", default))),
