@@ -36,6 +36,7 @@ public static partial class GatewaySettings
     /// <returns>What is wrong, with the setting's name and what is taken; null where nothing is.</returns>
     public static string? FaultIn(IConfiguration configuration)
     {
+        DurationConverter.Register();
         ServiceCollection services = new();
         Add(services, configuration);
         using ServiceProvider provider = services.BuildServiceProvider();

@@ -2,10 +2,10 @@ using System.ComponentModel;
 using System.Globalization;
 using Cloud.Protocol.Time;
 
-namespace Cloud.Silo.Hosting;
+namespace Cloud.Gateway;
 
 /// <summary>Reads durations of a configuration: 200ms, 12s, 2m, 1h, or 00:00:12. The framework takes a bare 5 for five days.</summary>
-internal sealed class DurationConverter : TimeSpanConverter
+public sealed class DurationConverter : TimeSpanConverter
 {
     /// <summary>Lets everything that reads a configuration in this process read durations so.</summary>
     public static void Register() => TypeDescriptor.AddAttributes(typeof(TimeSpan), new TypeConverterAttribute(typeof(DurationConverter)));
