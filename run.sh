@@ -6,6 +6,8 @@ usage() {
   cat <<'TEXT'
 Usage: ./run.sh [options]
 
+Takes every option and variable of preconf-cloud; docs/settings.md has the variables.
+
   --demo             send transfers, token transfers and Uniswap V2 swaps until Ctrl-C
   --duration TIME    send for so long (such as 120s), wait until all of it is on L1, report, and end;
                      the exit code is 0 only if nothing accepted was lost and no promise broken
@@ -20,6 +22,8 @@ Usage: ./run.sh [options]
                      18 days (default: the variable PRECONF_BLOBS, else the data folder alone)
   --l1-reserve TIME  with the sequential profile: how long before its end a slot is sent to L1
                      (default: two L1 blocks, 24s on Ethereum)
+  --config FILE      JSON file with settings; options and variables override it
+  --rollups FOLDER   host every rollup whose data folder is in this one; needs --l1
   --no-build         start what the last build left
 
 Of a new rollup; a folder that has one keeps what it has:
@@ -43,20 +47,13 @@ Of a new rollup; a folder that has one keeps what it has:
 TEXT
 }
 
-data="$root/data" build=yes arguments=()
-while [ $# -gt 0 ]; do
-  case $1 in
-    --data|--listen|--password-file|--duration|--tps|--report|--flashblock|--committee|--profile|--slot|--chunk|--l1-block|--l1|--l1-beacon|--blobs|--l1-reserve|\
-    --max-gas|--max-data|--max-blobs|--ingest|--batch-interval|--batch-signatures)
-      [ $# -ge 2 ] || fail "$1 needs a value" "see ./run.sh --help"
-      if [ "$1" = --data ]; then data=$2; else arguments+=("$1" "$2"); fi
-      shift ;;
-    --demo|--realistic-l1) arguments+=("$1") ;;
+build=yes arguments=()
+for argument in "$@"; do
+  case $argument in
     --no-build) build=no ;;
     -h|--help) usage; exit 0 ;;
-    *) fail "unknown option: $1" "see ./run.sh --help" ;;
+    *) arguments+=("$argument") ;;
   esac
-  shift
 done
 
 if [ $build = yes ]; then
@@ -64,4 +61,6 @@ if [ $build = yes ]; then
 fi
 program=$(program Host preconf-cloud)
 [ -f "$program" ] || fail "the program is not built" "run ./run.sh without --no-build"
-exec dotnet "$program" --data "$data" "${arguments[@]}"
+# Not --data, which would override PRECONF_DATA and the settings file.
+export PRECONF_DEFAULT_DATA="$root/data"
+exec dotnet "$program" "${arguments[@]}"

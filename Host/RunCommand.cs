@@ -11,7 +11,7 @@ namespace Cloud.Host;
 /// <summary>The program's options. Each can also come from a variable or a file: see <see cref="SettingSources"/>.</summary>
 internal sealed class RunCommand : RootCommand
 {
-    private readonly Option<DirectoryInfo> _data = new("--data") { Description = "Folder for everything that has to survive: journal, state, ledgers, keys and the local L1", DefaultValueFactory = _ => new DirectoryInfo("data") };
+    private readonly Option<DirectoryInfo> _data = new("--data") { Description = "Folder for everything that has to survive: journal, state, ledgers, keys and the local L1", DefaultValueFactory = _ => DefaultData() };
     private readonly Option<DirectoryInfo?> _rollups = new("--rollups") { Description = "Host every rollup whose data folder is in this one, each at /NAME/ and at host names that begin with NAME, and take in others while it runs; needs --l1, and --data is not used" };
     private readonly Option<string> _listen = new("--listen") { Description = "Address of the gateway; loopback unless you say otherwise", DefaultValueFactory = _ => RunOptions.DefaultListen };
     private readonly Option<IReadOnlyList<Uri>?> _l1 = new("--l1")
@@ -67,6 +67,10 @@ internal sealed class RunCommand : RootCommand
 
     /// <summary>The options that a variable or the file can give as well.</summary>
     public IEnumerable<Option> Settings => Options.Where(option => option is not (HelpOption or VersionOption) && option != Config);
+
+    /// <summary>run.sh keeps the data in its checkout, from whichever folder it is started.</summary>
+    private static DirectoryInfo DefaultData() =>
+        new(Environment.GetEnvironmentVariable("PRECONF_DEFAULT_DATA") is { Length: > 0 } folder ? folder : "data");
 
     /// <summary>What a command line without errors asks for.</summary>
     public RunOptions Read(ParseResult arguments)
