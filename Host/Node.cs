@@ -2,6 +2,7 @@ using System.Collections.Immutable;
 using System.Net.Sockets;
 using System.Reflection;
 using System.Runtime.InteropServices;
+using Cloud.Cli.CommandLine;
 using Cloud.Protocol.Crypto;
 using Cloud.Replica.Genesis;
 using Cloud.Settlement.Keys;
@@ -67,7 +68,7 @@ internal static class Node
             Say("running");
             if (options.L1 is not null && !accounts.IsEmpty)
             {
-                Say($"everybody knows the keys of {accounts.Length} accounts with money on this rollup: where ether is worth something, deploy with ./cloud deploy");
+                Say($"everybody knows the keys of {accounts.Length} accounts with money on this rollup: where ether is worth something, deploy with {Launcher.Cli} deploy");
             }
 
             if (options.DifferenceTo(host.Deployment.Genesis) is { } difference)
@@ -105,7 +106,7 @@ internal static class Node
         }
         catch (NativeLibraryMissingException e)
         {
-            return Fail(e.Message, "run ./run.sh, which installs and builds the native libraries");
+            return Fail(e.Message, Launcher.NativeRemedy);
         }
         catch (IOException e) when (e.GetBaseException() is SocketException)
         {
@@ -155,8 +156,8 @@ internal static class Node
               {(account is null ? "" : $"account    {account.Address} has 10000 ETH, key {account.PrivateKey}")}
 
             gateway: {url}
-            Try:  ./cloud status --watch{where}
-                  ./cloud {(account is null ? "doctor" : "load --tps 5 --duration 10s")}{where}
+            Try:  {Launcher.Cli} status --watch{where}
+                  {Launcher.Cli} {(account is null ? "doctor" : "load --tps 5 --duration 10s")}{where}
                   curl -s {url}/rpc -H 'content-type: application/json' -d '{"{"}"jsonrpc":"2.0","id":1,"method":"eth_blockNumber","params":[]{"}"}'
                   curl -s {url}/health/ready
             Stop with Ctrl-C; the next start goes on from here.

@@ -51,9 +51,9 @@ internal static class DeployCommand
                 List<Address> accounts = [];
                 foreach (System.CommandLine.Parsing.Token token in result.Tokens)
                 {
-                    if (!Address.TryParse(token.Value, null, out Address account))
+                    if (Addresses.Read(token.Value, out Address account) is { } rule)
                     {
-                        result.AddError($"--fund is '{token.Value}'; it is an address: 0x and 40 hex digits.");
+                        result.AddError($"--fund is '{token.Value}'; it is {rule}.");
                         return null;
                     }
 
@@ -77,7 +77,7 @@ internal static class DeployCommand
         Option<bool> json = CommonOptions.Json();
         Command command = new(
             "deploy",
-            $"Deploys a rollup's contracts on an L1, registers its validators, and writes the data folder with which ./run.sh --l1 URL --data FOLDER runs it. The key that pays is a keystore's, or that in {L1Options.PayerVariable}: 1 ETH of stake for each validator, 30 ETH for publisher, keeper and prover, and gas. Exit code 2: the rollup is not deployed. The same command resumes an interrupted deployment.")
+            $"Deploys a rollup's contracts on an L1, registers its validators, and writes the data folder with which {Launcher.Node} --l1 URL --data FOLDER runs it. The key that pays is a keystore's, or that in {L1Options.PayerVariable}: 1 ETH of stake for each validator, 30 ETH for publisher, keeper and prover, and gas. Exit code 2: the rollup is not deployed. The same command resumes an interrupted deployment.")
         {
             l1, data, chainId, committee, profile, l1Block, slot, chunk, maxGas, maxData, maxBlobs, ingest, batchInterval, batchSignatures,
             epochSlots, proofWindow, withdrawalDelay, closeDelay, withholding, fund, network, dryRun,
@@ -282,7 +282,7 @@ internal static class DeployCommand
         else
         {
             terminal.Console.WriteLine($"rollup {deployment.Genesis.Rollup} stands on L1 chain {l1ChainId}; its keys and genesis are in {data.FullName}");
-            terminal.Console.WriteLine($"run it with: ./run.sh --l1 URL --data {data.FullName}");
+            terminal.Console.WriteLine($"run it with: {Launcher.Node} --l1 URL --data {data.FullName}");
         }
 
         return CloudCommand.Right;
