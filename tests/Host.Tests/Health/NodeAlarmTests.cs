@@ -1,11 +1,18 @@
 using System.Net;
 using System.Text.Json;
 using System.Text.RegularExpressions;
+using Cloud.Gateway;
+using Cloud.Gateway.Health;
+using Cloud.Gateway.Http;
 using Cloud.Gateway.Tests.Status;
 using Cloud.Protocol.Inputs;
 using Cloud.Protocol.Primitives;
+using Cloud.Settlement.Alarms;
 using Cloud.Settlement.Deployment;
 using Cloud.Testing;
+using Microsoft.AspNetCore.Builder;
+using Microsoft.AspNetCore.Hosting;
+using Microsoft.Extensions.DependencyInjection;
 
 namespace Cloud.Host.Tests.Health;
 
@@ -41,7 +48,7 @@ public sealed class NodeAlarmTests
         }
 
         string[] wanted = [$"Send ETH to {keys.Prover.Address} on L1.", "the keeper's key has ETH"];
-        while (await RemediesAsync(cloud) is var said && !wanted.All(said.Contains))
+        while (await RemediesAsync(cloud.Address.ToString()) is var said && !wanted.All(said.Contains))
         {
             await Task.Delay(TimeSpan.FromMilliseconds(200), token);
         }
@@ -50,7 +57,7 @@ public sealed class NodeAlarmTests
         Assert.Contains("preconf_key_balance{role=\"prover\"} 0\n", metrics, StringComparison.Ordinal);
         Assert.Contains("{alarm=\"no-committee\",status=\"unavailable\"} 1", metrics, StringComparison.Ordinal);
         Assert.Contains("preconf_tasks_failed_total{task=\"build\"} ", metrics, StringComparison.Ordinal);
-        Assert.Contains("preconf_evm_exceptions_total 0", metrics, StringComparison.Ordinal);
+        Assert.Contains("preconf_evm_exceptions_total{} 0", metrics, StringComparison.Ordinal);
         string rules = await File.ReadAllTextAsync(Path.Combine(Tools.Root!, "infra/monitoring/alerts.yaml"), token);
         Assert.All(
             Regex.Matches(rules.Split("name: preconf-cloud-node")[1], @"\bpreconf_[a-z_]+"),
@@ -67,12 +74,26 @@ public sealed class NodeAlarmTests
         bool IsActive(string name) => cloud.Host.Alarms.Active.Any(alarm => alarm.Kind.Name == name);
     }
 
-    private static async Task<string> RemediesAsync(PreconfCloud cloud)
+    [Fact]
+    public async Task The_doctor_gives_the_remedy_of_a_process_without_a_status_api_such_as_a_silo()
+    {
+        AlarmRegistry alarms = new(TimeProvider.System);
+        alarms.Raise(new AlarmKind("test-fatal", AlarmSeverity.NotReady, "Restart it."), "It broke.");
+        WebApplicationBuilder builder = WebHosts.CreateBuilder();
+        builder.WebHost.UseUrls("http://127.0.0.1:0");
+        builder.Services.AddSingleton(alarms).AddMetricsExport().AddAlarms();
+        await using WebApplication silo = builder.Build();
+        silo.MapHealth();
+        await silo.StartAsync(TestContext.Current.CancellationToken);
+        Assert.Contains("Restart it.", await RemediesAsync(silo.Urls.First()), StringComparison.Ordinal);
+    }
+
+    private static async Task<string> RemediesAsync(string url)
     {
         string cli = Path.Combine(AppContext.BaseDirectory, "cloud.dll");
-        string[] arguments = [cli, "doctor", "--json", "--url", cloud.Address.ToString()];
+        string[] arguments = [cli, "doctor", "--json", "--url", url];
         (_, string output, _) =
-            await Command.RunAsync(cloud.DataFolder, new Dictionary<string, string?>(), "dotnet", arguments);
+            await Command.RunAsync(Path.GetTempPath(), new Dictionary<string, string?>(), "dotnet", arguments);
         return string.Join('\n', JsonElement.Parse(output).GetProperty("findings").EnumerateArray()
             .Select(finding => finding.GetProperty("remedy").GetString()));
     }
