@@ -69,7 +69,8 @@ internal sealed class PendingRequest(
         }
 
         bool isNew = Item is null;
-        if (!(await ReadViewAsync(head, cancellationToken).ConfigureAwait(false)).TryGet(out LaneView? view, out failure))
+        if (!(await ReadViewAsync(head, cancellationToken).ConfigureAwait(false))
+            .TryGet(out LaneView? view, out failure))
         {
             return UnlessSigned(SendRefusals.Of(failure, manager.Address));
         }

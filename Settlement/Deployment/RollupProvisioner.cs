@@ -143,12 +143,17 @@ public sealed class RollupProvisioner
         List<BlsKey> blsKeys = [];
         foreach (IL1Signer validator in plan.BatchScheme == BatchScheme.Bls ? keys.Signers : [])
         {
-            if (await BlsKeyOfAsync(validator, new SigningContext(plan.ChainId, rollup), cancellationToken).ConfigureAwait(false) is not { } blsKey)
+            try
             {
-                return new ProvisioningOutcome.Failed($"Validator {validator.Address} did not sign its BLS key.", "Check its signer, then start again.");
+                BlsSecrets secrets = new(new SigningContext(plan.ChainId, rollup), keys.Keeper);
+                blsKeys.Add(await secrets.CreateAsync(validator, cancellationToken).ConfigureAwait(false));
             }
-
-            blsKeys.Add(blsKey);
+            catch (IOException exception)
+            {
+                return new ProvisioningOutcome.Failed(
+                    $"Validator {validator.Address} did not sign its BLS key: {exception.Message}",
+                    "Check its signer, then start again.");
+            }
         }
 
         GenesisConfig config = plan.Capacity.ApplyTo(new GenesisConfig
@@ -173,19 +178,6 @@ public sealed class RollupProvisioner
         {
             Portal = run.Contracts.Addresses[RollupPart.Portal],
         });
-    }
-
-    private static async Task<BlsKey?> BlsKeyOfAsync(IL1Signer validator, SigningContext context, CancellationToken cancellationToken)
-    {
-        if (await validator.SignAsync(BlsSecret.SeedMessage(context).ToEnvelope(), cancellationToken).ConfigureAwait(false) is not SigningOutcome.Signed seed)
-        {
-            return null;
-        }
-
-        BlsSecret secret = new(seed.Signature);
-        return await validator.SignAsync(BlsKey.MessageOf(context, secret.PublicKey).ToEnvelope(), cancellationToken).ConfigureAwait(false) is SigningOutcome.Signed signed
-            ? new BlsKey(context, validator.Address, secret.PublicKey, secret.ProvePossession(), signed.Signature)
-            : null;
     }
 
     private async Task ReachAsync(DateTimeOffset genesis, CancellationToken cancellationToken)

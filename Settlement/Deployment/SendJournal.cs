@@ -100,7 +100,8 @@ public sealed class SendJournal
         {
             IEnumerable<LaneState> lanes = _items.GroupBy(
                 entry => entry.Key.Key, entry => entry.Value, (payer, items) => new LaneState(payer, [.. items]));
-            DurableFile.Write(_file, PublicationLedgerCodec.Encode(PublicationLedger.Empty with { Lanes = [.. lanes] }));
+            DurableFile.Write(
+                _file, PublicationLedgerCodec.Encode(PublicationLedger.Empty with { Lanes = [.. lanes] }));
         }
     }
 

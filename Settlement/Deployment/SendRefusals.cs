@@ -50,15 +50,16 @@ internal static class SendRefusals
     }
 
     /// <summary>The lane did not begin the request, or the mempool rejected it.</summary>
-    public static SenderOutcome.NotSent Of(LaneAlarm alarm, L1Request request, LaneView view, PublishingPolicy policy) =>
+    public static SenderOutcome.NotSent Of(
+        LaneAlarm alarm, L1Request request, LaneView view, PublishingPolicy policy) =>
         new(alarm switch
         {
             LaneAlarm.FeeCeiling when view.Market.BlobBaseFee > policy.MaxBlobFeeCap =>
                 $"A unit of blob gas costs {view.Market.BlobBaseFee} wei on L1, and may cost {policy.MaxBlobFeeCap}. "
                 + "Wait for a lower price, or raise the ceiling.",
             LaneAlarm.FeeCeiling =>
-                $"A unit of gas costs {view.Market.BaseFee + policy.MinTip} wei on L1, and may cost {policy.MaxFeeCap}. "
-                + "Wait for a lower price, or raise the ceiling.",
+                $"A unit of gas costs {view.Market.BaseFee + policy.MinTip} wei on L1, "
+                + $"and may cost {policy.MaxFeeCap}. Wait for a lower price, or raise the ceiling.",
             LaneAlarm.Unfunded unfunded =>
                 $"{unfunded.Publisher} has insufficient funds: {unfunded.Balance} wei, and the transaction may need "
                 + $"{unfunded.Needed}{(request.Value.IsZero ? "" : " with its value")}. Send ETH to it.",

@@ -14,19 +14,22 @@ namespace Cloud.Settlement.Keys;
 /// <param name="local">A key of the data folder.</param>
 public sealed class BlsSecrets(SigningContext context, IL1Signer local)
 {
-    /// <summary>Chooses the secret of a validator that has no BLS key yet.</summary>
+    /// <summary>Makes the BLS key of a validator, for the genesis file.</summary>
     /// <param name="validator">The validator's key.</param>
     /// <param name="cancellationToken">Ends the wait.</param>
-    /// <returns>The secret.</returns>
+    /// <returns>The public key with its proofs.</returns>
     /// <exception cref="IOException">A signer refuses, or does not answer.</exception>
-    public async Task<BlsSecret> CreateAsync(IL1Signer validator, CancellationToken cancellationToken = default)
+    public async Task<BlsKey> CreateAsync(IL1Signer validator, CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(validator);
         BlsSecret first = await OwnAsync(validator, cancellationToken).ConfigureAwait(false);
         BlsSecret second = await OwnAsync(validator, cancellationToken).ConfigureAwait(false);
-        return first.PublicKey == second.PublicKey
+        BlsSecret secret = first.PublicKey == second.PublicKey
             ? first
             : await LocalAsync(validator.Address, cancellationToken).ConfigureAwait(false);
+        TypedMessage consent = BlsKey.MessageOf(context, secret.PublicKey);
+        Signature signature = await SignAsync(validator, consent, cancellationToken).ConfigureAwait(false);
+        return new BlsKey(context, validator.Address, secret.PublicKey, secret.ProvePossession(), signature);
     }
 
     /// <summary>Finds the secret of a validator's BLS key.</summary>
@@ -58,11 +61,15 @@ public sealed class BlsSecrets(SigningContext context, IL1Signer local)
         DeriveAsync(local, BlsKey.MessageOf(context, Address.AsSpan(in validator).ToArray()), cancellationToken);
 
     private static async Task<BlsSecret> DeriveAsync(
+        IL1Signer key, TypedMessage message, CancellationToken cancellationToken) =>
+        new(await SignAsync(key, message, cancellationToken).ConfigureAwait(false));
+
+    private static async Task<Signature> SignAsync(
         IL1Signer key, TypedMessage message, CancellationToken cancellationToken)
     {
         SigningOutcome outcome = await key.SignAsync(message.ToEnvelope(), cancellationToken).ConfigureAwait(false);
-        return outcome is SigningOutcome.Signed { Signature: Signature seed }
-            ? new BlsSecret(seed)
+        return outcome is SigningOutcome.Signed signed
+            ? signed.Signature
             : throw new IOException(((SigningOutcome.Failed)outcome).Message);
     }
 }

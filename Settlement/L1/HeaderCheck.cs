@@ -27,7 +27,8 @@ internal sealed class HeaderCheck(IJsonRpc rpc)
     /// <param name="header">The header.</param>
     /// <param name="isNewest">Whether it is the endpoint's newest block.</param>
     /// <param name="cancellationToken">Ends the wait.</param>
-    public async Task<L1Result<L1Block?>> CheckAsync(L1Header header, bool isNewest, CancellationToken cancellationToken)
+    public async Task<L1Result<L1Block?>> CheckAsync(
+        L1Header header, bool isNewest, CancellationToken cancellationToken)
     {
         string endpoint = rpc.Endpoint;
         bool isComplete = header.IsComplete;

@@ -25,7 +25,8 @@ internal sealed class TransactionManager(IL1Client client, IL1Signer signer, ulo
     public async Task<L1Result<ulong>> EstimateAsync(
         L1Request request, L1Block head, CancellationToken cancellationToken) =>
         (await client.EstimateGasAsync(request.ToCall(Address), cancellationToken).ConfigureAwait(false))
-            .Map(gas => new L1Result<ulong>.Ok(GasLimits.WithMargin(gas, request.To is null, head.Fork, head.GasLimit)));
+            .Map(gas => new L1Result<ulong>.Ok(
+                GasLimits.WithMargin(gas, request.To is null, head.Fork, head.GasLimit)));
 
     /// <summary>Finds out what became of the lane's transactions, and signs, sends or replaces what is due.</summary>
     /// <param name="owner">Whose lane it is.</param>
@@ -155,7 +156,8 @@ internal sealed class TransactionManager(IL1Client client, IL1Signer signer, ulo
                 return true;
             }
 
-            (LaneState after, LaneAlarm? alarm) = PublicationLane.Sent(Lane, item.Nonce, hash, view.Head.Number, outcome);
+            (LaneState after, LaneAlarm? alarm) =
+                PublicationLane.Sent(Lane, item.Nonce, hash, view.Head.Number, outcome);
             if (alarm is not null)
             {
                 Alarms.Add(alarm is LaneAlarm.Unfunded unfunded ? unfunded with { Balance = view.Balance } : alarm);
