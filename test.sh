@@ -13,7 +13,7 @@ Usage: ./test.sh [unit|conformance|sim|e2e|all] [--filter CLASS_OR_METHOD] [--no
   e2e           whole-system tests with real processes
   all           everything that CI runs (default)
 
-  --filter TEXT xunit's method filter with wildcards, such as '*Timetable*'
+  --filter TEXT xunit's method filter with wildcards, such as '*Timetable*'; only projects that match are built and run
   --no-build    run what the last build left
 TEXT
 }
@@ -30,13 +30,29 @@ while [ $# -gt 0 ]; do
   shift
 done
 
+# is_wanted NAME: whether the project can have a test that the filter matches. Names of classes and methods stand in its sources.
+is_wanted() {
+  local word
+  for word in ${filter//[^A-Za-z0-9_]/ }; do
+    grep -rqiF --include='*.cs' -- "$word" "$root/tests/$1" || return 1
+  done
+}
+
+projects=()
+for project in "$root"/tests/*.Tests; do
+  ! is_wanted "$(basename "$project")" || projects+=("$(basename "$project")")
+done
+[ ${#projects[@]} -gt 0 ] || fail "no test matched" "see ./test.sh --help for the groups and the filter"
+
 if [ $build = yes ]; then
   install_all
   if [ -z "$filter" ]; then
     case $group in e2e|all) install_test_tools ;; esac
     case $group in unit|all) install_linters ;; esac
+    build_solution
+  else
+    for name in "${projects[@]}"; do build "$name" "$root/tests/$name"; done
   fi
-  build_solution
 fi
 
 if [ -z "${VECTORS_DIR:-}" ] && [ -d "$root/../shared/vectors" ]; then
@@ -95,13 +111,14 @@ judge() {
 
 # Chains in real time miss their slots where they get no processor. So the projects that run whole chains come one after the other; beside them run all others, of which those that only
 # compute give way.
-chains=(Cli.Tests Host.Tests Testing.Tests Gateway.Tests Grains.Tests Traffic.Tests)
-others=(Settlement.Tests)
-computing=()
-for project in "$root"/tests/*.Tests; do
-  name=$(basename "$project")
+chains=() others=() computing=()
+for name in "${projects[@]}"; do
   [ -f "$(program "$name")" ] || fail "$name is not built" "run ./test.sh without --no-build"
-  [[ " ${chains[*]} ${others[*]} " == *" $name "* ]] || computing+=("$name")
+  case $name in
+    Cli.Tests|Host.Tests|Testing.Tests|Gateway.Tests|Grains.Tests|Traffic.Tests) chains+=("$name") ;;
+    Settlement.Tests) others+=("$name") ;;
+    *) computing+=("$name") ;;
+  esac
 done
 others+=("${computing[@]}")
 say "tests of .NET"
@@ -147,6 +164,13 @@ check() {
   fi
 }
 
+# Source files that came after the last release keep to 120 columns; older ones stay as they are.
+lint_width() {
+  git diff --name-only --find-renames --diff-filter=A -z "$last_release" -- '*.cs' '*.sol' '*.ts' '*.mjs' '*.sh' \
+    | cat - <(git ls-files --others --exclude-standard -z -- '*.cs' '*.sol' '*.ts' '*.mjs' '*.sh') \
+    | { ! LC_ALL=C.UTF-8 xargs -0 -r grep -Hn '.\{121\}' /dev/null | grep .; }
+}
+
 lint_scripts() { shellcheck ./*.sh cloud .ci/run scripts/*.sh native/*.sh infra/*.sh bench/Bench/Execution/Contracts/*.sh; }
 
 case $group in
@@ -156,6 +180,13 @@ case $group in
     check tsc-dashboard $tools/tsc --noEmit --project dashboard
     check tsc-verify $tools/tsc --noEmit --project clients/verify
     check shellcheck lint_scripts
+    last_release=93745d0
+    if git -C "$root" cat-file -e $last_release 2>/dev/null; then
+      check line-width lint_width
+    elif [ -z "$filter" ]; then
+      say "line-width is skipped: this copy lacks the commit $last_release"
+      skipped=$((skipped + 1))
+    fi
     check solhint $tools/solhint --disc --noPoster --max-warnings 0 --config contracts/.solhint.json 'contracts/src/**/*.sol'
     check solhint-bench $tools/solhint --disc --noPoster --quiet --config bench/Bench/Execution/Contracts/.solhint.json 'bench/Bench/**/*.sol'
     node_tests dashboard dashboard tests/logic

@@ -104,7 +104,8 @@ internal sealed class ForkedHeaders(IJsonRpc node, Func<ImmutableArray<ulong>> f
 
     private IEnumerable<string> AddedFields(JsonObject block) => forks()
         .TakeWhile(height => NumberOf(block["number"]) >= height)
-        .SelectMany(IEnumerable<string> (_, index) => index == 0 ? ["blockAccessListHash", "slotNumber"] : [$"futureRoot{index}"]);
+        .SelectMany(IEnumerable<string> (_, index) =>
+            index == 0 ? ["blockAccessListHash", "slotNumber"] : [$"futureRoot{index}"]);
 
     /// <summary>Each hash covers its parent's, so the chain is hashed upwards from the last known block.</summary>
     private async Task<string> HashOfAsync(string real, CancellationToken cancellationToken)

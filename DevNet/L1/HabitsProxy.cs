@@ -70,7 +70,8 @@ internal sealed class HabitsProxy : IAsyncDisposable
         if (HttpMethods.IsGet(context.Request.Method))
         {
             // The Beacon API names blocks by their height here, so it needs no rewriting.
-            UriBuilder target = new(_anvil.Address) { Path = context.Request.Path, Query = context.Request.QueryString.Value };
+            UriBuilder target =
+                new(_anvil.Address) { Path = context.Request.Path, Query = context.Request.QueryString.Value };
             using HttpResponseMessage answer = await _http.GetAsync(target.Uri, aborted).ConfigureAwait(false);
             context.Response.StatusCode = (int)answer.StatusCode;
             context.Response.ContentType = answer.Content.Headers.ContentType?.ToString();
@@ -81,10 +82,11 @@ internal sealed class HabitsProxy : IAsyncDisposable
         JsonNode reply;
         try
         {
-            JsonNode? body = await JsonNode.ParseAsync(context.Request.Body, cancellationToken: aborted).ConfigureAwait(false);
+            JsonNode? body =
+                await JsonNode.ParseAsync(context.Request.Body, cancellationToken: aborted).ConfigureAwait(false);
             reply = body is JsonArray batch
-                ? new JsonArray(await Task.WhenAll(batch.Select(call => AnswerAsync(call, aborted))).ConfigureAwait(false))
-                : await AnswerAsync(body, aborted).ConfigureAwait(false);
+                ? new JsonArray(await Task.WhenAll(batch.Select(Answer)).ConfigureAwait(false))
+                : await Answer(body).ConfigureAwait(false);
         }
         catch (JsonException)
         {
@@ -92,6 +94,8 @@ internal sealed class HabitsProxy : IAsyncDisposable
         }
 
         await context.Response.WriteAsJsonAsync(reply, aborted).ConfigureAwait(false);
+
+        Task<JsonNode> Answer(JsonNode? call) => AnswerAsync(call, aborted);
     }
 
     private async Task<JsonNode> AnswerAsync(JsonNode? call, CancellationToken cancellationToken)
@@ -106,16 +110,16 @@ internal sealed class HabitsProxy : IAsyncDisposable
         JsonNode? first = request["params"] is JsonArray { Count: > 0 } parameters ? parameters[0] : null;
         if (method == "debug_getRawHeader")
         {
-            return !_habits.ServesRawHeaders
-                ? Error(request, L1Failure.Refused.MethodNotFound, $"the method {method} does not exist")
-                : Reply(request, "result", await FindBlockAsync(first, cancellationToken).ConfigureAwait(false) is { } block
-                    ? Hex.Encode(_headers.Encode(block))
-                    : null);
+            JsonObject? block = await FindBlockAsync(first, cancellationToken).ConfigureAwait(false);
+            return _habits.ServesRawHeaders
+                ? Reply(request, "result", block is null ? null : Hex.Encode(_headers.Encode(block)))
+                : Error(request, L1Failure.Refused.MethodNotFound, $"the method {method} does not exist");
         }
 
         using HttpResponseMessage response =
             await _http.PostAsJsonAsync(_anvil.Address, request, cancellationToken).ConfigureAwait(false);
-        JsonObject reply = (await response.Content.ReadFromJsonAsync<JsonObject>(cancellationToken).ConfigureAwait(false))!;
+        JsonObject reply =
+            (await response.Content.ReadFromJsonAsync<JsonObject>(cancellationToken).ConfigureAwait(false))!;
         JsonNode? result = reply["result"];
         JsonNode? oldest = _habits.HistoryBlocks is null ? null : method switch
         {
@@ -137,17 +141,20 @@ internal sealed class HabitsProxy : IAsyncDisposable
 
     /// <summary>The height of the newest block.</summary>
     public async Task<ulong> HeightAsync(CancellationToken cancellationToken) =>
-        (ulong)UInt256.Parse((await _anvil.AskAsync("eth_blockNumber", [], cancellationToken).ConfigureAwait(false)).GetString()!);
+        (ulong)UInt256.Parse(
+            (await _anvil.AskAsync("eth_blockNumber", [], cancellationToken).ConfigureAwait(false)).GetString()!);
 
     private Task<JsonObject?> FindBlockAsync(JsonNode? name, CancellationToken cancellationToken)
     {
         string text = name?.ToString() ?? "latest";
-        return ShowBlockAsync(text.Length == 66 ? "eth_getBlockByHash" : "eth_getBlockByNumber", text, cancellationToken);
+        return ShowBlockAsync(
+            text.Length == 66 ? "eth_getBlockByHash" : "eth_getBlockByNumber", text, cancellationToken);
     }
 
     private async Task<JsonObject?> ShowBlockAsync(string method, string name, CancellationToken cancellationToken)
     {
-        L1Result<JsonElement> answer = await _anvil.Rpc.CallAsync(method, [name, false], cancellationToken).ConfigureAwait(false);
+        L1Result<JsonElement> answer =
+            await _anvil.Rpc.CallAsync(method, [name, false], cancellationToken).ConfigureAwait(false);
         JsonObject? block = answer.TryGet(out JsonElement found, out _) ? JsonObject.Create(found) : null;
         await _headers.ShowAsync(block, cancellationToken).ConfigureAwait(false);
         return block;

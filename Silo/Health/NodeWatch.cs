@@ -77,7 +77,9 @@ internal sealed partial class NodeWatch(
     {
         node.Alarms.Update(
             AlarmKind.L1HeaderUnknown,
-            l1.View?.Head is { Fork: L1Fork.Unknown } head ? $"L1's headers have unknown fields: {head.UnknownFields}." : null);
+            l1.View?.Head is { Fork: L1Fork.Unknown } head
+                ? $"L1's headers have unknown fields: {head.UnknownFields}."
+                : null);
         if (Slot is { } slot)
         {
             ReplicaView view = Replica.View;

@@ -22,7 +22,8 @@ internal static class SignerConnection
                 file => ReadIdentity(file, password),
                 "Name a PKCS #12 file, or a PEM file with certificate and key. It opens with the keystores' password.");
             tls.ClientCertificateContext =
-                SslStreamCertificateContext.Create(own.First(certificate => certificate.HasPrivateKey), own, offline: true);
+                SslStreamCertificateContext.Create(
+                    own.First(certificate => certificate.HasPrivateKey), own, offline: true);
         }
 
         if (settings.SignerAuthority.Length > 0)

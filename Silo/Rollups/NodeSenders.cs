@@ -13,14 +13,21 @@ namespace Cloud.Silo.Rollups;
 /// next request replaces what the key has in the mempool.
 /// </remarks>
 internal sealed class NodeSenders(
-    IL1Client client, ulong chainId, PublishingPolicy checkpoints, TimeSpan poll, TimeProvider time, AlarmRegistry alarms)
+    IL1Client client,
+    ulong chainId,
+    PublishingPolicy checkpoints,
+    TimeSpan poll,
+    TimeProvider time,
+    AlarmRegistry alarms)
 {
     /// <summary>L1 blocks after which a duty makes way for the key's other duties.</summary>
     private const int TimeoutBlocks = 10;
 
     private readonly Dictionary<Address, SendJournal> _journals = [];
 
-    /// <summary>For committees, proofs and outputs. A low ceiling for checkpoints must not let a proof expire.</summary>
+    /// <summary>
+    /// For committees, proofs and outputs. A low ceiling for checkpoints must not let a proof expire.
+    /// </summary>
     public L1Sender ForUpkeep(IL1Signer key) => WithCeiling(
         key, checkpoints.MaxFeeCap > DefaultCeiling ? checkpoints.MaxFeeCap : DefaultCeiling);
 
@@ -31,7 +38,8 @@ internal sealed class NodeSenders(
     public L1Sender WithCeiling(IL1Signer key, UInt256 ceiling)
     {
         _journals.TryAdd(key.Address, new SendJournal());
-        return new L1Sender(client, key, chainId, TimeSpan.FromSeconds(checkpoints.L1BlockTime * TimeoutBlocks), poll, time)
+        return new L1Sender(
+            client, key, chainId, TimeSpan.FromSeconds(checkpoints.L1BlockTime * TimeoutBlocks), poll, time)
         {
             Policy = checkpoints with { MaxFeeCap = ceiling },
             Journal = _journals[key.Address],

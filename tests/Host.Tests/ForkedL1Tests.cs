@@ -61,7 +61,8 @@ public sealed class ForkedL1Tests(ITestOutputHelper output) : IDisposable
         string text = await File.ReadAllTextAsync(report, Cancel);
         output.WriteLine(text);
         using JsonDocument result = JsonDocument.Parse(text);
-        Assert.Equal(0, result.RootElement.GetProperty("lost").GetInt32() + result.RootElement.GetProperty("broken").GetInt32());
+        Assert.Equal(
+            0, result.RootElement.GetProperty("lost").GetInt32() + result.RootElement.GetProperty("broken").GetInt32());
         Assert.Equal(JsonValueKind.Object, result.RootElement.GetProperty("provenMs").ValueKind);
     }
 }

@@ -54,26 +54,31 @@ public sealed class SignerConnectionTests : IDisposable
                 "pkcs12" => Write(form, _client.Export(X509ContentType.Pkcs12, Password)),
                 "pem" => Write(
                     form,
-                    System.Text.Encoding.ASCII.GetBytes($"{_client.ExportCertificatePem()}\r\n{secret.ExportPkcs8PrivateKeyPem()}")),
+                    System.Text.Encoding.ASCII.GetBytes(
+                        $"{_client.ExportCertificatePem()}\r\n{secret.ExportPkcs8PrivateKeyPem()}")),
                 _ => "",
             },
         };
         using HttpClient http = SignerConnection.Open(settings, Password);
-        Web3Signer signer = new(http, new Uri(server.Address), "Silo:Keys:Signer", TimeSpan.FromMinutes(1), TimeProvider.System);
+        Web3Signer signer =
+            new(http, new Uri(server.Address), "Silo:Keys:Signer", TimeSpan.FromMinutes(1), TimeProvider.System);
 
         SigningOutcome outcome = await signer.KeyOf(address).SignAsync(new byte[] { 1 }, Cancel);
 
         Assert.Equal(signs, outcome is SigningOutcome.Signed);
         Assert.True(
-            signs || ((SigningOutcome.Failed)outcome).Message.Contains("Silo:Keys:SignerCertificate", StringComparison.Ordinal),
+            signs || ((SigningOutcome.Failed)outcome).Message.Contains(
+                "Silo:Keys:SignerCertificate", StringComparison.Ordinal),
             outcome.ToString());
     }
 
     [Fact]
     public void A_certificate_that_does_not_open_is_refused_with_its_setting()
     {
-        KeySettings settings = new() { SignerCertificate = Write("p12", _client.Export(X509ContentType.Pkcs12, Password)) };
-        RollupStartException refused = Assert.Throws<RollupStartException>(() => SignerConnection.Open(settings, "another"));
+        KeySettings settings =
+            new() { SignerCertificate = Write("p12", _client.Export(X509ContentType.Pkcs12, Password)) };
+        RollupStartException refused =
+            Assert.Throws<RollupStartException>(() => SignerConnection.Open(settings, "another"));
         Assert.StartsWith("Silo:Keys:SignerCertificate names", refused.What, StringComparison.Ordinal);
     }
 

@@ -9,7 +9,9 @@ using Cloud.Testing.Time;
 
 namespace Cloud.Testing.Tests;
 
-/// <summary>A whole chain on an L1 with finality after 64 blocks and a real proof window, while L1 misbehaves.</summary>
+/// <summary>
+/// A whole chain on an L1 with finality after 64 blocks and a real proof window, while L1 misbehaves.
+/// </summary>
 [Trait("Category", "EndToEnd")]
 public sealed class L1OutageTests : IAsyncLifetime
 {
@@ -127,8 +129,10 @@ public sealed class L1OutageTests : IAsyncLifetime
         for (ulong number = first; number <= last; number++)
         {
             var receipts = (await rpc.CallAsync("eth_getBlockReceipts", [BlockTag.Of(number).Text], Cancel)).Require();
-            Assert.All(receipts.EnumerateArray(), receipt => Assert.Equal("0x1", receipt.GetProperty("status").GetString()));
-            senders.UnionWith(receipts.EnumerateArray().Select(receipt => Address.Parse(receipt.GetProperty("from").GetString()!)));
+            Assert.All(
+                receipts.EnumerateArray(), receipt => Assert.Equal("0x1", receipt.GetProperty("status").GetString()));
+            senders.UnionWith(
+                receipts.EnumerateArray().Select(receipt => Address.Parse(receipt.GetProperty("from").GetString()!)));
         }
 
         Assert.Equal([_keys.Publisher.Address, _keys.Keeper.Address, _keys.Prover.Address], senders);

@@ -24,11 +24,13 @@ public sealed class Version3Tests : IDisposable
     {
         string stored = Path.Combine(Tools.Root ?? "", "../shared/data/stored-93745d0");
         Assert.SkipUnless(Directory.Exists(stored), $"{stored} is not there");
-        await Command.OutputAsync(_folder, new Dictionary<string, string?>(), "tar", "xf", Path.Combine(stored, "folder.tar.xz"));
+        await Command.OutputAsync(
+            _folder, new Dictionary<string, string?>(), "tar", "xf", Path.Combine(stored, "folder.tar.xz"));
         string data = Directory.GetDirectories(_folder).Single();
         StoredFolder.ScheduleAmsterdam(data);
 
-        await using PreconfCloud cloud = await PreconfCloud.StartAsync(new PreconfCloudOptions { DataFolder = data }, Cancel);
+        await using PreconfCloud cloud =
+            await PreconfCloud.StartAsync(new PreconfCloudOptions { DataFolder = data }, Cancel);
 
         using CancellationTokenSource limit = CancellationTokenSource.CreateLinkedTokenSource(Cancel);
         limit.CancelAfter(TimeSpan.FromMinutes(4));
@@ -40,13 +42,15 @@ public sealed class Version3Tests : IDisposable
         }
 
         Assert.Equal(L1Fork.Amsterdam, l1.View.Head.Fork);
-        using JsonDocument expected = JsonDocument.Parse(await File.ReadAllTextAsync(Path.Combine(stored, "expected.json"), Cancel));
+        using JsonDocument expected =
+            JsonDocument.Parse(await File.ReadAllTextAsync(Path.Combine(stored, "expected.json"), Cancel));
         using FailoverJsonRpc rpc = FailoverJsonRpc.Connect([cloud.RpcUrl], TimeProvider.System);
         L1Client l2 = new(rpc);
         ulong number = 0;
         foreach (JsonElement hash in expected.RootElement.GetProperty("blocks").EnumerateArray())
         {
-            Assert.Equal(Hash256.Parse(hash.GetString()!), (await l2.GetBlockAsync(BlockTag.Of(number++), Cancel)).Require()!.Hash);
+            Assert.Equal(
+                Hash256.Parse(hash.GetString()!), (await l2.GetBlockAsync(BlockTag.Of(number++), Cancel)).Require()!.Hash);
         }
     }
 }

@@ -45,7 +45,8 @@ public sealed class BlsSecretsTests
     {
         public Address Address => Key(name).Address;
 
-        public Task<SigningOutcome> SignAsync(ReadOnlyMemory<byte> message, CancellationToken cancellationToken = default) =>
+        public Task<SigningOutcome> SignAsync(
+            ReadOnlyMemory<byte> message, CancellationToken cancellationToken = default) =>
             Key(name).SignAsync(Guid.NewGuid().ToByteArray(), cancellationToken);
     }
 }

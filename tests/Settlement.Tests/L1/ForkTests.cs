@@ -55,7 +55,8 @@ public sealed class ForkTests : IDisposable
 
         L1Client client = new(Changing(rpc, field));
 
-        Assert.Contains(words, LieIn(await client.GetBlockAsync(BlockTag.Of(number), Cancel)), StringComparison.Ordinal);
+        Assert.Contains(
+            words, LieIn(await client.GetBlockAsync(BlockTag.Of(number), Cancel)), StringComparison.Ordinal);
     }
 
     [Fact]
@@ -63,7 +64,8 @@ public sealed class ForkTests : IDisposable
     {
         await using LocalL1 l1 = await StartAsync(_folder, Forks);
         using FailoverJsonRpc honest = Connect(l1);
-        using FailoverJsonRpc both = new([Changing(honest, "gasLimit"), honest], 1, default, default, TimeProvider.System);
+        using FailoverJsonRpc both =
+            new([Changing(honest, "gasLimit"), honest], 1, default, default, TimeProvider.System);
 
         string lie = LieIn(await new L1Client(both).GetBlockAsync(BlockTag.Of(6), Cancel));
 
@@ -106,7 +108,8 @@ public sealed class ForkTests : IDisposable
         Assert.Equal(await BlockAsync(archive.Client, 1), await BlockAsync(client, 1));
         Assert.Equal(await BlockAsync(pruned.Client, 6), await BlockAsync(client, 6));
         Assert.EndsWith($":{pruned.Address.Port}", client.Endpoint.TrimEnd('/'), StringComparison.Ordinal);
-        Assert.False((await pruned.Client.GetLogsAsync(new LogFilter(Anvil.Rich, 1, 6), Cancel)).TryGet(out _, out L1Failure? failure));
+        Assert.False((await pruned.Client.GetLogsAsync(new LogFilter(Anvil.Rich, 1, 6), Cancel)).TryGet(
+            out _, out L1Failure? failure));
         Assert.Contains("Add an endpoint with full history", failure.Message, StringComparison.Ordinal);
     }
 

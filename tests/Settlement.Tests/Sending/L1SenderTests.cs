@@ -14,7 +14,9 @@ using Cloud.Testing.L1;
 
 namespace Cloud.Settlement.Tests.Sending;
 
-/// <summary>Anvil behind geth's mempool rules. Time is driven: each poll of a sender takes 12 s and one block.</summary>
+/// <summary>
+/// Anvil behind geth's mempool rules. Time is driven: each poll of a sender takes 12 s and one block.
+/// </summary>
 public sealed class L1SenderTests : IAsyncLifetime
 {
     private const ulong Gwei = 1_000_000_000;
@@ -95,7 +97,8 @@ public sealed class L1SenderTests : IAsyncLifetime
 
         SenderOutcome next = await sender.SendAsync(Payment with { Value = 7UL }, Cancel);
 
-        Assert.Contains(stuck.Hash.ToString(), Assert.IsType<SenderOutcome.NotSent>(next).Message, StringComparison.Ordinal);
+        Assert.Contains(
+            stuck.Hash.ToString(), Assert.IsType<SenderOutcome.NotSent>(next).Message, StringComparison.Ordinal);
     }
 
     [Theory]
@@ -120,7 +123,8 @@ public sealed class L1SenderTests : IAsyncLifetime
         {
             L1Request step = Payment with { Name = $"step {++steps}" };
             _l1.CallsUntilCrash = steps;
-            hasDied = await Record.ExceptionAsync(() => Sender(journal: file).SendAsync(step, Cancel)) is CrashException;
+            hasDied =
+                await Record.ExceptionAsync(() => Sender(journal: file).SendAsync(step, Cancel)) is CrashException;
             _l1.CallsUntilCrash = null;
             Assert.IsType<SenderOutcome.Mined>(await Sender(journal: file).SendAsync(step, Cancel));
         }
@@ -162,7 +166,8 @@ public sealed class L1SenderTests : IAsyncLifetime
         SenderOutcome outcome = await sender.SendAsync(
             Payment with { Sidecar = BlobSidecarBuilder.Build([new byte[BlobSidecar.BlobLength]], 1) }, Cancel);
 
-        Assert.Contains("blob gas costs", Assert.IsType<SenderOutcome.NotSent>(outcome).Message, StringComparison.Ordinal);
+        Assert.Contains(
+            "blob gas costs", Assert.IsType<SenderOutcome.NotSent>(outcome).Message, StringComparison.Ordinal);
         await AssertPaidAsync(times: 0);
     }
 

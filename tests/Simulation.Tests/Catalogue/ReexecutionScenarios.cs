@@ -25,7 +25,8 @@ public sealed class ReexecutionScenarios
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public void A_defect_in_the_builders_execution_gets_no_signature_of_the_committee(bool isolated) => PipelineTest.Run(
+    public void A_defect_in_the_builders_execution_gets_no_signature_of_the_committee(bool isolated) =>
+        PipelineTest.Run(
         async pipeline =>
         {
             pipeline.Load(12);
