@@ -166,9 +166,12 @@ check() {
 
 # Source files that came after the last release keep to 120 columns; older ones stay as they are.
 lint_width() {
-  git diff --name-only --find-renames --diff-filter=A -z "$last_release" -- '*.cs' '*.sol' '*.ts' '*.mjs' '*.sh' \
-    | cat - <(git ls-files --others --exclude-standard -z -- '*.cs' '*.sol' '*.ts' '*.mjs' '*.sh') \
-    | { ! LC_ALL=C.UTF-8 xargs -0 -r grep -Hn '.\{121\}' /dev/null | grep .; }
+  local sources=('*.cs' '*.sol' '*.ts' '*.mjs' '*.sh') files
+  mapfile -t files < <(
+    git diff --name-only --find-renames --diff-filter=A "$last_release" -- "${sources[@]}"
+    git ls-files --others --exclude-standard -- "${sources[@]}"
+  )
+  if LC_ALL=C.UTF-8 grep -Hn '.\{121\}' /dev/null "${files[@]}"; then return 1; fi
 }
 
 lint_scripts() { shellcheck ./*.sh cloud .ci/run scripts/*.sh native/*.sh infra/*.sh bench/Bench/Execution/Contracts/*.sh; }

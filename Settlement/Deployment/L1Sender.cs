@@ -54,6 +54,9 @@ public sealed class L1Sender
     /// </summary>
     public bool OwnsKey { get; init; }
 
+    /// <summary>Sends a request with another key while the mempool reserves this one for blobs; null for none.</summary>
+    public L1Sender? Fallback { get; init; }
+
     /// <summary>Told while a transaction cannot be sent or is stuck; null for nobody.</summary>
     public AlarmRegistry? Alarms { get; init; }
 
@@ -88,26 +91,32 @@ public sealed class L1Sender
     /// <param name="request">What to send.</param>
     /// <param name="cancellationToken">Ends the wait.</param>
     /// <returns>What became of it.</returns>
-    public Task<SenderOutcome> SendAsync(L1Request request, CancellationToken cancellationToken = default)
+    public async Task<SenderOutcome> SendAsync(L1Request request, CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(request);
-        return Journal.InTurnAsync(async () =>
-        {
-            if (Journal.Unfinished is { } earlier && SendJournal.IdOf(earlier) != SendJournal.IdOf(request))
-            {
-                if (OwnsKey)
-                {
-                    Journal.Store(Address, SendJournal.IdOf(earlier), null);
-                }
-                else if (await RunAsync(earlier, cancellationToken).ConfigureAwait(false) is SenderOutcome.NotMined slow)
-                {
-                    return new SenderOutcome.NotSent(
-                        $"The earlier transaction {slow.Hash} of {Address} is not mined yet. Try again when it is.");
-                }
-            }
+        SenderOutcome outcome =
+            await Journal.InTurnAsync(() => SendInTurnAsync(request, cancellationToken)).ConfigureAwait(false);
+        return outcome is SenderOutcome.NotSent { IsWrongKind: true } && Fallback is { } other
+            ? await other.SendAsync(request, cancellationToken).ConfigureAwait(false)
+            : outcome;
+    }
 
-            return await RunAsync(request, cancellationToken).ConfigureAwait(false);
-        });
+    private async Task<SenderOutcome> SendInTurnAsync(L1Request request, CancellationToken cancellationToken)
+    {
+        if (Journal.Unfinished is { } earlier && SendJournal.IdOf(earlier) != SendJournal.IdOf(request))
+        {
+            if (OwnsKey)
+            {
+                Journal.Store(Address, SendJournal.IdOf(earlier), null);
+            }
+            else if (await RunAsync(earlier, cancellationToken).ConfigureAwait(false) is SenderOutcome.NotMined slow)
+            {
+                return new SenderOutcome.NotSent(
+                    $"The earlier transaction {slow.Hash} of {Address} is not mined yet. Try again when it is.");
+            }
+        }
+
+        return await RunAsync(request, cancellationToken).ConfigureAwait(false);
     }
 
     private async Task<SenderOutcome> RunAsync(L1Request request, CancellationToken cancellationToken)

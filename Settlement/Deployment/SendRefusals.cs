@@ -73,7 +73,10 @@ internal static class SendRefusals
             LaneAlarm.Refused refused => $"The node rejected the transaction: {refused.Reason}.",
             LaneAlarm.NotSigned unsigned => unsigned.Reason,
             _ => alarm.Message,
-        });
+        })
+        {
+            IsWrongKind = alarm is LaneAlarm.WrongKind,
+        };
 
     public static SenderOutcome.NotSent Underpriced(Address key, LaneItem item) => new(
         $"The mempool rejected a tip of {item.Last.Fees.Tip} wei for nonce {item.Nonce} of {key} as too low. "

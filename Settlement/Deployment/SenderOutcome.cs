@@ -29,5 +29,8 @@ public abstract record SenderOutcome
     {
         /// <summary>What the simulation reverted with, which may be empty; null where the cause is another.</summary>
         public Bytes? RevertData { get; init; }
+
+        /// <summary>Whether the mempool holds the other kind of transaction of this key: with blobs, or without.</summary>
+        internal bool IsWrongKind { get; init; }
     }
 }

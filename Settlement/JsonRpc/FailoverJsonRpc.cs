@@ -80,6 +80,7 @@ public sealed class FailoverJsonRpc : IJsonRpc, IDisposable
     public async Task<L1Result<JsonElement>> CallAsync(string method, JsonArray parameters, CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(parameters);
+        bool wasLost = false;
         for (int attempt = 1; ; attempt++)
         {
             Server server;
@@ -120,10 +121,15 @@ public sealed class FailoverJsonRpc : IJsonRpc, IDisposable
                 _last = server;
             }
 
-            if (result is not L1Result<JsonElement>.Failed { Failure.IsTransient: true } || attempt >= _attempts)
+            _ = result.TryGet(out _, out L1Failure? failure);
+            if (failure is not { IsTransient: true } || attempt >= _attempts)
             {
-                return result;
+                return wasLost && failure is L1Failure.Refused refused
+                    ? new L1Result<JsonElement>.Failed(refused with { FollowsLostAttempt = true })
+                    : result;
             }
+
+            wasLost |= failure is not L1Failure.Refused { IsInconclusive: false };
         }
     }
 

@@ -62,7 +62,7 @@ internal static class JsonRpcReply
     private static L1Failure.Refused Refusal(string endpoint, string method, JsonElement error, HttpStatusCode status)
     {
         // A gateway's status says more than the code that it puts into the body.
-        long code = status is HttpStatusCode.TooManyRequests or HttpStatusCode.ServiceUnavailable ? (long)status : error.TryGetProperty("code", out JsonElement number) && number.ValueKind == JsonValueKind.Number && number.TryGetInt64(out long value) ? value : 0;
+        long code = status is HttpStatusCode.TooManyRequests or >= HttpStatusCode.BadGateway ? (long)status : error.TryGetProperty("code", out JsonElement number) && number.ValueKind == JsonValueKind.Number && number.TryGetInt64(out long value) ? value : 0;
         string message = error.TryGetProperty("message", out JsonElement text) && text.ValueKind == JsonValueKind.String ? text.GetString()! : "no reason given";
         Bytes data = error.TryGetProperty("data", out JsonElement extra) && extra.ValueKind == JsonValueKind.String && Hex.TryDecode(extra.GetString(), out byte[] bytes)
             ? bytes

@@ -74,7 +74,9 @@ public sealed class Keeper
         if (!state.Committees.ContainsKey(epoch + _clock.CommitteeLag) && _setUp != epoch && _refusedAt != view.Head.Hash)
         {
             SenderOutcome outcome = await _sender.SendAsync(new L1Request(_rollup, RollupCalls.SetUpEpoch()), cancellationToken).ConfigureAwait(false);
-            _setUp = outcome is SenderOutcome.Mined ? epoch : _setUp;
+
+            // An older receipt is that of an earlier epoch's call, which had timed out.
+            _setUp = outcome is SenderOutcome.Mined mined && mined.Receipt.BlockNumber > view.Head.Number ? epoch : _setUp;
             Report($"setUpEpoch {epoch}", outcome);
         }
 

@@ -53,7 +53,7 @@ internal sealed class HeaderCheck(IJsonRpc rpc)
             .CallOthersAsync(endpoint, "eth_getBlockByNumber", [BlockTag.Of(number).Text, false], cancellationToken)
             .ConfigureAwait(false))
         {
-            if (TryRead(answer) is { IsComplete: true } theirs)
+            if (TryRead(answer) is { IsComplete: true } theirs && theirs.Fields.Number == number)
             {
                 _ = FindForkSplit(theirs.ToBlock(isComplete: true), other);
             }
@@ -71,11 +71,21 @@ internal sealed class HeaderCheck(IJsonRpc rpc)
                 _amsterdam = (block, endpoint);
             }
 
-            return block.Fork == L1Fork.Osaka && _amsterdam is var (first, other) && other != endpoint
-                && (block.Timestamp >= first.Timestamp || block.Number >= first.Number)
-                    ? $"its block {block.Number} lacks Amsterdam's fields, which block {first.Number} of {other} has, "
-                        + "so it is on the other side of that fork and needs an upgrade"
-                    : null;
+            if (block.Fork != L1Fork.Osaka || _amsterdam is not var (first, witness)
+                || (block.Timestamp < first.Timestamp && block.Number < first.Number))
+            {
+                return null;
+            }
+
+            if (witness == endpoint)
+            {
+                // The only witness of the fork has taken it back.
+                _amsterdam = null;
+                return null;
+            }
+
+            return $"its block {block.Number} lacks Amsterdam's fields, which block {first.Number} of {witness} has, "
+                + "so it is on the other side of that fork and needs an upgrade";
         }
     }
 

@@ -101,10 +101,18 @@ public sealed class L1Client : IL1Client
     public async Task<L1Result<SendOutcome>> SendAsync(ReadOnlyMemory<byte> raw, CancellationToken cancellationToken = default)
     {
         L1Result<Hash256> result = await AskAsync("eth_sendRawTransaction", [Hex.Encode(raw.Span)], Json.Hash, cancellationToken).ConfigureAwait(false);
-        return result.TryGet(out Hash256 hash, out L1Failure? failure) ? new L1Result<SendOutcome>.Ok(new SendOutcome.Accepted(hash))
-            : failure is L1Failure.Refused { IsTransient: false } refused and not { Code: L1Failure.Refused.MethodNotFound }
-                ? new L1Result<SendOutcome>.Ok(SendOutcome.Classify(refused.Reason))
-            : new L1Result<SendOutcome>.Failed(failure);
+        if (result.TryGet(out Hash256 hash, out L1Failure? failure))
+        {
+            return new L1Result<SendOutcome>.Ok(new SendOutcome.Accepted(hash));
+        }
+
+        // A rejection lets the caller pay anew, so it is reported only where no node can have the transaction.
+        return failure is L1Failure.Refused { IsTransient: false, Code: not L1Failure.Refused.MethodNotFound } refused
+            && SendOutcome.Classify(refused.Reason) is var outcome
+            && (outcome is SendOutcome.AlreadyKnown or SendOutcome.NonceTooLow
+                || !(refused.FollowsLostAttempt || (outcome is SendOutcome.Refused && refused.IsInconclusive)))
+                ? new L1Result<SendOutcome>.Ok(outcome)
+                : new L1Result<SendOutcome>.Failed(failure);
     }
 
     /// <inheritdoc/>

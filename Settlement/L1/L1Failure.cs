@@ -74,6 +74,8 @@ public abstract record L1Failure
         /// <summary>The execution API's code for history that a node has expired (EIP-4444).</summary>
         public const long PrunedHistory = 4444;
 
+        private const long InternalError = -32603;
+
         // HTTP's own statuses stand in for codes where a gateway answers in the node's place. The others are QuickNode's, Chainstack's and Coinbase's.
         private static readonly ImmutableArray<long> RateLimits = [429, 503, LimitExceeded, -32007, -32012, -32016];
 
@@ -83,6 +85,14 @@ public abstract record L1Failure
 
         /// <summary>Whether the node has expired the history that was asked for. Another node may have it.</summary>
         public bool IsPruned => Code == PrunedHistory;
+
+        /// <summary>Whether an earlier attempt of the same call got no answer, and may have reached a node.</summary>
+        internal bool FollowsLostAttempt { get; init; }
+
+        /// <summary>Whether the node or a gateway before it broke off, which says nothing of what the node did.</summary>
+        internal bool IsInconclusive => Code is 0 or InternalError or (>= 500 and < 600)
+            || Reason.Contains("timed out", StringComparison.OrdinalIgnoreCase)
+            || Reason.Contains("timeout", StringComparison.OrdinalIgnoreCase);
 
         /// <summary>Whether the call was executed and reverted.</summary>
         public bool IsRevert => Code == 3 || Reason.Contains("revert", StringComparison.OrdinalIgnoreCase);

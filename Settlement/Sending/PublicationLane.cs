@@ -266,7 +266,7 @@ public static class PublicationLane
                 return;
             }
 
-            if (isDue && IsOutbid(item) && ReplacementFor(item) is { } higher && higher.Tip <= policy.MaxTip)
+            if (isDue && IsOutbid(item) && ReplacementFor(item, item.HighestFees) is { } higher && CanAfford(item, higher))
             {
                 Attempt(item, higher, last.IsCancel);
                 return;
@@ -291,15 +291,20 @@ public static class PublicationLane
             bool isBehindOwn = Items.Exists(earlier => earlier.Inclusion is not { } mined || mined.BlockNumber == view.Head.Number);
             bool blobsCompete = item.Job.Blobs > 0 && view.Head.BlobGasUsed > 0
                 && view.Head.Number >= item.Last.DecidedAt + OutbidBlocks;
-            return !isBehindOwn && (blobsCompete || item.Last.Fees.Tip < policy.TipFor(view.Market));
+            return item.Last.SentAt is not null && !isBehindOwn
+                && (blobsCompete || item.Last.Fees.Tip < policy.TipFor(view.Market));
         }
 
-        private FeeBid? ReplacementFor(LaneItem item)
+        /// <summary>Bids never fall. One that is raised by choice leaves room and funds for a cancel after it.</summary>
+        private bool CanAfford(LaneItem item, FeeBid higher) =>
+            higher.Tip <= policy.MaxTip && ReplacementFor(item, higher) is { } next && MaxCost(item.Job, next) <= view.Balance;
+
+        private FeeBid? ReplacementFor(LaneItem item, FeeBid highest)
         {
             PublishingPolicy bounds = policy.For(item.Job.GasLimit, view.Market);
             return item.Job.Blobs > 0
-                ? bounds.Replace(item.HighestFees, view.Market)
-                : bounds.ReplaceWithoutBlobs(item.HighestFees, view.Market);
+                ? bounds.Replace(highest, view.Market)
+                : bounds.ReplaceWithoutBlobs(highest, view.Market);
         }
 
         private void Attempt(LaneItem item, FeeBid fees, bool isCancel)
@@ -322,7 +327,7 @@ public static class PublicationLane
 
         private void Replace(LaneItem item, bool isCancel)
         {
-            if (ReplacementFor(item) is { } fees)
+            if (ReplacementFor(item, item.HighestFees) is { } fees)
             {
                 Attempt(item, fees, isCancel);
                 return;

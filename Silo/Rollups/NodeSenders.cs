@@ -13,6 +13,7 @@ namespace Cloud.Silo.Rollups;
 /// next request replaces what the key has in the mempool.
 /// </remarks>
 internal sealed class NodeSenders(
+    RollupKeys keys,
     IL1Client client,
     ulong chainId,
     PublishingPolicy checkpoints,
@@ -25,30 +26,38 @@ internal sealed class NodeSenders(
 
     private readonly Dictionary<Address, SendJournal> _journals = [];
 
-    /// <summary>
-    /// For committees, proofs and outputs. A low ceiling for checkpoints must not let a proof expire.
-    /// </summary>
-    public L1Sender ForUpkeep(IL1Signer key) => WithCeiling(
-        key, checkpoints.MaxFeeCap > DefaultCeiling ? checkpoints.MaxFeeCap : DefaultCeiling);
+    /// <summary>For proofs.</summary>
+    public L1Sender Prover => Sender(keys.Prover, UpkeepCeiling);
+
+    /// <summary>For committees, prunes and outputs.</summary>
+    public L1Sender Keeper => KeeperUpTo(UpkeepCeiling);
 
     /// <summary>For late checkpoints, under the same ceilings as timely ones.</summary>
-    public L1Sender ForCheckpoints(IL1Signer key) => WithCeiling(key, checkpoints.MaxFeeCap);
+    public L1Sender LatePublisher => Sender(keys.Keeper, checkpoints.MaxFeeCap);
 
-    /// <summary>With a ceiling of its own, in wei for a unit of gas.</summary>
-    public L1Sender WithCeiling(IL1Signer key, UInt256 ceiling)
+    /// <summary>
+    /// A low ceiling for checkpoints must not let a proof expire, or an epoch go without a committee.
+    /// </summary>
+    private UInt256 UpkeepCeiling =>
+        new PublishingPolicy().MaxFeeCap is var usual && usual > checkpoints.MaxFeeCap ? usual : checkpoints.MaxFeeCap;
+
+    /// <summary>For the keeper's calls. The prover pays while a late checkpoint waits in the mempool.</summary>
+    /// <param name="ceiling">Wei for a unit of gas.</param>
+    public L1Sender KeeperUpTo(UInt256 ceiling) => Sender(keys.Keeper, ceiling, Sender(keys.Prover, ceiling));
+
+    private L1Sender Sender(IL1Signer key, UInt256 ceiling, L1Sender? fallback = null)
     {
         _journals.TryAdd(key.Address, new SendJournal());
-        return new L1Sender(
-            client, key, chainId, TimeSpan.FromSeconds(checkpoints.L1BlockTime * TimeoutBlocks), poll, time)
+        TimeSpan timeout = TimeSpan.FromSeconds(checkpoints.L1BlockTime * TimeoutBlocks);
+        return new L1Sender(client, key, chainId, timeout, poll, time)
         {
             Policy = checkpoints with { MaxFeeCap = ceiling },
             Journal = _journals[key.Address],
             OwnsKey = true,
+            Fallback = fallback,
 
             // A ceiling of zero turns the duty off, which is no fault.
             Alarms = ceiling.IsZero ? null : alarms,
         };
     }
-
-    private static UInt256 DefaultCeiling => new PublishingPolicy().MaxFeeCap;
 }

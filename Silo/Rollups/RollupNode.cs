@@ -59,7 +59,6 @@ public sealed class RollupNode : IAsyncDisposable
     private readonly RollupClock _clock;
     private readonly IPublicationStore? _publications;
     private readonly Publisher? _publisher;
-    private readonly NodeSenders _senders;
     private readonly BeaconBlobSource? _beacon;
     private readonly WorldState _followed;
     private readonly BlobArchive _blobs;
@@ -107,7 +106,6 @@ public sealed class RollupNode : IAsyncDisposable
             // A checkpoint of many blobs is in several transactions.
             MaxInFlight = genesis.SlotLimits.Blobs > BlobSidecar.MaxBlobs ? 12 : new PublishingPolicy().MaxInFlight,
         };
-        _senders = new NodeSenders(client, deployment.L1ChainId, L1Policy, options.L1Poll, time, Alarms);
         _publisher = keys is null || publications is null ? null : new Publisher(
             client,
             [keys.Publisher],
@@ -334,13 +332,14 @@ public sealed class RollupNode : IAsyncDisposable
     {
         GenesisConfig genesis = _deployment.Genesis;
         RollupKeys keys = _keys!;
+        NodeSenders senders = new(keys, _client, _deployment.L1ChainId, L1Policy, _options.L1Poll, _time, Alarms);
         UInt256 feeCap = (UInt256)silo.EvidenceMaxGwei * 1_000_000_000UL;
         Follower follower = RebuiltRollup.Follow(_deployment, _client, _blobs, _followed, Replica.Senders, _time);
         Prover prover = new(
             follower,
             keys.Prover,
             new FileBlobStore(Path.Combine(_options.DataFolder, "proofs")),
-            _senders.ForUpkeep(keys.Prover),
+            senders.Prover,
             new ProverOptions
             {
                 ChainId = _deployment.L1ChainId,
@@ -353,11 +352,11 @@ public sealed class RollupNode : IAsyncDisposable
         PublisherPresence presence = services.GetRequiredService<PublisherPresence>();
         return new L1Duties(
             prover,
-            new Keeper(_senders.ForUpkeep(keys.Keeper), genesis.Rollup, _clock),
-            new EvidenceSender(_senders.WithCeiling(keys.Keeper, feeCap), _client, new EvidenceSenderOptions { Rollup = genesis.Rollup, DeploymentBlock = _deployment.DeploymentBlock }, _time),
-            OpenLockDuties(services, silo, feeCap),
-            OpenRewards(silo, feeCap),
-            _deployment.Portal is { } portal ? new OutputProposer(_senders.ForUpkeep(keys.Keeper), in portal) : null,
+            new Keeper(senders.Keeper, genesis.Rollup, _clock),
+            new EvidenceSender(senders.KeeperUpTo(feeCap), _client, new EvidenceSenderOptions { Rollup = genesis.Rollup, DeploymentBlock = _deployment.DeploymentBlock }, _time),
+            OpenLockDuties(services, silo, senders, feeCap),
+            OpenRewards(silo, senders, feeCap),
+            _deployment.Portal is { } portal ? new OutputProposer(senders.Keeper, in portal) : null,
             services.GetRequiredService<RollupGrains>(),
             services.GetRequiredService<IMeterFactory>(),
             IsPublisher(presence),
@@ -369,7 +368,7 @@ public sealed class RollupNode : IAsyncDisposable
     }
 
     /// <summary>Contracts of version 1, which have no portal, know no locks.</summary>
-    private LockDuties? OpenLockDuties(IServiceProvider services, SiloOptions silo, UInt256 feeCap)
+    private LockDuties? OpenLockDuties(IServiceProvider services, SiloOptions silo, NodeSenders senders, UInt256 feeCap)
     {
         if (_deployment.Portal is null)
         {
@@ -390,10 +389,10 @@ public sealed class RollupNode : IAsyncDisposable
             LongestRetry = genesis.Timing.L1Slot,
         };
         ReplicaLocks locks = services.GetRequiredService<ReplicaLocks>();
-        L1Sender payer = _senders.ForCheckpoints(key);
+        L1Sender payer = senders.LatePublisher;
         LockedCheckpointPoster poster = new(new ContractCaller(payer, _client, genesis.Rollup), key, genesis.Context);
         WithholdingSender withholding = new(
-            new ContractCaller(_senders.WithCeiling(key, feeCap), _client, genesis.Rollup),
+            new ContractCaller(senders.KeeperUpTo(feeCap), _client, genesis.Rollup),
             _clock,
             new EvidenceSenderOptions { Rollup = genesis.Rollup },
             _time)
@@ -410,7 +409,7 @@ public sealed class RollupNode : IAsyncDisposable
             services.GetRequiredService<ILogger<LockDuties>>());
     }
 
-    private RewardCollector? OpenRewards(SiloOptions silo, UInt256 feeCap)
+    private RewardCollector? OpenRewards(SiloOptions silo, NodeSenders senders, UInt256 feeCap)
     {
         if (!Address.TryParse(silo.PublicationFund, null, out Address fund))
         {
@@ -426,6 +425,6 @@ public sealed class RollupNode : IAsyncDisposable
             DeploymentBlock = _deployment.DeploymentBlock,
             IsOwn = publisher => publisher == key.Address || Validators.Contains(publisher),
         };
-        return new RewardCollector(new PublicationFund(_senders.WithCeiling(key, feeCap), _client), _client, options, _time);
+        return new RewardCollector(new PublicationFund(senders.KeeperUpTo(feeCap), _client), _client, options, _time);
     }
 }

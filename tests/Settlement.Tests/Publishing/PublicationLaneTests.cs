@@ -116,6 +116,19 @@ public sealed class PublicationLaneTests
     }
 
     [Fact]
+    public void Outbidding_needs_a_transaction_in_the_mempool_and_leaves_room_and_funds_for_a_cancel()
+    {
+        LaneView view = View(head: 105);
+        view = view with { Head = view.Head with { BlobGasUsed = 131_072 } };
+        UInt256 cancel = PublicationLane.MaxCost(Job, Policy.Suggest(Cheap).Doubled().Doubled());
+
+        Assert.Equal([new LaneAction.Sign(7)], Decide(Pending(), view with { Balance = cancel }).Actions);
+        Assert.Equal([new LaneAction.Send(7)], Decide(Pending(), view with { Balance = cancel - UInt256.One }).Actions);
+        Assert.Equal([new LaneAction.Send(7)], PublicationLane.Decide(Pending(), view, Policy with { MaxFeeCap = Gwei(83) }).Actions);
+        Assert.Equal([new LaneAction.Send(7)], Decide(Signed(), view).Actions);
+    }
+
+    [Fact]
     public void A_transaction_without_blobs_is_replaced_up_to_the_ceiling_where_twice_its_bid_is_above_it()
     {
         LaneState state = Decide(Empty, View(waiting: [Job with { Blobs = 0 }])).State;

@@ -113,6 +113,46 @@ public sealed class L1SenderTests : IAsyncLifetime
         await AssertPaidAsync(times: 1);
     }
 
+    [Theory]
+    [InlineData(-32002, "request timed out", false)]
+    [InlineData(-32603, "internal error", false)]
+    [InlineData(-32000, "insufficient funds", true)]
+    public async Task An_error_for_a_transaction_that_a_node_has_taken_is_not_reported_as_not_sent(
+        long code, string words, bool afterTimeout)
+    {
+        if (afterTimeout)
+        {
+            _l1.AnswersToSends.Enqueue(new L1Failure.TimedOut("first", Send, Block));
+        }
+
+        _l1.AnswersToSends.Enqueue(new L1Failure.Refused("second", Send, code, words, default));
+        using FailoverJsonRpc rpc = new([_l1], attempts: 2, Block, Block, _time);
+        L1Sender sender = new(new L1Client(rpc), Key, Anvil.ChainId, Block * 12, Block, _time);
+
+        Assert.IsType<SenderOutcome.Mined>(await sender.SendAsync(Payment, Cancel));
+        await AssertPaidAsync(times: 1);
+    }
+
+    [Fact]
+    public async Task While_blobs_of_a_key_are_stuck_in_the_mempool_its_fallback_pays()
+    {
+        _l1.Spike(afterBlocks: 1, blocks: 100);
+        BlobSidecar blobs = BlobSidecarBuilder.Build([new byte[BlobSidecar.BlobLength]], 1);
+        L1Sender late = Sender(ownsKey: true, 50 * Gwei);
+        Assert.IsType<SenderOutcome.NotMined>(await late.SendAsync(Payment with { Sidecar = blobs }, Cancel));
+        IL1Signer other = Assert.IsType<KeyResult.Loaded>(LocalSigner.Create(TestRollup.Key("other"))).Signer;
+        await _anvil.AskAsync("anvil_setBalance", other.Address.ToString(), "0xffffffffffffffff");
+        L1Sender keeper = new(new L1Client(_l1), Key, Anvil.ChainId, Block * 12, Block, _time)
+        {
+            OwnsKey = true,
+            Journal = late.Journal,
+            Fallback = new L1Sender(new L1Client(_l1), other, Anvil.ChainId, Block * 12, Block, _time),
+        };
+
+        Assert.IsType<SenderOutcome.Mined>(await keeper.SendAsync(Payment, Cancel));
+        Assert.Equal(1UL, (await _anvil.Client.GetNonceAsync(other.Address, BlockTag.Latest, Cancel)).Require());
+    }
+
     [Fact]
     public async Task A_named_step_is_paid_once_wherever_the_process_dies()
     {
@@ -214,6 +254,9 @@ public sealed class L1SenderTests : IAsyncLifetime
         /// <summary>The process dies when so many more calls have reached the node.</summary>
         public int? CallsUntilCrash { get; set; }
 
+        /// <summary>What the next broadcasts are answered with, although the node takes them.</summary>
+        public Queue<L1Failure> AnswersToSends { get; } = [];
+
         public void Spike(int afterBlocks, int blocks) => _spike = (afterBlocks, afterBlocks + blocks);
 
         public async Task<L1Result<JsonElement>> CallAsync(
@@ -232,7 +275,10 @@ public sealed class L1SenderTests : IAsyncLifetime
             L1Result<JsonElement> result = method == "eth_maxPriorityFeePerGas"
                 ? new L1Result<JsonElement>.Ok(JsonSerializer.SerializeToElement(((UInt256)Gwei).ToQuantity()))
                 : await inner.CallAsync(method, parameters, cancellationToken);
-            return --CallsUntilCrash == 0 ? throw new CrashException() : result;
+            return --CallsUntilCrash == 0 ? throw new CrashException()
+                : method == Send && AnswersToSends.TryDequeue(out L1Failure? failure)
+                    ? new L1Result<JsonElement>.Failed(failure)
+                : result;
         }
     }
 }
