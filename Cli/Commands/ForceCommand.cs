@@ -48,7 +48,10 @@ internal static class ForceCommand
                 arguments.GetValue(value) ?? default,
                 payload,
                 IsDeposit: false,
-                (ulong?)arguments.GetValue(gas));
+                (ulong?)arguments.GetValue(gas))
+            {
+                MayLackFunds = true,
+            };
             return options.RunAsync(
                 terminal,
                 arguments,

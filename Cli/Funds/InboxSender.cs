@@ -68,7 +68,13 @@ internal sealed class InboxSender(BridgeSession session)
         else if (await session.On(l2).CheckFundsAsync(message.Purpose, message.Value, cancellationToken)
             .ConfigureAwait(false) is { } poor)
         {
-            return poor;
+            if (!message.MayLackFunds)
+            {
+                return poor;
+            }
+
+            session.Terminal.Warn($"{poor.Cause}: it fails unless the funds arrive before it runs");
+            balance = message.Value;
         }
 
         L1Call call = new(message.To, message.Data, session.Account, message.Value);

@@ -9,4 +9,10 @@ namespace Cloud.Cli.Funds;
 /// <param name="Data">Its calldata.</param>
 /// <param name="IsDeposit">Whether the value comes from L1; otherwise it comes from the account's L2 balance.</param>
 /// <param name="Gas">Its gas limit; null for what it needs.</param>
-internal sealed record L2Message(string Purpose, Address To, UInt256 Value, Bytes Data, bool IsDeposit, ulong? Gas);
+internal sealed record L2Message(string Purpose, Address To, UInt256 Value, Bytes Data, bool IsDeposit, ulong? Gas)
+{
+    /// <summary>
+    /// Whether a balance below its value is only a warning: it runs slots later, when funds may have come.
+    /// </summary>
+    public bool MayLackFunds { get; init; }
+}

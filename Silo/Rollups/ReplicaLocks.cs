@@ -37,9 +37,12 @@ internal sealed class ReplicaLocks(ReplicaNode replica, RollupGrains grains, Rol
         LockCertificate? found = FindOn(tip);
 
         // The queue keeps an expired publication until L1 is final, which takes a quarter of an hour on Ethereum.
+        // A chain that does not hold locks gives such a checkpoint up, so it must not be posted late.
+        bool postsLate = replica.Options.Chain.Late is not null;
         bool isOnItsWay = found is not null && queue is not null && l1.View is { } view
             && (await queue.ReadAsync(cancellationToken).ConfigureAwait(false)).Queue
-                .Any(queued => queued.Job.Checkpoint == found.Checkpoint.Hash && !queue.HasExpired(queued.Job, view.Head));
+                .Any(queued => queued.Job.Checkpoint == found.Checkpoint.Hash
+                    && !(postsLate && queue.HasExpired(queued.Job, view.Head)));
         return isOnItsWay ? null : found;
     }
 

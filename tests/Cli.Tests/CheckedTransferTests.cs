@@ -50,7 +50,6 @@ public sealed class CheckedTransferTests(BridgeFixture bridge) : IClassFixture<B
         await user.RefusedAsync($"deposit 1 --to {costlyOnL2} --gas 100000", "the L2 needs", "raise --gas");
         await user.RefusedAsync($"deposit 1 --to {onlyOnL1}", "a contract on L1 but not on the L2", "--to");
         await user.RefusedAsync($"force {Nobody} --call 0x12345678", "no contract on the L2", "check the address");
-        await user.RefusedAsync($"force {Nobody} --value 99999999999", "ETH on the L2, and", "fund the account");
         await user.RefusedAsync($"withdraw --amount 1 --to {closed}", $"takes no ether on L1: {Reason}", "--to");
         await user.RefusedAsync(
             $"withdraw --amount 1 --to {bridge.Cloud.Deployment.Portal}", "L1 pays no withdrawal", "--to");
@@ -115,6 +114,10 @@ public sealed class CheckedTransferTests(BridgeFixture bridge) : IClassFixture<B
         Assert.Equal(0, code);
         Assert.Contains($"and it failed: {Reason}", output, StringComparison.Ordinal);
         Assert.Equal(Reason, (await CloudProcess.JsonAsync(user.Variables, "tx", hash)).Text("failure"));
+
+        (code, _, errors) = await user.RunAsync($"force {Nobody} --value 99999999999 --no-wait");
+        Assert.Equal(0, code);
+        Assert.Matches("^warning: .* ETH on the L2, and .* fails unless the funds arrive", errors);
 
         using ClosedPort down = new();
         (code, output, errors) = await user.RunAsync($"force {Nobody} --value 1 --url {down.Url}");
