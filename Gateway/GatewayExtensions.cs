@@ -16,6 +16,7 @@ using Cloud.Gateway.Tracing;
 using Cloud.Gateway.Webhooks;
 using Cloud.Gateway.WebSockets;
 using Cloud.Replica.Node;
+using Cloud.Replica.Work;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.ResponseCompression;
 using Microsoft.AspNetCore.Routing;
@@ -44,6 +45,7 @@ public static class GatewayExtensions
         services.AddSingleton<PositionHeaders>();
         services.AddSingleton(provider => new ChainReader(provider.GetRequiredService<ReplicaNode>()));
         services.AddSingleton<CallGate>();
+        services.TryAddSingleton<Spans>();
         services.AddSingleton<AdmissionGate>();
         AddSink<TransactionWaiters>(services);
         AddSink<SubscriptionHub>(services);

@@ -94,6 +94,9 @@ public sealed class ChunkBuilder : IDisposable
     /// <summary>The chunk, once its last flashblock is confirmed.</summary>
     public BuiltChunk? Chunk { get; private set; }
 
+    /// <summary>The transaction from the mempool that was executed last, for error messages.</summary>
+    public Transaction? NewestTransaction { get; private set; }
+
     /// <summary>Told of transactions that made the EVM throw: defects of ours or of the disk, never of the transaction. They are left out.</summary>
     public Action<Transaction, Exception>? Faulted { get; set; }
 
@@ -337,6 +340,7 @@ public sealed class ChunkBuilder : IDisposable
 
     private TransactionResult? ExecuteSoundly(Transaction transaction, in Address sender)
     {
+        NewestTransaction = transaction;
         try
         {
             return _execution.Execute(transaction, in sender);

@@ -1,11 +1,14 @@
+using System.Diagnostics;
 using Cloud.Protocol.Primitives;
 using Cloud.Replica.Node;
+using Cloud.Replica.Work;
 
 namespace Cloud.Gateway.Eth;
 
 /// <summary>Passes clients' transactions to the node, unless the rollup is being taken away. Thread-safe.</summary>
 /// <param name="node">The node.</param>
-public sealed class AdmissionGate(ReplicaNode node)
+/// <param name="spans">Where the span of each submission goes.</param>
+public sealed class AdmissionGate(ReplicaNode node, Spans spans)
 {
     private int _closed;
     private int _submitting;
@@ -22,6 +25,8 @@ public sealed class AdmissionGate(ReplicaNode node)
     /// <summary>Submits a transaction; null if the gate is closed.</summary>
     internal async Task<SubmitOutcome?> SubmitAsync(ReadOnlyMemory<byte> raw, Hash256? anchor)
     {
+        using Activity? span = spans.Start("submit");
+
         // Counted before the check: whoever has closed the gate then either sees the count or is seen here.
         Interlocked.Increment(ref _submitting);
         try

@@ -1,6 +1,8 @@
 using System.Diagnostics.Metrics;
+using Cloud.Replica.Work;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.DependencyInjection.Extensions;
 using OpenTelemetry.Exporter;
 using OpenTelemetry.Metrics;
 using OpenTelemetry.Resources;
@@ -10,7 +12,8 @@ namespace Cloud.Gateway.Metrics;
 /// <summary>Lets others read this product's instruments, and the grain runtime's: Prometheus on <c>/metrics</c>, and a collector where one is configured.</summary>
 internal static class MetricsExport
 {
-    private const string Product = "preconf-cloud";
+    public const string Product = "preconf-cloud";
+
     private const string Runtime = "Microsoft.Orleans";
 
     private const string Requests = "preconf.gateway.request";
@@ -27,6 +30,8 @@ internal static class MetricsExport
     /// <param name="services">The host's services.</param>
     public static void Add(IServiceCollection services)
     {
+        services.TryAddSingleton<Spans>();
+        services.AddHostedService<SpanExport>();
         services.AddOpenTelemetry().ConfigureResource(resource => resource.AddService(Product)).WithMetrics(metrics => metrics
             .AddMeter(Meters)
             .AddPrometheusExporter(prometheus =>

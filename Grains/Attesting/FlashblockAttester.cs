@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using Cloud.Grains.Duties;
 using Cloud.Grains.Hosting;
 using Cloud.Grains.Interfaces.Validators;
 using Cloud.Grains.Validators;
@@ -56,9 +57,16 @@ internal sealed class FlashblockAttester(SiloContext silo, Residents residents)
             transactions[i] = pending.Transactions[i].Hash;
         }
 
-        Task attesting = AttestAsync(payload, new FlashblockToAttest(
-            payload.Slot, payload.Producer, payload.Chunk, payload.Index, pending.Header.ParentHash, payload.Diff.BlockHash, count, FlashblockPrefix.HashOf(transactions)));
-        silo.Watch(attesting, TaskFailures.Attest, payload.Slot);
+        FlashblockToAttest flashblock = new(
+            payload.Slot,
+            payload.Producer,
+            payload.Chunk,
+            payload.Index,
+            pending.Header.ParentHash,
+            payload.Diff.BlockHash,
+            count,
+            FlashblockPrefix.HashOf(transactions));
+        silo.Duties.Start(DutyKind.Attest, payload.Slot, () => AttestAsync(payload, flashblock));
     }
 
     private static int CountAt(PendingBlock pending, uint index) => index < (uint)pending.Counts.Length ? pending.Counts[(int)index] : 0;

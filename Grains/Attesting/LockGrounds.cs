@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using Cloud.Grains.Duties;
 using Cloud.Grains.Hosting;
 using Cloud.Grains.Interfaces.Slots;
 using Cloud.Grains.Interfaces.Validators;
@@ -102,7 +103,7 @@ internal sealed class LockGrounds(SiloContext silo, CertificateBook certificates
 
             if (view is { Certificate: { } certificate, Proposal: { } proposal } && await silo.Replica.IsHeldAsync(proposal.Header.Parent))
             {
-                certificates.Take(certificate).Forget(silo.Logger);
+                silo.Duties.Start(DutyKind.Import, slot, () => certificates.Take(certificate));
                 return slot;
             }
         }

@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using Cloud.Grains.Duties;
 using Cloud.Grains.Faults;
 using Cloud.Grains.Hosting;
 using Cloud.Grains.Interfaces.Slots;
@@ -27,7 +28,7 @@ internal sealed partial class LockVoter(SiloContext silo, Residents residents, I
     internal void Begin(CheckpointCertificate certificate)
     {
         _attested.TryAdd(certificate.CheckpointHash, (certificate.Slot, silo.Now));
-        silo.Watch(VoteAsync(certificate), TaskFailures.Attest, certificate.Slot);
+        silo.Duties.Start(DutyKind.Attest, certificate.Slot, () => VoteAsync(certificate));
     }
 
     /// <summary>A lock reached the silo.</summary>
@@ -61,7 +62,7 @@ internal sealed partial class LockVoter(SiloContext silo, Residents residents, I
                 Evidence.FalseEntry evidence = new(held.Context, held.Checkpoint.Slot, held.Checkpoint.Hash, vote, entry);
                 if (evidence.Verify(silo.Rollup.Domains) is EvidenceVerdict.Proven proven && proven.Offender == member)
                 {
-                    silo.Grains.Report(evidence, silo.Logger);
+                    silo.Grains.Report(evidence, silo.Duties, silo.Logger);
                 }
             }
         }
@@ -83,7 +84,7 @@ internal sealed partial class LockVoter(SiloContext silo, Residents residents, I
                 Evidence.LockPassedBy evidence = new(held, later, below, attestation);
                 if (evidence.Verify(silo.Rollup.Domains) is EvidenceVerdict.Proven)
                 {
-                    silo.Grains.Report(evidence, silo.Logger);
+                    silo.Grains.Report(evidence, silo.Duties, silo.Logger);
                 }
             }
         }
@@ -116,8 +117,15 @@ internal sealed partial class LockVoter(SiloContext silo, Residents residents, I
         SigningRound<CheckpointAttestation> round = new(silo, residents, slot);
         CheckpointProposal? proposal = null;
         bool isCompared = false;
-        for (int attempt = 1; silo.Now <= deadline && !silo.Stopped.IsCancellationRequested && !_locked.ContainsKey(certificate.CheckpointHash); attempt++)
+        await silo.Duties.RetryAsync(DutyKind.Attest, slot, new RetryPolicy(deadline), TryAsync, silo.Stopped);
+
+        async Task<bool> TryAsync(int attempt)
         {
+            if (_locked.ContainsKey(certificate.CheckpointHash))
+            {
+                return true;
+            }
+
             proposal ??= await silo.Replica.FindProposalAsync(slot, certificate.CheckpointHash) ?? await AskForProposal(certificate);
 
             if (proposal is not null && !isCompared)
@@ -132,16 +140,16 @@ internal sealed partial class LockVoter(SiloContext silo, Residents residents, I
                 await round.AskAsync(validator => silo.Ask(validator.Lock(proposal))!);
                 if (!round.Given.IsEmpty && (await silo.Ask(silo.Grains.Slot(slot).Attest(round.Given)))?.IsCertified == true)
                 {
-                    return;
+                    return true;
                 }
             }
 
             if (attempt >= AttemptsAlone && proposal is not null)
             {
-                silo.Grains.Slot(slot).Remind(proposal, certificate).Forget(silo.Logger);
+                silo.Duties.Start(DutyKind.Notify, slot, () => silo.Grains.Slot(slot).Remind(proposal, certificate));
             }
 
-            await Task.Delay(silo.Options.BackOff(attempt), silo.Time, silo.Stopped);
+            return false;
         }
     }
 

@@ -1,3 +1,4 @@
+using Cloud.Grains.Duties;
 using Cloud.Grains.Faults;
 using Cloud.Grains.Hosting;
 using Cloud.Grains.Interfaces.Feed;
@@ -44,7 +45,10 @@ internal sealed partial class SiloAttester(SiloContext silo, Residents residents
             return;
         }
 
-        silo.Replica.ChunkAnnouncedAsync(notice.Slot, notice.Index, notice.BlockHash).Forget(silo.Logger);
+        silo.Duties.Start(
+            DutyKind.Import,
+            notice.Slot,
+            () => silo.Replica.ChunkAnnouncedAsync(notice.Slot, notice.Index, notice.BlockHash));
         Begin(notice.Slot, notice.Index, notice.ChunkHash, notice.BlockHash);
     }
 
@@ -79,16 +83,18 @@ internal sealed partial class SiloAttester(SiloContext silo, Residents residents
     }
 
     /// <summary>An own chunk is durable: the validators here attest it as any other. From any thread.</summary>
-    internal void OnOwn(ChunkProposal proposal) => silo.InTurn(() => Consider(proposal));
+    internal void OnOwn(ChunkProposal proposal) =>
+        silo.InTurn(DutyKind.Import, proposal.Header.Slot, () => Consider(proposal));
 
     /// <summary>An own checkpoint is durable. From any thread.</summary>
-    internal void OnOwn(CheckpointProposal proposal) => silo.InTurn(() => Begin(proposal));
+    internal void OnOwn(CheckpointProposal proposal) =>
+        silo.InTurn(DutyKind.Import, proposal.Header.Slot, () => Begin(proposal));
 
     private void Begin(ulong slot, uint index, Hash256 chunkHash, Hash256 blockHash)
     {
         if (MayBegin(slot, chunkHash))
         {
-            silo.Watch(Attest(slot, index, chunkHash, blockHash), TaskFailures.Attest, slot);
+            silo.Duties.Start(DutyKind.Attest, slot, () => Attest(slot, index, chunkHash, blockHash));
         }
     }
 
@@ -96,7 +102,7 @@ internal sealed partial class SiloAttester(SiloContext silo, Residents residents
     {
         if (MayBegin(proposal.Header.Slot, proposal.Header.Hash))
         {
-            silo.Watch(Attest(proposal.WithoutLastChunk()), TaskFailures.Attest, proposal.Header.Slot);
+            silo.Duties.Start(DutyKind.Attest, proposal.Header.Slot, () => Attest(proposal.WithoutLastChunk()));
         }
     }
 
@@ -128,7 +134,9 @@ internal sealed partial class SiloAttester(SiloContext silo, Residents residents
         await Task.Delay(silo.Options.ChunkStagger, silo.Time, silo.Stopped);
         ChunkProposal? proposal = null;
         SigningRound<ChunkAttestation> round = new(silo, residents, slot);
-        for (int attempt = 1; silo.Now <= deadline && !silo.Stopped.IsCancellationRequested; attempt++)
+        await silo.Duties.RetryAsync(DutyKind.Attest, slot, new RetryPolicy(deadline), TryAsync, silo.Stopped);
+
+        async Task<bool> TryAsync(int attempt)
         {
             if (proposal is null)
             {
@@ -148,7 +156,7 @@ internal sealed partial class SiloAttester(SiloContext silo, Residents residents
 
                     if (!VerdictTable.IsRetryable(check.Verdict))
                     {
-                        return;
+                        return true;
                     }
                 }
             }
@@ -166,17 +174,17 @@ internal sealed partial class SiloAttester(SiloContext silo, Residents residents
                 bool isCertified = (!round.Given.IsEmpty || attempt > 1) && (await silo.Ask(silo.Grains.Chunk(slot, index).Attest(round.Given)))?.IsCertified == true;
                 if (certificates.Has(chunkHash) && (isCertified || attempt > 1))
                 {
-                    return;
+                    return true;
                 }
 
                 if (isCertified && attempt > 1)
                 {
                     // The slot's grain tells all silos, and may have died before it did. A proposer would wait for it until its slot's time is nearly over.
-                    FetchCertificate(slot, index).Forget(silo.Logger);
+                    silo.Duties.Start(DutyKind.Import, slot, () => FetchCertificate(slot, index));
                 }
             }
 
-            await Task.Delay(silo.Options.BackOff(attempt), silo.Time, silo.Stopped);
+            return false;
         }
     }
 
@@ -199,7 +207,8 @@ internal sealed partial class SiloAttester(SiloContext silo, Residents residents
             if (check is CheckpointCheck.Invalid { Fault: not (CheckpointFault.WrongParent or CheckpointFault.LastChunkMismatch or CheckpointFault.InHashMismatch or CheckpointFault.OutHashMismatch) })
             {
                 // The others can differ between honest views.
-                silo.Grains.Report(new Evidence.InvalidCheckpoint(proposal, new ReexecutionClaim(ReexecutionFault.InvalidHeader, Hash256.Zero)), silo.Logger);
+                ReexecutionClaim claim = new(ReexecutionFault.InvalidHeader, Hash256.Zero);
+                silo.Grains.Report(new Evidence.InvalidCheckpoint(proposal, claim), silo.Duties, silo.Logger);
             }
 
             return;
@@ -207,22 +216,24 @@ internal sealed partial class SiloAttester(SiloContext silo, Residents residents
 
         Attested.Keep(header);
         SigningRound<CheckpointAttestation> round = new(silo, residents, header.Slot);
-        for (int attempt = 1; silo.Now <= deadline && !silo.Stopped.IsCancellationRequested; attempt++)
+        await silo.Duties.RetryAsync(DutyKind.Attest, header.Slot, new RetryPolicy(deadline), TryAsync, silo.Stopped);
+
+        async Task<bool> TryAsync(int attempt)
         {
             await round.AskAsync(async validator => await HasExecuted(validator, header)
                 ? await silo.Ask(validator.Attest(new CheckpointToAttest(proposal, IsValid: true)))
                 : null);
             if (!round.Given.IsEmpty && (await silo.Ask(silo.Grains.Slot(header.Slot).Attest(round.Given)))?.IsCertified == true)
             {
-                return;
+                return true;
             }
 
             if (certificates.Has(header.Hash) && attempt > 1)
             {
-                return;
+                return true;
             }
 
-            await Task.Delay(silo.Options.BackOff(attempt), silo.Time, silo.Stopped);
+            return false;
         }
     }
 

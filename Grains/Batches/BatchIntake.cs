@@ -1,3 +1,4 @@
+using Cloud.Grains.Duties;
 using Cloud.Grains.Faults;
 using Cloud.Grains.Hosting;
 using Cloud.Protocol.Batches;
@@ -70,7 +71,7 @@ internal sealed class BatchIntake(SiloContext silo, BatchValidator validator, IW
         {
             request.IsReported = true;
             Evidence evidence = new Evidence.Equivocation(first.Context, first.Header.Statement.Duty, first.Header.Hash, first.Signature, second.Header.Hash, second.Signature);
-            silo.InTurn(() => silo.Grains.Report(evidence, silo.Logger));
+            silo.InTurn(DutyKind.Evidence, null, () => silo.Grains.Report(evidence, silo.Duties, silo.Logger));
         }
 
         return new BatchRefusal(BatchFault.Conflicting, $"{first.Header.Producer} has signed {first.Header.Hash} in this round");

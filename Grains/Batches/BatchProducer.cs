@@ -1,3 +1,4 @@
+using Cloud.Grains.Duties;
 using Cloud.Grains.Hosting;
 using Cloud.Grains.Interfaces.Validators;
 using Cloud.Grains.Signing;
@@ -32,7 +33,7 @@ internal sealed partial class BatchProducer(SiloContext silo, SiloBatches batche
     {
         if (Interlocked.Exchange(ref _isWanted, 1) == 0)
         {
-            Task.Factory.StartNew(() => RunAsync().Forget(silo.Logger), CancellationToken.None, TaskCreationOptions.DenyChildAttach, _turns).Forget(silo.Logger);
+            silo.Duties.Post(_turns, DutyKind.Batch, null, RunAsync);
         }
     }
 
@@ -132,37 +133,48 @@ internal sealed partial class BatchProducer(SiloContext silo, SiloBatches batche
         BatchTally tally = new(proposal.Header, committee, silo.Rollup.Domains, batches.Validator.Bls);
         TaskCompletionSource<BatchCertificate?> done = new();
         int open = committee.Size;
+        ulong slot = proposal.Header.Round.Slot;
+
+        // The whole millisecond of the expiry is still in time.
+        DateTimeOffset expired = DateTimeOffset.FromUnixTimeMilliseconds((long)proposal.Header.Expiry + 1);
+        RetryPolicy policy = new(expired.AddTicks(-1));
         foreach (Address member in committee.Members)
         {
-            AskAsync(member).Forget(silo.Logger);
+            silo.Duties.Start(DutyKind.Batch, slot, () => AskAsync(member));
         }
 
         return done.Task;
 
         async Task AskAsync(Address member)
         {
-            for (int attempt = 1; !done.Task.IsCompleted && !_hasEnded && (ulong)silo.Now.ToUnixTimeMilliseconds() <= proposal.Header.Expiry; attempt++)
-            {
-                BatchSignature? reply = await silo.Ask(silo.Grains.Validator(member).RequestBatchSignature(proposal));
-                if (reply is { Refusal: null })
-                {
-                    tally.Add(member, reply.Signature, reply.Share);
-                    break;
-                }
-
-                if (reply?.Refusal is { MayRetry: false } refusal)
-                {
-                    LogRefused(silo.Logger, member, self, refusal.Fault, refusal.Detail);
-                    break;
-                }
-
-                await Task.Delay(silo.Options.BackOff(attempt), silo.Time, silo.Stopped);
-            }
-
+            await silo.Duties.RetryAsync(DutyKind.Batch, slot, policy, _ => TryAsync(member), silo.Stopped);
             if (--open + tally.Signers < committee.Quorum || tally.Certificate is not null)
             {
                 done.TrySetResult(tally.Certificate);
             }
+        }
+
+        async Task<bool> TryAsync(Address member)
+        {
+            if (done.Task.IsCompleted || _hasEnded)
+            {
+                return true;
+            }
+
+            BatchSignature? reply = await silo.Ask(silo.Grains.Validator(member).RequestBatchSignature(proposal));
+            if (reply is { Refusal: null })
+            {
+                tally.Add(member, reply.Signature, reply.Share);
+                return true;
+            }
+
+            if (reply?.Refusal is { MayRetry: false } refusal)
+            {
+                LogRefused(silo.Logger, member, self, refusal.Fault, refusal.Detail);
+                return true;
+            }
+
+            return false;
         }
     }
 

@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using Cloud.Execution.Pool;
+using Cloud.Grains.Duties;
 using Cloud.Grains.Feed;
 using Cloud.Grains.Hosting;
 using Cloud.Grains.Interfaces.Feed;
@@ -118,7 +119,7 @@ internal sealed partial class CertifiedBatches(SiloContext silo, BatchValidator 
         int asking = AskedAtOnce;
         for (int i = 0; i < AskedAtOnce; i++)
         {
-            AskAsync().Forget(silo.Logger);
+            silo.Duties.Start(DutyKind.Batch, header.Round.Slot, AskAsync);
         }
 
         return found.Task;

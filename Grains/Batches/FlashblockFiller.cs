@@ -1,3 +1,4 @@
+using Cloud.Grains.Duties;
 using Cloud.Grains.Hosting;
 using Cloud.Protocol.Batches;
 using Cloud.Protocol.Flashblocks;
@@ -10,10 +11,18 @@ internal sealed partial class FlashblockFiller(SiloContext silo, CertifiedBatche
 {
     private Task _last = Task.CompletedTask;
 
-    internal void Take(Flashblock flashblock) => (_last = PassAsync(_last, Task.FromResult<Flashblock?>(flashblock))).Forget(silo.Logger);
+    internal void Take(Flashblock flashblock) =>
+        Enqueue(flashblock.Payload.Slot, Task.FromResult<Flashblock?>(flashblock));
 
     /// <summary>One whose batches do not come in time is left out: the replica sees the gap, and pulls it whole from its chunk's grain.</summary>
-    internal void Take(ListedFlashblock listed) => (_last = PassAsync(_last, FillAsync(listed).Within(silo.Options.ResendAfter, silo.Time, silo.Stopped))).Forget(silo.Logger);
+    internal void Take(ListedFlashblock listed) =>
+        Enqueue(null, FillAsync(listed).Within(silo.Options.ResendAfter, silo.Time, silo.Stopped));
+
+    private void Enqueue(ulong? slot, Task<Flashblock?> filled)
+    {
+        Task before = _last;
+        _last = silo.Duties.RunAsync(DutyKind.Import, slot, () => PassAsync(before, filled));
+    }
 
     private async Task PassAsync(Task before, Task<Flashblock?> filled)
     {

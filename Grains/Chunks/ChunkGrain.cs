@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using Cloud.Grains.Committees;
+using Cloud.Grains.Duties;
 using Cloud.Grains.Faults;
 using Cloud.Grains.Feed;
 using Cloud.Grains.Hosting;
@@ -86,7 +87,9 @@ internal sealed class ChunkGrain(
             }
 
             Grains.Report(
-                new Evidence.Equivocation(Rollup.Context, payload.Statement.Duty, known.Payload.Hash, known.Signature, payload.Hash, flashblock.Signature), Logger);
+                new Evidence.Equivocation(Rollup.Context, payload.Statement.Duty, known.Payload.Hash, known.Signature, payload.Hash, flashblock.Signature),
+                Duties,
+                Logger);
             return new MessageReply(MessageOutcome.Equivocation, "The proposer signed another flashblock at this position.");
         }
 
@@ -122,7 +125,7 @@ internal sealed class ChunkGrain(
         _attested ??= new FlashblockTally(Rollup.Context, _slot, producer, _index, tally.Committee);
         if (_attested.Add(index, in blockHash, recovered) is { } certificate)
         {
-            Grains.Slot(_slot).Certified(certificate).Forget(Logger);
+            Duties.Start(DutyKind.Notify, _slot, () => Grains.Slot(_slot).Certified(certificate));
         }
 
         return MessageReply.Accepted;
@@ -205,14 +208,21 @@ internal sealed class ChunkGrain(
         if (outcome is not ProposalOutcome.Equivocation && (_full is null || proposal.Header.Hash == _full.Header.Hash))
         {
             Keep(proposal);
-            Grains.Archive().Note(new BlockPlace(blockHash, proposal.Header.Block.Number, _slot, _index)).Forget(Logger);
+            Duties.Start(
+                DutyKind.Notify,
+                _slot,
+                () => Grains.Archive().Note(new BlockPlace(blockHash, proposal.Header.Block.Number, _slot, _index)));
         }
 
         // Also of a duplicate: a proposer sends again when it does not know whether the first one got through.
-        Grains.Slot(_slot).Announce(new ChunkNotice(_slot, _index, proposal.Header.Hash, blockHash)).Forget(Logger);
+        Duties.Start(
+            DutyKind.Notify,
+            _slot,
+            () => Grains.Slot(_slot).Announce(new ChunkNotice(_slot, _index, proposal.Header.Hash, blockHash)));
     }
 
-    private protected override void Certified(ChunkTally tally, ChunkCertificate certificate) => Grains.Slot(_slot).Certified(certificate).Forget(Logger);
+    private protected override void Certified(ChunkTally tally, ChunkCertificate certificate) =>
+        Duties.Start(DutyKind.Notify, _slot, () => Grains.Slot(_slot).Certified(certificate));
 
     private (Address Signer, Signature Signature)[] Recover(Statement statement, ImmutableArray<byte[]> signatures)
     {

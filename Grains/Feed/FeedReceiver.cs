@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using Cloud.Grains.Attesting;
 using Cloud.Grains.Batches;
+using Cloud.Grains.Duties;
 using Cloud.Grains.Hosting;
 using Cloud.Grains.Interfaces.Feed;
 using Cloud.Protocol.Batches;
@@ -33,37 +34,37 @@ internal sealed partial class FeedReceiver(SiloContext silo, SiloAttester attest
 
     public Task Announce(ChunkNotice notice)
     {
-        silo.InTurn(() => attester.Consider(notice));
+        silo.InTurn(DutyKind.Import, notice.Slot, () => attester.Consider(notice));
         return Task.CompletedTask;
     }
 
     public Task Certified(ChunkCertificate certificate)
     {
-        silo.InTurn(() => certificates.Take(certificate).Forget(silo.Logger));
+        silo.StartInTurn(DutyKind.Import, certificate.Slot, () => certificates.Take(certificate));
         return Task.CompletedTask;
     }
 
     public Task Certified(FlashblockCertificate certificate)
     {
-        silo.InTurn(() => certificates.Take(certificate).Forget(silo.Logger));
+        silo.StartInTurn(DutyKind.Import, certificate.Slot, () => certificates.Take(certificate));
         return Task.CompletedTask;
     }
 
     public Task Proposed(CheckpointProposal proposal)
     {
-        silo.InTurn(() => attester.Consider(proposal).Forget(silo.Logger));
+        silo.StartInTurn(DutyKind.Import, proposal.Header.Slot, () => attester.Consider(proposal));
         return Task.CompletedTask;
     }
 
     public Task Certified(CheckpointCertificate certificate)
     {
-        silo.InTurn(() => certificates.Take(certificate).Forget(silo.Logger));
+        silo.StartInTurn(DutyKind.Import, certificate.Slot, () => certificates.Take(certificate));
         return Task.CompletedTask;
     }
 
     public Task Locked(LockCertificate certificate)
     {
-        silo.InTurn(() => locks.Take(certificate).Forget(silo.Logger));
+        silo.StartInTurn(DutyKind.Import, certificate.Checkpoint.Slot, () => locks.Take(certificate));
         return Task.CompletedTask;
     }
 
@@ -87,19 +88,13 @@ internal sealed partial class FeedReceiver(SiloContext silo, SiloAttester attest
         ];
         foreach ((string stream, Func<FeedItem, Task> take) in all)
         {
-            for (int attempt = 1; !cancellationToken.IsCancellationRequested; attempt++)
-            {
-                try
-                {
-                    await streams.StreamOf(stream).SubscribeAsync((item, _) => item.Source == silo.Name ? Task.CompletedTask : take(item));
-                    break;
-                }
-                catch (Exception exception)
-                {
-                    LogNotSubscribed(silo.Logger, exception, stream);
-                }
+            await silo.Duties.RetryAsync(DutyKind.Startup, null, RetryPolicy.Forever, TryAsync, cancellationToken);
 
-                await Task.Delay(silo.Options.BackOff(attempt), silo.Time, cancellationToken);
+            async Task<bool> TryAsync(int attempt)
+            {
+                await streams.StreamOf(stream)
+                    .SubscribeAsync((item, _) => item.Source == silo.Name ? Task.CompletedTask : take(item));
+                return true;
             }
         }
     }
@@ -115,7 +110,8 @@ internal sealed partial class FeedReceiver(SiloContext silo, SiloAttester attest
         if (item.Messages is [var first, ..] && Read<BatchCertificate>(first) is { } certificate && silo.Replica.Batches!.Find(certificate.Header.Hash).Certificate is null)
         {
             Batch? batch = item.Messages is [_, var second] ? Read<Batch>(second) : null;
-            silo.InTurn(() => batches!.TakeAsync(certificate, batch).Forget(silo.Logger));
+            silo.StartInTurn(
+                DutyKind.Batch, certificate.Header.Round.Slot, () => batches!.TakeAsync(certificate, batch));
         }
 
         return Task.CompletedTask;
@@ -127,7 +123,7 @@ internal sealed partial class FeedReceiver(SiloContext silo, SiloAttester attest
         {
             if (Read<ListedFlashblock>(encoded) is { } listed)
             {
-                silo.InTurn(() => Filler.Take(listed));
+                silo.InTurn(DutyKind.Import, null, () => Filler.Take(listed));
             }
         }
 
@@ -144,7 +140,7 @@ internal sealed partial class FeedReceiver(SiloContext silo, SiloAttester attest
                     await TakeFlashblock(flashblock);
                     break;
                 case { } flashblock:
-                    silo.InTurn(() => Filler.Take(flashblock));
+                    silo.InTurn(DutyKind.Import, flashblock.Payload.Slot, () => Filler.Take(flashblock));
                     break;
                 default:
                     break;
@@ -160,7 +156,10 @@ internal sealed partial class FeedReceiver(SiloContext silo, SiloAttester attest
             if (Accept(nameof(Flashblock), validity))
             {
                 // Calls come one after the other: none waits until the one before is on disk.
-                silo.Replica.FlashblockArrivedAsync(new Validated<Flashblock>(flashblock, validity)).Forget(silo.Logger);
+                silo.Duties.Start(
+                    DutyKind.Import,
+                    flashblock.Payload.Slot,
+                    () => silo.Replica.FlashblockArrivedAsync(new Validated<Flashblock>(flashblock, validity)));
             }
         }
     }
@@ -175,7 +174,7 @@ internal sealed partial class FeedReceiver(SiloContext silo, SiloAttester attest
                 if (Accept(nameof(ChunkProposal), validity))
                 {
                     await silo.Replica.ChunkArrivedAsync(new Validated<ChunkProposal>(proposal, validity));
-                    silo.InTurn(() => attester.Consider(proposal));
+                    silo.InTurn(DutyKind.Import, proposal.Header.Slot, () => attester.Consider(proposal));
                 }
             }
         }
@@ -187,7 +186,7 @@ internal sealed partial class FeedReceiver(SiloContext silo, SiloAttester attest
         {
             if (Read<CheckpointProposal>(encoded) is { } proposal)
             {
-                silo.InTurn(() => attester.Consider(proposal).Forget(silo.Logger));
+                silo.StartInTurn(DutyKind.Import, proposal.Header.Slot, () => attester.Consider(proposal));
             }
         }
 
@@ -219,9 +218,6 @@ internal sealed partial class FeedReceiver(SiloContext silo, SiloAttester attest
         LogRefused(silo.Logger, kind, validity.ToString());
         return false;
     }
-
-    [LoggerMessage(20, LogLevel.Warning, "The stream {Stream} could not be subscribed to yet")]
-    private static partial void LogNotSubscribed(ILogger logger, Exception exception, string stream);
 
     [LoggerMessage(21, LogLevel.Information, "A {Kind} from a stream was refused: {Reason}")]
     private static partial void LogRefused(ILogger logger, string kind, string reason);

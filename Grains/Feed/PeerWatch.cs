@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using Cloud.Grains.Duties;
 using Cloud.Grains.Hosting;
 using Cloud.Grains.Interfaces.Feed;
 
@@ -21,10 +22,10 @@ internal sealed class PeerWatch(SiloContext silo, Peers peers, IDepartures depar
             _answers.Ask([.. all.Select(peer => peer.Name)], silo.Now);
             foreach ((string name, ISiloFeed feed) in all)
             {
-                Ask(name, feed).Forget(silo.Logger);
+                silo.Duties.Start(DutyKind.Probe, null, () => Ask(name, feed));
                 if (peers.IsHost(name) && _answers.IsLost(name, silo.Now))
                 {
-                    Examine(name, isSilent: true).Forget(silo.Logger);
+                    silo.Duties.Start(DutyKind.Probe, null, () => Examine(name, isSilent: true));
                 }
             }
 

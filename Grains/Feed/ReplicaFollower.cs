@@ -1,4 +1,5 @@
 using Cloud.Grains.Attesting;
+using Cloud.Grains.Duties;
 using Cloud.Grains.Faults;
 using Cloud.Grains.Hosting;
 using Cloud.Grains.Interfaces.Archives;
@@ -77,7 +78,7 @@ internal sealed class ReplicaFollower(SiloContext silo, Residents residents, Tra
                             attester.Take(certified.Certificate);
                             break;
                         case ReplicaEvent.EvidenceFound found:
-                            silo.Grains.Report(found.Evidence, silo.Logger);
+                            silo.Grains.Report(found.Evidence, silo.Duties, silo.Logger);
                             break;
                         case ReplicaEvent.TipMoved:
                             hasMoved = true;
@@ -99,7 +100,10 @@ internal sealed class ReplicaFollower(SiloContext silo, Residents residents, Tra
                 residents.OnAvailable();
                 if (hasMoved)
                 {
-                    silo.Grains.Archive().Report(silo.Name, ViewOf(silo.Replica.View.Tips)).Forget(silo.Logger);
+                    silo.Duties.Start(
+                        DutyKind.Notify,
+                        null,
+                        () => silo.Grains.Archive().Report(silo.Name, ViewOf(silo.Replica.View.Tips)));
                 }
 
                 await Task.Delay(pause, silo.Time, cancellationToken);

@@ -2,6 +2,7 @@ using System.Diagnostics.Metrics;
 using Cloud.Grains.Attesting;
 using Cloud.Grains.Batches;
 using Cloud.Grains.Committees;
+using Cloud.Grains.Duties;
 using Cloud.Grains.Hosting;
 using Cloud.Grains.Interfaces;
 using Cloud.Grains.Interfaces.Feed;
@@ -21,6 +22,8 @@ namespace Cloud.Grains.Feed;
 /// <remarks>Their code runs one turn at a time, on a scheduler of its own; in a simulation on the silo's.</remarks>
 public sealed partial class SiloNode : ILifecycleParticipant<ISiloLifecycle>, ISiloStatusListener, IAsyncDisposable
 {
+    internal const string MeterName = "PreconfCloud.Silo";
+
     private readonly ReplicaOpener _open;
     private readonly IValidatorKeys _keys;
     private readonly IL1 _l1;
@@ -72,10 +75,10 @@ public sealed partial class SiloNode : ILifecycleParticipant<ISiloLifecycle>, IS
         _l1 = l1;
         _publisher = publisher;
         _services = services;
-        Context = new SiloContext(silo.Name, rollup, options, rollup.GrainsOf(grains), committees, time, logger)
+        DutyRunner duties = services.GetRequiredService<DutyRunner>();
+        Context = new SiloContext(silo.Name, rollup, options, rollup.GrainsOf(grains), committees, duties, time, logger)
         {
             Alarms = services.GetRequiredService<AlarmRegistry>(),
-            Meter = services.GetService<IMeterFactory>()?.Create("PreconfCloud.Silo"),
         };
         Certificates = new CertificateBook(Context, Residents, Locks = new LockVoter(Context, Residents, work), work);
         Grounds = new LockGrounds(Context, Certificates, Locks);
@@ -87,9 +90,10 @@ public sealed partial class SiloNode : ILifecycleParticipant<ISiloLifecycle>, IS
         Batches = rollup.Batches is { } batches ? new SiloBatches(Context, batches, _peers, work) : null;
         _gossip = new TransactionGossip(Context, Streams, _peers, Batches);
         Follower = new ReplicaFollower(Context, Residents, _gossip);
-        Context.Meter?
+        Meter? meter = services.GetService<IMeterFactory>()?.Create(MeterName);
+        meter?
             .CreateObservableGauge("preconf.validators.awake", () => Residents.Validators.Count, "{validator}", "Validators that sign in this process");
-        Context.Meter?.CreateObservableCounter(
+        meter?.CreateObservableCounter(
             "preconf.evm.exceptions",
             () => Context.StartedReplica?.EvmExceptions ?? 0,
             "{exception}",
@@ -181,54 +185,51 @@ public sealed partial class SiloNode : ILifecycleParticipant<ISiloLifecycle>, IS
 
         _receiver = new FeedReceiver(Context, Attester, Certificates, Locks, Streams, Batches?.Certified);
         Replica.Connect(new FeedSource(Context, _l1, Attester.Attested));
-        Context.InTurn(() => BeginAsync(_receiver).Forget(Context.Logger));
+        Context.StartInTurn(DutyKind.Startup, null, () => BeginAsync(_receiver));
         return Task.CompletedTask;
     }
 
     private async Task BeginAsync(FeedReceiver receiver)
     {
-        for (int attempt = 1; !HasGrains(); attempt++)
+        if (!HasGrains())
         {
-            if (attempt == 1)
-            {
-                LogAlone(Context.Logger);
-            }
-
-            await Task.Delay(Context.Options.BackOff(attempt), Context.Time, Context.Stopped);
+            LogAlone(Context.Logger);
+            await Context.Duties.RetryAsync(
+                DutyKind.Startup, null, RetryPolicy.Forever, _ => Task.FromResult(HasGrains()), Context.Stopped);
         }
 
         if (!Context.Options.IsAlone)
         {
-            receiver.SubscribeAsync(Context.Stopped).Forget(Context.Logger);
+            Context.Duties.Start(DutyKind.Startup, null, () => receiver.SubscribeAsync(Context.Stopped));
         }
 
         _heartbeat = new SlotHeartbeat(Context, Residents, Attester, Certificates, Locks, _keys, _publisher, _peers, _spread, Grains.Factory.CreateObjectReference<ISiloFeed>(receiver));
-        Loop(nameof(SlotHeartbeat), _heartbeat.RunAsync);
+        Loop(DutyKind.Heartbeat, _heartbeat.RunAsync);
         _services.GetService<ISiloStatusOracle>()?.SubscribeToSiloStatusEvents(this);
         if (_services.GetService<IDepartures>() is { } departures)
         {
-            Loop(nameof(PeerWatch), new PeerWatch(Context, _peers, departures).RunAsync);
+            Loop(DutyKind.Probe, new PeerWatch(Context, _peers, departures).RunAsync);
         }
 
         if (Context.Options.SpreadsValidators)
         {
-            Loop(nameof(ValidatorSpread), cancellationToken => _spread.RunAsync(() => HasCaughtUp, cancellationToken));
+            Loop(DutyKind.Rebalance, cancellationToken => _spread.RunAsync(() => HasCaughtUp, cancellationToken));
         }
 
-        Loop(nameof(L1Follower), L1.RunAsync);
-        Loop(nameof(ReplicaFollower), Follower.RunAsync);
+        Loop(DutyKind.FollowL1, L1.RunAsync);
+        Loop(DutyKind.FollowReplica, Follower.RunAsync);
         if (Context.Options.ResendTransactionsAfter > TimeSpan.Zero)
         {
-            Loop(nameof(TransactionGossip), _gossip.RunAsync);
+            Loop(DutyKind.Rebroadcast, _gossip.RunAsync);
         }
 
         if (Batches is not null)
         {
-            Loop(nameof(SiloBatches), Batches.RunAsync);
+            Loop(DutyKind.Batch, Batches.RunAsync);
         }
 
         // Publications that a process left behind when it died go on at once, and not with the next one.
-        Grains.Publisher().Wake().Forget(Context.Logger);
+        Context.Duties.Start(DutyKind.Activate, null, () => Grains.Publisher().Wake());
     }
 
     /// <summary>Whether any process of the cluster hosts the pipeline's grains. A gateway hosts none, and may have started first.</summary>
@@ -260,41 +261,23 @@ public sealed partial class SiloNode : ILifecycleParticipant<ISiloLifecycle>, IS
         Replica.Connect(null);
     }
 
-    private void Loop(string name, Func<CancellationToken, Task> body)
+    /// <summary>Runs a loop until the silo stops, and restarts it when it fails.</summary>
+    private void Loop(DutyKind kind, Func<CancellationToken, Task> body)
     {
-        Task loop = RunAsync(name, body);
-        loop.Forget(Context.Logger);
+        DutyRunner duties = Context.Duties;
+        Task loop = duties.RunAsync(
+            kind, null, () => duties.RetryAsync(kind, null, RetryPolicy.Forever, RunAsync, Context.Stopped));
         lock (_loops)
         {
             _loops.Add(loop);
         }
-    }
 
-    /// <summary>Runs a loop until the silo stops, anew where it fails.</summary>
-    private async Task RunAsync(string name, Func<CancellationToken, Task> body)
-    {
-        for (int attempt = 1; !Context.Stopped.IsCancellationRequested; attempt++)
+        async Task<bool> RunAsync(int attempt)
         {
-            try
-            {
-                await body(Context.Stopped);
-            }
-            catch (Exception) when (Context.Stopped.IsCancellationRequested)
-            {
-                // Whatever it was busy with is being closed.
-                return;
-            }
-            catch (Exception exception)
-            {
-                LogLoopFailed(Context.Logger, exception, name);
-            }
-
-            await Task.Delay(Context.Options.BackOff(attempt), Context.Time, Context.Stopped);
+            await body(Context.Stopped);
+            return false;
         }
     }
-
-    [LoggerMessage(1, LogLevel.Warning, "{Loop} failed and starts again")]
-    private static partial void LogLoopFailed(ILogger logger, Exception exception, string loop);
 
     [LoggerMessage(6, LogLevel.Warning, "No silo of the cluster is there yet; this gateway waits for one")]
     private static partial void LogAlone(ILogger logger);

@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using Cloud.Grains.Attesting;
+using Cloud.Grains.Duties;
 using Cloud.Grains.Hosting;
 using Cloud.Grains.Interfaces.Feed;
 using Cloud.Grains.Interfaces.Slots;
@@ -61,27 +62,28 @@ internal sealed class SlotHeartbeat(
                 running.Add(Enter(--oldest));
             }
 
-            Compare(running).Forget(silo.Logger);
+            silo.Duties.Start(DutyKind.Heartbeat, slot, () => Compare(running));
 
             // A slot that is not on L1 may have been locked without this silo hearing of it.
             ulong missing = Math.Max(silo.Replica.View.CheckpointedSlot + 1 ?? 0, slot - Math.Min(slot, ConsensusTimetable.LateSlots));
             for (ulong late = missing; silo.Replica.Options.Chain.Late is not null && late < oldest; late++)
             {
-                Enter(late).Forget(silo.Logger);
+                silo.Duties.Start(DutyKind.Heartbeat, late, () => Enter(late));
             }
 
             DateTimeOffset ahead = consensus.FrameStart(slot + 1) - silo.Options.EnterAhead;
             if (now >= ahead)
             {
-                Enter(slot + 1).Forget(silo.Logger);
+                silo.Duties.Start(DutyKind.Heartbeat, slot + 1, () => Enter(slot + 1));
             }
 
             if (silo.Options.HasOtherSilos && !publisher.IsHere)
             {
-                silo.Grains.Publisher().Wake().Forget(silo.Logger);
+                silo.Duties.Start(DutyKind.Activate, null, () => silo.Grains.Publisher().Wake());
             }
 
-            WakeValidators(oldest, slot, now >= ahead ? slot + 1 : slot).Forget(silo.Logger);
+            silo.Duties.Start(
+                DutyKind.Activate, slot, () => WakeValidators(oldest, slot, now >= ahead ? slot + 1 : slot));
             TimeSpan beat = quick > 0 ? silo.Options.Heartbeat / QuickBeats : silo.Options.Heartbeat;
             TimeSpan wait = ahead > now && ahead - now < beat ? ahead - now : beat;
             await Task.WhenAny(Task.Delay(wait + TimeSpan.FromMilliseconds(1), silo.Time, cancellationToken), hurry);
@@ -95,8 +97,7 @@ internal sealed class SlotHeartbeat(
     {
         if (silo.Committees.Known(slot) is SlotCommittee.Known known && known.Committee.ProposerAt(slot) is var proposer && keys.Find(proposer) is not null)
         {
-            Task waking = Wake(proposer, slot);
-            waking.Forget(silo.Logger);
+            Task waking = silo.Duties.RunAsync(DutyKind.Activate, slot, () => Wake(proposer, slot));
             await Task.WhenAny(waking, Task.Delay(silo.Options.Heartbeat / QuickBeats, silo.Time, cancellationToken));
         }
     }
@@ -165,7 +166,7 @@ internal sealed class SlotHeartbeat(
                 bool isHere = isProposer && residents.Proposers.Any(duty => duty.Slot == wanted);
                 if ((isProposer && !isHere) || (wanted == slot && !residents.Validators.ContainsKey(validator) && _elsewhereUntil.GetValueOrDefault(validator) < silo.Now))
                 {
-                    Wake(validator, wanted).Forget(silo.Logger);
+                    silo.Duties.Start(DutyKind.Activate, wanted, () => Wake(validator, wanted));
                 }
             }
         }

@@ -3,10 +3,10 @@ using Microsoft.Extensions.Logging;
 
 namespace Cloud.Grains.Hosting;
 
-/// <summary>Calls whose answer nobody waits for. The tasks of a slot use <see cref="TaskFailures"/>.</summary>
+/// <summary>Gossip: messages that may be lost. All other background work goes through the duty runner.</summary>
 internal static partial class CallExtensions
 {
-    /// <summary>Lets a call go; a failure is logged.</summary>
+    /// <summary>Sends gossip without waiting for it; a failure is logged.</summary>
     internal static void Forget(
         this Task call, ILogger logger, [CallerArgumentExpression(nameof(call))] string name = "")
     {
@@ -30,7 +30,7 @@ internal static partial class CallExtensions
     }
 
     /// <summary>What a call meets when a silo stops or cannot be reached. Its caller repeats it.</summary>
-    private static bool IsRoutine(Exception exception) =>
+    internal static bool IsRoutine(Exception exception) =>
         exception is OperationCanceledException or ObjectDisposedException or TimeoutException or OrleansException;
 
     [LoggerMessage(EventId = 90, Message = "The background call {Call} failed")]

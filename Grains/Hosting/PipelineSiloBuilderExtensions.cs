@@ -1,4 +1,6 @@
+using System.Diagnostics.Metrics;
 using Cloud.Grains.Committees;
+using Cloud.Grains.Duties;
 using Cloud.Grains.Faults;
 using Cloud.Grains.Feed;
 using Cloud.Grains.Publishing;
@@ -8,6 +10,7 @@ using Cloud.Settlement.Alarms;
 using Cloud.Settlement.L1Events;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.DependencyInjection.Extensions;
+using Microsoft.Extensions.Logging;
 
 namespace Cloud.Grains.Hosting;
 
@@ -44,6 +47,8 @@ public static class PipelineSiloBuilderExtensions
         services.TryAddSingleton(TimeProvider.System);
         services.TryAddSingleton<IWorkRunner>(static _ => new ThreadPoolWorkRunner());
         services.TryAddSingleton<AlarmRegistry>();
+        services.TryAddSingleton<Spans>();
+        services.AddSingleton(CreateDutyRunner);
         services.TryAddSingleton<CommitteeCache>();
         services.AddSingleton<IReexecution, SiloReexecution>();
         services.TryAddSingleton<PublisherPresence>();
@@ -52,4 +57,14 @@ public static class PipelineSiloBuilderExtensions
         services.AddSingleton<ILifecycleParticipant<ISiloLifecycle>>(static provider => provider.GetRequiredService<SiloNode>());
         return silo;
     }
+
+    private static DutyRunner CreateDutyRunner(IServiceProvider services) => new(
+        services.GetRequiredService<TimeProvider>(),
+        services.GetRequiredService<PipelineOptions>().BackOff,
+        new DutyFailures(
+            services.GetRequiredService<AlarmRegistry>(),
+            services.GetService<IMeterFactory>()?.Create(SiloNode.MeterName),
+            CallExtensions.IsRoutine,
+            services.GetRequiredService<ILogger<DutyRunner>>()),
+        services.GetRequiredService<Spans>());
 }

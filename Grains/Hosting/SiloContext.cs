@@ -1,5 +1,5 @@
-using System.Diagnostics.Metrics;
 using Cloud.Grains.Committees;
+using Cloud.Grains.Duties;
 using Cloud.Grains.Interfaces;
 using Cloud.Protocol.Committees;
 using Cloud.Protocol.Time;
@@ -11,7 +11,14 @@ namespace Cloud.Grains.Hosting;
 
 /// <summary>What the parts of a silo share: the rollup, the replica, the clock, and turns that run one at a time. Safe for several threads.</summary>
 internal sealed class SiloContext(
-    string name, RollupSettings rollup, PipelineOptions options, RollupGrains grains, CommitteeCache committees, TimeProvider time, ILogger logger) : IDisposable
+    string name,
+    RollupSettings rollup,
+    PipelineOptions options,
+    RollupGrains grains,
+    CommitteeCache committees,
+    DutyRunner duties,
+    TimeProvider time,
+    ILogger logger) : IDisposable
 {
     private readonly CancellationTokenSource _stopped = new();
     private TaskScheduler _turns = TaskScheduler.Default;
@@ -34,11 +41,7 @@ internal sealed class SiloContext(
 
     internal AlarmRegistry Alarms { get; init; } = new(time);
 
-    /// <summary>Null in a host without metrics.</summary>
-    internal Meter? Meter { get; init; }
-
-    /// <summary>Made on first use, when <see cref="Alarms"/> and <see cref="Meter"/> are set.</summary>
-    internal TaskFailures Failures => field ??= new TaskFailures(Alarms, Meter, logger);
+    internal DutyRunner Duties => duties;
 
     internal DateTimeOffset Now => Time.GetUtcNow();
 
@@ -66,7 +69,7 @@ internal sealed class SiloContext(
     internal void Open(ReplicaNode replica, TaskScheduler turns, IDepartures? departures)
     {
         (_replica, _turns, Stopped) = (replica, turns, _stopped.Token);
-        Failures.PublishZeros();
+        duties.Failures.PublishZeros();
         Standstill = departures is null ? null : new Standstill(options.PeerPatience, Time, departures.IsMemberAsync);
     }
 
@@ -74,16 +77,26 @@ internal sealed class SiloContext(
     {
         if (!_stopped.IsCancellationRequested)
         {
+            duties.BeginShutdown();
             await _stopped.CancelAsync();
         }
     }
 
-    /// <summary>Runs something after the turns before it. From any thread.</summary>
-    internal void InTurn(Action turn)
+    /// <summary>Runs a duty after the turns before it. From any thread.</summary>
+    internal void InTurn(DutyKind kind, ulong? slot, Action turn)
     {
         if (!_stopped.IsCancellationRequested)
         {
-            Task.Factory.StartNew(turn, CancellationToken.None, TaskCreationOptions.DenyChildAttach, _turns).Forget(logger);
+            duties.Post(_turns, kind, slot, turn);
+        }
+    }
+
+    /// <summary>Starts a duty after the turns before it. From any thread.</summary>
+    internal void StartInTurn(DutyKind kind, ulong? slot, Func<Task> work)
+    {
+        if (!_stopped.IsCancellationRequested)
+        {
+            duties.Post(_turns, kind, slot, work);
         }
     }
 
@@ -92,7 +105,7 @@ internal sealed class SiloContext(
     {
         // Task.Unwrap may go through the thread pool, which would leave a simulation.
         TaskCompletionSource<T> result = new();
-        InTurn(() => RunAsync().Forget(logger));
+        StartInTurn(DutyKind.Request, null, RunAsync);
         return result.Task;
 
         async Task RunAsync()
@@ -102,10 +115,6 @@ internal sealed class SiloContext(
             result.SetFromTask(running);
         }
     }
-
-    /// <summary>Lets a task of a slot run until the silo stops, and reports its failure.</summary>
-    internal void Watch(Task work, string task, ulong slot) =>
-        Failures.Watch(work, task, slot, () => Stopped.IsCancellationRequested);
 
     /// <summary>An answer, or null where none came in time: then it is asked for again.</summary>
     internal async Task<T?> Ask<T>(Task<T> call)
@@ -117,7 +126,7 @@ internal sealed class SiloContext(
         }
         catch (Exception exception) when (exception is not OperationCanceledException || !Stopped.IsCancellationRequested)
         {
-            Task.FromException(exception).Forget(logger);
+            duties.Failures.Report(DutyKind.Request, null, exception);
             return null;
         }
     }

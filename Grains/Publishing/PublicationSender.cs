@@ -1,3 +1,4 @@
+using Cloud.Grains.Duties;
 using Cloud.Grains.Hosting;
 using Cloud.Grains.Interfaces;
 using Cloud.Grains.Interfaces.Feed;
@@ -10,7 +11,13 @@ namespace Cloud.Grains.Publishing;
 
 /// <summary>Brings a certified checkpoint into the publisher's queue: packs it, has it signed, and sends it until it is stored. Whoever has the checkpoint can, with a signature that L1 takes.</summary>
 /// <remarks>Safe to begin anew after a crash at any point: the same checkpoint with the same certificate gives the same blobs, the ledger signs them again, and the queue knows them.</remarks>
-internal sealed partial class PublicationSender(IL1 l1, RollupGrains grains, PipelineOptions options, TimeProvider time, ILogger<PublicationSender> logger)
+internal sealed partial class PublicationSender(
+    IL1 l1,
+    RollupGrains grains,
+    PipelineOptions options,
+    DutyRunner duties,
+    TimeProvider time,
+    ILogger<PublicationSender> logger)
 {
     /// <summary>Sends a publication.</summary>
     /// <param name="publication">The checkpoint. Its certificate is stored: whoever goes on after a crash has to have the same.</param>
@@ -26,34 +33,29 @@ internal sealed partial class PublicationSender(IL1 l1, RollupGrains grains, Pip
     private async Task<PublicationRequest?> InTime(CheckpointPublication publication, Func<Task<Step>> step, CancellationToken cancellationToken)
     {
         ulong slot = publication.Header.Slot;
-        for (int attempt = 1; attempt == 1 || time.GetUtcNow() <= publication.Expires; attempt++)
+        Step? last = null;
+        RetryPolicy policy = new(publication.Expires, DeadlineCheck.BeforeEachRetry) { RetriesExceptions = true };
+        if (!await duties.RetryAsync(DutyKind.Publish, slot, policy, TryAsync, cancellationToken))
         {
-            try
-            {
-                switch (await step())
-                {
-                    case Step.Done done:
-                        return done.Request;
-                    case Step.Never never:
-                        LogNever(logger, slot, never.Reason);
-                        return null;
-                    case Step.Again again:
-                        LogAgain(logger, slot, again.Reason);
-                        break;
-                    default:
-                        break;
-                }
-            }
-            catch (Exception exception) when (exception is not OperationCanceledException || !cancellationToken.IsCancellationRequested)
-            {
-                LogFailed(logger, exception, slot, attempt);
-            }
-
-            await Task.Delay(options.BackOff(attempt), time, cancellationToken);
+            LogLate(logger, slot);
+        }
+        else if (last is Step.Never never)
+        {
+            LogNever(logger, slot, never.Reason);
         }
 
-        LogLate(logger, slot);
-        return null;
+        return (last as Step.Done)?.Request;
+
+        async Task<bool> TryAsync(int attempt)
+        {
+            last = await step();
+            if (last is Step.Again again)
+            {
+                LogAgain(logger, slot, again.Reason);
+            }
+
+            return last is not Step.Again;
+        }
     }
 
     private async Task<Step> Pack(CheckpointPublication publication, CancellationToken cancellationToken) => await l1.PackAsync(publication, cancellationToken) switch
@@ -92,9 +94,6 @@ internal sealed partial class PublicationSender(IL1 l1, RollupGrains grains, Pip
 
     [LoggerMessage(2, LogLevel.Error, "The checkpoint of slot {Slot} cannot be published: {Reason}")]
     private static partial void LogNever(ILogger logger, ulong slot, string reason);
-
-    [LoggerMessage(3, LogLevel.Information, "The checkpoint of slot {Slot} could not be queued for L1, attempt {Attempt}")]
-    private static partial void LogFailed(ILogger logger, Exception exception, ulong slot, int attempt);
 
     [LoggerMessage(4, LogLevel.Warning, "The checkpoint of slot {Slot} was not queued for L1 in time")]
     private static partial void LogLate(ILogger logger, ulong slot);

@@ -1,4 +1,5 @@
 using Cloud.Grains.Committees;
+using Cloud.Grains.Duties;
 using Cloud.Grains.Hosting;
 using Cloud.Grains.Interfaces;
 using Cloud.Grains.Interfaces.Feed;
@@ -26,6 +27,7 @@ internal sealed class PublisherGrain(
     RollupSettings rollup,
     CommitteeCache committees,
     IWorkRunner work,
+    DutyRunner duties,
     TimeProvider time,
     ILogger<PublisherGrain> logger) : Grain, IPublisherGrain, IDisposable
 {
@@ -41,7 +43,9 @@ internal sealed class PublisherGrain(
             presence.Set(true);
             if (former.State.Pending.Count > 0)
             {
-                new FormerPublications(former, queue, sender, rollup.GrainsOf(GrainFactory), committees, logger).MoveAsync(_stopped.Token).Forget(logger);
+                FormerPublications publications = new(
+                    former, queue, sender, rollup.GrainsOf(GrainFactory), committees, logger);
+                duties.Start(DutyKind.Migrate, null, () => publications.MoveAsync(_stopped.Token));
             }
         }
 

@@ -1,3 +1,4 @@
+using Cloud.Grains.Duties;
 using Cloud.Grains.Hosting;
 using Cloud.Protocol.Flashblocks;
 using Cloud.Protocol.Locks;
@@ -13,15 +14,17 @@ internal static class SigningRetries
         this SigningLedger ledger, SiloContext silo, DateTimeOffset deadline, Duty duty, TypedMessage message, FlashblockPayload? flashblock = null, LockGround? ground = null,
         CancellationToken cancellationToken = default)
     {
-        for (int attempt = 1; ; attempt++)
-        {
-            LedgerOutcome outcome = await ledger.SignAsync(duty, message, flashblock, ground);
-            if (outcome is not LedgerOutcome.Failed || silo.Now >= deadline || cancellationToken.IsCancellationRequested)
-            {
-                return outcome;
-            }
+        LedgerOutcome? outcome = null;
 
-            await Task.Delay(silo.Options.BackOff(attempt), silo.Time, cancellationToken);
+        // An attempt that fails at the deadline itself is the last one too.
+        RetryPolicy policy = new(deadline.AddTicks(-1), DeadlineCheck.AfterEachFailure);
+        await silo.Duties.RetryAsync(DutyKind.Sign, duty.Slot, policy, TryAsync, cancellationToken);
+        return outcome!;
+
+        async Task<bool> TryAsync(int attempt)
+        {
+            outcome = await ledger.SignAsync(duty, message, flashblock, ground);
+            return outcome is not LedgerOutcome.Failed || cancellationToken.IsCancellationRequested;
         }
     }
 }

@@ -1,4 +1,5 @@
 using Cloud.Grains.Committees;
+using Cloud.Grains.Duties;
 using Cloud.Grains.Hosting;
 using Cloud.Grains.Interfaces;
 using Cloud.Grains.Interfaces.Faults;
@@ -230,7 +231,7 @@ internal sealed class SlotGrain(
     {
         foreach ((ISiloFeed silo, _) in _silos.Values)
         {
-            call(silo).Forget(Logger);
+            Duties.Start(DutyKind.Notify, _slot, () => call(silo));
         }
     }
 
@@ -246,10 +247,10 @@ internal sealed class SlotGrain(
         // Once when its time on L1 is over, and once when nobody may post it late any more.
         foreach (ulong over in (ulong[])[slot, slot - Math.Min(slot, ConsensusTimetable.LateSlots + 1)])
         {
-            Grains.Slot(over).Expire().Forget(Logger);
+            Duties.Start(DutyKind.Cleanup, over, () => Grains.Slot(over).Expire());
             for (uint chunk = 0; chunk < (uint)Rollup.Timetable.Consensus.Timing.MaxChunksPerSlot; chunk++)
             {
-                Grains.Chunk(over, chunk).Expire().Forget(Logger);
+                Duties.Start(DutyKind.Cleanup, over, () => Grains.Chunk(over, chunk).Expire());
             }
         }
     }
@@ -269,7 +270,7 @@ internal sealed class SlotGrain(
             return;
         }
 
-        ExpireBefore(_slot).Forget(Logger);
+        Duties.Start(DutyKind.Cleanup, _slot, () => ExpireBefore(_slot));
         SlotResult result = tally.Certificate(AttestationKind.Executed) is not null ? SlotResult.CheckpointValid
             : tally.Proposal is not null ? SlotResult.CheckpointUnvalidated
             : _chunks.Count > 0 ? SlotResult.CheckpointMissed

@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using Cloud.Grains.Committees;
+using Cloud.Grains.Duties;
 using Cloud.Grains.Faults;
 using Cloud.Grains.Feed;
 using Cloud.Grains.Hosting;
@@ -48,6 +49,8 @@ internal abstract partial class TallyGrain<TTally, TProposal, TAttestation, TCer
     private protected RollupGrains Grains => field ??= rollup.GrainsOf(GrainFactory);
 
     private protected ILogger Logger => logger;
+
+    private protected DutyRunner Duties => field ??= ServiceProvider.GetRequiredService<DutyRunner>();
 
     private protected DateTimeOffset Now => time.GetUtcNow();
 
@@ -116,7 +119,7 @@ internal abstract partial class TallyGrain<TTally, TProposal, TAttestation, TCer
         Added(proposal, result.Outcome);
         if (result.Outcome is ProposalOutcome.Equivocation { Evidence: { } evidence })
         {
-            Grains.Report(evidence, logger);
+            Grains.Report(evidence, Duties, logger);
         }
 
         if (result.Outcome is ProposalOutcome.Accepted or ProposalOutcome.Equivocation)
@@ -155,7 +158,7 @@ internal abstract partial class TallyGrain<TTally, TProposal, TAttestation, TCer
         AttestationResult<TCertificate> result = tally.Add(validated, now);
         foreach (Evidence evidence in result.Evidence)
         {
-            Grains.Report(evidence, logger);
+            Grains.Report(evidence, Duties, logger);
         }
 
         Certify(tally, result.Certificates);
@@ -265,7 +268,7 @@ internal abstract partial class TallyGrain<TTally, TProposal, TAttestation, TCer
         }
     }
 
-    private void Store(TTally tally) => (_lastStore = StoreAsync(tally)).Forget(logger);
+    private void Store(TTally tally) => _lastStore = Duties.RunAsync(DutyKind.Tally, Slot, () => StoreAsync(tally));
 
     private async Task StoreAsync(TTally tally)
     {

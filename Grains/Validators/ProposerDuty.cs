@@ -1,3 +1,5 @@
+using System.Diagnostics;
+using Cloud.Grains.Duties;
 using Cloud.Grains.Feed;
 using Cloud.Grains.Hosting;
 using Cloud.Grains.Publishing;
@@ -15,7 +17,7 @@ using Microsoft.Extensions.Logging;
 namespace Cloud.Grains.Validators;
 
 /// <summary>Carries out what a <see cref="ProposerMachine"/> wants, in the turns of a validator's grain. Building and storing happen in the silo's replica.</summary>
-internal sealed partial class ProposerDuty : IFlashblockPublisher, IDisposable
+internal sealed partial class ProposerDuty : IFlashblockPublisher, IDutyOwner, IDisposable
 {
     /// <summary>Longer than the time between two questions of a client that polls.</summary>
     private static readonly TimeSpan Attention = TimeSpan.FromSeconds(30);
@@ -76,7 +78,7 @@ internal sealed partial class ProposerDuty : IFlashblockPublisher, IDisposable
     private Address FeeRecipient =>
         _chunks.Count > 0 ? _chunks[0].Header.Block.FeeRecipient : _silo.Options.FeeRecipient ?? _self;
 
-    private bool IsEnded => _ended.IsCancellationRequested || _silo.Stopped.IsCancellationRequested;
+    public bool IsEnded => _ended.IsCancellationRequested || _silo.Stopped.IsCancellationRequested;
 
     private DateTimeOffset ReceiveDeadline => _silo.Consensus.ReceiveDeadline(Slot);
 
@@ -95,7 +97,7 @@ internal sealed partial class ProposerDuty : IFlashblockPublisher, IDisposable
     internal void Start()
     {
         _node.Residents.Join(this);
-        Watch(StartAsync(), TaskFailures.Propose);
+        Run(DutyKind.Propose, null, StartAsync);
     }
 
     // What others tell, from any thread.
@@ -128,6 +130,7 @@ internal sealed partial class ProposerDuty : IFlashblockPublisher, IDisposable
     /// <inheritdoc/>
     public async ValueTask<Signature?> SignAsync(FlashblockPayload payload, CancellationToken cancellationToken)
     {
+        using Activity? span = _silo.Duties.Trace(DutyKind.Sign, Slot);
         FlashblockPayload? kept = _silo.Options.HasOtherSilos ? payload : null;
 
         // The turns of a silo that dies are never run: who waits for one must still come to an end.
@@ -207,13 +210,13 @@ internal sealed partial class ProposerDuty : IFlashblockPublisher, IDisposable
     {
         if (!_ended.IsCancellationRequested)
         {
-            Watch(
-                Task.Factory.StartNew(turn, CancellationToken.None, TaskCreationOptions.DenyChildAttach, _turns),
-                TaskFailures.Propose);
+            _silo.Duties.Post(_turns, DutyKind.Propose, Slot, turn, this);
         }
     }
 
-    private void Watch(Task work, string task) => _silo.Failures.Watch(work, task, Slot, () => IsEnded);
+    /// <summary>Starts a duty. The machine hears of its exception, with the effect that it was for.</summary>
+    private void Run(DutyKind kind, ProposerEffect? effect, Func<Task> work) =>
+        _silo.Duties.Start(kind, Slot, work, this, () => Apply(new ProposerInput.Faulted(effect)));
 
     private Task<T> InTurn<T>(Func<Task<T>> turn) => Unwrap(Task.Factory.StartNew(turn, CancellationToken.None, TaskCreationOptions.DenyChildAttach, _turns));
 
@@ -232,7 +235,7 @@ internal sealed partial class ProposerDuty : IFlashblockPublisher, IDisposable
 
         if (before != _machine.State && _machine.State is ProposerState.Collecting)
         {
-            Watch(SyncParent(), TaskFailures.Propose);
+            Run(DutyKind.Propose, null, SyncParent);
         }
     }
 
@@ -241,29 +244,29 @@ internal sealed partial class ProposerDuty : IFlashblockPublisher, IDisposable
         switch (effect)
         {
             case ProposerEffect.BuildChunk build:
-                Watch(Build(build), TaskFailures.Build);
+                Run(DutyKind.Build, effect, () => Build(build));
                 break;
             case ProposerEffect.Sign sign:
-                Watch(Sign(sign.Statement), TaskFailures.Sign);
+                Run(DutyKind.Sign, effect, () => Sign(sign.Statement));
                 break;
             case ProposerEffect.StoreChunk store:
-                Watch(Store(store.Proposal), TaskFailures.Store);
+                Run(DutyKind.Store, effect, () => Store(store.Proposal));
                 break;
             case ProposerEffect.BroadcastChunk broadcast:
                 // Also when the validator goes on in another silo, which may lack the chunk.
-                Watch(_messages.Send(broadcast.Proposal, _silo.Stopped), TaskFailures.Broadcast);
+                Run(DutyKind.Broadcast, effect, () => _messages.Send(broadcast.Proposal, _silo.Stopped));
                 break;
             case ProposerEffect.StoreCheckpoint store:
-                Watch(Store(store.Proposal), TaskFailures.Store);
+                Run(DutyKind.Store, effect, () => Store(store.Proposal));
                 break;
             case ProposerEffect.SendCheckpoint send:
-                Watch(_messages.Send(send.Proposal, _silo.Stopped), TaskFailures.Broadcast);
+                Run(DutyKind.Broadcast, effect, () => _messages.Send(send.Proposal, _silo.Stopped));
                 break;
             case ProposerEffect.RequestPublish publish:
-                Watch(Publish(publish), TaskFailures.Publish);
+                Run(DutyKind.Publish, effect, () => Publish(publish));
                 break;
             case ProposerEffect.WakeAt wake:
-                Watch(Wake(wake.At), TaskFailures.Propose);
+                Run(DutyKind.Propose, effect, () => Wake(wake.At));
                 break;
             case ProposerEffect.Abandon abandon:
                 if (!_mayRest || abandon.Reason != AbandonReason.NoChunks)
@@ -340,7 +343,7 @@ internal sealed partial class ProposerDuty : IFlashblockPublisher, IDisposable
             default:
                 if (outcome is BuildOutcome.StorageFailed failed)
                 {
-                    _silo.Failures.Report(TaskFailures.Build, Slot, failed.Message);
+                    _silo.Duties.Failures.Report(DutyKind.Build, Slot, failed.Message);
                 }
                 else if (outcome is not BuildOutcome.Stopped)
                 {
@@ -363,7 +366,7 @@ internal sealed partial class ProposerDuty : IFlashblockPublisher, IDisposable
             _silo, ReceiveDeadline, statement.Duty, message, flashblock, cancellationToken: _ended.Token);
         if (outcome is LedgerOutcome.Failed failed && !IsEnded)
         {
-            _silo.Failures.Report(TaskFailures.Sign, Slot, failed.Message);
+            _silo.Duties.Failures.Report(DutyKind.Sign, Slot, failed.Message);
         }
 
         return outcome;
@@ -413,21 +416,30 @@ internal sealed partial class ProposerDuty : IFlashblockPublisher, IDisposable
         }
     }
 
-    private void ReportNotStored(string reason) => _silo.Failures.Report(
-        TaskFailures.Store, Slot, $"a signed message could not be stored and does not go out: {reason}");
+    private void ReportNotStored(string reason) => _silo.Duties.Failures.Report(
+        DutyKind.Store, Slot, $"a signed message could not be stored and does not go out: {reason}");
 
     /// <summary>Follows L1 until it is clear what it has before the slot.</summary>
     private async Task SyncParent()
     {
-        while (_machine.State == ProposerState.Collecting && !_ended.IsCancellationRequested)
+        // The machine has the deadline: it leaves the state when the time is over.
+        RetryPolicy policy = new(DateTimeOffset.MaxValue) { Pause = _silo.Options.ResendAfter };
+        await _silo.Duties.RetryAsync(DutyKind.Propose, Slot, policy, TryAsync, _ended.Token);
+
+        async Task<bool> TryAsync(int attempt)
         {
-            if (await _node.L1.FindStanding(Slot, _parentCheckpoint) is { } standing)
+            if (_machine.State != ProposerState.Collecting)
             {
-                Apply(new ProposerInput.ParentSynced(standing));
-                return;
+                return true;
             }
 
-            await Task.Delay(_silo.Options.ResendAfter, _silo.Time, _ended.Token);
+            if (await _node.L1.FindStanding(Slot, _parentCheckpoint) is not { } standing)
+            {
+                return false;
+            }
+
+            Apply(new ProposerInput.ParentSynced(standing));
+            return true;
         }
     }
 

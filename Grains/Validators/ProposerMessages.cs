@@ -1,3 +1,4 @@
+using Cloud.Grains.Duties;
 using Cloud.Grains.Feed;
 using Cloud.Grains.Hosting;
 using Cloud.Grains.Interfaces.Feed;
@@ -66,41 +67,26 @@ internal sealed partial class ProposerMessages(SiloContext silo, FeedSender stre
     private async Task Deliver(Func<Task<MessageReply>> send, CancellationToken cancellationToken)
     {
         DateTimeOffset deadline = silo.Consensus.ReceiveDeadline(slot);
-        for (int attempt = 1; !cancellationToken.IsCancellationRequested; attempt++)
+        RetryPolicy policy = new(deadline, DeadlineCheck.AfterEachFailure) { RetriesExceptions = true };
+        await silo.Duties.RetryAsync(DutyKind.Broadcast, slot, policy, TryAsync, cancellationToken);
+
+        async Task<bool> TryAsync(int attempt)
         {
-            try
+            cancellationToken.ThrowIfCancellationRequested();
+            MessageReply reply = await send().Within(silo.Options.CallTimeout, silo.Time, cancellationToken);
+            if (reply.IsHere)
             {
-                MessageReply reply = await send().Within(silo.Options.CallTimeout, silo.Time, cancellationToken);
-                if (reply.IsHere)
-                {
-                    return;
-                }
-
-                LogNotTaken(silo.Logger, slot, reply.Outcome, reply.Reason);
-                if (reply.Outcome is not (MessageOutcome.CommitteeUnknown or MessageOutcome.Rejected or MessageOutcome.NoSuchPosition))
-                {
-                    return;
-                }
-            }
-            catch (Exception exception) when (exception is not OperationCanceledException)
-            {
-                LogSendFailed(silo.Logger, exception, slot, attempt);
+                return true;
             }
 
-            if (silo.Now > deadline)
-            {
-                return;
-            }
-
-            await Task.Delay(silo.Options.BackOff(attempt), silo.Time, cancellationToken);
+            LogNotTaken(silo.Logger, slot, reply.Outcome, reply.Reason);
+            return reply.Outcome
+                is not (MessageOutcome.CommitteeUnknown or MessageOutcome.Rejected or MessageOutcome.NoSuchPosition);
         }
     }
 
     [LoggerMessage(1, LogLevel.Information, "Slot {Slot}: a message was not taken: {Outcome} {Reason}")]
     private static partial void LogNotTaken(ILogger logger, ulong slot, MessageOutcome outcome, string reason);
-
-    [LoggerMessage(2, LogLevel.Information, "Slot {Slot}: a message could not be sent, attempt {Attempt}")]
-    private static partial void LogSendFailed(ILogger logger, Exception exception, ulong slot, int attempt);
 
     [LoggerMessage(3, LogLevel.Information, "Slot {Slot}: flashblock {Index} of chunk {Chunk} has no second place yet")]
     private static partial void LogNotReplicated(ILogger logger, Exception exception, ulong slot, uint chunk, uint index);

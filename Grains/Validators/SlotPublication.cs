@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using Cloud.Grains.Duties;
 using Cloud.Grains.Hosting;
 using Cloud.Grains.Interfaces.Chunks;
 using Cloud.Grains.Interfaces.Feed;
@@ -9,12 +10,11 @@ using Cloud.Protocol.Messages;
 using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Proposing;
 using Cloud.Settlement.Publishing;
-using Microsoft.Extensions.Logging;
 
 namespace Cloud.Grains.Validators;
 
 /// <summary>A proposer's last duty in its slot: the certified checkpoint is put together, signed for L1 and queued.</summary>
-internal sealed partial class SlotPublication(SiloContext silo, SigningLedger ledger, PublicationSender sender, ulong slot)
+internal sealed class SlotPublication(SiloContext silo, SigningLedger ledger, PublicationSender sender, ulong slot)
 {
     /// <summary>Publishes the slot, where that is possible in time.</summary>
     /// <param name="publish">What the proposer's machine asks for.</param>
@@ -28,35 +28,36 @@ internal sealed partial class SlotPublication(SiloContext silo, SigningLedger le
         }
 
         CheckpointCertificate? certificate = null;
-        for (int attempt = 1; silo.Now <= publish.Expires; attempt++)
+        RetryPolicy policy = new(publish.Expires) { RetriesExceptions = true };
+        if (!await silo.Duties.RetryAsync(DutyKind.Publish, slot, policy, TryAsync, cancellationToken))
         {
-            try
-            {
-                certificate ??= await silo.Grains.Slot(slot).Keep(publish.Certificate).Within(silo.Options.CallTimeout, silo.Time, cancellationToken);
-                if (await Complete(publish.Header, chunks, cancellationToken) && certificate?.CheckpointHash == publish.Header.Hash)
-                {
-                    ulong? invalidateFirst = (await silo.Replica.FindL1TipAsync()).FirstSkipped;
-                    bool isQueued = await sender.SendAsync(
-                        new CheckpointPublication(publish.Header, certificate, [.. chunks], publish.NotBefore, publish.Expires, invalidateFirst),
-                        request => ledger.SignAsync(Duty.CheckpointPublication(slot), request.MessageFor(silo.Rollup.Context)),
-                        cancellationToken);
-                    if (!isQueued)
-                    {
-                        silo.Failures.Report(TaskFailures.Publish, slot, "the checkpoint was not queued for L1");
-                    }
-
-                    return;
-                }
-            }
-            catch (Exception exception) when (exception is not OperationCanceledException || !cancellationToken.IsCancellationRequested)
-            {
-                LogAgain(silo.Logger, exception, slot, attempt);
-            }
-
-            await Task.Delay(silo.Options.BackOff(attempt), silo.Time, cancellationToken);
+            silo.Duties.Failures.Report(
+                DutyKind.Publish, slot, "its transactions or certificate were not found in time");
         }
 
-        silo.Failures.Report(TaskFailures.Publish, slot, "its transactions or certificate were not found in time");
+        async Task<bool> TryAsync(int attempt)
+        {
+            certificate ??= await silo.Grains.Slot(slot).Keep(publish.Certificate)
+                .Within(silo.Options.CallTimeout, silo.Time, cancellationToken);
+            if (!await Complete(publish.Header, chunks, cancellationToken)
+                || certificate?.CheckpointHash != publish.Header.Hash)
+            {
+                return false;
+            }
+
+            ulong? invalidateFirst = (await silo.Replica.FindL1TipAsync()).FirstSkipped;
+            bool isQueued = await sender.SendAsync(
+                new CheckpointPublication(
+                    publish.Header, certificate, [.. chunks], publish.NotBefore, publish.Expires, invalidateFirst),
+                request => ledger.SignAsync(Duty.CheckpointPublication(slot), request.MessageFor(silo.Rollup.Context)),
+                cancellationToken);
+            if (!isQueued)
+            {
+                silo.Duties.Failures.Report(DutyKind.Publish, slot, "the checkpoint was not queued for L1");
+            }
+
+            return true;
+        }
     }
 
     /// <summary>Adds what is missing. After a hand-over the replica here may not have executed the chunks yet, or may have the checkpoint only: then they come from the chunks' grains.</summary>
@@ -111,7 +112,4 @@ internal sealed partial class SlotPublication(SiloContext silo, SigningLedger le
 
         return new ChunkProposal(proposal.Context, proposal.Header, proposal.Signature, bodies.MoveToImmutable());
     }
-
-    [LoggerMessage(1, LogLevel.Information, "Slot {Slot} is not put together for L1 yet, attempt {Attempt}")]
-    private static partial void LogAgain(ILogger logger, Exception exception, ulong slot, int attempt);
 }

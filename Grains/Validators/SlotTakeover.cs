@@ -1,3 +1,4 @@
+using Cloud.Grains.Duties;
 using Cloud.Grains.Hosting;
 using Cloud.Grains.Signing;
 using Cloud.Protocol.Flashblocks;
@@ -43,7 +44,7 @@ internal sealed partial class SlotTakeover(SiloContext silo, SigningLedger ledge
         foreach (Flashblock flashblock in silo.Replica.FindFlashblocks(slot, chunk))
         {
             known.Add(flashblock.Payload.Hash);
-            silo.Grains.Chunk(slot, chunk).Add(flashblock).Forget(silo.Logger);
+            silo.Duties.Start(DutyKind.Notify, slot, () => silo.Grains.Chunk(slot, chunk).Add(flashblock));
         }
 
         foreach (FlashblockPayload payload in signed.Where(payload => !known.Contains(payload.Hash)))

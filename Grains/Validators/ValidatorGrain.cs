@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using Cloud.Grains.Batches;
 using Cloud.Grains.Committees;
+using Cloud.Grains.Duties;
 using Cloud.Grains.Feed;
 using Cloud.Grains.Hosting;
 using Cloud.Grains.Interfaces;
@@ -83,7 +84,7 @@ internal sealed partial class ValidatorGrain(
             // Calls to a grain that leaves wait until it is gone, and then wake it in a silo that stays: the slot goes on at once, and not when somebody there finds that nobody builds it.
             foreach (ulong slot in _duties.Keys.DefaultIfEmpty(Rollup.Timetable.Consensus.BuildingSlotAt(_silo.Now) ?? 0))
             {
-                _silo.Grains.Validator(_self).Wake(slot).Forget(logger);
+                _silo.Duties.Start(DutyKind.Activate, slot, () => _silo.Grains.Validator(_self).Wake(slot));
             }
         }
 
@@ -131,7 +132,7 @@ internal sealed partial class ValidatorGrain(
 
         // The call waits until it is gone, and carries the caller's hint. Orleans' migration would take along a ledger whose last write may have failed.
         DeactivateOnIdle();
-        _silo.Grains.Validator(_self).Wake(slot).Forget(logger);
+        _silo.Duties.Start(DutyKind.Activate, slot, () => _silo.Grains.Validator(_self).Wake(slot));
         return true;
     }
 

@@ -35,4 +35,7 @@ public enum AbandonReason
 
     /// <summary>The slot was built as the first one, and L1 has a checkpoint before it.</summary>
     UnexpectedParentAppeared,
+
+    /// <summary>Starting, building, signing or storing ended in an unexpected exception.</summary>
+    Faulted,
 }

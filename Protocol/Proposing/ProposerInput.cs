@@ -51,6 +51,10 @@ public abstract record ProposerInput
     /// <summary>What was to be stored is not: a chunk, a checkpoint, or a flashblock of the chunk under construction.</summary>
     public sealed record StorageFailed : ProposerInput;
 
+    /// <summary>Work for the slot ended in an unexpected exception, so its answer will never come.</summary>
+    /// <param name="Effect">The effect that it carried out; null for the search for the slot's parent.</param>
+    public sealed record Faulted(ProposerEffect? Effect) : ProposerInput;
+
     /// <summary>A chunk has its certificate.</summary>
     /// <param name="ChunkHash">The chunk.</param>
     public sealed record ChunkCertified(Hash256 ChunkHash) : ProposerInput;

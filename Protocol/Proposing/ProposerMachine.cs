@@ -122,6 +122,10 @@ public sealed class ProposerMachine
                 // No checkpoint without the chunk under construction is signed: parts of it were shown, and who goes on with the slot completes it.
                 Abandon(AbandonReason.StorageFailed);
                 break;
+            case ProposerInput.Faulted faulted when WaitsFor(faulted.Effect):
+                // As after a failed write, parts of the open chunk may be public: no checkpoint may leave them out.
+                Abandon(AbandonReason.Faulted);
+                break;
             case ProposerInput.ChunkCertified certified:
                 if (_chunks.Exists(chunk => chunk.Proposal.Header.Hash == certified.ChunkHash))
                 {
@@ -155,6 +159,14 @@ public sealed class ProposerMachine
         _effects = ImmutableArray.CreateBuilder<ProposerEffect>();
         return effects;
     }
+
+    /// <summary>Whether the slot cannot go on without the answer to an effect.</summary>
+    private bool WaitsFor(ProposerEffect? effect) => (effect, State)
+        is (null, ProposerState.Starting)
+        or (ProposerEffect.BuildChunk, ProposerState.Building)
+        or (ProposerEffect.Sign, ProposerState.SigningChunk or ProposerState.SigningCheckpoint)
+        or (ProposerEffect.StoreChunk, ProposerState.StoringChunk)
+        or (ProposerEffect.StoreCheckpoint, ProposerState.StoringCheckpoint);
 
     private void Continue(DateTimeOffset now)
     {

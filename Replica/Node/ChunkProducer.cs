@@ -148,6 +148,11 @@ internal sealed class ChunkProducer(ReplicaParts parts, ReplicaDriver driver)
                 TimeSpan left = request.Deadline - parts.Turns.Now;
                 return left <= TimeSpan.Zero ? (BuildOutcome.TooFewTransactions.Instance, default) : (null, UntilNextTry(left));
             }
+            catch (Exception exception) when (IsUnexpected(exception) && builder.NewestTransaction is { } newest)
+            {
+                throw new InvalidOperationException(
+                    $"{exception.Message} (the last transaction executed was {newest.Hash})", exception);
+            }
 
             return (await parts.Turns.AskAsync(_ => parts.Own.Seal(request, plan, builder.Chunk!)), default);
 
@@ -171,6 +176,10 @@ internal sealed class ChunkProducer(ReplicaParts parts, ReplicaDriver driver)
             }
         }
     }
+
+    /// <summary>Whether <see cref="BuildChunkAsync"/> has no outcome for it.</summary>
+    private static bool IsUnexpected(Exception exception) => exception
+        is not (OperationCanceledException or ForkDiscardedException or ObjectDisposedException or StorageException);
 
     /// <summary>A flashblock's time, or what is left. Timers cut off parts of a millisecond: without one more the loop would spin through the last of them.</summary>
     private TimeSpan UntilNextTry(TimeSpan left)

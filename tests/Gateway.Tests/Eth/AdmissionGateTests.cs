@@ -1,6 +1,9 @@
+using System.Collections.Concurrent;
+using System.Diagnostics;
 using Cloud.Gateway.Eth;
 using Cloud.Gateway.Tests.Support;
 using Cloud.Protocol.Transactions;
+using Cloud.Replica.Work;
 using Microsoft.Extensions.DependencyInjection;
 
 namespace Cloud.Gateway.Tests.Eth;
@@ -24,5 +27,22 @@ public sealed class AdmissionGateTests
         Assert.Equal(0, chain.Node.Pool.Counts.Pending);
         gate.Open();
         await chain.SendAsync(transfer);
+    }
+
+    [Fact]
+    public async Task A_submission_is_a_span()
+    {
+        await using TestChain chain = await TestChain.StartAsync();
+        ActivitySource own = chain.Services.GetRequiredService<Spans>().Source;
+        ConcurrentQueue<string> spans = [];
+        using ActivityListener listener = new()
+        {
+            ShouldListenTo = source => source == own,
+            Sample = (ref _) => ActivitySamplingResult.AllData,
+            ActivityStopped = span => spans.Enqueue(span.OperationName),
+        };
+        ActivitySource.AddActivityListener(listener);
+        await chain.SendAsync(chain.Transfer(0, 0));
+        Assert.Equal(["submit"], spans);
     }
 }

@@ -2,6 +2,7 @@ using System.Collections.Concurrent;
 using System.Diagnostics.Metrics;
 using System.Text;
 using Cloud.Gateway.Metrics;
+using Cloud.Replica.Work;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Hosting.Server;
 using Microsoft.AspNetCore.Hosting.Server.Features;
@@ -51,6 +52,32 @@ public sealed class OtlpTests
         Assert.Contains("Gateway:Otlp:Interval", faults, StringComparison.Ordinal);
     }
 
+    [Fact]
+    public async Task The_collector_gets_the_spans_of_this_rollup_only()
+    {
+        ConcurrentQueue<(string Key, string Body)> got = [];
+        WebApplicationBuilder builder = WebApplication.CreateSlimBuilder();
+        builder.Logging.ClearProviders();
+        await using WebApplication collector = builder.Build();
+        collector.Urls.Add("http://127.0.0.1:0");
+        collector.MapPost("/otlp/v1/traces", async context =>
+        {
+            using StreamReader body = new(context.Request.Body, Encoding.Latin1);
+            string text = await body.ReadToEndAsync(context.RequestAborted);
+            got.Enqueue((context.Request.Headers["x-collector-key"].ToString(), text));
+        });
+        await collector.StartAsync(Token);
+        string endpoint = $"{collector.Urls.First()}/otlp/v1/metrics";
+        await SendAsync(new OtlpOptions { Endpoint = endpoint, Headers = "x-collector-key=secret" });
+        (string key, string sent) = Assert.Single(got);
+        Assert.Equal("secret", key);
+        Assert.Contains("own-span", sent, StringComparison.Ordinal);
+        Assert.Contains("preconf.slot", sent, StringComparison.Ordinal);
+        Assert.DoesNotContain("foreign-span", sent, StringComparison.Ordinal);
+        Assert.Null(SpanExport.TracesEndpointOf("http://collector/other"));
+        Assert.Null(SpanExport.TracesEndpointOf(""));
+    }
+
     /// <summary>A host that measures something and ends: what happened since the last interval goes out too.</summary>
     private static async Task SendAsync(OtlpOptions options)
     {
@@ -60,6 +87,9 @@ public sealed class OtlpTests
         await host.StartAsync(Token);
         using GatewayMetrics metrics = new(host.Services.GetRequiredService<IMeterFactory>());
         metrics.Answered("eth_chainId", 0, TimeSpan.FromMilliseconds(1));
+        using Spans foreign = new();
+        foreign.Start("foreign-span")?.Dispose();
+        host.Services.GetRequiredService<Spans>().Start("own-span", 7)?.Dispose();
         await host.StopAsync(Token);
     }
 }

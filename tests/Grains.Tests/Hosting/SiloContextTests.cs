@@ -1,5 +1,8 @@
+using Cloud.Grains.Duties;
 using Cloud.Grains.Hosting;
 using Cloud.Grains.Tests.Support;
+using Cloud.Replica.Work;
+using Cloud.Settlement.Alarms;
 using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Cloud.Grains.Tests.Hosting;
@@ -9,7 +12,13 @@ public sealed class SiloContextTests
     [Fact]
     public async Task What_ends_after_the_silo_is_told_that_it_has_stopped()
     {
-        SiloContext context = new("silo", new TestRollup().Settings, new PipelineOptions(), null!, null!, TimeProvider.System, NullLogger.Instance);
+        TimeProvider time = TimeProvider.System;
+        PipelineOptions options = new();
+        using Spans spans = new();
+        DutyFailures failures = new(new AlarmRegistry(time), null, CallExtensions.IsRoutine, NullLogger.Instance);
+        DutyRunner duties = new(time, options.BackOff, failures, spans);
+        SiloContext context = new(
+            "silo", new TestRollup().Settings, options, null!, null!, duties, time, NullLogger.Instance);
         context.Open(null!, TaskScheduler.Default, null);
         Assert.False(context.Stopped.IsCancellationRequested);
         await context.StopAsync();

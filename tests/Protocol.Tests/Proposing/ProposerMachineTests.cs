@@ -467,6 +467,21 @@ public sealed class ProposerMachineTests
     }
 
     [Fact]
+    public void A_fault_abandons_the_slot_only_if_the_machine_waits_for_that_work()
+    {
+        Start();
+        ChunkProposal first = Build();
+        RunUntilBuild();
+        ProposerEffect build = Assert.IsType<ProposerEffect.BuildChunk>(Last);
+        int before = _effects.Count;
+        Apply(new ProposerInput.Faulted(new ProposerEffect.BroadcastChunk(first)));
+        Apply(new ProposerInput.Faulted(null));
+        Assert.Equal((before, ProposerState.Building), (_effects.Count, _machine.State));
+        Apply(new ProposerInput.Faulted(build));
+        Assert.Equal([new ProposerEffect.Abandon(AbandonReason.Faulted)], _effects.Skip(before));
+    }
+
+    [Fact]
     public void Case_43_a_stored_checkpoint_is_sent_again_as_it_is()
     {
         CheckpointProposal checkpoint = Collect();

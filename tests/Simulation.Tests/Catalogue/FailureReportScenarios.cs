@@ -1,7 +1,10 @@
+using System.Diagnostics;
 using System.Diagnostics.Metrics;
 using Cloud.Execution.Building;
 using Cloud.Execution.State;
 using Cloud.Protocol.Primitives;
+using Cloud.Protocol.Proposing;
+using Cloud.Replica.Work;
 using Cloud.Settlement.Alarms;
 using Cloud.Simulation.Pipeline;
 using Cloud.Simulation.Tests.Support;
@@ -28,6 +31,11 @@ public sealed class FailureReportScenarios
                 Alarm alarm = Assert.Single(AlarmsOf(pipeline));
                 Assert.Equal("evm-exception", alarm.Kind.Name);
                 Assert.Contains($"in slot 2 on transaction {hash}", alarm.Cause, StringComparison.Ordinal);
+                long counted = 0;
+                using MeterListener listener = Listen(
+                    pipeline, "preconf.evm.exceptions", (_, count, _, _) => counted = count);
+                listener.RecordObservableInstruments();
+                Assert.Equal(pipeline.Replica(0).EvmExceptions, counted);
                 defect.Reads = 0;
                 await pipeline.Until(() => pipeline.Replica(0).View.CheckpointedSlot >= 2);
             },
@@ -35,7 +43,7 @@ public sealed class FailureReportScenarios
     }
 
     [Fact]
-    public void An_exception_in_the_builder_is_an_error_with_task_and_slot()
+    public void An_exception_in_the_builder_is_an_error_with_slot_and_transaction_and_ends_only_that_slot()
     {
         Defect defect = new();
         PipelineTest.Run(
@@ -43,12 +51,16 @@ public sealed class FailureReportScenarios
             {
                 List<object?> counted = [];
                 await pipeline.UntilSlot(2, TimeSpan.FromSeconds(1));
-                using MeterListener listener = ListenToFailures(pipeline, counted);
+                using MeterListener listener = Listen(
+                    pipeline, "preconf.tasks.failed", (_, _, tags, _) => counted.Add(tags[0].Value));
                 defect.Writes = 1;
-                await pipeline.Submit(0);
+                Hash256? hash = await pipeline.Submit(0);
                 await pipeline.Until(() => pipeline.Replica(0).View.CheckpointedSlot >= 3, TimeSpan.FromMinutes(2));
-                const string Line = "Error SiloNode: The task build failed in slot 2: planted";
-                Assert.Contains(pipeline.Log, line => line.Contains(Line, StringComparison.Ordinal));
+                string error = "Error DutyRunner: The task build failed in slot 2: planted "
+                    + $"(the last transaction executed was {hash})";
+                Assert.Contains(pipeline.Log, line => line.Contains(error, StringComparison.Ordinal));
+                Assert.Contains(pipeline.Log, line =>
+                    line.Contains($"Slot 2 is given up: {AbandonReason.Faulted}", StringComparison.Ordinal));
                 Assert.Equal(["build"], counted);
                 Assert.Equal("The task build failed in slot 2.", Assert.Single(AlarmsOf(pipeline)).Cause);
             },
@@ -63,7 +75,7 @@ public sealed class FailureReportScenarios
             pipeline.Load(4);
             await pipeline.Until(() => pipeline.Replica(0).View.CheckpointedSlot >= 4, TimeSpan.FromMinutes(2));
             Assert.Contains(pipeline.Log, line =>
-                line.Contains("Error SiloNode: The task sign failed in slot 2", StringComparison.Ordinal));
+                line.Contains("Error DutyRunner: The task sign failed in slot 2", StringComparison.Ordinal));
             Assert.Equal("sign", Assert.Single(AlarmsOf(pipeline)).Subject);
         },
         new PipelineSetup { Silos = 1 });
@@ -77,23 +89,45 @@ public sealed class FailureReportScenarios
         Assert.Empty(AlarmsOf(pipeline));
     });
 
+    [Fact]
+    public void Building_signing_attesting_and_publishing_are_spans_of_their_slot() => PipelineTest.Run(
+        async pipeline =>
+        {
+            Spans spans = pipeline.Context.Silos[0].Services.GetRequiredService<Spans>();
+            HashSet<(string Name, object? Slot)> ended = [];
+            using ActivityListener listener = new()
+            {
+                ShouldListenTo = source => source == spans.Source,
+                Sample = (ref _) => ActivitySamplingResult.AllData,
+                ActivityStopped = span => ended.Add((span.OperationName, span.GetTagItem("preconf.slot"))),
+            };
+            ActivitySource.AddActivityListener(listener);
+            pipeline.Load(3);
+            await pipeline.Until(() => pipeline.Replica(0).View.CheckpointedSlot >= 2, TimeSpan.FromMinutes(2));
+            Assert.Equal(
+                ["attest", "build", "publish", "sign"],
+                ended.Where(span => span.Slot is 2L).Select(span => span.Name).Order(StringComparer.Ordinal));
+        },
+        new PipelineSetup { Silos = 1 });
+
     private static PipelineSetup SetupWith(Defect defect) =>
         new() { Silos = 1, HasMetrics = true, WrapState = state => new DefectiveState(state, defect) };
 
     private static Alarm[] AlarmsOf(SimulatedPipeline pipeline) =>
         [.. pipeline.Context.Silos[0].Services.GetRequiredService<AlarmRegistry>().Active];
 
-    private static MeterListener ListenToFailures(SimulatedPipeline pipeline, List<object?> tasks)
+    private static MeterListener Listen(SimulatedPipeline pipeline, string name, MeasurementCallback<long> measured)
     {
+        IMeterFactory factory = pipeline.Context.Silos[0].Services.GetRequiredService<IMeterFactory>();
         MeterListener listener = new();
         listener.InstrumentPublished = (instrument, _) =>
         {
-            if (instrument.Name == "preconf.tasks.failed" && instrument.Meter == pipeline.Node(0).Context.Meter)
+            if (instrument.Name == name && instrument.Meter.Scope == factory)
             {
                 listener.EnableMeasurementEvents(instrument);
             }
         };
-        listener.SetMeasurementEventCallback<long>((_, _, tags, _) => tasks.Add(tags[0].Value));
+        listener.SetMeasurementEventCallback(measured);
         listener.Start();
         return listener;
     }
