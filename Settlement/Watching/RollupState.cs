@@ -48,8 +48,16 @@ public sealed record RollupState
     /// <summary>Whether an epoch has no committee and never gets one: the contract draws for the epoch it is in and those that follow, so that a later committee alone means that this one was over.</summary>
     /// <param name="epoch">The epoch.</param>
     /// <returns>False also for epochs whose committees are not kept any more.</returns>
-    public bool IsSkipped(ulong epoch) =>
-        !Committees.IsEmpty && !Committees.ContainsKey(epoch) && epoch > Committees.Keys.First() && epoch < Committees.Keys.Last();
+    public bool IsSkipped(ulong epoch)
+    {
+        if (Committees.IsEmpty || Committees.ContainsKey(epoch) || epoch > Committees.Keys.Last())
+        {
+            return false;
+        }
+
+        // Until a committee is dropped, the oldest one here is the first that was ever drawn.
+        return epoch > Committees.Keys.First() || Committees.Count < CommitteesKept;
+    }
 
     /// <summary>The checkpoint with a number.</summary>
     /// <param name="number">The number.</param>

@@ -63,6 +63,18 @@ public sealed class RollupWatcherTests(Anvil anvil)
     }
 
     [Fact]
+    public async Task Epochs_before_a_late_first_drawing_went_by_without_a_committee()
+    {
+        ulong before = (await anvil.HeadAsync()).Number;
+        TestRollup rollup = await TestRollup.DeployAsync(anvil);
+        await rollup.SetUpAtAsync(4 * 2);
+        WatcherOptions options = new() { Rollup = rollup.Address, GenesisHash = default, DeploymentBlock = before };
+        RollupWatcher watcher = new(anvil.Client, options);
+        await CatchUpAsync(watcher);
+        Assert.Equal([0UL, 1], Enumerable.Range(0, 20).Select(epoch => (ulong)epoch).Where(watcher.State.IsSkipped));
+    }
+
+    [Fact]
     public async Task After_an_outage_longer_than_the_reorganisation_depth_it_reports_each_block_and_no_reorganisation()
     {
         (TestRollup rollup, WatcherOptions options) = await StartAsync();
