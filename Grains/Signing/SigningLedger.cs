@@ -104,6 +104,13 @@ internal sealed partial class SigningLedger(
     /// <summary>Adds what was signed elsewhere; nowhere less careful than before.</summary>
     public async Task<LedgerOutcome?> ImportAsync(ValidatorHistory history, DateTimeOffset now)
     {
+        // A key that sits out has the highest watermarks. One more slot allows for the exporter's clock.
+        ulong limit = SittingOut(default, rollup.Timetable.Consensus.FirstUnsignedSlotAt(now) + 1).Flashblocks;
+        if (SigningInterchange.RefuseBeyond(history, limit) is { } refusal)
+        {
+            return new LedgerOutcome.Failed(refusal.Message);
+        }
+
         Request request = new(default, default, ledger => ledger.Merge(history, now), writes: true);
         _waiting.Enqueue(request);
         Start();
@@ -484,9 +491,10 @@ internal sealed partial class SigningLedger(
 
     private void RemoveBelowWatermarks()
     {
+        ulong? locked = Promised.Locked;
         foreach (Duty duty in _signed.Keys.ToArray())
         {
-            if (duty.Slot < _watermarks.Of(duty.Kind))
+            if (!_watermarks.Keeps(duty, locked))
             {
                 _signed.Remove(duty);
             }

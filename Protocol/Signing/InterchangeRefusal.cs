@@ -76,6 +76,18 @@ public abstract record InterchangeRefusal
         public override string Message => $"More than {Limit} {Path}. Export fewer keys at a time, or raise the watermark before exporting.";
     }
 
+    /// <summary>A watermark or record is in the future. The key would sign nothing until then.</summary>
+    /// <param name="Path">Which field.</param>
+    /// <param name="Slot">The slot that it names.</param>
+    /// <param name="Limit">The highest slot that is allowed now.</param>
+    public sealed record TooFarAhead(string Path, ulong Slot, ulong Limit) : InterchangeRefusal
+    {
+        /// <inheritdoc/>
+        public override string Message =>
+            $"{Path} names slot {Slot}, and the limit is now slot {Limit}: the key would not sign until then. "
+            + "Check the clocks of both machines, and export the history again.";
+    }
+
     /// <summary>The history belongs to another rollup.</summary>
     /// <param name="Theirs">The history's rollup.</param>
     /// <param name="Ours">The ledger's rollup.</param>

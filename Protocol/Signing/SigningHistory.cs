@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using Cloud.Protocol.Locks;
 using Cloud.Protocol.Messages;
 using Cloud.Protocol.Primitives;
 
@@ -9,7 +10,7 @@ namespace Cloud.Protocol.Signing;
 /// <param name="Validators">One history a key, ordered by address, none twice.</param>
 public sealed record SigningHistory(SigningContext Context, ImmutableArray<ValidatorHistory> Validators)
 {
-    /// <summary>Puts records in order: by key and position, those below a watermark left out, and positions with two roots left without one.</summary>
+    /// <summary>Puts records in order: by key and position, those that a watermark replaces left out, and positions with two roots left without one.</summary>
     /// <param name="context">The rollup.</param>
     /// <param name="validators">Histories in any order, also several of one key.</param>
     /// <returns>A history that holds all of them.</returns>
@@ -59,9 +60,10 @@ public sealed record SigningHistory(SigningContext Context, ImmutableArray<Valid
             }
         }
 
+        ulong? locked = MemberLocks.Of(signed).Locked;
         return new ValidatorHistory(
             validator,
             watermarks,
-            [.. signed.Where(pair => pair.Key.Slot >= watermarks.Of(pair.Key.Kind)).Select(pair => new SignedDuty(pair.Key, pair.Value))]);
+            [.. signed.Where(pair => watermarks.Keeps(pair.Key, locked)).Select(pair => new SignedDuty(pair.Key, pair.Value))]);
     }
 }

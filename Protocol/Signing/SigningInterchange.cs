@@ -57,6 +57,32 @@ public static class SigningInterchange
     private static readonly string[] WatermarkFields = [.. Lists.Select(entry => entry.Watermark)];
     private static readonly string[] DutyFields = ["slot", "producer", "chunk", "index", "kind", "signing_root"];
 
+    /// <summary>Checks that a history has no watermark or record that would keep its key from signing.</summary>
+    /// <param name="history">The history.</param>
+    /// <param name="limit">The highest slot that it may name.</param>
+    /// <returns>The first field beyond the limit; null for none.</returns>
+    public static InterchangeRefusal? RefuseBeyond(ValidatorHistory history, ulong limit)
+    {
+        ArgumentNullException.ThrowIfNull(history);
+        foreach ((MessageKind kind, string list, string watermark) in Lists)
+        {
+            if (history.Watermarks.Of(kind) is var mark && mark > limit)
+            {
+                return new InterchangeRefusal.TooFarAhead($"watermarks.{watermark}", mark, limit);
+            }
+
+            foreach ((Duty duty, _) in history.Signed)
+            {
+                if (duty.Kind == kind && duty.Slot > limit)
+                {
+                    return new InterchangeRefusal.TooFarAhead(list, duty.Slot, limit);
+                }
+            }
+        }
+
+        return null;
+    }
+
     /// <summary>Writes a history.</summary>
     /// <param name="history">The history.</param>
     /// <returns>Indented JSON.</returns>

@@ -6,7 +6,7 @@ namespace Cloud.Protocol.Signing;
 /// <summary>What one validator key signed.</summary>
 /// <param name="Validator">The key's address.</param>
 /// <param name="Watermarks">The key's watermarks.</param>
-/// <param name="Signed">Records at or above the watermarks, by <see cref="Messages.Duty.CompareTo"/>, none twice.</param>
+/// <param name="Signed">Records that <see cref="SigningWatermarks.Keeps"/>, by <see cref="Messages.Duty.CompareTo"/>, none twice.</param>
 public sealed record ValidatorHistory(Address Validator, SigningWatermarks Watermarks, ImmutableArray<SignedDuty> Signed)
 {
     /// <inheritdoc/>

@@ -2,6 +2,7 @@ using Cloud.Grains.Hosting;
 using Cloud.Grains.Interfaces.Validators;
 using Cloud.Protocol.Messages;
 using Cloud.Protocol.Primitives;
+using Cloud.Protocol.Signing;
 using Cloud.Simulation.Pipeline;
 using Cloud.Simulation.Tests.Support;
 
@@ -75,6 +76,13 @@ public sealed class RestoreScenarios
             foreach ((IValidatorGrain member, byte[] history) in exports)
             {
                 Assert.Equal("", await member.ImportHistory(history));
+
+                // The watermarks are now above the imported lock, which binds all the same.
+                SignedDuty vote =
+                    Read(history).Signed.Last(static one => one.Duty.Attestation == AttestationKind.Locked);
+                ValidatorHistory imported = Read(await member.ExportHistory());
+                Assert.True(imported.Watermarks.CheckpointAttestations > vote.Duty.Slot);
+                Assert.Contains(vote, imported.Signed);
             }
 
             int before = pipeline.Signed.Count;
@@ -84,6 +92,35 @@ public sealed class RestoreScenarios
             Assert.Contains(pipeline.Landed(), static landed => landed.Header.Slot >= 8);
         },
         Setup);
+
+    [Fact]
+    public void A_history_from_the_future_is_refused_by_name_and_changes_nothing() => PipelineTest.Run(
+        async pipeline =>
+        {
+            await pipeline.UntilSlot(2);
+            IValidatorGrain member = pipeline.Grains.Validator(pipeline.Validators[0]);
+            SigningHistory own = ((InterchangeReading.Ok)SigningInterchange.Read(await member.ExportHistory())).History;
+            ValidatorHistory empty = new(pipeline.Validators[0], default, []);
+            Assert.StartsWith(
+                "watermarks.chunks names slot 20,",
+                await ImportAsync(empty with { Watermarks = empty.Watermarks with { Chunks = 20 } }));
+            Assert.StartsWith(
+                "signed_slot_entries names slot 20,",
+                await ImportAsync(empty with { Signed = [new SignedDuty(Duty.SlotEntry(20), null)] }));
+            Assert.Equal(0UL, Read(await member.ExportHistory()).Watermarks.Chunks);
+
+            // The export of a key that sits out is ahead too, and is taken.
+            ulong next = pipeline.Timetable.FirstUnsignedSlotAt(pipeline.Now);
+            SigningWatermarks sittingOut = UnknownPast.SitOut(default, next, pipeline.Timetable.Timing.InclusionWindow);
+            Assert.Equal("", await ImportAsync(empty with { Watermarks = sittingOut }));
+
+            Task<string> ImportAsync(ValidatorHistory history) =>
+                member.ImportHistory(SigningInterchange.Write(own with { Validators = [history] }));
+        },
+        Setup);
+
+    private static ValidatorHistory Read(byte[] history) =>
+        ((InterchangeReading.Ok)SigningInterchange.Read(history)).History.Validators.Single();
 
     private PipelineSetup Setup => new()
     {
