@@ -12,8 +12,8 @@ namespace Cloud.Settlement.Deployment;
 
 /// <summary>Sends the steps of one deployment.</summary>
 /// <remarks>
-/// A run that resumes another goes through all steps from the first. Each is a named request, so the sender answers
-/// one that was mined with its receipt, and takes over one that is pending.
+/// A run that resumes another reads the receipts of the steps that the record calls mined, and never sends these.
+/// Each step is a named request, so the sender takes over the one that was pending.
 /// </remarks>
 /// <param name="client">L1.</param>
 /// <param name="payer">Sends all steps but the deposits.</param>
@@ -77,11 +77,17 @@ internal sealed class DeploymentRun(
         for (int i = 0; i < steps.Length; i++)
         {
             DeploymentStep step = steps[i];
-            if (i >= Record.MinedSteps)
+            if (i < Record.MinedSteps)
             {
-                Progress?.Invoke($"{step.Name} (step {i + 1} of {steps.Length})");
+                if (await RecallAsync(step, cancellationToken).ConfigureAwait(false) is { } lost)
+                {
+                    return lost;
+                }
+
+                continue;
             }
 
+            Progress?.Invoke($"{step.Name} (step {i + 1} of {steps.Length})");
             SenderOutcome outcome = await SendAsync(step, cancellationToken).ConfigureAwait(false);
             HasSent |= outcome is not SenderOutcome.NotSent;
             if (outcome is not SenderOutcome.Mined { Receipt: var receipt })
@@ -93,13 +99,45 @@ internal sealed class DeploymentRun(
             }
 
             Apply(step, receipt);
-            if (i >= Record.MinedSteps)
-            {
-                Update(Record with { MinedSteps = i + 1, LastMined = receipt.TransactionHash });
-            }
+            Update(Record with { MinedSteps = i + 1, LastMined = receipt.TransactionHash });
         }
 
         return null;
+    }
+
+    /// <summary>Applies a mined step. Sent again, it would create contracts that no stored registration fits.</summary>
+    private async Task<ProvisioningOutcome.Failed?> RecallAsync(
+        DeploymentStep step, CancellationToken cancellationToken)
+    {
+        L1Sender sender = SenderOf(step);
+        Hash256[] hashes = await sender.Journal
+            .FindHashesAsync(sender.Address, RequestOf(step) with { Name = step.Name }).ConfigureAwait(false);
+        if (hashes.Length == 0)
+        {
+            return new(
+                $"The step '{step.Name}' is mined, but {DeploymentRecord.JournalFileName} lacks the transaction "
+                + "that this run would send for it.",
+                "Resume with that file, and with the release and the options that began the deployment. Or deploy "
+                + "anew into another data folder, and keep this one: its keys hold ETH, and maybe stakes.");
+        }
+
+        L1Failure? failure = null;
+        foreach (Hash256 hash in hashes)
+        {
+            if ((await client.GetReceiptAsync(hash, cancellationToken).ConfigureAwait(false))
+                .TryGet(out L1Receipt? receipt, out L1Failure? unanswered) && receipt is { Succeeded: true })
+            {
+                Apply(step, receipt);
+                return null;
+            }
+
+            failure ??= unanswered;
+        }
+
+        return new(
+            $"The step '{step.Name}' is mined, but {client.Endpoint} gives no receipt of it (transaction {hashes[^1]})."
+            + (failure is null ? "" : $" {failure.Message}"),
+            $"Name an L1 endpoint that is in sync and keeps old receipts, {Resume}");
     }
 
     private async Task<SenderOutcome> SendAsync(DeploymentStep step, CancellationToken cancellationToken)

@@ -79,6 +79,10 @@ public sealed class SendJournal
 
     internal LaneItem? Find(Address key, Hash256 id) => _items.GetValueOrDefault((key, id));
 
+    /// <summary>The transactions that were signed for a request, oldest first. It takes a turn of its own.</summary>
+    internal Task<Hash256[]> FindHashesAsync(Address key, L1Request request) => InTurnAsync(() => Task.FromResult(
+        (Find(key, IdOf(request))?.Attempts ?? []).Select(attempt => attempt.Hash).OfType<Hash256>().ToArray()));
+
     /// <summary>Stores a request's transactions; null forgets them.</summary>
     internal void Store(Address key, Hash256 id, LaneItem? item)
     {
@@ -121,6 +125,6 @@ public sealed class SendJournal
             StorageFault.CorruptFile,
             file,
             "The record of sent L1 transactions is damaged.",
-            "Restore it from a backup. Without it, the steps that it recorded are paid for again.");
+            "Restore it from a backup. A deployment cannot resume without it; keep the folder, whose keys hold ETH.");
     }
 }

@@ -147,6 +147,22 @@ public sealed class ResumedDeploymentTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task A_mined_step_whose_journal_entry_or_receipt_is_missing_is_not_sent_again()
+    {
+        await StopBeforeAsync("registering validator 2");
+        ulong nonce = await NonceAsync(Payer.Address);
+        string journal = Path.Combine(_folder.Path, DeploymentRecord.JournalFileName);
+        File.Move(journal, $"{journal}.aside");
+        Assert.Contains("lacks the transaction", Assert.IsType<ProvisioningOutcome.Failed>(await DeployAsync()).What);
+
+        File.Move($"{journal}.aside", journal);
+        Wire pruned = new(_anvil, _folder.Path) { OnlyReceipt = DeploymentRecord.Load(_folder.Path)!.LastMined };
+        Assert.Contains("gives no receipt", Assert.IsType<ProvisioningOutcome.Failed>(await DeployAsync(pruned)).What);
+        Assert.Equal(nonce, await NonceAsync(Payer.Address));
+        await AssertWholeAsync(await DeployAsync());
+    }
+
+    [Fact]
     public async Task A_payer_that_could_pay_for_nothing_leaves_the_folder_to_another()
     {
         Assert.IsType<ProvisioningOutcome.Failed>(await DeployAsync(payer: TestKeys.Signer("poor")));
@@ -211,6 +227,8 @@ public sealed class ResumedDeploymentTests : IAsyncLifetime
 
         public Kill? Kill { get; init; }
 
+        public Hash256? OnlyReceipt { get; init; }
+
         public string Endpoint => "anvil";
 
         public void OnProgress(string line) => _waitsForTime |= line.StartsWith("drawing", StringComparison.Ordinal);
@@ -226,6 +244,11 @@ public sealed class ResumedDeploymentTests : IAsyncLifetime
                 }
 
                 throw new OperationCanceledException();
+            }
+
+            if (method == "eth_getTransactionReceipt" && OnlyReceipt is { } only && $"{parameters[0]}" != $"{only}")
+            {
+                return new L1Result<JsonElement>.Ok(JsonElement.Parse("null"));
             }
 
             // A run that asks for nothing but the head, or for a receipt in vain, is waiting.
