@@ -19,7 +19,7 @@ public enum ApiScope
     /// <summary>Looking at validators, publishers and ledgers.</summary>
     OperatorRead = 8,
 
-    /// <summary>Importing ledgers, managing keys, and every other scope but <see cref="Host"/>.</summary>
+    /// <summary>Exporting ledgers, managing keys, and every other scope but <see cref="Host"/>.</summary>
     Operator = 16,
 
     /// <summary>Bringing validators, and managing those.</summary>

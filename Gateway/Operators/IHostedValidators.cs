@@ -34,13 +34,24 @@ public interface IHostedValidators
     /// <param name="validator">Its address.</param>
     /// <param name="owner">Whose record it goes into.</param>
     /// <param name="cancellationToken">Gives up.</param>
-    /// <returns>What became of it.</returns>
-    Task<HostedOutcome> ForceExitAsync(Address validator, string owner, CancellationToken cancellationToken = default);
+    /// <returns>What became of it; by default that of <see cref="ExitAsync"/>.</returns>
+    Task<HostedOutcome> ForceExitAsync(
+        Address validator, string owner, CancellationToken cancellationToken = default) =>
+        ExitAsync(validator, owner, cancellationToken);
 
-    /// <summary>Pays the stake of a validator that has left to its withdrawer.</summary>
+    /// <summary>Pays the stake of a validator that has left to its withdrawer, if that is who pays.</summary>
     /// <param name="validator">Its address.</param>
     /// <param name="owner">Whose record it goes into.</param>
     /// <param name="cancellationToken">Gives up.</param>
     /// <returns>What became of it.</returns>
     Task<HostedOutcome> WithdrawAsync(Address validator, string owner, CancellationToken cancellationToken = default);
+
+    /// <summary>Pays the stake to any withdrawer, whose code may burn the payer's gas.</summary>
+    /// <param name="validator">Its address.</param>
+    /// <param name="owner">Whose record it goes into.</param>
+    /// <param name="cancellationToken">Gives up.</param>
+    /// <returns>What became of it; by default that of <see cref="WithdrawAsync"/>.</returns>
+    Task<HostedOutcome> ForceWithdrawAsync(
+        Address validator, string owner, CancellationToken cancellationToken = default) =>
+        WithdrawAsync(validator, owner, cancellationToken);
 }

@@ -37,7 +37,12 @@ internal sealed partial class OperatorEndpoints
             ApiScope.Host,
             "force-exit-validator",
             context => ChangeAsync(context, static hosted => hosted.ForceExitAsync)));
-        application.MapPost($"{Root}/validators/{{address}}/withdraw", Guarded(ApiScope.Operator | ApiScope.Validators, "withdraw-validator", context => ChangeAsync(context, static hosted => hosted.WithdrawAsync)));
+        application.MapPost($"{Root}/validators/{{address}}/withdraw", Guarded(
+            ApiScope.Operator | ApiScope.Validators,
+            "withdraw-validator",
+            context => ChangeAsync(
+                context,
+                hosted => KeyOf(context).Allows(ApiScope.Host) ? hosted.ForceWithdrawAsync : hosted.WithdrawAsync)));
         application.MapGet($"{Root}/validators/{{address}}/ledger", Guarded(ApiScope.Operator, "export-ledger", ExportAsync));
         application.MapPost($"{Root}/validators/{{address}}/ledger", Guarded(ApiScope.Operator, "import-ledger", ImportAsync));
     }
@@ -47,7 +52,8 @@ internal sealed partial class OperatorEndpoints
 
     private string? OwnerOf(Address validator) => _hosted?.Payments.LastOrDefault(payment => payment.Validator == validator && payment.Action == "register")?.Owner;
 
-    private bool CanSee(ApiKey key, Address validator) => (key.Scopes & (ApiScope.OperatorRead | ApiScope.Operator)) != 0 || OwnerOf(validator) == key.Id;
+    private bool CanSee(ApiKey key, Address validator) =>
+        (key.Scopes & (ApiScope.OperatorRead | ApiScope.Operator | ApiScope.Host)) != 0 || OwnerOf(validator) == key.Id;
 
     private ImmutableArray<Address> Seen(ApiKey key) => [.. (_validators?.Validators ?? []).Where(validator => CanSee(key, validator))];
 
@@ -151,6 +157,9 @@ internal sealed partial class OperatorEndpoints
             ValidatorOutcome.Refused { Why: ValidatorRefusal.WouldStopChain } refused => Problems.Invalid(
                 "address",
                 $"It is refused: {refused.Message}. Register another validator first, or have the host force-exit."),
+            ValidatorOutcome.Refused { Why: ValidatorRefusal.PaysAnother } refused => Problems.Forbidden(
+                $"It needs the scope host: {refused.Message}. Anybody can send this withdrawal at their own cost, "
+                + "with cloud validator withdraw."),
             ValidatorOutcome.Refused refused => Problems.Invalid("address", $"It is refused: {refused.Message}."),
             ValidatorOutcome.Unknown unknown => Problems.NotReady(unknown.Failure.Message),
             ValidatorOutcome.NotDone { Outcome: SenderOutcome.Reverted reverted } => Problems.Invalid("address", $"The contract refused transaction {reverted.Receipt.TransactionHash}."),
@@ -180,6 +189,13 @@ internal sealed partial class OperatorEndpoints
         if (FindValidator(context, out Address validator) is { } refusal)
         {
             return refusal;
+        }
+
+        // An import makes the validator sit out, so repeated ones would silence it.
+        ApiKey key = KeyOf(context);
+        if (!key.Allows(ApiScope.Host) && OwnerOf(validator) != key.Id)
+        {
+            return Problems.Forbidden($"The key {key.Id} has not brought {validator}, so it needs the scope host.");
         }
 
         // The server's own limit is lower, and would end the connection without a word.

@@ -7,7 +7,7 @@ namespace Cloud.Gateway.Operators;
 /// <param name="At">When.</param>
 /// <param name="Owner">Id of the API key whose validator it is.</param>
 /// <param name="Validator">The validator.</param>
-/// <param name="Action"><c>register</c>, <c>exit</c> or <c>withdraw</c>.</param>
+/// <param name="Action"><c>register</c>, <c>exit</c>, <c>withdraw</c>, or <c>reverted</c> for one that failed.</param>
 /// <param name="Transaction">The transaction.</param>
 /// <param name="PaidWei">Stake and gas.</param>
 /// <param name="ReturnedWei">The stake that came back to who pays.</param>

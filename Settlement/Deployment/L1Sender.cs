@@ -101,7 +101,39 @@ public sealed class L1Sender
             : outcome;
     }
 
-    private async Task<SenderOutcome> SendInTurnAsync(L1Request request, CancellationToken cancellationToken)
+    /// <summary>
+    /// Makes sure that L1's newest block shows all that the key has sent, for a caller that decides by that state.
+    /// </summary>
+    /// <param name="request">What the caller may send next. It may be pending itself, and is then resumed.</param>
+    /// <param name="cancellationToken">Ends the wait.</param>
+    /// <returns>Null where no other transaction of the key is pending.</returns>
+    internal Task<SenderOutcome.NotSent?> SettleBeforeAsync(L1Request request, CancellationToken cancellationToken) =>
+        Journal.InTurnAsync(async () =>
+        {
+            SenderOutcome.NotSent? refusal = await FinishOtherAsync(request, cancellationToken).ConfigureAwait(false);
+            if (refusal is not null || Journal.Unfinished is not null)
+            {
+                return refusal;
+            }
+
+            // The journal lacks what another process has sent, such as this one before a restart.
+            if (!(await _client.GetNonceAsync(Address, BlockTag.Pending, cancellationToken).ConfigureAwait(false))
+                    .TryGet(out ulong pending, out L1Failure? failure)
+                || !(await _client.GetNonceAsync(Address, BlockTag.Latest, cancellationToken).ConfigureAwait(false))
+                    .TryGet(out ulong mined, out failure))
+            {
+                return SendRefusals.Of(failure, Address);
+            }
+
+            return pending <= mined ? null : new SenderOutcome.NotSent(
+                $"The earlier transaction of {Address} with nonce {mined} is not mined yet. Try again when it is.");
+        });
+
+    private async Task<SenderOutcome> SendInTurnAsync(L1Request request, CancellationToken cancellationToken) =>
+        await FinishOtherAsync(request, cancellationToken).ConfigureAwait(false)
+        ?? await RunAsync(request, cancellationToken).ConfigureAwait(false);
+
+    private async Task<SenderOutcome.NotSent?> FinishOtherAsync(L1Request request, CancellationToken cancellationToken)
     {
         if (Journal.Unfinished is { } earlier && SendJournal.IdOf(earlier) != SendJournal.IdOf(request))
         {
@@ -116,7 +148,7 @@ public sealed class L1Sender
             }
         }
 
-        return await RunAsync(request, cancellationToken).ConfigureAwait(false);
+        return null;
     }
 
     private async Task<SenderOutcome> RunAsync(L1Request request, CancellationToken cancellationToken)

@@ -23,4 +23,7 @@ public enum ValidatorRefusal
 
     /// <summary>Fewer validators than a committee would be left, and the contract would draw none.</summary>
     WouldStopChain,
+
+    /// <summary>The withdrawer is not the payer. Its code could burn the payer's gas and revert, without end.</summary>
+    PaysAnother,
 }

@@ -104,6 +104,13 @@ public sealed class ValidatorRegistry(IL1Client client, L1Sender payer, Address 
         bool needsSpare,
         CancellationToken cancellationToken)
     {
+        // An exit that is still pending would not be counted below.
+        L1Request request = new(rollup, call);
+        if (needsSpare && await payer.SettleBeforeAsync(request, cancellationToken).ConfigureAwait(false) is { } busy)
+        {
+            return new ValidatorOutcome.NotDone(busy);
+        }
+
         if (!(await FindAsync(validator, cancellationToken).ConfigureAwait(false)).TryGet(out RegisteredValidator? found, out L1Failure? failure)
             || !(await client.GetBlockAsync(BlockTag.Latest, cancellationToken).ConfigureAwait(false)).TryGet(out L1Block? head, out failure))
         {
@@ -124,7 +131,7 @@ public sealed class ValidatorRegistry(IL1Client client, L1Sender payer, Address 
 
         return refusal is { } why
             ? new ValidatorOutcome.Refused(why, found, Payer)
-            : await ReportAsync(validator, await payer.SendAsync(new L1Request(rollup, call), cancellationToken).ConfigureAwait(false), cancellationToken).ConfigureAwait(false);
+            : await ReportAsync(validator, await payer.SendAsync(request, cancellationToken).ConfigureAwait(false), cancellationToken).ConfigureAwait(false);
     }
 
     private async Task<ValidatorOutcome> ReportAsync(Address validator, SenderOutcome outcome, CancellationToken cancellationToken) =>

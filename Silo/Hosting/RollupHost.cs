@@ -341,7 +341,8 @@ public sealed class RollupHost : IAsyncDisposable
                 Policy = Node.L1Policy,
             };
             builder.Services.AddSingleton<IHostedValidators>(_ => new HostedValidators(
-                Node, new ValidatorRegistry(L1Client, payer, Deployment.Genesis.Rollup), ChainId, _options.DataFolder, _options.KeyPassword, Clock));
+                Node.Add, new ValidatorRegistry(L1Client, payer, Deployment.Genesis.Rollup), ChainId,
+                _options.DataFolder, _options.KeyPassword, Clock));
         }
 
         builder.Services.AddSingleton<IAttendanceSource>(services => new GrainAttendance(services.GetRequiredService<RollupGrains>()));

@@ -5,18 +5,23 @@ using Cloud.Settlement.Contracts;
 using Cloud.Settlement.Deployment;
 using Cloud.Settlement.Keys;
 using Cloud.Settlement.L1;
-using Cloud.Silo.Rollups;
 
 namespace Cloud.Silo.Operating;
 
 /// <summary>Validators that a process hosts: their keys go into its data folder, their stakes are paid by its payer, and what each owner costs is written down.</summary>
-/// <param name="node">Signs with the keys.</param>
+/// <param name="host">Makes the node sign with a key.</param>
 /// <param name="registry">L1.</param>
 /// <param name="chainId">Chain id of the L2.</param>
 /// <param name="folder">The data folder.</param>
 /// <param name="password">What seals the keys; null for keys that lie open.</param>
 /// <param name="time">The clock.</param>
-internal sealed class HostedValidators(RollupNode node, ValidatorRegistry registry, ulong chainId, string folder, string? password, TimeProvider time) : IHostedValidators, IDisposable
+internal sealed class HostedValidators(
+    Action<IL1Signer> host,
+    ValidatorRegistry registry,
+    ulong chainId,
+    string folder,
+    string? password,
+    TimeProvider time) : IHostedValidators, IDisposable
 {
     private readonly PaymentBook _book = new(Path.Combine(folder, RollupBackup.PaymentsFile));
 
@@ -47,14 +52,19 @@ internal sealed class HostedValidators(RollupNode node, ValidatorRegistry regist
             ValidatorOutcome? outcome = await registry
                 .RegisterAsync(validator, chainId, registration.Withdrawer, Keep, CancellationToken.None)
                 .ConfigureAwait(false);
+            ImmutableArray<string> sponsors = [.. registration.Sponsors.Select(static sponsor => sponsor.Id)];
             if (ChargeOf(outcome, stake) is var (transaction, paid))
             {
-                node.Add(validator);
+                host(validator);
                 _book.Add(new ValidatorPayment(
                     time.GetUtcNow(), registration.Owner, validator.Address, "register", transaction, paid, default)
                 {
-                    Sponsors = [.. registration.Sponsors.Select(static sponsor => sponsor.Id)],
+                    Sponsors = sponsors,
                 });
+            }
+            else if (GasOf(outcome, registration.Owner, validator.Address, "register") is { } reverted)
+            {
+                _book.Add(reverted with { Sponsors = sponsors });
             }
 
             return outcome is null ? tooDear! : new HostedOutcome.Asked(outcome);
@@ -84,41 +94,22 @@ internal sealed class HostedValidators(RollupNode node, ValidatorRegistry regist
     /// <inheritdoc/>
     public Task<HostedOutcome> ExitAsync(
         Address validator, string owner, CancellationToken cancellationToken = default) =>
-        ExitAsync(() => registry.ExitAsync(validator, cancellationToken), owner, cancellationToken);
+        InTurnAsync(() => BookExitAsync(registry.ExitAsync, validator, owner), cancellationToken);
 
     /// <inheritdoc/>
     public Task<HostedOutcome> ForceExitAsync(
         Address validator, string owner, CancellationToken cancellationToken = default) =>
-        ExitAsync(() => registry.ForceExitAsync(validator, cancellationToken), owner, cancellationToken);
-
-    private Task<HostedOutcome> ExitAsync(
-        Func<Task<ValidatorOutcome>> exit, string owner, CancellationToken cancellationToken) => InTurnAsync(
-        async () =>
-        {
-            ValidatorOutcome outcome = await exit().ConfigureAwait(false);
-            if (outcome is ValidatorOutcome.Done done)
-            {
-                Note(owner, "exit", done, default, default);
-            }
-
-            return new HostedOutcome.Asked(outcome);
-        },
-        cancellationToken);
+        InTurnAsync(() => BookExitAsync(registry.ForceExitAsync, validator, owner), cancellationToken);
 
     /// <inheritdoc/>
-    public Task<HostedOutcome> WithdrawAsync(Address validator, string owner, CancellationToken cancellationToken = default) => InTurnAsync(
-        async () =>
-        {
-            bool isKnown = (await registry.FindAsync(validator, cancellationToken).ConfigureAwait(false)).TryGet(out RegisteredValidator? before, out _);
-            ValidatorOutcome outcome = await registry.WithdrawAsync(validator, cancellationToken).ConfigureAwait(false);
-            if (outcome is ValidatorOutcome.Done done)
-            {
-                Note(owner, "withdraw", done, default, isKnown && before!.Withdrawer == registry.Payer ? before.Stake : default);
-            }
+    public Task<HostedOutcome> WithdrawAsync(
+        Address validator, string owner, CancellationToken cancellationToken = default) =>
+        InTurnAsync(() => BookWithdrawalAsync(validator, owner, paysAnybody: false), cancellationToken);
 
-            return new HostedOutcome.Asked(outcome);
-        },
-        cancellationToken);
+    /// <inheritdoc/>
+    public Task<HostedOutcome> ForceWithdrawAsync(
+        Address validator, string owner, CancellationToken cancellationToken = default) =>
+        InTurnAsync(() => BookWithdrawalAsync(validator, owner, paysAnybody: true), cancellationToken);
 
     public void Dispose() => _turn.Dispose();
 
@@ -135,9 +126,55 @@ internal sealed class HostedValidators(RollupNode node, ValidatorRegistry regist
             _ => null,
         };
 
-    private void Note(string owner, string action, ValidatorOutcome.Done done, UInt256 stake, UInt256 returned) =>
-        _book.Add(new ValidatorPayment(time.GetUtcNow(), owner, done.Validator.Address, action, done.Receipt.TransactionHash, stake + (done.Receipt.EffectiveGasPrice * done.Receipt.GasUsed), returned));
+    private async Task<HostedOutcome> BookExitAsync(
+        Func<Address, CancellationToken, Task<ValidatorOutcome>> exit, Address validator, string owner)
+    {
+        ValidatorOutcome outcome = await exit(validator, CancellationToken.None).ConfigureAwait(false);
+        if (GasOf(outcome, owner, validator, "exit") is { } payment)
+        {
+            _book.Add(payment);
+        }
 
+        return new HostedOutcome.Asked(outcome);
+    }
+
+    private async Task<HostedOutcome> BookWithdrawalAsync(Address validator, string owner, bool paysAnybody)
+    {
+        if (!(await registry.FindAsync(validator).ConfigureAwait(false))
+            .TryGet(out RegisteredValidator? before, out L1Failure? failure))
+        {
+            return new HostedOutcome.Asked(new ValidatorOutcome.Unknown(failure));
+        }
+
+        bool comesBack = before.Withdrawer == registry.Payer;
+        ValidatorOutcome outcome = comesBack || paysAnybody || before.Status == RegistrationStatus.None
+            ? await registry.WithdrawAsync(validator).ConfigureAwait(false)
+            : new ValidatorOutcome.Refused(ValidatorRefusal.PaysAnother, before, registry.Payer);
+        if (GasOf(outcome, owner, validator, "withdraw") is { } payment)
+        {
+            bool isBack = comesBack && outcome is ValidatorOutcome.Done;
+            _book.Add(payment with { ReturnedWei = isBack ? before.Stake : default });
+        }
+
+        return new HostedOutcome.Asked(outcome);
+    }
+
+    /// <summary>The gas of a mined transaction, also of one that reverted; null where none was mined.</summary>
+    private ValidatorPayment? GasOf(ValidatorOutcome? outcome, string owner, Address validator, string action)
+    {
+        return outcome switch
+        {
+            ValidatorOutcome.Done done => Of(action, done.Receipt),
+            ValidatorOutcome.NotDone { Outcome: SenderOutcome.Reverted reverted } => Of("reverted", reverted.Receipt),
+            _ => null,
+        };
+
+        ValidatorPayment Of(string name, L1Receipt receipt) => new(
+            time.GetUtcNow(), owner, validator, name, receipt.TransactionHash,
+            receipt.EffectiveGasPrice * receipt.GasUsed, default);
+    }
+
+    /// <summary>A caller gives up only before its turn: what is sent must be waited for, and booked.</summary>
     private async Task<HostedOutcome> InTurnAsync(Func<Task<HostedOutcome>> change, CancellationToken cancellationToken)
     {
         await _turn.WaitAsync(cancellationToken).ConfigureAwait(false);

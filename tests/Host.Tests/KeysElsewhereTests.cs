@@ -73,7 +73,12 @@ public sealed class KeysElsewhereTests : IDisposable
         string owner = made.GetProperty("secret").GetString()!;
         Assert.Equal(0, (await AskAsync(http, owner, "validators")).GetArrayLength());
         byte[] brought = RollupKeys.CreateKey();
-        JsonElement joined = await AskAsync(http, owner, "validators", new { keystore = JsonNode.Parse(KeystoreFile.Encrypt(brought, Password)), password = Password });
+        JsonElement joined = await AskAsync(http, owner, "validators", new
+        {
+            keystore = JsonNode.Parse(KeystoreFile.Encrypt(brought, Password)),
+            password = Password,
+            withdrawer = addresses[0].ToString(),
+        });
         string validator = joined.GetProperty("validator").GetString()!;
         Assert.Equal("queued", joined.GetProperty("status").GetString());
         Assert.Equal([validator], (await AskAsync(http, owner, "validators")).EnumerateArray().Select(item => item.GetString()!));
@@ -91,6 +96,20 @@ public sealed class KeysElsewhereTests : IDisposable
         Assert.Contains("not in the set yet", (await AskAsync(http, owner, $"validators/{validator}/exit", new { }, HttpStatusCode.BadRequest)).GetProperty("detail").GetString(), StringComparison.Ordinal);
         await AskAsync(http, owner, $"validators/{addresses[1]}/exit", new { }, HttpStatusCode.NotFound);
         await AskAsync(http, owner, $"validators/{validator}/force-exit", new { }, HttpStatusCode.Forbidden);
+        (string Key, string Path, HttpStatusCode Status, string Detail)[] refusals =
+        [
+            (owner, $"{validator}/withdraw", HttpStatusCode.Forbidden, "at their own cost"),
+            (admin, $"{validator}/withdraw", HttpStatusCode.Forbidden, "at their own cost"),
+            (OperatorKey, $"{validator}/withdraw", HttpStatusCode.BadRequest, "cannot be withdrawn"),
+            (admin, $"{addresses[1]}/ledger", HttpStatusCode.Forbidden, "needs the scope host"),
+            (OperatorKey, $"{addresses[1]}/ledger", HttpStatusCode.BadRequest, "export it again"),
+        ];
+        foreach ((string key, string path, HttpStatusCode status, string detail) in refusals)
+        {
+            JsonElement problem = await AskAsync(http, key, $"validators/{path}", new { }, status);
+            Assert.Contains(detail, problem.GetProperty("detail").GetString(), StringComparison.Ordinal);
+        }
+
         JsonElement record = Assert.Single((await AskAsync(http, OperatorKey, "validators/payments")).EnumerateArray());
         Assert.Equal(("acme", "register"), (record.GetProperty("owner").GetString(), record.GetProperty("payments")[0].GetProperty("action").GetString()));
 

@@ -15,7 +15,7 @@ export interface Payment {
   at: string;
   owner: string;
   validator: string;
-  action: 'register' | 'exit' | 'withdraw';
+  action: 'register' | 'exit' | 'withdraw' | 'reverted';
   transaction: string;
   paidWei: string;
   returnedWei: string;

@@ -1,0 +1,137 @@
+using Cloud.Gateway.Operators;
+using Cloud.Protocol.Primitives;
+using Cloud.Settlement.Deployment;
+using Cloud.Settlement.L1;
+using Cloud.Silo.Operating;
+using Cloud.Silo.Rollups;
+using Cloud.Testing.L1;
+
+namespace Cloud.Host.Tests;
+
+/// <summary>What hosted validators cost their host, on an L1 that mines to order. The set has one spare.</summary>
+public sealed class HostedValidatorsTests : IAsyncLifetime
+{
+    private const string Owner = "acme";
+
+    private static readonly TimeSpan Poll = TimeSpan.FromMilliseconds(5);
+
+    // Blocks of a minute put genesis far enough ahead for a slow machine.
+    private static readonly RollupPlan Plan =
+        RollupPlan.On(TimeSpan.FromMinutes(1)) with { CommitteeSize = 2, ProofWindow = 4 };
+
+    private static readonly HostedRegistration Registration = new(Owner, null, null, null, null);
+
+    private readonly string _folder = Directory.CreateTempSubdirectory("hosted-").FullName;
+    private AnvilProcess _l1 = null!;
+    private HostedValidators _hosted = null!;
+    private Address _rollup;
+    private Address[] _validators = [];
+
+    private static CancellationToken Cancel => TestContext.Current.CancellationToken;
+
+    public async ValueTask InitializeAsync()
+    {
+        _l1 = await AnvilProcess.StartAsync([], Cancel);
+        RollupKeys keys = RollupKeys.LoadOrCreate(Path.Combine(_folder, RollupKeys.FileName), Plan.CommitteeSize);
+        RollupProvisioner provisioner = new(_l1.Client, AnvilProcess.ChainId, LocalL1.Rich, Poll, TimeProvider.System);
+        ProvisioningOutcome outcome = await provisioner.DeployAsync(
+            Plan, keys, TimeProvider.System.GetUtcNow().AddHours(1), (_, _) => SkipAsync(3600), null, Cancel);
+        RollupDeployment deployment = Assert.IsType<ProvisioningOutcome.Deployed>(outcome).Deployment;
+        (_rollup, _validators) = (deployment.Genesis.Rollup, [.. deployment.Genesis.Validators]);
+        _hosted = new HostedValidators(static _ => { }, Registry(), Plan.ChainId, _folder, null, TimeProvider.System);
+        Assert.IsType<ValidatorOutcome.Done>(Of(await _hosted.RegisterAsync(Registration, Cancel)));
+        await _l1.AskAsync("evm_setAutomine", [false], Cancel);
+    }
+
+    public async ValueTask DisposeAsync()
+    {
+        _hosted?.Dispose();
+        await _l1.DisposeAsync();
+        Directory.Delete(_folder, recursive: true);
+    }
+
+    [Fact]
+    public async Task An_exit_whose_client_hangs_up_is_booked_and_counts_against_the_next()
+    {
+        using CancellationTokenSource client = new();
+        Task<HostedOutcome> first = _hosted.ExitAsync(_validators[0], Owner, client.Token);
+        await UntilSentAsync(first);
+        await client.CancelAsync();
+        Task<HostedOutcome> second = _hosted.ExitAsync(_validators[1], Owner, Cancel);
+        await _l1.AskAsync("evm_mine", [], Cancel);
+
+        Assert.IsType<ValidatorOutcome.Done>(Of(await first));
+        Assert.Equal(ValidatorRefusal.WouldStopChain, Assert.IsType<ValidatorOutcome.Refused>(Of(await second)).Why);
+        Assert.Equal(["register", "exit"], _hosted.Payments.Select(static payment => payment.Action));
+    }
+
+    [Fact]
+    public async Task An_exit_that_is_not_mined_in_time_blocks_the_next_also_after_a_restart()
+    {
+        ValidatorRegistry hasty = Registry(TimeSpan.Zero);
+        Assert.IsType<SenderOutcome.NotMined>(await FailedExitAsync(hasty, _validators[0]));
+        Assert.IsType<SenderOutcome.NotMined>(await FailedExitAsync(hasty, _validators[0]));
+        Assert.IsType<SenderOutcome.NotSent>(await FailedExitAsync(Registry(TimeSpan.Zero), _validators[1]));
+
+        // The mempool forgets the exit, which its sender still resumes.
+        await _l1.AskAsync("anvil_dropAllTransactions", [], Cancel);
+        Assert.IsType<SenderOutcome.NotSent>(await FailedExitAsync(hasty, _validators[1]));
+
+        static async Task<SenderOutcome> FailedExitAsync(ValidatorRegistry registry, Address validator) =>
+            Assert.IsType<ValidatorOutcome.NotDone>(await registry.ExitAsync(validator, Cancel)).Outcome;
+    }
+
+    [Fact]
+    public async Task The_gas_of_a_reverted_registration_exit_or_withdrawal_is_booked()
+    {
+        await RevertAsync(_hosted.RegisterAsync(Registration, Cancel));
+        await RevertAsync(_hosted.ExitAsync(_validators[0], Owner, Cancel));
+
+        await _l1.AskAsync("evm_setAutomine", [true], Cancel);
+        Assert.IsType<ValidatorOutcome.Done>(Of(await _hosted.ExitAsync(_validators[0], Owner, Cancel)));
+        await SkipAsync(86_400);
+        Assert.IsType<SenderOutcome.Mined>(await new RollupDeployer(Sender()).SetUpEpochAsync(_rollup, Cancel));
+        await SkipAsync(90 * 86_400);
+        await _l1.AskAsync("evm_setAutomine", [false], Cancel);
+        await RevertAsync(_hosted.WithdrawAsync(_validators[0], Owner, Cancel));
+    }
+
+    private static ValidatorOutcome Of(HostedOutcome outcome) => Assert.IsType<HostedOutcome.Asked>(outcome).Outcome;
+
+    /// <summary>The transaction passes its simulation, and meets a contract that reverts.</summary>
+    private async Task RevertAsync(Task<HostedOutcome> change)
+    {
+        await UntilSentAsync(change);
+        Bytes code = (await _l1.Client.GetCodeAsync(_rollup, BlockTag.Latest, Cancel)).Require();
+        await _l1.AskAsync("anvil_setCode", [_rollup.ToString(), "0x5f5ffd"], Cancel);
+        await _l1.AskAsync("evm_mine", [], Cancel);
+        SenderOutcome outcome = Assert.IsType<ValidatorOutcome.NotDone>(Of(await change)).Outcome;
+        await _l1.AskAsync("anvil_setCode", [_rollup.ToString(), code.ToString()], Cancel);
+
+        L1Receipt receipt = Assert.IsType<SenderOutcome.Reverted>(outcome).Receipt;
+        ValidatorPayment booked = _hosted.Payments[^1];
+        Assert.Equal(
+            (Owner, "reverted", receipt.TransactionHash, receipt.EffectiveGasPrice * receipt.GasUsed, UInt256.Zero),
+            (booked.Owner, booked.Action, booked.Transaction, booked.PaidWei, booked.ReturnedWei));
+    }
+
+    private async Task UntilSentAsync(Task<HostedOutcome> change)
+    {
+        while ((await _l1.AskAsync("txpool_status", [], Cancel)).GetProperty("pending").GetString() == "0x0")
+        {
+            Assert.Null(change.IsCompleted ? await change : null);
+            await Task.Delay(Poll, TimeProvider.System, Cancel);
+        }
+    }
+
+    private async Task SkipAsync(int seconds)
+    {
+        await _l1.AskAsync("evm_increaseTime", [seconds], Cancel);
+        await _l1.AskAsync("evm_mine", [], Cancel);
+    }
+
+    private ValidatorRegistry Registry(TimeSpan? timeout = null) => new(_l1.Client, Sender(timeout), _rollup);
+
+    private L1Sender Sender(TimeSpan? timeout = null) => new(
+        _l1.Client, LocalL1.Rich, AnvilProcess.ChainId, timeout ?? TimeSpan.FromMinutes(1), Poll, TimeProvider.System);
+}
