@@ -161,12 +161,18 @@ public sealed class BlockStore : IDisposable
         return removed.DrainToImmutable();
     });
 
+    /// <summary>Prunes old blocks, and keeps none of them whole.</summary>
+    /// <param name="number">Blocks below it are pruned. The newest one stays.</param>
+    /// <returns>By how many blocks <see cref="Oldest"/> rose.</returns>
+    /// <exception cref="StorageException">Nothing was written.</exception>
+    public int RemoveBefore(ulong number) => RemoveBefore(number, null);
+
     /// <summary>Prunes old blocks: their transactions and receipts go, their headers and index entries stay.</summary>
     /// <param name="number">Blocks below it are pruned. The newest one stays.</param>
     /// <param name="keep">Blocks with such a log stay whole; null for none.</param>
     /// <returns>By how many blocks <see cref="Oldest"/> rose.</returns>
     /// <exception cref="StorageException">Nothing was written.</exception>
-    public int RemoveBefore(ulong number, LogFilter? keep = null) => _environment.Write(transaction =>
+    public int RemoveBefore(ulong number, LogFilter? keep) => _environment.Write(transaction =>
     {
         int removed = 0;
         ulong? head = HeadOf(transaction);

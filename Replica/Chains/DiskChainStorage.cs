@@ -41,13 +41,20 @@ public sealed class DiskChainStorage : IChainStorage
     /// <summary>How many blocks, from block 0 on, an earlier release deleted; see <see cref="Restore"/>.</summary>
     public ulong MissingBlocks => _history.Missing;
 
+    /// <summary>Opens a storage that keeps all blocks whole.</summary>
+    /// <param name="directory">A folder for this storage alone.</param>
+    /// <param name="options">How the state is kept.</param>
+    /// <returns>The storage, to be disposed.</returns>
+    /// <exception cref="StorageException">A folder is in use, or damaged, or of another format.</exception>
+    public static DiskChainStorage Open(string directory, WorldStateOptions options) => Open(directory, options, 0);
+
     /// <summary>Opens the folders, and makes them where there are none.</summary>
     /// <param name="directory">A folder for this storage alone.</param>
     /// <param name="options">How the state is kept.</param>
     /// <param name="keptBlocks">How many of the newest blocks keep transactions and receipts; 0 for all.</param>
     /// <returns>The storage, to be disposed.</returns>
     /// <exception cref="StorageException">A folder is in use, or damaged, or of another format.</exception>
-    public static DiskChainStorage Open(string directory, WorldStateOptions options, int keptBlocks = 0)
+    public static DiskChainStorage Open(string directory, WorldStateOptions options, int keptBlocks)
     {
         ArgumentNullException.ThrowIfNull(options);
         WorldState world = WorldState.Open(Path.Combine(directory, "state"), options);

@@ -10,6 +10,9 @@ namespace Cloud.Settlement.Withdrawals;
 public sealed class TokenBridgeGuide
 {
     private const ulong BlocksPerQuestion = 10_000;
+    private const ulong TransferGas = 21_000;
+    private const ulong BridgeGas = 4_000_000;
+    private const ulong TokenGas = 2_000_000;
 
     private readonly IL1Client _l1;
     private readonly IL1Client _l2;
@@ -124,7 +127,7 @@ public sealed class TokenBridgeGuide
 
         return !isOpen.Span.ContainsAnyExcept((byte)0) ? await FindOpeningAsync(cancellationToken).ConfigureAwait(false)
             : new L1Result<TokenBridgeStep>.Ok(code.IsEmpty
-                ? new TokenBridgeStep.Send(false, Bridge.OnL2, TokenBridge.CreateToken(pair.OnL1, pair.Name, pair.Symbol, pair.Decimals), default, $"creates the token {pair.OnL2} on the L2")
+                ? new TokenBridgeStep.Send(false, Bridge.OnL2, TokenBridge.CreateToken(pair.OnL1, pair.Name, pair.Symbol, pair.Decimals), default, TokenGas, $"creates the token {pair.OnL2} on the L2")
                 : new TokenBridgeStep.Ready());
     }
 
@@ -184,9 +187,9 @@ public sealed class TokenBridgeGuide
 
         return new L1Result<TokenBridgeStep?>.Ok(
             !code.IsEmpty ? null
-            : !deployer.IsEmpty ? new TokenBridgeStep.Send(isOnL1, TokenBridge.Deployer, creation, default, $"puts up the bridge's side on {name}")
+            : !deployer.IsEmpty ? new TokenBridgeStep.Send(isOnL1, TokenBridge.Deployer, creation, default, BridgeGas, $"puts up the bridge's side on {name}")
             : funds < TokenBridge.DeployerPrice
-                ? new TokenBridgeStep.Send(isOnL1, TokenBridge.DeployerSigner, default, TokenBridge.DeployerPrice - funds, $"pays for the deployer of contracts on {name}")
+                ? new TokenBridgeStep.Send(isOnL1, TokenBridge.DeployerSigner, default, TokenBridge.DeployerPrice - funds, TransferGas, $"pays for the deployer of contracts on {name}")
             : new TokenBridgeStep.Publish(isOnL1));
     }
 

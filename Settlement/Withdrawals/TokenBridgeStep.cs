@@ -14,8 +14,10 @@ public abstract record TokenBridgeStep
     /// <param name="To">Whom it calls.</param>
     /// <param name="Data">Its calldata.</param>
     /// <param name="Value">Wei that it sends.</param>
+    /// <param name="GasLimit">Its gas up to Osaka, for a caller that does not estimate. Amsterdam needs more.</param>
     /// <param name="Purpose">What it does, for people.</param>
-    public sealed record Send(bool IsOnL1, Address To, Bytes Data, UInt256 Value, string Purpose) : TokenBridgeStep;
+    public sealed record Send(bool IsOnL1, Address To, Bytes Data, UInt256 Value, ulong GasLimit, string Purpose)
+        : TokenBridgeStep;
 
     /// <summary><see cref="TokenBridge.DeployerTransaction"/>, whose signer has its price by now.</summary>
     /// <param name="IsOnL1">Whether it is for L1; else it is for the L2.</param>

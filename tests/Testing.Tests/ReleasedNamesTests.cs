@@ -1,5 +1,10 @@
+using Cloud.Execution.Blocks;
+using Cloud.Execution.State;
+using Cloud.Gateway.Operators;
 using Cloud.Protocol.Primitives;
+using Cloud.Replica.Chains;
 using Cloud.Replica.Genesis;
+using Cloud.Settlement.Withdrawals;
 using Cloud.Silo.Rollups;
 using Cloud.Testing.L1;
 using Cloud.Testing.Load;
@@ -18,5 +23,17 @@ public sealed class ReleasedNamesTests
         Func<PreconfCloud, (RollupDeployment Deployment, RollupNode Node, LocalL1? L1, L1FaultProxy? Faults)> parts = static cloud => (cloud.Deployment, cloud.Node, cloud.L1, cloud.L1Faults);
         Func<PreconfCloud, LoadRun> load = static cloud => new LoadRun(cloud, new LoadOptions { Rate = 5 });
         Assert.Equal([typeof(PreconfCloud), typeof(PreconfCloud)], [parts.Method.GetParameters()[^1].ParameterType, load.Method.GetParameters()[^1].ParameterType]);
+    }
+
+    [Fact]
+    public void Released_members_keep_their_signatures_and_implementers_need_no_new_ones()
+    {
+        Assert.Equal(
+            ["ExitAsync", "FindAsync", "RegisterAsync", "WithdrawAsync", "get_Payments"],
+            typeof(IHostedValidators).GetMethods().Where(static method => method.IsAbstract)
+                .Select(static method => method.Name).Order(StringComparer.Ordinal));
+        Assert.NotNull(typeof(BlockStore).GetMethod("RemoveBefore", [typeof(ulong)]));
+        Assert.NotNull(typeof(DiskChainStorage).GetMethod("Open", [typeof(string), typeof(WorldStateOptions)]));
+        Assert.Equal(21_000UL, new TokenBridgeStep.Send(true, default, default, default, 21_000, "pays").GasLimit);
     }
 }
