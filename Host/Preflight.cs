@@ -24,6 +24,11 @@ internal static class Preflight
     /// <summary>A variable that looks like a setting and is none; null where there is none such.</summary>
     public static string? FindIgnored() => HostSettings.FindUnknown(Variables);
 
+    /// <summary>The settings of the process: a variable wins over the file.</summary>
+    public static IConfiguration WithVariables(IConfiguration? file) => file is null
+        ? Variables
+        : new ConfigurationBuilder().AddConfiguration(file).AddConfiguration(Variables).Build();
+
     /// <summary>Finds the first mistake; null for none.</summary>
     public static (string What, string Remedy)? Check(RunOptions options)
     {
@@ -52,7 +57,7 @@ internal static class Preflight
             return ($"these timing options do not fit together: {string.Join(" ", faults)}", "change --slot, --chunk, --l1-block, --l1-reserve, --profile or --committee");
         }
 
-        IConfiguration settings = options.Settings is { } file ? new ConfigurationBuilder().AddConfiguration(file).AddConfiguration(Variables).Build() : Variables;
+        IConfiguration settings = WithVariables(options.Settings);
         if (GatewaySettings.FaultIn(settings) is { } setting)
         {
             return (setting, "correct it in the file of --config, or the environment variable of that name, with __ in place of each colon");

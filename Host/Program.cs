@@ -1,8 +1,9 @@
 using System.CommandLine;
 using System.CommandLine.Invocation;
 using Cloud.Cli.CommandLine;
-using Cloud.Execution.Building;
 using Cloud.Host;
+using Cloud.Silo.Hosting;
+using Cloud.Silo.Runtime;
 
 LineEnds.RemoveFromVariables();
 args = LineEnds.RemoveFrom(args);
@@ -34,8 +35,23 @@ if (parsed.Action is AsynchronousCommandLineAction)
     }
 }
 
-CollectorThread.Start(TimeProvider.System);
-return await parsed.InvokeAsync(new InvocationConfiguration { ProcessTerminationTimeout = null });
+RuntimeTuning? tuning = null;
+try
+{
+    if (parsed.Action is AsynchronousCommandLineAction)
+    {
+        tuning = RuntimeTuning.Start(Preflight.WithVariables(file), TimeProvider.System);
+    }
+}
+catch (RollupStartException wrong)
+{
+    return Refuse(wrong.What, wrong.Remedy, 1);
+}
+
+using (tuning)
+{
+    return await parsed.InvokeAsync(new InvocationConfiguration { ProcessTerminationTimeout = null });
+}
 
 static int Refuse(string what, string remedy, int code)
 {

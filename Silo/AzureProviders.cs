@@ -4,7 +4,7 @@ using Azure.Storage.Blobs;
 
 namespace Cloud.Silo;
 
-/// <summary>Membership and reminders in Azure Tables, grain state in Azure Blobs.</summary>
+/// <summary>Membership in Azure Tables, grain state in Azure Blobs.</summary>
 internal static class AzureProviders
 {
     /// <summary>Adds the providers.</summary>
@@ -12,7 +12,6 @@ internal static class AzureProviders
     {
         (TableServiceClient tables, BlobServiceClient blobs) = Open(options.StorageConnection);
         silo.UseAzureStorageClustering(clustering => clustering.TableServiceClient = tables);
-        silo.UseAzureTableReminderService(reminders => reminders.TableServiceClient = tables);
         silo.AddAzureBlobGrainStorage(SiloBuilderExtensions.SubscriptionStorage, storage => storage.BlobServiceClient = blobs);
         silo.AddAzureBlobGrainStorage(SiloBuilderExtensions.ClusterStorage, storage => storage.BlobServiceClient = blobs);
         return silo.AddClusterState().AddAzureBlobGrainStorageAsDefault(storage => storage.BlobServiceClient = blobs);

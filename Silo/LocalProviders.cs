@@ -2,7 +2,7 @@ using Cloud.Silo.States;
 
 namespace Cloud.Silo;
 
-/// <summary>A cluster of one process: grain state on disk in the data folder, or in memory. Reminders are in memory: grains register theirs again when they are activated.</summary>
+/// <summary>A cluster of one process: grain state on disk in the data folder, or in memory.</summary>
 internal static class LocalProviders
 {
     /// <summary>Folder of the grain states in the data folder.</summary>
@@ -13,7 +13,6 @@ internal static class LocalProviders
     {
         // Nobody joins: no port is open for clients, and the one for silos is on loopback.
         silo.UseLocalhostClustering(options.SiloPort ?? SiloPorts.FindFree(), gatewayPort: 0, serviceId: options.ServiceId, clusterId: options.ClusterId);
-        silo.UseInMemoryReminderService();
         if (options.GrainStorage == GrainStorageKind.Memory)
         {
             return silo.AddMemoryGrainStorage(SiloBuilderExtensions.StateStorage).AddMemoryGrainStorageAsDefault();

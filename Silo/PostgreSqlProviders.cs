@@ -5,7 +5,7 @@ using Orleans.Storage;
 
 namespace Cloud.Silo;
 
-/// <summary>Membership, reminders and grain state in PostgreSQL, through Orleans' ADO.NET providers.</summary>
+/// <summary>Membership and grain state in PostgreSQL, through Orleans' ADO.NET providers.</summary>
 internal static class PostgreSqlProviders
 {
     private const string Invariant = "Npgsql";
@@ -14,7 +14,6 @@ internal static class PostgreSqlProviders
     public static ISiloBuilder Add(ISiloBuilder silo, SiloOptions options)
     {
         silo.UseAdoNetClustering(clustering => (clustering.Invariant, clustering.ConnectionString) = (Invariant, options.StorageConnection));
-        silo.UseAdoNetReminderService(reminders => (reminders.Invariant, reminders.ConnectionString) = (Invariant, options.StorageConnection));
         foreach (string name in (string[])[SiloBuilderExtensions.ClusterStorage, SiloBuilderExtensions.SubscriptionStorage])
         {
             silo.AddAdoNetGrainStorage(name, storage => Set(storage, options));

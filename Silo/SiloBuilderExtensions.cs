@@ -24,7 +24,7 @@ public static class SiloBuilderExtensions
     /// <summary>What stands behind <see cref="StateStorage"/> where several processes share it.</summary>
     internal const string ClusterStorage = "cluster-state";
 
-    /// <summary>Adds clustering, storage, streams and reminders as the options say.</summary>
+    /// <summary>Adds clustering, storage and streams as the options say.</summary>
     /// <param name="silo">The silo.</param>
     /// <param name="options">Options that the validator has accepted.</param>
     /// <returns>The same silo.</returns>

@@ -52,6 +52,7 @@ ALTER TABLE OrleansStorage SET (vacuum_truncate = false, toast.vacuum_truncate =
 CREATE UNIQUE INDEX IF NOT EXISTS OrleansStorage_State
     ON OrleansStorage (ServiceId, GrainTypeString, GrainIdN0, GrainIdN1, COALESCE(GrainIdExtensionString, ''));
 
+-- No grain has reminders. Silos of older releases do not start without this table and its statements.
 CREATE TABLE IF NOT EXISTS OrleansRemindersTable
 (
     ServiceId varchar(150) NOT NULL,

@@ -1,5 +1,5 @@
 using System.Globalization;
-using Cloud.Execution.Building;
+using Cloud.Silo.Runtime;
 
 namespace Cloud.Testing.Load;
 

@@ -100,9 +100,6 @@ public sealed class ChunkBuilder : IDisposable
     /// <summary>Told of transactions that made the EVM throw: defects of ours or of the disk, never of the transaction. They are left out.</summary>
     public Action<Transaction, Exception>? Faulted { get; set; }
 
-    /// <summary>Whether the garbage collector is asked to come between flashblocks: see <see cref="CollectorPace"/>.</summary>
-    public bool PacesCollector { get; set; } = true;
-
     /// <summary>Whether there are fewer flashblocks while they are slow to go out: for a cluster, where each costs the database and every silo.</summary>
     public bool BacksOff { get; set; } = true;
 
@@ -173,16 +170,6 @@ public sealed class ChunkBuilder : IDisposable
             cancellationToken.ThrowIfCancellationRequested();
             await emit(flashblock, cancellationToken);
             Confirm();
-            if (!IsSealed && PacesCollector && !CollectorThread.IsRunning)
-            {
-                CollectorBound.Shared.FlashblockEnded();
-                CollectorPace.Shared.FlashblockEnded();
-            }
-        }
-
-        if (!CollectorThread.IsRunning)
-        {
-            CollectorBound.Shared.CollectIfGrown();
         }
 
         return Chunk!;

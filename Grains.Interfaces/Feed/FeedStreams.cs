@@ -26,12 +26,6 @@ public static class FeedStreams
     /// <summary>Checkpoint proposals.</summary>
     public const string Checkpoints = "checkpoints";
 
-    /// <summary>Certificates of chunks and checkpoints.</summary>
-    public const string Attestations = "attestations";
-
-    /// <summary>Changes of tips and of what was promised.</summary>
-    public const string Status = "status";
-
     /// <summary>A stream of the rollup.</summary>
     /// <param name="name">One of the names above.</param>
     /// <param name="rollup">The rollup's contract.</param>

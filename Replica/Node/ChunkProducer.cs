@@ -96,7 +96,6 @@ internal sealed class ChunkProducer(ReplicaParts parts, ReplicaDriver driver)
         }
 
         builder.Faulted = (transaction, exception) => parts.EvmFaults.Report(request.Slot, transaction, exception);
-        builder.PacesCollector = parts.Options.PacesCollector;
         builder.BacksOff = !publisher.IsAlone;
         using (builder)
         {

@@ -67,10 +67,7 @@ public sealed record ReplicaOptions
     /// <summary>How long the chain may go without a block where nothing happens on it; zero where each slot has one.</summary>
     public TimeSpan LongestRest { get; init; }
 
-    /// <summary>
-    /// Whether building has the garbage collector come between flashblocks, where a pause hurts least. False where several replicas share the process, or time is simulated: then a collection after
-    /// each of their flashblocks only costs.
-    /// </summary>
+    /// <summary>Has no effect: building never calls the GC. It stays because programs outside can name it.</summary>
     public bool PacesCollector { get; init; } = true;
 
     /// <summary>Checks every option.</summary>

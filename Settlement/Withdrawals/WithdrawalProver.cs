@@ -1,8 +1,8 @@
 using System.Collections.Immutable;
 using System.Text.Json;
 using System.Text.Json.Nodes;
-using Cloud.Execution.State;
 using Cloud.Protocol.Primitives;
+using Cloud.Protocol.Tries;
 using Cloud.Settlement.JsonRpc;
 using Cloud.Settlement.L1;
 
@@ -121,8 +121,8 @@ internal sealed class WithdrawalProver(PortalReader portal, IJsonRpc rpc)
         [
             .. path.EnumerateArray().Select(BytesOf),
         ];
-        byte[] value = [];
-        return MerkleProof.TryFollow(in root, PassedMessages.KeyOf(withdrawal.Hash), nodes.AsSpan(), ref value)
+        Hash256 key = PassedMessages.KeyOf(withdrawal.Hash);
+        return TrieProof.TryFollow(in root, Hash256.AsSpan(in key), nodes.AsSpan(), out byte[] value)
             && value is [1] ? (root, nodes) : null;
     }
 

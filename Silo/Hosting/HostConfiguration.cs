@@ -1,5 +1,6 @@
 using Cloud.Gateway;
 using Cloud.Silo.Rollups;
+using Cloud.Silo.Runtime;
 using Microsoft.Extensions.Configuration;
 
 namespace Cloud.Silo.Hosting;
@@ -32,6 +33,14 @@ internal static class HostConfiguration
     /// <summary>Reads what the configuration says of keys outside of the data folder.</summary>
     /// <exception cref="RollupStartException">A value is none of its kind.</exception>
     internal static KeySettings ReadKeys(IConfiguration configuration) => Bind<KeySettings>(configuration, KeySettings.Section);
+
+    /// <summary>Reads and checks the settings of runtime tuning.</summary>
+    /// <exception cref="RollupStartException">A value is wrong.</exception>
+    internal static RuntimeOptions ReadRuntime(IConfiguration configuration)
+    {
+        RuntimeOptions options = Bind<RuntimeOptions>(configuration, RuntimeOptions.Section);
+        return options.FindFault() is { } fault ? throw new RollupStartException(fault, Remedy) : options;
+    }
 
     private static T Bind<T>(IConfiguration configuration, string section)
         where T : new()

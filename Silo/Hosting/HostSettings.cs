@@ -3,6 +3,7 @@ using System.Globalization;
 using System.Reflection;
 using Cloud.Gateway;
 using Cloud.Protocol.Inputs;
+using Cloud.Silo.Runtime;
 using Microsoft.Extensions.Configuration;
 
 namespace Cloud.Silo.Hosting;
@@ -24,7 +25,14 @@ public static class HostSettings
         ArgumentNullException.ThrowIfNull(configuration);
         DurationConverter.Register();
         ImmutableArray<HostSetting>.Builder settings = ImmutableArray.CreateBuilder<HostSetting>();
-        foreach ((string section, object options) in ((string, object)[])[(SiloOptions.Section, new SiloOptions()), (KeySettings.Section, new KeySettings()), .. GatewaySettings.NewOptions()])
+        (string, object)[] sections =
+        [
+            (SiloOptions.Section, new SiloOptions()),
+            (KeySettings.Section, new KeySettings()),
+            (RuntimeOptions.Section, new RuntimeOptions()),
+            .. GatewaySettings.NewOptions(),
+        ];
+        foreach ((string section, object options) in sections)
         {
             configuration.GetSection(section).Bind(options);
 

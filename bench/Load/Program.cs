@@ -1,9 +1,10 @@
 using System.CommandLine;
 using Cloud.Bench;
 using Cloud.Cli.CommandLine;
-using Cloud.Execution.Building;
 using Cloud.Load;
 using Cloud.Protocol.Batches;
+using Cloud.Silo.Runtime;
+using Microsoft.Extensions.Configuration;
 
 Option<int> validators = new("--validators") { Description = "Size of the committee; all of it in this process", DefaultValueFactory = _ => 48 };
 Option<int> tps = new("--tps") { Description = "Transfers a second", DefaultValueFactory = _ => 500 };
@@ -144,5 +145,6 @@ command.Add(kills);
 command.Add(silos);
 command.Add(rollups);
 command.Add(child);
-CollectorThread.Start(TimeProvider.System);
+IConfiguration variables = new ConfigurationBuilder().AddEnvironmentVariables().Build();
+using RuntimeTuning? tuning = RuntimeTuning.Start(variables, TimeProvider.System);
 return await ScriptCommand.RunAsync(command, args);

@@ -3,7 +3,7 @@ param tags object
 param name string
 param principalIds array
 
-// Table for membership and reminders, blob for grain state: the signing ledgers are among it.
+// Table for membership, blob for grain state: the signing ledgers are among it.
 var roles = [
   subscriptionResourceId('Microsoft.Authorization/roleDefinitions', '0a9a7e1f-b9d0-4cc4-a60d-0319b160aaa3')
   subscriptionResourceId('Microsoft.Authorization/roleDefinitions', 'ba92f5b4-2d11-453d-a403-e96b0029c9fe')

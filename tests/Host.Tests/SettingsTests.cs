@@ -198,6 +198,7 @@ public sealed class SettingsTests : IDisposable
         : setting.Name == "Silo:Role" ? "Gateway"
         : setting.Name == "Silo:GrainStorage" ? "Azure"
         : setting.Name is "Silo:SiloPort" or "Silo:ClientPort" ? "1234"
+        : setting.Value.EndsWith("ms", StringComparison.Ordinal) ? "7s"
         : setting.Value.EndsWith('s') && int.TryParse(setting.Value[..^1], CultureInfo.InvariantCulture, out int seconds) ? string.Create(CultureInfo.InvariantCulture, $"{seconds + 1}s")
         : decimal.TryParse(setting.Value, CultureInfo.InvariantCulture, out decimal number) ? (number + 1).ToString(CultureInfo.InvariantCulture)
         : "other";

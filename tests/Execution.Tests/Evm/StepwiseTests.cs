@@ -1,6 +1,6 @@
 using Cloud.Execution.Evm;
 using Cloud.Execution.State;
-using Cloud.Execution.Tracing;
+using Cloud.Execution.Tests.Tracing;
 using FsCheck;
 using FsCheck.Fluent;
 

@@ -1,5 +1,5 @@
 using Cloud.Execution.Evm;
-using Cloud.Execution.Tracing;
+using Cloud.Execution.Tests.Tracing;
 using Cloud.Protocol.Primitives;
 
 namespace Cloud.Execution.Tests.Evm;

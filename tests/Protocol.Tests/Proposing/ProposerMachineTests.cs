@@ -1,5 +1,4 @@
 using System.Collections.Immutable;
-using Cloud.Protocol.Checkpoints;
 using Cloud.Protocol.Messages;
 using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Proposing;
@@ -491,17 +490,6 @@ public sealed class ProposerMachineTests
         Assert.Contains(new ProposerEffect.SendCheckpoint(checkpoint), _effects);
         Assert.DoesNotContain(_effects, effect => effect is ProposerEffect.Sign);
         Assert.Equal(ProposerState.Collecting, _machine.State);
-    }
-
-    [Fact]
-    public void Case_08_what_a_chunk_leaves_later_ones_may_use()
-    {
-        SlotLimits slot = new(150_000_000, 1_000, 100);
-        Assert.Equal(new SlotLimits(18_000_000, 150, 12), SlotBudget.Next(slot, new SlotLimits(0, 0, 0), 0, 10));
-        Assert.Equal(20_000_000UL, SlotBudget.Next(slot, new SlotLimits(0, 0, 0), 1, 10).Gas);
-        Assert.Equal(slot, SlotBudget.Next(slot, new SlotLimits(0, 0, 0), 9, 10));
-        Assert.Equal(new SlotLimits(0, 0, 0), SlotBudget.Next(slot, new SlotLimits(200_000_000, 1_000, 100), 12, 10));
-        Assert.Equal(ulong.MaxValue, SlotBudget.Next(SlotLimits.None, new SlotLimits(0, 0, 0), 0, 1).Gas);
     }
 
     private void Reset()

@@ -46,7 +46,7 @@ public sealed record PipelineSetup
     public LocalBudgets Budgets { get; init; } = LocalBudgets.Cluster with { L1Publishing = TimeSpan.FromSeconds(3), FlashblockInterval = TimeSpan.FromSeconds(1) };
 
     /// <summary>What the replicas decide by themselves, less budgets: a journal that is written anew every few slots.</summary>
-    public ReplicaOptions Replica { get; init; } = new() { CompactAfter = 256, PacesCollector = false };
+    public ReplicaOptions Replica { get; init; } = new() { CompactAfter = 256 };
 
     /// <summary>What the silos decide by themselves.</summary>
     public PipelineOptions Options { get; init; } = new()

@@ -3,7 +3,6 @@ using System.Collections.Concurrent;
 using System.Collections.Immutable;
 using Cloud.Execution.Pool;
 using Cloud.Execution.Processing;
-using Cloud.Grains.Committees;
 using Cloud.Grains.Feed;
 using Cloud.Grains.Hosting;
 using Cloud.Grains.Interfaces;
@@ -421,10 +420,9 @@ public sealed class SimulatedPipeline
 
         if (Setup.Defect == PlantedDefect.QuorumOneShort)
         {
-            silo.Services.AddSingleton(provider => new CommitteeCache(provider.GetRequiredService<IGrainFactory>(), Settings)
-            {
-                Defect = committee => committee.WithQuorum(committee.Quorum - 1),
-            });
+            FixedCommittees committees = new(Genesis.Committee, Genesis.Validators, Genesis.Randao);
+            silo.Services.AddSingleton(
+                provider => ShortQuorums.CacheOf(provider.GetRequiredService<IGrainFactory>(), Settings, committees));
         }
 
         silo.AddSlotPipeline(

@@ -2,7 +2,7 @@ using Cloud.Execution.Evm;
 using Cloud.Protocol.Blocks;
 using Cloud.Protocol.Primitives;
 
-namespace Cloud.Execution.Tracing;
+namespace Cloud.Execution.Tests.Tracing;
 
 /// <summary>One call with the calls that it made, with the fields of go-ethereum's call tracer.</summary>
 public sealed class CallTrace

@@ -2,7 +2,7 @@ using Cloud.Execution.Evm;
 using Cloud.Protocol.Blocks;
 using Cloud.Protocol.Primitives;
 
-namespace Cloud.Execution.Tracing;
+namespace Cloud.Execution.Tests.Tracing;
 
 /// <summary>Records the tree of calls. For one transaction at a time.</summary>
 public sealed class CallTracer : Tracer

@@ -2,7 +2,7 @@ using System.Collections.Immutable;
 using Cloud.Execution.Evm;
 using Cloud.Protocol.Primitives;
 
-namespace Cloud.Execution.Tracing;
+namespace Cloud.Execution.Tests.Tracing;
 
 /// <summary>One executed instruction, with the fields of go-ethereum's struct logs.</summary>
 public sealed class StructLog

@@ -2,7 +2,7 @@ using System.Collections.Immutable;
 using Cloud.Execution.Evm;
 using Cloud.Protocol.Primitives;
 
-namespace Cloud.Execution.Tracing;
+namespace Cloud.Execution.Tests.Tracing;
 
 /// <summary>Records every instruction. For one transaction at a time.</summary>
 /// <param name="options">What to record.</param>

@@ -1,4 +1,4 @@
-namespace Cloud.Execution.Tracing;
+namespace Cloud.Execution.Tests.Tracing;
 
 /// <summary>What a <see cref="StructLogTracer"/> records, as debug_traceTransaction's options have it.</summary>
 public sealed record StructLogOptions

@@ -1,8 +1,9 @@
+using Cloud.Execution.State;
 using Cloud.Protocol.Crypto;
 using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Tries;
 
-namespace Cloud.Execution.State;
+namespace Cloud.Execution.Tests.State;
 
 /// <summary>Verifies proofs against a root, without any state (EIP-1186, yellow paper appendix D). Total: any input gives an answer.</summary>
 public static class MerkleProof

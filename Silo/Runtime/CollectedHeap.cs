@@ -1,6 +1,6 @@
-namespace Cloud.Execution.Building;
+namespace Cloud.Silo.Runtime;
 
-/// <summary>What the newest finished garbage collection of all generations left of this process's heap, whether it ran beside the program or stopped it.</summary>
+/// <summary>What the newest finished full collection, background or blocking, left of the heap.</summary>
 /// <param name="Index">The number of that collection among all; 0 before the first one.</param>
 /// <param name="UsedBytes">Bytes in the heap, without what is free in it; 0 before the first one.</param>
 public readonly record struct CollectedHeap(long Index, long UsedBytes)
