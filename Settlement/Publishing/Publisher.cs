@@ -167,7 +167,7 @@ public sealed class Publisher : IDisposable
                     _posted.Add(checkpoint);
                 }
                 else if (!included.Contains(checkpoint) && ParentOf(queued) is { } parent
-                    && view.Head.Timestamp + Policy.L1BlockTime >= queued.NotBefore
+                    && view.Head.Timestamp + Policy.L1BlockTime >= queued.NotBefore && !Policy.HasExpired(queued.Job, view.Head)
                     && !await SimulateAsync(queued, parent, begun.Contains(checkpoint)).ConfigureAwait(false))
                 {
                     return false;
