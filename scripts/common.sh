@@ -53,12 +53,12 @@ require_toolchains() {
   [ "$(node -p 'process.versions.node.split(".")[0]')" -ge 20 ] || fail "Node.js is $(node --version), 20 is needed" "install Node.js 20 or newer"
 }
 
-# install_npm FOLDER: what its lockfile says, once for each content of the lockfile.
+# install_npm FOLDER: what its lockfile says, once for each content of the lockfile and major version of Node.js.
 install_npm() {
   local folder=$1 stamp
   stamp="$folder/node_modules/.lockfile-sha256"
   local wanted
-  wanted=$(sha256sum <"$folder/package-lock.json" | cut -d' ' -f1)
+  wanted=$(sha256sum <"$folder/package-lock.json" | cut -d' ' -f1)-$(node --version | cut -d. -f1)
   [ -f "$stamp" ] && [ "$(cat "$stamp")" = "$wanted" ] && return 0
   say "installing npm packages of ${folder#"$root"/}"
   (cd "$folder" && npm ci --no-audit --no-fund --loglevel=error >&2) \
@@ -89,6 +89,7 @@ install_test_tools() {
   install_debian "${missing[@]}"
   install_compose
   install_node22
+  install_amsterdam
 }
 
 # Docker Compose reads the compose file of infra/ in a test, which is left out where neither it nor micromamba is here.
@@ -112,6 +113,9 @@ install_node22() {
   fi
 }
 
+# Under an older Node.js than 22, npm leaves out Hardhat's native part.
+install_amsterdam() { PATH="$root/artifacts/tools/node22/bin:$PATH" install_npm "$root/tests/amsterdam"; }
+
 install_linters() {
   install_npm "$root/scripts/lint"
   have shellcheck || install_debian shellcheck
@@ -121,9 +125,10 @@ install_all() {
   require_toolchains
   install_debian_packages
   local folder
-  for folder in native contracts dashboard clients/verify tests/clients tests/azurite tests/amsterdam bench/uniswap; do
+  for folder in native contracts dashboard clients/verify tests/clients tests/azurite bench/uniswap; do
     [ -f "$root/$folder/package-lock.json" ] && install_npm "$root/$folder"
   done
+  install_amsterdam
   [ -x "$root/native/build.sh" ] && "$root/native/build.sh"
   build_dashboard
   return 0
