@@ -6,11 +6,11 @@ usage() {
   cat <<'TEXT'
 Usage: ./test.sh [unit|conformance|sim|e2e|all] [--filter CLASS_OR_METHOD] [--no-build]
 
-  unit          the fast tests of every library, linters and type checkers
+  unit          the fast tests of every library, linters and type checkers; it starts no anvil
   conformance   test vectors; VECTORS_DIR names their folder (default ../shared/vectors), absent ones are skipped;
                 EXECUTION_APIS_DIR a checkout of ethereum/execution-apis
   sim           the deterministic simulator
-  e2e           whole-system tests with real processes
+  e2e           tests with real processes: contracts on anvil, whole systems, a browser
   all           everything that CI runs (default)
 
   --filter TEXT xunit's method filter with wildcards, such as '*Timetable*'; only projects that match are built and run
@@ -111,14 +111,16 @@ judge() {
 
 # Chains in real time miss their slots where they get no processor. So the projects that run whole chains come one after the other; beside them run all others, of which those that only
 # compute give way.
+real_time=(Cli.Tests Host.Tests Testing.Tests Gateway.Tests Grains.Tests Traffic.Tests)
 chains=() others=() computing=()
+for name in "${real_time[@]}"; do
+  [[ " ${projects[*]} " != *" $name "* ]] || chains+=("$name")
+done
 for name in "${projects[@]}"; do
   [ -f "$(program "$name")" ] || fail "$name is not built" "run ./test.sh without --no-build"
-  case $name in
-    Cli.Tests|Host.Tests|Testing.Tests|Gateway.Tests|Grains.Tests|Traffic.Tests) chains+=("$name") ;;
-    Settlement.Tests) others+=("$name") ;;
-    *) computing+=("$name") ;;
-  esac
+  if [ "$name" = Settlement.Tests ]; then others+=("$name")
+  elif [[ " ${real_time[*]} " != *" $name "* ]]; then computing+=("$name")
+  fi
 done
 others+=("${computing[@]}")
 say "tests of .NET"

@@ -49,8 +49,8 @@ public sealed class Version3Tests : IDisposable
         ulong number = 0;
         foreach (JsonElement hash in expected.RootElement.GetProperty("blocks").EnumerateArray())
         {
-            Assert.Equal(
-                Hash256.Parse(hash.GetString()!), (await l2.GetBlockAsync(BlockTag.Of(number++), Cancel)).Require()!.Hash);
+            L1Block? block = (await l2.GetBlockAsync(BlockTag.Of(number++), Cancel)).Require();
+            Assert.Equal(Hash256.Parse(hash.GetString()!), block!.Hash);
         }
     }
 }

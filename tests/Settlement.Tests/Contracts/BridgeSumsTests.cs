@@ -9,6 +9,7 @@ using Cloud.Settlement.Withdrawals;
 namespace Cloud.Settlement.Tests.Contracts;
 
 /// <summary>Random deposits and withdrawals of ether and of a token, with their proofs and payments, while both chains reorganise: what is locked on L1 is what exists on the L2 and what is on its way.</summary>
+[Trait("Category", "EndToEnd")]
 public sealed class BridgeSumsTests(ITestOutputHelper output) : IAsyncLifetime
 {
     private const string OperationsVariable = "BRIDGE_OPERATIONS";

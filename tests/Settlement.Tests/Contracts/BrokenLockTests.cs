@@ -9,6 +9,7 @@ using Cloud.Settlement.Tests.Support;
 namespace Cloud.Settlement.Tests.Contracts;
 
 [Collection(AnvilCollection.Name)]
+[Trait("Category", "EndToEnd")]
 public sealed class BrokenLockTests(Anvil anvil)
 {
     [Fact]

@@ -9,6 +9,7 @@ using Cloud.Settlement.Withdrawals;
 namespace Cloud.Settlement.Tests.Contracts;
 
 [Collection(AnvilCollection.Name)]
+[Trait("Category", "EndToEnd")]
 public sealed class EvidenceTests(Anvil anvil)
 {
     private static readonly Hash256 One = Keccak256.Hash([1]);

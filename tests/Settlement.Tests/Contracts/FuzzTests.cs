@@ -6,6 +6,7 @@ using Cloud.Settlement.Tests.Support;
 namespace Cloud.Settlement.Tests.Contracts;
 
 [Collection(AnvilCollection.Name)]
+[Trait("Category", "EndToEnd")]
 public sealed class FuzzTests(Anvil anvil)
 {
     private const int Seed = 20_240_607;

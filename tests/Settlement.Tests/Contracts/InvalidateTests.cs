@@ -12,6 +12,7 @@ namespace Cloud.Settlement.Tests.Contracts;
 
 /// <summary>Numbers 15 to 20 are the scenarios of the reference's catalogue (building-in-chunks, section 7).</summary>
 [Collection(AnvilCollection.Name)]
+[Trait("Category", "EndToEnd")]
 public sealed class InvalidateTests(Anvil anvil)
 {
     private const uint CommitteeSize = 7;

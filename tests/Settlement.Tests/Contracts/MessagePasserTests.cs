@@ -9,6 +9,7 @@ using Cloud.Settlement.Withdrawals;
 namespace Cloud.Settlement.Tests.Contracts;
 
 [Collection(AnvilCollection.Name)]
+[Trait("Category", "EndToEnd")]
 public sealed class MessagePasserTests(Anvil anvil)
 {
     private static readonly Address Receiver = Anvil.AddressOf(TestRollup.Key("receiver"));

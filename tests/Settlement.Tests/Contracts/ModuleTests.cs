@@ -8,6 +8,7 @@ namespace Cloud.Settlement.Tests.Contracts;
 
 /// <summary>The core and its modules together are one rollup, and apart they are nothing.</summary>
 [Collection(AnvilCollection.Name)]
+[Trait("Category", "EndToEnd")]
 public sealed class ModuleTests(Anvil anvil)
 {
     private static readonly RollupPart[] Modules =

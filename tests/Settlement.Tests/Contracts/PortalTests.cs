@@ -11,6 +11,7 @@ using Cloud.Settlement.Withdrawals;
 namespace Cloud.Settlement.Tests.Contracts;
 
 [Collection(AnvilCollection.Name)]
+[Trait("Category", "EndToEnd")]
 public sealed class PortalTests(Anvil anvil, ITestOutputHelper output)
 {
     private const uint Delay = 600;

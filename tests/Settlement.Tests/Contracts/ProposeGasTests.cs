@@ -5,6 +5,7 @@ using Cloud.Settlement.Tests.Support;
 namespace Cloud.Settlement.Tests.Contracts;
 
 [Collection(AnvilCollection.Name)]
+[Trait("Category", "EndToEnd")]
 public sealed class ProposeGasTests(Anvil anvil, ITestOutputHelper output)
 {
     /// <summary>10 transactions a second in slots of 36 s at 167 gas each.</summary>

@@ -10,6 +10,7 @@ using Cloud.Settlement.Transactions;
 namespace Cloud.Settlement.Tests.Contracts;
 
 [Collection(AnvilCollection.Name)]
+[Trait("Category", "EndToEnd")]
 public sealed class ProposeTests(Anvil anvil)
 {
     [Fact]

@@ -5,6 +5,7 @@ using Cloud.Settlement.Tests.Support;
 namespace Cloud.Settlement.Tests.Contracts;
 
 [Collection(AnvilCollection.Name)]
+[Trait("Category", "EndToEnd")]
 public sealed class PruneTests(Anvil anvil)
 {
     [Fact]

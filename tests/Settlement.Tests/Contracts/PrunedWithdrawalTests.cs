@@ -8,6 +8,7 @@ using Cloud.Settlement.Withdrawals;
 
 namespace Cloud.Settlement.Tests.Contracts;
 
+[Trait("Category", "EndToEnd")]
 public sealed class PrunedWithdrawalTests
 {
     private static readonly Address User = Anvil.AddressOf(TestRollup.Key("user"));

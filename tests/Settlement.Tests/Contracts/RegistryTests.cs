@@ -7,6 +7,7 @@ using Cloud.Settlement.Tests.Support;
 namespace Cloud.Settlement.Tests.Contracts;
 
 [Collection(AnvilCollection.Name)]
+[Trait("Category", "EndToEnd")]
 public sealed class RegistryTests(Anvil anvil)
 {
     private static readonly UInt256 Ether = UInt256.Parse("1000000000000000000");

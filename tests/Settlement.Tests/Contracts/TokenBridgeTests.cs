@@ -9,6 +9,7 @@ using Cloud.Settlement.Withdrawals;
 namespace Cloud.Settlement.Tests.Contracts;
 
 /// <summary>Tokens between two anvils, the second one in the place of the L2.</summary>
+[Trait("Category", "EndToEnd")]
 public sealed class TokenBridgeTests(ITestOutputHelper output) : IAsyncLifetime
 {
     private const string Name = "A token";

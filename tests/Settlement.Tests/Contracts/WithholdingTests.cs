@@ -7,6 +7,7 @@ using Cloud.Settlement.Tests.Support;
 namespace Cloud.Settlement.Tests.Contracts;
 
 [Collection(AnvilCollection.Name)]
+[Trait("Category", "EndToEnd")]
 public sealed class WithholdingTests(Anvil anvil, ITestOutputHelper output)
 {
     [Fact]

@@ -21,6 +21,7 @@ namespace Cloud.Settlement.Tests.Deployment;
 /// <summary>
 /// What the product sends to L1 succeeds under Amsterdam's rules, with the limit that it would sign there.
 /// </summary>
+[Trait("Category", "EndToEnd")]
 public sealed class AmsterdamTests
 {
     private const ulong CloseDelay = 100_000;

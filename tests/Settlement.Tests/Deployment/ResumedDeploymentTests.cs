@@ -13,6 +13,7 @@ using Cloud.Storage;
 namespace Cloud.Settlement.Tests.Deployment;
 
 /// <summary>A deployment that is interrupted resumes, and L1 sees each of its steps once.</summary>
+[Trait("Category", "EndToEnd")]
 public sealed class ResumedDeploymentTests : IAsyncLifetime
 {
     private const ulong Ether = 1_000_000_000_000_000_000;

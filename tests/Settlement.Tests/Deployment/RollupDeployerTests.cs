@@ -8,6 +8,7 @@ using Cloud.Settlement.Tests.Support;
 
 namespace Cloud.Settlement.Tests.Deployment;
 
+[Trait("Category", "EndToEnd")]
 public sealed class RollupDeployerTests : IAsyncLifetime
 {
     private Anvil _anvil = null!;

@@ -5,6 +5,7 @@ using Cloud.Settlement.Tests.Support;
 namespace Cloud.Settlement.Tests.L1;
 
 [Collection(AnvilCollection.Name)]
+[Trait("Category", "EndToEnd")]
 public sealed class BlobScheduleTests(Anvil anvil)
 {
     private static readonly BlobSchedule Main = BlobSchedule.Of(
@@ -57,7 +58,6 @@ public sealed class BlobScheduleTests(Anvil anvil)
     }
 
     [Fact]
-    [Trait("Category", "EndToEnd")]
     public async Task A_nodes_configuration_is_read()
     {
         BlobSchedule read = (await anvil.Client.GetBlobScheduleAsync(TestContext.Current.CancellationToken)).Require();

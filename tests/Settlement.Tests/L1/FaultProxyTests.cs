@@ -10,6 +10,7 @@ using Cloud.Testing.L1;
 namespace Cloud.Settlement.Tests.L1;
 
 /// <summary>The proxy keeps geth's pool rules, so that tests behind it mean something; and the client takes its faults as what they are.</summary>
+[Trait("Category", "EndToEnd")]
 public sealed class FaultProxyTests : IAsyncLifetime
 {
     private static readonly byte[] Key = TestRollup.Key("sender");

@@ -11,6 +11,7 @@ using Cloud.Silo;
 namespace Cloud.Settlement.Tests.L1;
 
 [Collection(AnvilCollection.Name)]
+[Trait("Category", "EndToEnd")]
 public sealed class L1ClientTests(Anvil anvil)
 {
     private static CancellationToken Cancel => TestContext.Current.CancellationToken;

@@ -3,6 +3,7 @@ using Cloud.Settlement.Tests.Support;
 
 namespace Cloud.Settlement.Tests.L1;
 
+[Trait("Category", "EndToEnd")]
 public sealed class L1HeadTrackerTests : IAsyncLifetime
 {
     private Anvil _anvil = null!;

@@ -12,6 +12,7 @@ using Cloud.Testing.L1;
 namespace Cloud.Settlement.Tests.L1;
 
 [Collection(AnvilCollection.Name)]
+[Trait("Category", "EndToEnd")]
 public sealed class WebSocketJsonRpcTests(Anvil anvil)
 {
     private static CancellationToken Cancel => TestContext.Current.CancellationToken;

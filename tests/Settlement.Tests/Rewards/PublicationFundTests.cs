@@ -12,6 +12,7 @@ using Cloud.Settlement.Watching;
 namespace Cloud.Settlement.Tests.Rewards;
 
 [Collection(AnvilCollection.Name)]
+[Trait("Category", "EndToEnd")]
 public sealed class PublicationFundTests(Anvil anvil)
 {
     private const ulong Reward = 1_000_000;

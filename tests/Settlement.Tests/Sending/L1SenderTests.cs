@@ -17,6 +17,7 @@ namespace Cloud.Settlement.Tests.Sending;
 /// <summary>
 /// Anvil behind geth's mempool rules. Time is driven: each poll of a sender takes 12 s and one block.
 /// </summary>
+[Trait("Category", "EndToEnd")]
 public sealed class L1SenderTests : IAsyncLifetime
 {
     private const ulong Gwei = 1_000_000_000;

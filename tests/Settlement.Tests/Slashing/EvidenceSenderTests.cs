@@ -10,6 +10,7 @@ using Cloud.Settlement.Watching;
 
 namespace Cloud.Settlement.Tests.Slashing;
 
+[Trait("Category", "EndToEnd")]
 public sealed class EvidenceSenderTests : IAsyncLifetime
 {
     private static readonly Hash256 One = Keccak256.Hash([1]);

@@ -11,6 +11,7 @@ using Cloud.Testing.L1;
 namespace Cloud.Settlement.Tests.Watching;
 
 [Collection(AnvilCollection.Name)]
+[Trait("Category", "EndToEnd")]
 public sealed class RollupWatcherTests(Anvil anvil)
 {
     private const int Depth = 10;
