@@ -59,7 +59,7 @@ public sealed class HistoryTests : IDisposable
         await using PreconfCloud cloud = await StartAsync(data);
 
         // The folder's validators had signed up to slot 5.
-        await UntilAsync(() => cloud.Replica.View.Latest.Slot > 5);
+        await UntilAsync(() => cloud.Replica.View is { Latest.Slot: > 5, Tips.Checkpointed.Number: >= 2 });
         Hash256 second = Hash256.Parse(StoredFolder.ExpectedOf(1).GetProperty("blocks")[2].GetString()!);
         Assert.Equal(second, cloud.Replica.View.FindBlock(2)!.Hash);
     }

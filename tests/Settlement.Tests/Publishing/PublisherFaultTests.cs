@@ -95,6 +95,7 @@ public sealed class PublisherFaultTests(ITestOutputHelper output)
         List<Hash256> checkpoints = [];
         int killed = 0;
         int stride = Number("SETTLEMENT_TESTS_STRIDE", 7);
+        await world.CalmAsync();
         for (int step = 1; step < 120; step += stride)
         {
             ulong slot = world.NextSlot;

@@ -97,6 +97,9 @@ public sealed class PublisherTests(ITestOutputHelper output)
     public async Task A_stuck_transaction_is_replaced_and_mined_in_less_than_three_blocks()
     {
         await using PublisherWorld world = await PublisherWorld.StartAsync(4, 0, policy: new PublishingPolicy { MaxWaitBlocks = 0 });
+
+        // Eight times the base fee that the deployment leaves would still be less than the tip.
+        await world.CalmAsync();
         await world.MineAsync(world.StartOf(1));
         await world.EnqueueAsync(1, default);
         await world.TickAsync();
