@@ -104,7 +104,7 @@ judge() {
   bad=$(($(attribute "$results/$name.xml" failed) + $(attribute "$results/$name.xml" errors)))
   left_out=$(attribute "$results/$name.xml" skipped)
   if [ "$outcome" -ne 0 ] && [ $bad -eq 0 ] && [ $((total + left_out)) -gt 0 ]; then bad=1; fi
-  if [ $bad -gt 0 ]; then grep -vE '^\s*$' "$results/$name.log" | head -n 200; fi
+  if [ $bad -gt 0 ]; then grep -m 200 -vE '^\s*$' "$results/$name.log" || true; fi
   grep -E '\[SKIP\]' -A1 "$results/$name.log" | head -n 40 || true
   passed=$((passed + total)) failed=$((failed + bad)) skipped=$((skipped + left_out))
 }
