@@ -15,8 +15,6 @@ namespace Cloud.Cli.Commands;
 /// <summary><c>cloud validator</c>: a validator's life on L1, from its stake to the stake's return.</summary>
 internal static class ValidatorCommand
 {
-    private static readonly TimeSpan SignerTimeout = TimeSpan.FromSeconds(10);
-
     /// <summary>Makes the command.</summary>
     public static Command Create(Terminal terminal) => new("validator", "A validator's life on L1: joins with its stake, leaves, and gets the stake back.")
     {
@@ -27,39 +25,46 @@ internal static class ValidatorCommand
     {
         Options options = new();
         Option<FileInfo?> key = new("--key") { Description = "Keystore file with the validator's key (default: a new key)" };
-        Option<Uri?> signer = new("--signer") { Description = "Web3Signer that has the validator's key, in place of the data folder; needs --address", CustomParser = OptionValues.Server };
-        Option<Address?> address = new("--address") { Description = "Address of the validator's key in the signer", CustomParser = OptionValues.Account };
+        SignerOptions signer = new();
         Option<Address?> withdrawer = new("--withdrawer") { Description = "Who may begin the exit, and gets the stake back (default: the account that pays)", CustomParser = OptionValues.Receiver };
         Command command = new(
             "register",
             $"Registers one more validator: its key goes into the data folder, and the stake to L1. It joins the set in the next epoch, and signs once the process has been started again. The key that pays is a keystore's, or that in {L1Options.PayerVariable}. Exit code 1: L1 refused it; 2: nothing was paid.")
         {
-            key, signer, address, withdrawer,
+            key, withdrawer,
         };
+        signer.AddTo(command);
         options.AddTo(command);
         command.SetAction(async (arguments, cancellationToken) =>
         {
-            DirectoryInfo data = arguments.GetRequiredValue(options.Data);
-            if (RollupOptions.Find(terminal, null, data)?.Deployment is not { } deployment)
-            {
-                return CloudCommand.Unusable;
-            }
-
-            Uri? remote = arguments.GetValue(signer);
-            if ((remote is null) != (arguments.GetValue(address) is null) || (remote is not null && arguments.GetValue(key) is not null))
+            Uri? remote = arguments.GetValue(signer.Url);
+            if ((remote is null) != (arguments.GetValue(signer.Account) is null) || (remote is not null && arguments.GetValue(key) is not null))
             {
                 terminal.Fail("--signer and --address belong together, and stand in place of --key", "name the signer and the address of its key, or a keystore file");
                 return CloudCommand.Unusable;
             }
 
-            using HttpClient http = new();
+            using HttpClient? http = signer.Open(terminal, arguments, arguments.GetValue(options.Payer.Password));
+            if (http is null)
+            {
+                return CloudCommand.Unusable;
+            }
+
             byte[] secret = RollupKeys.CreateKey();
             if (arguments.GetValue(key) is { } file && !ReadKey(terminal, file, arguments.GetValue(options.Payer.Password), out secret))
             {
                 return CloudCommand.Unusable;
             }
 
-            IL1Signer validator = remote is null ? ((KeyResult.Loaded)LocalSigner.Create(secret)).Signer : new Web3Signer(http, remote, "--signer", SignerTimeout, terminal.Time).KeyOf(arguments.GetValue(address)!.Value);
+            IL1Signer? validator = remote is null
+                ? ((KeyResult.Loaded)LocalSigner.Create(secret)).Signer
+                : await signer.FindKeyAsync(terminal, arguments, http, cancellationToken).ConfigureAwait(false);
+            DirectoryInfo data = arguments.GetRequiredValue(options.Data);
+            if (validator is null || RollupOptions.Find(terminal, null, data)?.Deployment is not { } deployment)
+            {
+                return CloudCommand.Unusable;
+            }
+
             using Connection? l1 = await ConnectAsync(terminal, arguments, options, deployment.Genesis.Rollup, cancellationToken).ConfigureAwait(false);
             if (l1 is null)
             {

@@ -127,7 +127,8 @@ public sealed class Web3Signer
             // With TLS 1.3 a server that rejects the client's certificate just closes the connection.
             return ("", new SigningOutcome.Failed(
                 $"{Name} gave no answer over TLS: {exception.GetBaseException().Message.TrimEnd('.')}. "
-                + $"Check {_setting}Certificate and {_setting}Authority; what other keys sign goes on.",
+                + $"Check {SignerConnection.CertificateSetting(_setting)} and "
+                + $"{SignerConnection.AuthoritySetting(_setting)}; what other keys sign goes on.",
                 true));
         }
         catch (HttpRequestException exception)

@@ -8,6 +8,8 @@ namespace Cloud.Silo.Hosting;
 /// <summary>The keys of a process: those of its data folder, and those that its settings name elsewhere.</summary>
 internal sealed class HostKeys : IDisposable
 {
+    private const string SignerSetting = $"{KeySettings.Section}:{nameof(KeySettings.Signer)}";
+
     private readonly KeySettings _settings;
     private readonly HttpClient _http;
     private readonly Web3Signer? _signer;
@@ -21,11 +23,11 @@ internal sealed class HostKeys : IDisposable
     {
         _settings = settings;
         _password = settings.PasswordFile.Length == 0 ? password : ReadPassword(settings.PasswordFile);
-        _http = SignerConnection.Open(settings, _password);
+        _http = Connect(settings, _password);
         if (settings.Signer.Length > 0)
         {
             _signer = Uri.TryCreate(settings.Signer.Trim(), UriKind.Absolute, out Uri? server) && server.Scheme is "http" or "https"
-                ? new Web3Signer(_http, server, $"{KeySettings.Section}:{nameof(KeySettings.Signer)}", settings.SignerTimeout, time)
+                ? new Web3Signer(_http, server, SignerSetting, settings.SignerTimeout, time)
                 : throw Wrong(nameof(KeySettings.Signer), $"is '{settings.Signer}'", "Give the http or https address of a Web3Signer.");
         }
     }
@@ -66,6 +68,18 @@ internal sealed class HostKeys : IDisposable
     public void Dispose() => _http.Dispose();
 
     private static RollupStartException Wrong(string setting, string what, string remedy) => new($"{KeySettings.Section}:{setting} {what}.", remedy);
+
+    private static HttpClient Connect(KeySettings settings, string? password)
+    {
+        try
+        {
+            return SignerConnection.Open(SignerSetting, settings.SignerCertificate, settings.SignerAuthority, password);
+        }
+        catch (SignerConnectionException exception)
+        {
+            throw new RollupStartException(exception.What, exception.Remedy, exception);
+        }
+    }
 
     private static string ReadPassword(string file)
     {

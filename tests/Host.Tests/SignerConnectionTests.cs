@@ -1,4 +1,3 @@
-using System.Net;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using Cloud.Protocol.Crypto;
@@ -16,8 +15,8 @@ public sealed class SignerConnectionTests : IDisposable
     private const string Password = "a long sentence";
 
     private readonly string _folder = Directory.CreateTempSubdirectory("signer-tls-").FullName;
-    private readonly X509Certificate2 _server = SelfSigned("signer");
-    private readonly X509Certificate2 _client = SelfSigned("node");
+    private readonly X509Certificate2 _server = SignerServer.SelfSigned("signer");
+    private readonly X509Certificate2 _client = SignerServer.SelfSigned("node");
 
     private static CancellationToken Cancel => TestContext.Current.CancellationToken;
 
@@ -59,7 +58,8 @@ public sealed class SignerConnectionTests : IDisposable
                 _ => "",
             },
         };
-        using HttpClient http = SignerConnection.Open(settings, Password);
+        using HttpClient http = SignerConnection.Open(
+            "Silo:Keys:Signer", settings.SignerCertificate, settings.SignerAuthority, Password);
         Web3Signer signer =
             new(http, new Uri(server.Address), "Silo:Keys:Signer", TimeSpan.FromMinutes(1), TimeProvider.System);
 
@@ -78,19 +78,8 @@ public sealed class SignerConnectionTests : IDisposable
         KeySettings settings =
             new() { SignerCertificate = Write("p12", _client.Export(X509ContentType.Pkcs12, Password)) };
         RollupStartException refused =
-            Assert.Throws<RollupStartException>(() => SignerConnection.Open(settings, "another"));
+            Assert.Throws<RollupStartException>(() => new HostKeys(settings, "another", TimeProvider.System));
         Assert.StartsWith("Silo:Keys:SignerCertificate names", refused.What, StringComparison.Ordinal);
-    }
-
-    private static X509Certificate2 SelfSigned(string name)
-    {
-        using ECDsa key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
-        CertificateRequest request = new($"CN={name}", key, HashAlgorithmName.SHA256);
-        SubjectAlternativeNameBuilder names = new();
-        names.AddIpAddress(IPAddress.Loopback);
-        request.CertificateExtensions.Add(names.Build());
-        DateTimeOffset now = TimeProvider.System.GetUtcNow();
-        return request.CreateSelfSigned(now.AddDays(-1), now.AddDays(1));
     }
 
     private string Write(string name, byte[] content)

@@ -1,4 +1,6 @@
 using System.Net;
+using System.Security.Cryptography;
+using System.Security.Cryptography.X509Certificates;
 using System.Text.Json;
 using Cloud.Protocol.Crypto;
 using Cloud.Protocol.Primitives;
@@ -52,6 +54,18 @@ internal sealed class SignerServer : IAsyncDisposable
         });
         await application.StartAsync();
         return server;
+    }
+
+    /// <summary>A TLS certificate for the loopback address.</summary>
+    internal static X509Certificate2 SelfSigned(string name)
+    {
+        using ECDsa key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
+        CertificateRequest request = new($"CN={name}", key, HashAlgorithmName.SHA256);
+        SubjectAlternativeNameBuilder names = new();
+        names.AddIpAddress(IPAddress.Loopback);
+        request.CertificateExtensions.Add(names.Build());
+        DateTimeOffset now = TimeProvider.System.GetUtcNow();
+        return request.CreateSelfSigned(now.AddDays(-1), now.AddDays(1));
     }
 
     public ValueTask DisposeAsync() => _application.DisposeAsync();

@@ -2,31 +2,37 @@ using System.Net.Security;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 
-namespace Cloud.Silo.Hosting;
+namespace Cloud.Settlement.Keys;
 
 /// <summary>The HTTP client of a remote signer, with the TLS certificates that the settings name.</summary>
-internal static class SignerConnection
+public static class SignerConnection
 {
     /// <summary>Makes the client; nothing is asked yet.</summary>
-    /// <param name="settings">Name the certificates.</param>
+    /// <param name="setting">The setting or option that names the signer, for messages.</param>
+    /// <param name="certificate">File with the client's certificate and private key; empty for none.</param>
+    /// <param name="authority">File with the certificates to trust; empty for those of the system.</param>
     /// <param name="password">Opens the client's certificate where it is encrypted.</param>
-    /// <exception cref="RollupStartException">A certificate cannot be used.</exception>
-    public static HttpClient Open(KeySettings settings, string? password)
+    /// <returns>The client, which the caller disposes.</returns>
+    /// <exception cref="SignerConnectionException">A certificate cannot be used.</exception>
+    public static HttpClient Open(string setting, string certificate, string authority, string? password)
     {
+        ArgumentNullException.ThrowIfNull(setting);
+        ArgumentNullException.ThrowIfNull(certificate);
+        ArgumentNullException.ThrowIfNull(authority);
         SslClientAuthenticationOptions tls = new();
-        if (settings.SignerCertificate.Length > 0)
+        if (certificate.Length > 0)
         {
             X509Certificate2Collection own = Read(
-                nameof(KeySettings.SignerCertificate),
-                settings.SignerCertificate,
+                CertificateSetting(setting),
+                certificate,
                 file => ReadIdentity(file, password),
                 "Name a PKCS #12 file, or a PEM file with certificate and key. It opens with the keystores' password.");
             tls.ClientCertificateContext =
                 SslStreamCertificateContext.Create(
-                    own.First(certificate => certificate.HasPrivateKey), own, offline: true);
+                    own.First(one => one.HasPrivateKey), own, offline: true);
         }
 
-        if (settings.SignerAuthority.Length > 0)
+        if (authority.Length > 0)
         {
             tls.CertificateChainPolicy = new X509ChainPolicy
             {
@@ -34,14 +40,22 @@ internal static class SignerConnection
                 RevocationMode = X509RevocationMode.NoCheck,
             };
             tls.CertificateChainPolicy.CustomTrustStore.AddRange(Read(
-                nameof(KeySettings.SignerAuthority),
-                settings.SignerAuthority,
+                AuthoritySetting(setting),
+                authority,
                 ReadPem,
                 "Name a PEM file with the signer's certificate, or with that of its issuer."));
         }
 
         return new HttpClient(new SocketsHttpHandler { SslOptions = tls });
     }
+
+    /// <summary>The name of the client certificate's setting, spelled like the signer's.</summary>
+    internal static string CertificateSetting(string signer) =>
+        signer + (signer.StartsWith('-') ? "-certificate" : "Certificate");
+
+    /// <summary>The name of the trusted certificates' setting, spelled like the signer's.</summary>
+    internal static string AuthoritySetting(string signer) =>
+        signer + (signer.StartsWith('-') ? "-authority" : "Authority");
 
     private static X509Certificate2Collection Read(
         string setting, string file, Func<string, X509Certificate2Collection> read, string remedy)
@@ -52,8 +66,8 @@ internal static class SignerConnection
         }
         catch (Exception e) when (e is CryptographicException or IOException or UnauthorizedAccessException)
         {
-            throw new RollupStartException(
-                $"{KeySettings.Section}:{setting} names {file}, which cannot be used: {e.Message}", remedy, e);
+            throw new SignerConnectionException(
+                $"{setting} names {file}, which cannot be used: {e.Message}", remedy, e);
         }
     }
 
