@@ -6,11 +6,13 @@ usage() {
   cat <<'TEXT'
 Usage: ./differential.sh [--transactions N] [--seed N] [--fork osaka|prague]
 
-  --transactions N   how many are compared (default 100000)
-  --seed N           the same transactions, programs and block times again; anvil draws PREVRANDAO anew (default: a new one, printed)
-  --fork NAME        the rules (default osaka)
+  --transactions N   number of transactions to compare (default 100000)
+  --seed N           repeat the same transactions, programs and block times; anvil still picks a new PREVRANDAO
+                     (default: a new seed, which is printed)
+  --fork NAME        EVM fork (default osaka)
 
-Fails at the first difference, and says which receipt and instruction, or which account, differs. ./test.sh e2e runs a short version.
+Fails at the first difference, and names the receipt and instruction, or the account, that differs.
+./test.sh e2e runs a short version.
 TEXT
 }
 

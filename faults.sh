@@ -8,12 +8,14 @@ Usage: ./faults.sh [--seed N | --seeds A..B] [--slots N] [--faults PERCENT] [--s
 
   --seed N           the seed of the run (default 1); the same seed gives the same faults
   --seeds A..B       one run for each seed
-  --slots N          slots of a run (default 200, at most 500)
-  --faults PERCENT   share of the calls that meet a fault (default 20)
-  --steps            instead, kill the publisher at every step of a publication that is posted, replaced, expires, or is taken back by a reorganisation
+  --slots N          slots per run (default 200, at most 500)
+  --faults PERCENT   share of L1 calls that get a fault (default 20)
+  --steps            instead, kill the publisher at every step of a publication that is posted, replaced, expired
+                     or reverted by a reorg
 
-L1 is anvil behind two endpoints that delay, drop, duplicate, reorder, under-price, time out, disconnect and die, with geth's pool rules, reorganisations of
-1 to 3 blocks and fee spikes of 8x. Fails where a checkpoint lands twice, is paid twice, or is neither on L1 nor reported. ./test.sh runs a short version.
+L1 is anvil with geth's mempool rules, reorgs of 1 to 3 blocks and fee spikes of 8x. Its two endpoints delay, drop,
+duplicate, reorder, under-price, time out, disconnect and die. The run fails if a checkpoint lands twice, is paid
+twice, or is neither on L1 nor reported. ./test.sh runs a short version.
 TEXT
 }
 

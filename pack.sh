@@ -8,11 +8,11 @@ case ${1:-} in
     cat <<'TEXT'
 Usage: ./pack.sh
 
-Makes in artifacts/packages, for this machine's kind of processor:
+Builds these packages into artifacts/packages, for this machine's CPU architecture:
   PreconfCloud           the node, a .NET tool: preconf-cloud
   PreconfCloud.Cli       the command line, a .NET tool: cloud
-  PreconfCloud.Testing   a whole rollup in the process of a test, with what it depends on
-  preconf-verify         the verifier of proofs, an npm package
+  PreconfCloud.Testing   an in-process rollup for tests, with its dependencies
+  preconf-verify         the proof verifier, an npm package
 docs/testing.md and docs/operators.md say how to install them.
 TEXT
     exit 0 ;;

@@ -26,7 +26,7 @@ internal static class CloudCommand
     public static async Task<int> RunAsync(string[] arguments, IAnsiConsole console, TextWriter output, TextWriter errors, TimeProvider time)
     {
         Terminal terminal = new(console, output, errors, time);
-        RootCommand root = new("Preconf Cloud from a terminal: what runs, where a transaction stands, whether a proof is right, and what to fix.")
+        RootCommand root = new("Command line of Preconf Cloud: deploy and inspect rollups, move funds, verify proofs and diagnose problems.")
         {
             VerifyCommand.Create(terminal),
             StatusCommand.Create(terminal),

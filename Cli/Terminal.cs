@@ -53,7 +53,7 @@ internal sealed record Terminal(IAnsiConsole Console, TextWriter Output, TextWri
         }
         catch (DecoderFallbackException) when (isLenient)
         {
-            Errors.WriteLine($"warning: {file.FullName} is neither UTF-8 nor UTF-16, so that other words of the same length are read as the same; save it as UTF-8");
+            Errors.WriteLine($"warning: {file.FullName} is neither UTF-8 nor UTF-16, so different passwords of the same length can be read as equal; save it as UTF-8");
             return File.ReadAllText(file.FullName);
         }
         catch (DecoderFallbackException)

@@ -71,6 +71,6 @@ public static class ReplicaWaits
         nameof(TransactionStatus.Checkpointed) => 10,
         nameof(TransactionStatus.Proven) => 12,
         nameof(TransactionStatus.Finalized) => 14,
-        _ => throw new ArgumentException($"{status.Name} is no rung to wait for."),
+        _ => throw new ArgumentException($"{status.Name} is not a status to wait for."),
     };
 }

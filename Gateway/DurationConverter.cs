@@ -17,5 +17,5 @@ public sealed class DurationConverter : TimeSpanConverter
         : Durations.TryParse(text.Trim(), out TimeSpan duration) ? duration
         : text.Contains(':', StringComparison.Ordinal) && TimeSpan.TryParse(text, CultureInfo.InvariantCulture, out TimeSpan clock) ? clock
         : text.Trim() == "0" ? TimeSpan.Zero
-        : throw new FormatException($"'{text}' is no duration; write one with its unit, such as 200ms, 12s or 00:00:12.");
+        : throw new FormatException($"'{text}' is not a duration; write one with its unit, such as 200ms, 12s or 00:00:12.");
 }

@@ -68,21 +68,21 @@ internal static class Node
             Say("running");
             if (options.L1 is not null && !accounts.IsEmpty)
             {
-                Say($"everybody knows the keys of {accounts.Length} accounts with money on this rollup: where ether is worth something, deploy with {Launcher.Cli} deploy");
+                Say($"everybody knows the keys of {accounts.Length} accounts with funds on this rollup: if its ETH has value, deploy with {Launcher.Cli} deploy");
             }
 
             if (options.DifferenceTo(host.Deployment.Genesis) is { } difference)
             {
                 return Fail(
                     $"the data folder {options.Data} holds a rollup with {difference.Has}, and {difference.Option} asks for another one",
-                    $"leave {difference.Option} out to go on with it, or name another folder with --data for a new rollup");
+                    $"leave {difference.Option} out to resume it, or name another folder with --data for a new rollup");
             }
 
             if (options.HasLoad && accounts.Length < LoadOptions.FundedAccounts)
             {
                 return Fail(
                     $"the rollup in {options.Data} has no accounts for a load: it was deployed without them",
-                    "leave --demo, --tps and --duration out, and send with cloud load from an account that has money");
+                    "leave --demo, --tps and --duration out, and send with cloud load from a funded account");
             }
 
             if (host.IsGateway)
@@ -160,7 +160,7 @@ internal static class Node
                   {Launcher.Cli} {(account is null ? "doctor" : "load --tps 5 --duration 10s")}{where}
                   curl -s {url}/rpc -H 'content-type: application/json' -d '{"{"}"jsonrpc":"2.0","id":1,"method":"eth_blockNumber","params":[]{"}"}'
                   curl -s {url}/health/ready
-            Stop with Ctrl-C; the next start goes on from here.
+            Stop with Ctrl-C; the next start resumes from here.
             """);
     }
 
@@ -187,7 +187,7 @@ internal static class Node
 
             return failure is StorageException storage
                 ? Fail($"{storage.File}: {storage.Rule}", storage.Remedy)
-                : Fail($"the node has stopped: {failure.Message}", "start again; nothing that was shown is lost");
+                : Fail($"the node has stopped: {failure.Message}", "start again; nothing that was published is lost");
         }
 
         await ended.CancelAsync().ConfigureAwait(false);

@@ -14,7 +14,7 @@ internal static class Preflight
     private static IConfiguration Variables { get; } = new ConfigurationBuilder().AddEnvironmentVariables().Build();
 
     /// <summary>What to do about a port that somebody else has.</summary>
-    public const string PortRemedy = "end the program that uses the port, or choose another address with --listen";
+    public const string PortRemedy = "stop the program that uses the port, or choose another address with --listen";
 
     public static string PortTaken(string listen, string why) => $"the gateway cannot listen on {listen}: {why}";
 
@@ -34,7 +34,7 @@ internal static class Preflight
     {
         if (!Uri.TryCreate(options.Listen, UriKind.Absolute, out Uri? address) || address.Scheme is not ("http" or "https"))
         {
-            return ($"--listen is no http address: {options.Listen}", $"give one such as {RunOptions.DefaultListen}");
+            return ($"--listen is not an http address: {options.Listen}", $"give one such as {RunOptions.DefaultListen}");
         }
 
         if (options.Report is not null && options.Duration is null)
@@ -100,7 +100,7 @@ internal static class Preflight
             (password, bool isExact) = PasswordFile.Read(File.ReadAllBytes(file));
             if (!isExact && !RollupKeys.IsSealed(Path.Combine(options.Data, RollupKeys.FileName)))
             {
-                return ($"{file} is not in UTF-8: other words would open the keys that it seals", PasswordFile.Remedy);
+                return ($"{file} is not in UTF-8: other passwords could decrypt the keys", PasswordFile.Remedy);
             }
         }
         catch (Exception exception) when (exception is IOException or UnauthorizedAccessException)

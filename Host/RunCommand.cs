@@ -11,29 +11,29 @@ namespace Cloud.Host;
 /// <summary>The program's options. Each can also come from a variable or a file: see <see cref="SettingSources"/>.</summary>
 internal sealed class RunCommand : RootCommand
 {
-    private readonly Option<DirectoryInfo> _data = new("--data") { Description = "Folder for everything that has to survive: journal, state, ledgers, keys and the local L1", DefaultValueFactory = _ => DefaultData() };
-    private readonly Option<DirectoryInfo?> _rollups = new("--rollups") { Description = "Host every rollup whose data folder is in this one, each at /NAME/ and at host names that begin with NAME, and take in others while it runs; needs --l1, and --data is not used" };
-    private readonly Option<string> _listen = new("--listen") { Description = "Address of the gateway; loopback unless you say otherwise", DefaultValueFactory = _ => RunOptions.DefaultListen };
+    private readonly Option<DirectoryInfo> _data = new("--data") { Description = "Folder for all persistent data: journal, state, slashing-protection database, keys and the local L1", DefaultValueFactory = _ => DefaultData() };
+    private readonly Option<DirectoryInfo?> _rollups = new("--rollups") { Description = "Host every rollup whose data folder is in this one, each at /NAME/ and at host names that begin with NAME, and allow adding others at run time; needs --l1, and --data is not used" };
+    private readonly Option<string> _listen = new("--listen") { Description = "Address that the gateway listens on; loopback by default", DefaultValueFactory = _ => RunOptions.DefaultListen };
     private readonly Option<IReadOnlyList<Uri>?> _l1 = new("--l1")
     {
-        Description = "JSON-RPC of an L1; several, separated by commas, are asked in their order where one fails (default: a local one is started). The key that pays there is in the variable PRECONF_L1_KEY",
+        Description = "L1's JSON-RPC URL; a comma-separated list is tried in order (default: start a local L1). The paying key is in the variable PRECONF_L1_KEY",
         CustomParser = OptionValues.Servers,
     };
 
     private readonly Option<bool> _realisticL1 = new("--realistic-l1")
     {
-        Description = "Give a new local L1 Ethereum's habits: finality after 64 blocks, the proof window of cloud deploy, "
+        Description = "Make a new local L1 behave like Ethereum: finality after 64 blocks, the proof window of cloud deploy, "
             + "Amsterdam's headers from block 128, and history that expires after 8,192 blocks",
     };
 
     private readonly Option<Uri?> _l1Beacon = new("--l1-beacon") { Description = "Beacon node of the L1, for blobs (default: the same address as the L1)", CustomParser = OptionValues.Server };
-    private readonly Option<string?> _blobs = new("--blobs") { Description = "Folder or Azure Blob container that keeps the blobs of all checkpoints, which L1 forgets after 18 days (default: the data folder alone)" };
-    private readonly Option<FileInfo?> _passwordFile = new("--password-file") { Description = $"File with the password that seals the keys in the data folder (default: the variable {KeystoreFile.PasswordVariable}; without both they lie open in a file that only its owner may read)" };
+    private readonly Option<string?> _blobs = new("--blobs") { Description = "Folder or Azure Blob container that keeps the blobs of all checkpoints, which L1 prunes after 18 days (default: the data folder only)" };
+    private readonly Option<FileInfo?> _passwordFile = new("--password-file") { Description = $"File with the password that encrypts the keys in the data folder (default: the variable {KeystoreFile.PasswordVariable}; without either, they are unencrypted in a file that only its owner may read)" };
     private readonly Option<int?> _committee = new("--committee") { Description = "Members of the committee of a new rollup, 1 to 128 (default: 4)", CustomParser = result => OptionValues.Number(result, 1, 128) };
     private readonly Option<TimingProfile?> _profile = new("--profile") { Description = "Timing of a new rollup: continuous, pipelined or sequential (default: continuous)", CustomParser = OptionValues.Profile };
-    private readonly Option<TimeSpan?> _slot = new("--slot") { Description = "Duration of a slot of a new rollup, such as 12s", CustomParser = OptionValues.Duration };
-    private readonly Option<TimeSpan?> _chunk = new("--chunk") { Description = "Duration of a chunk of a new rollup, such as 2s", CustomParser = OptionValues.Duration };
-    private readonly Option<TimeSpan?> _l1Block = new("--l1-block") { Description = "Time between L1's blocks, such as 2s", CustomParser = OptionValues.Duration };
+    private readonly Option<TimeSpan?> _slot = new("--slot") { Description = "Slot duration of a new rollup (default: 12s; six L1 blocks with --l1)", CustomParser = OptionValues.Duration };
+    private readonly Option<TimeSpan?> _chunk = new("--chunk") { Description = "Duration of a chunk (an L2 block) of a new rollup (default: 2s; 6s with --l1)", CustomParser = OptionValues.Duration };
+    private readonly Option<TimeSpan?> _l1Block = new("--l1-block") { Description = "L1's block time (default: 2s; 12s with --l1)", CustomParser = OptionValues.Duration };
     private readonly Option<int?> _maxGas = CapacityOptions.MaxGas();
     private readonly Option<int?> _maxData = CapacityOptions.MaxData();
     private readonly Option<int?> _maxBlobs = CapacityOptions.MaxBlobs();
@@ -41,15 +41,15 @@ internal sealed class RunCommand : RootCommand
     private readonly Option<TimeSpan?> _batchInterval = IngestOptions.BatchInterval();
     private readonly Option<BatchScheme?> _batchSignatures = IngestOptions.BatchSignatures();
     private readonly Option<TimeSpan?> _l1Reserve = new("--l1-reserve") { Description = "With the sequential profile: how long before its end a slot is sent to L1 (default: two L1 blocks, 24s on Ethereum)", CustomParser = OptionValues.Duration };
-    private readonly Option<TimeSpan?> _flashblock = new("--flashblock") { Description = "Time between frames of the public flashblock stream (default: 200ms); transactions are shown at once all the same", CustomParser = OptionValues.Duration };
+    private readonly Option<TimeSpan?> _flashblock = new("--flashblock") { Description = "Time between frames of the public flashblock stream (default: 200ms); it does not delay receipts", CustomParser = OptionValues.Duration };
     private readonly Option<bool> _demo = new("--demo") { Description = "Send transfers, token transfers and Uniswap V2 swaps" };
-    private readonly Option<TimeSpan?> _duration = new("--duration") { Description = "Send for so long, wait until all of it is on L1, report, and end", CustomParser = OptionValues.Duration };
+    private readonly Option<TimeSpan?> _duration = new("--duration") { Description = "Send load for this long, wait until all of it is on L1, report and exit", CustomParser = OptionValues.Duration };
     private readonly Option<int?> _rate = new("--tps") { Description = "Transactions per second to send, 1 to 5000 (default: 20)", CustomParser = result => OptionValues.Number(result, 1, 5000) };
     private readonly Option<FileInfo?> _report = new("--report") { Description = "File for the report as JSON; needs --duration" };
 
     /// <summary>Makes the command, without an action.</summary>
     public RunCommand()
-        : base("Runs a rollup's L1, committee, publisher and gateway in one process until Ctrl-C. Started again it goes on where it was.")
+        : base("Runs a rollup's L1, committee, publisher and gateway in one process until Ctrl-C. After a restart it resumes where it stopped.")
     {
         foreach (Option option in (Option[])[
             _data, _rollups, _listen, _l1, _realisticL1, _l1Beacon, _blobs, _passwordFile, _committee, _profile, _slot, _chunk, _l1Block, _maxGas, _maxData, _maxBlobs,
@@ -62,7 +62,7 @@ internal sealed class RunCommand : RootCommand
     /// <summary>The file with settings.</summary>
     public Option<FileInfo?> Config { get; } = new("--config")
     {
-        Description = $"JSON file with settings: these options by their names, and the sections Silo and Gateway. An option counts before its variable ({SettingSources.VariableOf("--l1-beacon")} for --l1-beacon), and that before the file",
+        Description = $"JSON file with settings: these options by their names, and the sections Silo and Gateway. An option overrides its variable ({SettingSources.VariableOf("--l1-beacon")} for --l1-beacon), which overrides the file",
     };
 
     /// <summary>The options that a variable or the file can give as well.</summary>

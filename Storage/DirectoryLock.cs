@@ -25,7 +25,7 @@ public sealed class DirectoryLock : IDisposable
         catch (IOException e) when (e is not (DirectoryNotFoundException or PathTooLongException or FileNotFoundException) && File.Exists(path))
         {
             throw new StorageException(
-                StorageFault.Locked, path, "Only one process may use this folder, and one does.", "Stop the other process, or configure another folder.", e);
+                StorageFault.Locked, path, "Only one process may use this folder, and another one holds its lock.", "Stop the other process, or configure another folder.", e);
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {

@@ -10,21 +10,21 @@ internal static class CapacityOptions
     /// <summary>Gas by what the machines execute.</summary>
     public static Option<int?> MaxGas() => new("--max-gas")
     {
-        Description = "Million gas a second that blocks of a new rollup aim at, by what every machine of it can execute; for a while they take twice as much, at a rising price (default: 150, or 7,000 transfers)",
+        Description = "Gas target of a new rollup in Mgas/s. Choose what your slowest node can execute. Blocks can use twice as much for a while, at a rising base fee (default: 150, or 7,000 transfers/s)",
         CustomParser = result => OptionValues.Number(result, 1, RollupCapacity.MaxMegagas),
     };
 
     /// <summary>Data by what L1 may cost.</summary>
     public static Option<int?> MaxData() => new("--max-data")
     {
-        Description = "Kilobytes of transactions a second that a new rollup posts to L1, compressed: bounds what L1 costs (default: what its blobs hold; a transfer has 0.08)",
+        Description = "Compressed transaction data that a new rollup posts to L1, in kB/s. It limits L1 costs; a transfer is 0.08 kB (default: what its blobs hold)",
         CustomParser = result => OptionValues.Number(result, 1, RollupCapacity.MaxData),
     };
 
     /// <summary>Blobs by what L1 takes.</summary>
     public static Option<int?> MaxBlobs() => new("--max-blobs")
     {
-        Description = "Blobs that a slot of a new rollup may fill, by what L1 has room for; 6 go in one transaction (default: 9 for each L1 block in a slot, at most 54)",
+        Description = "Maximum blobs per slot of a new rollup. Choose what L1 has room for; one transaction carries 6 (default: 9 for each L1 block in a slot, at most 54)",
         CustomParser = result => OptionValues.Number(result, 1, BlobFrame.MaxBlobs),
     };
 }

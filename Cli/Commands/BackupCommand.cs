@@ -15,7 +15,7 @@ internal static class BackupCommand
     {
         Argument<FileInfo> file = new("file") { Description = "The backup, such as rollup.tar.gz" };
         Option<DirectoryInfo> data = Data();
-        Command backup = new("backup", "Copies what of a rollup cannot be had from anywhere else: its keys, sealed where they are, and its deployment. Once is enough; the rollup may run.") { file, data };
+        Command backup = new("backup", "Backs up what cannot be rebuilt from L1: the rollup's keys and deployment. Encrypted keys stay encrypted. One backup is enough, and the rollup can keep running.") { file, data };
         backup.SetAction(arguments => Run(terminal, () =>
         {
             FileInfo target = arguments.GetRequiredValue(file);
@@ -30,7 +30,7 @@ internal static class BackupCommand
     {
         Argument<FileInfo> file = new("file") { Description = "A backup that cloud backup has written" };
         Option<DirectoryInfo> data = Data();
-        Command restore = new("restore", "Makes a data folder of a backup. The chain comes back from L1 and its blobs at the first start. Whoever ran the rollup before must have stopped.") { file, data };
+        Command restore = new("restore", "Creates a data folder from a backup. The first start rebuilds the chain from L1 and its blobs. Stop the node that ran the rollup first.") { file, data };
         restore.SetAction(arguments => Run(terminal, () =>
         {
             string folder = arguments.GetRequiredValue(data).FullName;

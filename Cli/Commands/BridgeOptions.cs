@@ -17,7 +17,7 @@ internal sealed class BridgeOptions
     private readonly Option<bool> _json = CommonOptions.Json();
     private readonly Option<bool> _noWait = new("--no-wait")
     {
-        Description = "Return once L1 has the message, without its result on the L2",
+        Description = "Return once the message is on L1, without waiting for its result on the L2",
     };
 
     private readonly Option<bool> _skipChecks = new("--skip-checks")

@@ -25,12 +25,12 @@ internal static class ClaimCommand
         PayerOptions payer = new();
         Option<Uri?> beacon = new("--beacon") { Description = "L1's beacon node, for blobs that the data folder does not have", CustomParser = OptionValues.Server };
         Option<DirectoryInfo> data = RollupOptions.Data();
-        Option<Address?> to = new("--to") { Description = "Who gets the money on L1 (default: the account)", CustomParser = OptionValues.Receiver };
-        Option<Address?> token = new("--token") { Description = "An ERC-20 token on L1 that came over the bridge (default: ETH)", CustomParser = OptionValues.Account };
+        Option<Address?> to = new("--to") { Description = "Recipient of the funds on L1 (default: the account)", CustomParser = OptionValues.Receiver };
+        Option<Address?> token = new("--token") { Description = "L1 address of a bridged ERC-20 token (default: ETH)", CustomParser = OptionValues.Account };
         Option<bool> json = CommonOptions.Json();
         Command command = new(
             "claim",
-            $"Pays an account its balance on L1 after the end of the chain, and gives back its deposits that the L2 never saw. Ends the chain where no proof has come for as long as the deployment says. The last state is rebuilt from L1 and blobs; of the data folder only rollup.json and genesis.json are needed. The key is the account's: a keystore's, or that in {L1Options.PayerVariable}. Exit code 1: the chain goes on; 2: nothing could be done.")
+            $"Pays out an account's balance on L1 after the chain has ended, and refunds deposits that never reached the L2. Ends the chain first if no proof has arrived within the deployment's close delay. The last state is rebuilt from L1 and blobs; the data folder needs only rollup.json and genesis.json. The account's key comes from --keystore or {L1Options.PayerVariable}. Exit code 1: the chain goes on; 2: nothing could be done.")
         {
             payer.L1, beacon, data, to, token, payer.Keystore, payer.Password, json,
         };
@@ -44,7 +44,7 @@ internal static class ClaimCommand
 
             if (deployment.Portal is not { } portal)
             {
-                terminal.Fail($"the rollup {deployment.Genesis.Rollup} is of a version that pays nothing out", "this way comes with a new deployment");
+                terminal.Fail($"the rollup {deployment.Genesis.Rollup} has a contract version without payouts", "this feature needs a new deployment");
                 return CloudCommand.Unusable;
             }
 

@@ -11,7 +11,7 @@ internal static class ClusterCommand
     /// <summary>The command.</summary>
     public static Command Create(Terminal terminal)
     {
-        Command init = new("init", $"Makes the tables of a cluster in the PostgreSQL database that the variable {ConnectionVariable} names, as the silos have it. What is stored there stays; run it again after an upgrade.");
+        Command init = new("init", $"Creates the cluster's tables in PostgreSQL. The connection string is in {ConnectionVariable}, as for the silos. Existing data is kept. Run it again after an upgrade.");
         init.SetAction(async (_, cancellationToken) =>
         {
             if (Environment.GetEnvironmentVariable(ConnectionVariable) is not { Length: > 0 } connection)
@@ -22,13 +22,13 @@ internal static class ClusterCommand
 
             if (await ClusterTables.CreateAsync(connection, cancellationToken).ConfigureAwait(false) is { } fault)
             {
-                terminal.Fail($"the tables cannot be made: {fault}", $"check that the database runs, that {ConnectionVariable} is right, and that its user may create tables");
+                terminal.Fail($"the tables cannot be created: {fault}", $"check that the database runs, that {ConnectionVariable} is right, and that its user may create tables");
                 return CloudCommand.Unusable;
             }
 
             terminal.Output.WriteLine("the database is ready for the silos");
             return CloudCommand.Right;
         });
-        return new Command("cluster", "What the processes of a cluster share.") { init };
+        return new Command("cluster", "Manages the database that a cluster's silos share.") { init };
     }
 }

@@ -24,7 +24,7 @@ internal static class CommonOptions
     /// <summary>The gateway.</summary>
     public static Option<string> Url() => new("--url")
     {
-        Description = $"Address of the gateway (default: the variable {UrlVariable}, or {DefaultUrl}); an API key, where one is needed, is in {KeyVariable}",
+        Description = $"Address of the gateway (default: the variable {UrlVariable}, or {DefaultUrl}); an API key, if needed, is read from {KeyVariable}",
         DefaultValueFactory = _ => Environment.GetEnvironmentVariable(UrlVariable) ?? DefaultUrl,
     };
 
@@ -36,7 +36,7 @@ internal static class CommonOptions
     {
         if (!Uri.TryCreate(url.TrimEnd('/') + "/", UriKind.Absolute, out Uri? address) || address.Scheme is not ("http" or "https"))
         {
-            terminal.Fail($"{url} is no http address", "give one such as http://127.0.0.1:8080 with --url");
+            terminal.Fail($"{url} is not an http address", "give one such as http://127.0.0.1:8080 with --url");
             return null;
         }
 

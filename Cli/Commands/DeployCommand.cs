@@ -31,21 +31,21 @@ internal static class DeployCommand
         Option<TimingProfile?> profile = new("--profile") { Description = "continuous, pipelined or sequential (default: continuous)", CustomParser = OptionValues.Profile };
         Option<TimeSpan?> l1Block = new("--l1-block") { Description = "Time between L1's blocks (default: 12s)", CustomParser = OptionValues.Duration };
         Option<TimeSpan?> slot = new("--slot") { Description = "Duration of a slot (default: six L1 blocks)", CustomParser = OptionValues.Duration };
-        Option<TimeSpan?> chunk = new("--chunk") { Description = "Duration of a chunk (default: 6s)", CustomParser = OptionValues.Duration };
+        Option<TimeSpan?> chunk = new("--chunk") { Description = "Duration of a chunk, an L2 block (default: 6s)", CustomParser = OptionValues.Duration };
         Option<int?> maxGas = CapacityOptions.MaxGas();
         Option<int?> maxData = CapacityOptions.MaxData();
         Option<int?> maxBlobs = CapacityOptions.MaxBlobs();
         Option<IngestMode?> ingest = IngestOptions.Ingest();
         Option<TimeSpan?> batchInterval = IngestOptions.BatchInterval();
         Option<BatchScheme?> batchSignatures = IngestOptions.BatchSignatures();
-        Option<int?> epochSlots = new("--epoch-slots") { Description = "Slots of an epoch, which is proven at once, 1 to 1024 (default: 4)", CustomParser = result => OptionValues.Number(result, 1, 1024) };
-        Option<int?> proofWindow = new("--proof-window") { Description = "Epochs after its own in which an epoch may be proven (default: 30)", CustomParser = result => OptionValues.Number(result, 1, 1_000_000) };
+        Option<int?> epochSlots = new("--epoch-slots") { Description = "Slots per epoch, 1 to 1024; one proof covers an epoch (default: 4)", CustomParser = result => OptionValues.Number(result, 1, 1024) };
+        Option<int?> proofWindow = new("--proof-window") { Description = "Proof window: how many epochs after its end an epoch can still be proven (default: 30)", CustomParser = result => OptionValues.Number(result, 1, 1_000_000) };
         Option<TimeSpan?> withdrawalDelay = new("--withdrawal-delay") { Description = "Time from a withdrawal's proof on L1 to its payment (default: 60m)", CustomParser = OptionValues.Duration };
-        Option<TimeSpan?> closeDelay = new("--close-delay") { Description = "Time without a proof after which anyone may end the chain; at least the time in which a proof can come (default: 30 days)", CustomParser = OptionValues.Duration };
-        Option<int?> withholding = new("--withholding-penalty") { Description = "Part of its stake that a proposer loses which does not post a locked checkpoint that was called for, in basis points, 0 for nothing (default: 1700)", CustomParser = result => OptionValues.Number(result, 0, 10_000) };
+        Option<TimeSpan?> closeDelay = new("--close-delay") { Description = "Time without a proof after which anyone may end the chain; at least the proof window plus one epoch (default: 30 days)", CustomParser = OptionValues.Duration };
+        Option<int?> withholding = new("--withholding-penalty") { Description = "Share of stake that a proposer loses for withholding a locked checkpoint that was called for on L1, in basis points; 0 for none (default: 1700)", CustomParser = result => OptionValues.Number(result, 0, 10_000) };
         Option<Address[]> fund = new("--fund")
         {
-            Description = "An account that has 10000 ETH on the L2 from the beginning; may be given several times",
+            Description = "Account that gets 10000 ETH in the L2 genesis; can be repeated",
             CustomParser = result =>
             {
                 List<Address> accounts = [];
@@ -77,7 +77,7 @@ internal static class DeployCommand
         Option<bool> json = CommonOptions.Json();
         Command command = new(
             "deploy",
-            $"Deploys a rollup's contracts on an L1, registers its validators, and writes the data folder with which {Launcher.Node} --l1 URL --data FOLDER runs it. The key that pays is a keystore's, or that in {L1Options.PayerVariable}: 1 ETH of stake for each validator, 30 ETH for publisher, keeper and prover, and gas. Exit code 2: the rollup is not deployed. The same command resumes an interrupted deployment.")
+            $"Deploys a rollup's contracts on an L1, registers its validators, and writes the data folder with which {Launcher.Node} --l1 URL --data FOLDER runs it. The paying key comes from --keystore or {L1Options.PayerVariable}. It needs 1 ETH of stake for each validator, 30 ETH for publisher, keeper and prover, and gas. Exit code 2: the rollup is not deployed. The same command resumes an interrupted deployment.")
         {
             l1, data, chainId, committee, profile, l1Block, slot, chunk, maxGas, maxData, maxBlobs, ingest, batchInterval, batchSignatures,
             epochSlots, proofWindow, withdrawalDelay, closeDelay, withholding, fund, network, dryRun,
@@ -155,7 +155,7 @@ internal static class DeployCommand
 
         if (plan.Check() is { IsEmpty: false } faults)
         {
-            terminal.Fail($"these options do not fit together: {string.Join(' ', faults)}", "change --slot, --chunk, --l1-block, --profile, --committee or --epoch-slots");
+            terminal.Fail($"these options are incompatible: {string.Join(' ', faults)}", "change --slot, --chunk, --l1-block, --profile, --committee or --epoch-slots");
             return false;
         }
 
@@ -234,7 +234,7 @@ internal static class DeployCommand
             .ConfigureAwait(false);
         if (code == CloudCommand.Right && password is null && !isJson)
         {
-            terminal.Console.WriteLine($"its keys are not sealed: a start with --password-file or {KeyOptions.PasswordVariable} seals them");
+            terminal.Console.WriteLine($"its keys are unencrypted: start with --password-file or {KeyOptions.PasswordVariable} to encrypt them");
         }
 
         return code;
@@ -281,7 +281,7 @@ internal static class DeployCommand
         }
         else
         {
-            terminal.Console.WriteLine($"rollup {deployment.Genesis.Rollup} stands on L1 chain {l1ChainId}; its keys and genesis are in {data.FullName}");
+            terminal.Console.WriteLine($"rollup {deployment.Genesis.Rollup} is deployed on L1 chain {l1ChainId}; its keys and genesis are in {data.FullName}");
             terminal.Console.WriteLine($"run it with: {Launcher.Node} --l1 URL --data {data.FullName}");
         }
 

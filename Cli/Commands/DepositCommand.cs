@@ -20,12 +20,12 @@ internal static class DepositCommand
         };
         Argument<string?> amount = new("amount")
         {
-            Description = "ETH to bring to the L2, such as 0.5, or tokens; 0 for a call without funds",
+            Description = "Amount of ETH or tokens to deposit, such as 0.5; 0 for a call without funds",
             CustomParser = result => Ether.ReadOrTokens(result, token),
         };
         Option<Address?> to = new("--to")
         {
-            Description = "Who gets it on the L2 (default: the account that pays)",
+            Description = "Recipient on the L2 (default: the paying account)",
             CustomParser = OptionValues.Receiver,
         };
         Option<string?> call = new("--call") { Description = "Calldata on the L2 in hex (default: none)" };
@@ -33,9 +33,9 @@ internal static class DepositCommand
         BridgeOptions options = new("Wait without a time limit for the result on the L2, and for the bridge to open");
         Command command = new(
             "deposit",
-            "Brings ETH or tokens to the L2, and calls a contract there, as the account that pays on L1. "
+            "Deposits ETH or tokens on the L2, and can call a contract there as the paying L1 account. "
                 + "Proposers have to include it. It is simulated first, and followed on the L2 for two minutes. "
-                + $"The key is a keystore's, or that in {L1Options.PayerVariable}. Exit code 1: it failed on L1 or "
+                + $"The key comes from --keystore or {L1Options.PayerVariable}. Exit code 1: it failed on L1 or "
                 + "the L2, or the bridge for tokens is not open yet; 2: the deposit was not sent.")
         {
             amount, to, token, call, gas,
@@ -83,7 +83,7 @@ internal static class DepositCommand
     /// <summary>The gas limit of a message on the L2.</summary>
     internal static Option<int?> Gas() => new("--gas")
     {
-        Description = "Gas on the L2 (default: the gateway's estimate and half as much again, at least 125000)",
+        Description = "Gas on the L2 (default: 1.5 times the gateway's estimate, at least 125000)",
         CustomParser = result => OptionValues.Number(result, InboxSender.BaseGas, InboxSender.MostGas),
     };
 

@@ -20,7 +20,7 @@ internal static class DoctorCommand
         Option<string> url = CommonOptions.Url();
         Option<DirectoryInfo> data = new("--data") { Description = "The data folder, to check its disk", DefaultValueFactory = _ => new DirectoryInfo("data") };
         Option<bool> json = CommonOptions.Json();
-        Command command = new("doctor", "Checks native libraries, disk, clock, gateway, L1 and publisher, and says what to fix. Exit code 0: all is well; 1: something is to be fixed.") { url, data, json };
+        Command command = new("doctor", "Checks native libraries, disk, clock, gateway, L1 and publisher, and says what to fix. Exit code 0: no problem found; 1: something needs fixing.") { url, data, json };
         command.SetAction((arguments, cancellationToken) => RunAsync(
             terminal, arguments.GetRequiredValue(url), arguments.GetRequiredValue(data), arguments.GetValue(json), cancellationToken));
         return command;
@@ -107,7 +107,7 @@ internal static class DoctorCommand
         findings.Add(new Finding(
             "clock",
             string.Create(CultureInfo.InvariantCulture, $"the gateway's clock differs from this machine's by {skew:F1} s"),
-            skew > MaxSkewSeconds ? "set both by NTP; a chain with an L1 of its own keeps its own clock, which stands still while it is stopped" : null));
+            skew > MaxSkewSeconds ? "synchronise both with NTP; a chain with a local L1 has its own clock, which pauses while the node is stopped" : null));
         foreach (JsonElement check in overview.GetProperty("health").GetProperty("checks").EnumerateArray())
         {
             if (check.TryGetProperty("remedy", out JsonElement remedy))

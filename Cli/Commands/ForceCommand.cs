@@ -14,12 +14,12 @@ internal static class ForceCommand
     {
         Argument<Address?> to = new("to")
         {
-            Description = "Whom the transaction calls on the L2",
+            Description = "Target address on the L2",
             CustomParser = OptionValues.Receiver,
         };
         Option<UInt256?> value = new("--value")
         {
-            Description = "ETH that it sends, of what the account has on the L2 (default: 0)",
+            Description = "ETH to send from the account's L2 balance (default: 0)",
             CustomParser = Ether.Read,
         };
         Option<string?> call = new("--call") { Description = "Calldata in hex (default: none)" };
@@ -27,9 +27,9 @@ internal static class ForceCommand
         BridgeOptions options = new("Wait without a time limit for the result on the L2");
         Command command = new(
             "force",
-            "Hands a transaction of an account to L1, where no proposer can leave it out: the contract takes no "
+            "Sends an L2 transaction through L1, so that no proposer can censor it: the contract accepts no "
                 + "checkpoint that skips it for long. It needs no gateway; with one, it is simulated first and "
-                + $"followed for two minutes. The key is a keystore's, or that in {L1Options.PayerVariable}. "
+                + $"followed for two minutes. The key comes from --keystore or {L1Options.PayerVariable}. "
                 + "Exit code 1: it failed on L1 or the L2; 2: nothing was sent.")
         {
             to, value, call, gas,
@@ -79,7 +79,7 @@ internal static class ForceCommand
             return refusal.Report(session.Terminal);
         }
 
-        session.Say($"message {queued.Message.Index}: after {slots} slots no checkpoint passes it by");
+        session.Say($"message {queued.Message.Index}: after {slots} slots no checkpoint can skip it");
         Arrival arrival =
             await Arrival.FollowAsync(session, queued.Transaction, followFor, cancellationToken).ConfigureAwait(false);
         if (session.IsJson)

@@ -25,7 +25,7 @@ internal static class KeysCommand
     private static Command Make(Terminal terminal)
     {
         (Option<DirectoryInfo> folder, Option<FileInfo?> password, Option<bool> json) = Options();
-        Command create = new("create", "Makes a new private key and writes it, encrypted, to a file that is named after its address. Exit code 2: nothing was written.") { folder, password, json };
+        Command create = new("create", "Generates a private key and writes it, encrypted, to a file that is named after its address. Exit code 2: nothing was written.") { folder, password, json };
         create.SetAction(arguments =>
         {
             byte[] key;
@@ -67,7 +67,7 @@ internal static class KeysCommand
     private static Command List(Terminal terminal)
     {
         (Option<DirectoryInfo> folder, Option<FileInfo?> password, Option<bool> json) = Options();
-        Command list = new("list", "Lists the keystore files of a folder. With a password each is opened, which tells whether password and file are good. Exit code 1: one is not, or is no keystore.") { folder, password, json };
+        Command list = new("list", "Lists the keystore files of a folder. With a password, each file is decrypted as a check. Exit code 1: a file cannot be decrypted or is not a keystore.") { folder, password, json };
         list.SetAction(arguments => Show(terminal, arguments.GetRequiredValue(folder), arguments.GetValue(password), arguments.GetValue(json)));
         return list;
     }
@@ -102,7 +102,7 @@ internal static class KeysCommand
         }
         catch (Exception exception) when (exception is IOException or UnauthorizedAccessException)
         {
-            terminal.Fail($"{folder.FullName} cannot be made: {exception.Message}", "name another folder with --folder");
+            terminal.Fail($"{folder.FullName} cannot be created: {exception.Message}", "name another folder with --folder");
             return CloudCommand.Unusable;
         }
 

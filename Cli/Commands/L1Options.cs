@@ -25,7 +25,7 @@ internal static class L1Options
     /// <summary>L1's JSON-RPC.</summary>
     public static Option<IReadOnlyList<Uri>?> L1() => new("--l1")
     {
-        Description = $"JSON-RPC of the L1; several, separated by commas, are asked in their order (default: the variable {L1Variable})", Arity = ArgumentArity.ExactlyOne, CustomParser = OptionValues.Servers,
+        Description = $"L1's JSON-RPC URL; a comma-separated list is tried in order (default: the variable {L1Variable})", Arity = ArgumentArity.ExactlyOne, CustomParser = OptionValues.Servers,
     };
 
     /// <summary>A client of the L1 that the option or the variable names.</summary>
@@ -41,7 +41,7 @@ internal static class L1Options
         }
 
         terminal.Fail(
-            string.IsNullOrWhiteSpace(variable) ? "no L1 is named" : $"{L1Variable} is '{variable}', which is no http address",
+            string.IsNullOrWhiteSpace(variable) ? "no L1 is named" : $"{L1Variable} is '{variable}', which is not an http address",
             $"give the http address of its JSON-RPC with --l1 or in {L1Variable}; "
                 + $"{Launcher.Node} prints that of its own L1");
         return null;

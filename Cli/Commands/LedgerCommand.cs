@@ -10,11 +10,11 @@ internal static class LedgerCommand
     /// <summary>Makes the command.</summary>
     public static Command Create(Terminal terminal)
     {
-        Argument<FileInfo> file = new("file") { Description = "A signing history as an export gives it" };
+        Argument<FileInfo> file = new("file") { Description = "Signing history from cloud ledger export" };
         Option<bool> json = CommonOptions.Json();
-        Command check = new("check", "Reads a signing history as an import would, and says what it holds. Exit code 0: it can be imported; 1: it cannot.") { file, json };
+        Command check = new("check", "Validates and summarises a signing history without importing it. Exit code 0: it can be imported; 1: it cannot.") { file, json };
         check.SetAction((arguments, cancellationToken) => CheckAsync(terminal, arguments.GetRequiredValue(file), arguments.GetValue(json), cancellationToken));
-        return new Command("ledger", "Signing histories: what keys have signed, so that they never sign twice.") { check, Export(terminal), Import(terminal) };
+        return new Command("ledger", "Exports, imports and checks signing histories of the slashing-protection database.") { check, Export(terminal), Import(terminal) };
     }
 
     private static Command Export(Terminal terminal)
@@ -22,7 +22,7 @@ internal static class LedgerCommand
         Argument<string> validator = new("validator") { Description = "Address of a validator whose key the installation holds" };
         Argument<FileInfo> file = new("file") { Description = "Where the history goes" };
         Option<string> url = CommonOptions.Url();
-        Command export = new("export", $"Writes what a validator's key has signed to a file. Needs an operator's key in {CommonOptions.KeyVariable}. Stop the validator before another one takes its key.") { validator, file, url };
+        Command export = new("export", $"Exports a validator's signing history to a file. Needs an operator's key in {CommonOptions.KeyVariable}. Stop the validator before another node uses its key.") { validator, file, url };
         export.SetAction(async (arguments, cancellationToken) =>
         {
             using GatewayClient? client = CommonOptions.Connect(terminal, arguments.GetRequiredValue(url));
@@ -47,9 +47,9 @@ internal static class LedgerCommand
     private static Command Import(Terminal terminal)
     {
         Argument<string> validator = new("validator") { Description = "Address of a validator whose key the installation holds" };
-        Argument<FileInfo> file = new("file") { Description = "A signing history as an export gives it" };
+        Argument<FileInfo> file = new("file") { Description = "Signing history from cloud ledger export" };
         Option<string> url = CommonOptions.Url();
-        Command import = new("import", $"Takes over what a validator's key signed elsewhere, before it signs here. Needs an operator's key in {CommonOptions.KeyVariable}.") { validator, file, url };
+        Command import = new("import", $"Imports a validator's signing history. Run it before the key signs here. Needs an operator's key in {CommonOptions.KeyVariable}.") { validator, file, url };
         import.SetAction(async (arguments, cancellationToken) =>
         {
             FileInfo history = arguments.GetRequiredValue(file);

@@ -44,7 +44,7 @@ internal static class LoadCommand
         Option<bool> json = CommonOptions.Json();
         Command command = new(
             "load",
-            $"Sends transfers to a gateway at a fixed rate and reports how fast they are preconfirmed and whether any is lost. Who pays: --keystore, else the key in {PayerVariable}, else the development account that {Launcher.Node} funds. Exit code 0: all arrived; 1: some did not; 2: nothing was sent.")
+            $"Sends transfers to a gateway at a fixed rate and reports preconfirmation latency and lost transactions. The paying key comes from --keystore, else from {PayerVariable}, else it is the development account that {Launcher.Node} funds. Exit code 0: all arrived; 1: some did not; 2: nothing was sent.")
         {
             url, rate, duration, senders, until, keystore, password, json,
         };
@@ -114,7 +114,7 @@ internal static class LoadCommand
             CultureInfo.InvariantCulture, $"{result.Submitted} accepted in {result.DurationSeconds:F1} s ({result.TransactionsPerSecond:F1} tx/s), {result.Refused} refused, {result.Lost} lost");
         if (result.PreconfirmedMs is { } times)
         {
-            console.MarkupLineInterpolated(CultureInfo.InvariantCulture, $"preconfirmed after {times.P50:F1} ms (half of them), {times.P99:F1} ms (99 of 100)");
+            console.MarkupLineInterpolated(CultureInfo.InvariantCulture, $"preconfirmed after {times.P50:F1} ms (p50), {times.P99:F1} ms (p99)");
         }
 
         console.MarkupLineInterpolated($"{(result.Reached ? "all" : "not all")} of it is {result.Until}");

@@ -9,7 +9,7 @@ internal static class ProveCommand
     /// <summary>Makes the command.</summary>
     public static Command Create(Terminal terminal)
     {
-        Option<string[]> l1 = new("--l1") { Description = "JSON-RPC of an L1 execution node, best first; may be given several times", Required = true };
+        Option<string[]> l1 = new("--l1") { Description = "JSON-RPC of an L1 execution node, best first; can be repeated", Required = true };
         Option<string> beacon = new("--beacon") { Description = "Beacon node for the blobs of L1" };
         Option<bool> byNumber = new("--beacon-by-number") { Description = "The beacon endpoint names blocks by number, as anvil's does" };
         Option<string> rollup = new("--rollup") { Description = "Address of the rollup contract", Required = true };
@@ -17,13 +17,13 @@ internal static class ProveCommand
         Option<FileInfo> genesis = new("--genesis") { Description = "Genesis file of the rollup", Required = true };
         Option<DirectoryInfo> data = new("--data") { Description = "Folder for the state, used by this process alone", DefaultValueFactory = _ => new DirectoryInfo("prover-data") };
         Option<DirectoryInfo> shares = new("--shares") { Description = "Folder that all provers share, for their signatures", Required = true };
-        Option<DirectoryInfo> blobs = new("--blobs") { Description = "Folder with blobs that L1 has forgotten" };
+        Option<DirectoryInfo> blobs = new("--blobs") { Description = "Folder with blobs that L1 has pruned" };
         Option<FileInfo> keystore = new("--keystore") { Description = "Keystore file with the prover's key" };
         Option<FileInfo> password = new("--password-file") { Description = "File with the keystore's password" };
         Option<string> keyVariable = new("--key-env") { Description = "Environment variable with the prover's key in hex, in place of a keystore" };
         Option<string> payerVariable = new("--payer-env") { Description = "Environment variable with the key that pays for submitting proofs; without it another prover submits" };
-        Option<ulong> until = new("--until") { Description = "End when this checkpoint is proven; without it, at Ctrl-C" };
-        Command command = new("prove", "Follows L1 and blobs alone, executes every epoch again, signs its end state, and proves it on L1 when enough provers have signed.")
+        Option<ulong> until = new("--until") { Description = "Exit when this checkpoint is proven (default: run until Ctrl-C)" };
+        Command command = new("prove", "Derives the chain from L1 and blobs, re-executes every epoch and signs its final state. Submits the proof to L1 when enough provers have signed.")
         {
             l1, beacon, byNumber, rollup, deploymentBlock, genesis, data, shares, blobs, keystore, password, keyVariable, payerVariable, until,
         };

@@ -23,7 +23,7 @@ internal static class PublishCommand
         Option<bool> json = CommonOptions.Json();
         Command command = new(
             "publish",
-            $"Posts the locked checkpoint that has to come next on L1 and whose proposer has not posted it. Anybody may; the data comes from a gateway and is checked first. The key that signs and pays is a keystore's, or that in {L1Options.PayerVariable}. Exit code 1: L1 refused it; 2: nothing was sent.")
+            $"Posts the next locked checkpoint to L1 if its proposer has not. Anybody can do this. The data comes from a gateway and is verified first. The key that signs and pays comes from --keystore or {L1Options.PayerVariable}. Exit code 1: L1 rejected it; 2: nothing was sent.")
         {
             url, payer.L1, rollup, data, payer.Keystore, payer.Password, json,
         };
@@ -88,7 +88,7 @@ internal static class PublishCommand
                 terminal.Console.WriteLine($"the checkpoint of slot {header.Slot} is on L1: transaction {receipt.TransactionHash}");
                 return CloudCommand.Right;
             case ContractCallOutcome.Refused refused:
-                terminal.Fail($"the checkpoint of slot {header.Slot} cannot be posted: {refused.Reason}", $"nothing was sent; somebody else may have been quicker, which {Launcher.Cli} status tells");
+                terminal.Fail($"the checkpoint of slot {header.Slot} cannot be posted: {refused.Reason}", $"nothing was sent; somebody else may have posted it, check with {Launcher.Cli} status");
                 return CloudCommand.Wrong;
             case ContractCallOutcome.Delayed delayed:
                 terminal.Fail(delayed.Reason, "try again; what is on L1 already is never posted twice");

@@ -19,8 +19,8 @@ internal static class RelayCommand
     public static Command Create(Terminal terminal)
     {
         Option<string> url = CommonOptions.Url();
-        Option<string> listen = new("--listen") { Description = "Address for the readers; loopback unless you say otherwise", DefaultValueFactory = _ => DefaultListen };
-        Command command = new("relay", "Reads the flashblock stream of a gateway once and passes it on to thousands of readers, until Ctrl-C. Exit code 2: it could not start.") { url, listen };
+        Option<string> listen = new("--listen") { Description = "Address to listen on for clients; loopback by default", DefaultValueFactory = _ => DefaultListen };
+        Command command = new("relay", "Relays a gateway's flashblock stream to thousands of clients over one upstream connection, until Ctrl-C. Exit code 2: it could not start.") { url, listen };
         command.SetAction((arguments, cancellationToken) => RunAsync(terminal, arguments.GetRequiredValue(url), arguments.GetRequiredValue(listen), cancellationToken));
         return command;
     }
@@ -31,7 +31,7 @@ internal static class RelayCommand
         {
             if (!Uri.TryCreate(text, UriKind.Absolute, out Uri? address) || address.Scheme is not ("http" or "https"))
             {
-                terminal.Fail($"{name} is no http address: {text}", $"give one such as {DefaultListen}");
+                terminal.Fail($"{name} is not an http address: {text}", $"give one such as {DefaultListen}");
                 return CloudCommand.Unusable;
             }
         }
@@ -55,7 +55,7 @@ internal static class RelayCommand
         }
         catch (IOException exception)
         {
-            terminal.Fail($"the relay cannot listen on {listen}: {exception.Message}", "end the program that uses the port, or choose another address with --listen");
+            terminal.Fail($"the relay cannot listen on {listen}: {exception.Message}", "stop the program that uses the port, or choose another address with --listen");
             return CloudCommand.Unusable;
         }
 

@@ -19,7 +19,7 @@ internal static class RewardCommand
     private const ulong SearchedBlocks = 100_000;
 
     /// <summary>Makes the command.</summary>
-    public static Command Create(Terminal terminal) => new("reward", "Pays who posts a rollup's checkpoints on L1, out of a fund that anybody may put up and fill.")
+    public static Command Create(Terminal terminal) => new("reward", "Rewards the publishers of a rollup's checkpoints from a fund that anybody can deploy and top up.")
     {
         CreateOffer(terminal),
         CreateClaim(terminal),
@@ -33,14 +33,14 @@ internal static class RewardCommand
         Option<DirectoryInfo> data = RollupOptions.Data();
         Option<int?> lateShare = new("--late-share")
         {
-            Description = "Part of it for who posts a locked checkpoint in its proposer's place, in basis points (default: 5000)",
+            Description = "Share of the reward for posting a locked checkpoint in its proposer's place, in basis points (default: 5000)",
             CustomParser = result => OptionValues.Number(result, 0, WholeReward),
         };
-        Option<UInt256?> money = new("--pay-in") { Description = "ETH that the fund has from the beginning; more can be sent to its address at any time (default: 0)", CustomParser = Ether.Read };
+        Option<UInt256?> money = new("--pay-in") { Description = "Initial balance of the fund in ETH; more can be sent to its address at any time (default: 0)", CustomParser = Ether.Read };
         Option<bool> json = CommonOptions.Json();
         Command command = new(
             "offer",
-            $"Puts up a fund. Nothing that is paid in can be taken out again. The key that pays is a keystore's, or that in {L1Options.PayerVariable}. Exit code 1: L1 refused it; 2: nothing was sent.")
+            $"Deploys a reward fund. ETH that is paid in cannot be withdrawn. The paying key comes from --keystore or {L1Options.PayerVariable}. Exit code 1: L1 rejected it; 2: nothing was sent.")
         {
             amount, payer.L1, rollup, data, lateShare, money, payer.Keystore, payer.Password, json,
         };
@@ -124,7 +124,7 @@ internal static class RewardCommand
         Option<bool> json = CommonOptions.Json();
         Command command = new(
             "claim",
-            $"Has a fund pay for all proven checkpoints that it has not paid for, to whoever posted them; a validator's reward goes where its stake goes. Anybody may, as long as the rollup contract has the checkpoint. The key that pays for the transactions is a keystore's, or that in {L1Options.PayerVariable}. Exit code 1: not all could be paid; 2: nothing was done.")
+            $"Pays a fund's outstanding rewards to the publishers of proven checkpoints. A validator's reward goes to its withdrawer. Anybody can do this while the rollup contract still stores the checkpoint. The key that pays the gas comes from --keystore or {L1Options.PayerVariable}. Exit code 1: not all could be paid; 2: nothing was done.")
         {
             fund, payer.L1, rollup, data, payer.Keystore, payer.Password, json,
         };
@@ -179,7 +179,7 @@ internal static class RewardCommand
 
             if (paysFor != contract)
             {
-                terminal.Fail($"{payingFund} is no fund of the rollup {contract}", $"name the address that {Launcher.Cli} reward offer has shown");
+                terminal.Fail($"{payingFund} is no fund of the rollup {contract}", $"name the address that {Launcher.Cli} reward offer printed");
                 return CloudCommand.Unusable;
             }
 

@@ -16,7 +16,7 @@ internal static class RollupCommand
     private static readonly TimeSpan ChangePatience = TimeSpan.FromHours(1);
 
     /// <summary>Makes the command.</summary>
-    public static Command Create(Terminal terminal) => new("rollup", $"The rollups of a process that hosts several. Needs its operator's key in {CommonOptions.KeyVariable}.")
+    public static Command Create(Terminal terminal) => new("rollup", $"Manages the rollups of a process that hosts several. Needs its operator's key in {CommonOptions.KeyVariable}.")
     {
         List(terminal), Add(terminal), Remove(terminal), Move(terminal),
     };
@@ -25,7 +25,7 @@ internal static class RollupCommand
     {
         Option<string> url = CommonOptions.Url();
         Option<bool> json = CommonOptions.Json();
-        Command list = new("list", "Tells which rollups there are, and how they do.") { url, json };
+        Command list = new("list", "Lists the rollups and their status.") { url, json };
         list.SetAction((arguments, cancellationToken) => With(terminal, arguments.GetRequiredValue(url), async client =>
         {
             (byte[]? answer, string? refusal) = await client.OperateAsync(HttpMethod.Get, "rollups", null, cancellationToken).ConfigureAwait(false);
@@ -61,7 +61,7 @@ internal static class RollupCommand
         Option<string> url = CommonOptions.Url();
         Option<DirectoryInfo?> data = new("--data") { Description = "Data folder of the rollup, as cloud deploy makes it" };
         Option<FileInfo?> backup = new("--backup") { Description = "A backup of it, as cloud backup writes it, in place of --data" };
-        Command add = new("add", "Takes a rollup in while the process runs. Whoever ran it before must have stopped.") { name, data, backup, url };
+        Command add = new("add", "Adds a rollup to the running process. Stop the node that ran it first.") { name, data, backup, url };
         add.SetAction((arguments, cancellationToken) => With(terminal, arguments.GetRequiredValue(url), async client =>
         {
             client.Patience = ChangePatience;
@@ -91,9 +91,9 @@ internal static class RollupCommand
     {
         Argument<string> name = Name();
         Option<string> url = CommonOptions.Url();
-        Option<FileInfo?> backup = new("--backup") { Description = "Where its keys and deployment go, for cloud rollup add or cloud restore elsewhere" };
+        Option<FileInfo?> backup = new("--backup") { Description = "Backup file for its keys and deployment, for cloud rollup add or cloud restore elsewhere" };
         Option<bool> force = Force();
-        const string Description = "Waits until a rollup's transactions are on L1, stops it and takes it out. "
+        const string Description = "Waits until a rollup's transactions are on L1, then stops and removes it. "
             + "Its data folder is kept on the machine, beside the others.";
         Command remove = new("remove", Description) { name, backup, force, url };
         remove.SetAction((arguments, cancellationToken) => With(terminal, arguments.GetRequiredValue(url), async client =>
@@ -121,10 +121,10 @@ internal static class RollupCommand
     {
         Argument<string> name = Name();
         Option<string> url = CommonOptions.Url();
-        Option<string> to = new("--to") { Description = "Address of the process that goes on with it; the same operator's key must do there", Required = true };
+        Option<string> to = new("--to") { Description = "URL of the process that takes over; it must accept the same operator's key", Required = true };
         Option<bool> force = Force();
         const string Description = "Waits until a rollup's transactions are on L1, and moves it to another process "
-            + "with its API keys, usage and web-hooks. It sits out the slots that it may have signed before.";
+            + "with its API keys, usage and web-hooks. It skips the slots that it may have signed before.";
         Command move = new("move", Description) { name, to, force, url };
         move.SetAction((arguments, cancellationToken) => With(terminal, arguments.GetRequiredValue(url), async from =>
         {
@@ -167,7 +167,7 @@ internal static class RollupCommand
         if ((await HasAsync(target, rollup, never).ConfigureAwait(false)).IsThere == false
             && await PutAsync(terminal, from, rollup, content, never).ConfigureAwait(false) == CloudCommand.Right)
         {
-            terminal.Console.WriteLine("it goes on where it was");
+            terminal.Console.WriteLine("it keeps running in the original process");
             return CloudCommand.Wrong;
         }
 
@@ -192,12 +192,12 @@ internal static class RollupCommand
 
     private static Option<bool> Force() => new("--force")
     {
-        Description = "Does not wait for L1: transactions that are not there are lost, also preconfirmed ones",
+        Description = "Do not wait for L1: transactions that are not on L1 are lost, even preconfirmed ones",
     };
 
     private static string RemovalPath(string name, bool isForced) => isForced ? $"{Path(name)}?force=true" : Path(name);
 
-    private static Argument<string> Name() => new("name") { Description = "The rollup's name: small letters, digits and hyphens" };
+    private static Argument<string> Name() => new("name") { Description = "The rollup's name: lowercase letters, digits and hyphens" };
 
     private static string Path(string name) => $"rollups/{Uri.EscapeDataString(name)}";
 

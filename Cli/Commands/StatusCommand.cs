@@ -15,8 +15,8 @@ internal static class StatusCommand
     {
         Option<string> url = CommonOptions.Url();
         Option<bool> json = CommonOptions.Json();
-        Option<bool> watch = new("--watch") { Description = "Show it again each second until Ctrl-C" };
-        Command command = new("status", "Shows what the rollup does now. Exit code 0: healthy; 1: degraded or unavailable; 2: the gateway cannot be reached.") { url, watch, json };
+        Option<bool> watch = new("--watch") { Description = "Refresh every second until Ctrl-C" };
+        Command command = new("status", "Shows the rollup's current status. Exit code 0: healthy; 1: degraded or unavailable; 2: the gateway cannot be reached.") { url, watch, json };
         command.SetAction((arguments, cancellationToken) => RunAsync(
             terminal, arguments.GetRequiredValue(url), arguments.GetValue(watch), arguments.GetValue(json), cancellationToken));
         return command;

@@ -16,9 +16,9 @@ internal static class TransactionCommand
     {
         Argument<string> hash = new("hash") { Description = "The transaction's hash" };
         Option<string> url = CommonOptions.Url();
-        Option<FileInfo?> proof = new("--proof") { Description = "Write the proof of the highest rung to this file" };
+        Option<FileInfo?> proof = new("--proof") { Description = "Write the proof of the highest status reached to this file" };
         Option<bool> json = CommonOptions.Json();
-        Command command = new("tx", "Shows where a transaction stands, and why it failed where it did. Exit code 0: it is known; 1: it is not; 2: the gateway cannot be reached, or a bad argument.") { hash, url, proof, json };
+        Command command = new("tx", "Shows a transaction's status and, if it failed, the reason. Exit code 0: it is known; 1: it is not; 2: the gateway cannot be reached, or a bad argument.") { hash, url, proof, json };
         command.SetAction((arguments, cancellationToken) => RunAsync(
             terminal, arguments.GetRequiredValue(hash), arguments.GetRequiredValue(url), arguments.GetValue(proof), arguments.GetValue(json), cancellationToken));
         return command;

@@ -16,7 +16,7 @@ namespace Cloud.Cli.Commands;
 internal static class ValidatorCommand
 {
     /// <summary>Makes the command.</summary>
-    public static Command Create(Terminal terminal) => new("validator", "A validator's life on L1: joins with its stake, leaves, and gets the stake back.")
+    public static Command Create(Terminal terminal) => new("validator", "Manages validators on L1: registration, exit and withdrawal of the stake.")
     {
         Register(terminal), Exit(terminal), Withdraw(terminal), Status(terminal),
     };
@@ -26,10 +26,10 @@ internal static class ValidatorCommand
         Options options = new();
         Option<FileInfo?> key = new("--key") { Description = "Keystore file with the validator's key (default: a new key)" };
         SignerOptions signer = new();
-        Option<Address?> withdrawer = new("--withdrawer") { Description = "Who may begin the exit, and gets the stake back (default: the account that pays)", CustomParser = OptionValues.Receiver };
+        Option<Address?> withdrawer = new("--withdrawer") { Description = "Account that can start the exit and gets the stake back (default: the paying account)", CustomParser = OptionValues.Receiver };
         Command command = new(
             "register",
-            $"Registers one more validator: its key goes into the data folder, and the stake to L1. It joins the set in the next epoch, and signs once the process has been started again. The key that pays is a keystore's, or that in {L1Options.PayerVariable}. Exit code 1: L1 refused it; 2: nothing was paid.")
+            $"Registers a validator: stores its key in the data folder and pays the stake on L1. It joins the set in the next epoch, and signs after the node restarts. The paying key comes from --keystore or {L1Options.PayerVariable}. Exit code 1: L1 rejected it; 2: nothing was paid.")
         {
             key, withdrawer,
         };
@@ -40,7 +40,7 @@ internal static class ValidatorCommand
             Uri? remote = arguments.GetValue(signer.Url);
             if ((remote is null) != (arguments.GetValue(signer.Account) is null) || (remote is not null && arguments.GetValue(key) is not null))
             {
-                terminal.Fail("--signer and --address belong together, and stand in place of --key", "name the signer and the address of its key, or a keystore file");
+                terminal.Fail("--signer and --address belong together, and replace --key", "name the signer and the address of its key, or a keystore file");
                 return CloudCommand.Unusable;
             }
 
@@ -90,7 +90,7 @@ internal static class ValidatorCommand
                 arguments.GetValue(withdrawer),
                 _ => remote is not null || Keep(terminal, data, secret, arguments.GetValue(options.Payer.Password)),
                 cancellationToken).ConfigureAwait(false);
-            string next = remote is null ? "start the process again, so that it signs with the new key" : "name its address in Silo:Keys:Validators and start the process again, so that it signs with the key";
+            string next = remote is null ? "restart the node, so that it signs with the new key" : "name its address in Silo:Keys:Validators and restart the node, so that it signs with the key";
             return outcome is null ? CloudCommand.Unusable : Report(terminal, outcome, arguments.GetValue(options.Json), next);
         });
         return command;
@@ -100,7 +100,7 @@ internal static class ValidatorCommand
     {
         Option<bool> force = new("--force")
         {
-            Description = "Exits also if too few validators for a committee stay, which stops the chain",
+            Description = "Exit even if too few validators remain for a committee, which stops the chain",
         };
         Command command = Change(
             terminal,
@@ -127,7 +127,7 @@ internal static class ValidatorCommand
         Option<Address?> rollup = RollupOptions.Rollup();
         Option<DirectoryInfo> data = RollupOptions.Data();
         Option<bool> json = CommonOptions.Json();
-        Command command = new("status", "Shows how far validators are on L1, with stake and withdrawer; cloud inspect lists the whole set. Exit code 2: it cannot be read.") { validators, l1, rollup, data, json };
+        Command command = new("status", "Shows the status, stake and withdrawer of validators on L1; cloud inspect lists the whole set. Exit code 2: it cannot be read.") { validators, l1, rollup, data, json };
         command.SetAction(async (arguments, cancellationToken) =>
         {
             if (RollupOptions.Find(terminal, arguments.GetValue(rollup), arguments.GetRequiredValue(data)) is not { } named)
@@ -177,7 +177,7 @@ internal static class ValidatorCommand
         Options options = new();
         Argument<Address?> validator = new("validator") { Description = "Address of a validator", Arity = ArgumentArity.ExactlyOne, CustomParser = OptionValues.Account };
         Option<Address?> rollup = RollupOptions.Rollup();
-        Command command = new(name, $"{description} It is a keystore's, or that in {L1Options.PayerVariable}. Exit code 1: L1 refused it; 2: nothing was sent.") { validator, rollup };
+        Command command = new(name, $"{description} The key comes from --keystore or {L1Options.PayerVariable}. Exit code 1: L1 rejected it; 2: nothing was sent.") { validator, rollup };
         options.AddTo(command);
         command.SetAction(async (arguments, cancellationToken) =>
         {
@@ -289,7 +289,7 @@ internal static class ValidatorCommand
         string file = Path.Combine(data.FullName, RollupKeys.FileName);
         if (!File.Exists(file))
         {
-            terminal.Fail($"{file} is not there", "register a validator where the process has its keys");
+            terminal.Fail($"{file} is not there", "run the command on the data folder that holds the node's keys");
             return false;
         }
 

@@ -15,12 +15,12 @@ internal static class VerifyCommand
     public static Command Create(Terminal terminal)
     {
         Argument<FileInfo> file = new("proof") { Description = "The document that /api/v1/transactions/HASH/proof gave" };
-        Option<ulong?> chain = new("--chain") { Description = "Chain id that the proof must be of", CustomParser = OptionValues.Quantity };
-        Option<string?> rollup = new("--rollup") { Description = "Rollup contract that the proof must be of" };
+        Option<ulong?> chain = new("--chain") { Description = "Expected chain id", CustomParser = OptionValues.Quantity };
+        Option<string?> rollup = new("--rollup") { Description = "Expected rollup contract" };
         Option<string?> committee = new("--committee") { Description = "Commitment of the epoch's committee, as the contract on L1 has it" };
-        Option<int?> slots = new("--slots-per-epoch") { Description = "Slots of an epoch, from 1", CustomParser = result => OptionValues.Number(result, 1, int.MaxValue) };
+        Option<int?> slots = new("--slots-per-epoch") { Description = "Slots per epoch, at least 1", CustomParser = result => OptionValues.Number(result, 1, int.MaxValue) };
         Option<bool> json = CommonOptions.Json();
-        Command command = new("verify", "Checks a proof offline. Exit code 0: all that can be checked offline is right; 1: it is not; 2: no proof, or a bad argument.")
+        Command command = new("verify", "Checks a proof offline. Exit code 0: all offline checks pass; 1: a check fails; 2: no proof, or a bad argument.")
         {
             file, chain, rollup, committee, slots, json,
         };

@@ -13,17 +13,17 @@ internal static class WithdrawCommand
     {
         Option<Address?> token = new("--token")
         {
-            Description = "A token that came over the bridge, by its address on either chain (default: ETH)",
+            Description = "A bridged token, by its address on either chain (default: ETH)",
             CustomParser = OptionValues.Account,
         };
         Option<string?> amount = new("--amount")
         {
-            Description = "ETH to withdraw, such as 0.5, or tokens: begins a withdrawal",
+            Description = "Start a withdrawal of this amount of ETH or tokens, such as 0.5",
             CustomParser = result => Ether.ReadOrTokens(result, token),
         };
         Option<Hash256?> transaction = new("--transaction")
         {
-            Description = "L2 transaction of a withdrawal that was begun: goes on with it",
+            Description = "Resume the withdrawal that this L2 transaction started",
             CustomParser = result =>
             {
                 if (Hash256.TryParse(result.Tokens[0].Value, null, out Hash256 hash))
@@ -37,22 +37,22 @@ internal static class WithdrawCommand
         };
         Option<Address?> to = new("--to")
         {
-            Description = "With --amount: who gets it on L1 (default: the account that withdraws)",
+            Description = "With --amount: recipient on L1 (default: the account that withdraws)",
             CustomParser = OptionValues.Receiver,
         };
         Option<Address?> redirect = new("--redirect")
         {
-            Description = "With --transaction: pay the ether to this address, where the receiver rejects it",
+            Description = "With --transaction: pay the ether to this address if the receiver rejects it",
             CustomParser = OptionValues.Receiver,
         };
-        Option<bool> forced = new("--forced") { Description = "Begin through L1, where no proposer can leave it out" };
+        Option<bool> forced = new("--forced") { Description = "Start through L1, so that no proposer can censor it" };
         BridgeOptions options = new("Wait for each step until the funds are paid");
         Command command = new(
             "withdraw",
-            "Withdraws ETH or tokens from the L2: begins with --amount, goes on with --transaction, and says what "
+            "Withdraws ETH or tokens from the L2: start with --amount, resume with --transaction. Prints what "
                 + "comes next. The payment on L1 is simulated before anything leaves the L2. The transaction on the L2 "
                 + "is followed by its proof on L1, once the state with it is proven there, and by the payment after "
-                + "the delay. The key, which pays on both chains, is a keystore's, or that in "
+                + "the delay. The key pays on both chains and comes from --keystore or "
                 + $"{L1Options.PayerVariable}. Exit code 1: the next step is not possible yet, or the transaction "
                 + "failed on the L2; 2: nothing could be done.")
         {

@@ -172,7 +172,7 @@ internal sealed class DepositTokensRun(BridgeSession session, Address portal, bo
         {
             return new Refusal(
                 $"{chain.Name} rejects the transaction that creates {TokenBridge.Deployer}: {sent}",
-                "send it to a node that takes transactions without a chain id (EIP-155), "
+                "send it to a node that accepts transactions without a chain id (EIP-155), "
                     + "such as one with geth's --rpc.allow-unprotected-txs");
         }
 

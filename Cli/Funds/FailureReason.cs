@@ -34,7 +34,7 @@ internal static class FailureReason
                 "CallFailed" => $"{error.Values[0].Value} rejects the call "
                     + $"({Describe(Bytes.FromHex(error.Values[1].Value), Reverted)})",
                 "ChainClosed" => "the chain has ended",
-                "InboxFull" => "the inbox takes no more messages in this L1 block",
+                "InboxFull" => "the inbox accepts no more messages in this L1 block",
                 "NotWhole" => $"the token keeps a fee: {error.Values[0].Value} of {error.Values[1].Value} units arrive",
                 "TokenCallFailed" => $"the token {error.Values[0].Value} rejects the transfer",
                 _ => Describe(data, words),

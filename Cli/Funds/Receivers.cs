@@ -29,7 +29,7 @@ internal static class Receivers
         receiver == pair.OnL1 || receiver == pair.OnL2 || receiver == bridge.OnL1 || receiver == bridge.OnL2
             ? new Refusal(
                 $"{receiver} is a contract of the token or of the bridge, where the tokens would be lost",
-                "nothing was sent; name the account that is to get them with --to")
+                "nothing was sent; name the recipient with --to")
             : null;
 
     /// <summary>Simulates a payment of ether by a contract, which need not hold the amount yet.</summary>

@@ -44,7 +44,7 @@ internal sealed record RollupOnL1(Chain L1, ulong L1ChainId, Address Address, De
     /// <summary>The refusal of something that needs version 2 of the contracts.</summary>
     public Refusal Lacks(string feature) => new(
         $"the rollup {Address} is of a version without {feature}",
-        "nothing was sent; that comes with a new deployment");
+        "nothing was sent; this feature needs a new deployment");
 
     /// <summary>Refuses where the chain has ended: it takes no deposit, and no new withdrawal can be proven.</summary>
     public async Task<Refusal?> CheckRunsAsync(CancellationToken cancellationToken) =>

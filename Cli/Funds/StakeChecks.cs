@@ -33,6 +33,6 @@ internal static class StakeChecks
                 .ConfigureAwait(false)).Failure;
         return failure is null ? null : new Refusal(
             $"the withdrawer {to} could never get the stake back on L1: {failure}",
-            "nothing was sent; name an account that takes ether with --withdrawer");
+            "nothing was sent; name an account that accepts ether with --withdrawer");
     }
 }

@@ -107,7 +107,7 @@ internal sealed class TokenChecks(BridgeSession session, TokenBridge bridge, Bri
             return null;
         }
 
-        const string Remedy = "nothing was sent; the bridge takes only tokens that it can transfer in full";
+        const string Remedy = "nothing was sent; the bridge accepts only tokens that it can transfer in full";
         if (steps.Select(step => step.TokenFailure).FirstOrDefault(failure => failure is not null) is { } failure)
         {
             return new Refusal(

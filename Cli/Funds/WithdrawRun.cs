@@ -50,7 +50,7 @@ internal sealed class WithdrawRun(BridgeSession session, Address portal, bool wa
         Print(
             "begun",
             arrival.Transaction,
-            $"{start.Amount} for {to} {state}; go on with: {NextCommand(arrival.Transaction)}",
+            $"{start.Amount} for {to} {state}; continue with: {NextCommand(arrival.Transaction)}",
             isLast: !waits);
         if (!waits)
         {
@@ -68,7 +68,7 @@ internal sealed class WithdrawRun(BridgeSession session, Address portal, bool wa
             // Whatever ends the wait, the user must not take it for a withdrawal that was never sent.
             if (code != CloudCommand.Right)
             {
-                session.Terminal.Warn($"the withdrawal is sent; go on with: {NextCommand(arrival.Transaction)}");
+                session.Terminal.Warn($"the withdrawal is sent; continue with: {NextCommand(arrival.Transaction)}");
             }
         }
     }
@@ -196,7 +196,7 @@ internal sealed class WithdrawRun(BridgeSession session, Address portal, bool wa
             {
                 string name = way.Reached.ToString().ToLowerInvariant();
                 string position = $"step {(int)way.Reached + 1} of {(int)WithdrawalStep.Paid + 1}";
-                string next = waits ? "" : $", and go on with: {NextCommand(transaction)}";
+                string next = waits ? "" : $", and continue with: {NextCommand(transaction)}";
                 Print(name, transaction, $"{position}, {name}: {way.Next}{next}", isLast: !waits);
                 return CloudCommand.Wrong;
             }

@@ -48,7 +48,7 @@ internal sealed record WithdrawalStart(L1Call Call, string Amount)
         {
             return new Refusal(
                 $"L1 pays no withdrawal to {to}, which is a contract of the rollup",
-                "nothing was sent; name the account that is to get it with --to");
+                "nothing was sent; name the recipient with --to");
         }
 
         ulong gas = 0;

@@ -82,7 +82,7 @@ internal sealed class GatewayLoad : ILoadWatch
             return (null, unfunded, $"send ETH on the L2 to {_payer.Address}, or name another account with --keystore");
         }
 
-        progress(string.Create(CultureInfo.InvariantCulture, $"sending {_settings.Rate} transactions a second for {_settings.Duration.TotalSeconds:0.#} s"));
+        progress(string.Create(CultureInfo.InvariantCulture, $"sending {_settings.Rate} tx/s for {_settings.Duration.TotalSeconds:0.#} s"));
         long start = _time.GetTimestamp();
         LoadSender sender = new(new RpcTarget(_rpc, waits: true), _chainId, senders, this, _time);
         await sender.RunAsync(_settings.Rate, _settings.Duration, (_, number) => Transfer(senders[(int)((number + 1) % senders.Length)].Address), cancellationToken).ConfigureAwait(false);
@@ -183,7 +183,7 @@ internal sealed class GatewayLoad : ILoadWatch
                 {
                     return sent is SendOutcome.InsufficientFunds
                         ? $"{_payer.Address} has not enough on chain {_chainId} to give {senders.Length} accounts {needed} wei each"
-                        : $"the funding of {sender.Address} was not taken: {ReasonOf(sent)}";
+                        : $"the funding of {sender.Address} was rejected: {ReasonOf(sent)}";
                 }
 
                 nonce++;
@@ -203,7 +203,7 @@ internal sealed class GatewayLoad : ILoadWatch
     {
         SendOutcome.Refused refused => refused.Reason,
         SendOutcome.NonceTooLow or SendOutcome.NonceGap or SendOutcome.ReplacementUnderpriced => "the account sends something else at the same time",
-        SendOutcome.Underpriced => "it pays less than the gateway takes",
+        SendOutcome.Underpriced => "its fee is below the gateway's minimum",
         _ => "the gateway has no room for it",
     };
 

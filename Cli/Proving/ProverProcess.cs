@@ -59,7 +59,7 @@ internal static class ProverProcess
         IL1Signer key = ReadKey(settings);
         if (!Address.TryParse(settings.Rollup, CultureInfo.InvariantCulture, out Address rollup))
         {
-            throw new SettingException($"--rollup is no address: {settings.Rollup}", "give the address of the rollup contract, 0x and 40 hex digits");
+            throw new SettingException($"--rollup is not an address: {settings.Rollup}", "give the address of the rollup contract, 0x and 40 hex digits");
         }
 
         L1Options l1 = new() { Endpoints = [.. settings.Endpoints.Select(text => ParseUri(text, "--l1"))], ChainId = 1, Rollup = rollup };
@@ -173,7 +173,7 @@ internal static class ProverProcess
 
     private static Uri ParseUri(string text, string option) => Uri.TryCreate(text, UriKind.Absolute, out Uri? address)
         ? address
-        : throw new SettingException($"{option} is no address: {text}", "give one such as http://127.0.0.1:8545");
+        : throw new SettingException($"{option} is not an address: {text}", "give one such as http://127.0.0.1:8545");
 
     private static IL1Signer Loaded(KeyResult result, string option) =>
         result is KeyResult.Loaded loaded ? loaded.Signer : throw new SettingException($"{option}: {((KeyResult.Refused)result).Message}", "correct the setting and start again");

@@ -71,7 +71,7 @@ public sealed class DevNetL1(Action<string>? progress = null) : IOwnL1
         if (Habits is not null && _chain.Habits is null)
         {
             throw new RollupStartException(
-                $"The local L1 in {dataFolder} began without Ethereum's habits, and cannot get them later.",
+                $"The local L1 in {dataFolder} was created without --realistic-l1, and cannot be changed.",
                 "Leave --realistic-l1 out, or name another data folder for a new chain.");
         }
 

@@ -53,7 +53,7 @@ public sealed class LocalL1 : IAsyncDisposable
     private string HabitsFile => HabitsFileIn(Path.GetDirectoryName(_state)!);
 
     /// <summary>An account with all the money.</summary>
-    public static IL1Signer Rich => LocalSigner.Create(Hex.Decode(WellKnownKey)) is KeyResult.Loaded loaded ? loaded.Signer : throw new InvalidOperationException("The well-known key is none.");
+    public static IL1Signer Rich => LocalSigner.Create(Hex.Decode(WellKnownKey)) is KeyResult.Loaded loaded ? loaded.Signer : throw new InvalidOperationException("The well-known key is invalid.");
 
     /// <summary>Starts it, with no blocks by itself yet but one for each transaction.</summary>
     /// <param name="folder">Where its chain is kept; it goes on where it was.</param>
@@ -84,7 +84,7 @@ public sealed class LocalL1 : IAsyncDisposable
     /// <exception cref="InvalidOperationException">It is a plain one.</exception>
     public async Task<ulong> ForkAsync(ulong afterBlocks = 1, CancellationToken cancellationToken = default)
     {
-        HabitsProxy proxy = _proxy ?? throw new InvalidOperationException("Only an L1 with habits can fork.");
+        HabitsProxy proxy = _proxy ?? throw new InvalidOperationException("Only a realistic L1 can fork.");
         ulong height = await proxy.HeightAsync(cancellationToken).ConfigureAwait(false) + Math.Max(afterBlocks, 1) + 1;
         proxy.Habits = proxy.Habits with { Forks = proxy.Habits.Forks.Add(height).Sort() };
         DurableFile.Write(HabitsFile, JsonSerializer.SerializeToUtf8Bytes(proxy.Habits));

@@ -51,7 +51,7 @@ public sealed class LoadRun : IDisposable
         {
             progress?.Invoke("load: deploying token and Uniswap V2");
             await PrepareAsync(target, cancellationToken).ConfigureAwait(false);
-            progress?.Invoke($"load: {_options.Rate} transactions a second from {_senders.Length} accounts");
+            progress?.Invoke($"load: {_options.Rate} tx/s from {_senders.Length} accounts");
             _meter.Start();
             Task sending = sender.RunAsync(_options.Rate, _options.Duration, Next, cancellationToken);
             await memory.WatchAsync(sending, CancellationToken.None).ConfigureAwait(false);

@@ -60,13 +60,13 @@ public sealed class MemoryMeter
     {
         if (Grew(MiddleLiveMiB, EndLiveMiB))
         {
-            yield return string.Create(CultureInfo.InvariantCulture, $"in the heap after collections: at least {MiddleLiveMiB:F0} MiB in the third quarter, {EndLiveMiB:F0} MiB in the last");
+            yield return string.Create(CultureInfo.InvariantCulture, $"in the heap after GC: at least {MiddleLiveMiB:F0} MiB in the third quarter, {EndLiveMiB:F0} MiB in the last");
         }
 
         if (Grew(MiddleAnonymousMiB, EndAnonymousMiB))
         {
             yield return string.Create(
-                CultureInfo.InvariantCulture, $"resident without pages of files: at most {MiddleAnonymousMiB:F0} MiB in the third quarter, {EndAnonymousMiB:F0} MiB in the last");
+                CultureInfo.InvariantCulture, $"resident without file-backed pages: at most {MiddleAnonymousMiB:F0} MiB in the third quarter, {EndAnonymousMiB:F0} MiB in the last");
         }
     }
 

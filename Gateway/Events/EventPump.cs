@@ -89,6 +89,6 @@ internal sealed partial class EventPump(ReplicaNode node, IEnumerable<INodeEvent
     [LoggerMessage(Level = LogLevel.Error, Message = "{Sink} failed on {Event}.")]
     private partial void LogDefect(string sink, string @event, Exception exception);
 
-    [LoggerMessage(Level = LogLevel.Warning, Message = "Events after {After} are gone, the oldest kept is {Oldest}: subscribers are told.")]
+    [LoggerMessage(Level = LogLevel.Warning, Message = "Events after {After} were dropped, the oldest retained is {Oldest}: notifying subscribers.")]
     private partial void LogGap(long after, long oldest);
 }

@@ -142,7 +142,7 @@ internal sealed class FlashblockEndpoint(FlashblockStreams streams, WebSocketDoo
                     (WebSocketCloseStatus)GoneCode, $"not kept any more, the oldest is {tooOld.Oldest ?? "none"}: connect without a position, read what is between by RPC");
                 return null;
             default:
-                connection.CompleteThenClose((WebSocketCloseStatus)FullCode, "as many clients read the stream as may");
+                connection.CompleteThenClose((WebSocketCloseStatus)FullCode, "the stream's client limit is reached");
                 return null;
         }
     }

@@ -64,6 +64,6 @@ internal sealed partial class AlarmReporter : IHostedService, IAlarmListener
     [LoggerMessage(1, LogLevel.Error, "Alarm {Alarm}: {Cause} {Remedy}")]
     private partial void LogRaised(string alarm, string cause, string remedy, Exception? exception);
 
-    [LoggerMessage(2, LogLevel.Warning, "Alarm {Alarm} is over. Its last cause was: {Cause}")]
+    [LoggerMessage(2, LogLevel.Warning, "Alarm {Alarm} is resolved. Its last cause was: {Cause}")]
     private partial void LogCleared(string alarm, string cause);
 }

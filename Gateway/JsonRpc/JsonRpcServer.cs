@@ -364,6 +364,6 @@ internal sealed partial class JsonRpcServer
 
     private RpcError TooLarge() => new(RpcErrorCode.ResponseTooLarge, $"response too large: at most {_options.MaxResponseBytes} bytes");
 
-    [LoggerMessage(Level = LogLevel.Error, Message = "{Method} ended in an exception.")]
+    [LoggerMessage(Level = LogLevel.Error, Message = "{Method} failed with an exception.")]
     private partial void LogDefect(string method, Exception exception);
 }

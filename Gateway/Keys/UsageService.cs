@@ -45,6 +45,6 @@ internal sealed partial class UsageService(UsageBook book, TimeProvider time, IL
         }
     }
 
-    [LoggerMessage(Level = LogLevel.Warning, Message = "The usage of API keys could not be written; it counts on in memory.")]
+    [LoggerMessage(Level = LogLevel.Warning, Message = "The usage of API keys could not be written; counting continues in memory.")]
     private partial void LogFailure(Exception exception);
 }

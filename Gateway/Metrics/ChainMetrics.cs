@@ -24,10 +24,10 @@ internal sealed class ChainMetrics : IDisposable
     public ChainMetrics(IMeterFactory factory)
     {
         _meter = factory.Create(MeterName);
-        _rungs = _meter.CreateHistogram<double>("preconf.rung.duration", "s", "Time from acceptance to each rung");
+        _rungs = _meter.CreateHistogram<double>("preconf.rung.duration", "s", "Latency from acceptance to each status");
         _quorum = _meter.CreateHistogram<double>("preconf.quorum.duration", "s", "Time from a chunk's seal to its certificate");
         _locks = _meter.CreateHistogram<double>("preconf.lock.duration", "s", "Time from a checkpoint's certificate to its lock");
-        _margin = _meter.CreateHistogram<double>("preconf.chunk.margin", "s", "Time left to the last instant to receive a chunk when it was executed here");
+        _margin = _meter.CreateHistogram<double>("preconf.chunk.margin", "s", "Time left until a chunk's receive deadline when it was executed here");
         _broken = _meter.CreateCounter<long>("preconf.promises.broken", "{promise}", "Promises that did not hold, by reason");
         _reorgs = _meter.CreateCounter<long>("preconf.reorgs", "{reorg}", "Reorganisations by kind");
         _evidence = _meter.CreateCounter<long>("preconf.evidence", "{fault}", "Faults that are proven against a key");

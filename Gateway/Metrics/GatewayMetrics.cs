@@ -23,7 +23,7 @@ internal sealed class GatewayMetrics : IDisposable
         _meter = factory.Create(MeterName);
         _requests = _meter.CreateCounter<long>("preconf.gateway.requests", "{request}", "JSON-RPC requests by method and error code (0: none)");
         _duration = _meter.CreateHistogram<double>("preconf.gateway.request.duration", "s", "Time of JSON-RPC requests by method");
-        _defects = _meter.CreateCounter<long>("preconf.gateway.defects", "{defect}", "Requests that ended in an exception: defects of ours");
+        _defects = _meter.CreateCounter<long>("preconf.gateway.defects", "{defect}", "Requests that failed with an internal exception");
         _connections = _meter.CreateUpDownCounter<long>("preconf.gateway.connections", "{connection}", "Open WebSocket and event-stream connections by kind");
         _slowClients = _meter.CreateCounter<long>("preconf.gateway.slow_clients", "{connection}", "Connections closed since the client did not keep up");
         _pushed = _meter.CreateCounter<long>("preconf.gateway.pushed", "{message}", "Messages queued for clients");

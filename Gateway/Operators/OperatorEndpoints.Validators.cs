@@ -195,7 +195,7 @@ internal sealed partial class OperatorEndpoints
         ApiKey key = KeyOf(context);
         if (!key.Allows(ApiScope.Host) && OwnerOf(validator) != key.Id)
         {
-            return Problems.Forbidden($"The key {key.Id} has not brought {validator}, so it needs the scope host.");
+            return Problems.Forbidden($"The key {key.Id} did not register {validator}, so it needs the scope host.");
         }
 
         // The server's own limit is lower, and would end the connection without a word.

@@ -49,14 +49,14 @@ internal sealed partial class OperatorEndpoints
                 "/problems/too-many-webhooks",
                 "Too many web-hooks",
                 StatusCodes.Status429TooManyRequests,
-                full.IsOfOwner ? $"The key {hook.Owner} has made {full.Limit} web-hooks, as many as it may." : $"There are {full.Limit} web-hooks, as many as may be.",
+                full.IsOfOwner ? $"The key {hook.Owner} has made {full.Limit} web-hooks, which is its limit." : $"There are {full.Limit} web-hooks, which is the limit.",
                 Limit: full.Limit),
             _ => Problems.Invalid("id", $"There is a web-hook {hook.Id} already."),
         };
     }
 
     private Task<object> RemoveWebhookAsync(HttpContext context) => Task.FromResult<object>(FindWebhook(context, out WebhookDelivery? found) is { } refusal ? refusal
-        : found!.State.Owner is null ? Problems.Invalid("id", $"The web-hook {found.State.Id} comes from the configuration, and goes with it.")
+        : found!.State.Owner is null ? Problems.Invalid("id", $"The web-hook {found.State.Id} comes from the configuration; remove it there.")
         : webhooks.Remove(found.State.Id) ? new { found.State.Id, Removed = true }
         : Problems.NotFound($"There is no web-hook {found.State.Id}."));
 

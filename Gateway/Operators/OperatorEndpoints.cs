@@ -81,7 +81,7 @@ internal sealed partial class OperatorEndpoints(
         if (!clients.TryResolve(context, out ApiKey? key, out ClientId client) || key is null)
         {
             context.Response.Headers.WWWAuthenticate = "Bearer";
-            await Problems.WriteAsync(context, Problems.Unauthorized("Show an operator's key: Authorization: Bearer KEY.")).ConfigureAwait(false);
+            await Problems.WriteAsync(context, Problems.Unauthorized("Send an operator's key: Authorization: Bearer KEY.")).ConfigureAwait(false);
             return;
         }
 
@@ -196,7 +196,7 @@ internal sealed partial class OperatorEndpoints(
         List<string> reasons = [];
         if (!drain.IsDraining)
         {
-            reasons.Add("It takes new connections: POST /operator/v1/drain first.");
+            reasons.Add("The gateway still accepts connections: POST /operator/v1/drain first.");
         }
 
         if (inFlight > 0)

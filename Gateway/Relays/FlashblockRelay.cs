@@ -126,9 +126,9 @@ internal sealed partial class FlashblockRelay(RelayOptions options, FlashblockSt
         }
     }
 
-    [LoggerMessage(Level = LogLevel.Warning, Message = "The flashblock stream of {Upstream} is lost: {Reason}")]
+    [LoggerMessage(Level = LogLevel.Warning, Message = "The flashblock stream of {Upstream} disconnected: {Reason}")]
     private partial void LogLost(string upstream, string reason);
 
-    [LoggerMessage(Level = LogLevel.Warning, Message = "{Upstream} sent a frame that is no flashblock: {Reason}")]
+    [LoggerMessage(Level = LogLevel.Warning, Message = "{Upstream} sent a frame that is not a valid flashblock: {Reason}")]
     private partial void LogRefused(string upstream, string reason);
 }

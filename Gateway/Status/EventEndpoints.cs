@@ -165,7 +165,7 @@ internal sealed class EventEndpoints(StatusBook book, WebSocketDoor door, PushOp
             place.Dispose();
             await Problems.WriteAsync(context, drain.IsDraining
                 ? Problems.NotReady("The gateway is draining: connect to another one.")
-                : new ProblemDocument("/problems/too-many-streams", "Too many streams", StatusCodes.Status429TooManyRequests, "As many streams are open as may be.", RetryAfterMs: RetryAfterMs)).ConfigureAwait(false);
+                : new ProblemDocument("/problems/too-many-streams", "Too many streams", StatusCodes.Status429TooManyRequests, "The limit of open streams is reached.", RetryAfterMs: RetryAfterMs)).ConfigureAwait(false);
             return null;
         }
 

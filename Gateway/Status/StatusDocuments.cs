@@ -46,7 +46,7 @@ internal static class StatusDocuments
             Deadline = missing.Deadline,
         },
         BreakReason.CheckpointNotSynced notSynced => new BreakReasonDocument(
-            "checkpoint-not-synced", Text($"The chunks of the checkpoint of slot {notSynced.Slot} could not be had and re-executed in time."))
+            "checkpoint-not-synced", Text($"The chunks of the checkpoint of slot {notSynced.Slot} could not be fetched and re-executed in time."))
         {
             Slot = notSynced.Slot,
             PayloadHash = notSynced.PayloadHash,
@@ -79,7 +79,7 @@ internal static class StatusDocuments
             PayloadHash = mismatch.PayloadHash,
             L1Block = mismatch.Block,
         },
-        BreakReason.L1Reorged reorged => new BreakReasonDocument("l1-reorged", Text($"L1 took back the blocks above {reorged.Ancestor.Number}.")) { L1Block = reorged.Ancestor },
+        BreakReason.L1Reorged reorged => new BreakReasonDocument("l1-reorged", Text($"L1 reorganised the blocks above {reorged.Ancestor.Number}.")) { L1Block = reorged.Ancestor },
         BreakReason.CheckpointInvalidated invalidated => new BreakReasonDocument(
             "checkpoint-invalidated", Text($"The attestations of checkpoint {invalidated.Number}, or of one below it, were shown to be bad."))
         {

@@ -160,7 +160,7 @@ internal sealed class StatusEndpoints(
     private object SlotAnswer(HttpContext context) =>
         !TryNumber(RouteText(context, "slot"), out ulong slot) ? Problems.Invalid("slot", "A slot number is expected.")
         : book.Slot(slot, out bool isPruned) is { } document ? document
-        : isPruned ? Problems.Pruned($"Slot {slot} is not remembered any more.")
+        : isPruned ? Problems.Pruned($"Slot {slot} is no longer retained.")
         : Problems.NotFound($"Slot {slot} has not begun.");
 
     private object ChunkAnswer(HttpContext context)
@@ -172,7 +172,7 @@ internal sealed class StatusEndpoints(
 
         return !TryNumber(RouteText(context, "chunk"), out ulong chunk) || chunk > 1023 ? Problems.Invalid("chunk", "An index from 0 to 1023 is expected.") with { Limit = 1023 }
             : book.Chunk(slot, (uint)chunk) is { } document ? document
-            : book.Slot(slot, out bool isPruned) is null && isPruned ? Problems.Pruned($"Slot {slot} is not remembered any more.")
+            : book.Slot(slot, out bool isPruned) is null && isPruned ? Problems.Pruned($"Slot {slot} is no longer retained.")
             : Problems.NotFound($"Slot {slot} has no chunk {chunk}.");
     }
 
@@ -192,7 +192,7 @@ internal sealed class StatusEndpoints(
         };
         return number is not { } wanted ? Problems.Invalid("block", "A height, a hash, or one of pending, latest, safe, finalized is expected.")
             : book.Chunk(wanted) is { } document ? document
-            : wanted <= view.Latest.Number ? Problems.Pruned($"The chunk of block {wanted} is not remembered any more; JSON-RPC may still have the block.")
+            : wanted <= view.Latest.Number ? Problems.Pruned($"The chunk of block {wanted} is no longer retained; JSON-RPC may still have the block.")
             : Problems.NotFound("There is no such block.");
     }
 
@@ -232,7 +232,7 @@ internal sealed class StatusEndpoints(
 
         if (book.Proof(in hash, rung, out bool isKnown) is not { } proof)
         {
-            return isKnown ? Problems.NoProof("The transaction has not reached the rung, or its proof is not kept any more.") : Problems.NoTransaction(node.View, in hash);
+            return isKnown ? Problems.NoProof("The transaction has not reached that status, or its proof is not kept any more.") : Problems.NoTransaction(node.View, in hash);
         }
 
         context.Response.Headers.ContentDisposition = $"attachment; filename=\"{hash.ToString()[..12]}-{proof.Rungs[^1].Status}.proof.json\"";
@@ -262,7 +262,7 @@ internal sealed class StatusEndpoints(
         }
 
         return TryCount(context, "slots", MaxSlots, DefaultSlots, out int slots) is { } fault ? fault
-            : epoch > uint.MaxValue ? Problems.NotFound("The committee of that epoch is not drawn yet.")
+            : epoch > uint.MaxValue ? Problems.NotFound("The committee of that epoch is not selected yet.")
             : book.Committee(text.Length > 0 ? epoch : null, slots) is { } document ? document
             : Problems.NotFound("The committee of that epoch is not known here.");
     }
@@ -271,7 +271,7 @@ internal sealed class StatusEndpoints(
         !Address.TryParse(RouteText(context, "address"), null, out Address address) ? Problems.Invalid("address", "An address is expected: 0x and 40 hex digits.")
         : TryCount(context, "slots", MaxSlots, DefaultSlots, out int slots) is { } fault ? fault
         : book.Validator(in address, slots) is { } document ? document
-        : Problems.NotFound($"{address} was in no committee of the slots that are remembered.");
+        : Problems.NotFound($"{address} was in no committee of the retained slots.");
 
     private object AddressAnswer(HttpContext context)
     {

@@ -25,7 +25,7 @@ internal sealed class StatusMetrics(ChainMetrics metrics)
     /// <summary>Adds the levels that are read when somebody asks.</summary>
     public void Observe(ReplicaNode node, SettlementBook settlement, EventLog log, Func<double> checkpointAge)
     {
-        metrics.Observe("preconf.checkpoint.age", "s", "Time since the newest checkpoint landed; since the start where none did", checkpointAge);
+        metrics.Observe("preconf.checkpoint.age", "s", "Time since the newest checkpoint landed; since the start if none did", checkpointAge);
         metrics.Observe("preconf.pool.transactions", "{transaction}", "Transactions that wait", () => node.Pool.Counts.Pending + node.Pool.Counts.Queued);
         metrics.Observe("preconf.publisher.in_flight", "{transaction}", "Checkpoints' transactions that wait to be mined", () => settlement.Present.Ledger.Lanes.Sum(lane => lane.Items.Count(item => item.Inclusion is null)));
         metrics.Observe("preconf.streams", "{stream}", "Open event streams", () => log.Streams);

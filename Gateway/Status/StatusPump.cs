@@ -169,6 +169,6 @@ internal sealed partial class StatusPump(
         }
     }
 
-    [LoggerMessage(Level = LogLevel.Error, Message = "The status book failed on {Event}.")]
+    [LoggerMessage(Level = LogLevel.Error, Message = "The status index failed on {Event}.")]
     private partial void LogDefect(string @event, Exception exception);
 }

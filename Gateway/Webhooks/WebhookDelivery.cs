@@ -144,7 +144,7 @@ internal sealed partial class WebhookDelivery(
             using HttpResponseMessage response = await client.SendAsync(request, HttpCompletionOption.ResponseHeadersRead, either.Token).ConfigureAwait(false);
             if (response.StatusCode == HttpStatusCode.Gone)
             {
-                Disable("the receiver answered 410: it wants no more");
+                Disable("the receiver answered 410 Gone");
             }
 
             return response.IsSuccessStatusCode ? null : string.Create(CultureInfo.InvariantCulture, $"status {(int)response.StatusCode}");
@@ -168,6 +168,6 @@ internal sealed partial class WebhookDelivery(
         return buffer.WrittenSpan.ToArray();
     }
 
-    [LoggerMessage(Level = LogLevel.Warning, Message = "The web-hook {Hook} is disabled: {Reason}. POST /operator/v1/webhooks/{Hook}/enable lets it go on.")]
+    [LoggerMessage(Level = LogLevel.Warning, Message = "The web-hook {Hook} is disabled: {Reason}. POST /operator/v1/webhooks/{Hook}/enable resumes it.")]
     private partial void LogDisabled(string hook, string reason);
 }

@@ -43,7 +43,7 @@ public sealed record AzureBlobOptions
 
         if (AccountKey is null && !IsSigned && Container.IsAbsoluteUri && Container.Scheme == Uri.UriSchemeHttp)
         {
-            yield return "Container is an http address, and an identity is shown only to https ones; give AccountKey or a signature.";
+            yield return "Container is an http address, and an identity is sent only over https; give AccountKey or a signature.";
         }
 
         if (AccountKey is not null && (string.IsNullOrEmpty(Account) || !Convert.TryFromBase64String(AccountKey, new byte[AccountKey.Length], out _)))

@@ -83,7 +83,7 @@ public sealed class AzureBlobStore : IBlobStore
             string remedy = exception.Status switch
             {
                 401 or 403 => "Check the identity's role on the container or the signature in its address (--blobs), and the clock",
-                404 => "Make the container, or correct its address (--blobs)",
+                404 => "Create the container, or correct its address (--blobs)",
                 0 => "Check its address (--blobs) and the network",
                 _ => "Look at the storage account's status",
             };

@@ -96,6 +96,6 @@ public static class AttestationCheck
         KzgFault committed = Kzg.CommitToBlob(blob, commitment);
         return committed == KzgFault.None
             ? new Accusation(number, checkpoint, parent, blobHashes, committee, commitment, (ulong)member, openings.ToImmutable())
-            : throw new ArgumentException($"The bytes are no blob: {committed}.", nameof(blob));
+            : throw new ArgumentException($"The bytes are not a blob: {committed}.", nameof(blob));
     }
 }

@@ -41,6 +41,6 @@ public static class BlobOpening
         byte[] proof = new byte[Kzg.ProofLength];
         Span<byte> value = stackalloc byte[Kzg.FieldElementLength];
         KzgFault fault = Kzg.ProvePoint(blob, Hash256.AsSpan(in point), proof, value);
-        return fault == KzgFault.None ? (new Hash256(value), proof) : throw new ArgumentException($"The bytes are no blob: {fault}.", nameof(blob));
+        return fault == KzgFault.None ? (new Hash256(value), proof) : throw new ArgumentException($"The bytes are not a blob: {fault}.", nameof(blob));
     }
 }

@@ -137,7 +137,7 @@ public sealed class RollupKeys
         }
         catch (Exception exception) when (exception is JsonException or FormatException or InvalidOperationException or NullReferenceException)
         {
-            throw new StorageException(StorageFault.CorruptFile, file, "The file does not hold the keys of a rollup.", "Put the original file back; without it the data folder's chain cannot go on.", exception);
+            throw new StorageException(StorageFault.CorruptFile, file, "The file does not hold the keys of a rollup.", "Put the original file back; without it this rollup cannot continue.", exception);
         }
     }
 
@@ -189,7 +189,7 @@ public sealed class RollupKeys
         }
         catch (Exception exception) when (exception is CryptographicException or ArgumentException)
         {
-            throw new FormatException("The sealed keys are damaged.", exception);
+            throw new FormatException("The encrypted keys are damaged.", exception);
         }
 
         return JsonNode.Parse(content)!;

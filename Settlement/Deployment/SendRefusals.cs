@@ -65,7 +65,7 @@ internal static class SendRefusals
                 + $"{unfunded.Needed}{(request.Value.IsZero ? "" : " with its value")}. Send ETH to it.",
             LaneAlarm.WrongKind kind =>
                 $"{kind.Publisher} has a transaction {(request.Sidecar is null ? "with" : "without")} blobs in the "
-                + "mempool, which takes one kind of a key at a time. Try again when that one is mined.",
+                + "mempool, which accepts only one kind per key at a time. Try again when that one is mined.",
             LaneAlarm.Refused refused when Says(refused.Reason, "exceeds the configured cap") => string.Create(
                 CultureInfo.InvariantCulture,
                 $"L1's gas costs {view.Market.BaseFee / Gwei} gwei, and the node rejects a transaction that could cost "

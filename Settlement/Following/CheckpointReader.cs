@@ -82,7 +82,7 @@ public sealed class CheckpointReader(IL1Client client, IBlobSource blobs, Signin
 
         if (PostedBlobs.PartsOf(transaction, posted.Record.BlobsHash) is not { } parts)
         {
-            return (null, [], $"L1 gives other blob hashes for the transaction {posted.Transaction} than the contract saw. Name another endpoint (--l1): this one lies.");
+            return (null, [], $"L1 gives other blob hashes for the transaction {posted.Transaction} than the contract saw. Name another endpoint (--l1): this one returns false data.");
         }
 
         BlobReading reading = await blobs.ReadAsync(posted.Block, posted.Timestamp, transaction.BlobHashes, cancellationToken).ConfigureAwait(false);

@@ -252,7 +252,7 @@ public sealed class Follower
     {
         if (data.Header.Parent != Tip.Posted.Record.PayloadHash || data.Header.FirstBlock != Tip.LastBlock.Number + 1)
         {
-            return new FollowerEvent.Diverged(posted.Number, 0, $"it is to stand on block {Tip.LastBlock.Number}, and begins with block {data.Header.FirstBlock}");
+            return new FollowerEvent.Diverged(posted.Number, 0, $"it must build on block {Tip.LastBlock.Number}, and begins with block {data.Header.FirstBlock}");
         }
 
         if (data.Chunks.Length > _options.MaxChunks)

@@ -207,7 +207,7 @@ public static class GenesisFile
         };
 
         static BlsKey KeyOf(JsonElement key) =>
-            BlsKey.Decode(Data(key, "batches.blsKeys").Span) is Decoded<BlsKey>.Ok ok ? ok.Value : throw new FormatException("batches.blsKeys holds what is no key of a validator.");
+            BlsKey.Decode(Data(key, "batches.blsKeys").Span) is Decoded<BlsKey>.Ok ok ? ok.Value : throw new FormatException("batches.blsKeys holds an invalid validator key.");
     }
 
     private static ConsensusTiming Timing(JsonElement timing)
@@ -250,7 +250,7 @@ public static class GenesisFile
             string name = property.Name.StartsWith("0x", StringComparison.OrdinalIgnoreCase) ? property.Name : $"0x{property.Name}";
             if (!Address.TryParse(name, CultureInfo.InvariantCulture, out Address address))
             {
-                throw new FormatException($"alloc holds '{property.Name}', which is no address.");
+                throw new FormatException($"alloc holds '{property.Name}', which is not an address.");
             }
 
             JsonElement account = property.Value;

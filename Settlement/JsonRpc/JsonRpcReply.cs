@@ -55,7 +55,7 @@ internal static class JsonRpcReply
     public static L1Failure FailureOf(string endpoint, string method, HttpStatusCode status) => status switch
     {
         HttpStatusCode.TooManyRequests => new L1Failure.Refused(endpoint, method, (long)status, "too many requests", Bytes.Empty),
-        HttpStatusCode.Unauthorized or HttpStatusCode.Forbidden => new L1Failure.Refused(endpoint, method, (long)status, "it wants other credentials; check the key in the address", Bytes.Empty),
+        HttpStatusCode.Unauthorized or HttpStatusCode.Forbidden => new L1Failure.Refused(endpoint, method, (long)status, "it rejected the credentials; check the key in the address", Bytes.Empty),
         _ => new L1Failure.Unreachable(endpoint, $"HTTP status {(int)status}"),
     };
 

@@ -106,7 +106,7 @@ public static class KeystoreFile
         ArgumentException.ThrowIfNullOrEmpty(password);
         if (LocalSigner.Create(key) is not KeyResult.Loaded { Signer.Address: var address })
         {
-            throw new ArgumentException("The bytes are no private key.", nameof(key));
+            throw new ArgumentException("The bytes are not a private key.", nameof(key));
         }
 
         byte[] salt = RandomNumberGenerator.GetBytes(DerivedLength);

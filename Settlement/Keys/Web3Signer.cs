@@ -120,7 +120,7 @@ public sealed class Web3Signer
         }
         catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested)
         {
-            return ("", new SigningOutcome.Failed($"{Name} did not answer within {_timeout.TotalSeconds:0.###} s. Check that it runs; what other keys sign goes on.", true));
+            return ("", new SigningOutcome.Failed($"{Name} did not answer within {_timeout.TotalSeconds:0.###} s. Check that it runs; other keys keep signing.", true));
         }
         catch (HttpRequestException exception) when (_server.Scheme == Uri.UriSchemeHttps && exception.HttpRequestError != HttpRequestError.ConnectionError)
         {
@@ -128,12 +128,12 @@ public sealed class Web3Signer
             return ("", new SigningOutcome.Failed(
                 $"{Name} gave no answer over TLS: {exception.GetBaseException().Message.TrimEnd('.')}. "
                 + $"Check {SignerConnection.CertificateSetting(_setting)} and "
-                + $"{SignerConnection.AuthoritySetting(_setting)}; what other keys sign goes on.",
+                + $"{SignerConnection.AuthoritySetting(_setting)}; other keys keep signing.",
                 true));
         }
         catch (HttpRequestException exception)
         {
-            return ("", new SigningOutcome.Failed($"{Name} cannot be reached: {exception.Message.TrimEnd('.')}. Start it, or correct its address; what other keys sign goes on.", true));
+            return ("", new SigningOutcome.Failed($"{Name} cannot be reached: {exception.Message.TrimEnd('.')}. Start it, or correct its address; other keys keep signing.", true));
         }
     }
 
@@ -142,7 +142,7 @@ public sealed class Web3Signer
         HttpStatusCode.NotFound when address is { } wanted => Missing(wanted),
         HttpStatusCode.NotFound => new($"{Name} has no keys of Ethereum accounts: status 404. Start it with eth1, or correct its address.", false),
         HttpStatusCode.PreconditionFailed => new(
-            $"{Name} refuses to sign with {address}: status 412, its slashing protection knows of another signature. End whatever else signs with this key, or take the key out of the settings.", false),
+            $"{Name} refuses to sign with {address}: status 412, its slashing protection knows of another signature. Stop whatever else signs with this key, or remove the key from the settings.", false),
         HttpStatusCode.Unauthorized or HttpStatusCode.Forbidden => new($"{Name} does not let this machine sign: status {(int)status}. Allow it there.", false),
         _ => new($"{Name} answered with status {(int)status}. Its log says why.", (int)status >= 500 || status == HttpStatusCode.TooManyRequests),
     };

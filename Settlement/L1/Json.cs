@@ -75,7 +75,7 @@ internal static class Json
 
     /// <summary>A block's receipts as its root commits to them, with the events of each.</summary>
     public static ImmutableArray<(Receipt Receipt, ImmutableArray<L1Log> Logs)> Receipts(JsonElement receipts) =>
-        receipts.ValueKind == JsonValueKind.Array ? [.. receipts.EnumerateArray().Select(Committed)] : throw new FormatException("The receipts are no array.");
+        receipts.ValueKind == JsonValueKind.Array ? [.. receipts.EnumerateArray().Select(Committed)] : throw new FormatException("The receipts are not an array.");
 
     public static L1Receipt Receipt(JsonElement receipt) => new(
         Hash(Field(receipt, "transactionHash")),
@@ -89,7 +89,7 @@ internal static class Json
         Logs(Field(receipt, "logs")));
 
     public static ImmutableArray<L1Log> Logs(JsonElement logs) =>
-        logs.ValueKind == JsonValueKind.Array ? [.. logs.EnumerateArray().Select(Log)] : throw new FormatException("The logs are no array.");
+        logs.ValueKind == JsonValueKind.Array ? [.. logs.EnumerateArray().Select(Log)] : throw new FormatException("The logs are not an array.");
 
     public static L1TransactionData Transaction(JsonElement transaction) => new(
         Hash(Field(transaction, "hash")),
@@ -102,7 +102,7 @@ internal static class Json
         JsonElement transactions = Field(block, "transactions");
         if (transactions.ValueKind != JsonValueKind.Array)
         {
-            throw new FormatException("The transactions are no array.");
+            throw new FormatException("The transactions are not an array.");
         }
 
         foreach (JsonElement transaction in transactions.EnumerateArray())
@@ -193,7 +193,7 @@ internal static class Json
         ulong index = ULong(Field(log, "logIndex"));
         return new L1Log(
             Account(Field(log, "address")),
-            topics.ValueKind == JsonValueKind.Array ? [.. topics.EnumerateArray().Select(Hash)] : throw new FormatException("The topics are no array."),
+            topics.ValueKind == JsonValueKind.Array ? [.. topics.EnumerateArray().Select(Hash)] : throw new FormatException("The topics are not an array."),
             Data(Field(log, "data")),
             ULong(Field(log, "blockNumber")),
             Hash(Field(log, "blockHash")),

@@ -50,7 +50,7 @@ public sealed record LockedCheckpoint(LockCertificate Lock, ImmutableArray<Bytes
     {
         if (Lock.Check(domains, committee) is var votes and not CertificateCheck.Valid)
         {
-            return $"its lock is none: {votes.GetType().Name}";
+            return $"its lock is invalid: {votes.GetType().Name}";
         }
 
         if (!BlobFrame.Decode(Blobs).TryGet(out BlobFrame? frame, out BlobRefusal? refusal) || !CheckpointData.FromFrame(frame).TryGet(out CheckpointData? data, out refusal))

@@ -83,5 +83,5 @@ public sealed class LmdbPublicationStore : IPublicationStore, IDisposable
     private PublicationLedger Current(LmdbTransaction transaction) => !transaction.TryGet(_ledger, LedgerKey, out ReadOnlySpan<byte> stored)
         ? PublicationLedger.Empty
         : PublicationLedgerCodec.Decode(stored) ?? throw new StorageException(
-            StorageFault.CorruptFile, _environment.Directory, "The publisher's ledger is not readable.", "Restore the folder from a backup, or empty it after checking on L1 that none of its keys has a transaction in flight.");
+            StorageFault.CorruptFile, _environment.Directory, "The publisher state is not readable.", "Restore the folder from a backup, or empty it after checking on L1 that none of its keys has a transaction in flight.");
 }

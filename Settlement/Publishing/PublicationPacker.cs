@@ -67,5 +67,5 @@ public sealed class PublicationPacker(CheckpointReader reader, RollupClock clock
             new PublicationRequest(payload, CheckpointRecord.HashOfBlobs(hashes.AsSpan()), clock.StartOf(header.Slot), Math.Min(clock.DeadlineOf(header.Slot), expires)), hashes);
     }
 
-    private static Hash256 HashOf(Bytes blob) => KnownBlobs.HashOf(blob.Span) ?? throw new InvalidOperationException("The packer made what is no blob.");
+    private static Hash256 HashOf(Bytes blob) => KnownBlobs.HashOf(blob.Span) ?? throw new InvalidOperationException("The packer produced an invalid blob.");
 }

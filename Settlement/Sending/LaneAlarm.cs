@@ -37,7 +37,7 @@ public abstract record LaneAlarm
     public sealed record WrongKind(Address Publisher) : LaneAlarm
     {
         /// <inheritdoc/>
-        public override string Message => $"Pools refuse blobs of {Publisher} while it has transactions without blobs. Use the key for nothing else; they go on once those are mined.";
+        public override string Message => $"Mempools reject blobs of {Publisher} while it has transactions without blobs. Use the key for nothing else; publishing resumes once those are mined.";
     }
 
     /// <summary>A pool refuses for a reason that does not pass by itself.</summary>
@@ -46,7 +46,7 @@ public abstract record LaneAlarm
     public sealed record Refused(ulong Slot, string Reason) : LaneAlarm
     {
         /// <inheritdoc/>
-        public override string Message => $"L1 refuses the transaction for slot {Slot}: {Reason}.";
+        public override string Message => $"L1 rejects the transaction for slot {Slot}: {Reason}.";
     }
 
     /// <summary>The key's balance does not last.</summary>
@@ -73,6 +73,6 @@ public abstract record LaneAlarm
     public sealed record PayloadMissing(ulong Slot) : LaneAlarm
     {
         /// <inheritdoc/>
-        public override string Message => $"The blobs of slot {Slot} are missing in the publisher's store. Check its folder; the slot is given up when its time is over.";
+        public override string Message => $"The blobs of slot {Slot} are missing in the publisher's store. Check its folder; the slot is abandoned at its deadline.";
     }
 }

@@ -99,7 +99,7 @@ public sealed class EvidenceSender
 
         if (call is not { } evidence)
         {
-            return Forget(offender, entry, "what it passes by did not get to L1");
+            return Forget(offender, entry, "the checkpoint that it conflicts with did not reach L1");
         }
 
         switch (await _caller.SendAsync(evidence, cancellationToken: cancellationToken).ConfigureAwait(false))

@@ -114,7 +114,7 @@ public static class KnownBlobs
             byte[] commitment = known ?? new byte[Kzg.CommitmentLength];
             if ((known is null ? Kzg.CommitAndProveCells(blob.Span, commitment, cells, proofs) : Kzg.ProveCells(blob.Span, cells, proofs)) != KzgFault.None)
             {
-                throw new ArgumentException($"{blob.Length} bytes are no blob: it has {Kzg.BlobLength}, in field elements below the modulus.", nameof(blob));
+                throw new ArgumentException($"{blob.Length} bytes are not a blob: it has {Kzg.BlobLength}, in field elements below the modulus.", nameof(blob));
             }
 
             return IsSampleRight(commitment, cells, proofs)

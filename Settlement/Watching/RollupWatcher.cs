@@ -198,7 +198,7 @@ public sealed class RollupWatcher
         L1Result<L1Block?> again = await _client.GetBlockAsync(BlockTag.Of(head.Number), cancellationToken).ConfigureAwait(false);
         if (!again.TryGet(out L1Block? same, out failure) || same?.Hash != head.Hash)
         {
-            return failure ?? new L1Failure.Unavailable($"Block {head.Number} of L1 left the chain while it was read; the next look sees another one.");
+            return failure ?? new L1Failure.Unavailable($"Block {head.Number} of L1 left the chain while it was read; retrying at the next poll.");
         }
 
         StartAgain(steps);
@@ -307,7 +307,7 @@ public sealed class RollupWatcher
 
             if (logs is not { } own)
             {
-                return new L1Failure.Unavailable($"Block {number} of L1 left the chain while it was read; the next look sees another one.");
+                return new L1Failure.Unavailable($"Block {number} of L1 left the chain while it was read; retrying at the next poll.");
             }
 
             if (Apply(header, own, added.Count > 0 ? added[^1].After : State, out WatchedBlock watched) is { } fault)

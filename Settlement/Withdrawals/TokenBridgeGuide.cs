@@ -187,7 +187,7 @@ public sealed class TokenBridgeGuide
 
         return new L1Result<TokenBridgeStep?>.Ok(
             !code.IsEmpty ? null
-            : !deployer.IsEmpty ? new TokenBridgeStep.Send(isOnL1, TokenBridge.Deployer, creation, default, BridgeGas, $"puts up the bridge's side on {name}")
+            : !deployer.IsEmpty ? new TokenBridgeStep.Send(isOnL1, TokenBridge.Deployer, creation, default, BridgeGas, $"deploys the bridge's side on {name}")
             : funds < TokenBridge.DeployerPrice
                 ? new TokenBridgeStep.Send(isOnL1, TokenBridge.DeployerSigner, default, TokenBridge.DeployerPrice - funds, TransferGas, $"pays for the deployer of contracts on {name}")
             : new TokenBridgeStep.Publish(isOnL1));

@@ -15,7 +15,7 @@ public sealed record WithdrawalWay(WithdrawalStep Reached, WithdrawalStage Stage
     {
         WithdrawalStep.Sent => "wait for the checkpoint with its block",
         WithdrawalStep.Checkpointed => "wait for the proof of its epoch",
-        WithdrawalStep.Proven => "wait until the portal on L1 is told of the proven state",
+        WithdrawalStep.Proven => "wait until the proven state is reported to the portal on L1",
         WithdrawalStep.Provable => "prove it on L1",
         WithdrawalStep.Delayed => string.Create(CultureInfo.InvariantCulture, $"wait until {PayableAt:u}, then have it paid on L1"),
         WithdrawalStep.Payable => "have it paid on L1",

@@ -55,7 +55,7 @@ internal sealed class FleetFront : IAsyncDisposable
         _application.MapGet("/health/ready", () => Results.Json(_fleet.All.ToDictionary(rollup => rollup.Name, rollup => StateOf(rollup.State))));
         RouteGroupBuilder operators = _application.MapGroup(Root);
         operators.AddEndpointFilter(async (call, next) => IsAllowed(call.HttpContext) ? await next(call).ConfigureAwait(false)
-            : Results.Problem("Show the operator's key of this process: Authorization: Bearer KEY.", statusCode: StatusCodes.Status401Unauthorized));
+            : Results.Problem("Send the operator's key of this process: Authorization: Bearer KEY.", statusCode: StatusCodes.Status401Unauthorized));
         operators.MapGet("/", () => Results.Json(_fleet.All.Select(Describe)));
         operators.MapGet("/{name}", (string name) => _fleet.Find(name) is { } rollup ? Results.Json(Describe(rollup)) : Unknown(name));
         operators.MapPut("/{name}", AddAsync);
@@ -125,7 +125,7 @@ internal sealed class FleetFront : IAsyncDisposable
     {
         if (request.ContentLength is not { } length)
         {
-            return Results.Problem("The backup's length is not told.", statusCode: StatusCodes.Status411LengthRequired);
+            return Results.Problem("The request has no Content-Length.", statusCode: StatusCodes.Status411LengthRequired);
         }
 
         if (length > MaxBackup)

@@ -68,7 +68,7 @@ internal sealed class HostedRollup(string name, RollupHostOptions options, Semap
                 if (TimeProvider.System.GetElapsedTime(begin) > limit || !ReferenceEquals(_state, running))
                 {
                     return new FleetChange.Refused(
-                        $"What the rollup {name} has accepted did not reach L1 within {DrainSlots} slots; it stays.",
+                        $"What the rollup {name} has accepted did not reach L1 within {DrainSlots} slots; it was not removed.",
                         $"Run cloud doctor on it. {Force}");
                 }
 

@@ -72,7 +72,7 @@ public sealed class RollupFleet : IAsyncDisposable
         if (fleet.ReadSettings()["Gateway:Webhooks:File"] is { Length: > 0 } shared)
         {
             options.Progress?.Invoke(
-                $"{shared} is not used: each rollup keeps its web-hooks in its own folder. Make those in it again.");
+                $"{shared} is not used: each rollup keeps its web-hooks in its own folder. Create its web-hooks again.");
         }
 
         foreach (string folder in Directory.EnumerateDirectories(options.Folder))
@@ -122,7 +122,7 @@ public sealed class RollupFleet : IAsyncDisposable
             File.Delete(file);
             if (FindOther(deployment.Genesis.Rollup) is { } other)
             {
-                return new FleetChange.Refused($"The rollup {deployment.Genesis.Rollup} runs here as {other}.", "Two of them would sign against each other: remove that one first.");
+                return new FleetChange.Refused($"The rollup {deployment.Genesis.Rollup} runs here as {other}.", "Two instances would sign conflicting messages: remove that one first.");
             }
 
             Directory.Move(coming, folder);
@@ -199,7 +199,7 @@ public sealed class RollupFleet : IAsyncDisposable
             {
                 // A deposit, or a transaction that a falling base fee let in, came after the drain.
                 Host(name, rollup.Folder);
-                return new FleetChange.Refused($"The rollup {name} built on as it stopped; it stays.", "Try again.");
+                return new FleetChange.Refused($"The rollup {name} built more blocks while stopping; it was not removed.", "Try again.");
             }
 
             byte[] backup;

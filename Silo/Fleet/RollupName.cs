@@ -5,7 +5,7 @@ namespace Cloud.Silo.Fleet;
 /// <summary>Names of rollups in a process: a folder, the first part of a path, and a label of a host name (RFC 1035).</summary>
 internal static partial class RollupName
 {
-    internal const string Rule = "A name has 1 to 40 small letters, digits and hyphens, and begins with a letter.";
+    internal const string Rule = "A name has 1 to 40 lowercase letters, digits and hyphens, and begins with a letter.";
 
     // The first parts of paths that every gateway has: what is left out of a path must not become another rollup.
     private static readonly string[] Reserved = ["api", "rpc", "ws", "flashblocks", "operator", "health", "metrics", "assets", "localhost"];

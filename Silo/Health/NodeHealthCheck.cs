@@ -15,5 +15,5 @@ internal sealed class NodeHealthCheck(IHostApplicationLifetime lifetime, SiloNod
             : silo.Replica.Completion.IsFaulted ? HealthCheckResult.Unhealthy($"the node has stopped: {silo.Replica.Completion.Exception!.GetBaseException().Message}")
             : lifetime.ApplicationStopping.IsCancellationRequested ? HealthCheckResult.Unhealthy("the silo is stopping")
             : silo.HasCaughtUp ? HealthCheckResult.Healthy()
-            : HealthCheckResult.Unhealthy("the silo catches up with the others"));
+            : HealthCheckResult.Unhealthy("the silo is catching up with the others"));
 }

@@ -55,7 +55,7 @@ internal sealed class ProvingAlarms(AlarmRegistry alarms)
                     NodeAlarms.StateDiverged,
                     diverged.Number,
                     Invariant($"Executing chunk {diverged.Chunk} of checkpoint {diverged.Number} from L1 ")
-                    + $"gives another result than the committee signed: {diverged.Reason}.");
+                    + $"gives a different result than the committee signed: {diverged.Reason}.");
                 break;
             case FollowerEvent.Unreadable unreadable:
                 Raise(

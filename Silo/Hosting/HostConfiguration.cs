@@ -27,7 +27,7 @@ internal static class HostConfiguration
             throw new RollupStartException(refusal.FailureMessage, Remedy);
         }
 
-        return SiloPorts.FindFault(silo) is { } fault ? throw new RollupStartException(fault, "End the program that uses the port, choose another one, or leave the setting out where one process is the whole cluster.") : silo;
+        return SiloPorts.FindFault(silo) is { } fault ? throw new RollupStartException(fault, "Stop the program that uses the port, choose another one, or omit the setting for a single process.") : silo;
     }
 
     /// <summary>Reads what the configuration says of keys outside of the data folder.</summary>
@@ -75,7 +75,7 @@ internal static class HostConfiguration
         if (found is null)
         {
             throw new RollupStartException(
-                $"The data folder {options.DataFolder} has no rollup, and with Silo:GrainStorage {silo.GrainStorage} none is deployed: each process would have another one.",
+                $"The data folder {options.DataFolder} has no rollup, and with Silo:GrainStorage {silo.GrainStorage} none is deployed: each process would deploy a different one.",
                 silo.Role == SiloRole.Gateway
                     ? "Run cloud deploy once, and copy rollup.json and genesis.json of its data folder into this one."
                     : "Run cloud deploy once, and copy rollup.json, genesis.json and keys.json of its data folder into this one.");

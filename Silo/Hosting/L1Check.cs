@@ -42,7 +42,7 @@ internal sealed class L1Check(IL1Client client)
         if (block?.Hash != deployment.DeploymentHash)
         {
             throw new RollupStartException(
-                $"The rollup contract {deployment.Genesis.Rollup} of the data folder {dataFolder} is not on this L1, which has the same chain id but is another chain or was started anew.",
+                $"The rollup contract {deployment.Genesis.Rollup} of the data folder {dataFolder} is not on this L1, which has the same chain id but is another chain or was reset.",
                 "Give the L1 endpoint that the folder was made with, or another data folder for a new rollup.");
         }
     }

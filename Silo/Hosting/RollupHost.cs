@@ -185,7 +185,7 @@ public sealed class RollupHost : IAsyncDisposable
             : elsewhere.Open(Path.Combine(_options.DataFolder, RollupKeys.FileName), _options.Plan.CommitteeSize, _options.KeyPassword);
         if (keys is not null && !HasOwnL1 && string.IsNullOrEmpty(_options.KeyPassword))
         {
-            _options.Progress?.Invoke($"the keys of the rollup are not sealed: set {KeystoreFile.PasswordVariable} or give --password-file to seal them");
+            _options.Progress?.Invoke($"the keys of the rollup are unencrypted: set {KeystoreFile.PasswordVariable} or give --password-file to encrypt them");
         }
 
         Deployment = found ?? await DeployAsync(l1, keys!, cancellationToken).ConfigureAwait(false);

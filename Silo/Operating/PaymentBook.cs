@@ -24,7 +24,7 @@ internal sealed class PaymentBook
         }
         catch (Exception exception) when (exception is JsonException or FormatException)
         {
-            throw new StorageException(StorageFault.CorruptFile, file, "The file does not hold what validators have cost.", "Put the original file back, or take it away to begin anew.", exception);
+            throw new StorageException(StorageFault.CorruptFile, file, "The record of validator payments is damaged.", "Restore the original file, or delete it to reset the record.", exception);
         }
     }
 

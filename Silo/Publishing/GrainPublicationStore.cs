@@ -148,5 +148,5 @@ public sealed class GrainPublicationStore(Address rollup) : IPublicationStore
     private static PublicationLedger LedgerOf(GrainState<StoredRecord> found) => found.State is not { Encoded: { Length: > 0 } encoded }
         ? PublicationLedger.Empty
         : PublicationLedgerCodec.Decode(encoded) ?? throw new StorageException(
-            StorageFault.CorruptFile, LedgerType, "The publisher's ledger is not readable.", "Restore the database from a backup, or remove the record after checking on L1 that none of the publisher's keys has a transaction in flight.");
+            StorageFault.CorruptFile, LedgerType, "The publisher state is not readable.", "Restore the database from a backup, or remove the record after checking on L1 that none of the publisher's keys has a transaction in flight.");
 }

@@ -80,7 +80,7 @@ internal sealed class LmdbStore
                 throw new StorageException(
                     StorageFault.LimitExceeded,
                     _directory,
-                    $"{_maxPending} writes wait for the disk already",
+                    $"{_maxPending} writes are already queued for the disk",
                     $"wait and repeat, or raise {nameof(LmdbGrainStorageOptions)}.{nameof(LmdbGrainStorageOptions.MaxPendingWrites)}");
             }
 

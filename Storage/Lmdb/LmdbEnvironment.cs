@@ -211,7 +211,7 @@ public sealed unsafe class LmdbEnvironment : IDisposable
             LmdbNative.VersionMismatch => new StorageException(
                 StorageFault.VersionMismatch, _file, "The file was written by another version of LMDB.", "Open it with that version, or restore from a backup."),
             LmdbNative.ReadersFull => new StorageException(
-                StorageFault.LimitExceeded, _file, $"More than {_options.MaxReaders} read transactions are open.", "Raise MaxReaders, or find who keeps them open."),
+                StorageFault.LimitExceeded, _file, $"More than {_options.MaxReaders} read transactions are open.", "Raise MaxReaders, or find what keeps them open."),
             LmdbNative.DatabasesFull => new StorageException(
                 StorageFault.LimitExceeded, _file, $"More than {_options.MaxDatabases} databases.", "Raise MaxDatabases."),
             LmdbNative.BadValueSize => new ArgumentException($"A key has 1 to {LmdbDatabase.MaxKeyLength} bytes."),
@@ -344,7 +344,7 @@ public sealed unsafe class LmdbEnvironment : IDisposable
                         StorageFault.MapFull,
                         _file,
                         $"The map of {fullSize} bytes is full and could not grow, since a transaction was open for {_options.GrowTimeout}.",
-                        "Find who keeps it open, or start with a larger MapSize.");
+                        "Find what keeps it open, or start with a larger MapSize.");
                 }
 
                 long size = Math.Min(fullSize * 2, _options.MaxMapSize);

@@ -39,7 +39,7 @@ internal static class Program
             Description = "What to measure: " + string.Join("; ", subjects.Select(subject => $"{subject.Name} - {subject.Summary}")),
         };
         Option<FileInfo?> json = new("--json") { Description = "Write the measurements to this file as an array of {name, ours, peer, ratio, unit}" };
-        Option<double> seconds = new("--seconds") { Description = "About how long one rate is measured", DefaultValueFactory = _ => 0.5 };
+        Option<double> seconds = new("--seconds") { Description = "Approximate duration of each measurement", DefaultValueFactory = _ => 0.5 };
         Option<bool> precise = new("--precise") { Description = "Run the subject's BenchmarkDotNet benchmarks instead; takes minutes" };
         name.Validators.Add(result =>
         {

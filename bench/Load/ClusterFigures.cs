@@ -57,7 +57,7 @@ internal sealed class ClusterFigures(HttpClient http, string gateway, string dat
         Percentiles quorum = Percentiles.Of(_quorums);
         Console.WriteLine(
             $"for each slot {(last.Writes - first.Writes) / slots:F0} rows written, {(last.Log - first.Log) / slots / 1024:F0} KiB of the database's log; "
-            + $"quorum after {quorum.P50:F0} ms (half), {quorum.P99:F0} ms (99 of 100) of {_quorums.Count} chunks");
+            + $"quorum after {quorum.P50:F0} ms (p50), {quorum.P99:F0} ms (p99) of {_quorums.Count} chunks");
     }
 
     private long SlotAt(DateTimeOffset time) => (long)((time - timing.Genesis) / timing.Slot);

@@ -9,15 +9,15 @@ using Microsoft.Extensions.Configuration;
 Option<int> validators = new("--validators") { Description = "Size of the committee; all of it in this process", DefaultValueFactory = _ => 48 };
 Option<int> tps = new("--tps") { Description = "Transfers a second", DefaultValueFactory = _ => 500 };
 Option<int> seconds = new("--seconds") { Description = "How long the load lasts", DefaultValueFactory = _ => 60 };
-Option<int> warmUp = new("--warm-up") { Description = "Seconds of the same load before what is measured: books that hold minutes are full then (default: the first slot, with at most 50 transfers a second)" };
+Option<int> warmUp = new("--warm-up") { Description = "Seconds of the same load before measuring: a warm-up that fills the caches (default: the first slot, with at most 50 transfers a second)" };
 Option<int> chunk = new("--chunk") { Description = "Seconds of a chunk", DefaultValueFactory = _ => 2 };
 Option<int> slot = new("--slot") { Description = "Seconds of a slot", DefaultValueFactory = _ => 12 };
 Option<int?> l1Block = new("--l1-block") { Description = "Seconds between L1's blocks (default: 2, or a chunk where that is shorter)" };
 Option<int?> maxData = CapacityOptions.MaxData();
 Option<int> flashblock = new("--flashblock") { Description = "Milliseconds between flashblocks", DefaultValueFactory = _ => 200 };
 Option<FileInfo?> json = new("--json") { Description = "File for the figures" };
-Option<FileInfo?> trace = new("--trace") { Description = "File for what happened when: flashblocks, chunks, tips, pauses of the collector, late threads" };
-Option<bool> goals = new("--goals") { Description = "Fail, with a sentence for each, where a goal is missed: latencies, the gap between slots, memory that grows (from 540 seconds on)" };
+Option<FileInfo?> trace = new("--trace") { Description = "File for a timeline of flashblocks, chunks, tips, GC pauses and late threads" };
+Option<bool> goals = new("--goals") { Description = "Fail and report each missed goal: latencies, the gap between slots, memory that grows (from 540 seconds on)" };
 Option<bool> log = new("--log") { Description = "Log what the grains do" };
 Command load = new("pipeline", "A committee in one process, on a real L1, under load in real time") { validators, tps, seconds, warmUp, chunk, slot, l1Block, maxData, flashblock, json, trace, goals, log };
 load.SetAction((arguments, cancellation) => LoadRun.RunAsync(
@@ -47,24 +47,24 @@ child.SetAction((arguments, cancellation) => KilledChild.RunAsync(
     arguments.GetValue(folder)!, new Uri(arguments.GetValue(l1)!), arguments.GetValue(size), arguments.GetValue(speed), arguments.GetValue(logged), cancellation));
 
 Option<FileInfo> program = new("--program") { Description = "Another preconf-cloud.dll than this checkout's", DefaultValueFactory = _ => new FileInfo(Path.Combine(AppContext.BaseDirectory, "preconf-cloud.dll")) };
-Option<string> database = new("--database") { Description = "Connection string of a PostgreSQL database; what it lacks of a cluster's tables is made (default: the variable PRECONF_DATABASE)", DefaultValueFactory = _ => Environment.GetEnvironmentVariable("PRECONF_DATABASE") ?? "" };
+Option<string> database = new("--database") { Description = "Connection string of a PostgreSQL database; missing cluster tables are created (default: the variable PRECONF_DATABASE)", DefaultValueFactory = _ => Environment.GetEnvironmentVariable("PRECONF_DATABASE") ?? "" };
 Option<int> processes = new("--silos") { Description = "Processes with validators, beside the gateway", DefaultValueFactory = _ => 3 };
 Option<int> every = new("--every") { Description = "Seconds from when all silos are ready to the next fault", DefaultValueFactory = _ => 60 };
 Option<int> down = new("--down") { Description = "Seconds until a killed silo is started again", DefaultValueFactory = _ => 3 };
 Option<int> port = new("--port") { Description = "Port of the gateway; the 210 above it are used too", DefaultValueFactory = _ => 8700 };
 Option<int> times = new("--kills") { Description = "How often a silo is killed", DefaultValueFactory = _ => 10 };
 Option<int> before = new("--seconds") { Description = "How long the load lasts before the first fault" };
-Option<int> unmeasured = new("--warm-up") { Description = "Seconds of the same load before that, in which code is compiled and no times are taken" };
-Option<int> freezes = new("--freezes") { Description = "How often a silo stands still for --frozen seconds, after the kills" };
-Option<int> frozen = new("--frozen") { Description = "Seconds for which it does", DefaultValueFactory = _ => 10 };
-Option<int> restarts = new("--restarts") { Description = "How often a silo is told to end and started again, after that; with the number of silos it is a rolling upgrade" };
-Option<int?> joinAt = new("--join-at") { Description = "After that, when so many checkpoints are on L1, a new silo and a new gateway come with empty folders; tells how long each takes until it is ready" };
-Option<TimeSpan?> outage = new("--database-outage") { Description = "After the kills, take the database away for so long, such as 20s; needs the two commands below", CustomParser = OptionValues.Duration };
-Option<string?> stopDatabase = new("--stop-database") { Description = "Command that ends the database's server" };
-Option<string?> startDatabase = new("--start-database") { Description = "Command that starts it again, and ends when it answers" };
+Option<int> unmeasured = new("--warm-up") { Description = "Seconds of warm-up load before that, which are not measured" };
+Option<int> freezes = new("--freezes") { Description = "How often a silo is paused for --frozen seconds, after the kills" };
+Option<int> frozen = new("--frozen") { Description = "Duration of each pause in seconds", DefaultValueFactory = _ => 10 };
+Option<int> restarts = new("--restarts") { Description = "How often a silo is shut down gracefully and restarted, after that; with the number of silos it is a rolling upgrade" };
+Option<int?> joinAt = new("--join-at") { Description = "After that, when this many checkpoints are on L1, start a new silo and a new gateway with empty folders, and report their time to readiness" };
+Option<TimeSpan?> outage = new("--database-outage") { Description = "After the kills, stop the database for this long, such as 20s; needs the two commands below", CustomParser = OptionValues.Duration };
+Option<string?> stopDatabase = new("--stop-database") { Description = "Command that stops the database server" };
+Option<string?> startDatabase = new("--start-database") { Description = "Command that starts it again, and returns when it is ready" };
 Option<int> tpsOfSilos = new("--tps") { Description = "Transfers a second", DefaultValueFactory = _ => 300 };
-Option<IngestMode> ingest = new("--ingest") { Description = "Who takes transactions in (default: leader)" };
-Command silos = new("silos", "Silos and a gateway as processes on Orleans and PostgreSQL; a silo is killed with -9 again and again under load: what was shown must be in the chain, and nothing may be signed twice")
+Option<IngestMode> ingest = new("--ingest") { Description = "Who accepts transactions: the proposer or every validator (default: leader)" };
+Command silos = new("silos", "Silos and a gateway as processes on Orleans and PostgreSQL; a silo is killed with -9 again and again under load: what was published must be in the chain, and nothing may be signed twice")
 {
     program, database, processes, members, tpsOfSilos, before, unmeasured, times, every, down, freezes, frozen, restarts, joinAt, ingest, slot, chunk, outage, stopDatabase, startDatabase, port, log,
 };
@@ -115,12 +115,12 @@ silos.SetAction(async (arguments, cancellation) =>
 });
 
 Option<int> rollupCount = new("--rollups") { Description = "How many rollups the process hosts", DefaultValueFactory = _ => 50 };
-Option<int> measured = new("--seconds") { Description = "How long is measured, once all of them run", DefaultValueFactory = _ => 180 };
+Option<int> measured = new("--seconds") { Description = "Duration of the measurement, once all rollups run", DefaultValueFactory = _ => 180 };
 Option<int> pause = new("--pause") { Description = "Seconds between two transactions of a rollup", DefaultValueFactory = _ => 60 };
 Option<int> memory = new("--memory") { Description = "Memory of the process, MiB; its heap gets three quarters, as in a container", DefaultValueFactory = _ => 2048 };
-Option<int> busy = new("--tps") { Description = "Transfers a second that the first rollup gets after that; 0 for none", DefaultValueFactory = _ => 200 };
+Option<int> busy = new("--tps") { Description = "Load on the first rollup after that, in tx/s; 0 for none", DefaultValueFactory = _ => 200 };
 Option<int> busyFor = new("--busy") { Description = "Seconds for which that is measured, after 30 s of the same load", DefaultValueFactory = _ => 72 };
-Command rollups = new("rollups", "Many rollups in one process, each with a transaction now and then: processors, memory, and the time to add and to remove one") { program, rollupCount, members, measured, pause, busy, busyFor, memory, port, log };
+Command rollups = new("rollups", "Many rollups in one process, each with a transaction now and then: CPU, memory, and the time to add and to remove one") { program, rollupCount, members, measured, pause, busy, busyFor, memory, port, log };
 rollups.SetAction(async (arguments, cancellation) =>
 {
     using RollupsRun run = new(new RollupsOptions(

@@ -71,7 +71,7 @@ internal sealed class RollupsRun(RollupsOptions options) : IDisposable
         await sending.CancelAsync();
         await users.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         Percentiles shown = Percentiles.Of(_latencies);
-        Console.WriteLine($"{_sent} transactions, {_failed} failed, in a signed flashblock after {shown.P50:F0} ms (half), {shown.Max:F0} ms (longest)");
+        Console.WriteLine($"{_sent} transactions, {_failed} failed, in a signed flashblock after {shown.P50:F0} ms (p50), {shown.Max:F0} ms (max)");
         await ChangeAsync(names[^1], names.Length - 1, cancellationToken);
         return _failed == 0 ? 0 : 1;
     }
@@ -223,7 +223,7 @@ internal sealed class RollupsRun(RollupsOptions options) : IDisposable
         Percentiles shown = Percentiles.Of(sender.Shown);
         _process!.Refresh();
         Console.WriteLine(
-            $"one of them at {options.Tps} a second: {sender.Accepted} accepted, {sender.Shown.Count} shown in time, {sender.Refusals.Values.Sum()} refused, a receipt after {shown.P50:F1} ms (half), {shown.P99:F1} ms (99 of 100); resident {_process.WorkingSet64 >> 20} MiB");
+            $"one of them at {options.Tps} a second: {sender.Accepted} accepted, {sender.Shown.Count} shown in time, {sender.Refusals.Values.Sum()} refused, a receipt after {shown.P50:F1} ms (p50), {shown.P99:F1} ms (p99); resident {_process.WorkingSet64 >> 20} MiB");
     }
 
     /// <summary>Takes a rollup out and brings it back, as a customer who comes from another machine.</summary>

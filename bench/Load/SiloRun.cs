@@ -136,7 +136,7 @@ internal sealed class SiloRun(SiloRunOptions options) : ILoadWatch, IDisposable
         Percentiles shown = Percentiles.Of(_latencies);
         Console.WriteLine(
             $"{options.Kills} kills, {options.Freezes} freezes, {options.Restarts} restarts, {_accepted.Count} accepted, {_shown.Count} shown, {lost} not on L1, {moved.Count} in another block than was shown, {silent.Count} of them not reported, {broken.Count} promises reported as broken, {_signed.Count} flashblocks, {_doubles.Count} signed twice; "
-            + $"ledgers: {duties} duties, {twice} twice; evidence: {evidence}; shown after {shown.P50:F0} ms (half), {shown.P99:F0} ms (99 of 100)");
+            + $"ledgers: {duties} duties, {twice} twice; evidence: {evidence}; shown after {shown.P50:F0} ms (p50), {shown.P99:F0} ms (p99)");
         if (_gaps.Faults() is { Length: > 0 } gaps)
         {
             Console.WriteLine($"longest time without a flashblock after each: {string.Join(", ", gaps.Select(gap => $"{gap.TotalMilliseconds:F0}"))} ms");
@@ -222,7 +222,7 @@ internal sealed class SiloRun(SiloRunOptions options) : ILoadWatch, IDisposable
 
             if (Stopwatch.GetElapsedTime(begin) > (patience ?? Patience))
             {
-                throw new TimeoutException($"It did not come to it that {what}.");
+                throw new TimeoutException($"Timed out waiting until {what}.");
             }
 
             await Task.Delay(500, cancellationToken);
@@ -408,7 +408,7 @@ internal sealed class SiloRun(SiloRunOptions options) : ILoadWatch, IDisposable
             using HttpResponseMessage response = await _http.SendAsync(request, cancellationToken);
             if (SigningInterchange.Read(await response.Content.ReadAsByteArrayAsync(cancellationToken)) is not InterchangeReading.Ok { History: var history })
             {
-                throw new InvalidDataException($"The signing ledger of {validator} could not be read: {(int)response.StatusCode}.");
+                throw new InvalidDataException($"The signing history of {validator} could not be read: {(int)response.StatusCode}.");
             }
 
             duties += history.Validators.Sum(one => one.Signed.Length);

@@ -7,10 +7,10 @@ Option<string> seeds = new("--seeds") { Description = "Seeds A..B, both included
 Option<int> slots = new("--slots") { Description = "Slots with faults for each seed", DefaultValueFactory = _ => 50 };
 Option<string> faults = new("--faults") { Description = "all, or none", DefaultValueFactory = _ => "all" };
 Option<int> load = new("--transactions") { Description = "Transactions that users send in a slot", DefaultValueFactory = _ => 1 };
-Option<string> defect = new("--defect") { Description = "A planted defect, to see that it is found: none, sign-before-storing, quorum-one-short, reorg-loses-transactions", DefaultValueFactory = _ => "none" };
-Option<IngestMode> ingest = new("--ingest") { Description = "Who takes transactions in (default: leader)" };
+Option<string> defect = new("--defect") { Description = "Defect to plant, to check that it is detected: none, sign-before-storing, quorum-one-short, reorg-loses-transactions", DefaultValueFactory = _ => "none" };
+Option<IngestMode> ingest = new("--ingest") { Description = "Who accepts transactions: the proposer or every validator (default: leader)" };
 Option<FileInfo?> json = new("--json") { Description = "File for the figures" };
-Option<long> steps = new("--max-steps") { Description = "Steps after which a seed is given up", DefaultValueFactory = _ => 20_000_000 };
+Option<long> steps = new("--max-steps") { Description = "Step limit per seed", DefaultValueFactory = _ => 20_000_000 };
 Option<bool> log = new("--log") { Description = "Print the silos' logs of a failing seed" };
 Command command = ScriptCommand.Create("./sim.sh", "Simulates the slot pipeline: prints the first broken invariant with its seed.");
 foreach (Option option in (Option[])[seeds, slots, faults, load, ingest, defect, json, steps, log])

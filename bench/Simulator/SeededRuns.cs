@@ -21,7 +21,7 @@ internal static class SeededRuns
         if (ends.Length is 0 or > 2 || !ulong.TryParse(ends[0], CultureInfo.InvariantCulture, out ulong first)
             || !ulong.TryParse(ends[^1], CultureInfo.InvariantCulture, out ulong last) || last < first)
         {
-            Console.Error.WriteLine($"error: --seeds {seeds} is no range; give one such as 1..100");
+            Console.Error.WriteLine($"error: --seeds {seeds} is not a range; give one such as 1..100");
             return 2;
         }
 

@@ -36,7 +36,7 @@ internal static class RpcClients
             {
                 string output = await process.StandardOutput.ReadToEndAsync(cancellation).ConfigureAwait(false);
                 await process.WaitForExitAsync(cancellation).ConfigureAwait(false);
-                return JsonSerializer.Deserialize<RpcLoad>(output) ?? throw new InvalidOperationException("The clients have told nothing.");
+                return JsonSerializer.Deserialize<RpcLoad>(output) ?? throw new InvalidOperationException("The clients reported no result.");
             }
             finally
             {

@@ -7,7 +7,7 @@ internal sealed class BuildingSubject : ISubject
     public string Name => "building";
 
     /// <inheritdoc/>
-    public string Summary => "the part of execution without the EVM's contracts: pool, builder, verifier, what the state root adds, lateness, memory";
+    public string Summary => "block building only: mempool, builder, verifier, state root overhead, lateness, memory";
 
     /// <inheritdoc/>
     public Task RunAsync(BenchRun bench, CancellationToken cancellation) => BuildingMeasurements.MeasureAsync(bench, cancellation);

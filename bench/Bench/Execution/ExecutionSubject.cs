@@ -23,7 +23,7 @@ internal sealed class ExecutionSubject : ISubject
 
     public string Name => "execution";
 
-    public string Summary => "transfers through pool, builder and verifier; the EVM in million gas per second of processor time, next to anvil's";
+    public string Summary => "transfers through pool, builder and verifier; the EVM in Mgas per second of CPU time, next to anvil's";
 
     public async Task RunAsync(BenchRun bench, CancellationToken cancellation)
     {
