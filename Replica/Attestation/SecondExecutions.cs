@@ -15,11 +15,21 @@ namespace Cloud.Replica.Node;
 /// builder's gave the same block hash. Nothing is attested without a verdict. Called in turns only.
 /// </summary>
 /// <remarks>Nothing here is journaled: a replay executes every flashblock and chunk with the verifier anyway.</remarks>
-internal sealed class SecondExecutions(ReplicaParts parts)
+internal sealed class SecondExecutions(
+    BlockTree tree,
+    PendingChunks pending,
+    BlockRules rules,
+    ChunkVerifier verifier,
+    ChunkVerdicts verdicts,
+    TurnQueue turns,
+    WorkLane lane)
 {
     // Each tries to answer somebody, and says whether it did.
     private readonly List<Func<bool>> _waiters = [];
     private long _agreed;
+
+    /// <summary>Raised in a turn after each executed part, when more blocks may have a verdict.</summary>
+    internal event Action<DateTimeOffset>? Progressed;
 
     /// <summary>How many parts gave the builder's block hash. Thread-safe.</summary>
     internal long Agreed => Interlocked.Read(ref _agreed);
@@ -44,14 +54,14 @@ internal sealed class SecondExecutions(ReplicaParts parts)
         }
 
         // After the flashblock is durable and its preconfirmations are out.
-        parts.Turns.Afterwards(second.Run);
+        turns.Afterwards(second.Run);
     }
 
     /// <summary>The second execution of a chunk that was built here; null if the verifier has executed it.</summary>
     internal SecondExecution? Of(ExecutedBlock built)
     {
         (ulong slot, uint index) = (built.Slot!.Value, built.Proposal!.Header.Index);
-        if (parts.Pending.Find(slot, index) is { IsBroken: false, Block: { IsComplete: true } shown } session
+        if (pending.Find(slot, index) is { IsBroken: false, Block: { IsComplete: true } shown } session
             && shown.Hash == built.Hash)
         {
             return session.Second;
@@ -59,7 +69,7 @@ internal sealed class SecondExecutions(ReplicaParts parts)
 
         SecondExecution whole = Open(slot, index, built.Header, built.Transactions);
         whole.End();
-        parts.Turns.Afterwards(whole.Run);
+        turns.Afterwards(whole.Run);
         return whole;
     }
 
@@ -71,11 +81,11 @@ internal sealed class SecondExecutions(ReplicaParts parts)
             return false;
         }
 
-        parts.Verdicts.Decide(chunkHash, check);
-        if (parts.Tree.Find(block.Hash) is null)
+        verdicts.Decide(chunkHash, check);
+        if (tree.Find(block.Hash) is null)
         {
             // It left the tree while it waited.
-            parts.Verdicts.Forget(chunkHash);
+            verdicts.Forget(chunkHash);
         }
 
         return true;
@@ -89,7 +99,7 @@ internal sealed class SecondExecutions(ReplicaParts parts)
     internal void Decide(FlashblockPayload flashblock, Action<bool> answer)
     {
         Hash256 hash = flashblock.Diff.BlockHash;
-        if (parts.Pending.Find(flashblock.Slot, flashblock.Chunk) is not { Block.Flashblocks: var shown } session
+        if (pending.Find(flashblock.Slot, flashblock.Chunk) is not { Block.Flashblocks: var shown } session
             || flashblock.Index >= (uint)shown.Length || shown[(int)flashblock.Index].Payload.Diff.BlockHash != hash)
         {
             answer(false);
@@ -148,34 +158,34 @@ internal sealed class SecondExecutions(ReplicaParts parts)
 
     private (SecondExecution? Second, Hash256 Parent)? FindUnposted(Hash256 hash)
     {
-        if (parts.Tree.Find(in hash) is { } block)
+        if (tree.Find(in hash) is { } block)
         {
-            return block.Number > parts.Tree.Tips.Tips.Checkpointed.Number
+            return block.Number > tree.Tips.Tips.Checkpointed.Number
                 ? (block.Second, block.Header.ParentHash)
                 : null;
         }
 
-        return parts.Pending.FindComplete(hash) is { } session ? (session.Second, session.ParentHash) : null;
+        return pending.FindComplete(hash) is { } session ? (session.Second, session.ParentHash) : null;
     }
 
     private SecondExecution Open(ulong slot, uint index, BlockHeader header, ImmutableArray<Transaction> transactions)
     {
-        if (parts.Pending.FindParent(header.ParentHash) is not { } parent)
+        if (pending.FindParent(header.ParentHash) is not { } parent)
         {
             return Start(() => throw new ForkDiscardedException(header.Number));
         }
 
-        ChunkLimits limits = parts.Rules.LimitsAfter(parent.UsedInSlot(slot));
-        ChunkContext context = parts.Rules.ContextOf(
-            parent.Header, parent.Hash, slot, index, header.FeeRecipient, parts.Tree.HashesAbove(parent.Hash)) with
+        ChunkLimits limits = rules.LimitsAfter(parent.UsedInSlot(slot));
+        ChunkContext context = rules.ContextOf(
+            parent.Header, parent.Hash, slot, index, header.FeeRecipient, tree.HashesAbove(parent.Hash)) with
         {
             Deposits = L1Inbox.Leading(transactions),
         };
-        return Start(() => parts.Verifier.Open(parent.State, context, limits));
+        return Start(() => verifier.Open(parent.State, context, limits));
 
         SecondExecution Start(Func<ChunkVerification> open)
         {
-            SecondExecution second = new(open, parts.SecondLane, OnProgress);
+            SecondExecution second = new(open, lane, OnProgress);
             second.Add(transactions, header);
             return second;
         }
@@ -189,6 +199,6 @@ internal sealed class SecondExecutions(ReplicaParts parts)
         }
 
         _waiters.RemoveAll(static waiter => waiter());
-        parts.Checkpoints.Answer(now);
+        Progressed?.Invoke(now);
     }
 }

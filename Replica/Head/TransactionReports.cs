@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using Cloud.Execution.Pool;
 using Cloud.Protocol.Crypto;
 using Cloud.Protocol.Flashblocks;
 using Cloud.Protocol.Messages;
@@ -12,44 +13,49 @@ using Cloud.Replica.Views;
 namespace Cloud.Replica.Node;
 
 /// <summary>Where transactions stand, and what proves it. Reads only what is durable; safe for use by several threads.</summary>
-internal sealed class TransactionReports(ReplicaParts parts)
+internal sealed class TransactionReports(
+    CurrentView current,
+    TransactionHistories histories,
+    ProofBook proofs,
+    IChainStorage storage,
+    TransactionPool pool)
 {
     internal TransactionReport? Find(in Hash256 hash)
     {
-        ImmutableArray<StatusEntry> history = parts.Histories.Find(in hash).ToSteps();
-        ReplicaView view = parts.View.Value;
+        ImmutableArray<StatusEntry> history = histories.Find(in hash).ToSteps();
+        ReplicaView view = current.Value;
         if (!history.IsEmpty)
         {
             TransactionStatus last = history[^1].Status;
             return new TransactionReport(
                 hash,
-                PlaceOf(last) is { } place && parts.Storage.TryFindBlock(place.Hash, out _) && SettledStatus(view, place) is { } now && now.Level > last.Level ? now : last,
+                PlaceOf(last) is { } place && storage.TryFindBlock(place.Hash, out _) && SettledStatus(view, place) is { } now && now.Level > last.Level ? now : last,
                 history);
         }
 
         // Settled: its place says how far it has come.
-        return view.FindTransaction(in hash) is { Block.IsPending: false } found && parts.Storage.TryFindBlock(found.Block.Hash, out ulong number)
+        return view.FindTransaction(in hash) is { Block.IsPending: false } found && storage.TryFindBlock(found.Block.Hash, out ulong number)
             ? new TransactionReport(hash, SettledStatus(view, new BlockId(number, found.Block.Hash)), [])
             : null;
     }
 
     internal ProofMaterial? FindProof(in Hash256 hash)
     {
-        ReplicaView view = parts.View.Value;
+        ReplicaView view = current.Value;
         if (view.FindTransaction(in hash) is not { } found)
         {
             return null;
         }
 
         ExecutedBlock? block = view.Recent.FirstOrDefault(executed => executed.Hash == found.Block.Hash && executed.Proposal is not null);
-        Flashblock? flashblock = parts.Proofs.FlashblockWith(found.Block.Number, in hash);
+        Flashblock? flashblock = proofs.FlashblockWith(found.Block.Number, in hash);
         if (block is null)
         {
             return flashblock is null ? null : new ProofMaterial(hash, flashblock, null, null, [], null, null, null);
         }
 
         ChunkHeader header = block.Proposal!.Header;
-        (CheckpointHeader Header, Signature? Signature)? checkpoint = parts.Proofs.CheckpointOf(header.Slot);
+        (CheckpointHeader Header, Signature? Signature)? checkpoint = proofs.CheckpointOf(header.Slot);
         ImmutableArray<Hash256> chunks = checkpoint is { } known
             ? [.. view.Recent.Where(executed => executed.Slot == header.Slot).Select(executed => executed.Proposal!.Header.Hash).Take((int)known.Header.Chunks)]
             : [];
@@ -57,20 +63,20 @@ internal sealed class TransactionReports(ReplicaParts parts)
             hash,
             flashblock,
             block.Proposal.WithoutBodies(),
-            parts.Proofs.CertificateOf(header.Hash),
+            proofs.CertificateOf(header.Hash),
             chunks,
             checkpoint?.Header,
             checkpoint?.Signature,
-            parts.Proofs.LandingOf(block.Hash));
+            proofs.LandingOf(block.Hash));
     }
 
     internal ImmutableArray<Bytes> FindTransactions(ReadOnlySpan<Hash256> hashes)
     {
-        ReplicaView view = parts.View.Value;
+        ReplicaView view = current.Value;
         ImmutableArray<Bytes>.Builder found = ImmutableArray.CreateBuilder<Bytes>();
         foreach (ref readonly Hash256 hash in hashes)
         {
-            if (parts.Pool.TryGet(in hash, out Transaction? transaction) || (transaction = view.FindTransaction(in hash)?.Transaction) is not null)
+            if (pool.TryGet(in hash, out Transaction? transaction) || (transaction = view.FindTransaction(in hash)?.Transaction) is not null)
             {
                 found.Add(transaction.Raw);
             }

@@ -1,52 +1,103 @@
 using System.Collections.Immutable;
 using Cloud.Execution.Building;
+using Cloud.Execution.Verification;
 using Cloud.Protocol.Attesting;
 using Cloud.Protocol.Flashblocks;
 using Cloud.Protocol.Messages;
 using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Tallies;
+using Cloud.Protocol.Time;
 using Cloud.Protocol.Validation;
 using Cloud.Replica.Chain;
 using Cloud.Replica.Chains;
 using Cloud.Replica.Events;
 using Cloud.Replica.Feed;
+using Cloud.Replica.Genesis;
+using Cloud.Replica.Statuses;
+using Cloud.Replica.Views;
 
 namespace Cloud.Replica.Node;
 
 /// <summary>Brings flashblocks and chunks from the feed into the chain, and carries out what follows when the chain moves. Called in turns only.</summary>
 internal sealed class ChainEngine
 {
-    private readonly ReplicaParts _parts;
+    private readonly GenesisConfig _genesis;
+    private readonly ConsensusTimetable _timetable;
+    private readonly ReplicaOptions _options;
+    private readonly TurnQueue _turns;
+    private readonly WorkLane _lane;
     private readonly NodeJournal _journal;
     private readonly BlockTree _tree;
     private readonly PendingChunks _pending;
-    private readonly ChunkExecutions _chunks;
     private readonly CurrentView _view;
+    private readonly PoolFollower _poolFollower;
+    private readonly TransactionStatuses _statuses;
+    private readonly ProofBook _proofs;
+    private readonly FeedPulls _pulls;
+    private readonly ChunkExecutions _chunks;
+    private readonly ChunkVerifier _verifier;
+    private readonly ChunkVerdicts _verdicts;
+    private readonly SecondExecutions _second;
+    private readonly CheckpointBook _checkpoints;
+    private readonly FlashblockNews _news;
     private readonly SettledBlocks _settled;
     private readonly CheckpointFetches _fetches;
     private FeedFollower _feed;
     private FlashblockFollower _flashblocks;
     private long _wholeExecutions;
 
-    internal ChainEngine(ReplicaParts parts)
+    internal ChainEngine(
+        GenesisConfig genesis,
+        ConsensusTimetable timetable,
+        ReplicaOptions options,
+        TurnQueue turns,
+        WorkLane lane,
+        NodeJournal journal,
+        BlockTree tree,
+        PendingChunks pending,
+        CurrentView view,
+        PoolFollower poolFollower,
+        TransactionStatuses statuses,
+        ProofBook proofs,
+        FeedPulls pulls,
+        ChunkExecutions chunks,
+        ChunkVerifier verifier,
+        ChunkVerdicts verdicts,
+        SecondExecutions second,
+        CheckpointBook checkpoints,
+        FlashblockNews news,
+        SettledBlocks settled)
     {
-        _parts = parts;
-        (_journal, _tree, _pending, _chunks, _view) = (parts.Journal, parts.Tree, parts.Pending, parts.Chunks, parts.View);
-        News = new FlashblockNews(parts);
-        _settled = new SettledBlocks(parts);
-        _fetches = new CheckpointFetches(parts.Pulls, parts.Options.Feed, (chunks, now) =>
+        _genesis = genesis;
+        _timetable = timetable;
+        _options = options;
+        _turns = turns;
+        _lane = lane;
+        _journal = journal;
+        _tree = tree;
+        _pending = pending;
+        _view = view;
+        _poolFollower = poolFollower;
+        _statuses = statuses;
+        _proofs = proofs;
+        _pulls = pulls;
+        _chunks = chunks;
+        _verifier = verifier;
+        _verdicts = verdicts;
+        _second = second;
+        _checkpoints = checkpoints;
+        _news = news;
+        _settled = settled;
+        _fetches = new CheckpointFetches(pulls, options.Feed, (fetched, now) =>
         {
-            foreach (ChunkProposal chunk in chunks)
+            foreach (ChunkProposal chunk in fetched)
             {
                 Begin(chunk, isFromL1: true, now);
             }
         });
-        _feed = parts.FollowFeed();
-        _flashblocks = parts.FollowFlashblocks();
+        _feed = FollowFeed();
+        _flashblocks = FollowFlashblocks();
     }
-
-    /// <summary>Tells of flashblocks.</summary>
-    internal FlashblockNews News { get; }
 
     /// <summary>Whether L1 went back further than is remembered.</summary>
     internal bool IsRebuildNeeded { get; private set; }
@@ -58,8 +109,8 @@ internal sealed class ChainEngine
     internal void Restart(ChainStart start)
     {
         _tree.Restart(start);
-        _feed = _parts.FollowFeed();
-        _flashblocks = _parts.FollowFlashblocks();
+        _feed = FollowFeed();
+        _flashblocks = FollowFlashblocks();
     }
 
     /// <summary>When something of it is due; null for nothing. Asked after each turn.</summary>
@@ -79,10 +130,10 @@ internal sealed class ChainEngine
     {
         foreach (ChunkWork work in _chunks.ToArray())
         {
-            if (work.State == ChunkWorkState.Done && now > work.Deadline + _parts.Options.ExecutionPatience)
+            if (work.State == ChunkWorkState.Done && now > work.Deadline + _options.ExecutionPatience)
             {
                 _chunks.Remove(work);
-                _parts.Verdicts.Forget(work.Header.Hash);
+                _verdicts.Forget(work.Header.Hash);
             }
             else
             {
@@ -114,7 +165,9 @@ internal sealed class ChainEngine
     }
 
     /// <summary>Shows an own flashblock as it was built.</summary>
-    internal FeedOutcome ShowOwn(Flashblock flashblock, ChunkPrefix built, DateTimeOffset now)
+    /// <remarks>Calls <paramref name="shown"/> with its slot and chunk if it becomes pending.</remarks>
+    internal FeedOutcome ShowOwn(
+        Flashblock flashblock, ChunkPrefix built, Action<ulong, uint> shown, DateTimeOffset now)
     {
         FeedStep step = _flashblocks.Arrived(new Validated<Flashblock>(flashblock, new Validity.Accepted(flashblock.Payload.Producer)), now);
         foreach (FeedEffect effect in step.Effects)
@@ -126,9 +179,9 @@ internal sealed class ChainEngine
             else if (Open(flashblock) is { } session)
             {
                 PendingChunks.Take(session, flashblock, built);
-                _parts.Own.Shown(session.Slot, session.Chunk);
-                News.Show(session, flashblock, now);
-                _parts.Second.Follow(session);
+                shown(session.Slot, session.Chunk);
+                _news.Show(session, flashblock, now);
+                _second.Follow(session);
             }
         }
 
@@ -171,7 +224,7 @@ internal sealed class ChainEngine
                 _ = Add(known, now);
             }
 
-            _parts.Second.Decide(known, proposal.Header.Hash);
+            _second.Decide(known, proposal.Header.Hash);
             return;
         }
 
@@ -190,7 +243,7 @@ internal sealed class ChainEngine
         _journal.Record(new NodeRecord.Executed(now, block.Proposal!));
         _journal.Raise(new ReplicaEvent.ChunkExecuted(block), now);
         Apply(step.Effects, now);
-        _parts.Second.Decide(block, block.Proposal!.Header.Hash);
+        _second.Decide(block, block.Proposal!.Header.Hash);
         if (work is not null)
         {
             work.State = ChunkWorkState.Done;
@@ -204,7 +257,7 @@ internal sealed class ChainEngine
         }
 
         Execute(_pending.StandingOn(block.Hash));
-        _parts.Checkpoints.Answer(now);
+        _checkpoints.Answer(now);
         return step.Outcome;
     }
 
@@ -217,7 +270,7 @@ internal sealed class ChainEngine
         (int Removed, int Added) reported = default;
         foreach (ChainEffect effect in effects)
         {
-            _journal.Raise(_parts.Statuses.Apply(effect, now), now);
+            _journal.Raise(_statuses.Apply(effect, now), now);
             switch (effect)
             {
                 case ChainEffect.Pruned pruned:
@@ -228,7 +281,7 @@ internal sealed class ChainEngine
                     added.AddRange(reached.Chunks.Select(chunk => _tree.Find(chunk.Block.Hash)!));
                     break;
                 case ChainEffect.Reached reached:
-                    _parts.Proofs.Add(reached);
+                    _proofs.Add(reached);
                     break;
                 case ChainEffect.TipMoved moved:
                     _view.Change();
@@ -266,7 +319,7 @@ internal sealed class ChainEngine
         {
             if (_tree.Remove(block))
             {
-                _parts.Verdicts.Forget(block.Proposal!.Header.Hash);
+                _verdicts.Forget(block.Proposal!.Header.Hash);
             }
         }
 
@@ -282,15 +335,23 @@ internal sealed class ChainEngine
         else if (_tree.HasUnstored)
         {
             // Once the journal has what settles them: after a crash the same blocks are settled again.
-            _parts.Turns.Afterwards(_settled.Store);
+            _turns.Afterwards(_settled.Store);
         }
     }
+
+    /// <summary>Orders chunks on top of where the chain starts.</summary>
+    private FeedFollower FollowFeed() =>
+        new(_genesis.Context, _timetable, _tree.Tips.Restart.Block.Hash, _tree.Tips.Restart.Slot ?? 0, _options.Feed);
+
+    /// <summary>Orders flashblocks on top of where the chain starts.</summary>
+    private FlashblockFollower FollowFlashblocks() =>
+        new(_timetable, _tree.Tips.Restart.Block.Number, _tree.Tips.Restart.Block.Hash, _options.Feed);
 
     private void MoveHead(List<ExecutedBlock> removed, List<ExecutedBlock> added, DateTimeOffset now)
     {
         _tree.MoveHead(removed, added);
         ExecutedBlock head = _tree.Head;
-        _parts.PoolFollower.MoveHead(head, removed, added);
+        _poolFollower.MoveHead(head, removed, added);
         PendingSession[] before = _pending.ToArray();
         Follow(_flashblocks.HeadMoved(head.Number, head.Hash, now), now);
         _pending.Seal(before, head.Number);
@@ -298,7 +359,7 @@ internal sealed class ChainEngine
         _view.Change();
         if (_pending.FindOn(head.Hash) is { } next)
         {
-            _parts.PoolFollower.Commit(next, 0);
+            _poolFollower.Commit(next, 0);
         }
     }
 
@@ -330,7 +391,7 @@ internal sealed class ChainEngine
             case FeedEffect.Withdraw withdraw:
                 if (_pending.Withdraw(withdraw.Chunk.Slot, withdraw.Chunk.Chunk) is { } withdrawn)
                 {
-                    News.Withdraw(withdrawn, now);
+                    _news.Withdraw(withdrawn, now);
                 }
 
                 break;
@@ -350,7 +411,7 @@ internal sealed class ChainEngine
 
                 break;
             case FeedEffect.PullChunks or FeedEffect.PullBlock or FeedEffect.PullFlashblocks:
-                _parts.Pulls.Pull(effect, HandleChunk, HandleFlashblock);
+                _pulls.Pull(effect, HandleChunk, HandleFlashblock);
                 break;
             default:
                 break;
@@ -387,11 +448,11 @@ internal sealed class ChainEngine
         PendingSession session = run.Session;
         if (PendingChunks.Take(run, result))
         {
-            News.Show(session, run.Flashblock, now);
+            _news.Show(session, run.Flashblock, now);
             if (session.Second is not null)
             {
                 // It was begun here, and another silo has taken it over.
-                _parts.Second.Follow(session);
+                _second.Follow(session);
             }
 
             Execute(session);
@@ -422,7 +483,7 @@ internal sealed class ChainEngine
                 Follow(_flashblocks.Sealed(work.Header.Slot, work.Header.Index, work.Header.Block.Number, now), now);
                 break;
             case ChunkStep.Pull pull:
-                _parts.Pulls.Pull(
+                _pulls.Pull(
                     (source, token) => source.PullTransactionsAsync(work.Header, pull.Hashes, token),
                     (bodies, at) =>
                     {
@@ -435,7 +496,7 @@ internal sealed class ChainEngine
             case ChunkStep.Execute execute:
                 Interlocked.Increment(ref _wholeExecutions);
                 Run(
-                    () => _parts.Verifier.Verify(execute.Request, CancellationToken.None),
+                    () => _verifier.Verify(execute.Request, CancellationToken.None),
                     (result, at) => Proceed(work, _chunks.Executed(work, execute.Parent, result, at), at));
                 break;
             case ChunkStep.Accept { Block: var block }:
@@ -444,7 +505,7 @@ internal sealed class ChainEngine
                     // Another way was quicker: the proposer here built the same.
                     work.State = ChunkWorkState.Done;
                     _chunks.Remove(work);
-                    _parts.Second.Decide(block, work.Header.Hash);
+                    _second.Decide(block, work.Header.Hash);
                 }
                 else if (Add(block, now, work) is var outcome and not ChainOutcome.Accepted)
                 {
@@ -468,7 +529,7 @@ internal sealed class ChainEngine
             _journal.Raise(new ReplicaEvent.EvidenceFound(evidence), now);
         }
 
-        _parts.Verdicts.Decide(work.Header.Hash, check);
+        _verdicts.Decide(work.Header.Hash, check);
         if (VerdictTable.BlameOf(reject.Verdict) is Blame.Proposer or Blame.Refused)
         {
             Follow(_feed.FoundInvalid(work.Header.Slot, work.BlockHash), now);
@@ -488,7 +549,7 @@ internal sealed class ChainEngine
         }
         else
         {
-            _parts.Lane.Enqueue(run, done);
+            _lane.Enqueue(run, done);
         }
     }
 }

@@ -5,30 +5,39 @@ using Cloud.Protocol.Primitives;
 using Cloud.Replica.Chain;
 using Cloud.Replica.Chains;
 using Cloud.Replica.Events;
+using Cloud.Replica.Statuses;
+using Cloud.Replica.Views;
 
 namespace Cloud.Replica.Node;
 
 /// <summary>Tells everybody who relies on it of flashblocks that are shown, and of those that are taken back.</summary>
-internal sealed class FlashblockNews(ReplicaParts parts)
+internal sealed class FlashblockNews(
+    NodeJournal journal,
+    BlockTree tree,
+    CurrentView view,
+    ProofBook proofs,
+    AttestedFlashblocks attested,
+    TransactionStatuses statuses,
+    PoolFollower poolFollower)
 {
     /// <summary>A flashblock is part of what is pending now.</summary>
     internal void Show(PendingSession session, Flashblock flashblock, DateTimeOffset now)
     {
-        parts.Journal.Record(new NodeRecord.Shown(now, flashblock));
+        journal.Record(new NodeRecord.Shown(now, flashblock));
         PendingBlock block = session.Block!;
         int first = block.Counts.Length > 1 ? block.Counts[^2] : 0;
         for (int i = first; i < block.Transactions.Length; i++)
         {
             Hash256 hash = block.Transactions[i].Hash;
-            parts.Tree.Index.Add(in hash, block.Number);
+            tree.Index.Add(in hash, block.Number);
         }
 
-        parts.Proofs.Add(flashblock, block);
-        parts.PoolFollower.Commit(session, first);
-        parts.Journal.Raise(new ReplicaEvent.FlashblockShown(flashblock, block), now);
-        parts.Journal.Raise(parts.Statuses.Preconfirmed(flashblock.Payload, now), now);
-        parts.View.Change();
-        if (parts.Attested.TakeEarly(flashblock.Payload) is { } certificate)
+        proofs.Add(flashblock, block);
+        poolFollower.Commit(session, first);
+        journal.Raise(new ReplicaEvent.FlashblockShown(flashblock, block), now);
+        journal.Raise(statuses.Preconfirmed(flashblock.Payload, now), now);
+        view.Change();
+        if (attested.TakeEarly(flashblock.Payload) is { } certificate)
         {
             Certify(certificate, now);
         }
@@ -38,15 +47,15 @@ internal sealed class FlashblockNews(ReplicaParts parts)
     /// <returns>Whether that says anything new here.</returns>
     internal bool Certify(FlashblockCertificate certificate, DateTimeOffset now)
     {
-        ImmutableArray<Flashblock> covered = parts.Attested.Take(certificate);
+        ImmutableArray<Flashblock> covered = attested.Take(certificate);
         if (covered.IsEmpty)
         {
             return false;
         }
 
-        parts.Journal.Record(new NodeRecord.FlashblockCertified(now, certificate));
-        parts.Journal.Raise(new ReplicaEvent.FlashblockCertified(certificate), now);
-        parts.Journal.Raise(parts.Statuses.Attested(certificate, covered, now), now);
+        journal.Record(new NodeRecord.FlashblockCertified(now, certificate));
+        journal.Raise(new ReplicaEvent.FlashblockCertified(certificate), now);
+        journal.Raise(statuses.Attested(certificate, covered, now), now);
         return true;
     }
 
@@ -55,14 +64,15 @@ internal sealed class FlashblockNews(ReplicaParts parts)
     {
         if (session.Block is { } block)
         {
-            parts.Tree.Forget(block);
-            parts.PoolFollower.Discard(block);
-            parts.Attested.Forget(block.Slot, block.Chunk);
-            parts.Journal.Raise(new ReplicaEvent.FlashblocksWithdrawn(block.Slot, block.Chunk, block.Number, block.Flashblocks.Length), now);
+            tree.Forget(block);
+            poolFollower.Discard(block);
+            attested.Forget(block.Slot, block.Chunk);
+            journal.Raise(
+                new ReplicaEvent.FlashblocksWithdrawn(block.Slot, block.Chunk, block.Number, block.Flashblocks.Length), now);
             BreakReason reason = new BreakReason.FlashblockAbandoned(block.Slot, block.Chunk, null);
-            parts.Journal.Raise(parts.Statuses.Abandoned(block.Slot, block.Chunk, reason, now), now);
+            journal.Raise(statuses.Abandoned(block.Slot, block.Chunk, reason, now), now);
         }
 
-        parts.View.Change();
+        view.Change();
     }
 }

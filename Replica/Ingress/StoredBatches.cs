@@ -1,14 +1,25 @@
+using Cloud.Execution.Pool;
 using Cloud.Protocol.Batches;
 using Cloud.Protocol.Primitives;
 using Cloud.Replica.Batches;
 using Cloud.Replica.Chain;
+using Cloud.Replica.Chains;
 using Cloud.Replica.Statuses;
 
 namespace Cloud.Replica.Node;
 
 /// <summary>Journals batches and their certificates, and tells their transactions' senders and the builder of them. Called in turns only.</summary>
-internal sealed class StoredBatches(ReplicaParts parts, BatchStore store)
+internal sealed class StoredBatches(
+    BatchStore store,
+    NodeJournal journal,
+    TransactionStatuses statuses,
+    TransactionPool pool,
+    BlockTree tree,
+    IChainStorage storage)
 {
+    /// <summary>When the next batch expires; null if none is stored.</summary>
+    internal DateTimeOffset? NextExpiry => store.NextExpiry;
+
     /// <summary>Keeps a batch within its producer's budget. Both in one turn, so that two requests cannot pass the limit together.</summary>
     internal BatchRefusal? Admit(Batch batch, DateTimeOffset now)
     {
@@ -25,7 +36,7 @@ internal sealed class StoredBatches(ReplicaParts parts, BatchStore store)
     {
         if (store.Add(batch))
         {
-            parts.Journal.Record(new NodeRecord.BatchStored(now, batch));
+            journal.Record(new NodeRecord.BatchStored(now, batch));
         }
     }
 
@@ -33,9 +44,9 @@ internal sealed class StoredBatches(ReplicaParts parts, BatchStore store)
     {
         if (store.Certify(certificate) is { } batch)
         {
-            parts.Journal.Record(new NodeRecord.BatchCertified(now, certificate));
-            parts.Journal.Raise(parts.Statuses.Stored(certificate, batch.Hashes, now), now);
-            parts.Pool.Ranked(batch.Hashes.AsSpan());
+            journal.Record(new NodeRecord.BatchCertified(now, certificate));
+            journal.Raise(statuses.Stored(certificate, batch.Hashes, now), now);
+            pool.Ranked(batch.Hashes.AsSpan());
         }
     }
 
@@ -45,7 +56,7 @@ internal sealed class StoredBatches(ReplicaParts parts, BatchStore store)
         IReadOnlyList<Batch> expired = store.Expire(now);
         if (expired.Count > 0)
         {
-            parts.Journal.Record(new NodeRecord.BatchesExpired(now));
+            journal.Record(new NodeRecord.BatchesExpired(now));
         }
 
         foreach (Batch batch in expired)
@@ -55,7 +66,7 @@ internal sealed class StoredBatches(ReplicaParts parts, BatchStore store)
             {
                 if (store.PlaceOf(transaction) is null)
                 {
-                    parts.Journal.Raise(parts.Statuses.Unstored(in transaction, reason, now), now);
+                    journal.Raise(statuses.Unstored(in transaction, reason, now), now);
                 }
             }
         }
@@ -63,6 +74,6 @@ internal sealed class StoredBatches(ReplicaParts parts, BatchStore store)
 
     /// <summary>Nothing of it waits, and something is in a block: a batch of nothing but rubbish is charged until it expires.</summary>
     private bool IsBuilt(Batch batch) =>
-        !batch.Hashes.Any(hash => parts.Statuses.Find(in hash) is { Status: TransactionStatus.Pending or TransactionStatus.Stored })
-        && batch.Hashes.Any(hash => !parts.Tree.Index.Find(in hash).IsEmpty || parts.Storage.TryFindTransaction(in hash, out _));
+        !batch.Hashes.Any(hash => statuses.Find(in hash) is { Status: TransactionStatus.Pending or TransactionStatus.Stored })
+        && batch.Hashes.Any(hash => !tree.Index.Find(in hash).IsEmpty || storage.TryFindTransaction(in hash, out _));
 }

@@ -6,11 +6,13 @@ using Cloud.Storage;
 namespace Cloud.Replica.Node;
 
 /// <summary>A transaction on its way from the pool into the journal, and the answer to whoever has sent it.</summary>
-/// <param name="parts">The node.</param>
-/// <param name="driver">Handles it.</param>
+/// <param name="pool">Admits it.</param>
+/// <param name="turns">Queues it for the journal.</param>
+/// <param name="ingress">Journals it.</param>
 /// <param name="anchor">What it was made against.</param>
 /// <param name="isOwn">Whether it is a client's, not another node's.</param>
-internal sealed class SubmittedTransaction(ReplicaParts parts, ReplicaDriver driver, Hash256? anchor, bool isOwn)
+internal sealed class SubmittedTransaction(
+    TransactionPool pool, TurnQueue turns, TransactionIngress ingress, Hash256? anchor, bool isOwn)
     : TaskCompletionSource<SubmitOutcome>(TaskCreationOptions.RunContinuationsAsynchronously), ITurnInput
 {
     private PoolAdmission.Added? _added;
@@ -21,7 +23,7 @@ internal sealed class SubmittedTransaction(ReplicaParts parts, ReplicaDriver dri
     {
         try
         {
-            Follow(parts.Pool.Add(transaction, anchor));
+            Follow(pool.Add(transaction, anchor));
         }
         catch (Exception exception)
         {
@@ -45,7 +47,7 @@ internal sealed class SubmittedTransaction(ReplicaParts parts, ReplicaDriver dri
             }
         }
 
-        if (!parts.Turns.TryEnqueue(this, isBounded: true, isUrgent: isOwn && _added is not null))
+        if (!turns.TryEnqueue(this, isBounded: true, isUrgent: isOwn && _added is not null))
         {
             Forget();
             TrySetResult(new SubmitOutcome.Overloaded(nameof(ReplicaOptions.MaxInbox)));
@@ -53,7 +55,7 @@ internal sealed class SubmittedTransaction(ReplicaParts parts, ReplicaDriver dri
     }
 
     /// <inheritdoc/>
-    public void Handle(DateTimeOffset now) => _outcome ??= driver.HandleSubmission(_added!, anchor, isOwn, now);
+    public void Handle(DateTimeOffset now) => _outcome ??= ingress.HandleSubmission(_added!, anchor, isOwn, now);
 
     /// <inheritdoc/>
     public void Complete() => TrySetResult(_outcome!);
@@ -73,7 +75,7 @@ internal sealed class SubmittedTransaction(ReplicaParts parts, ReplicaDriver dri
     {
         if (_added is not null)
         {
-            parts.Pool.Remove(_added.Transaction.Hash);
+            pool.Remove(_added.Transaction.Hash);
         }
     }
 }

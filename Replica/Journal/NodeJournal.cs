@@ -9,6 +9,7 @@ namespace Cloud.Replica.Node;
 
 /// <summary>What turns change, numbered: the records of the journal, and the events that follow from each. Called in turns only.</summary>
 internal sealed class NodeJournal(IJournal journal, string folder, ReplicaEvents events, TransactionHistories histories)
+    : ITurnJournal
 {
     // Events of one record are numbered within it.
     private const int SequenceShift = 20;
@@ -32,7 +33,7 @@ internal sealed class NodeJournal(IJournal journal, string folder, ReplicaEvents
     /// <summary>How many were still needed when the journal was last started anew.</summary>
     internal int Kept { get; private set; }
 
-    internal bool HasRecords => _writer.HasRecords;
+    public bool HasRecords => _writer.HasRecords;
 
     /// <summary>Journals an input. Events that follow in the turn belong to it.</summary>
     internal void Record(NodeRecord record)
@@ -65,7 +66,7 @@ internal sealed class NodeJournal(IJournal journal, string folder, ReplicaEvents
     }
 
     /// <summary>Makes the turn's records durable, with one flush where the disk allows it.</summary>
-    internal Task FlushAsync() => _writer.FlushAsync();
+    public Task FlushAsync() => _writer.FlushAsync();
 
     /// <summary>Publishes the turn's events, once their records are durable.</summary>
     internal void ShowEvents()

@@ -9,7 +9,6 @@ using Cloud.Protocol.Messages;
 using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Tallies;
 using Cloud.Protocol.Time;
-using Cloud.Protocol.Transactions;
 using Cloud.Replica.Batches;
 using Cloud.Replica.Chain;
 using Cloud.Replica.Chains;
@@ -29,64 +28,48 @@ namespace Cloud.Replica.Node;
 /// subscribers and callers learn what followed. So nothing is shown that a crash could take back, and waiting inputs share one flush.</para>
 /// <para>The journal holds the inputs that changed something, in order. Opening handles them again, on top of the stored blocks: the same head, the same statuses.</para>
 /// </remarks>
-public sealed class ReplicaNode : IAsyncDisposable
+public sealed partial class ReplicaNode : IAsyncDisposable
 {
-    private readonly ReplicaParts _parts;
-    private readonly ReplicaDriver _driver;
-    private readonly TurnQueue _turns;
-    private readonly TransactionReports _reports;
-    private readonly ChunkProducer _producer;
     private readonly DiskChainStorage? _ownStorage;
     private readonly Journal? _ownJournal;
     private long _isolatedExecutions;
     private long _awaitedAt;
 
-    private ReplicaNode(ReplicaParts parts, DiskChainStorage? ownStorage, Journal? ownJournal)
-    {
-        _parts = parts;
-        _turns = parts.Turns;
-        _driver = new ReplicaDriver(parts);
-        _reports = new TransactionReports(parts);
-        _producer = new ChunkProducer(parts, _driver);
-        _ownStorage = ownStorage;
-        _ownJournal = ownJournal;
-    }
-
     /// <summary>The rollup.</summary>
-    public GenesisConfig Genesis => _parts.Genesis;
+    public GenesisConfig Genesis { get; }
 
     /// <summary>What this node decides by itself.</summary>
-    public ReplicaOptions Options => _parts.Options;
+    public ReplicaOptions Options { get; }
 
     /// <summary>The timetable.</summary>
-    public Timetable Timetable => _parts.Timetable;
+    public Timetable Timetable { get; }
 
     /// <summary>What a block must look like.</summary>
-    public BlockRules Rules => _parts.Rules;
+    public BlockRules Rules { get; }
 
     /// <summary>Transactions that wait. Submit through the node, so that they are durable.</summary>
-    public TransactionPool Pool => _parts.Pool;
+    public TransactionPool Pool { get; }
 
     /// <summary>The batches that are kept here; null where the rollup has none. Store through the node, so that they are durable.</summary>
-    public BatchStore? Batches => _parts.Batches;
+    public BatchStore? Batches { get; }
 
     /// <summary>The storage in the data folder; null where the node was given another one.</summary>
     public DiskChainStorage? Disk => _ownStorage;
 
     /// <summary>Known senders.</summary>
-    public SenderCache Senders => _parts.Senders;
+    public SenderCache Senders { get; }
 
     /// <summary>What happens, in order.</summary>
-    public ReplicaEvents Events => _parts.Events;
+    public ReplicaEvents Events { get; }
 
     /// <summary>The chain as it is now.</summary>
-    public ReplicaView View => _parts.View.Value;
+    public ReplicaView View => _view.Value;
 
     /// <summary>Ends when the node is closed; fails where it had to stop, since it cannot store anything any more, or met a defect.</summary>
     public Task Completion => _turns.Completion;
 
     /// <summary>Messages from L1 that the next slot would consume: 0 where none waits, or too little is known.</summary>
-    public int WaitingDeposits => _parts.View.WaitingDeposits;
+    public int WaitingDeposits => _view.WaitingDeposits;
 
     /// <summary>When somebody last looked for the next block, see <see cref="NoteAwaited"/>.</summary>
     public DateTimeOffset AwaitedAt => new(Interlocked.Read(ref _awaitedAt), TimeSpan.Zero);
@@ -95,16 +78,16 @@ public sealed class ReplicaNode : IAsyncDisposable
     public long IsolatedExecutions => Interlocked.Read(ref _isolatedExecutions);
 
     /// <summary>How many chunks were executed as a whole: those that were neither built here nor shown here by their flashblocks.</summary>
-    public long WholeExecutions => _driver.Engine.WholeExecutions;
+    public long WholeExecutions => _engine.WholeExecutions;
 
     /// <summary>How often the EVM threw an exception while a block was built here.</summary>
-    public long EvmExceptions => _parts.EvmFaults.Count;
+    public long EvmExceptions => _evmFaults.Count;
 
     /// <summary>How many flashblocks that were built here gave the same block hash in their second execution.</summary>
-    public long SecondExecutions => _parts.Second.Agreed;
+    public long SecondExecutions => _second.Agreed;
 
     /// <summary>How many forks re-execution holds open: one for each chunk whose flashblocks come in, and for each chunk that is executed now.</summary>
-    public int OpenForks => _parts.Verifier.OpenCount;
+    public int OpenForks => _verifier.OpenCount;
 
     /// <summary>Opens a node where the process before left it, however that ended.</summary>
     /// <param name="genesis">The rollup.</param>
@@ -146,8 +129,7 @@ public sealed class ReplicaNode : IAsyncDisposable
                     StorageRemedy.Rebuild);
             }
 
-            ReplicaParts parts = new(genesis, options, services, timetable.OrThrow(), storage, services.Journal ?? ownJournal!);
-            ReplicaNode node = new(parts, ownStorage, ownJournal);
+            ReplicaNode node = new(genesis, options, services, timetable.OrThrow(), ownStorage, ownJournal);
             await node.BeginAsync(services.Source);
             return node;
         }
@@ -170,7 +152,7 @@ public sealed class ReplicaNode : IAsyncDisposable
     /// <param name="source">The source; null for none any more.</param>
     public void Connect(IFeedSource? source)
     {
-        _parts.Pulls.Source = source;
+        _pulls.Source = source;
         _turns.Tell(_driver.Tick);
     }
 
@@ -179,23 +161,24 @@ public sealed class ReplicaNode : IAsyncDisposable
     /// <param name="anchor">Hash of a block or root of a state that it was made against: where that leaves the chain before the transaction is built, it is dropped. Null for any.</param>
     /// <returns>Completes when the transaction is durable.</returns>
     public Task<SubmitOutcome> SubmitAsync(ReadOnlyMemory<byte> raw, Hash256? anchor = null) =>
-        SubmitAsync(raw, anchor, isOwn: true);
+        _ingress.SubmitAsync(raw, anchor, isOwn: true);
 
     /// <summary>Takes a transaction that another node accepted, from the stream.</summary>
     /// <param name="raw">EIP-2718 encoding.</param>
     /// <param name="anchor">What it was made against, as that node was told. Where it is not in the chain here, or not yet, the transaction is refused; it is sent again.</param>
     /// <returns>Completes when the transaction is durable here.</returns>
-    public Task<SubmitOutcome> TransactionArrivedAsync(ReadOnlyMemory<byte> raw, Hash256? anchor = null) => SubmitAsync(raw, anchor, isOwn: false);
+    public Task<SubmitOutcome> TransactionArrivedAsync(ReadOnlyMemory<byte> raw, Hash256? anchor = null) =>
+        _ingress.SubmitAsync(raw, anchor, isOwn: false);
 
     /// <summary>Stores a valid batch that members here are to sign.</summary>
     /// <returns>Null when it is durable.</returns>
     public async Task<BatchRefusal?> StoreBatchAsync(Batch batch)
     {
-        BatchRefusal? refusal = await _turns.AskAsync(now => _driver.Batches!.Admit(batch, now), static () => new BatchRefusal(BatchFault.NotReady, nameof(ReplicaOptions.MaxInbox)));
+        BatchRefusal? refusal = await _turns.AskAsync(now => _storedBatches!.Admit(batch, now), static () => new BatchRefusal(BatchFault.NotReady, nameof(ReplicaOptions.MaxInbox)));
         if (refusal is null)
         {
             // While signatures are collected; and where its producer dies before that ends, they are here to be bundled again.
-            _parts.Work.Post(() => TakeTransactions(batch));
+            _work.Post(() => _ingress.SubmitMissing(batch));
         }
 
         return refusal;
@@ -205,26 +188,26 @@ public sealed class ReplicaNode : IAsyncDisposable
     /// <returns>Completes when both are durable.</returns>
     public Task BatchCertifiedAsync(Batch batch, BatchCertificate certificate)
     {
-        TakeTransactions(batch);
+        _ingress.SubmitMissing(batch);
         return _turns.AskAsync(now =>
         {
-            _driver.Batches!.Keep(batch, now);
-            _driver.Batches.Certify(certificate, now);
+            _storedBatches!.Keep(batch, now);
+            _storedBatches.Certify(certificate, now);
             return true;
         });
     }
 
     /// <summary>Takes a flashblock and what validation said, from the stream.</summary>
     public Task<FeedOutcome> FlashblockArrivedAsync(Validated<Flashblock> flashblock) =>
-        _turns.AskAsync(now => _driver.Engine.HandleFlashblock(flashblock, now), Overloaded);
+        _turns.AskAsync(now => _engine.HandleFlashblock(flashblock, now), Overloaded);
 
     /// <summary>Takes a chunk and what validation said, from the stream.</summary>
     public Task<FeedOutcome> ChunkArrivedAsync(Validated<ChunkProposal> proposal) =>
-        _turns.AskAsync(now => _driver.Engine.HandleChunk(proposal, now), Overloaded);
+        _turns.AskAsync(now => _engine.HandleChunk(proposal, now), Overloaded);
 
     /// <summary>Takes the announcement that a chunk exists, by direct call from its slot's grain.</summary>
     public Task<FeedOutcome> ChunkAnnouncedAsync(ulong slot, uint index, Hash256 blockHash) =>
-        _turns.AskAsync(now => _driver.Engine.HandleAnnouncement(slot, index, in blockHash, now), Overloaded);
+        _turns.AskAsync(now => _engine.HandleAnnouncement(slot, index, in blockHash, now), Overloaded);
 
     /// <summary>Takes a certificate that was checked.</summary>
     public Task<ChainOutcome> CertificateArrivedAsync(ChunkCertificate certificate)
@@ -238,7 +221,7 @@ public sealed class ReplicaNode : IAsyncDisposable
     public Task<bool> FlashblockCertifiedAsync(FlashblockCertificate certificate)
     {
         ArgumentNullException.ThrowIfNull(certificate);
-        return _turns.AskAsync(now => _driver.Engine.News.Certify(certificate, now), static () => false);
+        return _turns.AskAsync(now => _news.Certify(certificate, now), static () => false);
     }
 
     /// <summary>Takes a checkpoint proposal, also an own one: completes when it is durable, and only then an own one may go out.</summary>
@@ -275,7 +258,7 @@ public sealed class ReplicaNode : IAsyncDisposable
     /// <param name="chunkHash">The chunk, <see cref="ChunkHeader.Hash"/>.</param>
     /// <param name="cancellationToken">Ends the wait.</param>
     public Task<ChunkCheck> WaitForVerdictAsync(Hash256 chunkHash, CancellationToken cancellationToken = default) =>
-        _parts.Verdicts.WaitAsync(chunkHash, cancellationToken);
+        _verdicts.WaitAsync(chunkHash, cancellationToken);
 
     /// <summary>Waits until an execution besides the builder's has reached a flashblock that is shown here.</summary>
     /// <param name="flashblock">The flashblock.</param>
@@ -286,7 +269,7 @@ public sealed class ReplicaNode : IAsyncDisposable
         TaskCompletionSource<bool> answer = new(TaskCreationOptions.RunContinuationsAsynchronously);
         _ = await _turns.AskAsync(_ =>
         {
-            _parts.Second.Decide(flashblock, answer.SetResult);
+            _second.Decide(flashblock, answer.SetResult);
             return true;
         });
         return await answer.Task;
@@ -299,22 +282,22 @@ public sealed class ReplicaNode : IAsyncDisposable
     public async Task<ChunkCheck> ExecuteIsolatedAsync(ChunkProposal proposal, DateTimeOffset deadline, CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(proposal);
-        VerificationRequest? request = await _turns.AskAsync(_ => _parts.Chunks.Isolated(proposal, deadline));
+        VerificationRequest? request = await _turns.AskAsync(_ => _chunks.Isolated(proposal, deadline));
         Hash256 hash = proposal.Header.Block.ComputeHash();
         if (request is null)
         {
             return new ChunkCheck(ChunkVerdict.ParentNotFound, hash, "the parent, or what its slot consumes of the inbox, is not here");
         }
 
-        _parts.Lane.Enter();
+        _lane.Enter();
         Interlocked.Increment(ref _isolatedExecutions);
         try
         {
-            return ChunkCheck.Of(proposal, hash, await _parts.Work.RunAsync(() => Task.FromResult(_parts.Verifier.Verify(request, cancellationToken))));
+            return ChunkCheck.Of(proposal, hash, await _work.RunAsync(() => Task.FromResult(_verifier.Verify(request, cancellationToken))));
         }
         finally
         {
-            _parts.Lane.Leave();
+            _lane.Leave();
         }
     }
 
@@ -325,16 +308,16 @@ public sealed class ReplicaNode : IAsyncDisposable
     public Task<CheckpointCheck> WaitForCheckpointAsync(CheckpointHeader header, CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(header);
-        return _parts.Checkpoints.WaitAsync(header, cancellationToken);
+        return _checkpoints.WaitAsync(header, cancellationToken);
     }
 
     /// <summary>Whether a block stands on another, or is it; for <see cref="AttestationDuty"/>. False also where one of them is not in memory.</summary>
-    public Task<bool> StandsOnAsync(Hash256 ancestor, Hash256 descendant) => _turns.AskAsync(_ => _parts.Tree.Tips.IsAncestor(in ancestor, in descendant));
+    public Task<bool> StandsOnAsync(Hash256 ancestor, Hash256 descendant) => _turns.AskAsync(_ => _tree.Tips.IsAncestor(in ancestor, in descendant));
 
     /// <summary>Whether a block that a member has signed is neither on L1 nor given up, and whether another one is on one chain with it. One question, since each waits for the disk.</summary>
     public Task<(bool IsOpen, bool Agrees)> CompareAsync(Hash256 own, Hash256 other) => _turns.AskAsync(_ =>
     {
-        ChainTips chain = _parts.Tree.Tips;
+        ChainTips chain = _tree.Tips;
         return (chain.IsAncestor(in own, chain.Tips.Proposed.Hash) && !chain.IsAncestor(in own, chain.Tips.Checkpointed.Hash), chain.IsAncestor(in own, in other) || chain.IsAncestor(in other, in own));
     });
 
@@ -345,37 +328,38 @@ public sealed class ReplicaNode : IAsyncDisposable
     /// <param name="block">Hash of the block.</param>
     /// <returns>Hash of the checkpoint's header; null where the block is not executed here.</returns>
     public Task<Hash256?> FindCheckpointAsync(Hash256 block) =>
-        _turns.AskAsync(_ => _parts.Tree.Find(in block) is { } executed ? _parts.Checkpoints.EndingWith(executed).Hash : (Hash256?)null);
+        _turns.AskAsync(_ => _tree.Find(in block) is { } executed ? _checkpoints.EndingWith(executed).Hash : (Hash256?)null);
 
     /// <summary>Finds what a block of a slot stands on, down to L1's newest checkpoint.</summary>
     /// <param name="slot">The slot.</param>
     /// <param name="block">The last block that counts; those of the slot itself are passed over.</param>
     /// <returns>No checkpoints where the block is not in memory. Those that are locked or on L1 are certified.</returns>
     public Task<LockGround> FindGroundAsync(ulong slot, Hash256 block) => _turns.AskAsync(_ =>
-        new LockGround(slot, _parts.Tree.Find(in block) is { } executed ? _parts.Checkpoints.Below(executed, slot) : []) { LandsFrom = _parts.Tree.Tips.LandsFrom });
+        new LockGround(slot, _tree.Find(in block) is { } executed ? _checkpoints.Below(executed, slot) : []) { LandsFrom = _tree.Tips.LandsFrom });
 
     /// <summary>Finds the slots that L1 has passed without a checkpoint.</summary>
     /// <returns>None where the replica is behind L1.</returns>
-    public Task<LapsedSlots> FindLapsedSlotsAsync() => _turns.AskAsync(_ => _parts.Tree.Tips.Lapsed);
+    public Task<LapsedSlots> FindLapsedSlotsAsync() => _turns.AskAsync(_ => _tree.Tips.Lapsed);
 
     /// <summary>Whether a checkpoint is in the chain for good, as far as L1 allows: locked, or deep in L1.</summary>
     /// <param name="checkpoint">Hash of its header; zero for the chain's start.</param>
     /// <returns>False for one that L1 takes in its slot's window only.</returns>
-    public Task<bool> IsHeldAsync(Hash256 checkpoint) => _turns.AskAsync(_ => _parts.Tree.Tips.IsHeld(in checkpoint));
+    public Task<bool> IsHeldAsync(Hash256 checkpoint) => _turns.AskAsync(_ => _tree.Tips.IsHeld(in checkpoint));
 
     /// <summary>The proposal of a slot's checkpoint, without its last chunk.</summary>
     /// <param name="slot">The slot.</param>
     /// <param name="checkpoint">Hash of the checkpoint's header.</param>
     /// <returns>Null where that one is not here.</returns>
     public Task<CheckpointProposal?> FindProposalAsync(ulong slot, Hash256 checkpoint) =>
-        _turns.AskAsync(_ => _parts.Checkpoints.Find(slot) is { } proposal && proposal.Header.Hash == checkpoint ? proposal : null);
+        _turns.AskAsync(_ => _checkpoints.Find(slot) is { } proposal && proposal.Header.Hash == checkpoint ? proposal : null);
 
     /// <summary>Chooses the block that a slot is built on.</summary>
-    public Task<ParentChoice> ChooseParentAsync(ulong slot) => _turns.AskAsync(now => _driver.ChooseParent(slot, now));
+    public Task<ParentChoice> ChooseParentAsync(ulong slot) =>
+        _turns.AskAsync(now => _production.ChooseParent(slot, now));
 
     /// <summary>What the journal has of a slot that was being built when the process ended; null where nothing of it is here.</summary>
     public Task<SlotResumption?> FindResumptionAsync(ulong slot, Address producer) =>
-        _turns.AskAsync(_ => _parts.Own.FindResumption(slot, producer, chunk => _parts.Proofs.CertificateOf(in chunk) is not null));
+        _turns.AskAsync(_ => _own.FindResumption(slot, producer, chunk => _proofs.CertificateOf(in chunk) is not null));
 
     /// <summary>Builds a chunk, flashblock by flashblock: each is signed, journaled, shown and only then emitted. Computes beside the caller.</summary>
     /// <param name="request">What to build. One chunk at a time.</param>
@@ -395,7 +379,7 @@ public sealed class ReplicaNode : IAsyncDisposable
         ArgumentNullException.ThrowIfNull(proposal);
         try
         {
-            return await _turns.AskAsync(now => _driver.Adopt(proposal, now));
+            return await _turns.AskAsync(now => _production.Adopt(proposal, now));
         }
         catch (StorageException exception)
         {
@@ -407,13 +391,13 @@ public sealed class ReplicaNode : IAsyncDisposable
     public TransactionReport? FindReport(in Hash256 hash) => _reports.Find(in hash);
 
     /// <summary>Whether the node tells it when a transaction's status changes; not any more where its block is settled.</summary>
-    public bool FollowsStatus(in Hash256 hash) => _parts.Histories.Find(in hash).Last is not null;
+    public bool FollowsStatus(in Hash256 hash) => _histories.Find(in hash).Last is not null;
 
     /// <summary>What shows that a transaction stands where its status says; null where it is in no block in memory.</summary>
     public ProofMaterial? FindProof(in Hash256 hash) => _reports.FindProof(in hash);
 
     /// <summary>The signed flashblocks of a chunk in memory, from index 0: to answer pulls and those who resume.</summary>
-    public ImmutableArray<Flashblock> FindFlashblocks(ulong slot, uint chunk) => _parts.Proofs.FlashblocksOf(slot, chunk);
+    public ImmutableArray<Flashblock> FindFlashblocks(ulong slot, uint chunk) => _proofs.FlashblocksOf(slot, chunk);
 
     /// <summary>EIP-2718 encodings of those transactions that are in the pool or in blocks in memory: to answer pulls.</summary>
     public ImmutableArray<Bytes> FindTransactions(ReadOnlySpan<Hash256> hashes) => _reports.FindTransactions(hashes);
@@ -428,7 +412,7 @@ public sealed class ReplicaNode : IAsyncDisposable
 
         // Nothing may read the files after they are closed; what still runs ends within a flashblock.
         while ((_ownStorage is not null || _ownJournal is not null)
-            && (_turns.IsPumping || _parts.Lane.IsRunning || _parts.SecondLane.IsRunning))
+            && (_turns.IsPumping || _lane.IsRunning || _secondLane.IsRunning))
         {
             await Task.Delay(TimeSpan.FromMilliseconds(1), TimeProvider.System);
         }
@@ -462,73 +446,11 @@ public sealed class ReplicaNode : IAsyncDisposable
 
     private async Task BeginAsync(IFeedSource? source)
     {
-        await _parts.Journal.BeginAsync(new ChainStart(_parts.Tree.Chain[0].Id), _turns.Now);
-        new JournalReplay(_parts, _driver).Run();
-        _parts.Pulls.Source = source;
-        _parts.Pool.ObserveDrops(PoolChanged);
+        await _journal.BeginAsync(new ChainStart(_tree.Chain[0].Id), _turns.Now);
+        _newReplay().Run();
+        _pulls.Source = source;
+        Pool.ObserveDrops(_ingress.OnPoolChanged);
         _turns.StartTimer();
         await TickAsync();
-    }
-
-    private async Task<SubmitOutcome> SubmitAsync(ReadOnlyMemory<byte> raw, Hash256? anchor, bool isOwn)
-    {
-        if (anchor is { } named && View.FindAnchor(in named) is null)
-        {
-            return new SubmitOutcome.AnchorUnknown(named);
-        }
-
-        // Decoding, recovering the sender and the pool's checks run on the callers' threads: they are most of the work, and the pool is safe for it.
-        SubmittedTransaction submission = new(_parts, _driver, anchor, isOwn);
-        if (!isOwn)
-        {
-            submission.Follow(Pool.Add(raw.Span, anchor));
-        }
-        else if (Pool.TryScreen(raw.Span, out Transaction? transaction, out PoolRefusal? refusal))
-        {
-            _driver.Intake.Take(transaction, submission);
-        }
-        else
-        {
-            return new SubmitOutcome.Refused(refusal);
-        }
-
-        // Awaited, so that the answer comes on the caller's scheduler also where it is combined with other tasks: a simulation has no other thread.
-        return await submission.Task;
-    }
-
-    /// <summary>What the pool refuses is skipped. Its sender hears why from the node that accepted it, whose pool gives it up for the same reason.</summary>
-    private void TakeTransactions(Batch batch)
-    {
-        for (int i = 0; i < batch.Transactions.Length; i++)
-        {
-            if (!Pool.TryGet(batch.Hashes[i], out _))
-            {
-                _ = TransactionArrivedAsync(batch.Transactions[i].Memory, batch.AnchorAt(i));
-            }
-        }
-    }
-
-    /// <summary>The pool reports from whatever thread changed it; what it gave up becomes an input.</summary>
-    private void PoolChanged(IReadOnlyList<PoolChange> changes)
-    {
-        List<PoolChange>? dropped = null;
-        foreach (PoolChange change in changes)
-        {
-            if (change.Status is PoolStatus.Dropped)
-            {
-                (dropped ??= []).Add(change);
-            }
-        }
-
-        if (dropped is not null)
-        {
-            _turns.Tell(now =>
-            {
-                foreach (PoolChange change in dropped)
-                {
-                    _driver.Drop(change.Hash, ((PoolStatus.Dropped)change.Status).Reason.Message, now);
-                }
-            });
-        }
     }
 }

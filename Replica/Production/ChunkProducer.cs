@@ -1,17 +1,32 @@
 using Cloud.Execution.Building;
+using Cloud.Execution.Pool;
 using Cloud.Protocol.Flashblocks;
 using Cloud.Protocol.Primitives;
+using Cloud.Protocol.Time;
+using Cloud.Replica.Genesis;
+using Cloud.Replica.Work;
 using Cloud.Storage;
 
 namespace Cloud.Replica.Node;
 
 /// <summary>Builds a chunk beside the turns: each flashblock is journaled as intended, signed, journaled as shown, and only then emitted.</summary>
-internal sealed class ChunkProducer(ReplicaParts parts, ReplicaDriver driver)
+internal sealed class ChunkProducer(
+    GenesisConfig genesis,
+    Timetable timetable,
+    TimeProvider time,
+    IWorkRunner work,
+    WorkLane lane,
+    TurnQueue turns,
+    TransactionPool pool,
+    SenderCache senders,
+    OwnChunks ownChunks,
+    ProductionHandler handler,
+    EvmFaults evmFaults)
 {
     internal Task<BuildOutcome> BuildAsync(BuildRequest request, IFlashblockPublisher publisher, CancellationToken cancellationToken)
     {
-        parts.Lane.Enter();
-        return parts.Work.RunAsync(() => BuildChunkAsync(request, publisher, cancellationToken));
+        lane.Enter();
+        return work.RunAsync(() => BuildChunkAsync(request, publisher, cancellationToken));
     }
 
     private async Task<BuildOutcome> BuildChunkAsync(BuildRequest request, IFlashblockPublisher publisher, CancellationToken cancellationToken)
@@ -20,7 +35,7 @@ internal sealed class ChunkProducer(ReplicaParts parts, ReplicaDriver driver)
         {
             while (true)
             {
-                (BuildOutcome? refusal, BuildPlan? plan) = await parts.Turns.AskAsync(now => parts.Own.Prepare(request, now));
+                (BuildOutcome? refusal, BuildPlan? plan) = await turns.AskAsync(now => ownChunks.Prepare(request, now));
                 if (refusal is not null)
                 {
                     return refusal;
@@ -28,13 +43,13 @@ internal sealed class ChunkProducer(ReplicaParts parts, ReplicaDriver driver)
 
                 if (plan is null)
                 {
-                    TimeSpan left = request.Deadline - parts.Turns.Now;
+                    TimeSpan left = request.Deadline - turns.Now;
                     if (left <= TimeSpan.Zero)
                     {
                         return new BuildOutcome.CannotResume("the messages from L1 that the slot consumes are not known here");
                     }
 
-                    await Task.Delay(UntilNextTry(left), parts.Time, cancellationToken);
+                    await Task.Delay(UntilNextTry(left), time, cancellationToken);
                     continue;
                 }
 
@@ -45,7 +60,7 @@ internal sealed class ChunkProducer(ReplicaParts parts, ReplicaDriver driver)
                 }
 
                 // Nothing is promised yet: the next flashblock's time may bring enough transactions.
-                await Task.Delay(wait, parts.Time, cancellationToken);
+                await Task.Delay(wait, time, cancellationToken);
             }
         }
         catch (OperationCanceledException) when (cancellationToken.IsCancellationRequested)
@@ -66,7 +81,7 @@ internal sealed class ChunkProducer(ReplicaParts parts, ReplicaDriver driver)
         }
         finally
         {
-            parts.Lane.Leave();
+            lane.Leave();
         }
     }
 
@@ -77,11 +92,11 @@ internal sealed class ChunkProducer(ReplicaParts parts, ReplicaDriver driver)
         BuiltFlashblock? repeated = null;
         if (plan.Emitted.IsEmpty)
         {
-            builder = new ChunkBuilder(plan.Chunk, parts.Pool, parts.Time);
+            builder = new ChunkBuilder(plan.Chunk, pool, time);
         }
         else
         {
-            switch (ChunkBuilder.Resume(plan.Chunk, [.. plan.Emitted], parts.Pool, parts.Senders, parts.Time, cancellationToken))
+            switch (ChunkBuilder.Resume(plan.Chunk, [.. plan.Emitted], pool, senders, time, cancellationToken))
             {
                 case ChunkResumption.Resumed resumed:
                     (builder, repeated) = (resumed.Builder, resumed.Last);
@@ -95,7 +110,7 @@ internal sealed class ChunkProducer(ReplicaParts parts, ReplicaDriver driver)
             }
         }
 
-        builder.Faulted = (transaction, exception) => parts.EvmFaults.Report(request.Slot, transaction, exception);
+        builder.Faulted = (transaction, exception) => evmFaults.Report(request.Slot, transaction, exception);
         builder.BacksOff = !publisher.IsAlone;
         using (builder)
         {
@@ -130,10 +145,10 @@ internal sealed class ChunkProducer(ReplicaParts parts, ReplicaDriver driver)
                             plan.Chunk.Context.Number,
                             previous,
                             built.IsLast,
-                            (ulong)Math.Max(0, parts.Turns.Now.ToUnixTimeMilliseconds()),
+                            (ulong)Math.Max(0, turns.Now.ToUnixTimeMilliseconds()),
                             built.Index == 0 ? plan.Chunk.Context.ToBase() : null,
                             built.ToDiff());
-                        await parts.Turns.AskAsync(now => driver.Intend(payload, now), isUrgent: true);
+                        await turns.AskAsync(now => handler.Intend(payload, now), isUrgent: true);
                         await EmitAsync(payload, built, token);
                     },
                     stop.Token);
@@ -144,7 +159,7 @@ internal sealed class ChunkProducer(ReplicaParts parts, ReplicaDriver driver)
             }
             catch (OperationCanceledException) when (isTooFew)
             {
-                TimeSpan left = request.Deadline - parts.Turns.Now;
+                TimeSpan left = request.Deadline - turns.Now;
                 return left <= TimeSpan.Zero ? (BuildOutcome.TooFewTransactions.Instance, default) : (null, UntilNextTry(left));
             }
             catch (Exception exception) when (IsUnexpected(exception) && builder.NewestTransaction is { } newest)
@@ -153,7 +168,7 @@ internal sealed class ChunkProducer(ReplicaParts parts, ReplicaDriver driver)
                     $"{exception.Message} (the last transaction executed was {newest.Hash})", exception);
             }
 
-            return (await parts.Turns.AskAsync(_ => parts.Own.Seal(request, plan, builder.Chunk!)), default);
+            return (await turns.AskAsync(_ => ownChunks.Seal(request, plan, builder.Chunk!)), default);
 
             async Task EmitAsync(FlashblockPayload payload, BuiltFlashblock built, CancellationToken token)
             {
@@ -163,8 +178,9 @@ internal sealed class ChunkProducer(ReplicaParts parts, ReplicaDriver driver)
                     throw new OperationCanceledException();
                 }
 
-                Flashblock flashblock = new(parts.Genesis.Context, payload, signature);
-                if (await parts.Turns.AskAsync(now => driver.TakeOwn(flashblock, built.Prefix, now), isUrgent: true) is { } reason)
+                Flashblock flashblock = new(genesis.Context, payload, signature);
+                if (await turns.AskAsync(now => handler.Publish(flashblock, built.Prefix, now), isUrgent: true)
+                    is { } reason)
                 {
                     ended = new BuildOutcome.Superseded(reason);
                     throw new OperationCanceledException();
@@ -183,7 +199,7 @@ internal sealed class ChunkProducer(ReplicaParts parts, ReplicaDriver driver)
     /// <summary>A flashblock's time, or what is left. Timers cut off parts of a millisecond: without one more the loop would spin through the last of them.</summary>
     private TimeSpan UntilNextTry(TimeSpan left)
     {
-        TimeSpan interval = parts.Timetable.Budgets.FlashblockInterval;
+        TimeSpan interval = timetable.Budgets.FlashblockInterval;
         return left < interval ? left + TimeSpan.FromMilliseconds(1) : interval;
     }
 }

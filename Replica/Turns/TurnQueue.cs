@@ -3,9 +3,12 @@ using Cloud.Replica.Work;
 namespace Cloud.Replica.Node;
 
 /// <summary>The inbox of a node. Inputs are handled one after the other, in turns; a turn's records are durable before anybody learns what followed from its inputs.</summary>
-internal sealed class TurnQueue(IWorkRunner work, TimeProvider time, int maxInbox, NodeJournal journal)
+internal sealed class TurnQueue(IWorkRunner work, TimeProvider time, int maxInbox, ITurnJournal journal)
 {
     private const int MaxTurn = 256;
+
+    // The object that callers see as disposed.
+    private const string Owner = "ReplicaNode";
 
     private readonly Lock _gate = new();
     private readonly Queue<ITurnInput> _inbox = [];
@@ -66,7 +69,7 @@ internal sealed class TurnQueue(IWorkRunner work, TimeProvider time, int maxInbo
         Exception? failure;
         lock (_gate)
         {
-            failure = _isStopped ? _fault ?? new ObjectDisposedException(nameof(ReplicaNode)) : null;
+            failure = _isStopped ? _fault ?? new ObjectDisposedException(Owner) : null;
             if (failure is null)
             {
                 if (isBounded && _inbox.Count >= maxInbox)
@@ -148,7 +151,7 @@ internal sealed class TurnQueue(IWorkRunner work, TimeProvider time, int maxInbo
             _completion.TrySetException(exception);
         }
 
-        Exception failure = exception ?? new ObjectDisposedException(nameof(ReplicaNode));
+        Exception failure = exception ?? new ObjectDisposedException(Owner);
         foreach (ITurnInput input in waiting)
         {
             input.Fail(failure);

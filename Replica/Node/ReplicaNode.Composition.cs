@@ -1,0 +1,135 @@
+using Cloud.Execution.Pool;
+using Cloud.Execution.Verification;
+using Cloud.Protocol.Time;
+using Cloud.Replica.Batches;
+using Cloud.Replica.Chains;
+using Cloud.Replica.Events;
+using Cloud.Replica.Genesis;
+using Cloud.Replica.Statuses;
+using Cloud.Replica.Views;
+using Cloud.Replica.Work;
+using Cloud.Storage.Journals;
+
+namespace Cloud.Replica.Node;
+
+// The one place that creates the parts of a node and connects them, at the newest stored block.
+public sealed partial class ReplicaNode
+{
+    private readonly TurnQueue _turns;
+    private readonly IWorkRunner _work;
+    private readonly WorkLane _lane;
+    private readonly WorkLane _secondLane;
+    private readonly NodeJournal _journal;
+    private readonly TransactionHistories _histories;
+    private readonly ProofBook _proofs;
+    private readonly BlockTree _tree;
+    private readonly CurrentView _view;
+    private readonly TransactionReports _reports;
+    private readonly FeedPulls _pulls;
+    private readonly ChunkVerifier _verifier;
+    private readonly ChunkVerdicts _verdicts;
+    private readonly SecondExecutions _second;
+    private readonly CheckpointBook _checkpoints;
+    private readonly ChunkExecutions _chunks;
+    private readonly FlashblockNews _news;
+    private readonly ChainEngine _engine;
+    private readonly OwnChunks _own;
+    private readonly EvmFaults _evmFaults;
+    private readonly ProductionHandler _production;
+    private readonly ChunkProducer _producer;
+    private readonly TransactionIngress _ingress;
+    private readonly StoredBatches? _storedBatches;
+    private readonly ReplicaDriver _driver;
+
+    // A factory, because a replay holds the transactions that it has read and must not outlive the start.
+    private readonly Func<JournalReplay> _newReplay;
+
+    private ReplicaNode(
+        GenesisConfig genesis,
+        ReplicaOptions options,
+        ReplicaServices services,
+        Timetable timetable,
+        DiskChainStorage? ownStorage,
+        Journal? ownJournal)
+    {
+        (Genesis, Options, Timetable) = (genesis, options, timetable);
+        (_ownStorage, _ownJournal) = (ownStorage, ownJournal);
+        IChainStorage storage = services.Storage ?? ownStorage!;
+        TimeProvider time = services.Time;
+        ConsensusTimetable consensus = timetable.Consensus;
+        _work = services.Work ?? new ThreadPoolWorkRunner();
+        Senders = services.Senders ?? new SenderCache();
+        Rules = new BlockRules(genesis, consensus);
+        _verifier = new ChunkVerifier(Senders, time, _work.MaxThreads);
+
+        // Journal and turns.
+        TransactionStatuses statuses = new(options.Statuses);
+        _histories = new TransactionHistories(options.Statuses.MaxDropped);
+        Events = new ReplicaEvents(
+            options.MaxEvents, options.MaxSubscriptions, _work is InlineWorkRunner { IsScheduled: false });
+        _journal = new NodeJournal(services.Journal ?? ownJournal!, options.DataFolder, Events, _histories);
+        _turns = new TurnQueue(_work, time, options.MaxInbox, _journal);
+        _lane = new WorkLane(_work, _turns);
+
+        // The head of the chain, and the mempool.
+        _tree = new BlockTree(storage, timetable, options.Chain);
+        Batches = genesis.Batches is { } batchRules ? new BatchStore(batchRules, consensus) : null;
+        Pool = new TransactionPool(
+            options.Pool, genesis.Chain.ChainId, PoolFollower.HeadOf(_tree.Head, genesis, Rules), Senders, time)
+        {
+            Order = Batches,
+        };
+        PoolFollower poolFollower = new(Pool, genesis, Rules, timetable, _journal);
+        L1Inbox inbox = new(options.DepositDepth);
+        PendingChunks pending = new(_tree, inbox, storage, Rules, _verifier, _journal);
+        _proofs = new ProofBook();
+        AttestedFlashblocks attested = new(_proofs);
+        _view = new CurrentView(storage, _tree, pending, inbox, _journal);
+        _reports = new TransactionReports(_view, _histories, _proofs, storage, Pool);
+
+        // Attestation has its own lane, so that the quorum does not wait while settled blocks go to disk.
+        _secondLane = new WorkLane(_work, _turns);
+        _verdicts = new ChunkVerdicts(_turns);
+        _second = new SecondExecutions(_tree, pending, Rules, _verifier, _verdicts, _turns, _secondLane);
+        _checkpoints = new CheckpointBook(_tree, consensus, genesis, _turns, _second);
+        _second.Progressed += _checkpoints.Answer;
+
+        // Settling. Compaction keeps the flashblocks that this node may have signed.
+        _own = new OwnChunks(_tree, pending, inbox, _checkpoints, storage, Rules, timetable, options, genesis.Context);
+        JournalCompaction compaction = new(
+            _journal, _turns, _tree, pending, statuses, Batches, _own.IsIntended, options.CompactAfter);
+        SettledBlocks settled = new(
+            _tree, storage, _journal, compaction, _turns, _lane, _view, _verdicts, _checkpoints, attested, _proofs,
+            _histories);
+
+        // Import.
+        _pulls = new FeedPulls(_work, time, options.PullTimeout, _turns);
+        _chunks = new ChunkExecutions(_tree, pending, inbox, Pool, storage, Rules, consensus, options, _journal);
+        _news = new FlashblockNews(_journal, _tree, _view, _proofs, attested, statuses, poolFollower);
+        _engine = new ChainEngine(
+            genesis, consensus, options, _turns, _lane, _journal, _tree, pending, _view, poolFollower, statuses,
+            _proofs, _pulls, _chunks, _verifier, _verdicts, _second, _checkpoints, _news, settled);
+
+        // Production.
+        _evmFaults = new EvmFaults(services.Alarms);
+        _production = new ProductionHandler(_own, _engine, _tree, _second, _journal);
+        _producer = new ChunkProducer(
+            genesis, timetable, time, _work, _lane, _turns, Pool, Senders, _own, _production, _evmFaults);
+
+        // Ingress.
+        Intake intake = new(Senders, _turns);
+        _ingress = new TransactionIngress(Pool, intake, _turns, _journal, statuses, _view);
+        _storedBatches = Batches is { } store
+            ? new StoredBatches(store, _journal, statuses, Pool, _tree, storage)
+            : null;
+
+        _driver = new ReplicaDriver(
+            genesis, timetable, _turns, _journal, Events, _tree, _view, inbox, _proofs, _checkpoints, _engine, Pool,
+            intake, _storedBatches);
+        _newReplay = () => new JournalReplay(
+            options.DataFolder, storage, _turns, _journal, _tree, pending, _view, poolFollower, statuses, Senders,
+            _engine, _news, _own, _production, _ingress, _storedBatches, _driver);
+        _turns.Attach(_driver);
+        _view.Show();
+    }
+}

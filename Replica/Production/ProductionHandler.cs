@@ -1,0 +1,69 @@
+using Cloud.Execution.Building;
+using Cloud.Protocol.Flashblocks;
+using Cloud.Protocol.Messages;
+using Cloud.Protocol.Primitives;
+using Cloud.Protocol.Tallies;
+using Cloud.Protocol.Validation;
+using Cloud.Replica.Chain;
+using Cloud.Replica.Feed;
+
+namespace Cloud.Replica.Node;
+
+/// <summary>The steps of block production that read or change the chain. Called in turns only.</summary>
+internal sealed class ProductionHandler(
+    OwnChunks own, ChainEngine engine, BlockTree tree, SecondExecutions second, NodeJournal journal)
+{
+    /// <summary>Chooses the block that a slot is built on.</summary>
+    internal ParentChoice ChooseParent(ulong slot, DateTimeOffset now) =>
+        engine.IsRebuildNeeded ? new ParentChoice.NotSynced("the node has to be built again from L1")
+        : tree.Tips.IsBehindL1 ? new ParentChoice.NotSynced("a checkpoint is on L1 whose chunks are not here")
+        : own.ChooseParent(slot, now);
+
+    /// <summary>Journals a flashblock. It must not be signed before the turn is durable.</summary>
+    internal bool Intend(FlashblockPayload payload, DateTimeOffset now)
+    {
+        journal.Record(new NodeRecord.Intended(now, payload));
+        own.Intend(payload);
+        return true;
+    }
+
+    /// <summary>Publishes a flashblock that this node built and signed.</summary>
+    /// <returns>Null if the feed accepts it, or else the reason.</returns>
+    internal FeedOutcome? Publish(Flashblock flashblock, ChunkPrefix built, DateTimeOffset now) =>
+        engine.ShowOwn(flashblock, built, own.Shown, now) switch
+        {
+            FeedOutcome.Decided
+            {
+                Decision: FlashblockDecision.Extend or FlashblockDecision.Open or FlashblockDecision.Replace,
+            } => null,
+            FeedOutcome other => other,
+        };
+
+    /// <summary>Adds a signed chunk that this node built to the chain.</summary>
+    internal AdoptOutcome Adopt(ChunkProposal proposal, DateTimeOffset now)
+    {
+        Hash256 hash = proposal.Header.Block.ComputeHash();
+        if (tree.Find(in hash)?.Proposal?.Header.Hash == proposal.Header.Hash)
+        {
+            return AdoptOutcome.Adopted.Instance;
+        }
+
+        if (own.FindBuilt(proposal, in hash) is not { } block)
+        {
+            return AdoptOutcome.NotBuiltHere.Instance;
+        }
+
+        block.Second = second.Of(block);
+        ChainOutcome outcome = engine.Add(block, now);
+        if (outcome is not ChainOutcome.Accepted)
+        {
+            return new AdoptOutcome.Refused(outcome);
+        }
+
+        // The feed gets it too, so that its echo from the stream is a duplicate and a different one is evidence.
+        Validity accepted = new Validity.Accepted(proposal.Header.Producer);
+        engine.HandleChunk(new Validated<ChunkProposal>(proposal.WithoutBodies(), accepted), now);
+        own.ForgetBuiltThrough(block.Number);
+        return AdoptOutcome.Adopted.Instance;
+    }
+}
