@@ -144,7 +144,8 @@ public sealed class DiskChainStorage : IChainStorage
         ExecutedBlock last = next[^1];
         if (!_world.TryFlatten(((WorldStateLayer)last.State).Layer, last.Hash))
         {
-            throw new InvalidOperationException($"Block {last.Number} does not stand on block {Head!.Number}, which is stored.");
+            throw new InvalidOperationException(
+                $"Block {last.Number} does not descend from stored block {Head!.Number}.");
         }
 
         Head = last.Header;

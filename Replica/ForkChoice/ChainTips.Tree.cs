@@ -390,7 +390,8 @@ public sealed partial class ChainTips
         }
     }
 
-    private static BreakReason Required(BreakReason? reason) => reason ?? throw new InvalidOperationException("A promise was broken by an input that can break none.");
+    private static BreakReason Required(BreakReason? reason) =>
+        reason ?? throw new InvalidOperationException("An input that cannot cause a reorg reverted a block.");
 
     /// <summary>Chunks that keep their place but lose a view, and are still in the view below it: those that lost that one too are reported there.</summary>
     private void ReportFall(Tip tip, ulong from, ulong to, ulong below, ulong fork, BreakReason? reason)

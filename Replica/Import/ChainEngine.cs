@@ -406,7 +406,8 @@ internal sealed class ChainEngine
             case FeedEffect.GaveUp gaveUp:
                 foreach (ChunkWork work in _chunks.Waiting(ChunkWorkState.Parent, work => work.Header.Slot == gaveUp.Slot && work.Header.Index > gaveUp.Index))
                 {
-                    Reject(work, new ChunkStep.Reject(ChunkVerdict.ParentNotFound, $"chunk {gaveUp.Index} of slot {gaveUp.Slot} cannot be had"), now);
+                    string detail = $"chunk {gaveUp.Index} of slot {gaveUp.Slot} could not be fetched";
+                    Reject(work, new ChunkStep.Reject(ChunkVerdict.ParentNotFound, detail), now);
                 }
 
                 break;
@@ -535,7 +536,7 @@ internal sealed class ChainEngine
             Follow(_feed.FoundInvalid(work.Header.Slot, work.BlockHash), now);
             foreach (ChunkWork child in _chunks.Waiting(ChunkWorkState.Parent, child => child.Header.Block.ParentHash == work.BlockHash))
             {
-                Reject(child, new ChunkStep.Reject(ChunkVerdict.ParentNotFound, "it stands on an invalid chunk"), now);
+                Reject(child, new ChunkStep.Reject(ChunkVerdict.ParentNotFound, "it builds on an invalid chunk"), now);
             }
         }
     }

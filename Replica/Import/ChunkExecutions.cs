@@ -75,7 +75,8 @@ internal sealed class ChunkExecutions(
         return work.State switch
         {
             ChunkWorkState.Bodies => new ChunkStep.Reject(ChunkVerdict.TransactionsMissing, "the deadline passed"),
-            ChunkWorkState.Deposits => new ChunkStep.Reject(ChunkVerdict.TimedOut, $"the inbox is not known here up to {work.Header.InHash}"),
+            ChunkWorkState.Deposits => new ChunkStep.Reject(
+                ChunkVerdict.TimedOut, $"this node has not synced the L1 inbox up to {work.Header.InHash}"),
             _ => new ChunkStep.Reject(ChunkVerdict.ParentNotFound, "the deadline passed"),
         };
     }

@@ -96,7 +96,7 @@ internal sealed class StoredRecords
         return (index < 0 || index >= _stored.Length ? null : _decoded[index] ?? Decode(place, index)) ?? throw new StorageException(
             StorageFault.CorruptFile,
             _folder,
-            $"Record {place} of the journal is missing, or none of a node.",
+            $"Record {place} of the journal is missing or is not a node record.",
             StorageRemedy.Rebuild);
     }
 

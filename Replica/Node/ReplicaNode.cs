@@ -286,7 +286,8 @@ public sealed partial class ReplicaNode : IAsyncDisposable
         Hash256 hash = proposal.Header.Block.ComputeHash();
         if (request is null)
         {
-            return new ChunkCheck(ChunkVerdict.ParentNotFound, hash, "the parent, or what its slot consumes of the inbox, is not here");
+            return new ChunkCheck(
+                ChunkVerdict.ParentNotFound, hash, "this node lacks the parent block or the slot's L1 messages");
         }
 
         _lane.Enter();

@@ -46,7 +46,7 @@ internal sealed class ChunkProducer(
                     TimeSpan left = request.Deadline - turns.Now;
                     if (left <= TimeSpan.Zero)
                     {
-                        return new BuildOutcome.CannotResume("the messages from L1 that the slot consumes are not known here");
+                        return new BuildOutcome.CannotResume("this node has not synced the slot's L1 messages");
                     }
 
                     await Task.Delay(UntilNextTry(left), time, cancellationToken);

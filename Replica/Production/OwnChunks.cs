@@ -238,7 +238,7 @@ internal sealed class OwnChunks(
     private static ImmutableArray<Transaction> TransactionsOf(FlashblockPayload own) =>
         [.. own.Diff.Transactions.Select(raw => Transaction.Decode(raw.Span, PendingChunks.BodyRules) is TransactionDecoding.Decoded decoded
             ? decoded.Transaction
-            : throw new InvalidOperationException("An own flashblock has an undecodable transaction."))];
+            : throw new InvalidOperationException("A local flashblock has an undecodable transaction."))];
 
     /// <summary>What a chunk begins with, and the running hash that it names; null where that has to be waited for.</summary>
     private (ImmutableArray<Transaction> Deposits, Hash256 InHash)? ChooseDeposits(

@@ -15,8 +15,8 @@ internal sealed class ProductionHandler(
 {
     /// <summary>Chooses the block that a slot is built on.</summary>
     internal ParentChoice ChooseParent(ulong slot, DateTimeOffset now) =>
-        engine.IsRebuildNeeded ? new ParentChoice.NotSynced("the node has to be built again from L1")
-        : tree.Tips.IsBehindL1 ? new ParentChoice.NotSynced("a checkpoint is on L1 whose chunks are not here")
+        engine.IsRebuildNeeded ? new ParentChoice.NotSynced("the node must be rebuilt from L1")
+        : tree.Tips.IsBehindL1 ? new ParentChoice.NotSynced("this node lacks the chunks of a checkpoint on L1")
         : own.ChooseParent(slot, now);
 
     /// <summary>Journals a flashblock. It must not be signed before the turn is durable.</summary>

@@ -386,7 +386,8 @@ public sealed class TransactionStatuses
         ref Entry entry = ref CollectionsMarshal.GetValueRefOrAddDefault(_entries, transaction, out bool isKnown);
         if (isKnown && status.Order < entry.Status.Order && broken is null && !isDrop)
         {
-            throw new InvalidOperationException($"The status of {transaction} would go back silently, from {entry.Status} to {status}.");
+            throw new InvalidOperationException(
+                $"The status of {transaction} would regress from {entry.Status} to {status} without a reason.");
         }
 
         PendingCount += (IsPending(status) ? 1 : 0) - (isKnown && IsPending(entry.Status) ? 1 : 0);
