@@ -9,7 +9,7 @@ internal sealed class LedgerEntries
 {
     private (SignedDuty Signed, LedgerEntry? Entry)[] _last = [];
 
-    internal List<LedgerEntry> Of(Dictionary<Duty, Hash256?> signed)
+    internal List<LedgerEntry> Of(IReadOnlyDictionary<Duty, Hash256?> signed)
     {
         if (_last.Length < signed.Count || _last.Length > 4 * signed.Count)
         {

@@ -1,0 +1,264 @@
+using Cloud.Protocol.Committees;
+using Cloud.Protocol.Locks;
+using Cloud.Protocol.Messages;
+using Cloud.Protocol.Primitives;
+
+namespace Cloud.Protocol.Signing;
+
+/// <summary>What one key has signed, and so what it may still sign. Not thread-safe.</summary>
+/// <remarks>
+/// The caller stores <see cref="Records"/> and <see cref="Watermarks"/> by a conditional write before the key signs.
+/// After a failed write it calls <see cref="Load"/> with what is stored.
+/// </remarks>
+/// <param name="domains">The rollup's signing domains.</param>
+/// <param name="committees">The rules of committee selection.</param>
+/// <param name="inclusionWindow">Slots in which a checkpoint may be posted, from 1.</param>
+/// <param name="findFlashblock">The digest of a signed flashblock that the caller still has, or null.</param>
+public sealed class SlashingProtection(
+    SigningDomains domains, CommitteeRules committees, int inclusionWindow, Func<Duty, Hash256?> findFlashblock)
+{
+    /// <summary>Slots that are remembered below the newest one; older duties are refused by watermark.</summary>
+    private const ulong SlotsKept = 4;
+
+    private readonly Dictionary<Duty, Hash256?> _signed = [];
+
+    // Flashblocks, their attestations and batch rounds are signed in order. The newest index of a series rules out all
+    // earlier ones, which therefore need no records. The key is the duty at index 0.
+    private readonly Dictionary<Duty, uint> _newest = [];
+
+    // See UnknownPast.MaySignEntry. It outlives Load, which only reads the same database again.
+    private ulong? _firstVote;
+
+    /// <summary>The digest at each remembered position; null where it is unknown.</summary>
+    public IReadOnlyDictionary<Duty, Hash256?> Records => _signed;
+
+    /// <summary>The slots below which the key signs nothing.</summary>
+    public SigningWatermarks Watermarks { get; private set; }
+
+    private MemberLocks Promised => MemberLocks.Of(_signed);
+
+    /// <summary>Replaces the state with what is stored.</summary>
+    /// <param name="watermarks">The stored watermarks.</param>
+    /// <param name="records">The stored records.</param>
+    /// <param name="signFrom">The first slot that a restored key cannot have signed; 0 if its past is known.</param>
+    public void Load(SigningWatermarks watermarks, IEnumerable<SignedDuty> records, ulong signFrom)
+    {
+        ArgumentNullException.ThrowIfNull(records);
+        _signed.Clear();
+        Watermarks = UnknownPast.SitOut(watermarks, signFrom, inclusionWindow);
+        foreach ((Duty duty, Hash256? root) in records)
+        {
+            _signed[duty] = root;
+        }
+
+        FindNewest();
+    }
+
+    /// <summary>Decides about one signature, and records it if it is new and allowed.</summary>
+    /// <param name="duty">The position.</param>
+    /// <param name="digest">The digest to sign.</param>
+    /// <param name="ground">The ancestry of what is attested; null where locks do not matter.</param>
+    /// <returns>The decision.</returns>
+    public ProtectionOutcome Decide(Duty duty, Hash256 digest, LockGround? ground = null)
+    {
+        SignedDuty? existing = _signed.TryGetValue(duty, out Hash256? root) ? new SignedDuty(duty, root)
+            : IsPassed(duty) ? new SignedDuty(duty, findFlashblock(duty))
+            : null;
+        switch (SigningRules.Decide(duty, digest, Watermarks.Of(duty.Kind), existing))
+        {
+            case SigningDecision.Sign
+                when duty is { Kind: MessageKind.CheckpointAttestation, Attestation: AttestationKind.Locked }
+                && Promised.RefuseVote(duty.Slot) is { } left:
+                return new ProtectionOutcome.Refused($"{duty}: {left}.");
+            case SigningDecision.Sign when ground is not null && Refuse(ground) is { } locked:
+                return new ProtectionOutcome.Refused($"{duty}: {locked}.");
+            case SigningDecision.Sign:
+                Record(duty, digest);
+                return new ProtectionOutcome.Recorded();
+            case SigningDecision.SameAgain:
+                return new ProtectionOutcome.Repeated();
+            case SigningDecision.WouldEquivocate conflict:
+                // After a takeover a flashblock is published again whose successors are attested. A batch that a
+                // quorum has signed without this member is overtaken in the same way.
+                return new ProtectionOutcome.Refused(
+                    conflict.Message, IsOvertaken: duty.Kind != MessageKind.Flashblock && IsPassed(duty));
+            case SigningDecision.BelowWatermark below:
+                return new ProtectionOutcome.Refused(below.Message);
+            default:
+                throw new InvalidOperationException("A decision of an unknown kind.");
+        }
+    }
+
+    /// <summary>Whether the key's lock, or its unknown past, forbids an attestation.</summary>
+    /// <param name="ground">The ancestry of what would be attested.</param>
+    /// <returns>Null if neither does.</returns>
+    public LockRefusal? Refuse(LockGround ground) =>
+        Promised.RefuseAttestation(ground, committees, domains)
+        ?? (UnknownPast.MayAttest(ground, Watermarks) ? null : LockRefusal.PassesOpenSlot);
+
+    /// <summary>What the key's view-change message for a slot says. Once recorded, it never changes.</summary>
+    /// <param name="slot">The slot.</param>
+    /// <param name="lapsed">Slots whose inclusion window L1 has closed without a checkpoint.</param>
+    /// <returns>See <see cref="SignedEntry.UnlockedFrom"/>.</returns>
+    public ulong UnlockedFromOf(ulong slot, LapsedSlots lapsed) =>
+        SaidOnEntering(slot) ?? SignedEntry.UnlockedFromOf(slot, _signed.Keys, lapsed);
+
+    /// <summary>Whether no forgotten lock vote can contradict a view-change message.</summary>
+    /// <param name="unlockedFrom">What the message says.</param>
+    /// <returns>False if the message has to stay unsigned.</returns>
+    public bool MaySignEntry(ulong unlockedFrom) => UnknownPast.MaySignEntry(unlockedFrom, Watermarks, _firstVote);
+
+    /// <summary>The key's history, with the positions that a later index rules out.</summary>
+    /// <param name="validator">The key's address.</param>
+    /// <returns>The history, ordered by position.</returns>
+    public ValidatorHistory Export(Address validator) => new(
+        validator,
+        Watermarks,
+        [.. _signed.Select(pair => new SignedDuty(pair.Key, pair.Value)).Concat(Passed()).OrderBy(one => one.Duty)]);
+
+    /// <summary>Whether a history names slots so far ahead that importing it would silence the key.</summary>
+    /// <param name="history">The history.</param>
+    /// <param name="firstUnsigned">The first slot that no key can have signed yet.</param>
+    /// <returns>Null if it may be imported.</returns>
+    public InterchangeRefusal? RefuseImport(ValidatorHistory history, ulong firstUnsigned) =>
+        // A key that sits out has the highest watermarks. One more slot allows for the exporter's clock.
+        SigningInterchange.RefuseBeyond(
+            history, UnknownPast.SitOut(default, firstUnsigned + 1, inclusionWindow).Flashblocks);
+
+    /// <summary>Adds what the key has signed elsewhere. The key never becomes free to sign more.</summary>
+    /// <param name="history">A history that <see cref="RefuseImport"/> accepts.</param>
+    /// <param name="firstUnsigned">The first slot that no key can have signed yet.</param>
+    public void Import(ValidatorHistory history, ulong firstUnsigned)
+    {
+        ArgumentNullException.ThrowIfNull(history);
+
+        // Only a running process exports, so a key that has signed elsewhere may have gone on after the export.
+        if (Watermarks.Max(history.Watermarks) != Watermarks || history.Signed.Any(IsNew))
+        {
+            Watermarks = UnknownPast.SitOut(Watermarks, firstUnsigned, inclusionWindow);
+            _firstVote = null;
+        }
+
+        Watermarks = Watermarks.Max(history.Watermarks);
+        foreach ((Duty duty, Hash256? root) in history.Signed)
+        {
+            if (!_signed.TryAdd(duty, root) && _signed[duty] != root)
+            {
+                _signed[duty] = null;
+            }
+        }
+
+        FindNewest();
+        RemoveBelowWatermarks();
+    }
+
+    /// <summary>The same duty at another index of its chunk, or in another round; null if it has no index.</summary>
+    private static Duty? At(in Duty duty, uint index) => duty.Kind switch
+    {
+        MessageKind.Flashblock => Duty.Flashblock(duty.Slot, duty.Chunk, index),
+        MessageKind.FlashblockAttestation => Duty.FlashblockAttestation(duty.Slot, duty.Producer, duty.Chunk, index),
+        MessageKind.ChunkAttestation when duty.Attestation == AttestationKind.Stored =>
+            Duty.ChunkAttestation(duty.Slot, duty.Producer, index, AttestationKind.Stored),
+        _ => null,
+    };
+
+    private static uint IndexOf(in Duty duty) => duty.Kind == MessageKind.ChunkAttestation ? duty.Chunk : duty.Index;
+
+    private void Record(Duty duty, Hash256 digest)
+    {
+        _signed.Add(duty, digest);
+        if (duty == Duty.CheckpointAttestation(duty.Slot, AttestationKind.Locked))
+        {
+            _firstVote ??= duty.Slot;
+        }
+
+        if (At(in duty, 0) is { } first)
+        {
+            if (_newest.TryGetValue(first, out uint before) && At(in duty, before) is { } passed)
+            {
+                _signed.Remove(passed);
+            }
+
+            _newest[first] = IndexOf(in duty);
+        }
+
+        // A later duty of an older slot is then refused, which costs an attestation and never a stake.
+        if (duty.Slot > SlotsKept && duty.Slot - SlotsKept > Watermarks.Flashblocks)
+        {
+            Watermarks = Watermarks.RaisedTo(duty.Slot - SlotsKept, Promised.Locked);
+            RemoveBelowWatermarks();
+        }
+    }
+
+    /// <summary>Finds a recorded view-change message by its digest, since more slots may have lapsed by now.</summary>
+    private ulong? SaidOnEntering(ulong slot)
+    {
+        if (_signed.GetValueOrDefault(Duty.SlotEntry(slot)) is not { } digest)
+        {
+            return null;
+        }
+
+        IEnumerable<Duty> attested = _signed.Keys.Where(duty => duty.Kind == MessageKind.CheckpointAttestation);
+        foreach (ulong said in attested.Select(duty => duty.Slot + 1).Append(0UL))
+        {
+            if (domains.Digest(SignedEntry.StatementOf(slot, said)) == digest)
+            {
+                return said;
+            }
+        }
+
+        return null;
+    }
+
+    private bool IsNew(SignedDuty signed) =>
+        signed.Duty.Slot >= Watermarks.Of(signed.Duty.Kind)
+        && (_signed.TryGetValue(signed.Duty, out Hash256? root) ? root != signed.SigningRoot : !IsPassed(signed.Duty));
+
+    /// <summary>Whether a later index of the same series was signed.</summary>
+    private bool IsPassed(in Duty duty) =>
+        At(in duty, 0) is { } first && _newest.TryGetValue(first, out uint newest) && IndexOf(in duty) < newest;
+
+    /// <summary>Positions without a record, at which an importer must not sign either.</summary>
+    private IEnumerable<SignedDuty> Passed()
+    {
+        foreach ((Duty first, uint newest) in _newest)
+        {
+            for (uint index = 0; index < newest; index++)
+            {
+                if (At(in first, index) is { } duty && !_signed.ContainsKey(duty))
+                {
+                    yield return new SignedDuty(duty, findFlashblock(duty));
+                }
+            }
+        }
+    }
+
+    private void FindNewest()
+    {
+        _newest.Clear();
+        foreach (Duty duty in _signed.Keys)
+        {
+            if (At(in duty, 0) is { } first)
+            {
+                _newest[first] = Math.Max(IndexOf(in duty), _newest.GetValueOrDefault(first));
+            }
+        }
+    }
+
+    private void RemoveBelowWatermarks()
+    {
+        ulong? locked = Promised.Locked;
+        foreach (Duty duty in _signed.Keys.ToArray())
+        {
+            if (!Watermarks.Keeps(duty, locked))
+            {
+                _signed.Remove(duty);
+            }
+        }
+
+        foreach (Duty first in _newest.Keys.Where(first => first.Slot < Watermarks.Of(first.Kind)).ToArray())
+        {
+            _newest.Remove(first);
+        }
+    }
+}

@@ -1,0 +1,132 @@
+using Cloud.Protocol.Committees;
+using Cloud.Protocol.Crypto;
+using Cloud.Protocol.Locks;
+using Cloud.Protocol.Messages;
+using Cloud.Protocol.Primitives;
+using Cloud.Protocol.Signing;
+
+namespace Cloud.Protocol.Tests.Signing;
+
+public sealed class SlashingProtectionTests
+{
+    private static readonly Address Key = Address.Parse("0x" + new string('1', 40));
+    private static readonly SigningDomains Domains = new(new SigningContext(7, Key));
+    private static readonly Hash256 One = Keccak256.Hash("one"u8);
+    private static readonly Hash256 Two = Keccak256.Hash("two"u8);
+
+    private readonly SlashingProtection _key = Open();
+
+    [Fact]
+    public void A_position_takes_one_digest_also_after_a_restart()
+    {
+        Duty duty = Duty.CheckpointProposal(3);
+        Assert.IsType<ProtectionOutcome.Recorded>(_key.Decide(duty, One));
+        SlashingProtection restarted = Open();
+        restarted.Load(_key.Watermarks, _key.Records.Select(pair => new SignedDuty(pair.Key, pair.Value)), 0);
+        Assert.All([_key, restarted], key =>
+        {
+            Assert.IsType<ProtectionOutcome.Repeated>(key.Decide(duty, One));
+            Assert.False(Assert.IsType<ProtectionOutcome.Refused>(key.Decide(duty, Two)).IsOvertaken);
+        });
+    }
+
+    [Fact]
+    public void Loading_drops_a_record_that_was_not_stored()
+    {
+        _key.Decide(Duty.CheckpointProposal(3), One);
+        _key.Load(default, [], 0);
+        Assert.IsType<ProtectionOutcome.Recorded>(_key.Decide(Duty.CheckpointProposal(3), Two));
+    }
+
+    [Fact]
+    public void A_later_flashblock_rules_out_earlier_ones_with_a_single_record()
+    {
+        _key.Decide(Duty.FlashblockAttestation(3, Key, 0, 0), One);
+        _key.Decide(Duty.FlashblockAttestation(3, Key, 0, 2), One);
+        ProtectionOutcome earlier = _key.Decide(Duty.FlashblockAttestation(3, Key, 0, 1), One);
+        Assert.True(Assert.IsType<ProtectionOutcome.Refused>(earlier).IsOvertaken);
+        Assert.Single(_key.Records);
+        Assert.Equal([null, null, One], _key.Export(Key).Signed.Select(signed => signed.SigningRoot));
+    }
+
+    [Fact]
+    public void An_earlier_flashblock_is_signed_again_only_with_its_kept_digest()
+    {
+        SlashingProtection key = Open(kept: One);
+        key.Decide(Duty.Flashblock(3, 0, 1), Two);
+        Assert.IsType<ProtectionOutcome.Repeated>(key.Decide(Duty.Flashblock(3, 0, 0), One));
+        Assert.False(Assert.IsType<ProtectionOutcome.Refused>(key.Decide(Duty.Flashblock(3, 0, 0), Two)).IsOvertaken);
+    }
+
+    [Fact]
+    public void Watermarks_follow_four_slots_behind_and_the_lock_stays()
+    {
+        _key.Decide(Vote(2), One);
+        _key.Decide(Duty.CheckpointProposal(20), One);
+        Assert.IsType<ProtectionOutcome.Refused>(_key.Decide(Duty.CheckpointProposal(15), One));
+        Assert.IsType<ProtectionOutcome.Recorded>(_key.Decide(Duty.CheckpointProposal(16), One));
+        Assert.Contains(Vote(2), _key.Records.Keys);
+    }
+
+    [Fact]
+    public void A_key_does_not_vote_in_a_slot_that_it_has_left()
+    {
+        _key.Decide(Duty.SlotEntry(6), One);
+        Assert.IsType<ProtectionOutcome.Refused>(_key.Decide(Vote(5), One));
+        Assert.IsType<ProtectionOutcome.Recorded>(_key.Decide(Vote(6), One));
+    }
+
+    [Fact]
+    public void An_attestation_that_skips_the_lock_is_refused_and_not_recorded()
+    {
+        _key.Decide(Vote(5), One);
+        LockGround ground = new(6, [new LockStep(new LockPoint(new LockRank(4, 1), Two), true)]);
+        Duty duty = Duty.ChunkAttestation(6, Key, 0, AttestationKind.Executed);
+        Assert.Equal(LockRefusal.BelowLock, _key.Refuse(ground));
+        Assert.IsType<ProtectionOutcome.Refused>(_key.Decide(duty, One, ground));
+        Assert.DoesNotContain(duty, _key.Records.Keys);
+    }
+
+    [Fact]
+    public void A_view_change_message_stays_the_same_when_more_slots_lapse()
+    {
+        _key.Decide(Duty.CheckpointAttestation(5, AttestationKind.Executed), One);
+        LapsedSlots lapsed = new(5, 6);
+        Assert.Equal((6UL, 0UL), (_key.UnlockedFromOf(7, default), _key.UnlockedFromOf(7, lapsed)));
+        _key.Decide(Duty.SlotEntry(7), Domains.Digest(SignedEntry.StatementOf(7, 6)));
+        Assert.Equal(6UL, _key.UnlockedFromOf(7, lapsed));
+    }
+
+    [Fact]
+    public void A_view_change_message_is_signed_only_if_it_covers_a_vote_since_the_start()
+    {
+        Assert.False(_key.MaySignEntry(6));
+        _key.Decide(Vote(5), One);
+        Assert.Equal((false, true), (_key.MaySignEntry(5), _key.MaySignEntry(6)));
+    }
+
+    [Fact]
+    public void Only_an_import_that_adds_something_makes_the_key_sit_out()
+    {
+        _key.Decide(Vote(5), One);
+        SigningWatermarks before = _key.Watermarks;
+        _key.Import(_key.Export(Key), 8);
+        Assert.Equal(before, _key.Watermarks);
+        _key.Import(new ValidatorHistory(Key, default, [new SignedDuty(Duty.CheckpointProposal(6), One)]), 8);
+        Assert.Equal((8UL, 9UL), (_key.Watermarks.CheckpointAttestations, _key.Watermarks.Checkpoints));
+        Assert.False(_key.MaySignEntry(9));
+    }
+
+    [Fact]
+    public void A_history_from_the_far_future_is_refused()
+    {
+        ValidatorHistory history = new(Key, default, [new SignedDuty(Duty.CheckpointProposal(100), One)]);
+        Assert.NotNull(_key.RefuseImport(history, 8));
+        Assert.Null(_key.RefuseImport(history, 101));
+    }
+
+    private static Duty Vote(ulong slot) => Duty.CheckpointAttestation(slot, AttestationKind.Locked);
+
+    private static SlashingProtection Open(Hash256? kept = null) =>
+        new(Domains, new CommitteeRules(32, 4, 2, 2), inclusionWindow: 2, _ => kept);
+}
