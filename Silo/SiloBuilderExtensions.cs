@@ -1,5 +1,5 @@
 using System.Net;
-using Cloud.Grains.Hosting;
+using Cloud.Consensus.Cluster;
 using Cloud.Silo.Clustering;
 using Cloud.Silo.States.Version1;
 using Microsoft.Extensions.DependencyInjection;

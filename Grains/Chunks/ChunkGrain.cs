@@ -1,13 +1,14 @@
 using System.Collections.Immutable;
+using Cloud.Consensus.Duties;
+using Cloud.Consensus.Settings;
+using Cloud.Grains.Adapters;
 using Cloud.Grains.Committees;
-using Cloud.Grains.Duties;
-using Cloud.Grains.Faults;
 using Cloud.Grains.Feed;
-using Cloud.Grains.Hosting;
 using Cloud.Grains.Interfaces;
 using Cloud.Grains.Interfaces.Archives;
 using Cloud.Grains.Interfaces.Chunks;
 using Cloud.Grains.Interfaces.Feed;
+using Cloud.Grains.State;
 using Cloud.Grains.Tallies;
 using Cloud.Protocol.Committees;
 using Cloud.Protocol.Crypto;
@@ -167,7 +168,7 @@ internal sealed class ChunkGrain(
         // An activation that began in the middle of its chunk, or missed one flashblock, takes no later one. Its silo has followed them too.
         IEnumerable<Flashblock> known = from < (uint)_flashblocks.Count || !_isPosition
             ? _flashblocks
-            : ServiceProvider.GetService<SiloNode>()?.Context.StartedReplica?.FindFlashblocks(_slot, _index) ?? [];
+            : ServiceProvider.GetService<SiloNode>()?.Local.Started?.FindFlashblocks(_slot, _index) ?? [];
         return Task.FromResult<ImmutableArray<Flashblock>>([.. known.SkipWhile(flashblock => flashblock.Payload.Index < from).Take(FeedLimits.MaxFlashblocks)]);
     }
 

@@ -1,5 +1,7 @@
 using System.Collections.Concurrent;
-using Cloud.Grains.Hosting;
+using Cloud.Consensus.Ports;
+using Cloud.Consensus.Settings;
+using Cloud.Grains.Adapters;
 using Cloud.Grains.Interfaces.Committees;
 using Cloud.Protocol.Committees;
 using Cloud.Protocol.Validation;
@@ -11,6 +13,7 @@ namespace Cloud.Grains.Committees;
 /// <param name="rollup">The rollup.</param>
 /// <param name="source">Where this process sees committees; null where it sees none by itself.</param>
 public sealed class CommitteeCache(IGrainFactory grains, RollupSettings rollup, ICommitteeSource? source = null)
+    : ICommittees
 {
     private const int MaxEpochs = 64;
     private readonly ConcurrentDictionary<ulong, Committee> _committees = new();

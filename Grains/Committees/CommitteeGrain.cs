@@ -1,4 +1,4 @@
-using Cloud.Grains.Hosting;
+using Cloud.Consensus.Settings;
 using Cloud.Grains.Interfaces;
 using Cloud.Grains.Interfaces.Committees;
 using Cloud.Protocol.Committees;

@@ -7,7 +7,8 @@ namespace Cloud.Grains.Faults;
 
 /// <summary>Repeats claims with the silo's replica.</summary>
 /// <param name="silo">The silo.</param>
-public sealed class SiloReexecution(SiloNode silo) : IReexecution
+/// <param name="time">The clock.</param>
+public sealed class SiloReexecution(SiloNode silo, TimeProvider time) : IReexecution
 {
     private static readonly TimeSpan Limit = TimeSpan.FromSeconds(10);
 
@@ -22,7 +23,8 @@ public sealed class SiloReexecution(SiloNode silo) : IReexecution
 
     private async Task<bool?> Confirm(ChunkProposal proposal, CancellationToken cancellationToken)
     {
-        ChunkCheck check = await silo.Replica.ExecuteIsolatedAsync(proposal, silo.Context.Now + Limit, cancellationToken);
+        ChunkCheck check =
+            await silo.Replica.ExecuteIsolatedAsync(proposal, time.GetUtcNow() + Limit, cancellationToken);
         return VerdictTable.BlameOf(check.Verdict) switch
         {
             Blame.Proposer => true,
@@ -34,7 +36,8 @@ public sealed class SiloReexecution(SiloNode silo) : IReexecution
     private async Task<bool?> Confirm(CheckpointHeader header, CancellationToken cancellationToken)
     {
         using CancellationTokenSource limit = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
-        using ITimer timer = silo.Context.Time.CreateTimer(static state => ((CancellationTokenSource)state!).Cancel(), limit, Limit, Timeout.InfiniteTimeSpan);
+        using ITimer timer = time.CreateTimer(
+            static state => ((CancellationTokenSource)state!).Cancel(), limit, Limit, Timeout.InfiniteTimeSpan);
         try
         {
             return await silo.Replica.WaitForCheckpointAsync(header, limit.Token) switch

@@ -1,9 +1,11 @@
 using System.Collections.Immutable;
+using Cloud.Consensus.Settings;
+using Cloud.Grains.Adapters;
 using Cloud.Grains.Committees;
-using Cloud.Grains.Hosting;
 using Cloud.Grains.Interfaces;
 using Cloud.Grains.Interfaces.Faults;
 using Cloud.Grains.Interfaces.Feed;
+using Cloud.Grains.State;
 using Cloud.Grains.Tallies;
 using Cloud.Protocol.Committees;
 using Cloud.Protocol.Faults;

@@ -1,14 +1,20 @@
 using System.Diagnostics.Metrics;
-using Cloud.Grains.Attesting;
-using Cloud.Grains.Batches;
+using Cloud.Consensus.Attesting;
+using Cloud.Consensus.Batches;
+using Cloud.Consensus.Cluster;
+using Cloud.Consensus.Duties;
+using Cloud.Consensus.Feed;
+using Cloud.Consensus.Members;
+using Cloud.Consensus.Ports;
+using Cloud.Consensus.Proposing;
+using Cloud.Consensus.Settings;
+using Cloud.Consensus.Signing;
+using Cloud.Grains.Adapters;
 using Cloud.Grains.Committees;
-using Cloud.Grains.Duties;
 using Cloud.Grains.Hosting;
 using Cloud.Grains.Interfaces;
 using Cloud.Grains.Interfaces.Feed;
-using Cloud.Grains.Publishing;
-using Cloud.Grains.Signing;
-using Cloud.Grains.Validators;
+using Cloud.Protocol.Primitives;
 using Cloud.Replica.Node;
 using Cloud.Replica.Work;
 using Cloud.Settlement.Alarms;
@@ -24,10 +30,23 @@ public sealed partial class SiloNode : ILifecycleParticipant<ISiloLifecycle>, IS
 {
     internal const string MeterName = "PreconfCloud.Silo";
 
+    private readonly RollupSettings _rollup;
+    private readonly PipelineOptions _options;
+    private readonly CommitteeCache _committees;
+    private readonly GrainValidators _validators;
+    private readonly GrainChunkTallies _chunkTallies;
+    private readonly GrainSlotTallies _slotTallies;
+    private readonly GrainArchive _archive;
+    private readonly GrainSlasher _slasher;
+    private readonly Requests _requests;
+    private readonly DutyRunner _duties;
+    private readonly AlarmRegistry _alarms;
+    private readonly TimeProvider _time;
+    private readonly ILogger _logger;
     private readonly ReplicaOpener _open;
     private readonly IValidatorKeys _keys;
     private readonly IL1 _l1;
-    private readonly PublisherPresence _publisher;
+    private readonly GrainPublisher _publisher;
     private readonly IServiceProvider _services;
     private readonly TransactionGossip _gossip;
     private readonly Peers _peers;
@@ -36,7 +55,7 @@ public sealed partial class SiloNode : ILifecycleParticipant<ISiloLifecycle>, IS
     private readonly List<Task> _loops = [];
 
     // Orleans itself does not keep it alive.
-    private FeedReceiver? _receiver;
+    private SiloFeed? _receiver;
     private SlotHeartbeat? _heartbeat;
 
     /// <summary>Makes the silo's part; it starts with the silo.</summary>
@@ -73,44 +92,68 @@ public sealed partial class SiloNode : ILifecycleParticipant<ISiloLifecycle>, IS
         _open = open;
         _keys = keys;
         _l1 = l1;
-        _publisher = publisher;
         _services = services;
-        DutyRunner duties = services.GetRequiredService<DutyRunner>();
-        Context = new SiloContext(silo.Name, rollup, options, rollup.GrainsOf(grains), committees, duties, time, logger)
-        {
-            Alarms = services.GetRequiredService<AlarmRegistry>(),
-        };
-        Certificates = new CertificateBook(Context, Residents, Locks = new LockVoter(Context, Residents, work), work);
-        Grounds = new LockGrounds(Context, Certificates, Locks);
-        Attester = new SiloAttester(Context, Residents, Certificates, work);
-        _peers = new Peers(Context);
-        _spread = new ValidatorSpread(Context, Residents, keys, silo.SiloAddress);
-        Streams = new FeedSender(Context, _peers, services);
-        L1 = new L1Follower(Context, Residents, l1);
-        Batches = rollup.Batches is { } batches ? new SiloBatches(Context, batches, _peers, work) : null;
-        _gossip = new TransactionGossip(Context, Streams, _peers, Batches);
-        Follower = new ReplicaFollower(Context, Residents, _gossip);
+        (_rollup, _options, _committees, _time, _logger) = (rollup, options, committees, time, logger);
+        Name = silo.Name;
+        Grains = rollup.GrainsOf(grains);
+        _duties = services.GetRequiredService<DutyRunner>();
+        _alarms = services.GetRequiredService<AlarmRegistry>();
+        Turns = new SiloTurns(_duties);
+        _requests = new Requests(options.CallTimeout, _duties.Failures, time, Turns.Stopped);
+        _validators = new GrainValidators(Grains);
+        _chunkTallies = new GrainChunkTallies(Grains);
+        _slotTallies = new GrainSlotTallies(Grains, Name);
+        _publisher = new GrainPublisher(Grains, publisher);
+        _archive = new GrainArchive(Grains, Name);
+        _slasher = new GrainSlasher(Grains, _duties, logger);
+        Locks = new LockVoter(
+            Residents, work, _rollup, Local, _committees, _slotTallies, _slasher, _requests, _duties, _time, _logger,
+            Turns.Stopped);
+        Certificates = new CertificateBook(Residents, Locks, work, _rollup, Local, _committees, _time, _logger);
+        Grounds = new LockGrounds(
+            Certificates, Locks, _rollup, Local, _committees, _validators, _slotTallies, _requests, _duties, _time);
+        Attester = new SiloAttester(
+            Residents, Certificates, work, _rollup, _options, Local, _committees, _chunkTallies, _slotTallies, _slasher,
+            Turns, _requests, _duties, _alarms, _time, _logger, Turns.Stopped);
+        _peers = new Peers(_options, Name, _duties, _time);
+        _spread = new ValidatorSpread(Residents, keys, silo.SiloAddress, _rollup, _options, Name, Grains, _time);
+        Streams = new FeedSender(_peers, services, _rollup, _options, Name, _duties);
+        L1 = new L1Follower(Residents, l1, _rollup, Local);
+        Batches = rollup.Batches is { } batches
+            ? new SiloBatches(
+                batches, _peers, work, _rollup, _options, Local, _committees, _validators, _slasher, Turns, _requests,
+                _duties, _time, _logger)
+            : null;
+        _gossip = new TransactionGossip(Streams, _peers, Batches, _options, Local, _validators, _duties, _time);
+        Follower = new ReplicaFollower(
+            Residents, _gossip, _rollup, _options, Local, _chunkTallies, _archive, _slasher, _requests, _duties, _time,
+            Turns.Stopped);
         Meter? meter = services.GetService<IMeterFactory>()?.Create(MeterName);
         meter?
             .CreateObservableGauge("preconf.validators.awake", () => Residents.Validators.Count, "{validator}", "Validators that sign in this process");
         meter?.CreateObservableCounter(
             "preconf.evm.exceptions",
-            () => Context.StartedReplica?.EvmExceptions ?? 0,
+            () => Local.Started?.EvmExceptions ?? 0,
             "{exception}",
             "Exceptions of the EVM while blocks were built");
     }
 
     /// <summary>Name of the silo.</summary>
-    public string Name => Context.Name;
+    public string Name { get; }
 
     /// <summary>The process's replica.</summary>
     /// <exception cref="InvalidOperationException">The silo has not started.</exception>
-    public ReplicaNode Replica => Context.Replica;
+    public ReplicaNode Replica => Local.Node;
 
     /// <summary>Whether the replica has had, once since the start, what the cluster knows of the running slots.</summary>
-    public bool HasCaughtUp => Context.Options.IsAlone || _heartbeat is { HasCaughtUp: true };
+    public bool HasCaughtUp => _options.IsAlone || _heartbeat is { HasCaughtUp: true };
 
-    internal SiloContext Context { get; }
+    internal LocalReplica Local { get; } = new();
+
+    internal SiloTurns Turns { get; }
+
+    /// <summary>Whether the silo may act; null where nobody could take over its work.</summary>
+    internal Standstill? Standstill { get; private set; }
 
     /// <summary>Whether another process of the cluster is there.</summary>
     internal bool HasPeers => _peers.All.Any();
@@ -134,7 +177,7 @@ public sealed partial class SiloNode : ILifecycleParticipant<ISiloLifecycle>, IS
 
     internal ReplicaFollower Follower { get; }
 
-    internal RollupGrains Grains => Context.Grains;
+    internal RollupGrains Grains { get; }
 
     /// <inheritdoc/>
     public void Participate(ISiloLifecycle lifecycle)
@@ -163,16 +206,48 @@ public sealed partial class SiloNode : ILifecycleParticipant<ISiloLifecycle>, IS
     /// <inheritdoc/>
     public async ValueTask DisposeAsync()
     {
-        await Context.StopAsync();
+        await Turns.StopAsync();
         Residents.Dispose();
-        Context.Dispose();
+        Turns.Dispose();
+    }
+
+    // What a validator's grain runs. Each is made in a turn of that grain, whose scheduler it keeps.
+
+    internal Member NewMember(Address self, ISigningLedger ledger) =>
+        new(self, ledger, Grounds, _rollup, _options, Local, _committees, _duties, _time);
+
+    internal BatchSigner NewBatchSigner(SiloBatches batches, ISigningLedger ledger, IValidatorSigner key) =>
+        new(batches, ledger, key, _rollup, _alarms, Turns.Stopped);
+
+    internal BatchProducer NewBatchProducer(SiloBatches batches, ISigningLedger ledger, Address self) =>
+        new(batches, ledger, self, _rollup, _options, Local, _committees, _validators, Turns, _requests, _duties, _time,
+            _logger, Turns.Stopped);
+
+    internal ProposerDuty NewProposer(Address self, ISigningLedger ledger, PublicationSender sender, ulong slot)
+    {
+        ProposerMessages messages =
+            new(Streams, slot, _rollup, _options, Local, _chunkTallies, _slotTallies, _duties, _time, _logger);
+        SlotPublication publication =
+            new(ledger, sender, slot, _rollup, _options, Local, _chunkTallies, _slotTallies, _duties, _time);
+        SlotTakeover takeover =
+            new(ledger, messages, self, slot, _rollup, Local, _chunkTallies, _duties, _time, _logger);
+        ParentSearch parentSearch = new(slot, _rollup, Local, _time, _logger);
+        return new ProposerDuty(
+            slot, self, ledger, messages, publication, takeover, parentSearch, Residents, Attester, Certificates,
+            Follower, L1, _rollup, _options, Local, _duties, _time, _logger, Turns.Stopped);
     }
 
     private async Task OpenAsync(CancellationToken cancellationToken)
     {
         // In a simulation this is the silo's scheduler; a real silo starts on the thread pool and gets one that runs a turn at a time.
         TaskScheduler turns = TaskScheduler.Current == TaskScheduler.Default ? new ConcurrentExclusiveSchedulerPair().ExclusiveScheduler : TaskScheduler.Current;
-        Context.Open(await _open(_services, cancellationToken), turns, _services.GetService<IDepartures>());
+        Local.Started = await _open(_services, cancellationToken);
+        Turns.Open(turns);
+        _duties.Failures.PublishZeros();
+        if (_services.GetService<IDepartures>() is { } departures)
+        {
+            Standstill = new Standstill(_options.PeerPatience, _time, departures.IsMemberAsync);
+        }
     }
 
     private Task StartAsync(CancellationToken cancellationToken)
@@ -183,42 +258,49 @@ public sealed partial class SiloNode : ILifecycleParticipant<ISiloLifecycle>, IS
             _ = Environment.StackTrace;
         }
 
-        _receiver = new FeedReceiver(Context, Attester, Certificates, Locks, Streams, Batches?.Certified);
-        Replica.Connect(new FeedSource(Context, _l1, Attester.Attested));
-        Context.StartInTurn(DutyKind.Startup, null, () => BeginAsync(_receiver));
+        FeedReceiver receiver = new(
+            Attester, Certificates, Locks, Batches?.Certified, _rollup, _options, Local, _committees, Turns, _duties,
+            _time, _logger, Turns.Stopped);
+        _receiver = new SiloFeed(receiver, Streams, Name, Local, _duties);
+        Replica.Connect(new FeedSource(_l1, Attester.Attested, _rollup, _committees, _chunkTallies, _archive, _time));
+        Turns.StartInTurn(DutyKind.Startup, null, () => BeginAsync(_receiver));
         return Task.CompletedTask;
     }
 
-    private async Task BeginAsync(FeedReceiver receiver)
+    private async Task BeginAsync(SiloFeed receiver)
     {
         if (!HasGrains())
         {
-            LogAlone(Context.Logger);
-            await Context.Duties.RetryAsync(
-                DutyKind.Startup, null, RetryPolicy.Forever, _ => Task.FromResult(HasGrains()), Context.Stopped);
+            LogAlone(_logger);
+            await _duties.RetryAsync(
+                DutyKind.Startup, null, RetryPolicy.Forever, _ => Task.FromResult(HasGrains()), Turns.Stopped);
         }
 
-        if (!Context.Options.IsAlone)
+        if (!_options.IsAlone)
         {
-            Context.Duties.Start(DutyKind.Startup, null, () => receiver.SubscribeAsync(Context.Stopped));
+            _duties.Start(DutyKind.Startup, null, () => receiver.SubscribeAsync(Turns.Stopped));
         }
 
-        _heartbeat = new SlotHeartbeat(Context, Residents, Attester, Certificates, Locks, _keys, _publisher, _peers, _spread, Grains.Factory.CreateObjectReference<ISiloFeed>(receiver));
+        _slotTallies.Feed = Grains.Factory.CreateObjectReference<ISiloFeed>(receiver);
+        _heartbeat = new SlotHeartbeat(
+            Residents, Attester, Certificates, Locks, _keys, _publisher, _peers, _spread.Note, Standstill, _rollup,
+            _options, Name, Local, _committees, _validators, _slotTallies, _duties, _time, Turns.Stopped);
         Loop(DutyKind.Heartbeat, _heartbeat.RunAsync);
         _services.GetService<ISiloStatusOracle>()?.SubscribeToSiloStatusEvents(this);
         if (_services.GetService<IDepartures>() is { } departures)
         {
-            Loop(DutyKind.Probe, new PeerWatch(Context, _peers, departures).RunAsync);
+            Loop(DutyKind.Probe,
+                new PeerWatch(_peers, departures, Standstill!, _options, _duties, _time, Turns.Stopped).RunAsync);
         }
 
-        if (Context.Options.SpreadsValidators)
+        if (_options.SpreadsValidators)
         {
             Loop(DutyKind.Rebalance, cancellationToken => _spread.RunAsync(() => HasCaughtUp, cancellationToken));
         }
 
         Loop(DutyKind.FollowL1, L1.RunAsync);
         Loop(DutyKind.FollowReplica, Follower.RunAsync);
-        if (Context.Options.ResendTransactionsAfter > TimeSpan.Zero)
+        if (_options.ResendTransactionsAfter > TimeSpan.Zero)
         {
             Loop(DutyKind.Rebroadcast, _gossip.RunAsync);
         }
@@ -229,7 +311,7 @@ public sealed partial class SiloNode : ILifecycleParticipant<ISiloLifecycle>, IS
         }
 
         // Publications that a process left behind when it died go on at once, and not with the next one.
-        Context.Duties.Start(DutyKind.Activate, null, () => Grains.Publisher().Wake());
+        _duties.Start(DutyKind.Activate, null, () => Grains.Publisher().Wake());
     }
 
     /// <summary>Whether any process of the cluster hosts the pipeline's grains. A gateway hosts none, and may have started first.</summary>
@@ -248,7 +330,7 @@ public sealed partial class SiloNode : ILifecycleParticipant<ISiloLifecycle>, IS
 
     private async Task StopAsync(CancellationToken cancellationToken)
     {
-        await Context.StopAsync();
+        await Turns.StopAsync();
 
         // Whoever stops the silo disposes of the replica next, which the loops still ask.
         Task loops;
@@ -264,9 +346,8 @@ public sealed partial class SiloNode : ILifecycleParticipant<ISiloLifecycle>, IS
     /// <summary>Runs a loop until the silo stops, and restarts it when it fails.</summary>
     private void Loop(DutyKind kind, Func<CancellationToken, Task> body)
     {
-        DutyRunner duties = Context.Duties;
-        Task loop = duties.RunAsync(
-            kind, null, () => duties.RetryAsync(kind, null, RetryPolicy.Forever, RunAsync, Context.Stopped));
+        Task loop = _duties.RunAsync(
+            kind, null, () => _duties.RetryAsync(kind, null, RetryPolicy.Forever, RunAsync, Turns.Stopped));
         lock (_loops)
         {
             _loops.Add(loop);
@@ -274,7 +355,7 @@ public sealed partial class SiloNode : ILifecycleParticipant<ISiloLifecycle>, IS
 
         async Task<bool> RunAsync(int attempt)
         {
-            await body(Context.Stopped);
+            await body(Turns.Stopped);
             return false;
         }
     }

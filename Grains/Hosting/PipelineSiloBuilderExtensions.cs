@@ -1,10 +1,14 @@
 using System.Diagnostics.Metrics;
+using Cloud.Consensus.Duties;
+using Cloud.Consensus.Ports;
+using Cloud.Consensus.Proposing;
+using Cloud.Consensus.Settings;
+using Cloud.Consensus.Signing;
+using Cloud.Grains.Adapters;
 using Cloud.Grains.Committees;
-using Cloud.Grains.Duties;
 using Cloud.Grains.Faults;
 using Cloud.Grains.Feed;
-using Cloud.Grains.Publishing;
-using Cloud.Grains.Signing;
+using Cloud.Grains.State;
 using Cloud.Replica.Work;
 using Cloud.Settlement.Alarms;
 using Cloud.Settlement.L1Events;
@@ -52,19 +56,20 @@ public static class PipelineSiloBuilderExtensions
         services.TryAddSingleton<CommitteeCache>();
         services.AddSingleton<IReexecution, SiloReexecution>();
         services.TryAddSingleton<PublisherPresence>();
+        services.AddSingleton<IPublisher, GrainPublisher>();
         services.AddSingleton<PublicationSender>();
         services.AddSingleton<SiloNode>();
         services.AddSingleton<ILifecycleParticipant<ISiloLifecycle>>(static provider => provider.GetRequiredService<SiloNode>());
         return silo;
     }
 
-    private static DutyRunner CreateDutyRunner(IServiceProvider services) => new(
+    internal static DutyRunner CreateDutyRunner(IServiceProvider services) => new(
         services.GetRequiredService<TimeProvider>(),
         services.GetRequiredService<PipelineOptions>().BackOff,
         new DutyFailures(
             services.GetRequiredService<AlarmRegistry>(),
             services.GetService<IMeterFactory>()?.Create(SiloNode.MeterName),
-            CallExtensions.IsRoutine,
+            GrainCalls.IsRoutine,
             services.GetRequiredService<ILogger<DutyRunner>>()),
         services.GetRequiredService<Spans>());
 }

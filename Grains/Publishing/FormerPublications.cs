@@ -1,7 +1,8 @@
+using Cloud.Consensus.Proposing;
+using Cloud.Consensus.Signing;
 using Cloud.Grains.Committees;
 using Cloud.Grains.Interfaces;
 using Cloud.Grains.Interfaces.Validators;
-using Cloud.Grains.Signing;
 using Cloud.Protocol.Committees;
 using Cloud.Protocol.Crypto;
 using Cloud.Settlement.Publishing;

@@ -1,9 +1,12 @@
+using Cloud.Consensus.Duties;
+using Cloud.Consensus.Proposing;
+using Cloud.Consensus.Settings;
+using Cloud.Grains.Adapters;
 using Cloud.Grains.Committees;
-using Cloud.Grains.Duties;
-using Cloud.Grains.Hosting;
 using Cloud.Grains.Interfaces;
 using Cloud.Grains.Interfaces.Feed;
 using Cloud.Grains.Interfaces.Publishing;
+using Cloud.Grains.State;
 using Cloud.Grains.Tallies;
 using Cloud.Protocol.Committees;
 using Cloud.Protocol.Messages;

@@ -1,4 +1,6 @@
-using Cloud.Grains.Hosting;
+using Cloud.Consensus.Cluster;
+using Cloud.Consensus.Settings;
+using Cloud.Consensus.Signing;
 using Cloud.Protocol.Crypto;
 using Cloud.Protocol.Flashblocks;
 using Cloud.Protocol.Locks;
@@ -9,13 +11,17 @@ using Microsoft.Extensions.Logging;
 
 namespace Cloud.Grains.Signing;
 
-/// <summary>What one key signs: decided by <see cref="SlashingProtection"/>, written on a condition, and only then signed. For the turns of one grain; calls may interleave.</summary>
+/// <summary>
+/// What one key signs: decided by <see cref="SlashingProtection"/>, written on a condition, and only then signed. For
+/// the turns of one grain; calls may interleave.
+/// </summary>
 /// <remarks>
 /// Requests that wait for the store are one write. After a write that failed nobody knows what is stored: the record is read again before anything else is decided, and what it says counts.
 /// So two activations of a validator, or two processes on one store, never sign two things at one position.
 /// </remarks>
 internal sealed partial class SigningLedger(
     IPersistentState<LedgerState> store, IPersistentState<FlashblockShelf> shelf, IValidatorSigner? signer, RollupSettings rollup, ulong signFrom, Standstill? standstill, ILogger logger)
+    : ISigningLedger
 {
     private const int Attempts = 3;
 

@@ -1,10 +1,12 @@
+using Cloud.Consensus.Duties;
+using Cloud.Consensus.Settings;
 using Cloud.Grains.Committees;
-using Cloud.Grains.Duties;
 using Cloud.Grains.Hosting;
 using Cloud.Grains.Interfaces;
 using Cloud.Grains.Interfaces.Faults;
 using Cloud.Grains.Interfaces.Feed;
 using Cloud.Grains.Interfaces.Slots;
+using Cloud.Grains.State;
 using Cloud.Grains.Tallies;
 using Cloud.Protocol.Committees;
 using Cloud.Protocol.Faults;

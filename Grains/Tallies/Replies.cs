@@ -1,3 +1,4 @@
+using Cloud.Consensus.Attesting;
 using Cloud.Grains.Interfaces.Feed;
 using Cloud.Protocol.Tallies;
 using Cloud.Protocol.Validation;
@@ -7,7 +8,7 @@ namespace Cloud.Grains.Tallies;
 /// <summary>The outcomes of the tallies as they travel between grains.</summary>
 internal static class Replies
 {
-    internal static MessageReply NoSuchPosition { get; } = new(MessageOutcome.NoSuchPosition, "The key is no position of this rollup, or too far ahead.");
+    internal static MessageReply NoSuchPosition { get; } = new(MessageOutcome.NoSuchPosition, Member.NoSuchPosition);
 
     internal static MessageReply CommitteeUnknown { get; } = new(MessageOutcome.CommitteeUnknown, "The committee of the slot is not known here yet.");
 

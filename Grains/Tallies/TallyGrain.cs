@@ -1,11 +1,12 @@
 using System.Collections.Immutable;
+using Cloud.Consensus.Duties;
+using Cloud.Consensus.Settings;
+using Cloud.Grains.Adapters;
 using Cloud.Grains.Committees;
-using Cloud.Grains.Duties;
-using Cloud.Grains.Faults;
 using Cloud.Grains.Feed;
-using Cloud.Grains.Hosting;
 using Cloud.Grains.Interfaces;
 using Cloud.Grains.Interfaces.Feed;
+using Cloud.Grains.State;
 using Cloud.Protocol.Committees;
 using Cloud.Protocol.Messages;
 using Cloud.Protocol.Tallies;
@@ -169,7 +170,8 @@ internal abstract partial class TallyGrain<TTally, TProposal, TAttestation, TCer
     /// <summary>Whether what is stored may be asked for although the slot's time on L1 is over.</summary>
     /// <remarks>What a quorum attested can still be locked, and replicas that gave it up then fetch it here. A locked checkpoint is posted late, with attestations that nobody else has stored.</remarks>
     private async ValueTask<bool> IsAwaited() =>
-        ServiceProvider.GetService<SiloNode>()?.Context.Replica is { Options.Chain.Late: not null } replica && !(replica.View.CheckpointedSlot >= Slot)
+        ServiceProvider.GetService<SiloNode>()?.Replica is { Options.Chain.Late: not null } replica
+            && !(replica.View.CheckpointedSlot >= Slot)
         && (Now < rollup.Timetable.Consensus.InclusionEnd(Slot + ConsensusTimetable.LateSlots + 1) || (await Tally())?.Certificate(AttestationKind.Locked) is not null);
 
     /// <summary>An empty tally of the position.</summary>

@@ -1,6 +1,6 @@
 using System.Net;
 using System.Net.Sockets;
-using Cloud.Grains.Hosting;
+using Cloud.Consensus.Cluster;
 using Microsoft.Extensions.Logging;
 
 namespace Cloud.Silo.Clustering;

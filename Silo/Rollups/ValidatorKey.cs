@@ -1,5 +1,5 @@
 using System.Collections.Immutable;
-using Cloud.Grains.Signing;
+using Cloud.Consensus.Signing;
 using Cloud.Protocol.Batches;
 using Cloud.Protocol.Crypto;
 using Cloud.Protocol.Messages;

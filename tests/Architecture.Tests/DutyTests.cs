@@ -7,34 +7,34 @@ public sealed partial class DutyTests
     [Fact]
     public void The_duty_runner_knows_neither_orleans_nor_the_rest_of_grains()
     {
-        string[] runner = Sources(static _ => true, "Grains/Duties/");
-        Assert.Contains("Grains/Duties/DutyRunner.cs", runner);
-        Assert.Empty(Sources(Runtime().IsMatch, "Grains/Duties/"));
+        string[] runner = Sources(static _ => true, "Consensus/Duties/");
+        Assert.Contains("Consensus/Duties/DutyRunner.cs", runner);
+        Assert.Empty(Sources(Runtime().IsMatch, "Consensus/Duties/"));
     }
 
     [Fact]
     public void Only_gossip_is_sent_and_forgotten() => Assert.Equal(
         [
-            "Grains/Batches/CertifiedBatches.cs",
-            "Grains/Feed/AnchoredTransaction.cs",
-            "Grains/Feed/FeedSender.cs",
-            "Grains/Feed/Peers.cs",
-            "Grains/Feed/TransactionGossip.cs",
+            "Consensus/Batches/CertifiedBatches.cs",
+            "Consensus/Cluster/Peers.cs",
+            "Consensus/Feed/AnchoredTransaction.cs",
+            "Consensus/Feed/TransactionGossip.cs",
+            "Grains/Adapters/FeedSender.cs",
         ],
-        Sources(Forgotten().IsMatch, "Grains/"));
+        Sources(Forgotten().IsMatch, ""));
 
     private static string[] Sources(Func<string, bool> matches, string folder) =>
     [
-        .. Repository.SourceFiles("Grains")
+        .. Repository.SourceFiles("Consensus").Concat(Repository.SourceFiles("Grains"))
             .Where(source => matches(File.ReadAllText(source)))
             .Select(Repository.Relative)
             .Where(path => path.StartsWith(folder, StringComparison.Ordinal))
             .Order(StringComparer.Ordinal),
     ];
 
-    [GeneratedRegex(@"Orleans|Grain(?!s\.Duties)|Silo")]
+    [GeneratedRegex(@"Orleans|Grain|Silo(?!Turns)")]
     private static partial Regex Runtime();
 
-    [GeneratedRegex(@"\.Forget\([\w.]*[lL]ogger\)")]
+    [GeneratedRegex(@"\.Forget\([\w.]*[dD]uties\)")]
     private static partial Regex Forgotten();
 }

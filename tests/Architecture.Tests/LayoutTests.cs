@@ -8,13 +8,15 @@ public sealed partial class LayoutTests
     /// <summary>A project may use only projects that stand before it. The program is last: where no L1 is named, it starts one of <c>DevNet</c>, which production start-up in <c>Silo</c> does not know.</summary>
     private static readonly string[] Order =
     [
-        "Protocol", "Storage", "Execution", "Settlement", "Traffic", "Replica", "Grains.Interfaces", "Grains", "Gateway", "Cli", "EpochProver", "Silo", "DevNet", "Testing", "Host",
+        "Protocol", "Storage", "Execution", "Settlement", "Traffic", "Replica", "Consensus",
+        "Grains.Interfaces", "Grains", "Gateway", "Cli", "EpochProver", "Silo", "DevNet", "Testing", "Host",
     ];
 
     /// <summary>Programs outside use names in these files: they keep their namespaces wherever the files are.</summary>
     private static readonly (string Path, string Namespace)[] Released =
     [
         ("DevNet", "Cloud.Testing"),
+        ("Consensus/Settings/PipelineOptions.cs", "Cloud.Grains.Hosting"),
         ("Traffic/LatencyHistogram.cs", "Cloud.Testing.Load"),
         ("Traffic/LoadPercentiles.cs", "Cloud.Testing.Load"),
         ("Replica/ForkChoice", "Cloud.Replica.Chain"),
@@ -61,7 +63,7 @@ public sealed partial class LayoutTests
     [Fact]
     public void Domain_code_never_sees_a_grain()
     {
-        string[] domain = ["Protocol", "Storage", "Execution", "Settlement", "Replica"];
+        string[] domain = ["Protocol", "Storage", "Execution", "Settlement", "Replica", "Consensus"];
         List<string> violations = [];
         foreach (string project in domain.Where(Repository.ProductProjects.ContainsKey))
         {
@@ -71,6 +73,19 @@ public sealed partial class LayoutTests
         }
 
         Assert.Empty(violations);
+    }
+
+    [Fact]
+    public void Consensus_does_not_reference_orleans()
+    {
+        Queue<string> projects = new(["Consensus"]);
+        while (projects.TryDequeue(out string? project))
+        {
+            XDocument file = Repository.ProductProjects[project];
+            Assert.DoesNotContain(
+                file.Descendants().Attributes(), value => value.Value.Contains("Orleans", StringComparison.Ordinal));
+            References(file).ToList().ForEach(projects.Enqueue);
+        }
     }
 
     [Fact]

@@ -1,8 +1,8 @@
 using System.Buffers.Binary;
 using System.Globalization;
 using System.Text;
-using Cloud.Grains.Hosting;
 using Cloud.Grains.Interfaces;
+using Cloud.Grains.State;
 using Cloud.Protocol.Primitives;
 using Cloud.Storage.Lmdb;
 using Microsoft.Extensions.DependencyInjection;

@@ -1,5 +1,5 @@
 using System.Diagnostics;
-using Cloud.Grains.Duties;
+using Cloud.Consensus.Duties;
 using Cloud.Replica.Work;
 using Cloud.Settlement.Alarms;
 using Microsoft.Extensions.Logging;

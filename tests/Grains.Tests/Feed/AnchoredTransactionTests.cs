@@ -1,4 +1,4 @@
-using Cloud.Grains.Feed;
+using Cloud.Consensus.Feed;
 using Cloud.Protocol.Primitives;
 
 namespace Cloud.Grains.Tests.Feed;

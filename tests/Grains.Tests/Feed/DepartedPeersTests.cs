@@ -1,4 +1,4 @@
-using Cloud.Grains.Feed;
+using Cloud.Consensus.Cluster;
 
 namespace Cloud.Grains.Tests.Feed;
 

@@ -1,4 +1,4 @@
-using Cloud.Grains.Hosting;
+using Cloud.Consensus.Cluster;
 
 namespace Cloud.Grains.Tests.Hosting;
 

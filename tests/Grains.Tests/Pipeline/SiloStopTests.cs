@@ -1,5 +1,5 @@
+using Cloud.Consensus.Members;
 using Cloud.Grains.Feed;
-using Cloud.Grains.Validators;
 using Cloud.Protocol.Messages;
 using Cloud.Protocol.Primitives;
 
@@ -55,7 +55,7 @@ public sealed class SiloStopTests
         await pipeline.StartAsync();
         SiloNode node = pipeline.Node();
         ulong nonce = 0;
-        ProposerDuty? duty = null;
+        IProposer? duty = null;
         await Until(async () =>
         {
             await node.Replica.SubmitAsync(pipeline.Transfer(0, nonce++).Memory);

@@ -1,10 +1,13 @@
+using Cloud.Consensus.Signing;
+using Cloud.Grains.Adapters;
 using Cloud.Grains.Committees;
 using Cloud.Grains.Faults;
 using Cloud.Grains.Hosting;
 using Cloud.Grains.Interfaces;
-using Cloud.Grains.Signing;
+using Cloud.Grains.State;
 using Cloud.Protocol.Messages;
 using Cloud.Replica.Work;
+using Cloud.Settlement.Alarms;
 using Microsoft.Extensions.DependencyInjection;
 using Orleans.TestingHost;
 
@@ -45,6 +48,9 @@ public sealed class PipelineCluster : IAsyncLifetime
             silo.Services.AddSingleton<IReexecution, ScriptedReexecution>();
             silo.Services.AddSingleton(TimeProvider.System);
             silo.Services.AddSingleton(new PipelineOptions());
+            silo.Services.AddSingleton<AlarmRegistry>();
+            silo.Services.AddSingleton<Spans>();
+            silo.Services.AddSingleton(PipelineSiloBuilderExtensions.CreateDutyRunner);
         });
         _cluster = builder.Build();
         await _cluster.DeployAsync();

@@ -1,5 +1,5 @@
-using Cloud.Grains.Hosting;
 using Cloud.Grains.Signing;
+using Cloud.Grains.State;
 using Cloud.Silo;
 using Cloud.Testing.BlobStores;
 using Microsoft.Extensions.DependencyInjection;

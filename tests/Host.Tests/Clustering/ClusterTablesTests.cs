@@ -1,6 +1,6 @@
 using Cloud.Cli.Clustering;
-using Cloud.Grains.Hosting;
 using Cloud.Grains.Signing;
+using Cloud.Grains.State;
 using Cloud.Silo;
 using Cloud.Silo.Clustering;
 using Microsoft.Extensions.DependencyInjection;

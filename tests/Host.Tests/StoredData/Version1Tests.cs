@@ -1,8 +1,8 @@
 using System.Collections.Immutable;
 using System.Text.Json;
-using Cloud.Grains.Hosting;
 using Cloud.Grains.Interfaces;
 using Cloud.Grains.Signing;
+using Cloud.Grains.State;
 using Cloud.Grains.Tallies;
 using Cloud.Protocol.Messages;
 using Cloud.Protocol.Primitives;

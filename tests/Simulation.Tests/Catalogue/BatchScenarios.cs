@@ -1,7 +1,7 @@
-using Cloud.Grains.Hosting;
 using Cloud.Grains.Interfaces.Feed;
 using Cloud.Grains.Interfaces.Validators;
 using Cloud.Grains.Signing;
+using Cloud.Grains.State;
 using Cloud.Protocol.Batches;
 using Cloud.Protocol.Messages;
 using Cloud.Protocol.Primitives;
@@ -294,7 +294,7 @@ public sealed class BatchScenarios
         (new ForgedBatches(pipeline, pipeline.Validators[0]), pipeline.Validators.First(member => SiloOf(pipeline, member) != SiloOf(pipeline, pipeline.Validators[0])));
 
     private static Task<Batch?> Tell(SimulatedPipeline pipeline, int silo, BatchCertificate certificate, Batch batch) =>
-        pipeline.Node(silo).Context.InTurn(() => pipeline.Node(silo).Batches!.Certified.TakeAsync(certificate, batch));
+        pipeline.Node(silo).Turns.InTurn(() => pipeline.Node(silo).Batches!.Certified.TakeAsync(certificate, batch));
 
     private static TransactionStatus? StatusOf(SimulatedPipeline pipeline, int silo, Hash256 hash) => pipeline.Replica(silo).FindReport(hash)?.Status;
 

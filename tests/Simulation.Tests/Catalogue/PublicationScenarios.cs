@@ -1,7 +1,7 @@
-using Cloud.Grains.Hosting;
 using Cloud.Grains.Interfaces.Publishing;
 using Cloud.Grains.Interfaces.Slots;
 using Cloud.Grains.Publishing;
+using Cloud.Grains.State;
 using Cloud.Protocol.Messages;
 using Cloud.Replica.Events;
 using Cloud.Simulation.Pipeline;

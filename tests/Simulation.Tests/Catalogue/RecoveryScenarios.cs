@@ -2,6 +2,7 @@ using Cloud.Grains.Hosting;
 using Cloud.Grains.Interfaces.Chunks;
 using Cloud.Grains.Interfaces.Publishing;
 using Cloud.Grains.Interfaces.Validators;
+using Cloud.Grains.State;
 using Cloud.Protocol.Attesting;
 using Cloud.Protocol.Messages;
 using Cloud.Protocol.Primitives;

@@ -1,7 +1,7 @@
 using System.Collections.Concurrent;
 using System.Runtime.CompilerServices;
+using Cloud.Consensus.Settings;
 using Cloud.Grains.Committees;
-using Cloud.Grains.Hosting;
 using Cloud.Protocol.Committees;
 
 namespace Cloud.Simulation.Doubles;

@@ -1,6 +1,6 @@
-using Cloud.Grains.Hosting;
+using Cloud.Grains.Adapters;
 using Cloud.Grains.Feed;
-using Cloud.Grains.Publishing;
+using Cloud.Grains.State;
 using Cloud.Protocol.Primitives;
 using Cloud.Settlement.Publishing;
 using Microsoft.Extensions.DependencyInjection;

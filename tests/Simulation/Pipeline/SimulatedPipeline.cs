@@ -1,12 +1,14 @@
 using System.Buffers.Binary;
 using System.Collections.Concurrent;
 using System.Collections.Immutable;
+using Cloud.Consensus.Settings;
 using Cloud.Execution.Pool;
 using Cloud.Execution.Processing;
 using Cloud.Grains.Feed;
 using Cloud.Grains.Hosting;
 using Cloud.Grains.Interfaces;
 using Cloud.Grains.Interfaces.Feed;
+using Cloud.Grains.State;
 using Cloud.Protocol.Committees;
 using Cloud.Protocol.Crypto;
 using Cloud.Protocol.Messages;
@@ -441,7 +443,9 @@ public sealed class SimulatedPipeline
         if (Setup.KeepsLog)
         {
             silo.Services.AddSingleton<ILoggerProvider>(new LogBook(line => _log.Add($"{Now:mm:ss.fff} silo {number} {line}")));
-            silo.Services.AddLogging(logging => logging.SetMinimumLevel(LogLevel.Warning).AddFilter("Cloud.Grains", LogLevel.Debug));
+            silo.Services.AddLogging(logging => logging.SetMinimumLevel(LogLevel.Warning)
+                .AddFilter("Cloud.Grains", LogLevel.Debug)
+                .AddFilter("Cloud.Consensus", LogLevel.Debug));
         }
     }
 

@@ -1,0 +1,110 @@
+using System.Collections.Concurrent;
+using Cloud.Consensus.Duties;
+using Cloud.Consensus.Members;
+using Cloud.Consensus.Ports;
+using Cloud.Consensus.Settings;
+using Cloud.Protocol.Committees;
+using Cloud.Protocol.Messages;
+using Cloud.Protocol.Primitives;
+using Cloud.Replica.Work;
+using Microsoft.Extensions.Logging;
+
+namespace Cloud.Consensus.Attesting;
+
+/// <summary>Certificates that reach a silo: each is checked once, kept while its slot is near, and told to the replica and to the proposers that are here. Reading is safe for several threads.</summary>
+internal sealed partial class CertificateBook(
+    Residents residents,
+    LockVoter locks,
+    IWorkRunner work,
+    RollupSettings rollup,
+    LocalReplica replica,
+    ICommittees committees,
+    TimeProvider time,
+    ILogger logger)
+{
+    private readonly ConcurrentDictionary<Hash256, ulong> _certified = new();
+    private readonly ConcurrentDictionary<Hash256, CheckpointCertificate> _checkpoints = new();
+
+    /// <summary>Whether a chunk or checkpoint has its certificate.</summary>
+    internal bool Has(Hash256 payload) => _certified.ContainsKey(payload);
+
+    /// <summary>The certificate of a checkpoint.</summary>
+    internal CheckpointCertificate? Find(Hash256 checkpoint) => _checkpoints.GetValueOrDefault(checkpoint);
+
+    internal async Task Take(ChunkCertificate certificate)
+    {
+        if (Has(certificate.ChunkHash)
+            || await committees.OfNearSlot(rollup, time, certificate.Slot) is not Committee committee
+            || !IsValid(nameof(ChunkCertificate), await work.Run(() => certificate.Check(rollup.Domains, committee)))
+            || !_certified.TryAdd(certificate.ChunkHash, certificate.Slot))
+        {
+            return;
+        }
+
+        foreach (IProposer duty in residents.Proposers)
+        {
+            duty.OnCertified(certificate);
+        }
+
+        await replica.Node.CertificateArrivedAsync(certificate);
+    }
+
+    /// <summary>One of a chunk under construction.</summary>
+    internal async Task Take(FlashblockCertificate certificate)
+    {
+        if (await committees.OfNearSlot(rollup, time, certificate.Slot) is Committee committee
+            && certificate.Producer == committee.ProposerAt(certificate.Slot)
+            && IsValid(
+                nameof(FlashblockCertificate), await work.Run(() => certificate.Check(rollup.Domains, committee))))
+        {
+            foreach (IProposer duty in residents.Proposers)
+            {
+                duty.OnCertified(certificate);
+            }
+
+            await replica.Node.FlashblockCertifiedAsync(certificate);
+        }
+    }
+
+    internal async Task Take(CheckpointCertificate certificate)
+    {
+        if (Has(certificate.CheckpointHash) || certificate.Attestation != AttestationKind.Executed
+            || await committees.OfNearSlot(rollup, time, certificate.Slot) is not Committee committee
+            || !IsValid(
+                nameof(CheckpointCertificate), await work.Run(() => certificate.Check(rollup.Domains, committee)))
+            || !_certified.TryAdd(certificate.CheckpointHash, certificate.Slot))
+        {
+            return;
+        }
+
+        _checkpoints[certificate.CheckpointHash] = certificate;
+        locks.Begin(certificate);
+        foreach (IProposer duty in residents.Proposers)
+        {
+            duty.OnCertified(certificate);
+        }
+    }
+
+    internal void ForgetBefore(ulong slot)
+    {
+        locks.ForgetBefore(slot);
+        foreach (Hash256 old in _certified.Where(entry => entry.Value < slot).Select(entry => entry.Key).ToArray())
+        {
+            _certified.TryRemove(old, out _);
+            _checkpoints.TryRemove(old, out _);
+        }
+    }
+
+    private bool IsValid(string kind, CertificateCheck check)
+    {
+        if (check is not CertificateCheck.Valid)
+        {
+            LogRefused(logger, kind, check.ToString());
+        }
+
+        return check is CertificateCheck.Valid;
+    }
+
+    [LoggerMessage(1, LogLevel.Warning, "A {Kind} was not taken: {Reason}")]
+    private static partial void LogRefused(ILogger logger, string kind, string reason);
+}

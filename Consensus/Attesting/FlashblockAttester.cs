@@ -1,0 +1,124 @@
+using System.Collections.Immutable;
+using Cloud.Consensus.Duties;
+using Cloud.Consensus.Members;
+using Cloud.Consensus.Ports;
+using Cloud.Consensus.Settings;
+using Cloud.Grains.Hosting;
+using Cloud.Protocol.Attesting;
+using Cloud.Protocol.Flashblocks;
+using Cloud.Protocol.Messages;
+using Cloud.Protocol.Primitives;
+using Cloud.Replica.Chains;
+
+namespace Cloud.Consensus.Attesting;
+
+/// <summary>Has the validators that are here attest chunks under construction: at once what comes after a quiet time, then at a steady pace, and in one message for all of them.</summary>
+/// <remarks>Which flashblocks are attested follows from the flashblocks alone, so that all silos sign the same ones. What a quorum misses is certified with a later one, or with the chunk.</remarks>
+internal sealed class FlashblockAttester(
+    Residents residents,
+    RollupSettings rollup,
+    PipelineOptions options,
+    LocalReplica replica,
+    IChunkTallies chunkTallies,
+    Requests requests,
+    DutyRunner duties,
+    TimeProvider time,
+    CancellationToken stopped)
+{
+    private static readonly TimeSpan ShortestInterval = TimeSpan.FromMilliseconds(200);
+    private static readonly TimeSpan LongestRest = TimeSpan.FromSeconds(5);
+    private const int RestFactor = 10;
+
+    private readonly FlashblockCadence _cadence = new(
+        rollup.Timetable.Budgets.FlashblockInterval > ShortestInterval ? rollup.Timetable.Budgets.FlashblockInterval
+            : ShortestInterval);
+
+    private FlashblockCertificate? _certified;
+    private int _running;
+    private bool _wasLate;
+
+    /// <summary>A quorum has signed up to a flashblock.</summary>
+    internal void Take(FlashblockCertificate certificate) => _certified = certificate;
+
+    /// <summary>A flashblock was shown here.</summary>
+    internal void Take(FlashblockPayload payload, PendingBlock pending)
+    {
+        // The chunk itself is attested right after its last flashblock. Who catches up sees what all others have attested.
+        long age = time.GetUtcNow().ToUnixTimeMilliseconds() - (long)payload.EmittedAt;
+        if (age > rollup.Timetable.Consensus.Timing.Chunk.TotalMilliseconds)
+        {
+            return;
+        }
+
+        if (!options.AttestsFlashblocks || options.Isolated || options.Mode != AttestationMode.PerChunk
+            || !_cadence.EndsFrame(payload) || payload.IsLast)
+        {
+            return;
+        }
+
+        // Events may come late: the block may have more by now.
+        int count = CountAt(pending, payload.Index);
+        int certified = _certified is { } known && (known.Slot, known.Chunk) == (payload.Slot, payload.Chunk) ? CountAt(pending, known.Index) : 0;
+        if (count <= certified || Interlocked.CompareExchange(ref _running, 1, 0) != 0)
+        {
+            return;
+        }
+
+        Hash256[] transactions = new Hash256[count];
+        for (int i = 0; i < count; i++)
+        {
+            transactions[i] = pending.Transactions[i].Hash;
+        }
+
+        FlashblockPrefix flashblock = new(
+            payload.Slot,
+            payload.Producer,
+            payload.Chunk,
+            payload.Index,
+            pending.Header.ParentHash,
+            payload.Diff.BlockHash,
+            count,
+            FlashblockPrefix.HashOf(transactions));
+        duties.Start(DutyKind.Attest, payload.Slot, () => AttestAsync(payload, flashblock));
+    }
+
+    private static int CountAt(PendingBlock pending, uint index) => index < (uint)pending.Counts.Length ? pending.Counts[(int)index] : 0;
+
+    private async Task AttestAsync(FlashblockPayload payload, FlashblockPrefix flashblock)
+    {
+        try
+        {
+            if (!await replica.Node.WaitForReexecutionAsync(payload).WaitAsync(stopped))
+            {
+                return;
+            }
+
+            long begin = time.GetTimestamp();
+            byte[]?[] replies = await Task.WhenAll(
+                residents.Validators.Values.Select(validator => requests.Ask(validator.Attest(flashblock))));
+            TimeSpan signing = time.GetElapsedTime(begin);
+            ImmutableArray<byte[]> signatures =
+                [.. replies.Where(reply => reply is { Length: > 0 }).Select(reply => reply!)];
+            if (!signatures.IsEmpty)
+            {
+                await requests.Ask(
+                    chunkTallies.Attest(
+                        flashblock.Slot, flashblock.Chunk, flashblock.Index, flashblock.BlockHash, signatures));
+            }
+
+            // Each round writes every member's ledger. A silo that is busy with that for half of its time, twice in a row, leaves rounds out: the slot stands on chunks' attestations, not on these.
+            bool isLate = options.HasOtherSilos && signing > ShortestInterval / 2;
+            bool rests = isLate && _wasLate;
+            _wasLate = isLate;
+            if (rests)
+            {
+                await Task.Delay(
+                    signing * RestFactor < LongestRest ? signing * RestFactor : LongestRest, time, stopped);
+            }
+        }
+        finally
+        {
+            Volatile.Write(ref _running, 0);
+        }
+    }
+}

@@ -1,0 +1,173 @@
+using System.Collections.Concurrent;
+using Cloud.Consensus.Duties;
+using Cloud.Consensus.Ports;
+using Cloud.Consensus.Settings;
+using Cloud.Protocol.Committees;
+using Cloud.Protocol.Crypto;
+using Cloud.Protocol.Locks;
+using Cloud.Protocol.Primitives;
+using Cloud.Protocol.Time;
+
+namespace Cloud.Consensus.Attesting;
+
+/// <summary>What chunks and checkpoints stand on, for the members in this silo that may be locked on something else.</summary>
+internal sealed class LockGrounds(
+    CertificateBook certificates,
+    LockVoter locks,
+    RollupSettings rollup,
+    LocalReplica replica,
+    ICommittees committees,
+    IValidators validators,
+    ISlotTallies slotTallies,
+    Requests requests,
+    DutyRunner duties,
+    TimeProvider time)
+{
+    // Of slots that pass others by; signatures were checked where the member gave one.
+    private readonly ConcurrentDictionary<(ulong Epoch, ulong Slot, int Member), SlotEntry> _entries = new();
+
+    /// <summary>Finds what a block of a slot stands on.</summary>
+    /// <param name="slot">The slot.</param>
+    /// <param name="block">The last block that counts; those of the slot itself are passed over.</param>
+    /// <param name="isCheckpoint">Whether the slot's checkpoint is to be attested.</param>
+    /// <returns>Null where L1 takes nothing late, so that a lock obliges to nothing.</returns>
+    internal async Task<LockGround?> FindAsync(ulong slot, Hash256 block, bool isCheckpoint = false)
+    {
+        if (replica.Node.Options.Chain.Late is not { } late)
+        {
+            return null;
+        }
+
+        LockGround ground = await replica.Node.FindGroundAsync(slot, block);
+        CommitteeRules rules = rollup.Committees;
+
+        // Whoever is locked on what can never get to L1 is free again.
+        LockRank open = new(late.FirstOpen(slot), 0);
+        ground = ground with
+        {
+            Below = [.. ground.Below.Select(step => StepOf(step.Point, step.IsCertified || certificates.Has(step.Point.Hash)))],
+            OpenFrom = rules.EpochOf(slot),
+            IsCheckpoint = isCheckpoint,
+        };
+        if (!isCheckpoint || ground.Below is not [var parent, ..])
+        {
+            return ground;
+        }
+
+        ulong first = parent.Point.Rank.Chunks == 0 ? parent.Point.Rank.Slot : parent.Point.Rank.Slot + 1;
+        if (first >= slot || !parent.IsCertified)
+        {
+            return ground;
+        }
+
+        if (await FindLockableAsync(first, slot) is { } lockable)
+        {
+            return ground with { LandsFrom = Math.Min(ground.LandsFrom, lockable) };
+        }
+
+        // A quorum that has signed nothing in between frees the others to go on, at once and whatever they are locked on. Where an epoch begins in between, the old committee answers once more;
+        // one that is gone is not waited for for ever.
+        ulong epoch = rules.EpochOf(slot);
+        ulong begin = epoch * (ulong)rules.SlotsPerEpoch;
+        ground = ground with
+        {
+            Entries = [await AskAsync(slot, slot, parent.Point.Rank)],
+            OpenFrom = first < begin && slot - begin < ConsensusTimetable.LateSlots && epoch > 0 ? epoch - 1 : epoch,
+        };
+        for (ulong old = rules.EpochOf(Math.Min(ground.FirstOpen, Math.Max(first, ground.OpenFrom * (ulong)rules.SlotsPerEpoch))); old < epoch; old++)
+        {
+            ground = ground with { Entries = ground.Entries.Add(await AskAsync(old * (ulong)rules.SlotsPerEpoch, slot, parent.Point.Rank)) };
+        }
+
+        return ground;
+
+        LockStep StepOf(in LockPoint point, bool isCertified) => new(isCertified && point.Rank < open ? point with { Rank = open } : point, isCertified);
+    }
+
+    /// <summary>Whether a member loses nothing by leaving the slots before one: no checkpoint of them can still be proposed, and none that was can still be certified or locked.</summary>
+    internal async Task<bool> IsLeftAsync(ulong slot) =>
+        slot == 0
+            || (time.GetUtcNow() > rollup.Timetable.Consensus.ReceiveDeadline(slot - 1)
+            && await FindLockableAsync(0, slot, isAttestable: true) is null);
+
+    /// <summary>Finds a slot whose checkpoint a quorum has attested, and whose lock can still come: what passes it by has to wait.</summary>
+    private async Task<ulong?> FindLockableAsync(ulong from, ulong before, bool isAttestable = false)
+    {
+        ulong oldest = Math.Max(
+            replica.Node.View.CheckpointedSlot + 1 ?? 0, before - Math.Min(before, ConsensusTimetable.LateSlots));
+        for (ulong slot = Math.Max(from, oldest); slot < before; slot++)
+        {
+            if (await committees.IsSkipped(slot))
+            {
+                continue;
+            }
+
+            // Who does not answer may have something.
+            if (await requests.Ask(slotTallies.View(slot)) is not { } view)
+            {
+                return slot;
+            }
+
+            if (isAttestable && view is { Certificate: null, Proposal: not null }
+                && time.GetUtcNow() <= rollup.Timetable.Consensus.AttestationDeadline(slot))
+            {
+                return slot;
+            }
+
+            if (view is { Certificate: { } certificate, Proposal: { } proposal }
+                && await replica.Node.IsHeldAsync(proposal.Header.Parent))
+            {
+                duties.Start(DutyKind.Import, slot, () => certificates.Take(certificate));
+                return slot;
+            }
+        }
+
+        return null;
+    }
+
+    /// <summary>Whether a member has signed its entry. A signed entry that denies a known vote is reported.</summary>
+    private bool CheckSignature(Address member, ulong slot, EntryAnswer reply)
+    {
+        if (Signature.Decode(reply.Signature, out Signature signature) != SignatureFault.None)
+        {
+            return false;
+        }
+
+        SignedEntry entry = new(slot, reply.UnlockedFrom, signature);
+        if (!rollup.Domains.TryRecover(entry.Statement, signature, out Address signer) || signer != member)
+        {
+            return false;
+        }
+
+        locks.Compare(in member, entry);
+        return true;
+    }
+
+    /// <summary>Has the committee of a slot say that it has entered another one.</summary>
+    private async Task<SlotEntries> AskAsync(ulong of, ulong slot, LockRank parent)
+    {
+        ulong epoch = rollup.Committees.EpochOf(of);
+        if (await committees.OfSlot(of) is not Committee committee)
+        {
+            // Where nobody could sign, nobody has to say so.
+            return new SlotEntries(epoch, await committees.IsSkipped(of) ? 0 : int.MaxValue, []);
+        }
+
+        await Task.WhenAll(committee.Members.Select(async (member, place) =>
+        {
+            if (!_entries.ContainsKey((epoch, slot, place))
+                && await requests.Ask(validators.Find(member).Enter(slot)) is { } reply
+                && (reply.IsUnsigned || CheckSignature(member, slot, reply)))
+            {
+                _entries[(epoch, slot, place)] = new SlotEntry(place, slot, reply.UnlockedFrom == 0 ? default : new LockPoint(new LockRank(reply.UnlockedFrom - 1, 1), default));
+            }
+        }));
+        foreach ((ulong Epoch, ulong Slot, int Member) old in _entries.Keys.Where(key => key.Slot + ConsensusTimetable.LateSlots < slot))
+        {
+            _entries.TryRemove(old, out _);
+        }
+
+        // Any quorum will do. Who has signed above the parent counts as one who does not answer: else a proposer that attested its own checkpoint alone would hold up all others.
+        return new SlotEntries(epoch, committee.Quorum, [.. _entries.Where(entry => (entry.Key.Epoch, entry.Key.Slot) == (epoch, slot) && entry.Value.High.Rank <= parent).Select(entry => entry.Value)]);
+    }
+}

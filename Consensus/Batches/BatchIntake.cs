@@ -1,0 +1,109 @@
+using Cloud.Consensus.Duties;
+using Cloud.Consensus.Ports;
+using Cloud.Consensus.Settings;
+using Cloud.Protocol.Batches;
+using Cloud.Protocol.Messages;
+using Cloud.Protocol.Primitives;
+using Cloud.Replica.Work;
+
+namespace Cloud.Consensus.Batches;
+
+/// <summary>Checks, fetches and stores the batches that the members of a silo are asked to sign, once for all of them. Safe for several threads.</summary>
+internal sealed class BatchIntake(
+    BatchValidator validator,
+    IWorkRunner work,
+    RollupSettings rollup,
+    LocalReplica replica,
+    ICommittees committees,
+    IValidators validators,
+    ISlasher slasher,
+    SiloTurns turns,
+    Requests requests,
+    TimeProvider time)
+{
+    private readonly Lock _gate = new();
+
+    // One for each member and round of a batch's lifetime, whatever producers send.
+    private readonly Dictionary<Duty, Request> _requests = [];
+    private readonly PriorityQueue<Duty, ulong> _ends = new();
+
+    /// <returns>Null when the batch is on this silo's disk.</returns>
+    internal async Task<BatchRefusal?> StoreAsync(BatchProposal proposal)
+    {
+        BatchHeader header = proposal.Header;
+        if (validator.Validate(proposal, await committees.OfNearSlot(rollup, time, header.Round.Slot), time.GetUtcNow())
+            is { } refusal)
+        {
+            return refusal;
+        }
+
+        Task<BatchRefusal?> stored;
+        lock (_gate)
+        {
+            Request request = RequestAt(proposal);
+            if (request.First.Header.Hash != header.Hash)
+            {
+                return Conflict(request, proposal);
+            }
+
+            if (request.Stored is null or { IsFaulted: true } or { IsCompletedSuccessfully: true, Result.MayRetry: true })
+            {
+                // Not in the turns of the grain that asks first: others wait for it also when that one goes.
+                request.Stored = turns.InTurn(() => FetchAsync(header));
+            }
+
+            stored = request.Stored;
+        }
+
+        return await stored;
+    }
+
+    private Request RequestAt(BatchProposal proposal)
+    {
+        while (_ends.TryPeek(out _, out ulong end) && end < (ulong)time.GetUtcNow().ToUnixTimeMilliseconds())
+        {
+            _requests.Remove(_ends.Dequeue());
+        }
+
+        Duty position = proposal.Header.Statement.Duty;
+        if (!_requests.TryGetValue(position, out Request? request))
+        {
+            _requests.Add(position, request = new Request(proposal));
+            _ends.Enqueue(position, validator.Rules.ExpiryOf(proposal.Header.Round, rollup.Timetable.Consensus));
+        }
+
+        return request;
+    }
+
+    private BatchRefusal Conflict(Request request, BatchProposal second)
+    {
+        BatchProposal first = request.First;
+        if (!request.IsReported)
+        {
+            request.IsReported = true;
+            Evidence evidence = new Evidence.Equivocation(first.Context, first.Header.Statement.Duty, first.Header.Hash, first.Signature, second.Header.Hash, second.Signature);
+            turns.InTurn(DutyKind.Evidence, null, () => slasher.Report(evidence));
+        }
+
+        return new BatchRefusal(BatchFault.Conflicting, $"{first.Header.Producer} has signed {first.Header.Hash} in this round");
+    }
+
+    private async Task<BatchRefusal?> FetchAsync(BatchHeader header)
+    {
+        Hash256 hash = header.Hash;
+        Batch? batch = replica.Node.Batches!.Find(in hash).Batch
+            ?? await requests.Ask(validators.Find(header.Producer).RequestBatch(hash, header.Expiry));
+        return batch is null
+            ? new BatchRefusal(BatchFault.NotAvailable, $"{header.Producer} did not serve it")
+            : await work.Run(() => validator.Validate(batch, header)) ?? await replica.Node.StoreBatchAsync(batch);
+    }
+
+    private sealed class Request(BatchProposal first)
+    {
+        internal BatchProposal First => first;
+
+        internal Task<BatchRefusal?>? Stored { get; set; }
+
+        internal bool IsReported { get; set; }
+    }
+}

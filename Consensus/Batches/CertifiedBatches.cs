@@ -1,0 +1,167 @@
+using System.Collections.Immutable;
+using Cloud.Consensus.Cluster;
+using Cloud.Consensus.Duties;
+using Cloud.Consensus.Ports;
+using Cloud.Consensus.Settings;
+using Cloud.Execution.Pool;
+using Cloud.Grains.Hosting;
+using Cloud.Protocol.Batches;
+using Cloud.Protocol.Committees;
+using Cloud.Protocol.Primitives;
+using Cloud.Replica.Work;
+using Microsoft.Extensions.Logging;
+
+namespace Cloud.Consensus.Batches;
+
+/// <summary>Certificates of batches that reach a silo: each is checked once, gets its transactions, and is told to the others until they are built. For the silo's turns.</summary>
+internal sealed partial class CertifiedBatches(
+    BatchValidator validator,
+    Peers peers,
+    IWorkRunner work,
+    RollupSettings rollup,
+    PipelineOptions options,
+    LocalReplica replica,
+    ICommittees committees,
+    IValidators validators,
+    Requests requests,
+    DutyRunner duties,
+    TimeProvider time,
+    ILogger logger)
+{
+    /// <summary>Signers that are asked at a time: one that is silent or lies costs no wait.</summary>
+    private const int AskedAtOnce = 2;
+
+    /// <summary>Certificates that are told again at a time, the oldest ones: where the chain is behind, all of them wait.</summary>
+    private const int RepeatedAtOnce = 8;
+
+    private readonly Dictionary<BatchCertificate, Task<Batch?>> _coming = [];
+    private readonly List<(BatchCertificate Certificate, Batch Batch, DateTimeOffset At)> _waiting = [];
+
+    /// <summary>A member here has its certificate. The others hear of it first: what a user is told is stored must not die with this silo.</summary>
+    internal Task<Batch?> AnnounceAsync(BatchCertificate certificate, Batch batch)
+    {
+        Tell(certificate, batch, isRepeated: false);
+        return KeepAsync(certificate, batch);
+    }
+
+    /// <summary>Takes a certificate from another silo.</summary>
+    /// <param name="certificate">Not checked yet.</param>
+    /// <param name="sent">What came with it as its batch; null for nothing.</param>
+    /// <returns>Its batch; null where the certificate is bad, or no signer served the batch.</returns>
+    internal async Task<Batch?> TakeAsync(BatchCertificate certificate, Batch? sent = null)
+    {
+        (Batch? known, BatchCertificate? held) = replica.Node.Batches!.Find(certificate.Header.Hash);
+        if (held is not null)
+        {
+            return known;
+        }
+
+        if (_coming.TryGetValue(certificate, out Task<Batch?>? coming))
+        {
+            return await coming;
+        }
+
+        try
+        {
+            return await (_coming[certificate] = CheckAsync(certificate, known ?? (sent?.Header == certificate.Header ? sent : null)));
+        }
+        finally
+        {
+            _coming.Remove(certificate);
+        }
+    }
+
+    /// <summary>Tells again what waits: the proposer's silo may have missed it, and the producer's may be gone.</summary>
+    internal void Repeat()
+    {
+        DateTimeOffset now = time.GetUtcNow();
+        _waiting.RemoveAll(
+            waiting =>
+                waiting.Batch.Header.Expiry < (ulong)now.ToUnixTimeMilliseconds()
+                    || !waiting.Batch.Hashes.Any(hash => replica.Node.Pool.Status(in hash) is PoolStatus.Pending));
+        int repeated = 0;
+        for (int i = 0; i < _waiting.Count && repeated < RepeatedAtOnce; i++)
+        {
+            (BatchCertificate certificate, Batch batch, DateTimeOffset at) = _waiting[i];
+            if (now - at >= options.LongestResend)
+            {
+                Tell(certificate, batch, isRepeated: true);
+                _waiting[i] = (certificate, batch, now);
+                repeated++;
+            }
+        }
+    }
+
+    /// <summary>Silos with members were asked to sign, and have fetched the batch. Where it is still not built, its signers may have moved away from it.</summary>
+    private void Tell(BatchCertificate certificate, Batch batch, bool isRepeated)
+    {
+        byte[]? encoded = null;
+        byte[]? body = null;
+        foreach ((string name, IPeer feed) in peers.All)
+        {
+            encoded ??= certificate.Encode();
+            feed.Send(
+                FeedTopic.Batches, 0,
+                peers.IsHost(name) && !isRepeated ? [encoded] : [encoded, body ??= batch.Encode()]).Forget(duties);
+        }
+    }
+
+    private async Task<Batch?> CheckAsync(BatchCertificate certificate, Batch? batch)
+    {
+        Committee? committee = await committees.OfNearSlot(rollup, time, certificate.Header.Round.Slot);
+        if (await work.Run(() => validator.Validate(certificate, committee, time.GetUtcNow())) is { } refusal)
+        {
+            LogRefused(logger, refusal.Fault, refusal.Detail);
+            return null;
+        }
+
+        batch ??= await FetchAsync(certificate, committee!);
+        return batch is null ? null : await KeepAsync(certificate, batch);
+    }
+
+    private async Task<Batch?> KeepAsync(BatchCertificate certificate, Batch batch)
+    {
+        await await work.Run(() => replica.Node.BatchCertifiedAsync(batch, certificate));
+        _waiting.Add((certificate, batch, time.GetUtcNow()));
+        return batch;
+    }
+
+    /// <summary>Asks each signer once, from a place that the hash decides, so that the first members do not serve everything.</summary>
+    private Task<Batch?> FetchAsync(BatchCertificate certificate, Committee committee)
+    {
+        BatchHeader header = certificate.Header;
+        ImmutableArray<int> signers = certificate.Signers();
+        int first = Hash256.AsSpan(header.Hash)[0];
+        TaskCompletionSource<Batch?> found = new();
+        int asked = 0;
+        int asking = AskedAtOnce;
+        for (int i = 0; i < AskedAtOnce; i++)
+        {
+            duties.Start(DutyKind.Batch, header.Round.Slot, AskAsync);
+        }
+
+        return found.Task;
+
+        async Task AskAsync()
+        {
+            while (asked < signers.Length && !found.Task.IsCompleted)
+            {
+                Address signer = committee.Members[signers[(first + asked++) % signers.Length]];
+                Batch? served = replica.Node.Batches!.Find(header.Hash).Batch
+                    ?? await requests.Ask(validators.Find(signer).RequestBatch(header.Hash, header.Expiry));
+                if (served?.Header == header)
+                {
+                    found.TrySetResult(served);
+                }
+            }
+
+            if (--asking == 0)
+            {
+                found.TrySetResult(null);
+            }
+        }
+    }
+
+    [LoggerMessage(1, LogLevel.Information, "The certificate of a batch was refused: {Fault}, {Detail}")]
+    private static partial void LogRefused(ILogger logger, BatchFault fault, string detail);
+}

@@ -1,0 +1,73 @@
+using Cloud.Consensus.Duties;
+using Cloud.Grains.Hosting;
+using Cloud.Protocol.Batches;
+using Cloud.Protocol.Flashblocks;
+using Microsoft.Extensions.Logging;
+
+namespace Cloud.Consensus.Batches;
+
+/// <summary>Fills the transactions into flashblocks that list batches, and passes all flashblocks on in the order in which they came. For the silo's turns.</summary>
+internal sealed partial class FlashblockFiller(
+    CertifiedBatches batches,
+    Func<Flashblock, Task> take,
+    PipelineOptions options,
+    DutyRunner duties,
+    TimeProvider time,
+    ILogger logger,
+    CancellationToken stopped)
+{
+    private Task _last = Task.CompletedTask;
+
+    internal void Take(Flashblock flashblock) =>
+        Enqueue(flashblock.Payload.Slot, Task.FromResult<Flashblock?>(flashblock));
+
+    /// <summary>One whose batches do not come in time is left out: the replica sees the gap, and pulls it whole from its chunk's grain.</summary>
+    internal void Take(ListedFlashblock listed) =>
+        Enqueue(null, FillAsync(listed).Within(options.ResendAfter, time, stopped));
+
+    private void Enqueue(ulong? slot, Task<Flashblock?> filled)
+    {
+        Task before = _last;
+        _last = duties.RunAsync(DutyKind.Import, slot, () => PassAsync(before, filled));
+    }
+
+    private async Task PassAsync(Task before, Task<Flashblock?> filled)
+    {
+        await before.ConfigureAwait(ConfigureAwaitOptions.ContinueOnCapturedContext | ConfigureAwaitOptions.SuppressThrowing);
+        if (await filled is { } flashblock)
+        {
+            await take(flashblock);
+        }
+    }
+
+    private async Task<Flashblock?> FillAsync(ListedFlashblock listed)
+    {
+        if (listed.Check() is { } refusal)
+        {
+            return Refuse(refusal);
+        }
+
+        Task<Batch?>[] coming = [.. listed.Certificates.Select(certificate => batches.TakeAsync(certificate))];
+        Batch[] found = new Batch[coming.Length];
+        for (int i = 0; i < found.Length; i++)
+        {
+            if (await coming[i] is not { } batch)
+            {
+                return Refuse(new BatchRefusal(BatchFault.NotAvailable, $"batch {listed.Certificates[i].Header.Hash} has no good certificate, or nobody serves it"));
+            }
+
+            found[i] = batch;
+        }
+
+        return listed.TryFill(found, out Flashblock? flashblock) is { } misfit ? Refuse(misfit) : flashblock;
+    }
+
+    private Flashblock? Refuse(BatchRefusal refusal)
+    {
+        LogRefused(logger, refusal.Fault, refusal.Detail);
+        return null;
+    }
+
+    [LoggerMessage(1, LogLevel.Information, "A flashblock that lists batches was refused: {Fault}, {Detail}")]
+    private static partial void LogRefused(ILogger logger, BatchFault fault, string detail);
+}

@@ -1,0 +1,85 @@
+using System.Collections.Immutable;
+using Cloud.Consensus.Cluster;
+using Cloud.Consensus.Duties;
+using Cloud.Consensus.Ports;
+using Cloud.Consensus.Settings;
+using Cloud.Grains.Hosting;
+using Cloud.Protocol.Batches;
+using Cloud.Protocol.Primitives;
+using Cloud.Protocol.Validation;
+using Cloud.Replica.Work;
+using Microsoft.Extensions.Logging;
+
+namespace Cloud.Consensus.Batches;
+
+/// <summary>A silo's part in certified batches: what its members share, and which of them has something to bundle. Safe for several threads.</summary>
+internal sealed class SiloBatches(
+    BatchValidator validator,
+    Peers peers,
+    IWorkRunner work,
+    RollupSettings rollup,
+    PipelineOptions options,
+    LocalReplica replica,
+    ICommittees committees,
+    IValidators validators,
+    ISlasher slasher,
+    SiloTurns turns,
+    Requests requests,
+    DutyRunner duties,
+    TimeProvider time,
+    ILogger logger)
+{
+    // In an order of their own: a simulation wakes them in the same order each time.
+    private ImmutableSortedDictionary<Address, BatchProducer> _producers = ImmutableSortedDictionary<Address, BatchProducer>.Empty;
+
+    internal BatchValidator Validator => validator;
+
+    internal BatchIntake Intake { get; } =
+        new(validator, work, rollup, replica, committees, validators, slasher, turns, requests, time);
+
+    internal CertifiedBatches Certified { get; } =
+        new(validator, peers, work, rollup, options, replica, committees, validators, requests, duties, time, logger);
+
+    /// <summary>Whether the accounts get other producers within a round and what a call may take.</summary>
+    internal bool IsEpochEnding =>
+        EpochAt(time.GetUtcNow()) != EpochAt(time.GetUtcNow() + validator.Rules.Interval + options.ResendAfter);
+
+    internal void Join(Address member, BatchProducer producer) => ImmutableInterlocked.Update(ref _producers, producers => producers.SetItem(member, producer));
+
+    internal void Leave(Address member, BatchProducer producer) =>
+        ImmutableInterlocked.Update(ref _producers, producers => producers.GetValueOrDefault(member) == producer ? producers.Remove(member) : producers);
+
+    /// <summary>Who bundles an account's transactions now; null where the committee is not known here.</summary>
+    internal Address? ProducerOf(in Address sender) =>
+        committees.Known(rollup.Timetable.Consensus.BuildingSlotAt(time.GetUtcNow()) ?? 0) is SlotCommittee.Known known
+            ? AccountPartition.ProducerOf(known.Committee, in sender) : null;
+
+    /// <summary>The pool has something new for a member.</summary>
+    /// <returns>False where it is not awake here.</returns>
+    internal bool Wake(Address member)
+    {
+        BatchProducer? producer = _producers.GetValueOrDefault(member);
+        producer?.Wake();
+        return producer is not null;
+    }
+
+    /// <summary>Looks after what nobody tells of: transactions that come back from a lost slot or an expired batch, or whose own producer is away.</summary>
+    internal async Task RunAsync(CancellationToken cancellationToken)
+    {
+        while (true)
+        {
+            await Task.Delay(options.Heartbeat, time, cancellationToken);
+            Certified.Repeat();
+            if (replica.Node.Pool.Counts.Pending > 0)
+            {
+                foreach (BatchProducer producer in _producers.Values)
+                {
+                    producer.Wake();
+                }
+            }
+        }
+    }
+
+    private ulong EpochAt(DateTimeOffset time) =>
+        rollup.Committees.EpochOf(rollup.Timetable.Consensus.BuildingSlotAt(time) ?? 0);
+}

@@ -1,0 +1,189 @@
+using System.Collections.Immutable;
+using Cloud.Consensus.Attesting;
+using Cloud.Consensus.Batches;
+using Cloud.Consensus.Duties;
+using Cloud.Consensus.Ports;
+using Cloud.Consensus.Settings;
+using Cloud.Grains.Hosting;
+using Cloud.Protocol.Batches;
+using Cloud.Protocol.Committees;
+using Cloud.Protocol.Flashblocks;
+using Cloud.Protocol.Locks;
+using Cloud.Protocol.Messages;
+using Cloud.Protocol.Tallies;
+using Cloud.Protocol.Validation;
+using Microsoft.Extensions.Logging;
+
+namespace Cloud.Consensus.Feed;
+
+/// <summary>
+/// What reaches a silo: the streams, and the direct calls of slot grains. Messages are decoded and validated here; the
+/// silo's turns and its replica get what is left.
+/// </summary>
+internal sealed partial class FeedReceiver(
+    SiloAttester attester,
+    CertificateBook certificates,
+    LockVoter locks,
+    CertifiedBatches? batches,
+    RollupSettings rollup,
+    PipelineOptions options,
+    LocalReplica replica,
+    ICommittees committees,
+    SiloTurns turns,
+    DutyRunner duties,
+    TimeProvider time,
+    ILogger logger,
+    CancellationToken stopped)
+{
+    /// <summary>For the silo's turns, where the rollup has batches.</summary>
+    private FlashblockFiller Filler =>
+        field ??= new FlashblockFiller(batches!, TakeFlashblock, options, duties, time, logger, stopped);
+
+    /// <summary>Whether the rollup has certified batches. Without them their gossip must not be passed in.</summary>
+    internal bool HasBatches => batches is not null;
+
+    internal void Announce(ChunkAnnouncement notice) =>
+        turns.InTurn(DutyKind.Import, notice.Slot, () => attester.Consider(notice));
+
+    internal void Certified(ChunkCertificate certificate) =>
+        turns.StartInTurn(DutyKind.Import, certificate.Slot, () => certificates.Take(certificate));
+
+    internal void Certified(FlashblockCertificate certificate) =>
+        turns.StartInTurn(DutyKind.Import, certificate.Slot, () => certificates.Take(certificate));
+
+    internal void Proposed(CheckpointProposal proposal) =>
+        turns.StartInTurn(DutyKind.Import, proposal.Header.Slot, () => attester.Consider(proposal));
+
+    internal void Certified(CheckpointCertificate certificate) =>
+        turns.StartInTurn(DutyKind.Import, certificate.Slot, () => certificates.Take(certificate));
+
+    internal void Locked(LockCertificate certificate) =>
+        turns.StartInTurn(DutyKind.Import, certificate.Checkpoint.Slot, () => locks.Take(certificate));
+
+    internal Task TakeTransactions(ImmutableArray<byte[]> messages)
+    {
+        AnchoredTransaction.Submit(replica, duties, messages);
+        return Task.CompletedTask;
+    }
+
+    internal Task TakeBatch(ImmutableArray<byte[]> messages)
+    {
+        if (messages is [var first, ..] && Read<BatchCertificate>(first) is { } certificate
+            && replica.Node.Batches!.Find(certificate.Header.Hash).Certificate is null)
+        {
+            Batch? batch = messages is [_, var second] ? Read<Batch>(second) : null;
+            turns.StartInTurn(
+                DutyKind.Batch, certificate.Header.Round.Slot, () => batches!.TakeAsync(certificate, batch));
+        }
+
+        return Task.CompletedTask;
+    }
+
+    internal Task TakeListed(ImmutableArray<byte[]> messages)
+    {
+        foreach (byte[] encoded in messages)
+        {
+            if (Read<ListedFlashblock>(encoded) is { } listed)
+            {
+                turns.InTurn(DutyKind.Import, null, () => Filler.Take(listed));
+            }
+        }
+
+        return Task.CompletedTask;
+    }
+
+    internal async Task TakeFlashblocks(ImmutableArray<byte[]> messages)
+    {
+        foreach (byte[] encoded in messages)
+        {
+            switch (Read<Flashblock>(encoded))
+            {
+                case { } flashblock when batches is null:
+                    await TakeFlashblock(flashblock);
+                    break;
+                case { } flashblock:
+                    turns.InTurn(DutyKind.Import, flashblock.Payload.Slot, () => Filler.Take(flashblock));
+                    break;
+                default:
+                    break;
+            }
+        }
+    }
+
+    private async Task TakeFlashblock(Flashblock flashblock)
+    {
+        if (await committees.OfNearSlot(rollup, time, flashblock.Payload.Slot) is Committee committee)
+        {
+            Validity validity =
+                rollup.Validator.Validate(flashblock, new SlotCommittee.Known(committee), time.GetUtcNow());
+            if (Accept(nameof(Flashblock), validity))
+            {
+                // Calls come one after the other: none waits until the one before is on disk.
+                duties.Start(
+                    DutyKind.Import,
+                    flashblock.Payload.Slot,
+                    () => replica.Node.FlashblockArrivedAsync(new Validated<Flashblock>(flashblock, validity)));
+            }
+        }
+    }
+
+    internal async Task TakeChunks(ImmutableArray<byte[]> messages)
+    {
+        foreach (byte[] encoded in messages)
+        {
+            if (Read<ChunkProposal>(encoded) is { } proposal
+                && await committees.OfNearSlot(rollup, time, proposal.Header.Slot) is Committee committee)
+            {
+                Validity validity =
+                    rollup.Validator.Validate(proposal, new SlotCommittee.Known(committee), time.GetUtcNow());
+                if (Accept(nameof(ChunkProposal), validity))
+                {
+                    await replica.Node.ChunkArrivedAsync(new Validated<ChunkProposal>(proposal, validity));
+                    turns.InTurn(DutyKind.Import, proposal.Header.Slot, () => attester.Consider(proposal));
+                }
+            }
+        }
+    }
+
+    internal Task TakeCheckpoints(ImmutableArray<byte[]> messages)
+    {
+        foreach (byte[] encoded in messages)
+        {
+            if (Read<CheckpointProposal>(encoded) is { } proposal)
+            {
+                turns.StartInTurn(DutyKind.Import, proposal.Header.Slot, () => attester.Consider(proposal));
+            }
+        }
+
+        return Task.CompletedTask;
+    }
+
+    private T? Read<T>(byte[] encoded)
+        where T : class, IMessage<T>
+    {
+        switch (T.Decode(encoded))
+        {
+            case Decoded<T>.Ok ok:
+                return ok.Value;
+            case Decoded<T>.Refused refused:
+                LogRefused(logger, typeof(T).Name, refused.Reason.ToString());
+                return null;
+            default:
+                throw new InvalidOperationException("A decoding of an unknown kind.");
+        }
+    }
+
+    private bool Accept(string kind, Validity validity)
+    {
+        if (validity is Validity.Accepted)
+        {
+            return true;
+        }
+
+        LogRefused(logger, kind, validity.ToString());
+        return false;
+    }
+
+    [LoggerMessage(21, LogLevel.Information, "A {Kind} from a stream was refused: {Reason}")]
+    private static partial void LogRefused(ILogger logger, string kind, string reason);
+}

@@ -1,0 +1,125 @@
+using Cloud.Consensus.Attesting;
+using Cloud.Consensus.Duties;
+using Cloud.Consensus.Members;
+using Cloud.Consensus.Ports;
+using Cloud.Consensus.Settings;
+using Cloud.Grains.Hosting;
+using Cloud.Replica.Events;
+
+namespace Cloud.Consensus.Feed;
+
+/// <summary>Passes on what the silo's replica tells: own transactions, evidence, flashblocks to attest, tips.</summary>
+internal sealed class ReplicaFollower(
+    Residents residents,
+    TransactionGossip gossip,
+    RollupSettings rollup,
+    PipelineOptions options,
+    LocalReplica replica,
+    IChunkTallies chunkTallies,
+    IArchive archive,
+    ISlasher slasher,
+    Requests requests,
+    DutyRunner duties,
+    TimeProvider time,
+    CancellationToken stopped)
+{
+    private long _newestTransaction;
+
+    /// <summary>When a chunk with a user's transaction was executed here last; null for never since the start.</summary>
+    internal DateTimeOffset? NewestTransactionAt => Interlocked.Read(ref _newestTransaction) is > 0 and var ticks ? new DateTimeOffset(ticks, TimeSpan.Zero) : null;
+
+    internal async Task RunAsync(CancellationToken cancellationToken)
+    {
+        long? after = null;
+        while (true)
+        {
+            switch (replica.Node.Events.Subscribe(
+                after, options.MaxWaitingEvents, static happened => happened is not ReplicaEvent.StatusChanged))
+            {
+                case Subscribing.Subscribed { Subscription: { } subscription }:
+                    if (after is null)
+                    {
+                        gossip.SendAllAgain();
+                    }
+
+                    // A burst can tell more than may wait. What was missed is still kept, and read from there on.
+                    after = await FollowAsync(subscription, after ?? replica.Node.Events.Newest, cancellationToken);
+                    if (subscription.End == EventEnd.Closed)
+                    {
+                        return;
+                    }
+
+                    break;
+                case Subscribing.TooOld gone:
+                    gossip.SendAllAgain();
+                    after = gone.Oldest;
+                    break;
+                case Subscribing.Closed:
+                    return;
+                default:
+                    await Task.Delay(options.ResendAfter, time, cancellationToken);
+                    break;
+            }
+        }
+    }
+
+    private async Task<long> FollowAsync(EventSubscription subscription, long after, CancellationToken cancellationToken)
+    {
+        using (subscription)
+        {
+            FlashblockAttester attester =
+                new(residents, rollup, options, replica, chunkTallies, requests, duties, time, stopped);
+            while (await subscription.Reader.WaitToReadAsync(cancellationToken))
+            {
+                bool hasMoved = false;
+                bool hasReturned = false;
+                while (subscription.Reader.TryRead(out ReplicaEvent? happened))
+                {
+                    after = happened.Sequence;
+                    switch (happened)
+                    {
+                        case ReplicaEvent.TransactionAccepted accepted:
+                            gossip.Add(accepted);
+                            break;
+                        case ReplicaEvent.ChunkExecuted { Block.Transactions: var executed } when executed.Any(transaction => transaction.Deposit is null):
+                            Interlocked.Exchange(ref _newestTransaction, time.GetUtcNow().UtcTicks);
+                            break;
+                        case ReplicaEvent.FlashblockShown shown:
+                            attester.Take(shown.Flashblock.Payload, shown.Pending);
+                            break;
+                        case ReplicaEvent.FlashblockCertified certified:
+                            attester.Take(certified.Certificate);
+                            break;
+                        case ReplicaEvent.EvidenceFound found:
+                            slasher.Report(found.Evidence);
+                            break;
+                        case ReplicaEvent.TipMoved:
+                            hasMoved = true;
+                            break;
+                        case ReplicaEvent.FlashblocksWithdrawn or ReplicaEvent.Pruned:
+                            hasReturned = true;
+                            break;
+                        default:
+                            break;
+                    }
+                }
+
+                if (hasReturned)
+                {
+                    gossip.SendAllAgain();
+                }
+
+                TimeSpan pause = gossip.Flush();
+                residents.OnAvailable();
+                if (hasMoved)
+                {
+                    duties.Start(DutyKind.Notify, null, () => archive.Report(replica.Node.View.Tips));
+                }
+
+                await Task.Delay(pause, time, cancellationToken);
+            }
+        }
+
+        return after;
+    }
+}

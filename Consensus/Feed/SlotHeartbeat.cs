@@ -1,0 +1,211 @@
+using System.Collections.Concurrent;
+using Cloud.Consensus.Attesting;
+using Cloud.Consensus.Cluster;
+using Cloud.Consensus.Duties;
+using Cloud.Consensus.Members;
+using Cloud.Consensus.Ports;
+using Cloud.Consensus.Settings;
+using Cloud.Consensus.Signing;
+using Cloud.Grains.Hosting;
+using Cloud.Protocol.Committees;
+using Cloud.Protocol.Messages;
+using Cloud.Protocol.Primitives;
+using Cloud.Protocol.Time;
+using Cloud.Protocol.Validation;
+
+namespace Cloud.Consensus.Feed;
+
+/// <summary>Keeps the slots going: again and again the silo enters the running ones, and wakes their proposers wherever they live.</summary>
+internal sealed class SlotHeartbeat(
+    Residents residents,
+    SiloAttester attester,
+    CertificateBook certificates,
+    LockVoter locks,
+    IValidatorKeys keys,
+    IPublisher publisher,
+    Peers peers,
+    Action<Address, string> noteHost,
+    Standstill? standstill,
+    RollupSettings rollup,
+    PipelineOptions options,
+    string siloName,
+    LocalReplica replica,
+    ICommittees committees,
+    IValidators validators,
+    ISlotTallies slotTallies,
+    DutyRunner duties,
+    TimeProvider time,
+    CancellationToken stopped)
+{
+    /// <summary>Beats for which a validator that answered from another silo is left alone: that silo looks after it, and its end is told.</summary>
+    private const int BeatsElsewhere = 20;
+
+    // Silos hear of a death one after the other: the first call for a proposer may still be sent to the dead one.
+    private const int QuickBeats = 3;
+
+    private readonly ConcurrentDictionary<Address, DateTimeOffset> _elsewhereUntil = new();
+    private TaskCompletionSource _hurry = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private volatile bool _hasCaughtUp;
+
+    /// <summary>Whether the replica has had all that the running slots' grains knew, once since the start.</summary>
+    internal bool HasCaughtUp => _hasCaughtUp;
+
+    /// <summary>A silo is gone: what was there has to wake elsewhere now, and not with the next beat. Safe for several threads.</summary>
+    internal void Hurry()
+    {
+        _elsewhereUntil.Clear();
+        Interlocked.Exchange(ref _hurry, new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously)).TrySetResult();
+    }
+
+    internal async Task RunAsync(CancellationToken cancellationToken)
+    {
+        ConsensusTimetable consensus = rollup.Timetable.Consensus;
+        int quick = 0;
+        while (true)
+        {
+            // Who hurries while this beat runs wants another one.
+            Task hurry = _hurry.Task;
+            DateTimeOffset now = time.GetUtcNow();
+            ulong slot = consensus.BuildingSlotAt(now) ?? 0;
+            if (quick == QuickBeats)
+            {
+                await WakeProposerFirst(slot, cancellationToken);
+            }
+
+            List<Task<bool>> running = [Enter(slot)];
+            ulong oldest = slot;
+            while (oldest > 0 && now <= consensus.AttestationDeadline(oldest - 1))
+            {
+                // A slot before still collects attestations, in a grain that may have lost its list of silos.
+                running.Add(Enter(--oldest));
+            }
+
+            duties.Start(DutyKind.Heartbeat, slot, () => Compare(running));
+
+            // A slot that is not on L1 may have been locked without this silo hearing of it.
+            ulong missing = Math.Max(
+                replica.Node.View.CheckpointedSlot + 1 ?? 0, slot - Math.Min(slot, ConsensusTimetable.LateSlots));
+            for (ulong late = missing; replica.Node.Options.Chain.Late is not null && late < oldest; late++)
+            {
+                duties.Start(DutyKind.Heartbeat, late, () => Enter(late));
+            }
+
+            DateTimeOffset ahead = consensus.FrameStart(slot + 1) - options.EnterAhead;
+            if (now >= ahead)
+            {
+                duties.Start(DutyKind.Heartbeat, slot + 1, () => Enter(slot + 1));
+            }
+
+            if (options.HasOtherSilos && !publisher.IsHere)
+            {
+                duties.Start(DutyKind.Activate, null, () => publisher.Wake());
+            }
+
+            duties.Start(
+                DutyKind.Activate, slot, () => WakeValidators(oldest, slot, now >= ahead ? slot + 1 : slot));
+            TimeSpan beat = quick > 0 ? options.Heartbeat / QuickBeats : options.Heartbeat;
+            TimeSpan wait = ahead > now && ahead - now < beat ? ahead - now : beat;
+            await Task.WhenAny(Task.Delay(wait + TimeSpan.FromMilliseconds(1), time, cancellationToken), hurry);
+            quick = hurry.IsCompleted ? QuickBeats : Math.Max(0, quick - 1);
+            cancellationToken.ThrowIfCancellationRequested();
+        }
+    }
+
+    /// <summary>Users wait for the proposer alone. A dozen other grains of a dead silo wake too, and want the same processors and database.</summary>
+    private async Task WakeProposerFirst(ulong slot, CancellationToken cancellationToken)
+    {
+        if (committees.Known(slot) is SlotCommittee.Known known && known.Committee.ProposerAt(slot) is var proposer
+            && keys.Find(proposer) is not null)
+        {
+            Task waking = duties.RunAsync(DutyKind.Activate, slot, () => Wake(proposer, slot));
+            await Task.WhenAny(waking, Task.Delay(options.Heartbeat / QuickBeats, time, cancellationToken));
+        }
+    }
+
+    private async Task Compare(List<Task<bool>> running)
+    {
+        bool[] isWhole = await Task.WhenAll(running);
+        _hasCaughtUp |= isWhole.All(static whole => whole);
+    }
+
+    /// <summary>Takes part in a slot, and catches up with what its grain has.</summary>
+    /// <returns>Whether its chunks were here, but for the newest, which may be on its way.</returns>
+    private async Task<bool> Enter(ulong slot)
+    {
+        SlotSnapshot? view = await slotTallies.Enter(slot).Within(options.CallTimeout, time, stopped);
+        if (view is null)
+        {
+            return false;
+        }
+
+        bool isWhole = view.Chunks.Count(notice => !replica.Node.View.HasChunk(slot, notice.Index)) <= 1
+            || replica.Node.View.CheckpointedSlot >= slot;
+        peers.Note(view.Silos);
+        foreach (ChunkAnnouncement notice in view.Chunks)
+        {
+            attester.Consider(notice);
+        }
+
+        foreach (ChunkCertificate certificate in view.Certificates)
+        {
+            await certificates.Take(certificate);
+        }
+
+        if (view.Proposal is { } proposal)
+        {
+            await attester.Consider(proposal);
+        }
+
+        if (view.Certificate is { } final)
+        {
+            await certificates.Take(final);
+        }
+
+        if (view.Lock is { } held)
+        {
+            await locks.Take(held);
+        }
+
+        return isWhole;
+    }
+
+    /// <summary>Validators that are nowhere are woken, and so are proposers: in this silo, or in another one that is alive.</summary>
+    private async Task WakeValidators(ulong oldest, ulong slot, ulong next)
+    {
+        for (ulong wanted = oldest; wanted <= next; wanted++)
+        {
+            if (wanted < slot && !replica.Node.View.IsUnpublished(wanted))
+            {
+                continue;
+            }
+
+            Committee? committee = await committees.OfSlot(wanted);
+            Address? proposer = committee?.ProposerAt(wanted);
+            foreach (Address validator in keys.Validators)
+            {
+                bool isProposer = proposer == validator;
+                bool isHere = isProposer && residents.Proposers.Any(duty => duty.Slot == wanted);
+                if ((isProposer && !isHere)
+                    || (wanted == slot && !residents.Validators.ContainsKey(validator)
+                    && _elsewhereUntil.GetValueOrDefault(validator) < time.GetUtcNow()))
+                {
+                    duties.Start(DutyKind.Activate, wanted, () => Wake(validator, wanted));
+                }
+            }
+        }
+    }
+
+    private async Task Wake(Address validator, ulong slot)
+    {
+        Task hurry = _hurry.Task;
+        string host = await validators.Find(validator).Wake(slot);
+        peers.NoteHost(host);
+        noteHost(validator, host);
+
+        // Only where silos are declared dead, and none was since the question.
+        if (host != siloName && standstill is not null && !hurry.IsCompleted)
+        {
+            _elsewhereUntil[validator] = time.GetUtcNow() + (options.Heartbeat * BeatsElsewhere);
+        }
+    }
+}

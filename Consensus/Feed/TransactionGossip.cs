@@ -1,0 +1,159 @@
+using System.Collections.Concurrent;
+using Cloud.Consensus.Batches;
+using Cloud.Consensus.Cluster;
+using Cloud.Consensus.Duties;
+using Cloud.Consensus.Ports;
+using Cloud.Grains.Hosting;
+using Cloud.Protocol.Primitives;
+using Cloud.Protocol.Transactions;
+using Cloud.Replica.Events;
+
+namespace Cloud.Consensus.Feed;
+
+/// <summary>Sends the transactions that were submitted here to the other silos, and again while they stay in the pool: streams may lose what they carry, above all when a silo dies.</summary>
+/// <remarks>With certified batches they go to their producer alone the first time.</remarks>
+internal sealed class TransactionGossip(
+    IFeedSender streams,
+    Peers peers,
+    SiloBatches? batches,
+    PipelineOptions options,
+    LocalReplica replica,
+    IValidators validators,
+    DutyRunner duties,
+    TimeProvider time)
+{
+    private const int ResentPerSender = 32;
+
+    // A chunk's quorum takes some ten round trips: each millisecond that they are slower is worth several of waiting here.
+    private const int PauseFactor = 8;
+    private static readonly TimeSpan UsualRoundTrip = TimeSpan.FromMilliseconds(3);
+    private static readonly TimeSpan LongestPause = TimeSpan.FromMilliseconds(100);
+
+    // Own transactions, and when they went out last.
+    private readonly ConcurrentDictionary<Hash256, DateTimeOffset> _sent = new();
+    private readonly List<byte[]> _next = [];
+    private readonly SortedDictionary<Address, List<byte[]>> _routed = [];
+
+    private bool Resends => options.ResendTransactionsAfter > TimeSpan.Zero;
+
+    /// <summary>The pool took a transaction. One that was submitted here goes out with the next ones, at the latest at <see cref="Flush"/>.</summary>
+    internal void Add(ReplicaEvent.TransactionAccepted accepted)
+    {
+        Address? producer = batches?.ProducerOf(accepted.Sender);
+        bool isProducerHere = producer is { } member && batches!.Wake(member);
+        if (!accepted.IsOwn || options.IsAlone)
+        {
+            return;
+        }
+
+        if (Resends)
+        {
+            _sent[accepted.Transaction.Hash] = time.GetUtcNow();
+        }
+
+        // What comes at the end of an epoch may be bundled in the next one, by another member.
+        if (producer is null || batches!.IsEpochEnding)
+        {
+            Add(_next, accepted.Transaction, accepted.Anchor);
+        }
+        else if (!isProducerHere)
+        {
+            if (!_routed.TryGetValue(producer.Value, out List<byte[]>? its))
+            {
+                _routed.Add(producer.Value, its = []);
+            }
+
+            its.Add(AnchoredTransaction.Encode(accepted.Transaction.Raw, accepted.Anchor));
+        }
+    }
+
+    /// <returns>How long the next ones should gather. A message costs each silo a turn and an fsync however many it carries, so silos that are slow to answer get fewer.</returns>
+    internal TimeSpan Flush()
+    {
+        if (_next.Count + _routed.Count == 0)
+        {
+            return TimeSpan.Zero;
+        }
+
+        Send(_next);
+        foreach ((Address producer, List<byte[]> transactions) in _routed)
+        {
+            foreach (byte[][] part in transactions.Chunk(options.MaxTransactionsPerItem))
+            {
+                validators.Find(producer).Bundle([.. part]).Forget(duties);
+            }
+        }
+
+        _routed.Clear();
+        return TimeSpan.FromTicks(Math.Clamp(PauseFactor * (peers.RoundTrip - UsualRoundTrip).Ticks, 0, LongestPause.Ticks));
+    }
+
+    /// <summary>Nobody knows which of the pool's transactions the others have: before this process started, while it fell behind, or when they come back from what only this silo may have seen.</summary>
+    internal void SendAllAgain()
+    {
+        if (!Resends)
+        {
+            return;
+        }
+
+        foreach (Address sender in replica.Node.Pool.Senders())
+        {
+            foreach (Transaction transaction in replica.Node.Pool.Content(in sender).Pending)
+            {
+                _sent.TryAdd(transaction.Hash, DateTimeOffset.MinValue);
+            }
+        }
+    }
+
+    /// <summary>Sends again what stays in the pool.</summary>
+    internal async Task RunAsync(CancellationToken cancellationToken)
+    {
+        while (true)
+        {
+            await Task.Delay(options.ResendTransactionsAfter / 2, time, cancellationToken);
+            DateTimeOffset now = time.GetUtcNow();
+            foreach (Hash256 hash in _sent.Keys)
+            {
+                if (!replica.Node.Pool.TryGet(in hash, out _))
+                {
+                    _sent.TryRemove(hash, out _);
+                }
+            }
+
+            // In the order of nonces, and the first ones of each sender: others' pools hold few that wait for one before them.
+            List<byte[]> again = [];
+            foreach (Address sender in replica.Node.Pool.Senders())
+            {
+                foreach (Transaction transaction in replica.Node.Pool.Content(in sender).Pending.Take(ResentPerSender))
+                {
+                    if (_sent.TryGetValue(transaction.Hash, out DateTimeOffset at)
+                        && now - at >= options.ResendTransactionsAfter)
+                    {
+                        _sent[transaction.Hash] = now;
+                        Add(again, transaction, replica.Node.Pool.AnchorOf(transaction.Hash));
+                    }
+                }
+            }
+
+            Send(again);
+        }
+    }
+
+    private void Add(List<byte[]> transactions, Transaction transaction, Hash256? anchor)
+    {
+        transactions.Add(AnchoredTransaction.Encode(transaction.Raw, anchor));
+        if (transactions.Count >= options.MaxTransactionsPerItem)
+        {
+            Send(transactions);
+        }
+    }
+
+    private void Send(List<byte[]> transactions)
+    {
+        if (transactions.Count > 0)
+        {
+            streams.Publish(FeedTopic.Transactions, [.. transactions]);
+            transactions.Clear();
+        }
+    }
+}

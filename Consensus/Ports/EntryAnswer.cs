@@ -1,0 +1,4 @@
+namespace Cloud.Consensus.Ports;
+
+/// <summary>A view-change message, or why there is none. An unsigned one counts only in its own cluster.</summary>
+internal sealed record EntryAnswer(ulong UnlockedFrom, byte[] Signature, string Reason, bool IsUnsigned = false);

@@ -1,0 +1,34 @@
+using System.Collections.Immutable;
+using Cloud.Protocol.Flashblocks;
+using Cloud.Protocol.Messages;
+using Cloud.Protocol.Primitives;
+
+namespace Cloud.Consensus.Ports;
+
+/// <summary>The tallies that keep each chunk and count its attestations.</summary>
+internal interface IChunkTallies
+{
+    /// <summary>The most transactions that one pull may ask for.</summary>
+    int MaxBodies { get; }
+
+    /// <summary>Replicates a flashblock.</summary>
+    Task Add(ulong slot, uint chunk, Flashblock flashblock);
+
+    /// <summary>Submits a sealed chunk.</summary>
+    Task<Delivery> Propose(ulong slot, uint chunk, ChunkProposal proposal);
+
+    /// <summary>Submits attestations of the sealed chunk.</summary>
+    Task<TallyAnswer> Attest(ulong slot, uint chunk, ImmutableArray<ChunkAttestation> attestations);
+
+    /// <summary>Submits attestations of the chunk up to a flashblock.</summary>
+    Task<Delivery> Attest(ulong slot, uint chunk, uint index, Hash256 blockHash, ImmutableArray<byte[]> signatures);
+
+    /// <summary>What a tally has; null for nothing.</summary>
+    Task<ChunkSnapshot?> Pull(ulong slot, uint chunk);
+
+    /// <summary>Flashblocks from an index on, without gaps.</summary>
+    Task<ImmutableArray<Flashblock>> PullFlashblocks(ulong slot, uint chunk, uint from);
+
+    /// <summary>Transactions in the order of their hashes; a missing one is empty.</summary>
+    Task<ImmutableArray<byte[]>> PullBodies(ulong slot, uint chunk, ImmutableArray<Hash256> hashes);
+}

@@ -1,0 +1,26 @@
+using System.Collections.Immutable;
+using Cloud.Protocol.Messages;
+
+namespace Cloud.Consensus.Ports;
+
+/// <summary>The tallies that keep each slot's checkpoint and count its attestations and lock votes.</summary>
+internal interface ISlotTallies
+{
+    /// <summary>Subscribes this silo to a slot, or renews that. Null if the slot cannot be entered now.</summary>
+    Task<SlotSnapshot?> Enter(ulong slot);
+
+    /// <summary>What a tally has; null if nothing can be known of the slot now.</summary>
+    Task<SlotSnapshot?> View(ulong slot);
+
+    /// <summary>Submits the checkpoint.</summary>
+    Task<Delivery> Propose(ulong slot, CheckpointProposal proposal);
+
+    /// <summary>Submits attestations or lock votes.</summary>
+    Task<TallyAnswer> Attest(ulong slot, ImmutableArray<CheckpointAttestation> attestations);
+
+    /// <summary>Stores a certificate unless there is one. Returns the stored one, or null on failure.</summary>
+    Task<CheckpointCertificate?> Keep(ulong slot, CheckpointCertificate certificate);
+
+    /// <summary>Gives a tally back what it may have lost and needs to count lock votes.</summary>
+    Task Remind(ulong slot, CheckpointProposal proposal, CheckpointCertificate certificate);
+}

@@ -1,0 +1,14 @@
+using System.Collections.Immutable;
+using Cloud.Protocol.Locks;
+using Cloud.Protocol.Messages;
+
+namespace Cloud.Consensus.Ports;
+
+/// <summary>What the tally of a slot has, and which silos take part in the slot.</summary>
+internal sealed record SlotSnapshot(
+    ImmutableArray<ChunkAnnouncement> Chunks,
+    ImmutableArray<ChunkCertificate> Certificates,
+    CheckpointProposal? Proposal,
+    CheckpointCertificate? Certificate,
+    LockCertificate? Lock,
+    ImmutableArray<(string Name, IPeer Feed)> Silos);

@@ -1,0 +1,68 @@
+using Cloud.Consensus.Ports;
+using Cloud.Consensus.Settings;
+using Cloud.Protocol.Time;
+using Cloud.Replica.Node;
+using Microsoft.Extensions.Logging;
+
+namespace Cloud.Consensus.Proposing;
+
+/// <summary>Finds the block that a slot is built on: the one that the slot before ends with, for as long as it can still be on its way.</summary>
+internal sealed partial class ParentSearch(
+    ulong slot, RollupSettings rollup, LocalReplica replica, TimeProvider time, ILogger logger)
+{
+    private static readonly TimeSpan Poll = TimeSpan.FromMilliseconds(20);
+
+    /// <summary>Waits for the parent.</summary>
+    /// <param name="isWanted">Whether the slot can still begin.</param>
+    /// <param name="cancellationToken">Ends it.</param>
+    /// <returns>The parent; null where it came too late.</returns>
+    internal async Task<ParentChoice.Chosen?> FindAsync(Func<bool> isWanted, CancellationToken cancellationToken)
+    {
+        DateTimeOffset frame = rollup.Timetable.Consensus.FrameStart(slot);
+        TimeSpan early = frame - time.GetUtcNow();
+        if (early > TimeSpan.Zero)
+        {
+            await Task.Delay(early, time, cancellationToken);
+        }
+
+        LocalBudgets budgets = rollup.Timetable.Budgets;
+        DateTimeOffset patience = frame + budgets.Init + budgets.Propagation;
+        bool isHeldUp = false;
+        while (isWanted())
+        {
+            switch (await replica.Node.ChooseParentAsync(slot))
+            {
+                case ParentChoice.Chosen chosen when time.GetUtcNow() >= patience || IsWhole(chosen):
+                    LogParent(logger, slot, chosen.Block.Number, chosen.Slot ?? 0);
+                    return chosen;
+                case ParentChoice.SlotTaken taken when taken.Slot > slot:
+                    LogTaken(logger, slot, taken.Slot);
+                    break;
+                case ParentChoice.TooDeep deep when !isHeldUp && time.GetUtcNow() >= patience:
+                    isHeldUp = true;
+                    LogHeldUp(logger, slot, deep.Unpublished);
+                    break;
+                default:
+                    break;
+            }
+
+            await Task.Delay(Poll, time, cancellationToken);
+        }
+
+        return null;
+    }
+
+    /// <summary>Whether the slot before certainly ends there.</summary>
+    private bool IsWhole(ParentChoice.Chosen chosen) =>
+        chosen.Slot == slot - 1 ? replica.Node.View.EndsSlot(chosen.Block.Hash, rollup.Timetable.ChunksPerSlot)
+            : slot == 0;
+
+    [LoggerMessage(1, LogLevel.Debug, "Slot {Slot} is built on block {Number} of slot {ParentSlot}")]
+    private static partial void LogParent(ILogger logger, ulong slot, ulong number, ulong parentSlot);
+
+    [LoggerMessage(2, LogLevel.Warning, "Slot {Slot} is not built: the chain has chunks of slot {Taken}")]
+    private static partial void LogTaken(ILogger logger, ulong slot, ulong taken);
+
+    [LoggerMessage(3, LogLevel.Warning, "Slot {Slot} waits: {Unpublished} slots below it are not on L1")]
+    private static partial void LogHeldUp(ILogger logger, ulong slot, int unpublished);
+}

@@ -1,0 +1,473 @@
+using System.Diagnostics;
+using Cloud.Consensus.Attesting;
+using Cloud.Consensus.Duties;
+using Cloud.Consensus.Feed;
+using Cloud.Consensus.Members;
+using Cloud.Consensus.Ports;
+using Cloud.Consensus.Settings;
+using Cloud.Consensus.Signing;
+using Cloud.Grains.Hosting;
+using Cloud.Protocol.Attesting;
+using Cloud.Protocol.Crypto;
+using Cloud.Protocol.Flashblocks;
+using Cloud.Protocol.Messages;
+using Cloud.Protocol.Primitives;
+using Cloud.Protocol.Proposing;
+using Cloud.Protocol.Validation;
+using Cloud.Replica.Node;
+using Microsoft.Extensions.Logging;
+
+namespace Cloud.Consensus.Proposing;
+
+/// <summary>Carries out what a <see cref="ProposerMachine"/> wants, in the turns of a validator's grain. Building and storing happen in the silo's replica.</summary>
+internal sealed partial class ProposerDuty(
+    ulong slot,
+    Address self,
+    ISigningLedger ledger,
+    ProposerMessages messages,
+    SlotPublication publication,
+    SlotTakeover takeover,
+    ParentSearch parentSearch,
+    Residents residents,
+    SiloAttester attester,
+    CertificateBook certificates,
+    ReplicaFollower follower,
+    L1Follower l1,
+    RollupSettings rollup,
+    PipelineOptions options,
+    LocalReplica replica,
+    DutyRunner duties,
+    TimeProvider time,
+    ILogger logger,
+    CancellationToken stopped)
+    : IFlashblockPublisher, IDutyOwner, IProposer
+{
+    /// <summary>Longer than the time between two questions of a client that polls.</summary>
+    private static readonly TimeSpan Attention = TimeSpan.FromSeconds(30);
+
+    private readonly ProposerMachine _machine = NewMachine(rollup, options, slot);
+    private readonly TaskScheduler _turns = TaskScheduler.Current;
+    private readonly CancellationTokenSource _ended = new();
+    private readonly List<ChunkProposal> _chunks = [];
+    private Hash256 _parent;
+    private Hash256 _parentCheckpoint;
+    private DateTimeOffset? _wake;
+    private int _available = -1;
+    private bool _mayRest;
+    private volatile bool _hasChunks;
+    private volatile bool _hasBegun;
+
+    /// <summary>The slot.</summary>
+    public ulong Slot => slot;
+
+    public bool IsAlone => options.IsAlone;
+
+    /// <summary>How far it is.</summary>
+    internal ProposerState State => _machine.State;
+
+    /// <summary>What waits to be built in. Messages from L1 go into the slot's first chunk, or into another slot.</summary>
+    private int Waiting => replica.Node.Pool.Counts.Pending + (_hasChunks ? 0 : replica.Node.WaitingDeposits);
+
+    /// <summary>For a while after a transaction empty chunks keep the pace. Where the chain may rest they do so for those who look for its next block; in a cluster those ask elsewhere, and count as there.</summary>
+    private DateTimeOffset? NewestTransactionAt =>
+        options is { IsAlone: true, LongestRest.Ticks: > 0 } && time.GetUtcNow() - replica.Node.AwaitedAt > Attention
+            ? DateTimeOffset.MinValue : follower.NewestTransactionAt;
+
+    /// <summary>A slot has one, also if it is resumed by a process with another setting.</summary>
+    private Address FeeRecipient =>
+        _chunks.Count > 0 ? _chunks[0].Header.Block.FeeRecipient : options.FeeRecipient ?? self;
+
+    public bool IsEnded => _ended.IsCancellationRequested || stopped.IsCancellationRequested;
+
+    private DateTimeOffset ReceiveDeadline => rollup.Timetable.Consensus.ReceiveDeadline(Slot);
+
+    public void Dispose()
+    {
+        residents.Leave(this);
+        if (!_ended.IsCancellationRequested)
+        {
+            _ended.Cancel();
+        }
+
+        _ended.Dispose();
+    }
+
+    /// <summary>Starts with the slot, or goes on with it where a replica has something of it.</summary>
+    internal void Start()
+    {
+        residents.Join(this);
+        Run(DutyKind.Propose, null, StartAsync);
+    }
+
+    // What others tell, from any thread.
+
+    public void OnCertified(ChunkCertificate certificate) =>
+        Post(() => Apply(new ProposerInput.ChunkCertified(certificate.ChunkHash)));
+
+    public void OnCertified(FlashblockCertificate certificate)
+    {
+        if (certificate.Slot == Slot)
+        {
+            Post(() => Apply(new ProposerInput.ChunkPartlyCertified(certificate.Chunk)));
+        }
+    }
+
+    public void OnCertified(CheckpointCertificate certificate) =>
+        Post(() => Apply(new ProposerInput.CheckpointCertified(certificate)));
+
+    /// <summary>How many transactions wait may have changed.</summary>
+    public void OnAvailable()
+    {
+        // Only what can change a decision makes a turn: that there is something, where there was too little.
+        int needed = Math.Max(1, options.Proposer.MinTransactions);
+        int count = Waiting;
+        int before = Interlocked.Exchange(ref _available, count);
+        if (_hasBegun && before < needed != count < needed)
+        {
+            Post(() => Apply(new ProposerInput.TransactionsAvailable(Volatile.Read(ref _available), NewestTransactionAt)));
+        }
+    }
+
+    /// <inheritdoc/>
+    public async ValueTask<Signature?> SignAsync(FlashblockPayload payload, CancellationToken cancellationToken)
+    {
+        using Activity? span = duties.Trace(DutyKind.Sign, Slot);
+        FlashblockPayload? kept = options.HasOtherSilos ? payload : null;
+
+        // The turns of a silo that dies are never run: who waits for one must still come to an end.
+        LedgerOutcome outcome = await InTurn(() => SignInTime(payload.Statement, kept)).WaitAsync(cancellationToken);
+        return outcome is LedgerOutcome.Signed signed ? signed.Signature : null;
+    }
+
+    /// <inheritdoc/>
+    public async ValueTask EmitAsync(Flashblock flashblock, CancellationToken cancellationToken) =>
+        await messages.Send(flashblock, cancellationToken);
+
+    // How a slot begins.
+
+    private async Task StartAsync()
+    {
+        if (options.HasOtherSilos)
+        {
+            await takeover.RunAsync(_ended.Token);
+        }
+
+        if (await replica.Node.FindResumptionAsync(Slot, self) is { } found)
+        {
+            Resume(found);
+            Begin();
+            return;
+        }
+
+        Begin();
+        Apply(new ProposerInput.Tick());
+        if (await parentSearch.FindAsync(
+            () => _machine.State == ProposerState.Starting && !_ended.IsCancellationRequested, _ended.Token)
+                is { } parent)
+        {
+            (_parent, _parentCheckpoint) = (parent.Block.Hash, parent.Checkpoint);
+            _mayRest = MayRestOn(parent.Block.Number);
+            Apply(new ProposerInput.ParentChosen(_parent, _parentCheckpoint, _mayRest));
+        }
+    }
+
+    private bool MayRestOn(ulong block) =>
+        replica.Node.View.FindHeader(block) is { } header
+            && rollup.Timetable.Consensus.FrameStart(Slot) - DateTimeOffset.FromUnixTimeSeconds((long)header.Timestamp)
+                < options.LongestRest;
+
+    private void Resume(SlotResumption found)
+    {
+        LogResumed(logger, Slot, found.Chunks.Length, found.IsChunkOpen);
+        (_parent, _parentCheckpoint) = (found.Block, found.Checkpoint);
+        _chunks.AddRange(found.Chunks);
+        _hasChunks = _chunks.Count > 0;
+
+        // What was certified before this silo took over, or before its process started, is not told again.
+        Apply(new ProposerInput.Resumed(
+            found.Block,
+            found.Checkpoint,
+            found.Chunks,
+            found.IsChunkOpen,
+            found.Proposed,
+            [.. found.Certified, .. found.Chunks.Select(chunk => chunk.Header.Hash).Where(certificates.Has)])
+        {
+            IsChunkComplete = replica.Node.FindFlashblocks(Slot, (uint)found.Chunks.Length)
+                is [.., { Payload.IsLast: true }],
+        });
+        if (found.Proposed is { } proposed && certificates.Find(proposed.Header.Hash) is { } certificate)
+        {
+            Apply(new ProposerInput.CheckpointCertified(certificate));
+        }
+    }
+
+    /// <summary>From here on transactions count. Not before it is clear whether the slot is resumed: one that is too late to be begun is not too late to be gone on with.</summary>
+    private void Begin()
+    {
+        _available = Waiting;
+        _hasBegun = true;
+        Apply(new ProposerInput.TransactionsAvailable(_available, NewestTransactionAt));
+    }
+
+    // The machine and its turns.
+
+    private static ProposerMachine NewMachine(RollupSettings rollup, PipelineOptions options, ulong slot)
+    {
+        bool expects = options.Proposer.ExpectsCertificates && options.Mode == AttestationMode.PerChunk;
+        return new(rollup.Context, rollup.Timetable, slot, options.Proposer with { ExpectsCertificates = expects });
+    }
+
+    private static async Task<T> Unwrap<T>(Task<Task<T>> task) => await await task;
+
+    private void Post(Action turn)
+    {
+        if (!_ended.IsCancellationRequested)
+        {
+            duties.Post(_turns, DutyKind.Propose, Slot, turn, this);
+        }
+    }
+
+    /// <summary>Starts a duty. The machine hears of its exception, with the effect that it was for.</summary>
+    private void Run(DutyKind kind, ProposerEffect? effect, Func<Task> work) =>
+        duties.Start(kind, Slot, work, this, () => Apply(new ProposerInput.Faulted(effect)));
+
+    private Task<T> InTurn<T>(Func<Task<T>> turn) => Unwrap(Task.Factory.StartNew(turn, CancellationToken.None, TaskCreationOptions.DenyChildAttach, _turns));
+
+    private void Apply(ProposerInput input)
+    {
+        if (_ended.IsCancellationRequested)
+        {
+            return;
+        }
+
+        ProposerState before = _machine.State;
+        foreach (ProposerEffect effect in _machine.Apply(input, time.GetUtcNow()))
+        {
+            Do(effect);
+        }
+
+        if (before != _machine.State && _machine.State is ProposerState.Collecting)
+        {
+            Run(DutyKind.Propose, null, SyncParent);
+        }
+    }
+
+    private void Do(ProposerEffect effect)
+    {
+        switch (effect)
+        {
+            case ProposerEffect.BuildChunk build:
+                Run(DutyKind.Build, effect, () => Build(build));
+                break;
+            case ProposerEffect.Sign sign:
+                Run(DutyKind.Sign, effect, () => Sign(sign.Statement));
+                break;
+            case ProposerEffect.StoreChunk store:
+                Run(DutyKind.Store, effect, () => Store(store.Proposal));
+                break;
+            case ProposerEffect.BroadcastChunk broadcast:
+                // Also when the validator goes on in another silo, which may lack the chunk.
+                Run(DutyKind.Broadcast, effect, () => messages.Send(broadcast.Proposal, stopped));
+                break;
+            case ProposerEffect.StoreCheckpoint store:
+                Run(DutyKind.Store, effect, () => Store(store.Proposal));
+                break;
+            case ProposerEffect.SendCheckpoint send:
+                Run(DutyKind.Broadcast, effect, () => messages.Send(send.Proposal, stopped));
+                break;
+            case ProposerEffect.RequestPublish publish:
+                Run(DutyKind.Publish, effect, () => Publish(publish));
+                break;
+            case ProposerEffect.WakeAt wake:
+                Run(DutyKind.Propose, effect, () => Wake(wake.At));
+                break;
+            case ProposerEffect.Abandon abandon:
+                if (!_mayRest || abandon.Reason != AbandonReason.NoChunks)
+                {
+                    LogAbandoned(logger, Slot, abandon.Reason);
+                }
+
+                residents.Leave(this);
+                break;
+            default:
+                break;
+        }
+    }
+
+    private async Task Wake(DateTimeOffset at)
+    {
+        if (_wake is { } set && set <= at && set > time.GetUtcNow())
+        {
+            // The earlier tick asks again.
+            return;
+        }
+
+        _wake = at;
+        TimeSpan wait = at - time.GetUtcNow();
+        if (wait > TimeSpan.Zero)
+        {
+            // Timers count whole milliseconds, and cut off the rest.
+            await Task.Delay(wait + TimeSpan.FromMilliseconds(1), time, _ended.Token);
+        }
+
+        if (_wake == at)
+        {
+            _wake = null;
+        }
+
+        NoteAttention();
+        Apply(new ProposerInput.Tick());
+    }
+
+    /// <summary>Where the chain may rest, whether somebody looks for its next block decides about each chunk.</summary>
+    private void NoteAttention()
+    {
+        if (options.LongestRest > TimeSpan.Zero)
+        {
+            Apply(new ProposerInput.TransactionsAvailable(Volatile.Read(ref _available), NewestTransactionAt));
+        }
+    }
+
+    // What the machine wants.
+
+    private async Task Build(ProposerEffect.BuildChunk build)
+    {
+        Hash256 parent = _chunks.Count > 0 ? _chunks[^1].Header.Block.ComputeHash() : _parent;
+        BuildRequest request = new(
+            Slot,
+            build.Index,
+            parent,
+            self,
+            FeeRecipient,
+            build.Deadline,
+            build.MinTransactions,
+            build.IsLast,
+            build.IsResumed,
+            Math.Max(1, rollup.Timetable.ChunksPerSlot - build.SubSlot));
+        BuildOutcome outcome = await replica.Node.BuildAsync(request, this, _ended.Token);
+        switch (outcome)
+        {
+            case BuildOutcome.Sealed sealedOne:
+                Apply(new ProposerInput.ChunkBuilt(sealedOne.Header, sealedOne.BlockHash, sealedOne.IsSlotFull));
+                break;
+            case BuildOutcome.TooFewTransactions:
+                Apply(new ProposerInput.TooFewTransactions());
+                break;
+            default:
+                if (outcome is BuildOutcome.StorageFailed failed)
+                {
+                    duties.Failures.Report(DutyKind.Build, Slot, failed.Message);
+                }
+                else if (outcome is not BuildOutcome.Stopped)
+                {
+                    LogNotBuilt(logger, Slot, build.Index, outcome.ToString());
+                }
+
+                // A replica that has stopped stores nothing either: whoever goes on with the slot completes the chunk, of which parts were shown.
+                Apply(outcome is BuildOutcome.StorageFailed or BuildOutcome.Stopped ? new ProposerInput.StorageFailed() : new ProposerInput.BuildFailed());
+                break;
+        }
+    }
+
+    private async Task Sign(Statement statement) =>
+        Apply(await SignInTime(statement) is LedgerOutcome.Signed signed ? new ProposerInput.Signed(signed.Signature) : new ProposerInput.SigningRefused());
+
+    private async Task<LedgerOutcome> SignInTime(Statement statement, FlashblockPayload? flashblock = null)
+    {
+        TypedMessage message = rollup.Domains.MessageOf(statement);
+        LedgerOutcome outcome = await ledger.SignBefore(
+            duties, ReceiveDeadline, statement.Duty, message, flashblock, cancellationToken: _ended.Token);
+        if (outcome is LedgerOutcome.Failed failed && !IsEnded)
+        {
+            duties.Failures.Report(DutyKind.Sign, Slot, failed.Message);
+        }
+
+        return outcome;
+    }
+
+    private async Task Store(ChunkProposal proposal)
+    {
+        AdoptOutcome outcome = await replica.Node.AdoptAsync(proposal);
+        if (outcome is AdoptOutcome.Adopted)
+        {
+            _chunks.Add(proposal);
+            _hasChunks = true;
+            attester.OnOwn(proposal);
+            await RefreshParent();
+            NoteAttention();
+            Apply(new ProposerInput.Stored());
+        }
+        else
+        {
+            ReportNotStored(outcome.ToString());
+            Apply(new ProposerInput.StorageFailed());
+        }
+    }
+
+    /// <summary>The slot before may have ended otherwise than it looked when this one began on its last block.</summary>
+    private async Task RefreshParent()
+    {
+        if (await replica.Node.FindCheckpointAsync(_parent) is { } checkpoint && checkpoint != _parentCheckpoint)
+        {
+            _parentCheckpoint = checkpoint;
+            Apply(new ProposerInput.ParentCheckpointChanged(checkpoint));
+        }
+    }
+
+    private async Task Store(CheckpointProposal proposal)
+    {
+        try
+        {
+            await replica.Node.CheckpointArrivedAsync(new(proposal, new Validity.Accepted(self)));
+            attester.OnOwn(proposal);
+            Apply(new ProposerInput.Stored());
+        }
+        catch (Exception exception)
+        {
+            ReportNotStored(exception.Message);
+            Apply(new ProposerInput.StorageFailed());
+        }
+    }
+
+    private void ReportNotStored(string reason) => duties.Failures.Report(
+        DutyKind.Store, Slot, $"a signed message could not be stored and does not go out: {reason}");
+
+    /// <summary>Follows L1 until it is clear what it has before the slot.</summary>
+    private async Task SyncParent()
+    {
+        // The machine has the deadline: it leaves the state when the time is over.
+        RetryPolicy policy = new(DateTimeOffset.MaxValue) { Pause = options.ResendAfter };
+        await duties.RetryAsync(DutyKind.Propose, Slot, policy, TryAsync, _ended.Token);
+
+        async Task<bool> TryAsync(int attempt)
+        {
+            if (_machine.State != ProposerState.Collecting)
+            {
+                return true;
+            }
+
+            if (await l1.FindStanding(Slot, _parentCheckpoint) is not { } standing)
+            {
+                return false;
+            }
+
+            Apply(new ProposerInput.ParentSynced(standing));
+            return true;
+        }
+    }
+
+    private async Task Publish(ProposerEffect.RequestPublish publish)
+    {
+        await publication.SendAsync(publish, [.. _chunks.Take((int)publish.Header.Chunks)], _ended.Token);
+        residents.Leave(this);
+    }
+
+    [LoggerMessage(1, LogLevel.Information, "Slot {Slot} goes on with {Chunks} chunks; one is open: {IsOpen}")]
+    private static partial void LogResumed(ILogger logger, ulong slot, int chunks, bool isOpen);
+
+    [LoggerMessage(4, LogLevel.Warning, "Slot {Slot} is given up: {Reason}")]
+    private static partial void LogAbandoned(ILogger logger, ulong slot, AbandonReason reason);
+
+    [LoggerMessage(5, LogLevel.Warning, "Chunk {Index} of slot {Slot} was not built: {Outcome}")]
+    private static partial void LogNotBuilt(ILogger logger, ulong slot, uint index, string outcome);
+}

@@ -1,0 +1,127 @@
+using System.Collections.Immutable;
+using Cloud.Consensus.Duties;
+using Cloud.Consensus.Ports;
+using Cloud.Consensus.Settings;
+using Cloud.Consensus.Signing;
+using Cloud.Grains.Hosting;
+using Cloud.Protocol.Crypto;
+using Cloud.Protocol.Messages;
+using Cloud.Protocol.Primitives;
+using Cloud.Protocol.Proposing;
+using Cloud.Settlement.Publishing;
+
+namespace Cloud.Consensus.Proposing;
+
+/// <summary>A proposer's last duty in its slot: the certified checkpoint is put together, signed for L1 and queued.</summary>
+internal sealed class SlotPublication(
+    ISigningLedger ledger,
+    PublicationSender sender,
+    ulong slot,
+    RollupSettings rollup,
+    PipelineOptions options,
+    LocalReplica replica,
+    IChunkTallies chunkTallies,
+    ISlotTallies slotTallies,
+    DutyRunner duties,
+    TimeProvider time)
+{
+    /// <summary>Publishes the slot, where that is possible in time.</summary>
+    /// <param name="publish">What the proposer's machine asks for.</param>
+    /// <param name="chunks">The checkpoint's chunks, as far as they are here.</param>
+    /// <param name="cancellationToken">Ends it.</param>
+    internal async Task SendAsync(ProposerEffect.RequestPublish publish, List<ChunkProposal> chunks, CancellationToken cancellationToken)
+    {
+        if (publish.Expires - time.GetUtcNow() > options.Stagger * 4)
+        {
+            await Task.Delay(options.Stagger, time, cancellationToken);
+        }
+
+        CheckpointCertificate? certificate = null;
+        RetryPolicy policy = new(publish.Expires) { RetriesExceptions = true };
+        if (!await duties.RetryAsync(DutyKind.Publish, slot, policy, TryAsync, cancellationToken))
+        {
+            duties.Failures.Report(
+                DutyKind.Publish, slot, "its transactions or certificate were not found in time");
+        }
+
+        async Task<bool> TryAsync(int attempt)
+        {
+            certificate ??= await slotTallies.Keep(slot, publish.Certificate)
+                .Within(options.CallTimeout, time, cancellationToken);
+            if (!await Complete(publish.Header, chunks, cancellationToken)
+                || certificate?.CheckpointHash != publish.Header.Hash)
+            {
+                return false;
+            }
+
+            ulong? invalidateFirst = (await replica.Node.FindL1TipAsync()).FirstSkipped;
+            bool isQueued = await sender.SendAsync(
+                new CheckpointPublication(
+                    publish.Header, certificate, [.. chunks], publish.NotBefore, publish.Expires, invalidateFirst),
+                request => ledger.SignAsync(Duty.CheckpointPublication(slot), request.MessageFor(rollup.Context)),
+                cancellationToken);
+            if (!isQueued)
+            {
+                duties.Failures.Report(DutyKind.Publish, slot, "the checkpoint was not queued for L1");
+            }
+
+            return true;
+        }
+    }
+
+    /// <summary>Adds what is missing. After a hand-over the replica here may not have executed the chunks yet, or may have the checkpoint only: then they come from the chunks' grains.</summary>
+    private async Task<bool> Complete(CheckpointHeader header, List<ChunkProposal> chunks, CancellationToken cancellationToken)
+    {
+        while ((uint)chunks.Count < header.Chunks)
+        {
+            ChunkSnapshot? view =
+                await chunkTallies.Pull(slot, (uint)chunks.Count).Within(options.CallTimeout, time, cancellationToken);
+            if (view is not { Proposals: [var first, ..] })
+            {
+                return false;
+            }
+
+            chunks.Add(first);
+        }
+
+        bool isComplete = true;
+        for (int i = 0; i < chunks.Count; i++)
+        {
+            chunks[i] = replica.Node.View.Complete(chunks[i]);
+            if (chunks[i].Bodies is null)
+            {
+                chunks[i] = await Pull(chunks[i], cancellationToken);
+                isComplete &= chunks[i].Bodies is not null;
+            }
+        }
+
+        return isComplete;
+    }
+
+    /// <summary>A chunk with its transactions from the chunk's grain; as it was where the grain lacks one of them.</summary>
+    private async Task<ChunkProposal> Pull(ChunkProposal proposal, CancellationToken cancellationToken)
+    {
+        ImmutableArray<Hash256> wanted = proposal.Header.Transactions;
+        ImmutableArray<Bytes>.Builder bodies = ImmutableArray.CreateBuilder<Bytes>(wanted.Length);
+        while (bodies.Count < wanted.Length)
+        {
+            ImmutableArray<Hash256> batch =
+                wanted.Slice(bodies.Count, Math.Min(chunkTallies.MaxBodies, wanted.Length - bodies.Count));
+            ImmutableArray<byte[]> found = await chunkTallies.PullBodies(slot, proposal.Header.Index, batch)
+                .Within(options.CallTimeout, time, cancellationToken);
+            int before = bodies.Count;
+            for (int i = 0; i < found.Length && Keccak256.Hash(found[i]) == batch[i]; i++)
+            {
+                bodies.Add(new Bytes(found[i]));
+            }
+
+            // An answer may end early, since its bytes are bounded, but the first of what is asked for is in it.
+            if (bodies.Count == before)
+            {
+                return proposal;
+            }
+        }
+
+        return new ChunkProposal(proposal.Context, proposal.Header, proposal.Signature, bodies.MoveToImmutable());
+    }
+}

@@ -1,0 +1,88 @@
+using Cloud.Consensus.Duties;
+using Cloud.Consensus.Ports;
+using Cloud.Consensus.Settings;
+using Cloud.Consensus.Signing;
+using Cloud.Protocol.Flashblocks;
+using Cloud.Protocol.Primitives;
+using Cloud.Protocol.Validation;
+using Microsoft.Extensions.Logging;
+
+namespace Cloud.Consensus.Proposing;
+
+/// <summary>Goes on where another silo died: what it signed for the slot is shown here, and shown again to all, before anything is built on it.</summary>
+internal sealed partial class SlotTakeover(
+    ISigningLedger ledger,
+    ProposerMessages messages,
+    Address self,
+    ulong slot,
+    RollupSettings rollup,
+    LocalReplica replica,
+    IChunkTallies chunkTallies,
+    DutyRunner duties,
+    TimeProvider time,
+    ILogger logger)
+{
+    private static readonly TimeSpan Poll = TimeSpan.FromMilliseconds(20);
+
+    internal async Task RunAsync(CancellationToken cancellationToken)
+    {
+        foreach (IGrouping<uint, FlashblockPayload> chunk in (await ledger.FindFlashblocksAsync(slot)).GroupBy(flashblock => flashblock.Chunk).OrderBy(group => group.Key))
+        {
+            FlashblockPayload[] signed = [.. chunk];
+            if (signed[0].Base is { } @base && !Has(chunk.Key))
+            {
+                LogTakenOver(logger, slot, chunk.Key, signed.Length);
+                await ShowAsync(chunk.Key, signed, @base, cancellationToken);
+            }
+        }
+    }
+
+    private async Task ShowAsync(uint chunk, FlashblockPayload[] signed, FlashblockBase @base, CancellationToken cancellationToken)
+    {
+        DateTimeOffset deadline = rollup.Timetable.Consensus.ReceiveDeadline(slot);
+        if (!replica.Node.View.HasBlock(@base.ParentHash))
+        {
+            LogWaits(logger, slot, chunk, @base.ParentHash);
+        }
+
+        while (!replica.Node.View.HasBlock(@base.ParentHash) && !Has(chunk) && time.GetUtcNow() < deadline)
+        {
+            await Task.Delay(Poll, time, cancellationToken);
+        }
+
+        // A busy chunk has hundreds, and nearly all of them came here before the silo died. Their grain may have died with it.
+        HashSet<Hash256> known = [];
+        foreach (Flashblock flashblock in replica.Node.FindFlashblocks(slot, chunk))
+        {
+            known.Add(flashblock.Payload.Hash);
+            duties.Start(DutyKind.Notify, slot, () => chunkTallies.Add(slot, chunk, flashblock));
+        }
+
+        foreach (FlashblockPayload payload in signed.Where(payload => !known.Contains(payload.Hash)))
+        {
+            if (await ledger.SignBefore(
+                duties, deadline, payload.Statement.Duty, rollup.Domains.MessageOf(payload.Statement),
+                cancellationToken: cancellationToken)
+                is LedgerOutcome.Signed { Signature: var signature })
+            {
+                Flashblock whole = new(rollup.Context, payload, signature);
+                await replica.Node.FlashblockArrivedAsync(new(whole, new Validity.Accepted(self)));
+                await messages.Send(whole, cancellationToken);
+            }
+        }
+
+        while (replica.Node.FindFlashblocks(slot, chunk).Length < signed.Length && !Has(chunk)
+            && time.GetUtcNow() < deadline)
+        {
+            await Task.Delay(Poll, time, cancellationToken);
+        }
+    }
+
+    private bool Has(uint chunk) => replica.Node.View.HasChunk(slot, chunk);
+
+    [LoggerMessage(1, LogLevel.Information, "Slot {Slot}: {Count} flashblocks of chunk {Chunk} were signed before, perhaps by a silo that died")]
+    private static partial void LogTakenOver(ILogger logger, ulong slot, uint chunk, int count);
+
+    [LoggerMessage(7, LogLevel.Information, "Slot {Slot}: chunk {Chunk} waits for the block that it stands on, {Parent}")]
+    private static partial void LogWaits(ILogger logger, ulong slot, uint chunk, Hash256 parent);
+}

@@ -1,0 +1,22 @@
+using Cloud.Protocol.Flashblocks;
+using Cloud.Protocol.Locks;
+using Cloud.Protocol.Messages;
+
+namespace Cloud.Consensus.Signing;
+
+/// <summary>One key behind its slashing-protection database. A signature is recorded before it is given.</summary>
+internal interface ISigningLedger
+{
+    /// <summary>Signs. A flashblock is stored with the record, and a ground is checked against the lock.</summary>
+    Task<LedgerOutcome> SignAsync(
+        Duty duty, TypedMessage message, FlashblockPayload? flashblock = null, LockGround? ground = null);
+
+    /// <summary>The stored flashblocks of a slot, for the silo that takes it over.</summary>
+    Task<IReadOnlyList<FlashblockPayload>> FindFlashblocksAsync(ulong slot);
+
+    /// <summary>Gives the view-change message of a slot.</summary>
+    Task<(LedgerOutcome Outcome, ulong UnlockedFrom)> EnterAsync(ulong slot, LapsedSlots lapsed);
+
+    /// <summary>Checks the lock without asking the store. Signing checks it again.</summary>
+    LockRefusal? Refuse(LockGround? ground);
+}

@@ -1,0 +1,32 @@
+using Cloud.Consensus.Duties;
+using Cloud.Protocol.Flashblocks;
+using Cloud.Protocol.Locks;
+using Cloud.Protocol.Messages;
+
+namespace Cloud.Consensus.Signing;
+
+/// <summary>A ledger that fails for a moment costs no duty.</summary>
+internal static class SigningRetries
+{
+    /// <summary>
+    /// Signs, again and again until it is clear what the ledger says, or the signature would come too late.
+    /// </summary>
+    internal static async Task<LedgerOutcome> SignBefore(
+        this ISigningLedger ledger, DutyRunner duties, DateTimeOffset deadline, Duty duty, TypedMessage message,
+        FlashblockPayload? flashblock = null, LockGround? ground = null,
+        CancellationToken cancellationToken = default)
+    {
+        LedgerOutcome? outcome = null;
+
+        // An attempt that fails at the deadline itself is the last one too.
+        RetryPolicy policy = new(deadline.AddTicks(-1), DeadlineCheck.AfterEachFailure);
+        await duties.RetryAsync(DutyKind.Sign, duty.Slot, policy, TryAsync, cancellationToken);
+        return outcome!;
+
+        async Task<bool> TryAsync(int attempt)
+        {
+            outcome = await ledger.SignAsync(duty, message, flashblock, ground);
+            return outcome is not LedgerOutcome.Failed || cancellationToken.IsCancellationRequested;
+        }
+    }
+}

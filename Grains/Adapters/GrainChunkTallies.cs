@@ -1,0 +1,39 @@
+using System.Collections.Immutable;
+using Cloud.Consensus.Ports;
+using Cloud.Grains.Interfaces;
+using Cloud.Grains.Interfaces.Chunks;
+using Cloud.Grains.Interfaces.Feed;
+using Cloud.Protocol.Flashblocks;
+using Cloud.Protocol.Messages;
+using Cloud.Protocol.Primitives;
+
+namespace Cloud.Grains.Adapters;
+
+/// <summary>The chunks' grains.</summary>
+internal sealed class GrainChunkTallies(RollupGrains grains) : IChunkTallies
+{
+    public int MaxBodies => FeedLimits.MaxBodies;
+
+    public Task Add(ulong slot, uint chunk, Flashblock flashblock) => grains.Chunk(slot, chunk).Add(flashblock);
+
+    public Task<Delivery> Propose(ulong slot, uint chunk, ChunkProposal proposal) =>
+        grains.Chunk(slot, chunk).Propose(proposal).Map(GrainCalls.ToDelivery);
+
+    public Task<TallyAnswer> Attest(ulong slot, uint chunk, ImmutableArray<ChunkAttestation> attestations) =>
+        grains.Chunk(slot, chunk).Attest(attestations).Map(GrainCalls.ToAnswer);
+
+    public Task<Delivery> Attest(
+        ulong slot, uint chunk, uint index, Hash256 blockHash, ImmutableArray<byte[]> signatures) =>
+        grains.Chunk(slot, chunk).Attest(index, blockHash, signatures).Map(GrainCalls.ToDelivery);
+
+    public Task<ChunkSnapshot?> Pull(ulong slot, uint chunk) => grains.Chunk(slot, chunk).Pull().Map(ToSnapshot);
+
+    public Task<ImmutableArray<Flashblock>> PullFlashblocks(ulong slot, uint chunk, uint from) =>
+        grains.Chunk(slot, chunk).PullFlashblocks(from);
+
+    public Task<ImmutableArray<byte[]>> PullBodies(ulong slot, uint chunk, ImmutableArray<Hash256> hashes) =>
+        grains.Chunk(slot, chunk).PullBodies(hashes);
+
+    private static ChunkSnapshot? ToSnapshot(ChunkView? view) =>
+        view is null ? null : new(view.Proposals, view.Certificate);
+}

@@ -1,0 +1,13 @@
+using Cloud.Consensus.Duties;
+using Cloud.Consensus.Ports;
+using Cloud.Grains.Interfaces;
+using Cloud.Protocol.Messages;
+using Microsoft.Extensions.Logging;
+
+namespace Cloud.Grains.Adapters;
+
+/// <summary>The slasher's grain.</summary>
+internal sealed class GrainSlasher(RollupGrains grains, DutyRunner duties, ILogger logger) : ISlasher
+{
+    public void Report(Evidence evidence) => grains.Report(evidence, duties, logger);
+}

@@ -1,0 +1,39 @@
+using System.Collections.Immutable;
+using Cloud.Consensus.Ports;
+using Cloud.Grains.Interfaces;
+using Cloud.Grains.Interfaces.Feed;
+using Cloud.Grains.Interfaces.Slots;
+using Cloud.Protocol.Messages;
+
+namespace Cloud.Grains.Adapters;
+
+/// <summary>The slots' grains.</summary>
+internal sealed class GrainSlotTallies(RollupGrains grains, string siloName) : ISlotTallies
+{
+    /// <summary>Where slots call this silo. It is set before the first slot is entered.</summary>
+    internal ISiloFeed? Feed { get; set; }
+
+    public Task<SlotSnapshot?> Enter(ulong slot) => grains.Slot(slot).Enter(siloName, Feed!).Map(ToSnapshot);
+
+    public Task<SlotSnapshot?> View(ulong slot) => grains.Slot(slot).View().Map(ToSnapshot);
+
+    public Task<Delivery> Propose(ulong slot, CheckpointProposal proposal) =>
+        grains.Slot(slot).Propose(proposal).Map(GrainCalls.ToDelivery);
+
+    public Task<TallyAnswer> Attest(ulong slot, ImmutableArray<CheckpointAttestation> attestations) =>
+        grains.Slot(slot).Attest(attestations).Map(GrainCalls.ToAnswer);
+
+    public Task<CheckpointCertificate?> Keep(ulong slot, CheckpointCertificate certificate) =>
+        grains.Slot(slot).Keep(certificate);
+
+    public Task Remind(ulong slot, CheckpointProposal proposal, CheckpointCertificate certificate) =>
+        grains.Slot(slot).Remind(proposal, certificate);
+
+    private SlotSnapshot? ToSnapshot(SlotView? view) => view is null ? null : new(
+        [.. view.Chunks.Select(GrainCalls.ToAnnouncement)],
+        view.Certificates,
+        view.Proposal,
+        view.Certificate,
+        view.Lock,
+        [.. view.Silos.Select(peer => (peer.Name, (IPeer)new GrainPeer(peer.Feed, siloName)))]);
+}

@@ -1,0 +1,11 @@
+using Cloud.Consensus.Ports;
+using Cloud.Grains.Interfaces;
+using Cloud.Protocol.Primitives;
+
+namespace Cloud.Grains.Adapters;
+
+/// <summary>The validators' grains.</summary>
+internal sealed class GrainValidators(RollupGrains grains) : IValidators
+{
+    public IValidator Find(Address validator) => new GrainValidator(validator, grains.Validator(validator));
+}

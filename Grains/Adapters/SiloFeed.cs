@@ -1,0 +1,95 @@
+using System.Collections.Immutable;
+using Cloud.Consensus.Duties;
+using Cloud.Consensus.Feed;
+using Cloud.Consensus.Ports;
+using Cloud.Grains.Interfaces.Feed;
+using Cloud.Protocol.Flashblocks;
+using Cloud.Protocol.Locks;
+using Cloud.Protocol.Messages;
+using Cloud.Protocol.Primitives;
+using Orleans.Streams;
+
+namespace Cloud.Grains.Adapters;
+
+/// <summary>Passes the streams, and the direct calls of grains and peers, to the silo's receiver.</summary>
+internal sealed class SiloFeed(
+    FeedReceiver receiver, FeedSender streams, string siloName, LocalReplica replica, DutyRunner duties) : ISiloFeed
+{
+    public Task Take(string feed, FeedItem item) => feed switch
+    {
+        FeedStreams.Transactions => receiver.TakeTransactions(item.Messages),
+        FeedStreams.Flashblocks => receiver.TakeFlashblocks(item.Messages),
+        FeedStreams.ListedFlashblocks when receiver.HasBatches => receiver.TakeListed(item.Messages),
+        FeedStreams.Batches when receiver.HasBatches => receiver.TakeBatch(item.Messages),
+        _ => Task.CompletedTask,
+    };
+
+    public Task Announce(ChunkNotice notice)
+    {
+        receiver.Announce(GrainCalls.ToAnnouncement(notice));
+        return Task.CompletedTask;
+    }
+
+    public Task Certified(ChunkCertificate certificate)
+    {
+        receiver.Certified(certificate);
+        return Task.CompletedTask;
+    }
+
+    public Task Certified(FlashblockCertificate certificate)
+    {
+        receiver.Certified(certificate);
+        return Task.CompletedTask;
+    }
+
+    public Task Proposed(CheckpointProposal proposal)
+    {
+        receiver.Proposed(proposal);
+        return Task.CompletedTask;
+    }
+
+    public Task Certified(CheckpointCertificate certificate)
+    {
+        receiver.Certified(certificate);
+        return Task.CompletedTask;
+    }
+
+    public Task Locked(LockCertificate certificate)
+    {
+        receiver.Locked(certificate);
+        return Task.CompletedTask;
+    }
+
+    public Task<ImmutableArray<byte[]>> PullBodies(ImmutableArray<Hash256> hashes) =>
+        Task.FromResult(hashes.IsDefaultOrEmpty
+        ? []
+        : FeedAnswers.Bodies(hashes, hash => replica.Node.FindTransactions([hash]) is [var raw] ? raw : Bytes.Empty));
+
+    public Task<ImmutableArray<Flashblock>> PullFlashblocks(ulong slot, uint chunk, uint from)
+    {
+        ImmutableArray<Flashblock> all = replica.Node.FindFlashblocks(slot, chunk);
+        return Task.FromResult<ImmutableArray<Flashblock>>(
+            from >= (uint)all.Length ? [] : [.. all.Skip((int)from).Take(FeedLimits.MaxFlashblocks)]);
+    }
+
+    /// <summary>Subscribes to the streams; tries until it works.</summary>
+    internal async Task SubscribeAsync(CancellationToken cancellationToken)
+    {
+        (string Stream, Func<ImmutableArray<byte[]>, Task> Take)[] all =
+        [
+            (FeedStreams.Chunks, receiver.TakeChunks),
+            (FeedStreams.Checkpoints, receiver.TakeCheckpoints),
+        ];
+        foreach ((string stream, Func<ImmutableArray<byte[]>, Task> take) in all)
+        {
+            await duties.RetryAsync(DutyKind.Startup, null, RetryPolicy.Forever, TryAsync, cancellationToken);
+
+            async Task<bool> TryAsync(int attempt)
+            {
+                await streams.StreamOf(stream)
+                    .SubscribeAsync((item, _) => item.Source == siloName ? Task.CompletedTask : take(item.Messages));
+                return true;
+            }
+        }
+    }
+}

@@ -1,0 +1,23 @@
+namespace Cloud.Grains.State;
+
+/// <summary>Names under which grains keep their state.</summary>
+public static class GrainStates
+{
+    /// <summary>The storage provider; it must be durable and refuse a write on top of another one.</summary>
+    public const string Storage = "state";
+
+    /// <summary>What a validator's key signed.</summary>
+    public const string Ledger = "ledger";
+
+    /// <summary>What flashblocks say that the key signed.</summary>
+    public const string Flashblocks = "flashblocks";
+
+    /// <summary>Proposals and certificates of a position.</summary>
+    public const string Tally = "tally";
+
+    /// <summary>The slasher's evidence.</summary>
+    public const string Faults = "faults";
+
+    /// <summary>Publications that older versions had not finished.</summary>
+    public const string Publications = "publications";
+}
