@@ -35,6 +35,7 @@ public sealed class ArtifactTests
     }
 
     [Fact]
+    [Trait("Category", "EndToEnd")]
     public async Task Compiling_the_sources_again_gives_the_same_artifacts()
     {
         if (!Directory.Exists(Path.Combine(Folder, "node_modules", "solc")))
