@@ -132,7 +132,9 @@ public sealed class CheckedTransferTests(BridgeFixture bridge) : IClassFixture<B
         (User user, User stranger) = (await bridge.NewUserAsync(), await bridge.NewUserAsync());
         Address closed = await user.DeployAsync(bridge.L1, "Closed");
         Address receiver = Address.Parse("0x00000000000000000000000000000000000000a8");
-        await user.JsonAsync("deposit 1 --no-wait");
+
+        // A deposit takes a nonce of its sender on the L2, so the withdrawal must come after it.
+        await user.JsonAsync("deposit 1 --wait");
         string hash = (await user.JsonAsync($"withdraw --amount 1 --to {closed} --skip-checks")).Text("transaction")!;
         ulong before = (await user.NoncesAsync()).L1;
 
