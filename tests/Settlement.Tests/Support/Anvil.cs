@@ -47,7 +47,9 @@ public sealed class Anvil : IAsyncLifetime
     {
         // These tests prove hundreds of blobs, and anvil checks each with a library of its own.
         Kzg.EnsureTables();
-        _process = await AnvilProcess.StartAsync(_arguments);
+
+        // Without the limit anvil writes the whole state of each older block to disk, which takes tens of gigabytes.
+        _process = await AnvilProcess.StartAsync(["--prune-history", "512", .. _arguments]);
     }
 
     public ValueTask DisposeAsync() => _process?.DisposeAsync() ?? ValueTask.CompletedTask;

@@ -1,8 +1,9 @@
 namespace Cloud.Settlement.Tests.Support;
 
-/// <summary>Tests that share one anvil, one after the other: its time only goes forward.</summary>
+/// <summary>Test classes that run one after the other. The tests of a class share an anvil.</summary>
+/// <remarks>Anvil hashes its whole state for each block, so one anvil for all classes gets slower with each.</remarks>
 [CollectionDefinition(Name)]
-public sealed class AnvilCollection : ICollectionFixture<Anvil>
+public sealed class AnvilCollection : IClassFixture<Anvil>
 {
     public const string Name = "anvil";
 }
