@@ -4,15 +4,13 @@ using Cloud.Consensus.Settings;
 using Cloud.Consensus.Signing;
 using Cloud.Grains.Hosting;
 using Cloud.Protocol.Attesting;
-using Cloud.Protocol.Committees;
-using Cloud.Protocol.Crypto;
 using Cloud.Protocol.Locks;
 using Cloud.Protocol.Messages;
 using Cloud.Protocol.Primitives;
 
 namespace Cloud.Consensus.Attesting;
 
-/// <summary>One validator's attestations, lock votes and view-change messages.</summary>
+/// <summary>Carries out the effects of one validator's <see cref="MemberMachine"/>, and decides nothing.</summary>
 /// <remarks>It runs in the turns of its validator. Calls may interleave.</remarks>
 internal sealed class Member(
     Address self,
@@ -25,224 +23,114 @@ internal sealed class Member(
     DutyRunner duties,
     TimeProvider time)
 {
-    internal const string NoSuchPosition = "The key is no position of this rollup, or too far ahead.";
-    internal const string CommitteeUnknown = "The committee is not known here.";
+    private readonly MemberMachine _machine = new(self, rollup.Timetable.Consensus, options.Mode);
 
-    private readonly AttestAnswers<ChunkAttestation> _chunks = new(rollup.Timetable.Consensus, time);
-    private readonly AttestAnswers<CheckpointAttestation> _checkpoints = new(rollup.Timetable.Consensus, time);
-    private readonly AttestationDuty _attesting = new(self, rollup.Timetable.Consensus, options.Mode);
+    // Requests that have not ended, by number. The value is made when another request joins.
+    private readonly Dictionary<long, TaskCompletionSource<MemberOutcome>?> _running = [];
+    private long _requests;
 
-    internal Task<MemberAnswer<ChunkAttestation>> Attest(
+    internal async Task<MemberAnswer<ChunkAttestation>> Attest(
         ChunkProposal proposal, Hash256 blockHash, ChunkVerdict verdict)
     {
         ChunkHeader header = proposal.Header;
-        return !IsNear(header.Slot) || header.Index >= (uint)rollup.Timetable.Consensus.Timing.MaxChunksPerSlot
-            ? Task.FromResult(new MemberAnswer<ChunkAttestation>(null, NoSuchPosition))
-            : _chunks.OnceAsync(header.Slot, header.Hash, () => AttestChunk(proposal, blockHash, verdict));
+        return ToAnswer(
+            await RunAsync(new MemberRequest.Chunk(proposal, blockHash, verdict)),
+            signed => new ChunkAttestation(
+                rollup.Context, header.Slot, header.Producer, header.Index, signed.Kind, header.Hash,
+                signed.Signature, proposal.Signature));
     }
 
-    internal Task<MemberAnswer<CheckpointAttestation>> Attest(CheckpointProposal proposal, bool isValid)
+    internal async Task<MemberAnswer<CheckpointAttestation>> Attest(CheckpointProposal proposal, bool isValid) =>
+        ToAnswer(await RunAsync(new MemberRequest.Checkpoint(proposal, isValid)), proposal);
+
+    internal async Task<MemberAnswer<byte[]>> Attest(FlashblockPrefix flashblock) =>
+        ToAnswer(await RunAsync(new MemberRequest.Flashblock(flashblock)), static signed => signed.Signature.ToArray());
+
+    internal async Task<MemberAnswer<CheckpointAttestation>> Lock(CheckpointProposal proposal) =>
+        ToAnswer(await RunAsync(new MemberRequest.LockVote(proposal)), proposal);
+
+    internal async Task<EntryAnswer> Enter(ulong slot) => await RunAsync(new MemberRequest.Entry(slot)) switch
     {
-        CheckpointHeader header = proposal.Header;
-        return !IsNear(header.Slot)
-            ? Task.FromResult(new MemberAnswer<CheckpointAttestation>(null, NoSuchPosition))
-            : _checkpoints.OnceAsync(header.Slot, header.Hash, () => AttestCheckpoint(proposal, isValid));
-    }
-
-    private async Task<MemberAnswer<ChunkAttestation>> AttestChunk(
-        ChunkProposal proposal, Hash256 blockHash, ChunkVerdict verdict)
-    {
-        ChunkHeader header = proposal.Header;
-        if (await committees.OfSlot(header.Slot) is not Committee committee)
-        {
-            return new MemberAnswer<ChunkAttestation>(null, CommitteeUnknown, MayRetry: true);
-        }
-
-        LockGround? ground = await grounds.FindAsync(header.Slot, header.Block.ParentHash);
-        if (ledger.Refuse(ground) is { } locked)
-        {
-            return new MemberAnswer<ChunkAttestation>(null, locked.ToString(), MayRetry: true);
-        }
-
-        bool agrees = await Agrees(blockHash);
-        DutyDecision decision = _attesting.Decide(header, blockHash, verdict, agrees, committee, time.GetUtcNow());
-        if (decision is not DutyDecision.Attest attest)
-        {
-            NoneReason reason = ((DutyDecision.None)decision).Reason;
-            return new MemberAnswer<ChunkAttestation>(null, reason.ToString(), reason == NoneReason.ContradictsOwn);
-        }
-
-        Statement statement = attest.Statement;
-        (Signature? signature, string refusal) = await Sign(
-            statement.Duty, rollup.Domains.MessageOf(statement), ground,
-            rollup.Timetable.Consensus.AttestationDeadline(header.Slot));
-        return signature is { } given
-            ? new MemberAnswer<ChunkAttestation>(
-                new ChunkAttestation(
-                    rollup.Context, header.Slot, header.Producer, header.Index, statement.Duty.Attestation, header.Hash,
-                    given, proposal.Signature),
-                "")
-            : new MemberAnswer<ChunkAttestation>(null, refusal);
-    }
-
-    private async Task<MemberAnswer<CheckpointAttestation>> AttestCheckpoint(CheckpointProposal proposal, bool isValid)
-    {
-        CheckpointHeader header = proposal.Header;
-        if (await committees.OfSlot(header.Slot) is not Committee committee)
-        {
-            return new MemberAnswer<CheckpointAttestation>(null, CommitteeUnknown, MayRetry: true);
-        }
-
-        LockGround? ground = await grounds.FindAsync(header.Slot, header.BlockHash, isCheckpoint: true);
-        if (ledger.Refuse(ground) is { } locked)
-        {
-            return new MemberAnswer<CheckpointAttestation>(null, locked.ToString(), MayRetry: true);
-        }
-
-        // Who attests it has left the slot before, and votes for no lock there. So a checkpoint that comes early waits
-        // for that lock: else its proposer could leave some members locked and no quorum.
-        DateTimeOffset halfway =
-            rollup.Timetable.Consensus.FrameStart(header.Slot) + (rollup.Timetable.Consensus.Timing.Slot / 2);
-        if (ground is not null && time.GetUtcNow() < halfway && !await replica.Node.IsHeldAsync(header.Parent))
-        {
-            return new MemberAnswer<CheckpointAttestation>(null, nameof(LockRefusal.TooEarly), MayRetry: true);
-        }
-
-        // In Continuous the validator may have signed chunks of the next slot already, which stand on this checkpoint.
-        bool agrees = await Agrees(header.BlockHash);
-        DutyDecision decision = _attesting.Decide(header, isValid, agrees, committee, time.GetUtcNow());
-        if (decision is not DutyDecision.Attest attest)
-        {
-            NoneReason reason = ((DutyDecision.None)decision).Reason;
-            return new MemberAnswer<CheckpointAttestation>(
-                null, reason.ToString(), reason == NoneReason.ContradictsOwn);
-        }
-
-        Statement statement = attest.Statement;
-        (Signature? signature, string refusal) = await Sign(
-            statement.Duty, rollup.Domains.MessageOf(statement), ground,
-            rollup.Timetable.Consensus.AttestationDeadline(header.Slot));
-        return signature is { } given
-            ? new MemberAnswer<CheckpointAttestation>(
-                new CheckpointAttestation(
-                    rollup.Context, header.Slot, statement.Duty.Attestation, header.Hash, given, proposal.Signature),
-                    "")
-            : new MemberAnswer<CheckpointAttestation>(null, refusal);
-    }
-
-    internal async Task<MemberAnswer<CheckpointAttestation>> Lock(CheckpointProposal proposal)
-    {
-        CheckpointHeader header = proposal.Header;
-        if (!IsNear(header.Slot) || await committees.OfSlot(header.Slot) is not Committee committee)
-        {
-            return new MemberAnswer<CheckpointAttestation>(null, NoSuchPosition, MayRetry: true);
-        }
-
-        if (committee.IndexOf(self) < 0 || options.Mode == AttestationMode.Fisherman)
-        {
-            return new MemberAnswer<CheckpointAttestation>(null, nameof(NoneReason.NotInCommittee));
-        }
-
-        Statement statement = new(Duty.CheckpointAttestation(header.Slot, AttestationKind.Locked), header.Hash);
-        return await ledger.SignAsync(statement.Duty, rollup.Domains.MessageOf(statement)) switch
-        {
-            LedgerOutcome.Signed signed => new MemberAnswer<CheckpointAttestation>(
-                new CheckpointAttestation(
-                    rollup.Context, header.Slot, AttestationKind.Locked, header.Hash, signed.Signature,
-                    proposal.Signature), ""),
-            LedgerOutcome.Refused refused => new MemberAnswer<CheckpointAttestation>(null, refused.Message),
-            LedgerOutcome.Failed failed =>
-                new MemberAnswer<CheckpointAttestation>(null, failed.Message, MayRetry: true),
-            _ => throw new InvalidOperationException("An outcome of an unknown kind."),
-        };
-    }
-
-    internal async Task<EntryAnswer> Enter(ulong slot)
-    {
-        if (!IsNear(slot) || options.Mode == AttestationMode.Fisherman)
-        {
-            return new EntryAnswer(0, [], NoSuchPosition);
-        }
-
-        // What it could still vote for comes first.
-        if (!await grounds.IsLeftAsync(slot))
-        {
-            return new EntryAnswer(0, [], nameof(LockRefusal.PassesOpenSlot));
-        }
-
-        (LedgerOutcome outcome, ulong unlockedFrom) =
-            await ledger.EnterAsync(slot, await replica.Node.FindLapsedSlotsAsync());
-        return outcome switch
-        {
-            LedgerOutcome.Signed signed => new EntryAnswer(unlockedFrom, signed.Signature.ToArray(), ""),
-            LedgerOutcome.Recorded => new EntryAnswer(unlockedFrom, [], "", IsUnsigned: true),
-            LedgerOutcome.Refused refused => new EntryAnswer(0, [], refused.Message),
-            LedgerOutcome.Failed failed => new EntryAnswer(0, [], failed.Message),
-            _ => throw new InvalidOperationException("An outcome of an unknown kind."),
-        };
-    }
-
-    internal async Task<MemberAnswer<byte[]>> Attest(FlashblockPrefix flashblock)
-    {
-        if (!IsNear(flashblock.Slot) || await committees.OfSlot(flashblock.Slot) is not Committee committee
-            || committee.ProposerAt(flashblock.Slot) != flashblock.Producer)
-        {
-            return new MemberAnswer<byte[]>(null, NoSuchPosition);
-        }
-
-        LockGround? ground = await grounds.FindAsync(flashblock.Slot, flashblock.ParentHash);
-        bool agrees = await Agrees(flashblock.ParentHash);
-        if (ledger.Refuse(ground) is not null
-            || _attesting.Decide(flashblock, agrees, committee, time.GetUtcNow())
-                is not DutyDecision.Attest { Statement: var statement })
-        {
-            return new MemberAnswer<byte[]>(null, "");
-        }
-
-        // Once: what comes late is worth nothing, since the next flashblock says the same and more.
-        return await ledger.SignAsync(statement.Duty, rollup.Domains.MessageOf(statement), ground: ground)
-            is LedgerOutcome.Signed signed
-            ? new MemberAnswer<byte[]>(signed.Signature.ToArray(), "")
-            : new MemberAnswer<byte[]>(null, "");
-    }
-
-    private async Task<(Signature? Signature, string Refusal)> Sign(
-        Duty duty, TypedMessage message, LockGround? ground, DateTimeOffset deadline) =>
-        await ledger.SignBefore(duties, deadline, duty, message, ground: ground) switch
-    {
-        LedgerOutcome.Signed signed => (signed.Signature, ""),
-        LedgerOutcome.Refused refused => (null, refused.Message),
-        LedgerOutcome.Failed failed => (null, failed.Message),
-        _ => throw new InvalidOperationException("An outcome of an unknown kind."),
+        MemberOutcome.Entered entered => new EntryAnswer(
+            entered.UnlockedFrom, entered.Signature?.ToArray() ?? [], "", IsUnsigned: entered.Signature is null),
+        MemberOutcome.Declined declined => new EntryAnswer(0, [], declined.Reason),
+        _ => throw new InvalidOperationException("An attestation does not answer an entry."),
     };
 
-    /// <summary>
-    /// Nobody signs for slots far ahead: the ledger's watermarks follow the newest slot, and would refuse everything
-    /// before it for ever.
-    /// </summary>
-    private bool IsNear(ulong slot) => rollup.IsNear(slot, time.GetUtcNow());
-
-    /// <summary>
-    /// Whether a block is on one chain with the highest that was signed; what is on L1 or given up binds no longer.
-    /// </summary>
-    private async Task<bool> Agrees(Hash256 block)
-    {
-        while (_attesting.Own is { } own)
+    private static MemberAnswer<T> ToAnswer<T>(MemberOutcome outcome, Func<MemberOutcome.Signed, T> message)
+        where T : class => outcome switch
         {
-            (bool isOpen, bool agrees) = await replica.Node.CompareAsync(own, block);
+            MemberOutcome.Signed signed => new MemberAnswer<T>(message(signed), ""),
+            MemberOutcome.Declined declined => new MemberAnswer<T>(null, declined.Reason, declined.MayRetry),
+            _ => throw new InvalidOperationException("An entry does not answer a request to attest."),
+        };
 
-            // Calls interleave: another one may have signed in the meantime.
-            if (_attesting.Own == own)
-            {
-                if (!isOpen)
-                {
-                    _attesting.Release(own);
-                }
+    private MemberAnswer<CheckpointAttestation> ToAnswer(MemberOutcome outcome, CheckpointProposal proposal) =>
+        ToAnswer(outcome, signed => new CheckpointAttestation(
+            rollup.Context, proposal.Header.Slot, signed.Kind, proposal.Header.Hash, signed.Signature,
+            proposal.Signature));
 
-                return !isOpen || agrees;
-            }
+    private async Task<MemberOutcome> RunAsync(MemberRequest request)
+    {
+        long id = ++_requests;
+        MemberEffect effect = Apply(id, new MemberInput.Asked(request));
+        if (effect is MemberEffect.Join join)
+        {
+            return await (_running[join.Request] ??= new TaskCompletionSource<MemberOutcome>()).Task;
         }
 
-        return true;
+        _running.Add(id, null);
+        try
+        {
+            while (effect is not MemberEffect.Answer)
+            {
+                effect = Apply(id, await PerformAsync(effect));
+            }
+
+            return ((MemberEffect.Answer)effect).Outcome;
+        }
+        catch
+        {
+            // The caller's duty reports the exception. The machine frees the payload for the next attempt.
+            effect = Apply(id, new MemberInput.Faulted());
+            throw;
+        }
+        finally
+        {
+            _running.Remove(id, out TaskCompletionSource<MemberOutcome>? joined);
+            joined?.SetResult(((MemberEffect.Answer)effect).Outcome);
+        }
+    }
+
+    private MemberEffect Apply(long id, MemberInput input) => _machine.Apply(id, input, time.GetUtcNow());
+
+    private async ValueTask<MemberInput> PerformAsync(MemberEffect effect)
+    {
+        switch (effect)
+        {
+            case MemberEffect.FindCommittee find:
+                return new MemberInput.CommitteeFound(await committees.OfSlot(find.Slot));
+            case MemberEffect.FindGround find:
+                LockGround? ground = await grounds.FindAsync(find.Slot, find.Block, find.IsCheckpoint);
+                return new MemberInput.GroundFound(ground, ledger.Refuse(ground));
+            case MemberEffect.CheckParent parent:
+                return new MemberInput.ParentChecked(await replica.Node.IsHeldAsync(parent.Checkpoint));
+            case MemberEffect.Compare compare:
+                (bool isOpen, bool agrees) = await replica.Node.CompareAsync(compare.Own, compare.Block);
+                return new MemberInput.Compared(compare.Own, isOpen, agrees);
+            case MemberEffect.CheckEarlierSlots check:
+                return new MemberInput.EarlierSlotsChecked(await grounds.IsLeftAsync(check.Slot));
+            case MemberEffect.Sign sign:
+                (Duty duty, TypedMessage message) = (sign.Statement.Duty, rollup.Domains.MessageOf(sign.Statement));
+                return new MemberInput.LedgerAnswered(await (sign.RetryUntil is { } deadline
+                    ? ledger.SignBefore(duties, deadline, duty, message, ground: sign.Ground)
+                    : ledger.SignAsync(duty, message, ground: sign.Ground)));
+            case MemberEffect.SignEntry entry:
+                (LedgerOutcome outcome, ulong unlockedFrom) =
+                    await ledger.EnterAsync(entry.Slot, await replica.Node.FindLapsedSlotsAsync());
+                return new MemberInput.LedgerAnswered(outcome, unlockedFrom);
+            default:
+                throw new InvalidOperationException($"{effect.GetType().Name} is no step.");
+        }
     }
 }

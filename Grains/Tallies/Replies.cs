@@ -8,7 +8,7 @@ namespace Cloud.Grains.Tallies;
 /// <summary>The outcomes of the tallies as they travel between grains.</summary>
 internal static class Replies
 {
-    internal static MessageReply NoSuchPosition { get; } = new(MessageOutcome.NoSuchPosition, Member.NoSuchPosition);
+    internal static MessageReply NoSuchPosition { get; } = new(MessageOutcome.NoSuchPosition, MemberOutcome.NoSuchPosition);
 
     internal static MessageReply CommitteeUnknown { get; } = new(MessageOutcome.CommitteeUnknown, "The committee of the slot is not known here yet.");
 

@@ -33,7 +33,7 @@ using Orleans.Runtime.Placement;
 namespace Cloud.Grains.Validators;
 
 /// <summary>
-/// Holds an <see cref="Member"/>, a <see cref="SigningLedger"/> and, in its own slots, a <see cref="ProposerDuty"/>.
+/// Holds a <see cref="Member"/>, a <see cref="SigningLedger"/> and, in its own slots, a <see cref="ProposerDuty"/>.
 /// </summary>
 [Reentrant]
 [KeepAlive]
@@ -161,15 +161,15 @@ internal sealed partial class ValidatorGrain(
 
     public Task<AttestReply<CheckpointAttestation>> Lock(CheckpointProposal proposal) =>
         _member?.Lock(proposal).Map(ToReply)
-        ?? Task.FromResult(new AttestReply<CheckpointAttestation>(null, Member.NoSuchPosition));
+        ?? Task.FromResult(new AttestReply<CheckpointAttestation>(null, MemberOutcome.NoSuchPosition));
 
     public Task<EntryReply> Enter(ulong slot) =>
-        _member?.Enter(slot).Map(ToReply) ?? Task.FromResult(new EntryReply(0, [], Member.NoSuchPosition));
+        _member?.Enter(slot).Map(ToReply) ?? Task.FromResult(new EntryReply(0, [], MemberOutcome.NoSuchPosition));
 
     public Task<SignReply> Attest(FlashblockToAttest flashblock) =>
         _member?.Attest(flashblock.ToPrefix())
             .Map(static answer => new SignReply(answer.Attestation ?? [], answer.Reason))
-        ?? Task.FromResult(new SignReply([], Member.NoSuchPosition));
+        ?? Task.FromResult(new SignReply([], MemberOutcome.NoSuchPosition));
 
     public Task Bundle(ImmutableArray<byte[]> transactions)
     {
@@ -260,8 +260,8 @@ internal sealed partial class ValidatorGrain(
     private Task<AttestReply<T>> Stranger<T>(ulong slot, uint chunk)
         where T : class =>
             Task.FromResult(IsNear(slot) && chunk < (uint)rollup.Timetable.Consensus.Timing.MaxChunksPerSlot
-        ? new AttestReply<T>(null, Member.CommitteeUnknown, MayRetry: true)
-        : new AttestReply<T>(null, Member.NoSuchPosition));
+        ? new AttestReply<T>(null, MemberOutcome.CommitteeUnknown, MayRetry: true)
+        : new AttestReply<T>(null, MemberOutcome.NoSuchPosition));
 
     private bool IsNear(ulong slot) => rollup.IsNear(slot, time.GetUtcNow());
 
