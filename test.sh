@@ -77,14 +77,21 @@ passed=0 failed=0 skipped=0
 # attribute FILE NAME: the sum of an attribute over the <assembly> elements of an xunit result file.
 attribute() { grep -o '<assembly [^>]*' "$1" | grep -o " $2=\"[0-9]*\"" | tr -dc '0-9\n' | awk '{ sum += $1 } END { print sum + 0 }'; }
 
-# run_project NAME: the tests of a project, with what came of them in files.
-run_project() {
-  local name=$1 program outcome=0 niceness=0 begun=$SECONDS
-  program=$(program "$name")
-  [[ " ${computing[*]} " != *" $name "* ]] || niceness=10
-  nice -n $niceness dotnet "$program" -noLogo -noColor -xml "$results/$name.xml" "${traits[@]}" >"$results/$name.log" 2>&1 || outcome=$?
+# run_logged NAME COMMAND...: leaves the output, the exit code and the duration of a command in files.
+run_logged() {
+  local name=$1 outcome=0 begun=$SECONDS
+  shift
+  (cd "$root" && "$@") >"$results/$name.log" 2>&1 || outcome=$?
   echo $((SECONDS - begun)) >"$results/$name.seconds"
   echo $outcome >"$results/$name.exit"
+}
+
+# run_project NAME: the tests of a .NET project.
+run_project() {
+  local name=$1 niceness=0
+  [[ " ${computing[*]} " != *" $name "* ]] || niceness=10
+  run_logged "$name" nice -n $niceness dotnet "$(program "$name")" -noLogo -noColor -xml "$results/$name.xml" \
+    "${traits[@]}"
 }
 
 # judge NAME: counts a project's tests, and shows what failed or was left out.
@@ -109,56 +116,29 @@ judge() {
   passed=$((passed + total)) failed=$((failed + bad)) skipped=$((skipped + left_out))
 }
 
-# Chains in real time miss their slots where they get no processor. So the projects that run whole chains come one after the other; beside them run all others, of which those that only
-# compute give way.
-real_time=(Cli.Tests Host.Tests Testing.Tests Gateway.Tests Grains.Tests Traffic.Tests)
-chains=() others=() computing=()
-for name in "${real_time[@]}"; do
-  [[ " ${projects[*]} " != *" $name "* ]] || chains+=("$name")
-done
-for name in "${projects[@]}"; do
-  [ -f "$(program "$name")" ] || fail "$name is not built" "run ./test.sh without --no-build"
-  if [ "$name" = Settlement.Tests ]; then others+=("$name")
-  elif [[ " ${real_time[*]} " != *" $name "* ]]; then computing+=("$name")
-  fi
-done
-others+=("${computing[@]}")
-say "tests of .NET"
-for name in "${others[@]}"; do run_project "$name"; done &
-running=$!
-trap 'kill -KILL $running $(pgrep -P $running) || true' EXIT
-for name in "${chains[@]}"; do
-  run_project "$name"
-  judge "$name"
-done
-wait $running
-trap - EXIT
-for name in "${others[@]}"; do judge "$name"; done
-
-# node_tests NAME FOLDER TESTS: tests of TypeScript by Node's runner; a filter chooses among the tests of .NET only.
+# node_tests FOLDER TESTS: tests of TypeScript by Node's runner.
 node_tests() {
-  local name=$1 folder=$2 tests=$3 outcome=0
-  [ -z "$filter" ] || return 0
-  say "$name"
   local loader=()
-  [ ! -d "$root/$folder/node_modules/tsx" ] || loader=(--import tsx)
-  (cd "$root/$folder" && node "${loader[@]}" --test --test-reporter=spec "$tests"/*.test.*) >"$results/$name.log" 2>&1 || outcome=$?
-  local good bad left_out
+  [ ! -d "$1/node_modules/tsx" ] || loader=(--import tsx)
+  cd "$1" && node "${loader[@]}" --test --test-reporter=spec "$2"/*.test.*
+}
+
+judge_node_tests() {
+  local name=$1 good bad left_out
+  say "$name, $(cat "$results/$name.seconds") s"
   good=$(sed -n 's/^ℹ pass \([0-9]*\)$/\1/p' "$results/$name.log" | tail -n 1)
   bad=$(sed -n 's/^ℹ fail \([0-9]*\)$/\1/p' "$results/$name.log" | tail -n 1)
   left_out=$(sed -n 's/^ℹ skipped \([0-9]*\)$/\1/p' "$results/$name.log" | tail -n 1)
-  if [ $outcome -ne 0 ] && [ "${bad:-0}" = 0 ]; then bad=1; fi
+  if [ "$(cat "$results/$name.exit")" -ne 0 ] && [ "${bad:-0}" = 0 ]; then bad=1; fi
   if [ "${bad:-0}" != 0 ]; then tail -n 120 "$results/$name.log"; fi
   passed=$((passed + ${good:-0})) failed=$((failed + ${bad:-0})) skipped=$((skipped + ${left_out:-0}))
 }
 
-# check NAME COMMAND...: a linter or type checker counts as one test, which fails where it finds anything.
-check() {
+# A linter or type checker counts as one test, which fails where it finds anything.
+judge_check() {
   local name=$1
-  shift
-  [ -z "$filter" ] || return 0
-  say "$name"
-  if (cd "$root" && "$@") >"$results/$name.log" 2>&1; then
+  say "$name, $(cat "$results/$name.seconds") s"
+  if [ "$(cat "$results/$name.exit")" -eq 0 ]; then
     passed=$((passed + 1))
   else
     head -n 200 "$results/$name.log"
@@ -176,35 +156,85 @@ lint_width() {
   if LC_ALL=C.UTF-8 grep -Hn '.\{121\}' /dev/null "${files[@]}"; then return 1; fi
 }
 
-lint_scripts() { shellcheck ./*.sh cloud .ci/run scripts/*.sh native/*.sh infra/*.sh bench/Bench/Execution/Contracts/*.sh; }
+# run_check NAME: a linter, a type checker, or the unit tests of a folder of TypeScript.
+run_check() {
+  local tools=scripts/lint/node_modules/.bin
+  local solhint=("$tools/solhint" --disc --noPoster) bench=bench/Bench/Execution/Contracts
+  case $1 in
+    eslint) $tools/eslint --config scripts/lint/eslint.config.js --max-warnings 0 . ;;
+    tsc-dashboard) $tools/tsc --noEmit --project dashboard ;;
+    tsc-verify) $tools/tsc --noEmit --project clients/verify ;;
+    shellcheck) shellcheck ./*.sh cloud .ci/run scripts/*.sh native/*.sh infra/*.sh "$bench"/*.sh ;;
+    line-width) lint_width ;;
+    solhint) "${solhint[@]}" --max-warnings 0 --config contracts/.solhint.json 'contracts/src/**/*.sol' ;;
+    solhint-bench) "${solhint[@]}" --quiet --config $bench/.solhint.json 'bench/Bench/**/*.sol' ;;
+    dashboard) node_tests dashboard tests/logic ;;
+    verify) node_tests clients/verify tests ;;
+    infra) node_tests infra tests ;;
+    *) fail "unknown check: $1" "add it to run_check" ;;
+  esac
+}
 
-case $group in
-  unit|all)
-    tools=scripts/lint/node_modules/.bin
-    check eslint $tools/eslint --config scripts/lint/eslint.config.js --max-warnings 0 .
-    check tsc-dashboard $tools/tsc --noEmit --project dashboard
-    check tsc-verify $tools/tsc --noEmit --project clients/verify
-    check shellcheck lint_scripts
-    last_release=93745d0
-    if git -C "$root" cat-file -e $last_release 2>/dev/null; then
-      check line-width lint_width
-    elif [ -z "$filter" ]; then
-      say "line-width is skipped: this copy lacks the commit $last_release"
-      skipped=$((skipped + 1))
-    fi
-    check solhint $tools/solhint --disc --noPoster --max-warnings 0 --config contracts/.solhint.json 'contracts/src/**/*.sol'
-    check solhint-bench $tools/solhint --disc --noPoster --quiet --config bench/Bench/Execution/Contracts/.solhint.json 'bench/Bench/**/*.sol'
-    node_tests dashboard dashboard tests/logic
-    node_tests verify clients/verify tests
-    node_tests infra infra tests
-    ;;
-esac
-case $group in
-  e2e|all)
-    node_tests dashboard-browser dashboard tests/browser
-    node_tests packages tests/packages .
-    ;;
-esac
+# Each of the two lanes below ends with this, and takes the checks that the other lane has not begun.
+run_checks() {
+  local name
+  renice -n 10 -p $BASHPID >/dev/null 2>&1 || true # It is refused where the niceness is higher already.
+  for name in "${checks[@]}" "${node_units[@]}"; do
+    if mkdir "$results/$name.begun" 2>/dev/null; then run_logged "$name" run_check "$name"; fi
+  done
+}
+
+# A filter chooses among the tests of .NET only.
+checks=() node_units=() last_release=93745d0
+if [ -z "$filter" ] && [[ $group =~ ^(unit|all)$ ]]; then
+  checks=(eslint tsc-dashboard tsc-verify shellcheck solhint solhint-bench)
+  node_units=(dashboard verify infra)
+  if git -C "$root" cat-file -e $last_release 2>/dev/null; then
+    checks+=(line-width)
+  else
+    say "line-width is skipped: this copy lacks the commit $last_release"
+    skipped=$((skipped + 1))
+  fi
+fi
+
+# Chains in real time miss their slots where they get no processor. So the projects that run whole chains come one
+# after the other. All others run beside them, and those that only compute give way.
+real_time=(Cli.Tests Host.Tests Testing.Tests Gateway.Tests Grains.Tests Traffic.Tests)
+chains=() others=() computing=()
+for name in "${real_time[@]}"; do
+  [[ " ${projects[*]} " != *" $name "* ]] || chains+=("$name")
+done
+for name in "${projects[@]}"; do
+  [ -f "$(program "$name")" ] || fail "$name is not built" "run ./test.sh without --no-build"
+  if [ "$name" = Settlement.Tests ]; then others+=("$name")
+  elif [[ " ${real_time[*]} " != *" $name "* ]]; then computing+=("$name")
+  fi
+done
+others=("${computing[@]}" "${others[@]}")
+say "tests of .NET"
+{
+  for name in "${others[@]}"; do run_project "$name"; done
+  run_checks
+} &
+running=$!
+trap 'kill -KILL $running $(pgrep -P $running) || true' EXIT
+for name in "${chains[@]}"; do
+  run_project "$name"
+  judge "$name"
+done
+(run_checks)
+wait $running
+trap - EXIT
+for name in "${others[@]}"; do judge "$name"; done
+for name in "${checks[@]}"; do judge_check "$name"; done
+for name in "${node_units[@]}"; do judge_node_tests "$name"; done
+
+if [ -z "$filter" ] && [[ $group =~ ^(e2e|all)$ ]]; then
+  run_logged dashboard-browser node_tests dashboard tests/browser
+  judge_node_tests dashboard-browser
+  run_logged packages node_tests tests/packages .
+  judge_node_tests packages
+fi
 
 [ $((passed + failed + skipped)) -gt 0 ] || fail "no test matched" "see ./test.sh --help for the groups and the filter"
 echo "$passed passed, $failed failed, $skipped skipped"

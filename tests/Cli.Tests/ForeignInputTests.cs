@@ -8,6 +8,7 @@ using Cloud.Testing;
 namespace Cloud.Cli.Tests;
 
 /// <summary>Variables and files as Windows saves them.</summary>
+[Trait("Category", "EndToEnd")]
 public sealed class ForeignInputTests : IDisposable
 {
     private const string Password = "a long sentence";

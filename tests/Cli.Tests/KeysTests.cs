@@ -2,6 +2,7 @@ using System.Text.Json;
 
 namespace Cloud.Cli.Tests;
 
+[Trait("Category", "EndToEnd")]
 public sealed class KeysTests : IDisposable
 {
     private const string Known = "0xac0974bec39a17e36ba4a6b4d238ff944bacb478cbed5efcae784d7bf4f2ff80";

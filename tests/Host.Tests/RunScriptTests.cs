@@ -3,6 +3,7 @@ using Cloud.Gateway.Tests.Status;
 namespace Cloud.Host.Tests;
 
 /// <summary><c>run.sh</c> hands options, variables and settings files to the program.</summary>
+[Trait("Category", "EndToEnd")]
 public sealed class RunScriptTests : IDisposable
 {
     private readonly string _folder = Directory.CreateTempSubdirectory("run-script-").FullName;

@@ -10,6 +10,7 @@ using Orleans.Serialization.Serializers;
 namespace Cloud.Host.Tests.States;
 
 /// <summary>A process is killed while sixteen grains write their states; a version that was reported as written must be there afterwards. GRAIN_STATE_KILLS sets how often (default 4).</summary>
+[Trait("Category", "EndToEnd")]
 public sealed class GrainStateKillTests
 {
     private const string FolderVariable = "GRAIN_STATE_FOLDER";

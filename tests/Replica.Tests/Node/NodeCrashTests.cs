@@ -19,6 +19,7 @@ using Cloud.Settlement.L1Events;
 namespace Cloud.Replica.Tests.Node;
 
 /// <summary>A process that submits, builds, adopts, certifies and settles is killed at random moments; what it had emitted must be there afterwards. REPLICA_TESTS_KILLS sets how often.</summary>
+[Trait("Category", "EndToEnd")]
 public sealed class NodeCrashTests
 {
     private static readonly int Kills = int.Parse(Environment.GetEnvironmentVariable("REPLICA_TESTS_KILLS") ?? "20", CultureInfo.InvariantCulture);

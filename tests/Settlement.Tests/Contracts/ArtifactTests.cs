@@ -43,7 +43,8 @@ public sealed class ArtifactTests
             Assert.Skip("the compiler is not installed; run: npm ci (in contracts/)");
         }
 
-        ProcessStartInfo start = new("node") { WorkingDirectory = Folder, RedirectStandardError = true };
+        // The compiler takes a core for minutes, and chains in real time run beside it.
+        ProcessStartInfo start = new("nice", ["node"]) { WorkingDirectory = Folder, RedirectStandardError = true };
         start.ArgumentList.Add("build.mjs");
         start.ArgumentList.Add("--check");
         using Process process = Process.Start(start)!;

@@ -1,5 +1,6 @@
 namespace Cloud.Simulation.Tests.Contracts;
 
+[Trait("Category", "Simulation")]
 public sealed class ActivationContracts(OrleansCluster orleans) : ContractTest(orleans)
 {
     [Theory]

@@ -2,6 +2,7 @@ using Orleans.Storage;
 
 namespace Cloud.Simulation.Tests.Contracts;
 
+[Trait("Category", "Simulation")]
 public sealed class StateContracts(OrleansCluster orleans) : ContractTest(orleans)
 {
     [Theory]

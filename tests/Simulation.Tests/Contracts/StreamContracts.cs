@@ -2,6 +2,7 @@ using Orleans.Streams;
 
 namespace Cloud.Simulation.Tests.Contracts;
 
+[Trait("Category", "Simulation")]
 public sealed class StreamContracts(OrleansCluster orleans) : ContractTest(orleans)
 {
     [Theory]

@@ -1,5 +1,6 @@
 namespace Cloud.Simulation.Tests.Contracts;
 
+[Trait("Category", "Simulation")]
 public sealed class TimerContracts(ClockCluster orleans) : ContractTest(orleans), IClassFixture<ClockCluster>
 {
     [Theory]

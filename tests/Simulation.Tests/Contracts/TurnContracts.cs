@@ -2,6 +2,7 @@ using Orleans.Concurrency;
 
 namespace Cloud.Simulation.Tests.Contracts;
 
+[Trait("Category", "Simulation")]
 public sealed class TurnContracts(OrleansCluster orleans) : ContractTest(orleans)
 {
     [Theory]
