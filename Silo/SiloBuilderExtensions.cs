@@ -75,7 +75,7 @@ public static class SiloBuilderExtensions
         if (options.Role == SiloRole.Gateway)
         {
             // It takes part in the cluster, so that it hears what silos hear, and hosts none of the rollup's grains.
-            System.Reflection.Assembly grains = typeof(Grains.Feed.SiloNode).Assembly;
+            System.Reflection.Assembly grains = typeof(Grains.State.GrainStates).Assembly;
             silo.Services.PostConfigure<GrainTypeOptions>(types => types.Classes.RemoveWhere(type => type.Assembly == grains));
         }
     }

@@ -19,6 +19,7 @@ internal sealed class FlashblockAttester(
     RollupSettings rollup,
     PipelineOptions options,
     LocalReplica replica,
+    ITransport transport,
     IChunkTallies chunkTallies,
     Requests requests,
     DutyRunner duties,
@@ -106,8 +107,8 @@ internal sealed class FlashblockAttester(
                         flashblock.Slot, flashblock.Chunk, flashblock.Index, flashblock.BlockHash, signatures));
             }
 
-            // Each round writes every member's ledger. A silo that is busy with that for half of its time, twice in a row, leaves rounds out: the slot stands on chunks' attestations, not on these.
-            bool isLate = options.HasOtherSilos && signing > ShortestInterval / 2;
+            // Each round writes every member's ledger. A silo that is over its budget for that twice in a row leaves rounds out: the slot stands on chunks' attestations, not on these.
+            bool isLate = signing > transport.SigningBudget;
             bool rests = isLate && _wasLate;
             _wasLate = isLate;
             if (rests)

@@ -1,5 +1,4 @@
 using System.Collections.Immutable;
-using Cloud.Consensus.Cluster;
 using Cloud.Consensus.Duties;
 using Cloud.Consensus.Ports;
 using Cloud.Consensus.Settings;
@@ -16,7 +15,7 @@ namespace Cloud.Consensus.Batches;
 /// <summary>Certificates of batches that reach a silo: each is checked once, gets its transactions, and is told to the others until they are built. For the silo's turns.</summary>
 internal sealed partial class CertifiedBatches(
     BatchValidator validator,
-    Peers peers,
+    ITransport transport,
     IWorkRunner work,
     RollupSettings rollup,
     PipelineOptions options,
@@ -40,7 +39,7 @@ internal sealed partial class CertifiedBatches(
     /// <summary>A member here has its certificate. The others hear of it first: what a user is told is stored must not die with this silo.</summary>
     internal Task<Batch?> AnnounceAsync(BatchCertificate certificate, Batch batch)
     {
-        Tell(certificate, batch, isRepeated: false);
+        transport.Announce(certificate, batch, isRepeated: false);
         return KeepAsync(certificate, batch);
     }
 
@@ -85,24 +84,10 @@ internal sealed partial class CertifiedBatches(
             (BatchCertificate certificate, Batch batch, DateTimeOffset at) = _waiting[i];
             if (now - at >= options.LongestResend)
             {
-                Tell(certificate, batch, isRepeated: true);
+                transport.Announce(certificate, batch, isRepeated: true);
                 _waiting[i] = (certificate, batch, now);
                 repeated++;
             }
-        }
-    }
-
-    /// <summary>Silos with members were asked to sign, and have fetched the batch. Where it is still not built, its signers may have moved away from it.</summary>
-    private void Tell(BatchCertificate certificate, Batch batch, bool isRepeated)
-    {
-        byte[]? encoded = null;
-        byte[]? body = null;
-        foreach ((string name, IPeer feed) in peers.All)
-        {
-            encoded ??= certificate.Encode();
-            feed.Send(
-                FeedTopic.Batches, 0,
-                peers.IsHost(name) && !isRepeated ? [encoded] : [encoded, body ??= batch.Encode()]).Forget(duties);
         }
     }
 

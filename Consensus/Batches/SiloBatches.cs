@@ -1,5 +1,4 @@
 using System.Collections.Immutable;
-using Cloud.Consensus.Cluster;
 using Cloud.Consensus.Duties;
 using Cloud.Consensus.Ports;
 using Cloud.Consensus.Settings;
@@ -15,7 +14,7 @@ namespace Cloud.Consensus.Batches;
 /// <summary>A silo's part in certified batches: what its members share, and which of them has something to bundle. Safe for several threads.</summary>
 internal sealed class SiloBatches(
     BatchValidator validator,
-    Peers peers,
+    ITransport transport,
     IWorkRunner work,
     RollupSettings rollup,
     PipelineOptions options,
@@ -38,10 +37,11 @@ internal sealed class SiloBatches(
         new(validator, work, rollup, replica, committees, validators, slasher, turns, requests, time);
 
     internal CertifiedBatches Certified { get; } =
-        new(validator, peers, work, rollup, options, replica, committees, validators, requests, duties, time, logger);
+        new(validator, transport, work, rollup, options, replica, committees, validators, requests, duties, time,
+            logger);
 
     /// <summary>Whether the accounts get other producers within a round and what a call may take.</summary>
-    internal bool IsEpochEnding =>
+    private bool IsEpochEnding =>
         EpochAt(time.GetUtcNow()) != EpochAt(time.GetUtcNow() + validator.Rules.Interval + options.ResendAfter);
 
     internal void Join(Address member, BatchProducer producer) => ImmutableInterlocked.Update(ref _producers, producers => producers.SetItem(member, producer));
@@ -50,17 +50,26 @@ internal sealed class SiloBatches(
         ImmutableInterlocked.Update(ref _producers, producers => producers.GetValueOrDefault(member) == producer ? producers.Remove(member) : producers);
 
     /// <summary>Who bundles an account's transactions now; null where the committee is not known here.</summary>
-    internal Address? ProducerOf(in Address sender) =>
+    private Address? ProducerOf(in Address sender) =>
         committees.Known(rollup.Timetable.Consensus.BuildingSlotAt(time.GetUtcNow()) ?? 0) is SlotCommittee.Known known
             ? AccountPartition.ProducerOf(known.Committee, in sender) : null;
 
-    /// <summary>The pool has something new for a member.</summary>
-    /// <returns>False where it is not awake here.</returns>
-    internal bool Wake(Address member)
+    /// <summary>The pool took a transaction of an account: wakes its producer, if that is here.</summary>
+    /// <returns>Who else needs the transaction.</returns>
+    internal TransactionRoute OnAccepted(in Address sender)
     {
+        if (ProducerOf(in sender) is not { } member)
+        {
+            return TransactionRoute.All;
+        }
+
         BatchProducer? producer = _producers.GetValueOrDefault(member);
         producer?.Wake();
-        return producer is not null;
+
+        // What comes at the end of an epoch may be bundled in the next one, by another member.
+        return IsEpochEnding ? TransactionRoute.All
+            : producer is null ? new TransactionRoute.ToProducer(member)
+            : TransactionRoute.None;
     }
 
     /// <summary>Looks after what nobody tells of: transactions that come back from a lost slot or an expired batch, or whose own producer is away.</summary>

@@ -8,6 +8,9 @@ internal sealed class Standstill(TimeSpan patience, TimeProvider time, Func<Task
 {
     private static readonly Task<bool> Allowed = Task.FromResult(true);
     private readonly Lock _gate = new();
+
+    // The thread pool, or in a simulation the silo's turns. No grain's: it would end with the grain, and all wait.
+    private readonly TaskScheduler _scheduler = TaskScheduler.Current;
     private DateTimeOffset _last = time.GetUtcNow();
     private Task<bool>? _question;
 
@@ -24,8 +27,23 @@ internal sealed class Standstill(TimeSpan patience, TimeProvider time, Func<Task
                 return Allowed;
             }
 
-            // On no grain's scheduler: it would end with the grain, and all others wait for the answer.
-            return _question ??= Task.Run(AskAsync);
+            return _question ??= StartAsking();
+        }
+    }
+
+    private Task<bool> StartAsking()
+    {
+        // Task.Unwrap may go through the thread pool, which would leave a simulation.
+        TaskCompletionSource<bool> answer = new();
+        _ = Task.Factory.StartNew(AnswerAsync, CancellationToken.None, TaskCreationOptions.DenyChildAttach, _scheduler);
+        return answer.Task;
+
+        async Task AnswerAsync()
+        {
+            Task<bool> asking = AskAsync();
+            await ((Task)asking).ConfigureAwait(
+                ConfigureAwaitOptions.ContinueOnCapturedContext | ConfigureAwaitOptions.SuppressThrowing);
+            answer.SetFromTask(asking);
         }
     }
 

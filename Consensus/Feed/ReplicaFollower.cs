@@ -1,4 +1,5 @@
 using Cloud.Consensus.Attesting;
+using Cloud.Consensus.Batches;
 using Cloud.Consensus.Duties;
 using Cloud.Consensus.Members;
 using Cloud.Consensus.Ports;
@@ -11,7 +12,8 @@ namespace Cloud.Consensus.Feed;
 /// <summary>Passes on what the silo's replica tells: own transactions, evidence, flashblocks to attest, tips.</summary>
 internal sealed class ReplicaFollower(
     Residents residents,
-    TransactionGossip gossip,
+    ITransport transport,
+    SiloBatches? batches,
     RollupSettings rollup,
     PipelineOptions options,
     LocalReplica replica,
@@ -39,7 +41,7 @@ internal sealed class ReplicaFollower(
                 case Subscribing.Subscribed { Subscription: { } subscription }:
                     if (after is null)
                     {
-                        gossip.SendAllAgain();
+                        transport.OfferPoolAgain();
                     }
 
                     // A burst can tell more than may wait. What was missed is still kept, and read from there on.
@@ -51,7 +53,7 @@ internal sealed class ReplicaFollower(
 
                     break;
                 case Subscribing.TooOld gone:
-                    gossip.SendAllAgain();
+                    transport.OfferPoolAgain();
                     after = gone.Oldest;
                     break;
                 case Subscribing.Closed:
@@ -63,12 +65,21 @@ internal sealed class ReplicaFollower(
         }
     }
 
+    private void Offer(ReplicaEvent.TransactionAccepted accepted)
+    {
+        TransactionRoute route = batches?.OnAccepted(accepted.Sender) ?? TransactionRoute.All;
+        if (accepted.IsOwn)
+        {
+            transport.Offer(accepted, route);
+        }
+    }
+
     private async Task<long> FollowAsync(EventSubscription subscription, long after, CancellationToken cancellationToken)
     {
         using (subscription)
         {
             FlashblockAttester attester =
-                new(residents, rollup, options, replica, chunkTallies, requests, duties, time, stopped);
+                new(residents, rollup, options, replica, transport, chunkTallies, requests, duties, time, stopped);
             while (await subscription.Reader.WaitToReadAsync(cancellationToken))
             {
                 bool hasMoved = false;
@@ -79,7 +90,7 @@ internal sealed class ReplicaFollower(
                     switch (happened)
                     {
                         case ReplicaEvent.TransactionAccepted accepted:
-                            gossip.Add(accepted);
+                            Offer(accepted);
                             break;
                         case ReplicaEvent.ChunkExecuted { Block.Transactions: var executed } when executed.Any(transaction => transaction.Deposit is null):
                             Interlocked.Exchange(ref _newestTransaction, time.GetUtcNow().UtcTicks);
@@ -106,10 +117,10 @@ internal sealed class ReplicaFollower(
 
                 if (hasReturned)
                 {
-                    gossip.SendAllAgain();
+                    transport.OfferPoolAgain();
                 }
 
-                TimeSpan pause = gossip.Flush();
+                TimeSpan pause = transport.Flush();
                 residents.OnAvailable();
                 if (hasMoved)
                 {

@@ -1,6 +1,5 @@
 using System.Collections.Concurrent;
 using Cloud.Consensus.Attesting;
-using Cloud.Consensus.Cluster;
 using Cloud.Consensus.Duties;
 using Cloud.Consensus.Members;
 using Cloud.Consensus.Ports;
@@ -22,13 +21,9 @@ internal sealed class SlotHeartbeat(
     CertificateBook certificates,
     LockVoter locks,
     IValidatorKeys keys,
-    IPublisher publisher,
-    Peers peers,
-    Action<Address, string> noteHost,
-    Standstill? standstill,
+    ITransport transport,
     RollupSettings rollup,
     PipelineOptions options,
-    string siloName,
     LocalReplica replica,
     ICommittees committees,
     IValidators validators,
@@ -45,10 +40,6 @@ internal sealed class SlotHeartbeat(
 
     private readonly ConcurrentDictionary<Address, DateTimeOffset> _elsewhereUntil = new();
     private TaskCompletionSource _hurry = new(TaskCreationOptions.RunContinuationsAsynchronously);
-    private volatile bool _hasCaughtUp;
-
-    /// <summary>Whether the replica has had all that the running slots' grains knew, once since the start.</summary>
-    internal bool HasCaughtUp => _hasCaughtUp;
 
     /// <summary>A silo is gone: what was there has to wake elsewhere now, and not with the next beat. Safe for several threads.</summary>
     internal void Hurry()
@@ -96,11 +87,7 @@ internal sealed class SlotHeartbeat(
                 duties.Start(DutyKind.Heartbeat, slot + 1, () => Enter(slot + 1));
             }
 
-            if (options.HasOtherSilos && !publisher.IsHere)
-            {
-                duties.Start(DutyKind.Activate, null, () => publisher.Wake());
-            }
-
+            transport.OnBeat();
             duties.Start(
                 DutyKind.Activate, slot, () => WakeValidators(oldest, slot, now >= ahead ? slot + 1 : slot));
             TimeSpan beat = quick > 0 ? options.Heartbeat / QuickBeats : options.Heartbeat;
@@ -125,7 +112,10 @@ internal sealed class SlotHeartbeat(
     private async Task Compare(List<Task<bool>> running)
     {
         bool[] isWhole = await Task.WhenAll(running);
-        _hasCaughtUp |= isWhole.All(static whole => whole);
+        if (isWhole.All(static whole => whole))
+        {
+            transport.OnCaughtUp();
+        }
     }
 
     /// <summary>Takes part in a slot, and catches up with what its grain has.</summary>
@@ -140,7 +130,7 @@ internal sealed class SlotHeartbeat(
 
         bool isWhole = view.Chunks.Count(notice => !replica.Node.View.HasChunk(slot, notice.Index)) <= 1
             || replica.Node.View.CheckpointedSlot >= slot;
-        peers.Note(view.Silos);
+        transport.OnEntered(view);
         foreach (ChunkAnnouncement notice in view.Chunks)
         {
             attester.Consider(notice);
@@ -199,11 +189,9 @@ internal sealed class SlotHeartbeat(
     {
         Task hurry = _hurry.Task;
         string host = await validators.Find(validator).Wake(slot);
-        peers.NoteHost(host);
-        noteHost(validator, host);
 
-        // Only where silos are declared dead, and none was since the question.
-        if (host != siloName && standstill is not null && !hurry.IsCompleted)
+        // Not if a silo was declared dead since the question: it may be this one.
+        if (transport.NoteHost(validator, host) && !hurry.IsCompleted)
         {
             _elsewhereUntil[validator] = time.GetUtcNow() + (options.Heartbeat * BeatsElsewhere);
         }

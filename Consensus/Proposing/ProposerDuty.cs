@@ -26,7 +26,7 @@ internal sealed partial class ProposerDuty(
     ISigningLedger ledger,
     ProposerMessages messages,
     SlotPublication publication,
-    SlotTakeover takeover,
+    ITransport transport,
     ParentSearch parentSearch,
     Residents residents,
     SiloAttester attester,
@@ -60,7 +60,7 @@ internal sealed partial class ProposerDuty(
     /// <summary>The slot.</summary>
     public ulong Slot => slot;
 
-    public bool IsAlone => options.IsAlone;
+    public TimeSpan EmissionBudget => transport.EmissionBudget;
 
     /// <summary>How far it is.</summary>
     internal ProposerState State => _machine.State;
@@ -68,9 +68,9 @@ internal sealed partial class ProposerDuty(
     /// <summary>What waits to be built in. Messages from L1 go into the slot's first chunk, or into another slot.</summary>
     private int Waiting => replica.Node.Pool.Counts.Pending + (_hasChunks ? 0 : replica.Node.WaitingDeposits);
 
-    /// <summary>For a while after a transaction empty chunks keep the pace. Where the chain may rest they do so for those who look for its next block; in a cluster those ask elsewhere, and count as there.</summary>
+    /// <summary>For a while after a transaction empty chunks keep the pace. Where the chain may rest they do so for those who look for its next block.</summary>
     private DateTimeOffset? NewestTransactionAt =>
-        options is { IsAlone: true, LongestRest.Ticks: > 0 } && time.GetUtcNow() - replica.Node.AwaitedAt > Attention
+        options.LongestRest > TimeSpan.Zero && time.GetUtcNow() - transport.AwaitedAt > Attention
             ? DateTimeOffset.MinValue : follower.NewestTransactionAt;
 
     /// <summary>A slot has one, also if it is resumed by a process with another setting.</summary>
@@ -132,7 +132,7 @@ internal sealed partial class ProposerDuty(
     public async ValueTask<Signature?> SignAsync(FlashblockPayload payload, CancellationToken cancellationToken)
     {
         using Activity? span = duties.Trace(DutyKind.Sign, Slot);
-        FlashblockPayload? kept = options.HasOtherSilos ? payload : null;
+        FlashblockPayload? kept = transport.ForLedger(payload);
 
         // The turns of a silo that dies are never run: who waits for one must still come to an end.
         LedgerOutcome outcome = await InTurn(() => SignInTime(payload.Statement, kept)).WaitAsync(cancellationToken);
@@ -140,18 +140,14 @@ internal sealed partial class ProposerDuty(
     }
 
     /// <inheritdoc/>
-    public async ValueTask EmitAsync(Flashblock flashblock, CancellationToken cancellationToken) =>
-        await messages.Send(flashblock, cancellationToken);
+    public ValueTask EmitAsync(Flashblock flashblock, CancellationToken cancellationToken) =>
+        new(transport.SendAsync(flashblock, cancellationToken));
 
     // How a slot begins.
 
     private async Task StartAsync()
     {
-        if (options.HasOtherSilos)
-        {
-            await takeover.RunAsync(_ended.Token);
-        }
-
+        await transport.TakeOverAsync(Slot, self, ledger, _ended.Token);
         if (await replica.Node.FindResumptionAsync(Slot, self) is { } found)
         {
             Resume(found);

@@ -55,7 +55,10 @@ public sealed record PipelineOptions
     /// <summary>How long a flashblock waits until a second place has it. After that it goes out all the same: it is in the journal.</summary>
     public TimeSpan FlashblockReplication { get; init; } = TimeSpan.FromMilliseconds(100);
 
-    /// <summary>Whether this process is the whole cluster. Then nothing goes out on streams, whose cache would keep it for minutes, and nobody listens.</summary>
+    /// <summary>
+    /// Whether this process is the whole cluster: <c>AddSlotPipeline</c> then chooses the local transport, which sends
+    /// nothing. A <c>RollupNode</c> chooses by its storage instead.
+    /// </summary>
     public bool IsAlone { get; init; }
 
     /// <summary>How long what is in no hurry waits at the end of a slot: packing for L1, and clearing old slots. A small part of a slot, and another for each rollup of a process.</summary>
@@ -64,13 +67,19 @@ public sealed record PipelineOptions
     /// <summary>The same before a sealed chunk is attested: a part of the time between two attestations of its flashblocks.</summary>
     public TimeSpan ChunkStagger { get; init; }
 
-    /// <summary>Whether other silos go on where this one dies: then the signing ledger keeps what a flashblock says beside the record that it was signed, and the publisher is woken wherever it may live. In one process its journal is enough.</summary>
+    /// <summary>
+    /// Whether other silos go on where this one dies: <c>AddSlotPipeline</c> then chooses the clustered transport, also
+    /// with <see cref="IsAlone"/>. A <c>RollupNode</c> chooses by its storage instead.
+    /// </summary>
     public bool HasOtherSilos { get; init; }
 
-    /// <summary>Whether this silo takes validators from others that have more.</summary>
+    /// <summary>
+    /// Whether the clustered transport of <c>AddSlotPipeline</c> takes validators from silos that have more. That of a
+    /// <c>RollupNode</c> always does.
+    /// </summary>
     public bool SpreadsValidators { get; init; }
 
-    /// <summary>How long an own transaction waits in the pool before it is sent to the other silos again, since a stream may have lost it; zero where there are no others.</summary>
+    /// <summary>How long an own transaction waits in the pool before it is sent to the other silos again, since a stream may have lost it. Zero for never; in a <c>RollupNode</c>, for 3 s.</summary>
     public TimeSpan ResendTransactionsAfter { get; init; }
 
     /// <summary>Most events of the replica that wait until this process passes them on, from 1; what comes beyond is read again from there.</summary>

@@ -100,8 +100,21 @@ public sealed class ChunkBuilder : IDisposable
     /// <summary>Told of transactions that made the EVM throw: defects of ours or of the disk, never of the transaction. They are left out.</summary>
     public Action<Transaction, Exception>? Faulted { get; set; }
 
-    /// <summary>Whether there are fewer flashblocks while they are slow to go out: for a cluster, where each costs the database and every silo.</summary>
-    public bool BacksOff { get; set; } = true;
+    /// <summary>The default <see cref="EmissionBudget"/>: twice a ledger's write and a call to another silo.</summary>
+    public static TimeSpan DefaultEmissionBudget { get; } = TimeSpan.FromMilliseconds(10);
+
+    /// <summary>
+    /// How long a flashblock may take to go out. While they take longer, fewer of them close early.
+    /// <see cref="TimeSpan.MaxValue"/> for no limit.
+    /// </summary>
+    public TimeSpan EmissionBudget { get; set; } = DefaultEmissionBudget;
+
+    /// <summary>Whether <see cref="EmissionBudget"/> has a limit. Setting it gives the default, or none.</summary>
+    public bool BacksOff
+    {
+        get => EmissionBudget < TimeSpan.MaxValue;
+        set => EmissionBudget = value ? DefaultEmissionBudget : TimeSpan.MaxValue;
+    }
 
     /// <summary>Told of each transaction that was taken, with its gas.</summary>
     internal Action<ulong>? Executed { get; set; }
@@ -241,11 +254,7 @@ public sealed class ChunkBuilder : IDisposable
     {
         BuiltFlashblock flashblock = _unconfirmed ?? throw new InvalidOperationException("There is no flashblock to confirm.");
         _unconfirmed = null;
-        if (BacksOff)
-        {
-            _pace.Emitted();
-        }
-
+        _pace.Emitted(EmissionBudget);
         Accept(flashblock.Prefix, flashblock.IsLast);
 
         // After an early one the same time is next, unless it has passed.

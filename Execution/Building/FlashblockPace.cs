@@ -12,8 +12,6 @@ internal sealed class FlashblockPace(TimeSpan spacing, TimeProvider time)
 {
     private static readonly TimeSpan PerTransaction = TimeSpan.FromMicroseconds(250);
 
-    // A ledger's write and a call to another silo take half of it.
-    private static readonly TimeSpan UsualEmission = TimeSpan.FromMilliseconds(10);
     private const int DelayFactor = 8;
     private const int LongestFactor = 10;
     private const int BusiestFactor = 5;
@@ -37,10 +35,11 @@ internal sealed class FlashblockPace(TimeSpan spacing, TimeProvider time)
     }
 
     /// <summary>The flashblock is durable and has gone out.</summary>
-    internal void Emitted()
+    /// <param name="budget">How long that may take without a longer wait for the next one.</param>
+    internal void Emitted(TimeSpan budget)
     {
         // The lesser of two: one alone is a collection's pause.
-        TimeSpan delay = time.GetElapsedTime(_closed) - UsualEmission;
+        TimeSpan delay = time.GetElapsedTime(_closed) - budget;
         Wait(_wait + TimeSpan.FromTicks(DelayFactor * Math.Max(0, Math.Min(delay.Ticks, _lastDelay.Ticks))));
         _lastDelay = delay;
     }

@@ -1,9 +1,7 @@
 using System.Collections.Immutable;
 using Cloud.Consensus.Duties;
+using Cloud.Consensus.Ports;
 using Cloud.Consensus.Settings;
-using Cloud.Grains.Adapters;
-using Cloud.Grains.Committees;
-using Cloud.Grains.Feed;
 using Cloud.Grains.Interfaces;
 using Cloud.Grains.Interfaces.Archives;
 using Cloud.Grains.Interfaces.Chunks;
@@ -32,7 +30,7 @@ namespace Cloud.Grains.Chunks;
 internal sealed class ChunkGrain(
     [PersistentState(GrainStates.Tally, GrainStates.Storage)] IPersistentState<TallyState> state,
     RollupSettings rollup,
-    CommitteeCache committees,
+    ICommittees committees,
     IWorkRunner work,
     TimeProvider time,
     ILogger<ChunkGrain> logger) : TallyGrain<ChunkTally, ChunkProposal, ChunkAttestation, ChunkCertificate>(state, rollup, committees, work, time, logger), IChunkGrain
@@ -168,7 +166,7 @@ internal sealed class ChunkGrain(
         // An activation that began in the middle of its chunk, or missed one flashblock, takes no later one. Its silo has followed them too.
         IEnumerable<Flashblock> known = from < (uint)_flashblocks.Count || !_isPosition
             ? _flashblocks
-            : ServiceProvider.GetService<SiloNode>()?.Local.Started?.FindFlashblocks(_slot, _index) ?? [];
+            : ServiceProvider.GetService<LocalReplica>()?.Started?.FindFlashblocks(_slot, _index) ?? [];
         return Task.FromResult<ImmutableArray<Flashblock>>([.. known.SkipWhile(flashblock => flashblock.Payload.Index < from).Take(FeedLimits.MaxFlashblocks)]);
     }
 

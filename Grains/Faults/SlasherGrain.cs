@@ -1,7 +1,6 @@
 using System.Collections.Immutable;
+using Cloud.Consensus.Ports;
 using Cloud.Consensus.Settings;
-using Cloud.Grains.Adapters;
-using Cloud.Grains.Committees;
 using Cloud.Grains.Interfaces;
 using Cloud.Grains.Interfaces.Faults;
 using Cloud.Grains.Interfaces.Feed;
@@ -22,7 +21,7 @@ namespace Cloud.Grains.Faults;
 internal sealed partial class SlasherGrain(
     [PersistentState(GrainStates.Faults, GrainStates.Storage)] IPersistentState<SlasherState> state,
     RollupSettings rollup,
-    CommitteeCache committees,
+    ICommittees committees,
     IReexecution reexecution,
     TimeProvider time,
     ILogger<SlasherGrain> logger) : Grain, ISlasherGrain
@@ -147,7 +146,8 @@ internal sealed partial class SlasherGrain(
         try
         {
             ChunkHeader header = proposal.Header;
-            foreach (ChunkAttestation attestation in await rollup.GrainsOf(GrainFactory).Chunk(header.Slot, header.Index).PullAttestations(header.Hash))
+            RollupGrains grains = new(GrainFactory, rollup.Context.Rollup);
+            foreach (ChunkAttestation attestation in await grains.Chunk(header.Slot, header.Index).PullAttestations(header.Hash))
             {
                 Evidence.AttestedToInvalid attested = new(attestation, proposal.WithoutBodies(), claim);
                 if (_register.Add(attested, isReexecuted: true) is FaultOutcome.Recorded recorded)

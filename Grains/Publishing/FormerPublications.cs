@@ -1,6 +1,6 @@
+using Cloud.Consensus.Ports;
 using Cloud.Consensus.Proposing;
 using Cloud.Consensus.Signing;
-using Cloud.Grains.Committees;
 using Cloud.Grains.Interfaces;
 using Cloud.Grains.Interfaces.Validators;
 using Cloud.Protocol.Committees;
@@ -12,7 +12,7 @@ namespace Cloud.Grains.Publishing;
 
 /// <summary>Checkpoints that the publisher's grain of an older version took before they were signed. Where an upgrade comes in the middle of a publication, they go into the queue.</summary>
 internal sealed partial class FormerPublications(
-    IPersistentState<PublisherState> state, PublicationQueue queue, PublicationSender sender, RollupGrains grains, CommitteeCache committees, ILogger logger)
+    IPersistentState<PublisherState> state, PublicationQueue queue, PublicationSender sender, RollupGrains grains, ICommittees committees, ILogger logger)
 {
     /// <summary>Moves them, each once. What is not moved when a process dies is there at the next start.</summary>
     internal async Task MoveAsync(CancellationToken cancellationToken)

@@ -1,8 +1,7 @@
 using Cloud.Consensus.Duties;
+using Cloud.Consensus.Ports;
 using Cloud.Consensus.Proposing;
 using Cloud.Consensus.Settings;
-using Cloud.Grains.Adapters;
-using Cloud.Grains.Committees;
 using Cloud.Grains.Interfaces;
 using Cloud.Grains.Interfaces.Feed;
 using Cloud.Grains.Interfaces.Publishing;
@@ -28,7 +27,7 @@ internal sealed class PublisherGrain(
     PublicationSender sender,
     PublisherPresence presence,
     RollupSettings rollup,
-    CommitteeCache committees,
+    ICommittees committees,
     IWorkRunner work,
     DutyRunner duties,
     TimeProvider time,
@@ -47,7 +46,7 @@ internal sealed class PublisherGrain(
             if (former.State.Pending.Count > 0)
             {
                 FormerPublications publications = new(
-                    former, queue, sender, rollup.GrainsOf(GrainFactory), committees, logger);
+                    former, queue, sender, new RollupGrains(GrainFactory, rollup.Context.Rollup), committees, logger);
                 duties.Start(DutyKind.Migrate, null, () => publications.MoveAsync(_stopped.Token));
             }
         }

@@ -1,4 +1,3 @@
-using Cloud.Consensus.Cluster;
 using Cloud.Consensus.Settings;
 using Cloud.Consensus.Signing;
 using Cloud.Protocol.Crypto;
@@ -20,7 +19,13 @@ namespace Cloud.Grains.Signing;
 /// So two activations of a validator, or two processes on one store, never sign two things at one position.
 /// </remarks>
 internal sealed partial class SigningLedger(
-    IPersistentState<LedgerState> store, IPersistentState<FlashblockShelf> shelf, IValidatorSigner? signer, RollupSettings rollup, ulong signFrom, Standstill? standstill, ILogger logger)
+    IPersistentState<LedgerState> store,
+    IPersistentState<FlashblockShelf> shelf,
+    IValidatorSigner? signer,
+    RollupSettings rollup,
+    ulong signFrom,
+    Func<Task<bool>> mayAct,
+    ILogger logger)
     : ISigningLedger
 {
     private const int Attempts = 3;
@@ -151,7 +156,7 @@ internal sealed partial class SigningLedger(
         {
             try
             {
-                if (standstill is not null && !await standstill.MayActAsync())
+                if (!await mayAct())
                 {
                     // What it signed would keep the one out who has gone on with the validator's work.
                     Fail(batch, "This process stood still, and others may have gone on with its work.");

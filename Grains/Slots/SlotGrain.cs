@@ -1,6 +1,6 @@
 using Cloud.Consensus.Duties;
+using Cloud.Consensus.Ports;
 using Cloud.Consensus.Settings;
-using Cloud.Grains.Committees;
 using Cloud.Grains.Hosting;
 using Cloud.Grains.Interfaces;
 using Cloud.Grains.Interfaces.Faults;
@@ -31,7 +31,7 @@ internal sealed class SlotGrain(
     [PersistentState(GrainStates.Tally, GrainStates.Storage)] IPersistentState<TallyState> state,
     RollupSettings rollup,
     PipelineOptions options,
-    CommitteeCache committees,
+    ICommittees committees,
     IWorkRunner work,
     TimeProvider time,
     ILogger<SlotGrain> logger) : TallyGrain<SlotTally, CheckpointProposal, CheckpointAttestation, CheckpointCertificate>(state, rollup, committees, work, time, logger), ISlotGrain

@@ -1,9 +1,7 @@
 using System.Collections.Immutable;
 using Cloud.Consensus.Duties;
+using Cloud.Consensus.Ports;
 using Cloud.Consensus.Settings;
-using Cloud.Grains.Adapters;
-using Cloud.Grains.Committees;
-using Cloud.Grains.Feed;
 using Cloud.Grains.Interfaces;
 using Cloud.Grains.Interfaces.Feed;
 using Cloud.Grains.State;
@@ -24,7 +22,7 @@ namespace Cloud.Grains.Tallies;
 /// <typeparam name="TAttestation">The attestation.</typeparam>
 /// <typeparam name="TCertificate">The certificate.</typeparam>
 internal abstract partial class TallyGrain<TTally, TProposal, TAttestation, TCertificate>(
-    IPersistentState<TallyState> state, RollupSettings rollup, CommitteeCache committees, IWorkRunner work, TimeProvider time, ILogger logger) : Grain
+    IPersistentState<TallyState> state, RollupSettings rollup, ICommittees committees, IWorkRunner work, TimeProvider time, ILogger logger) : Grain
     where TTally : Tally<TProposal, TAttestation, TCertificate>
     where TProposal : class, IMessage<TProposal>
     where TAttestation : class
@@ -47,7 +45,7 @@ internal abstract partial class TallyGrain<TTally, TProposal, TAttestation, TCer
 
     private protected RollupSettings Rollup => rollup;
 
-    private protected RollupGrains Grains => field ??= rollup.GrainsOf(GrainFactory);
+    private protected RollupGrains Grains => field ??= new RollupGrains(GrainFactory, rollup.Context.Rollup);
 
     private protected ILogger Logger => logger;
 
@@ -120,7 +118,7 @@ internal abstract partial class TallyGrain<TTally, TProposal, TAttestation, TCer
         Added(proposal, result.Outcome);
         if (result.Outcome is ProposalOutcome.Equivocation { Evidence: { } evidence })
         {
-            Grains.Report(evidence, Duties, logger);
+            EvidenceReports.Report(Grains, evidence, Duties, logger);
         }
 
         if (result.Outcome is ProposalOutcome.Accepted or ProposalOutcome.Equivocation)
@@ -159,7 +157,7 @@ internal abstract partial class TallyGrain<TTally, TProposal, TAttestation, TCer
         AttestationResult<TCertificate> result = tally.Add(validated, now);
         foreach (Evidence evidence in result.Evidence)
         {
-            Grains.Report(evidence, Duties, logger);
+            EvidenceReports.Report(Grains, evidence, Duties, logger);
         }
 
         Certify(tally, result.Certificates);
@@ -170,7 +168,7 @@ internal abstract partial class TallyGrain<TTally, TProposal, TAttestation, TCer
     /// <summary>Whether what is stored may be asked for although the slot's time on L1 is over.</summary>
     /// <remarks>What a quorum attested can still be locked, and replicas that gave it up then fetch it here. A locked checkpoint is posted late, with attestations that nobody else has stored.</remarks>
     private async ValueTask<bool> IsAwaited() =>
-        ServiceProvider.GetService<SiloNode>()?.Replica is { Options.Chain.Late: not null } replica
+        ServiceProvider.GetService<LocalReplica>()?.Node is { Options.Chain.Late: not null } replica
             && !(replica.View.CheckpointedSlot >= Slot)
         && (Now < rollup.Timetable.Consensus.InclusionEnd(Slot + ConsensusTimetable.LateSlots + 1) || (await Tally())?.Certificate(AttestationKind.Locked) is not null);
 

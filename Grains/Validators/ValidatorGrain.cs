@@ -4,13 +4,11 @@ using Cloud.Consensus.Batches;
 using Cloud.Consensus.Duties;
 using Cloud.Consensus.Feed;
 using Cloud.Consensus.Members;
+using Cloud.Consensus.Node;
 using Cloud.Consensus.Ports;
 using Cloud.Consensus.Proposing;
 using Cloud.Consensus.Settings;
 using Cloud.Consensus.Signing;
-using Cloud.Grains.Adapters;
-using Cloud.Grains.Committees;
-using Cloud.Grains.Feed;
 using Cloud.Grains.Hosting;
 using Cloud.Grains.Interfaces;
 using Cloud.Grains.Interfaces.Validators;
@@ -41,9 +39,11 @@ namespace Cloud.Grains.Validators;
 internal sealed partial class ValidatorGrain(
     [PersistentState(GrainStates.Ledger, GrainStates.Storage)] IPersistentState<LedgerState> ledgerState,
     [PersistentState(GrainStates.Flashblocks, GrainStates.Storage)] IPersistentState<FlashblockShelf> shelf,
-    SiloNode node,
-    PublicationSender sender,
-    CommitteeCache committees,
+    SiloDuties node,
+    ITransport transport,
+    IValidators validators,
+    ILocalSiloDetails silo,
+    ICommittees committees,
     IValidatorKeys keys,
     RollupSettings rollup,
     PipelineOptions options,
@@ -68,11 +68,11 @@ internal sealed partial class ValidatorGrain(
         if (_isValidator)
         {
             _ledger = new SigningLedger(
-                ledgerState, shelf, keys.Find(_self), rollup, options.SignFrom, node.Standstill, logger);
+                ledgerState, shelf, keys.Find(_self), rollup, options.SignFrom, transport.MayActAsync, logger);
             _member = node.NewMember(_self, _ledger);
             if (keys.Find(_self) is { } key)
             {
-                node.Residents.Join(_self, new GrainValidator(_self, this.AsReference<IValidatorGrain>()));
+                node.Residents.Join(_self, validators.Find(_self));
                 if (node.Batches is { } batches && options.Mode != AttestationMode.Fisherman)
                 {
                     _batchSigner = node.NewBatchSigner(batches, _ledger, key);
@@ -88,13 +88,13 @@ internal sealed partial class ValidatorGrain(
     {
         node.Residents.Leave(_self);
         _batchProducer?.End();
-        if (node.HasPeers && reason.ReasonCode == DeactivationReasonCode.ShuttingDown && keys.Find(_self) is not null)
+        if (transport.HasPeers && reason.ReasonCode == DeactivationReasonCode.ShuttingDown && keys.Find(_self) is not null)
         {
             // Calls to a grain that leaves wait until it is gone, and then wake it in a silo that stays: the slot goes on at once, and not when somebody there finds that nobody builds it.
             foreach (ulong slot in _duties.Keys.DefaultIfEmpty(
                 rollup.Timetable.Consensus.BuildingSlotAt(time.GetUtcNow()) ?? 0))
             {
-                duties.Start(DutyKind.Activate, slot, () => node.Grains.Validator(_self).Wake(slot));
+                duties.Start(DutyKind.Activate, slot, () => validators.Find(_self).Wake(slot));
             }
         }
 
@@ -117,13 +117,13 @@ internal sealed partial class ValidatorGrain(
             && !_duties.ContainsKey(slot))
         {
             ForgetDuties(static _ => true);
-            ProposerDuty duty = node.NewProposer(_self, _ledger!, sender, slot);
+            ProposerDuty duty = node.NewProposer(_self, _ledger!, slot);
             _duties.Add(slot, duty);
             duty.Start();
         }
 
         ProposerDuty? newest = _duties.Count == 0 ? null : _duties.Values.Last();
-        return new ValidatorView(node.Name, canSign, newest?.Slot, newest?.State ?? ProposerState.Starting);
+        return new ValidatorView(silo.Name, canSign, newest?.Slot, newest?.State ?? ProposerState.Starting);
     }
 
     public async Task<bool> Leave(int validatorsThere)
@@ -144,7 +144,7 @@ internal sealed partial class ValidatorGrain(
 
         // The call waits until it is gone, and carries the caller's hint. Orleans' migration would take along a ledger whose last write may have failed.
         DeactivateOnIdle();
-        duties.Start(DutyKind.Activate, slot, () => node.Grains.Validator(_self).Wake(slot));
+        duties.Start(DutyKind.Activate, slot, () => validators.Find(_self).Wake(slot));
         return true;
     }
 
@@ -182,7 +182,7 @@ internal sealed partial class ValidatorGrain(
             node.Batches is null ? new BatchRefusal(BatchFault.OtherRollup, "this rollup has no batches") : new BatchRefusal(BatchFault.NotReady, "this process does not sign for the validator")));
 
     public Task<ServedBatch> RequestBatch(Hash256 hash, ulong expiry) =>
-        Task.FromResult(node.Replica.Batches?.Find(in hash).Batch is { } batch
+        Task.FromResult(node.Local.Node.Batches?.Find(in hash).Batch is { } batch
         ? new ServedBatch(batch)
         : new ServedBatch(
             null, expiry < (ulong)time.GetUtcNow().ToUnixTimeMilliseconds() ? BatchFault.Expired

@@ -111,7 +111,7 @@ internal sealed class ChunkProducer(
         }
 
         builder.Faulted = (transaction, exception) => evmFaults.Report(request.Slot, transaction, exception);
-        builder.BacksOff = !publisher.IsAlone;
+        builder.EmissionBudget = publisher.EmissionBudget;
         using (builder)
         {
             Hash256 previous = plan.Previous;

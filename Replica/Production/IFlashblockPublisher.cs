@@ -1,3 +1,4 @@
+using Cloud.Execution.Building;
 using Cloud.Protocol.Crypto;
 using Cloud.Protocol.Flashblocks;
 
@@ -6,8 +7,11 @@ namespace Cloud.Replica.Node;
 /// <summary>What a producer does with its flashblocks: the ledger's signature before, the stream after.</summary>
 public interface IFlashblockPublisher
 {
-    /// <summary>Whether flashblocks stay in this process.</summary>
+    /// <summary>Whether flashblocks stay in this process. It only chooses the default of the budget.</summary>
     bool IsAlone => false;
+
+    /// <summary>The builder's <see cref="ChunkBuilder.EmissionBudget"/>.</summary>
+    TimeSpan EmissionBudget => IsAlone ? TimeSpan.MaxValue : ChunkBuilder.DefaultEmissionBudget;
 
     /// <summary>Signs a flashblock through the ledger.</summary>
     /// <param name="payload">The flashblock.</param>

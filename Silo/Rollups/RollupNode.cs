@@ -3,9 +3,9 @@ using System.Diagnostics.Metrics;
 using Cloud.Consensus.Settings;
 using Cloud.Execution.Pool;
 using Cloud.Execution.State;
-using Cloud.Grains.Adapters;
 using Cloud.Grains.Hosting;
 using Cloud.Grains.Interfaces;
+using Cloud.Grains.Publishing;
 using Cloud.Protocol.Locks;
 using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Time;
@@ -33,6 +33,7 @@ using Cloud.Silo.Clustering;
 using Cloud.Silo.Health;
 using Cloud.Silo.Publishing;
 using Cloud.Silo.States.Version1;
+using Cloud.Silo.Transports;
 using Cloud.Storage;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
@@ -48,7 +49,6 @@ public sealed class RollupNode : IAsyncDisposable
     internal const string ReplicaFolder = "replica";
 
     private static readonly FeedOptions StreamFeed = new() { SealedPatience = TimeSpan.FromSeconds(2) };
-    private static readonly TimeSpan Resend = TimeSpan.FromSeconds(3);
 
     private readonly RollupDeployment _deployment;
     private readonly RollupKeys? _keys;
@@ -247,13 +247,13 @@ public sealed class RollupNode : IAsyncDisposable
                 host.Configure<Orleans.Configuration.SiloOptions>(names => names.SiloName = SiloName.For(_deployment.Genesis.Rollup));
             }
 
-            host.AddSlotPipeline(
+            host.AddPipeline(
                 _settings,
                 committees,
                 _validators,
                 (_, _) => Task.FromResult(Replica),
                 static services => services.GetRequiredService<RollupL1>(),
-                Pipeline.WithPatience(silo.ProbeInterval * SiloOptions.PatienceInProbes));
+                ChooseTransport(silo));
         });
         services.AddHostedService(OpenWatch);
         if (_options.DoesL1Duties && _keys is not null)
@@ -275,16 +275,20 @@ public sealed class RollupNode : IAsyncDisposable
 
     private WatcherOptions WatcherOptions => new() { Rollup = _deployment.Genesis.Rollup, GenesisHash = default, DeploymentBlock = _deployment.DeploymentBlock };
 
-    /// <summary>In a cluster what one silo shows has to outlive it, and streams lose what a silo had when it died.</summary>
-    private PipelineOptions Pipeline
+    private TransportChoice ChooseTransport(SiloOptions silo)
     {
-        get
+        PipelineOptions options = _options.Pipeline with
         {
-            PipelineOptions options = _options.Pipeline with { LongestRest = _options.LongestRest, SignFrom = Math.Max(_options.Pipeline.SignFrom, RollupBackup.SignFrom(_options.DataFolder)) };
-            return !_options.SharesStorage
-                ? RollupStagger.Of(_deployment.Genesis, _options).Apply(options, _deployment.Genesis.Timing) with { IsAlone = true, Heartbeat = RestingHeartbeat ?? options.Heartbeat }
-                : options with { HasOtherSilos = true, SpreadsValidators = _keys is not null, ResendTransactionsAfter = Resend };
+            LongestRest = _options.LongestRest,
+            SignFrom = Math.Max(_options.Pipeline.SignFrom, RollupBackup.SignFrom(_options.DataFolder)),
+        };
+        if (_options.SharesStorage)
+        {
+            return TransportChoice.Clustered(options.WithPatience(silo.ProbeInterval * SiloOptions.PatienceInProbes));
         }
+
+        options = RollupStagger.Of(_deployment.Genesis, _options).Apply(options, _deployment.Genesis.Timing);
+        return TransportChoice.Local(options with { Heartbeat = RestingHeartbeat ?? options.Heartbeat });
     }
 
     /// <summary>Alone, nobody has to be missed: where the chain may rest, and many of its kind are in the process, a look at the slots a few times in each is enough.</summary>

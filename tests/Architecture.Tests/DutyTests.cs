@@ -15,17 +15,18 @@ public sealed partial class DutyTests
     [Fact]
     public void Only_gossip_is_sent_and_forgotten() => Assert.Equal(
         [
-            "Consensus/Batches/CertifiedBatches.cs",
             "Consensus/Cluster/Peers.cs",
+            "Consensus/Cluster/ProposalRelay.cs",
+            "Consensus/Cluster/TransactionGossip.cs",
             "Consensus/Feed/AnchoredTransaction.cs",
-            "Consensus/Feed/TransactionGossip.cs",
-            "Grains/Adapters/FeedSender.cs",
+            "Silo/Transports/FeedSender.cs",
         ],
         Sources(Forgotten().IsMatch, ""));
 
     private static string[] Sources(Func<string, bool> matches, string folder) =>
     [
         .. Repository.SourceFiles("Consensus").Concat(Repository.SourceFiles("Grains"))
+            .Concat(Repository.SourceFiles("Silo"))
             .Where(source => matches(File.ReadAllText(source)))
             .Select(Repository.Relative)
             .Where(path => path.StartsWith(folder, StringComparison.Ordinal))

@@ -32,18 +32,11 @@ public sealed partial class FolderCycleTests
         return sources.ToDictionary(
             folder => folder.Key,
             folder => folder
-                .SelectMany(text => Named().Matches(project == "Grains" ? WithoutOptions(text) : text))
+                .SelectMany(text => Named().Matches(text))
                 .SelectMany(name => folders[name.Value])
                 .Except([folder.Key])
                 .ToArray());
     }
-
-    /// <summary>PipelineOptions lives in Consensus, but shares its namespace with Grains/Hosting.</summary>
-    private static string WithoutOptions(string text) =>
-        text.Contains("PipelineOptions", StringComparison.Ordinal)
-        && !text.Contains("AddSlotPipeline", StringComparison.Ordinal)
-            ? text.Replace("using Cloud.Grains.Hosting;", "", StringComparison.Ordinal)
-            : text;
 
     /// <summary>Removes folders that use no remaining one. What stays is in a cycle, or uses one.</summary>
     private static string[] Unordered(Dictionary<string, string[]> uses)

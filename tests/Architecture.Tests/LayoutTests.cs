@@ -17,6 +17,13 @@ public sealed partial class LayoutTests
     [
         ("DevNet", "Cloud.Testing"),
         ("Consensus/Settings/PipelineOptions.cs", "Cloud.Grains.Hosting"),
+        ("Consensus/Ports/ICommitteeSource.cs", "Cloud.Grains.Committees"),
+        ("Consensus/Ports/IReexecution.cs", "Cloud.Grains.Faults"),
+        ("Silo/Adapters/CommitteeCache.cs", "Cloud.Grains.Committees"),
+        ("Silo/Pipeline/PipelineSiloBuilderExtensions.cs", "Cloud.Grains.Hosting"),
+        ("Silo/Pipeline/ReplicaOpener.cs", "Cloud.Grains.Feed"),
+        ("Silo/Pipeline/SiloNode.cs", "Cloud.Grains.Feed"),
+        ("Silo/Pipeline/SiloReexecution.cs", "Cloud.Grains.Faults"),
         ("Traffic/LatencyHistogram.cs", "Cloud.Testing.Load"),
         ("Traffic/LoadPercentiles.cs", "Cloud.Testing.Load"),
         ("Replica/ForkChoice", "Cloud.Replica.Chain"),
@@ -87,6 +94,34 @@ public sealed partial class LayoutTests
             References(file).ToList().ForEach(projects.Enqueue);
         }
     }
+
+    [Fact]
+    public void Grains_holds_only_grains_their_states_and_their_own_parts()
+    {
+        Dictionary<string, string> others = Repository.SourceFiles("Grains")
+            .ToDictionary(source => Path.GetFileNameWithoutExtension(source), File.ReadAllText);
+        Assert.Empty(others.Where(file => SiloWide().IsMatch(file.Value)).Select(file => file.Key));
+
+        // A state or a part is a type that a grain names, or that another of its parts names.
+        Queue<string> owned = new(others.Where(file => GrainClass().IsMatch(file.Value)).Select(file => file.Key));
+        Assert.Contains("ValidatorGrain", owned);
+        while (owned.TryDequeue(out string? name))
+        {
+            if (others.Remove(name, out string? text))
+            {
+                others.Keys.Where(type => Regex.IsMatch(text, $@"\b{type}\b")).ToList().ForEach(owned.Enqueue);
+            }
+        }
+
+        Assert.Empty(others.Keys);
+    }
+
+    [Fact]
+    public void Only_the_choice_of_the_transport_reads_the_released_mode_flags() => Assert.Equal(
+        ["Silo/Transports/TransportChoice.cs"],
+        Repository.ProductProjects.Keys.SelectMany(Repository.SourceFiles)
+            .Where(source => ModeFlagUse().IsMatch(File.ReadAllText(source)))
+            .Select(Repository.Relative));
 
     [Fact]
     public void Protocol_uses_no_package_no_file_and_no_clock()
@@ -206,6 +241,18 @@ public sealed partial class LayoutTests
 
     [GeneratedRegex(@"^using Orleans\b", RegexOptions.Multiline | RegexOptions.CultureInvariant)]
     private static partial Regex OrleansUsing();
+
+    [GeneratedRegex(@"\bclass \w+Grain\b")]
+    private static partial Regex GrainClass();
+
+    /// <summary>Start-up of a silo, its streams, and adapters that implement a port of Consensus.</summary>
+    [GeneratedRegex(@"ISilo(Builder|Lifecycle|Status)|IStreamProvider"
+        + @"|\)\s+: I(Archive|Committees|\w+Tallies|FeedSender|Peer|Publisher|Slasher|Transport|Validators?)\b")]
+    private static partial Regex SiloWide();
+
+    [GeneratedRegex(@"\.(IsAlone|HasOtherSilos|SpreadsValidators|BacksOff)\b"
+        + @"|\b(IsAlone|HasOtherSilos|SpreadsValidators|BacksOff)(:| = )")]
+    private static partial Regex ModeFlagUse();
 
     [GeneratedRegex(@"^namespace ([\w.]+);", RegexOptions.Multiline | RegexOptions.CultureInvariant)]
     private static partial Regex Namespace();

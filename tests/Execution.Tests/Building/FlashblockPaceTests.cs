@@ -35,7 +35,7 @@ public sealed class FlashblockPaceTests
         {
             pace.Closing(0);
             _time.Advance(TimeSpan.FromMilliseconds(took));
-            pace.Emitted();
+            pace.Emitted(ChunkBuilder.DefaultEmissionBudget);
         }
 
         Assert.Equal(TimeSpan.FromMilliseconds(waitMs), pace.Longest);

@@ -1,8 +1,8 @@
 using Cloud.Consensus.Duties;
-using Cloud.Grains.Adapters;
 using Cloud.Grains.Hosting;
 using Cloud.Replica.Work;
 using Cloud.Settlement.Alarms;
+using Cloud.Silo.Adapters;
 using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Cloud.Grains.Tests.Hosting;

@@ -1,5 +1,5 @@
+using Cloud.Consensus.Ports;
 using Cloud.Consensus.Signing;
-using Cloud.Grains.Adapters;
 using Cloud.Grains.Committees;
 using Cloud.Grains.Faults;
 using Cloud.Grains.Hosting;
@@ -8,6 +8,7 @@ using Cloud.Grains.State;
 using Cloud.Protocol.Messages;
 using Cloud.Replica.Work;
 using Cloud.Settlement.Alarms;
+using Cloud.Silo.Adapters;
 using Microsoft.Extensions.DependencyInjection;
 using Orleans.TestingHost;
 
@@ -43,7 +44,7 @@ public sealed class PipelineCluster : IAsyncLifetime
             silo.Services.AddSingleton(Rollup.Settings);
             silo.Services.AddSingleton(Rollup.Source);
             silo.Services.AddSingleton<IValidatorKeys>(Rollup.Keys);
-            silo.Services.AddSingleton<CommitteeCache>();
+            silo.Services.AddSingleton<ICommittees, CommitteeCache>();
             silo.Services.AddSingleton<IWorkRunner>(new ThreadPoolWorkRunner());
             silo.Services.AddSingleton<IReexecution, ScriptedReexecution>();
             silo.Services.AddSingleton(TimeProvider.System);

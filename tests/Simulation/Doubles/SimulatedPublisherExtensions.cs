@@ -1,5 +1,5 @@
-using Cloud.Grains.Adapters;
 using Cloud.Grains.Feed;
+using Cloud.Grains.Publishing;
 using Cloud.Grains.State;
 using Cloud.Protocol.Primitives;
 using Cloud.Settlement.Publishing;

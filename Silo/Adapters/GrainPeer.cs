@@ -2,7 +2,7 @@ using System.Collections.Immutable;
 using Cloud.Consensus.Ports;
 using Cloud.Grains.Interfaces.Feed;
 
-namespace Cloud.Grains.Adapters;
+namespace Cloud.Silo.Adapters;
 
 /// <summary>Another silo's feed, as the silo named <paramref name="Sender"/> calls it.</summary>
 internal sealed record GrainPeer(ISiloFeed Feed, string Sender) : IPeer

@@ -1,10 +1,11 @@
 using Cloud.Consensus.Duties;
 using Cloud.Consensus.Ports;
 using Cloud.Grains.Interfaces;
+using Cloud.Grains.Tallies;
 using Cloud.Protocol.Messages;
 using Microsoft.Extensions.Logging;
 
-namespace Cloud.Grains.Adapters;
+namespace Cloud.Silo.Adapters;
 
 /// <summary>The slasher's grain.</summary>
 internal sealed class GrainSlasher(RollupGrains grains, DutyRunner duties, ILogger logger) : ISlasher

@@ -7,12 +7,12 @@ using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Validation;
 using Microsoft.Extensions.Logging;
 
-namespace Cloud.Consensus.Proposing;
+namespace Cloud.Consensus.Cluster;
 
 /// <summary>Goes on where another silo died: what it signed for the slot is shown here, and shown again to all, before anything is built on it.</summary>
 internal sealed partial class SlotTakeover(
     ISigningLedger ledger,
-    ProposerMessages messages,
+    ProposalRelay relay,
     Address self,
     ulong slot,
     RollupSettings rollup,
@@ -67,7 +67,7 @@ internal sealed partial class SlotTakeover(
             {
                 Flashblock whole = new(rollup.Context, payload, signature);
                 await replica.Node.FlashblockArrivedAsync(new(whole, new Validity.Accepted(self)));
-                await messages.Send(whole, cancellationToken);
+                await relay.SendAsync(whole, cancellationToken);
             }
         }
 

@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using Cloud.Consensus.Duties;
 using Cloud.Consensus.Ports;
 using Cloud.Grains.Interfaces.Validators;
 using Cloud.Protocol.Attesting;
@@ -6,7 +7,7 @@ using Cloud.Protocol.Batches;
 using Cloud.Protocol.Messages;
 using Cloud.Protocol.Primitives;
 
-namespace Cloud.Grains.Adapters;
+namespace Cloud.Silo.Adapters;
 
 /// <summary>A validator, reached through its grain.</summary>
 internal sealed class GrainValidator(Address address, IValidatorGrain grain) : IValidator

@@ -1,10 +1,10 @@
 using System.Collections.Concurrent;
 using Cloud.Consensus.Ports;
 using Cloud.Consensus.Settings;
-using Cloud.Grains.Adapters;
 using Cloud.Grains.Interfaces.Committees;
 using Cloud.Protocol.Committees;
 using Cloud.Protocol.Validation;
+using Cloud.Silo.Adapters;
 
 namespace Cloud.Grains.Committees;
 

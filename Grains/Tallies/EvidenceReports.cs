@@ -3,7 +3,7 @@ using Cloud.Grains.Interfaces;
 using Cloud.Protocol.Messages;
 using Microsoft.Extensions.Logging;
 
-namespace Cloud.Grains.Adapters;
+namespace Cloud.Grains.Tallies;
 
 /// <summary>Evidence on its way to the slasher.</summary>
 internal static partial class EvidenceReports

@@ -1,4 +1,4 @@
-namespace Cloud.Grains.Adapters;
+namespace Cloud.Grains.Publishing;
 
 /// <summary>Whether the rollup's publisher is awake in this silo: then this process is the one that does what has to be done once on L1.</summary>
 public sealed class PublisherPresence

@@ -1,17 +1,18 @@
+using Cloud.Consensus.Duties;
 using Cloud.Consensus.Ports;
 using Cloud.Grains.Interfaces;
 using Cloud.Grains.Interfaces.Archives;
 using Cloud.Protocol.Primitives;
 using Cloud.Replica.Chain;
 
-namespace Cloud.Grains.Adapters;
+namespace Cloud.Silo.Adapters;
 
 /// <summary>The archive's grain.</summary>
-internal sealed class GrainArchive(RollupGrains grains, string siloName) : IArchive
+internal sealed class GrainArchive(RollupGrains grains, ILocalSiloDetails silo) : IArchive
 {
     public Task<ChunkPosition?> Find(Hash256 blockHash) => grains.Archive().Find(blockHash).Map(ToPosition);
 
-    public Task Report(TipSet tips) => grains.Archive().Report(siloName, ViewOf(tips));
+    public Task Report(TipSet tips) => grains.Archive().Report(silo.Name, ViewOf(tips));
 
     private static ChunkPosition? ToPosition(BlockPlace? place) => place is null ? null : new(place.Slot, place.Index);
 

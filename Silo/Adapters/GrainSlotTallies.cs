@@ -1,19 +1,20 @@
 using System.Collections.Immutable;
+using Cloud.Consensus.Duties;
 using Cloud.Consensus.Ports;
 using Cloud.Grains.Interfaces;
 using Cloud.Grains.Interfaces.Feed;
 using Cloud.Grains.Interfaces.Slots;
 using Cloud.Protocol.Messages;
 
-namespace Cloud.Grains.Adapters;
+namespace Cloud.Silo.Adapters;
 
 /// <summary>The slots' grains.</summary>
-internal sealed class GrainSlotTallies(RollupGrains grains, string siloName) : ISlotTallies
+internal sealed class GrainSlotTallies(RollupGrains grains, ILocalSiloDetails silo) : ISlotTallies
 {
     /// <summary>Where slots call this silo. It is set before the first slot is entered.</summary>
     internal ISiloFeed? Feed { get; set; }
 
-    public Task<SlotSnapshot?> Enter(ulong slot) => grains.Slot(slot).Enter(siloName, Feed!).Map(ToSnapshot);
+    public Task<SlotSnapshot?> Enter(ulong slot) => grains.Slot(slot).Enter(silo.Name, Feed!).Map(ToSnapshot);
 
     public Task<SlotSnapshot?> View(ulong slot) => grains.Slot(slot).View().Map(ToSnapshot);
 
@@ -35,5 +36,5 @@ internal sealed class GrainSlotTallies(RollupGrains grains, string siloName) : I
         view.Proposal,
         view.Certificate,
         view.Lock,
-        [.. view.Silos.Select(peer => (peer.Name, (IPeer)new GrainPeer(peer.Feed, siloName)))]);
+        [.. view.Silos.Select(peer => (peer.Name, (IPeer)new GrainPeer(peer.Feed, silo.Name)))]);
 }

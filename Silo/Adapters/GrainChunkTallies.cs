@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using Cloud.Consensus.Duties;
 using Cloud.Consensus.Ports;
 using Cloud.Grains.Interfaces;
 using Cloud.Grains.Interfaces.Chunks;
@@ -7,7 +8,7 @@ using Cloud.Protocol.Flashblocks;
 using Cloud.Protocol.Messages;
 using Cloud.Protocol.Primitives;
 
-namespace Cloud.Grains.Adapters;
+namespace Cloud.Silo.Adapters;
 
 /// <summary>The chunks' grains.</summary>
 internal sealed class GrainChunkTallies(RollupGrains grains) : IChunkTallies

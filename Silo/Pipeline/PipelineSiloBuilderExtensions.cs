@@ -1,17 +1,21 @@
 using System.Diagnostics.Metrics;
 using Cloud.Consensus.Duties;
+using Cloud.Consensus.Members;
+using Cloud.Consensus.Node;
 using Cloud.Consensus.Ports;
 using Cloud.Consensus.Proposing;
 using Cloud.Consensus.Settings;
 using Cloud.Consensus.Signing;
-using Cloud.Grains.Adapters;
 using Cloud.Grains.Committees;
 using Cloud.Grains.Faults;
 using Cloud.Grains.Feed;
+using Cloud.Grains.Publishing;
 using Cloud.Grains.State;
 using Cloud.Replica.Work;
 using Cloud.Settlement.Alarms;
 using Cloud.Settlement.L1Events;
+using Cloud.Silo.Adapters;
+using Cloud.Silo.Transports;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.DependencyInjection.Extensions;
 using Microsoft.Extensions.Logging;
@@ -40,6 +44,19 @@ public static class PipelineSiloBuilderExtensions
         PipelineOptions? options = null)
     {
         ArgumentNullException.ThrowIfNull(silo);
+        return silo.AddPipeline(rollup, committees, keys, replica, l1, TransportChoice.Of(options ?? new()));
+    }
+
+    /// <summary>The same as <see cref="AddSlotPipeline"/>, with a transport that the caller has chosen.</summary>
+    internal static ISiloBuilder AddPipeline(
+        this ISiloBuilder silo,
+        RollupSettings rollup,
+        ICommitteeSource committees,
+        IValidatorKeys keys,
+        ReplicaOpener replica,
+        Func<IServiceProvider, IL1> l1,
+        TransportChoice transport)
+    {
         IServiceCollection services = silo.Services;
         services.AddSingleton(rollup);
         services.AddSingleton(static services => services.GetRequiredService<RollupSettings>().GrainsOf(services.GetRequiredService<IGrainFactory>()));
@@ -47,18 +64,22 @@ public static class PipelineSiloBuilderExtensions
         services.AddSingleton(keys);
         services.AddSingleton(replica);
         services.AddSingleton(l1);
-        services.AddSingleton(options ?? new PipelineOptions());
+        transport.AddTo(services);
         services.TryAddSingleton(TimeProvider.System);
         services.TryAddSingleton<IWorkRunner>(static _ => new ThreadPoolWorkRunner());
         services.TryAddSingleton<AlarmRegistry>();
         services.TryAddSingleton<Spans>();
         services.AddSingleton(CreateDutyRunner);
-        services.TryAddSingleton<CommitteeCache>();
         services.AddSingleton<IReexecution, SiloReexecution>();
         services.TryAddSingleton<PublisherPresence>();
-        services.AddSingleton<IPublisher, GrainPublisher>();
+        AddAdapters(services);
         services.AddSingleton<PublicationSender>();
-        services.AddSingleton<SiloNode>();
+        services.AddSingleton<LocalReplica>();
+        services.AddSingleton<Residents>();
+        services.AddSingleton(static services => new SiloTurns(services.GetRequiredService<DutyRunner>()));
+        services.AddSingleton(
+            static services => ActivatorUtilities.CreateInstance<SiloDuties>(services, LoggerOf(services)));
+        services.AddSingleton(static services => new SiloNode(services));
         services.AddSingleton<ILifecycleParticipant<ISiloLifecycle>>(static provider => provider.GetRequiredService<SiloNode>());
         return silo;
     }
@@ -72,4 +93,22 @@ public static class PipelineSiloBuilderExtensions
             GrainCalls.IsRoutine,
             services.GetRequiredService<ILogger<DutyRunner>>()),
         services.GetRequiredService<Spans>());
+
+    /// <summary>The ports of Consensus, as calls to grains.</summary>
+    private static void AddAdapters(IServiceCollection services)
+    {
+        services.TryAddSingleton<CommitteeCache>();
+        services.AddSingleton<ICommittees>(static services => services.GetRequiredService<CommitteeCache>());
+        services.AddSingleton<IValidators, GrainValidators>();
+        services.AddSingleton<IChunkTallies, GrainChunkTallies>();
+        services.AddSingleton<GrainSlotTallies>();
+        services.AddSingleton<ISlotTallies>(static services => services.GetRequiredService<GrainSlotTallies>());
+        services.AddSingleton<IArchive, GrainArchive>();
+        services.AddSingleton<IPublisher, GrainPublisher>();
+        services.AddSingleton<ISlasher>(
+            static services => ActivatorUtilities.CreateInstance<GrainSlasher>(services, LoggerOf(services)));
+    }
+
+    private static ILogger<SiloNode> LoggerOf(IServiceProvider services) =>
+        services.GetRequiredService<ILogger<SiloNode>>();
 }

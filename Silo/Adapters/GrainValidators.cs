@@ -2,7 +2,7 @@ using Cloud.Consensus.Ports;
 using Cloud.Grains.Interfaces;
 using Cloud.Protocol.Primitives;
 
-namespace Cloud.Grains.Adapters;
+namespace Cloud.Silo.Adapters;
 
 /// <summary>The validators' grains.</summary>
 internal sealed class GrainValidators(RollupGrains grains) : IValidators

@@ -1,19 +1,17 @@
 using System.Collections.Immutable;
-using Cloud.Consensus.Duties;
 using Cloud.Consensus.Feed;
 using Cloud.Consensus.Ports;
+using Cloud.Grains.Chunks;
 using Cloud.Grains.Interfaces.Feed;
 using Cloud.Protocol.Flashblocks;
 using Cloud.Protocol.Locks;
 using Cloud.Protocol.Messages;
 using Cloud.Protocol.Primitives;
-using Orleans.Streams;
 
-namespace Cloud.Grains.Adapters;
+namespace Cloud.Silo.Adapters;
 
-/// <summary>Passes the streams, and the direct calls of grains and peers, to the silo's receiver.</summary>
-internal sealed class SiloFeed(
-    FeedReceiver receiver, FeedSender streams, string siloName, LocalReplica replica, DutyRunner duties) : ISiloFeed
+/// <summary>Passes the direct calls of grains and peers to the silo's receiver.</summary>
+internal sealed class SiloFeed(FeedReceiver receiver, LocalReplica replica) : ISiloFeed
 {
     public Task Take(string feed, FeedItem item) => feed switch
     {
@@ -70,26 +68,5 @@ internal sealed class SiloFeed(
         ImmutableArray<Flashblock> all = replica.Node.FindFlashblocks(slot, chunk);
         return Task.FromResult<ImmutableArray<Flashblock>>(
             from >= (uint)all.Length ? [] : [.. all.Skip((int)from).Take(FeedLimits.MaxFlashblocks)]);
-    }
-
-    /// <summary>Subscribes to the streams; tries until it works.</summary>
-    internal async Task SubscribeAsync(CancellationToken cancellationToken)
-    {
-        (string Stream, Func<ImmutableArray<byte[]>, Task> Take)[] all =
-        [
-            (FeedStreams.Chunks, receiver.TakeChunks),
-            (FeedStreams.Checkpoints, receiver.TakeCheckpoints),
-        ];
-        foreach ((string stream, Func<ImmutableArray<byte[]>, Task> take) in all)
-        {
-            await duties.RetryAsync(DutyKind.Startup, null, RetryPolicy.Forever, TryAsync, cancellationToken);
-
-            async Task<bool> TryAsync(int attempt)
-            {
-                await streams.StreamOf(stream)
-                    .SubscribeAsync((item, _) => item.Source == siloName ? Task.CompletedTask : take(item.Messages));
-                return true;
-            }
-        }
     }
 }

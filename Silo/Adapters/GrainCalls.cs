@@ -3,7 +3,7 @@ using Cloud.Consensus.Settings;
 using Cloud.Grains.Interfaces;
 using Cloud.Grains.Interfaces.Feed;
 
-namespace Cloud.Grains.Adapters;
+namespace Cloud.Silo.Adapters;
 
 /// <summary>What the adapters between grains and the committee's duties share.</summary>
 internal static class GrainCalls
@@ -15,14 +15,6 @@ internal static class GrainCalls
     /// <summary>What a call meets when a silo stops or cannot be reached. Its caller repeats it.</summary>
     internal static bool IsRoutine(Exception exception) =>
         exception is OperationCanceledException or ObjectDisposedException or TimeoutException or OrleansException;
-
-    /// <summary>Converts a reply on the thread that completes the call.</summary>
-    /// <remarks>An await would queue a turn first, and on a busy silo a timeout could overtake the reply.</remarks>
-    internal static Task<TResult> Map<T, TResult>(this Task<T> call, Func<T, TResult> convert) => call.ContinueWith(
-        done => convert(done.GetAwaiter().GetResult()),
-        CancellationToken.None,
-        TaskContinuationOptions.ExecuteSynchronously,
-        TaskScheduler.Default);
 
     internal static Delivery ToDelivery(MessageReply reply) => new(
         reply.IsHere,

@@ -3,12 +3,12 @@ using Cloud.Consensus.Cluster;
 using Cloud.Consensus.Duties;
 using Cloud.Consensus.Ports;
 using Cloud.Consensus.Settings;
-using Cloud.Grains.Hosting;
 using Cloud.Grains.Interfaces.Feed;
+using Cloud.Silo.Adapters;
 using Microsoft.Extensions.DependencyInjection;
 using Orleans.Streams;
 
-namespace Cloud.Grains.Adapters;
+namespace Cloud.Silo.Transports;
 
 /// <summary>
 /// What a silo tells the others, without waiting for delivery: by direct call what users wait for, on streams what is
@@ -18,7 +18,6 @@ internal sealed class FeedSender(
     Peers peers,
     IServiceProvider services,
     RollupSettings rollup,
-    PipelineOptions options,
     string siloName,
     DutyRunner duties) : IFeedSender
 {
@@ -28,11 +27,6 @@ internal sealed class FeedSender(
     /// <summary>Publishes messages in their canonical encodings.</summary>
     public void Publish(FeedTopic topic, params ImmutableArray<byte[]> messages)
     {
-        if (options.IsAlone)
-        {
-            return;
-        }
-
         long sequence;
         lock (_gate)
         {
@@ -51,7 +45,28 @@ internal sealed class FeedSender(
         }
     }
 
-    internal IAsyncStream<FeedItem> StreamOf(string name) =>
+    /// <summary>Subscribes to what the other silos publish on streams; tries until it works.</summary>
+    internal async Task SubscribeAsync(ITransportInbox inbox, CancellationToken cancellationToken)
+    {
+        (string Stream, Func<ImmutableArray<byte[]>, Task> Take)[] all =
+        [
+            (FeedStreams.Chunks, inbox.TakeChunks),
+            (FeedStreams.Checkpoints, inbox.TakeCheckpoints),
+        ];
+        foreach ((string stream, Func<ImmutableArray<byte[]>, Task> take) in all)
+        {
+            await duties.RetryAsync(DutyKind.Startup, null, RetryPolicy.Forever, TryAsync, cancellationToken);
+
+            async Task<bool> TryAsync(int attempt)
+            {
+                await StreamOf(stream)
+                    .SubscribeAsync((item, _) => item.Source == siloName ? Task.CompletedTask : take(item.Messages));
+                return true;
+            }
+        }
+    }
+
+    private IAsyncStream<FeedItem> StreamOf(string name) =>
         services.GetRequiredKeyedService<IStreamProvider>(FeedStreams.Provider)
             .GetStream<FeedItem>(FeedStreams.Of(name, rollup.Context.Rollup));
 }

@@ -9,19 +9,19 @@ using Cloud.Grains.Interfaces.Validators;
 using Cloud.Protocol.Primitives;
 using Orleans.Runtime.Placement;
 
-namespace Cloud.Grains.Adapters;
+namespace Cloud.Silo.Transports;
 
 /// <summary>Brings validators to this silo, one at a time, until no other has two more than it. Else all stay in the silo that started first, and its end takes the whole committee away.</summary>
 /// <remarks>The silo that gets them asks for them, since it alone knows that it has their keys and has caught up.</remarks>
 internal sealed class ValidatorSpread(
     Residents residents,
     IValidatorKeys keys,
-    SiloAddress address,
+    ILocalSiloDetails silo,
     RollupSettings rollup,
     PipelineOptions options,
-    string siloName,
     RollupGrains grains,
-    TimeProvider time)
+    TimeProvider time,
+    Random? random = null)
 {
     private readonly ConcurrentDictionary<Address, string> _hosts = new();
 
@@ -46,17 +46,22 @@ internal sealed class ValidatorSpread(
         Address[]? fullest = _hosts
             .Where(
                 hosted =>
-                    hosted.Value != siloName && !residents.Validators.ContainsKey(hosted.Key)
+                    hosted.Value != silo.Name && !residents.Validators.ContainsKey(hosted.Key)
                         && keys.Find(hosted.Key) is not null)
+
+            // In an order of their own: a simulation chooses the same one each time.
+            .OrderBy(static hosted => hosted.Key)
             .GroupBy(static hosted => hosted.Value, static hosted => hosted.Key, static (_, validators) => validators.ToArray(), StringComparer.Ordinal)
             .MaxBy(static validators => validators.Length);
-        return fullest is not null && Residents.IsUneven(fullest.Length, residents.Validators.Count) ? fullest[Random.Shared.Next(fullest.Length)] : null;
+        return fullest is not null && Residents.IsUneven(fullest.Length, residents.Validators.Count)
+            ? fullest[(random ?? Random.Shared).Next(fullest.Length)]
+            : null;
     }
 
     private async Task FetchAsync(Address validator, CancellationToken cancellationToken)
     {
         IValidatorGrain grain = grains.Validator(validator);
-        RequestContext.Set(IPlacementDirector.PlacementHintKey, address);
+        RequestContext.Set(IPlacementDirector.PlacementHintKey, silo.SiloAddress);
         try
         {
             // One that leaves is not called from here: this silo remembers where it was, and would wake it there.

@@ -1,21 +1,19 @@
 using System.Collections.Concurrent;
-using Cloud.Consensus.Batches;
-using Cloud.Consensus.Cluster;
 using Cloud.Consensus.Duties;
+using Cloud.Consensus.Feed;
 using Cloud.Consensus.Ports;
 using Cloud.Grains.Hosting;
 using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Transactions;
 using Cloud.Replica.Events;
 
-namespace Cloud.Consensus.Feed;
+namespace Cloud.Consensus.Cluster;
 
 /// <summary>Sends the transactions that were submitted here to the other silos, and again while they stay in the pool: streams may lose what they carry, above all when a silo dies.</summary>
 /// <remarks>With certified batches they go to their producer alone the first time.</remarks>
 internal sealed class TransactionGossip(
     IFeedSender streams,
     Peers peers,
-    SiloBatches? batches,
     PipelineOptions options,
     LocalReplica replica,
     IValidators validators,
@@ -36,31 +34,23 @@ internal sealed class TransactionGossip(
 
     private bool Resends => options.ResendTransactionsAfter > TimeSpan.Zero;
 
-    /// <summary>The pool took a transaction. One that was submitted here goes out with the next ones, at the latest at <see cref="Flush"/>.</summary>
-    internal void Add(ReplicaEvent.TransactionAccepted accepted)
+    /// <summary>Queues a transaction that was submitted here, until <see cref="Flush"/> at the latest.</summary>
+    internal void Add(ReplicaEvent.TransactionAccepted accepted, TransactionRoute route)
     {
-        Address? producer = batches?.ProducerOf(accepted.Sender);
-        bool isProducerHere = producer is { } member && batches!.Wake(member);
-        if (!accepted.IsOwn || options.IsAlone)
-        {
-            return;
-        }
-
         if (Resends)
         {
             _sent[accepted.Transaction.Hash] = time.GetUtcNow();
         }
 
-        // What comes at the end of an epoch may be bundled in the next one, by another member.
-        if (producer is null || batches!.IsEpochEnding)
+        if (route is TransactionRoute.ToAll)
         {
             Add(_next, accepted.Transaction, accepted.Anchor);
         }
-        else if (!isProducerHere)
+        else if (route is TransactionRoute.ToProducer { Member: var producer })
         {
-            if (!_routed.TryGetValue(producer.Value, out List<byte[]>? its))
+            if (!_routed.TryGetValue(producer, out List<byte[]>? its))
             {
-                _routed.Add(producer.Value, its = []);
+                _routed.Add(producer, its = []);
             }
 
             its.Add(AnchoredTransaction.Encode(accepted.Transaction.Raw, accepted.Anchor));

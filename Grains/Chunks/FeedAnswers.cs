@@ -2,7 +2,7 @@ using System.Collections.Immutable;
 using Cloud.Grains.Interfaces.Feed;
 using Cloud.Protocol.Primitives;
 
-namespace Cloud.Grains.Adapters;
+namespace Cloud.Grains.Chunks;
 
 /// <summary>Answers to pulls, within their bounds.</summary>
 internal static class FeedAnswers

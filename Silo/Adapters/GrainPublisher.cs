@@ -1,8 +1,10 @@
+using Cloud.Consensus.Duties;
 using Cloud.Consensus.Ports;
 using Cloud.Grains.Interfaces;
+using Cloud.Grains.Publishing;
 using Cloud.Protocol.Messages;
 
-namespace Cloud.Grains.Adapters;
+namespace Cloud.Silo.Adapters;
 
 /// <summary>The publisher's grain.</summary>
 internal sealed class GrainPublisher(RollupGrains grains, PublisherPresence presence) : IPublisher

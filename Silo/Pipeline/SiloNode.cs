@@ -1,0 +1,128 @@
+using System.Diagnostics.Metrics;
+using Cloud.Consensus.Duties;
+using Cloud.Consensus.Node;
+using Cloud.Consensus.Ports;
+using Cloud.Grains.Interfaces;
+using Cloud.Grains.Interfaces.Feed;
+using Cloud.Replica.Node;
+using Cloud.Silo.Adapters;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Logging;
+
+namespace Cloud.Grains.Feed;
+
+/// <summary>Ties the committee's duties to a silo's life: opens the replica, and starts and stops them.</summary>
+/// <remarks>The duties run one turn at a time, on a scheduler of their own; in a simulation on the silo's.</remarks>
+public sealed partial class SiloNode : ILifecycleParticipant<ISiloLifecycle>, IAsyncDisposable
+{
+    internal const string MeterName = "PreconfCloud.Silo";
+
+    private readonly IServiceProvider _services;
+    private readonly ITransport _transport;
+    private readonly DutyRunner _runner;
+
+    // A field, because Orleans itself does not keep it alive.
+    private readonly SiloFeed _feed;
+
+    internal SiloNode(IServiceProvider services)
+    {
+        _services = services;
+        _transport = services.GetRequiredService<ITransport>();
+        _runner = services.GetRequiredService<DutyRunner>();
+        Name = services.GetRequiredService<ILocalSiloDetails>().Name;
+        Grains = services.GetRequiredService<RollupGrains>();
+        Duties = services.GetRequiredService<SiloDuties>();
+        _feed = new SiloFeed(Duties.Receiver, Duties.Local);
+        Meter? meter = services.GetService<IMeterFactory>()?.Create(MeterName);
+        meter?.CreateObservableGauge(
+            "preconf.validators.awake",
+            () => Duties.Residents.Validators.Count,
+            "{validator}",
+            "Validators that sign in this process");
+        meter?.CreateObservableCounter(
+            "preconf.evm.exceptions",
+            () => Duties.Local.Started?.EvmExceptions ?? 0,
+            "{exception}",
+            "Exceptions of the EVM while blocks were built");
+    }
+
+    /// <summary>Name of the silo.</summary>
+    public string Name { get; }
+
+    /// <summary>The process's replica.</summary>
+    /// <exception cref="InvalidOperationException">The silo has not started.</exception>
+    public ReplicaNode Replica => Duties.Local.Node;
+
+    /// <summary>Whether the replica has had, once since the start, what others know of the running slots.</summary>
+    public bool HasCaughtUp => _transport.HasCaughtUp;
+
+    internal SiloDuties Duties { get; }
+
+    internal RollupGrains Grains { get; }
+
+    /// <inheritdoc/>
+    public void Participate(ISiloLifecycle lifecycle)
+    {
+        ArgumentNullException.ThrowIfNull(lifecycle);
+
+        // The replica stands before any grain can be called; the loops start when grains can.
+        lifecycle.Subscribe(
+            nameof(SiloNode), ServiceLifecycleStage.RuntimeGrainServices, OpenAsync, _ => Task.CompletedTask);
+        lifecycle.Subscribe(nameof(SiloNode), ServiceLifecycleStage.Active + 1, StartAsync, Duties.StopAsync);
+    }
+
+    /// <inheritdoc/>
+    public async ValueTask DisposeAsync()
+    {
+        await Duties.Turns.StopAsync();
+        Duties.Residents.Dispose();
+    }
+
+    private async Task OpenAsync(CancellationToken cancellationToken)
+    {
+        // In a simulation this is the silo's scheduler. A real silo starts on the thread pool.
+        TaskScheduler turns = TaskScheduler.Current == TaskScheduler.Default
+            ? new ConcurrentExclusiveSchedulerPair().ExclusiveScheduler
+            : TaskScheduler.Current;
+        Duties.Local.Started = await _services.GetRequiredService<ReplicaOpener>()(_services, cancellationToken);
+        Duties.Turns.Open(turns);
+        _runner.Failures.PublishZeros();
+    }
+
+    private Task StartAsync(CancellationToken cancellationToken)
+    {
+        Duties.Connect();
+        Duties.Turns.StartInTurn(DutyKind.Startup, null, BeginAsync);
+        return Task.CompletedTask;
+    }
+
+    private async Task BeginAsync()
+    {
+        if (!HasGrains())
+        {
+            LogAlone(_services.GetRequiredService<ILogger<SiloNode>>());
+            await _runner.RetryAsync(
+                DutyKind.Startup, null, RetryPolicy.Forever, _ => Task.FromResult(HasGrains()), Duties.Turns.Stopped);
+        }
+
+        _services.GetRequiredService<GrainSlotTallies>().Feed = Grains.Factory.CreateObjectReference<ISiloFeed>(_feed);
+        Duties.Start();
+    }
+
+    /// <summary>Whether any process hosts the grains. A gateway hosts none, and may have started first.</summary>
+    private bool HasGrains()
+    {
+        try
+        {
+            _ = Grains.Publisher();
+            return true;
+        }
+        catch (ArgumentException)
+        {
+            return false;
+        }
+    }
+
+    [LoggerMessage(6, LogLevel.Warning, "No silo of the cluster is there yet; this gateway waits for one")]
+    private static partial void LogAlone(ILogger logger);
+}

@@ -1,0 +1,177 @@
+using Cloud.Consensus.Cluster;
+using Cloud.Consensus.Duties;
+using Cloud.Consensus.Ports;
+using Cloud.Consensus.Settings;
+using Cloud.Consensus.Signing;
+using Cloud.Execution.Building;
+using Cloud.Grains.Feed;
+using Cloud.Grains.Hosting;
+using Cloud.Protocol.Batches;
+using Cloud.Protocol.Flashblocks;
+using Cloud.Protocol.Messages;
+using Cloud.Protocol.Primitives;
+using Cloud.Replica.Events;
+using Microsoft.Extensions.Logging;
+
+namespace Cloud.Silo.Transports;
+
+/// <summary>
+/// The silos of one Orleans cluster. They gossip, keep in shared storage what a successor needs, watch each other, and
+/// spread the validators among them.
+/// </summary>
+internal sealed class ClusteredTransport : ITransport, ISiloStatusListener
+{
+    private readonly RollupSettings _rollup;
+    private readonly PipelineOptions _options;
+    private readonly string _name;
+    private readonly LocalReplica _replica;
+    private readonly IChunkTallies _chunkTallies;
+    private readonly IPublisher _publisher;
+    private readonly DutyRunner _duties;
+    private readonly TimeProvider _time;
+    private readonly ILogger _logger;
+    private readonly CancellationToken _stopped;
+    private readonly ISiloStatusOracle? _membership;
+    private readonly ValidatorSpread? _spread;
+    private readonly Peers _peers;
+    private readonly FeedSender _streams;
+    private readonly ProposalRelay _relay;
+    private readonly TransactionGossip _gossip;
+
+    // Both null in a cluster that leaves the detection of failures to Orleans.
+    private readonly Standstill? _standstill;
+    private readonly PeerWatch? _watch;
+
+    private ITransportInbox? _inbox;
+    private volatile bool _hasCaughtUp;
+
+    public ClusteredTransport(
+        RollupSettings rollup,
+        PipelineOptions options,
+        ILocalSiloDetails silo,
+        LocalReplica replica,
+        IValidators validators,
+        IChunkTallies chunkTallies,
+        IPublisher publisher,
+        SiloTurns turns,
+        DutyRunner duties,
+        TimeProvider time,
+        IServiceProvider services,
+        ILogger<SiloNode> logger,
+        ISiloStatusOracle? membership = null,
+        IDepartures? departures = null,
+        ValidatorSpread? spread = null)
+    {
+        (_rollup, _options, _name, _replica, _chunkTallies) = (rollup, options, silo.Name, replica, chunkTallies);
+        (_publisher, _duties, _time, _logger, _stopped) = (publisher, duties, time, logger, turns.Stopped);
+        (_membership, _spread) = (membership, spread);
+        _peers = new Peers(options, _name, duties, time);
+        _streams = new FeedSender(_peers, services, rollup, _name, duties);
+        _relay = new ProposalRelay(_streams, _peers, options, replica, chunkTallies, duties, time, logger);
+        _gossip = new TransactionGossip(_streams, _peers, options, replica, validators, duties, time);
+        if (departures is not null)
+        {
+            _standstill = new Standstill(options.PeerPatience, time, departures.IsMemberAsync);
+            _watch = new PeerWatch(_peers, departures, _standstill, options, duties, time, _stopped);
+        }
+    }
+
+    public bool HasCaughtUp => _hasCaughtUp;
+
+    public bool HasPeers => _peers.All.Any();
+
+    /// <summary>Now: clients ask other silos too, and this one does not hear of it.</summary>
+    public DateTimeOffset AwaitedAt => _time.GetUtcNow();
+
+    /// <summary>Each flashblock costs the database and every silo, and chunks' certificates need both too.</summary>
+    public TimeSpan EmissionBudget => ChunkBuilder.DefaultEmissionBudget;
+
+    /// <summary>Half of the shortest time between two rounds, each of which writes every member's ledger.</summary>
+    public TimeSpan SigningBudget { get; } = TimeSpan.FromMilliseconds(100);
+
+    public void Start(ITransportInbox inbox, DutyLoops loops)
+    {
+        _inbox = inbox;
+        _duties.Start(DutyKind.Startup, null, () => _streams.SubscribeAsync(inbox, _stopped));
+        _membership?.SubscribeToSiloStatusEvents(this);
+        if (_watch is not null)
+        {
+            // Orleans puts stack traces into its refusals when a silo dies. The first one loads symbols for 0.1 s.
+            _ = Environment.StackTrace;
+            loops.Start(DutyKind.Probe, _watch.RunAsync);
+        }
+
+        if (_spread is not null)
+        {
+            loops.Start(DutyKind.Rebalance, stopped => _spread.RunAsync(() => HasCaughtUp, stopped));
+        }
+
+        if (_options.ResendTransactionsAfter > TimeSpan.Zero)
+        {
+            loops.Start(DutyKind.Rebroadcast, _gossip.RunAsync);
+        }
+    }
+
+    public void SiloStatusChangeNotification(SiloAddress updatedSilo, SiloStatus status)
+    {
+        if (status.IsTerminating())
+        {
+            if (_membership!.TryGetSiloName(updatedSilo, out string? name))
+            {
+                _peers.Forget(name);
+            }
+
+            _inbox!.OnPeerLost();
+        }
+    }
+
+    public Task<bool> MayActAsync() => _standstill?.MayActAsync() ?? Task.FromResult(true);
+
+    /// <summary>All of it: the silo that goes on with the slot does not have this one's journal.</summary>
+    public FlashblockPayload? ForLedger(FlashblockPayload payload) => payload;
+
+    /// <summary>With its transactions, which other replicas pull from the tally.</summary>
+    public ChunkProposal ForTally(ChunkProposal proposal) => _replica.Node.View.Complete(proposal);
+
+    public Task TakeOverAsync(
+        ulong slot, Address proposer, ISigningLedger ledger, CancellationToken cancellationToken) =>
+        new SlotTakeover(ledger, _relay, proposer, slot, _rollup, _replica, _chunkTallies, _duties, _time, _logger)
+            .RunAsync(cancellationToken);
+
+    public Task SendAsync(Flashblock flashblock, CancellationToken cancellationToken) =>
+        _relay.SendAsync(flashblock, cancellationToken);
+
+    public void Announce(ChunkProposal proposal) => _relay.Send(proposal);
+
+    public void Announce(CheckpointProposal proposal) => _relay.Send(proposal);
+
+    public void Announce(BatchCertificate certificate, Batch batch, bool isRepeated) =>
+        _relay.Send(certificate, batch, isRepeated);
+
+    public void Offer(ReplicaEvent.TransactionAccepted accepted, TransactionRoute route) =>
+        _gossip.Add(accepted, route);
+
+    public void OfferPoolAgain() => _gossip.SendAllAgain();
+
+    public TimeSpan Flush() => _gossip.Flush();
+
+    /// <summary>Wakes the publisher, whose silo may have died.</summary>
+    public void OnBeat()
+    {
+        if (!_publisher.IsHere)
+        {
+            _duties.Start(DutyKind.Activate, null, _publisher.Wake);
+        }
+    }
+
+    public void OnEntered(SlotSnapshot slot) => _peers.Note(slot.Silos);
+
+    public void OnCaughtUp() => _hasCaughtUp = true;
+
+    public bool NoteHost(Address validator, string host)
+    {
+        _peers.NoteHost(host);
+        _spread?.Note(validator, host);
+        return host != _name && _watch is not null;
+    }
+}

@@ -1,0 +1,80 @@
+using Cloud.Consensus.Duties;
+using Cloud.Consensus.Ports;
+using Cloud.Consensus.Signing;
+using Cloud.Protocol.Batches;
+using Cloud.Protocol.Flashblocks;
+using Cloud.Protocol.Messages;
+using Cloud.Protocol.Primitives;
+using Cloud.Replica.Events;
+
+namespace Cloud.Silo.Transports;
+
+/// <summary>One process holds the whole committee. It sends nothing, and after a crash its journal is enough.</summary>
+internal sealed class LocalTransport(LocalReplica replica) : ITransport
+{
+    private static readonly Task<bool> Allowed = Task.FromResult(true);
+
+    public bool HasCaughtUp => true;
+
+    public bool HasPeers => false;
+
+    /// <summary>Every client asks this process.</summary>
+    public DateTimeOffset AwaitedAt => replica.Node.AwaitedAt;
+
+    /// <summary>No limit: a flashblock costs no shared database and no other process.</summary>
+    public TimeSpan EmissionBudget => TimeSpan.MaxValue;
+
+    public TimeSpan SigningBudget => TimeSpan.MaxValue;
+
+    public void Start(ITransportInbox inbox, DutyLoops loops)
+    {
+    }
+
+    public Task<bool> MayActAsync() => Allowed;
+
+    public FlashblockPayload? ForLedger(FlashblockPayload payload) => null;
+
+    /// <summary>There is no other replica, so the journal is the one place of a chunk's transactions.</summary>
+    public ChunkProposal ForTally(ChunkProposal proposal) => proposal.WithoutBodies();
+
+    public Task TakeOverAsync(
+        ulong slot, Address proposer, ISigningLedger ledger, CancellationToken cancellationToken) => Task.CompletedTask;
+
+    public Task SendAsync(Flashblock flashblock, CancellationToken cancellationToken) => Task.CompletedTask;
+
+    public void Announce(ChunkProposal proposal)
+    {
+    }
+
+    public void Announce(CheckpointProposal proposal)
+    {
+    }
+
+    public void Announce(BatchCertificate certificate, Batch batch, bool isRepeated)
+    {
+    }
+
+    public void Offer(ReplicaEvent.TransactionAccepted accepted, TransactionRoute route)
+    {
+    }
+
+    public void OfferPoolAgain()
+    {
+    }
+
+    public TimeSpan Flush() => TimeSpan.Zero;
+
+    public void OnBeat()
+    {
+    }
+
+    public void OnEntered(SlotSnapshot slot)
+    {
+    }
+
+    public void OnCaughtUp()
+    {
+    }
+
+    public bool NoteHost(Address validator, string host) => false;
+}
