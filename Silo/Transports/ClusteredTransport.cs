@@ -19,7 +19,7 @@ namespace Cloud.Silo.Transports;
 /// The silos of one Orleans cluster. They gossip, keep in shared storage what a successor needs, watch each other, and
 /// spread the validators among them.
 /// </summary>
-internal sealed class ClusteredTransport : ITransport, ISiloStatusListener
+internal sealed class ClusteredTransport : ITransport
 {
     private readonly RollupSettings _rollup;
     private readonly PipelineOptions _options;
@@ -31,7 +31,7 @@ internal sealed class ClusteredTransport : ITransport, ISiloStatusListener
     private readonly TimeProvider _time;
     private readonly ILogger _logger;
     private readonly CancellationToken _stopped;
-    private readonly ISiloStatusOracle? _membership;
+    private readonly IDeathNotices _deaths;
     private readonly ValidatorSpread? _spread;
     private readonly Peers _peers;
     private readonly FeedSender _streams;
@@ -42,7 +42,6 @@ internal sealed class ClusteredTransport : ITransport, ISiloStatusListener
     private readonly Standstill? _standstill;
     private readonly PeerWatch? _watch;
 
-    private ITransportInbox? _inbox;
     private volatile bool _hasCaughtUp;
 
     public ClusteredTransport(
@@ -58,13 +57,13 @@ internal sealed class ClusteredTransport : ITransport, ISiloStatusListener
         TimeProvider time,
         IServiceProvider services,
         ILogger<SiloNode> logger,
-        ISiloStatusOracle? membership = null,
+        IDeathNotices deaths,
         IDepartures? departures = null,
         ValidatorSpread? spread = null)
     {
         (_rollup, _options, _name, _replica, _chunkTallies) = (rollup, options, silo.Name, replica, chunkTallies);
         (_publisher, _duties, _time, _logger, _stopped) = (publisher, duties, time, logger, turns.Stopped);
-        (_membership, _spread) = (membership, spread);
+        (_deaths, _spread) = (deaths, spread);
         _peers = new Peers(options, _name, duties, time);
         _streams = new FeedSender(_peers, services, rollup, _name, duties);
         _relay = new ProposalRelay(_streams, _peers, options, replica, chunkTallies, duties, time, logger);
@@ -91,9 +90,16 @@ internal sealed class ClusteredTransport : ITransport, ISiloStatusListener
 
     public void Start(ITransportInbox inbox, DutyLoops loops)
     {
-        _inbox = inbox;
         _duties.Start(DutyKind.Startup, null, () => _streams.SubscribeAsync(inbox, _stopped));
-        _membership?.SubscribeToSiloStatusEvents(this);
+        _deaths.Subscribe(name =>
+        {
+            if (name is not null)
+            {
+                _peers.Forget(name);
+            }
+
+            inbox.OnPeerLost();
+        });
         if (_watch is not null)
         {
             // Orleans puts stack traces into its refusals when a silo dies. The first one loads symbols for 0.1 s.
@@ -109,19 +115,6 @@ internal sealed class ClusteredTransport : ITransport, ISiloStatusListener
         if (_options.ResendTransactionsAfter > TimeSpan.Zero)
         {
             loops.Start(DutyKind.Rebroadcast, _gossip.RunAsync);
-        }
-    }
-
-    public void SiloStatusChangeNotification(SiloAddress updatedSilo, SiloStatus status)
-    {
-        if (status.IsTerminating())
-        {
-            if (_membership!.TryGetSiloName(updatedSilo, out string? name))
-            {
-                _peers.Forget(name);
-            }
-
-            _inbox!.OnPeerLost();
         }
     }
 

@@ -1,6 +1,8 @@
+using Cloud.Consensus.Cluster;
 using Cloud.Consensus.Ports;
 using Cloud.Grains.Hosting;
 using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.DependencyInjection.Extensions;
 
 namespace Cloud.Silo.Transports;
 
@@ -38,8 +40,11 @@ internal sealed class TransportChoice
     /// <summary>Adds the <see cref="ITransport"/> and the <see cref="PipelineOptions"/>.</summary>
     internal void AddTo(IServiceCollection services) => _add(services.AddSingleton(_options));
 
-    private static void AddCluster(IServiceCollection services) =>
+    private static void AddCluster(IServiceCollection services)
+    {
+        services.TryAddSingleton<IDeathNotices, OrleansDeathNotices>();
         services.AddSingleton<ITransport, ClusteredTransport>();
+    }
 
     private static void AddSpreadingCluster(IServiceCollection services) =>
         AddCluster(services.AddSingleton<ValidatorSpread>());

@@ -1,6 +1,7 @@
 using System.CommandLine;
 using Cloud.Bench;
 using Cloud.Protocol.Batches;
+using Cloud.Simulation.Pipeline;
 using Cloud.Simulator;
 
 Option<string> seeds = new("--seeds") { Description = "Seeds A..B, both included", DefaultValueFactory = _ => "1..100" };
@@ -9,11 +10,15 @@ Option<string> faults = new("--faults") { Description = "all, or none", DefaultV
 Option<int> load = new("--transactions") { Description = "Transactions that users send in a slot", DefaultValueFactory = _ => 1 };
 Option<string> defect = new("--defect") { Description = "Defect to plant, to check that it is detected: none, sign-before-storing, quorum-one-short, reorg-loses-transactions", DefaultValueFactory = _ => "none" };
 Option<IngestMode> ingest = new("--ingest") { Description = "Who accepts transactions: the proposer or every validator (default: leader)" };
+Option<SimulatedTransport> transport = new("--transport")
+{
+    Description = "Three silos with their failure detector, or one process (default: clustered)",
+};
 Option<FileInfo?> json = new("--json") { Description = "File for the figures" };
 Option<long> steps = new("--max-steps") { Description = "Step limit per seed", DefaultValueFactory = _ => 20_000_000 };
 Option<bool> log = new("--log") { Description = "Print the silos' logs of a failing seed" };
 Command command = ScriptCommand.Create("./sim.sh", "Simulates the slot pipeline: prints the first broken invariant with its seed.");
-foreach (Option option in (Option[])[seeds, slots, faults, load, ingest, defect, json, steps, log])
+foreach (Option option in (Option[])[seeds, slots, faults, load, ingest, transport, defect, json, steps, log])
 {
     command.Add(option);
 }
@@ -24,6 +29,7 @@ command.SetAction(arguments => SeededRuns.Run(
     arguments.GetRequiredValue(faults),
     arguments.GetRequiredValue(load),
     arguments.GetValue(ingest),
+    arguments.GetValue(transport),
     arguments.GetRequiredValue(defect),
     arguments.GetValue(json),
     arguments.GetRequiredValue(steps),

@@ -15,7 +15,17 @@ internal static class SeededRuns
 
     /// <summary>Runs the seeds, on all processors.</summary>
     /// <returns>The exit code: 0 where nothing was broken.</returns>
-    public static int Run(string seeds, int slots, string faults, int load, IngestMode ingest, string defect, FileInfo? json, long maxSteps, bool log)
+    public static int Run(
+        string seeds,
+        int slots,
+        string faults,
+        int load,
+        IngestMode ingest,
+        SimulatedTransport transport,
+        string defect,
+        FileInfo? json,
+        long maxSteps,
+        bool log)
     {
         string[] ends = seeds.Split("..");
         if (ends.Length is 0 or > 2 || !ulong.TryParse(ends[0], CultureInfo.InvariantCulture, out ulong first)
@@ -31,7 +41,8 @@ internal static class SeededRuns
             return 2;
         }
 
-        PipelineSetup setup = PipelineSetup.ForSeeds() with { Defect = planted, KeepsLog = log, MaxSteps = maxSteps };
+        PipelineSetup setup =
+            PipelineSetup.ForSeeds().On(transport) with { Defect = planted, KeepsLog = log, MaxSteps = maxSteps };
         setup = ingest == IngestMode.Certified ? setup with { Batches = new BatchRules { Lifetime = setup.Slot * 3 } } : setup;
         setup = faults == "all" ? setup.WithAllFaults() : setup;
         Stopwatch watch = Stopwatch.StartNew();

@@ -14,6 +14,9 @@ public sealed class SimulatedSilo
     /// <summary>Whether it runs.</summary>
     public bool IsAlive { get; internal set; }
 
+    /// <summary>Whether a failure detector has declared its present life dead.</summary>
+    public bool IsDeclaredDead => Runtime is { IsDeclaredDead: true };
+
     /// <summary>How far its clock is ahead; negative if it is behind.</summary>
     public TimeSpan ClockSkew { get; internal set; }
 

@@ -106,6 +106,11 @@ public sealed class SimulationContext
     /// <param name="silo">The silo.</param>
     public void Kill(SimulatedSilo silo) => _run.KillSilo(silo);
 
+    /// <summary>Lets a silo run nothing for a time, as when its machine is suspended.</summary>
+    /// <param name="silo">The silo.</param>
+    /// <param name="time">How long.</param>
+    public void Pause(SimulatedSilo silo, TimeSpan time) => _run.PauseSilo(silo, time);
+
     /// <summary>Starts a silo that died.</summary>
     /// <param name="silo">The silo.</param>
     /// <returns>Its start.</returns>

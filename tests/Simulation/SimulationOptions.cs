@@ -11,6 +11,12 @@ public sealed class SimulationOptions
     /// <summary>How likely faults are. Default none.</summary>
     public SimulationFaults Faults { get; set; } = SimulationFaults.None;
 
+    /// <summary>
+    /// Whether a silo that dies stays a member until a failure detector declares it dead. Default false: the runtime
+    /// knows at once.
+    /// </summary>
+    public bool DetectsFailures { get; set; }
+
     /// <summary>Steps after which the run is given up. Default 1,000,000.</summary>
     public long MaxSteps { get; set; } = 1_000_000;
 

@@ -1,3 +1,4 @@
+using Cloud.Consensus.Cluster;
 using Cloud.Simulation.Faults;
 using Cloud.Simulation.Runtime;
 using Cloud.Simulation.Scheduling;
@@ -17,6 +18,7 @@ internal sealed class SimulationRun
     private readonly RunRecord _record;
     private readonly SimulatedScheduler _scheduler;
     private readonly Cluster _cluster;
+    private readonly SiloFailures _failures;
     private readonly SimulatedProcess _clock;
     private readonly SimulatedSilo[] _silos;
     private readonly OutsideClient _client;
@@ -33,6 +35,7 @@ internal sealed class SimulationRun
         Faults = new FaultPlan(seed, options.Faults, options.OnlyFaults, _record);
         Time = new SimulatedTime(_scheduler, options.Start, TimeSpan.Zero);
         _cluster = new Cluster(seed, options, _scheduler, Faults, _record);
+        _failures = new SiloFailures(_cluster, Note, RestartEvicted);
         _clock = NewProcess("clock");
         _silos = [.. Enumerable.Range(0, options.Silos).Select(static number => new SimulatedSilo(number))];
         _client = new OutsideClient(_cluster, ClientServices());
@@ -82,6 +85,7 @@ internal sealed class SimulationRun
         foreach (SimulatedSilo silo in _silos)
         {
             KillSilo(silo);
+            DeclareDeadIfCrashed(silo);
         }
 
         return outcome;
@@ -105,9 +109,18 @@ internal sealed class SimulationRun
         if (silo.IsAlive)
         {
             silo.IsAlive = false;
-            silo.Runtime!.Die();
+            if (_options.DetectsFailures && !silo.IsDeclaredDead)
+            {
+                _failures.Crash(silo.Runtime!);
+            }
+            else
+            {
+                silo.Runtime!.Die();
+            }
         }
     }
+
+    public void PauseSilo(SimulatedSilo silo, TimeSpan time) => _failures.Pause(silo.Runtime!, time);
 
     public Task StartSilo(SimulatedSilo silo)
     {
@@ -116,6 +129,8 @@ internal sealed class SimulationRun
             return Task.CompletedTask;
         }
 
+        // A new process at an address ends the membership of the one before.
+        DeclareDeadIfCrashed(silo);
         silo.IsAlive = true;
         silo.ClockSkew = SkewOf(silo);
         ServiceProvider provider = silo.Provider = SiloServices(silo).BuildServiceProvider();
@@ -140,6 +155,23 @@ internal sealed class SimulationRun
             }
         }));
         return started.Task;
+    }
+
+    private void DeclareDeadIfCrashed(SimulatedSilo silo)
+    {
+        if (silo.Runtime is { HasCrashed: true } crashed)
+        {
+            _failures.DeclareDead(crashed);
+        }
+    }
+
+    private void RestartEvicted(SiloRuntime evicted)
+    {
+        if (Array.Find(_silos, silo => silo.IsAlive && silo.Runtime == evicted) is { } found)
+        {
+            KillSilo(found);
+            _scheduler.Add(_scheduler.Now + TimeSpan.TicksPerSecond, new Restart(this, found));
+        }
     }
 
     private SimulatedProcess NewProcess(string name) => new(_scheduler, name, () => _client!, Fail);
@@ -168,6 +200,13 @@ internal sealed class SimulationRun
         services.AddSingleton<GrainRuntime>();
         services.AddSingleton<IGrainRuntime>(static provider => provider.GetRequiredService<GrainRuntime>());
         services.AddSingleton<ITimerRegistry>(static provider => provider.GetRequiredService<GrainRuntime>());
+        if (_options.DetectsFailures)
+        {
+            services.AddSingleton(_failures).AddSingleton<SiloMembership>();
+            services.AddSingleton<IDepartures>(static provider => provider.GetRequiredService<SiloMembership>());
+            services.AddSingleton<IDeathNotices>(static provider => provider.GetRequiredService<SiloMembership>());
+        }
+
         OrleansServices.AddTo(services);
         _options.ConfigureSilo?.Invoke(silo.Number, new SiloBuilder(services));
         return services;
@@ -199,8 +238,8 @@ internal sealed class SimulationRun
 
         if (Faults.Decide(FaultKind.KillSilo, rates.KillSilo, "a silo", out amount))
         {
-            SimulatedSilo[] alive = Array.FindAll(_silos, static silo => silo.IsAlive && silo.Runtime!.IsActive);
-            if (alive.Length > 1)
+            SimulatedSilo[] alive = Members();
+            if (alive.Length > (rates.KillsLastSilo ? 0 : 1))
             {
                 SimulatedSilo silo = alive[amount % (ulong)alive.Length];
                 Note($"killed silo {silo.Number}");
@@ -208,7 +247,16 @@ internal sealed class SimulationRun
                 _scheduler.Add(_scheduler.Now + FaultPlan.Part(SeededRandom.Mix(amount), rates.MaxSiloDownTime), new Restart(this, silo));
             }
         }
+
+        if (Faults.Decide(FaultKind.PauseSilo, rates.PauseSilo, "a silo", out amount) && Members() is [_, ..] members)
+        {
+            SimulatedSilo silo = members[amount % (ulong)members.Length];
+            Note($"paused silo {silo.Number}");
+            PauseSilo(silo, TimeSpan.FromTicks(FaultPlan.Part(SeededRandom.Mix(amount), rates.MaxSiloPause)));
+        }
     }
+
+    private SimulatedSilo[] Members() => Array.FindAll(_silos, static silo => silo.IsAlive && silo.Runtime!.IsActive);
 
     private Activation? Pick(ulong amount)
     {

@@ -15,7 +15,7 @@ public sealed class AttestedFlashblockScenarios
     private static readonly PipelineSetup Setup = new()
     {
         Budgets = LocalBudgets.Cluster with { L1Publishing = TimeSpan.FromSeconds(3), FlashblockSpacing = TimeSpan.FromMilliseconds(5) },
-        Options = new PipelineOptions { HasOtherSilos = true, AttestsFlashblocks = true, ResendTransactionsAfter = TimeSpan.FromSeconds(4) },
+        Options = new PipelineOptions { AttestsFlashblocks = true, ResendTransactionsAfter = TimeSpan.FromSeconds(4) },
     };
 
     [Fact]

@@ -246,7 +246,7 @@ public sealed class BuildingScenarios
 
             ExecutedBlock[] Chunks() => [.. pipeline.Events(0).OfType<ReplicaEvent.ChunkExecuted>().Select(executed => executed.Block)];
         },
-        new PipelineSetup { Options = new PipelineOptions { Heartbeat = TimeSpan.FromSeconds(1), HasOtherSilos = true, LongestRest = TimeSpan.FromSeconds(120) } });
+        new PipelineSetup { Options = new PipelineOptions { Heartbeat = TimeSpan.FromSeconds(1), LongestRest = TimeSpan.FromSeconds(120) } });
 
     [Fact]
     public void Case_31_Transactions_that_come_late_are_built_in_the_window_in_which_they_come() => PipelineTest.Run(async pipeline =>

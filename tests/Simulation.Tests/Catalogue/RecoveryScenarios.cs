@@ -279,7 +279,7 @@ public sealed class RecoveryScenarios
             await pipeline.SettleAsync();
             Assert.Empty(await pipeline.Grains.Slasher().Faults());
         },
-        new PipelineSetup { Options = new PipelineOptions { HasOtherSilos = true, ResendTransactionsAfter = TimeSpan.FromSeconds(4) } });
+        new PipelineSetup { Options = new PipelineOptions { ResendTransactionsAfter = TimeSpan.FromSeconds(4) } });
 
     [Fact]
     public void What_only_a_restarted_silo_had_in_a_flashblock_goes_to_the_others_when_that_is_withdrawn() => PipelineTest.Run(async pipeline =>
@@ -342,7 +342,7 @@ public sealed class RecoveryScenarios
             await pipeline.Restart(home);
             await pipeline.SettleAsync();
         },
-        new PipelineSetup { Options = new PipelineOptions { HasOtherSilos = true, ResendTransactionsAfter = TimeSpan.FromSeconds(4) } },
+        new PipelineSetup { Options = new PipelineOptions { ResendTransactionsAfter = TimeSpan.FromSeconds(4) } },
         seed);
 
     [Fact]
@@ -367,7 +367,7 @@ public sealed class RecoveryScenarios
             await pipeline.Restart(home);
             await pipeline.SettleAsync();
         },
-        new PipelineSetup { Options = new PipelineOptions { HasOtherSilos = true, ResendTransactionsAfter = TimeSpan.FromSeconds(4) } });
+        new PipelineSetup { Options = new PipelineOptions { ResendTransactionsAfter = TimeSpan.FromSeconds(4) } });
 
     [Theory]
     [InlineData(-1.5, 0.5)]

@@ -19,7 +19,7 @@ public sealed class SeededRunTests
     public void No_invariant_breaks_where_silos_take_over_what_the_signing_ledger_kept()
     {
         PipelineSetup setup = new();
-        setup = setup with { Options = setup.Options with { HasOtherSilos = true, ResendTransactionsAfter = TimeSpan.FromSeconds(3) } };
+        setup = setup with { Options = setup.Options with { ResendTransactionsAfter = TimeSpan.FromSeconds(3) } };
         Assert.Empty(Failures(1, 25, setup.WithAllFaults(), transactionsPerSlot: 1));
     }
 
@@ -27,10 +27,20 @@ public sealed class SeededRunTests
     public void No_invariant_breaks_with_certified_batches_and_all_faults() =>
         Assert.Empty(Failures(1, 25, new PipelineSetup { Batches = new BatchRules() }.WithAllFaults(), transactionsPerSlot: 6));
 
-    [Fact]
-    public void The_same_seed_gives_the_same_run()
+    [Theory]
+    [InlineData(SimulatedTransport.Local)]
+    [InlineData(SimulatedTransport.Clustered)]
+    public void No_invariant_breaks_on_a_transport_with_the_faults_that_fit_it(SimulatedTransport transport) =>
+        Assert.Empty(Failures(1, 6, PipelineSetup.ForSeeds().On(transport).WithAllFaults(), 1, slots: 25));
+
+    [Theory]
+    [InlineData(null)]
+    [InlineData(SimulatedTransport.Local)]
+    [InlineData(SimulatedTransport.Clustered)]
+    public void The_same_seed_gives_the_same_run(SimulatedTransport? transport)
     {
-        PipelineSetup setup = new PipelineSetup().WithAllFaults();
+        PipelineSetup setup = new();
+        setup = (transport is { } chosen ? setup.On(chosen) : setup).WithAllFaults();
         SimulationReport first = PipelineSimulation.Run(7, setup, PipelineSimulation.Soak(6)).Report;
         SimulationReport second = PipelineSimulation.Run(7, setup, PipelineSimulation.Soak(6)).Report;
         Assert.Equal((first.RunHash, first.Steps), (second.RunHash, second.Steps));

@@ -1,6 +1,5 @@
 using System.Collections.Concurrent;
 using System.Collections.Immutable;
-using Cloud.Grains.Publishing;
 using Cloud.Protocol.Locks;
 using Cloud.Protocol.Messages;
 using Cloud.Protocol.Primitives;
@@ -11,7 +10,7 @@ namespace Cloud.Simulation.Doubles;
 
 /// <summary>A silo's publisher without keys and fees: posts what the queue has while the publisher's grain is awake here, and what is locked in others' places.</summary>
 internal sealed class SimulatedPublisher(
-    PublicationQueue queue, PublisherPresence presence, SimulatedL1Adapter l1, TimeProvider time, Func<ReplicaView> view) : ILifecycleParticipant<ISiloLifecycle>
+    PublicationQueue queue, Func<bool> isPublisher, SimulatedL1Adapter l1, TimeProvider time, Func<ReplicaView> view) : ILifecycleParticipant<ISiloLifecycle>
 {
     private const int Remembered = 8;
     private static readonly TimeSpan Retry = TimeSpan.FromMilliseconds(500);
@@ -55,7 +54,7 @@ internal sealed class SimulatedPublisher(
 
     private async Task Look()
     {
-        if (!presence.IsHere)
+        if (!isPublisher())
         {
             queue.Forget();
             return;

@@ -35,4 +35,7 @@ public enum FaultKind
 
     /// <summary>A silo's clock is fast or slow.</summary>
     SkewClock,
+
+    /// <summary>A silo runs nothing for a while.</summary>
+    PauseSilo,
 }

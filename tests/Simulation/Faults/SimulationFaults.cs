@@ -16,6 +16,7 @@ public sealed record SimulationFaults
         KillActivation = 0.001,
         SplitActivation = 0.0005,
         KillSilo = 0.0003,
+        PauseSilo = 0.0003,
         FailStorage = 0.02,
         TearStorage = 0.02,
         DelayStorage = 0.05,
@@ -51,6 +52,15 @@ public sealed record SimulationFaults
 
     /// <summary>Per step: one silo dies, unless it is the last one. It starts again after up to <see cref="MaxSiloDownTime"/>.</summary>
     public double KillSilo { get; init; }
+
+    /// <summary>Whether <see cref="KillSilo"/> also takes the last silo.</summary>
+    public bool KillsLastSilo { get; init; }
+
+    /// <summary>Per step: one silo runs nothing for up to <see cref="MaxSiloPause"/>.</summary>
+    public double PauseSilo { get; init; }
+
+    /// <summary>Longest pause of a silo. Default 5 seconds.</summary>
+    public TimeSpan MaxSiloPause { get; init; } = TimeSpan.FromSeconds(5);
 
     /// <summary>Longest time for which a silo is down. Default 30 seconds.</summary>
     public TimeSpan MaxSiloDownTime { get; init; } = TimeSpan.FromSeconds(30);

@@ -21,6 +21,15 @@ public sealed record PipelineSetup
     /// <summary>How many silos, each with a replica of its own.</summary>
     public int Silos { get; init; } = 3;
 
+    /// <summary>The silos' transport. <see cref="On"/> sets it together with what belongs to it.</summary>
+    public SimulatedTransport Transport { get; private init; }
+
+    /// <summary>
+    /// Whether the silos run the failure detector and spread the validators, as a deployed cluster does. Otherwise the
+    /// runtime knows of a death at once and validators stay where they are, which a scenario can rely on.
+    /// </summary>
+    public bool DetectsFailures { get; private init; }
+
     /// <summary>The timing profile.</summary>
     public TimingProfile Profile { get; init; } = TimingProfile.Continuous;
 
@@ -53,7 +62,6 @@ public sealed record PipelineSetup
     {
         Heartbeat = TimeSpan.FromSeconds(1),
         ResendAfter = TimeSpan.FromMilliseconds(500),
-        HasOtherSilos = true,
         ResendTransactionsAfter = TimeSpan.FromSeconds(4),
     };
 
@@ -122,13 +130,26 @@ public sealed record PipelineSetup
         {
             Heartbeat = TimeSpan.FromSeconds(2),
             ResendAfter = TimeSpan.FromMilliseconds(500),
-            HasOtherSilos = true,
             AttestsFlashblocks = true,
             ResendTransactionsAfter = TimeSpan.FromSeconds(4),
         },
         IsolatesArguments = false,
         MaxTime = TimeSpan.FromDays(1),
     };
+
+    /// <summary>A deployment of a transport: one process, or a cluster with its failure detector.</summary>
+    /// <param name="transport">The transport.</param>
+    /// <returns>A copy, to which <see cref="WithAllFaults"/> adds the faults that fit it.</returns>
+    public PipelineSetup On(SimulatedTransport transport) => transport == SimulatedTransport.Local
+        ? this with { Transport = transport, Silos = 1, DetectsFailures = false }
+        : this with
+        {
+            Transport = transport,
+            DetectsFailures = true,
+
+            // Slower than the default by about as much as the heartbeat, and above the longest delay of a message.
+            Options = Options.WithPatience(TimeSpan.FromSeconds(1.5)),
+        };
 
     /// <summary>All kinds of faults, at rates at which the chain still moves.</summary>
     /// <returns>A copy with faults.</returns>
@@ -143,8 +164,13 @@ public sealed record PipelineSetup
             DropMessage = 0.01,
             MaxMessageDelay = TimeSpan.FromSeconds(1),
             KillActivation = Slot.TotalSeconds > 6 ? 0.0002 : 0.0006,
-            SplitActivation = Slot.TotalSeconds > 6 ? 0.0001 : 0.0003,
-            KillSilo = Slot.TotalSeconds > 6 ? 0.00003 : 0.0001,
+
+            // One process has one directory, and far fewer steps in a slot.
+            SplitActivation = Transport == SimulatedTransport.Local ? 0 : Slot.TotalSeconds > 6 ? 0.0001 : 0.0003,
+            KillSilo = Transport == SimulatedTransport.Local ? 0.0005 : Slot.TotalSeconds > 6 ? 0.00003 : 0.0001,
+            KillsLastSilo = Transport == SimulatedTransport.Local,
+            PauseSilo = Transport == SimulatedTransport.Local || DetectsFailures ? 0.0001 : 0,
+            MaxSiloPause = Slot * 1.25,
             MaxSiloDownTime = Slot * 1.25,
             FailStorage = 0.01,
             TearStorage = 0.01,

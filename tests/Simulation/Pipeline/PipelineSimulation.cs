@@ -18,6 +18,7 @@ public static class PipelineSimulation
         {
             Silos = setup.Silos,
             Faults = setup.Faults,
+            DetectsFailures = setup.DetectsFailures,
             MaxSteps = setup.MaxSteps,
             MaxTime = setup.MaxTime,
             IsolateArguments = setup.IsolatesArguments,

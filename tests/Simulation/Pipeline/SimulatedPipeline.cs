@@ -23,7 +23,9 @@ using Cloud.Replica.Work;
 using Cloud.Settlement.Alarms;
 using Cloud.Settlement.L1Events;
 using Cloud.Settlement.Publishing;
+using Cloud.Silo.Transports;
 using Cloud.Simulation.Doubles;
+using Cloud.Simulation.Scheduling;
 using Cloud.Storage.Journals;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
@@ -412,7 +414,14 @@ public sealed class SimulatedPipeline
 
     internal void ConfigureSilo(int number, ISiloBuilder silo)
     {
-        silo.AddSimulatedGrainStorage(GrainStates.Storage).AddSimulatedStreams(FeedStreams.Provider);
+        bool isLocal = Setup.Transport == SimulatedTransport.Local;
+        silo.AddSimulatedGrainStorage(GrainStates.Storage);
+        if (!isLocal)
+        {
+            silo.AddSimulatedStreams(FeedStreams.Provider);
+            silo.Services.AddSingleton(new Random(unchecked((int)SeededRandom.SeedOf(Seed, "spread", number))));
+        }
+
         silo.Services.AddSingleton<IWorkRunner>(new InlineWorkRunner());
         if ((Setup.Defect == PlantedDefect.SignBeforeStoring ? static (_, inner) => new LyingStorage(inner) : Setup.StorageOf) is { } decorate)
         {
@@ -427,14 +436,17 @@ public sealed class SimulatedPipeline
                 provider => ShortQuorums.CacheOf(provider.GetRequiredService<IGrainFactory>(), Settings, committees));
         }
 
-        silo.AddSlotPipeline(
+        PipelineOptions options = Setup.OptionsOf?.Invoke(number) ?? Setup.Options;
+        silo.AddPipeline(
             Settings,
             new FixedCommittees(Genesis.Committee, Genesis.Validators, Genesis.Randao),
             Keys,
             (services, _) => OpenReplica(number, services),
             OpenL1,
-            Setup.OptionsOf?.Invoke(number) ?? Setup.Options);
-        silo.AddSimulatedPublisher(Genesis.Rollup, OpenL1);
+            isLocal ? TransportChoice.Local(options)
+            : Setup.DetectsFailures ? TransportChoice.Clustered(options)
+            : TransportChoice.Of(options));
+        silo.AddSimulatedPublisher(Genesis.Rollup, OpenL1, isOnlyProcess: isLocal);
         if (Setup.HasMetrics)
         {
             silo.Services.AddMetrics();

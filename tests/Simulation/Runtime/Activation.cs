@@ -2,6 +2,7 @@ using Cloud.Simulation.Scheduling;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Logging.Abstractions;
+using Orleans.Runtime.Placement;
 
 namespace Cloud.Simulation.Runtime;
 
@@ -74,6 +75,8 @@ internal sealed partial class Activation : WorkGroup, IGrainContext, IMessageTar
     public bool IsExecuting => _running > 0;
 
     public bool IsGone => _state == State.Gone;
+
+    protected override SiloRuntime Process => Silo;
 
     protected override IGrainContext GrainContext => this;
 
@@ -248,6 +251,11 @@ internal sealed partial class Activation : WorkGroup, IGrainContext, IMessageTar
         }
 
         ExecutionContext? baseline = ExecutionContext.Capture();
+        if (message.PlacementHint is { } hint)
+        {
+            RequestContext.Set(IPlacementDirector.PlacementHintKey, hint);
+        }
+
         Silo.Invoke(this, message);
         if (baseline is not null && ExecutionContext.Capture() != baseline)
         {

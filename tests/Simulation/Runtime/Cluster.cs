@@ -71,12 +71,18 @@ internal sealed class Cluster
         GrainId id = message.Target;
         if (Directory.TryFind(id, message.Origin, out Activation? activation))
         {
-            activation.Receive(message);
+            if (!IsRefused(message, activation.Silo))
+            {
+                activation.Receive(message);
+            }
         }
         else if (Objects.TryGetValue(id, out LocalObject? local))
         {
             message.TargetSilo = local.Runtime.LocalSilo;
-            local.Post(message);
+            if (!IsRefused(message, message.TargetSilo))
+            {
+                local.Post(message);
+            }
         }
         else if (id.Type == LocalObject.GrainType)
         {
@@ -86,7 +92,7 @@ internal sealed class Cluster
         {
             message.Callback?.Fail(new ArgumentException($"Could not find an implementation for grain type {id.Type}"));
         }
-        else if (Place(id, grainClass.Placement, message.Origin.LocalSilo) is not { } silo)
+        else if ((Hinted(message) ?? Place(id, grainClass.Placement, message.Origin.LocalSilo)) is not { } silo)
         {
             message.Callback?.Fail(new SiloUnavailableException($"No silo takes the message: {message}."));
         }
@@ -98,6 +104,20 @@ internal sealed class Cluster
             activation.Receive(message);
         }
     }
+
+    private static bool IsRefused(Message message, SiloRuntime? silo)
+    {
+        if (silo is not { HasCrashed: true })
+        {
+            return false;
+        }
+
+        message.Callback?.Fail(new SiloUnavailableException($"{silo} refuses the connection: {message}."));
+        return true;
+    }
+
+    private SiloRuntime? Hinted(Message message) =>
+        message.PlacementHint is { } hint ? Array.Find(ActiveSilos, silo => silo.SiloAddress.Equals(hint)) : null;
 
     private SiloRuntime? Place(GrainId id, GrainPlacement placement, SiloRuntime? caller) => placement switch
     {

@@ -15,6 +15,8 @@ internal sealed partial class LocalObject(RuntimeClient runtime, GrainId id, IGr
 
     public override RuntimeClient Runtime => runtime;
 
+    protected override SiloRuntime? Process => runtime.LocalSilo;
+
     public GrainId GrainId => id;
 
     public IGrainObserver Target => target;

@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using Cloud.Simulation.Scheduling;
 using Orleans.CodeGeneration;
+using Orleans.Runtime.Placement;
 using Orleans.Serialization.Invocation;
 
 namespace Cloud.Simulation.Runtime;
@@ -28,6 +29,9 @@ internal sealed class Message(IInvokable body, InvokeMethodOptions options, Grai
 
     /// <summary>How often an activation that was gone passed it on.</summary>
     public int ForwardCount { get; set; }
+
+    /// <summary>Where its sender wants a new activation: the one entry of the request context that travels.</summary>
+    public SiloAddress? PlacementHint { get; } = RequestContext.Get(IPlacementDirector.PlacementHintKey) as SiloAddress;
 
     public Response? Response { get; set; }
 

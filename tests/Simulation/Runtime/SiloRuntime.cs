@@ -1,4 +1,5 @@
 using System.Net;
+using Cloud.Simulation.Scheduling;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
 
@@ -10,6 +11,7 @@ internal sealed class SiloRuntime : RuntimeClient, ILocalSiloDetails
     private static readonly TimeSpan CollectionQuantum = TimeSpan.FromMinutes(1);
 
     private readonly List<Activation> _activations = [];
+    private readonly List<WorkGroup> _held = [];
     private readonly SiloLifecycleSubject _lifecycle;
     private readonly ITimer _collector;
 
@@ -38,6 +40,18 @@ internal sealed class SiloRuntime : RuntimeClient, ILocalSiloDetails
     /// <summary>Whether it has started.</summary>
     public bool IsActive { get; private set; }
 
+    /// <summary>Whether none of its turns run. A crashed silo stays so.</summary>
+    public bool IsPaused { get; private set; }
+
+    /// <summary>Whether its process is gone, which the cluster may not know yet.</summary>
+    public bool HasCrashed { get; private set; }
+
+    /// <summary>Whether the cluster counts it as dead, which its process may not know yet.</summary>
+    public bool IsDeclaredDead { get; private set; }
+
+    /// <summary>Hears the name of each other silo that is declared dead.</summary>
+    public Action<string?>? OnDeath { get; set; }
+
     /// <summary>The activations, oldest first.</summary>
     public IReadOnlyList<Activation> Activations => _activations;
 
@@ -54,6 +68,31 @@ internal sealed class SiloRuntime : RuntimeClient, ILocalSiloDetails
         }
 
         await _lifecycle.OnStart();
+    }
+
+    public void Pause() => IsPaused = true;
+
+    public void Crash() => IsPaused = HasCrashed = true;
+
+    /// <summary>Keeps a group that has work until the pause ends.</summary>
+    public void Hold(WorkGroup group) => _held.Add(group);
+
+    public void Resume()
+    {
+        if (!HasCrashed)
+        {
+            IsPaused = false;
+            _held.ForEach(Cluster.Scheduler.AddReady);
+            _held.Clear();
+        }
+    }
+
+    /// <summary>Takes it out of the cluster and the directory. Its activations run on.</summary>
+    public void Evict()
+    {
+        (IsDeclaredDead, IsActive) = (true, false);
+        _activations.ForEach(Cluster.Directory.Unregister);
+        Cluster.Leave(this);
     }
 
     /// <summary>Ends everything at once, as the death of the process would.</summary>

@@ -8,6 +8,8 @@ internal sealed partial class SystemTarget(SimulatedScheduler scheduler, Runtime
 {
     public override RuntimeClient Runtime => runtime;
 
+    protected override SiloRuntime? Process => runtime.LocalSilo;
+
     /// <summary>Breaks a promise in a turn of its own, so that no code of the caller runs within that of whoever found out.</summary>
     public void Break(GrainCallback call, Exception exception) => Post(new Action(() => call.Fail(exception)));
 

@@ -37,6 +37,9 @@ internal abstract class WorkGroup : TaskScheduler
 
     protected SimulatedScheduler Scheduler { get; }
 
+    /// <summary>The silo in whose pauses this group does not run; null for none.</summary>
+    protected virtual SiloRuntime? Process => null;
+
     /// <summary>What Orleans takes for the grain that runs.</summary>
     protected virtual IGrainContext? GrainContext => null;
 
@@ -67,6 +70,13 @@ internal abstract class WorkGroup : TaskScheduler
     /// <returns>Whether there is more.</returns>
     public bool RunNext()
     {
+        if (Process is { IsPaused: true } paused)
+        {
+            // It still counts as ready, so that nothing but the end of the pause gives it to the scheduler.
+            paused.Hold(this);
+            return false;
+        }
+
         if (_items.TryDequeue(out object? item))
         {
             WorkGroup? outer = Enter(this);

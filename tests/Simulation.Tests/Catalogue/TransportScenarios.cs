@@ -1,0 +1,152 @@
+using Cloud.Consensus.Ports;
+using Cloud.Grains.Hosting;
+using Cloud.Grains.Interfaces.Chunks;
+using Cloud.Grains.Interfaces.Feed;
+using Cloud.Protocol.Primitives;
+using Cloud.Replica.Events;
+using Cloud.Silo.Transports;
+using Cloud.Simulation.Pipeline;
+using Cloud.Simulation.Scheduling;
+using Cloud.Simulation.Tests.Support;
+using Microsoft.Extensions.DependencyInjection;
+
+namespace Cloud.Simulation.Tests.Catalogue;
+
+/// <summary>What differs between one process and a cluster, and how a cluster finds that a silo has failed.</summary>
+[Trait("Category", "Simulation")]
+public sealed class TransportScenarios
+{
+    private static readonly PipelineSetup Local = new PipelineSetup().On(SimulatedTransport.Local);
+    private static readonly PipelineSetup Clustered = new PipelineSetup().On(SimulatedTransport.Clustered);
+
+    [Theory]
+    [InlineData(true, false, false, typeof(LocalTransport))]
+    [InlineData(true, true, false, typeof(ClusteredTransport))]
+    [InlineData(false, false, false, typeof(ClusteredTransport))]
+    [InlineData(false, true, true, typeof(ClusteredTransport))]
+    public void The_released_flags_choose_the_transport(bool isAlone, bool hasOthers, bool spreads, Type expected) =>
+        PipelineTest.Run(
+            async pipeline =>
+            {
+                IServiceProvider services = pipeline.Context.Silos[0].Services;
+                Assert.IsType(expected, services.GetRequiredService<ITransport>());
+                Assert.Equal(spreads, services.GetService<ValidatorSpread>() is not null);
+                await pipeline.Until(() => pipeline.Node(0).HasCaughtUp);
+            },
+            new PipelineSetup
+            {
+                Silos = 1,
+                Options = new PipelineOptions
+                {
+                    IsAlone = isAlone,
+                    HasOtherSilos = hasOthers,
+                    SpreadsValidators = spreads,
+                },
+            });
+
+    [Fact]
+    public void One_process_sends_no_gossip_and_keeps_flashblocks_only_in_its_journal() => PipelineTest.Run(
+        async pipeline =>
+        {
+            HashSet<string> sent = [];
+            pipeline.Lose = message =>
+            {
+                sent.Add(message.Stream is null ? message.Method : "stream");
+                return false;
+            };
+            pipeline.Load(12);
+            await pipeline.Until(() => pipeline.Replica(0).View.CheckpointedSlot >= 1);
+            Assert.Contains(nameof(IChunkGrain.Propose), sent);
+            Assert.Empty(sent.Intersect([nameof(IChunkGrain.Add), nameof(ISiloFeed.Take), "stream"]));
+        },
+        Local);
+
+    [Fact]
+    public void The_only_process_goes_on_with_its_slot_after_a_restart() => PipelineTest.Run(
+        async pipeline =>
+        {
+            pipeline.Load(24);
+            await pipeline.UntilSlot(2, TimeSpan.FromSeconds(4.5));
+            Hash256[] shown = [.. pipeline.Replica(0).FindFlashblocks(2, 1).Select(one => one.Payload.Hash)];
+            Assert.NotEmpty(shown);
+            pipeline.Kill(0);
+            await pipeline.Delay(TimeSpan.FromMilliseconds(500));
+            await pipeline.Restart(0);
+            await pipeline.Until(() => pipeline.Replica(0).View.HasChunk(2, 1));
+            Assert.Equal(
+                shown, pipeline.Replica(0).FindFlashblocks(2, 1).Take(shown.Length).Select(one => one.Payload.Hash));
+            await pipeline.SettleAsync();
+            Assert.Contains(pipeline.Landed(), checkpoint => checkpoint.Header.Slot == 2);
+            Assert.Equal(0, pipeline.Invariants.Broken);
+        },
+        Local);
+
+    [Fact]
+    public void A_crash_is_found_within_a_second_and_another_silo_finishes_the_slot() => PipelineTest.Run(
+        async pipeline =>
+        {
+            SimulatedSilo home = await BuilderOfSlot3(pipeline);
+            pipeline.Kill(home.Number);
+            Assert.False(home.IsDeclaredDead);
+            await pipeline.Until(() => home.IsDeclaredDead, TimeSpan.FromSeconds(1));
+            await pipeline.UntilSlot(5);
+            Assert.Contains(pipeline.Landed(), checkpoint => checkpoint.Header.Slot == 3);
+            await pipeline.SettleAsync();
+        },
+        Clustered);
+
+    [Fact]
+    public void A_silo_that_stood_still_is_replaced_and_signs_nothing_when_it_wakes() => PipelineTest.Run(
+        async pipeline =>
+        {
+            SimulatedSilo home = await BuilderOfSlot3(pipeline);
+            int signedWhileDead = 0;
+            pipeline.RefuseToSign = (_, _) =>
+            {
+                signedWhileDead += WorkGroup.Current?.Runtime.LocalSilo is { IsDeclaredDead: true } ? 1 : 0;
+                return false;
+            };
+            pipeline.Context.Pause(home, TimeSpan.FromSeconds(4));
+            await pipeline.Until(() => home.IsDeclaredDead, TimeSpan.FromSeconds(3));
+            await pipeline.Until(() => !home.IsDeclaredDead, what: "its restart");
+            await pipeline.UntilSlot(5);
+            Assert.Equal(0, signedWhileDead);
+            Assert.Contains(pipeline.Landed(), checkpoint => checkpoint.Header.Slot == 3);
+            await pipeline.SettleAsync();
+        },
+        Clustered);
+
+    [Fact]
+    public void A_pause_within_the_patience_costs_no_silo_its_place() => PipelineTest.Run(
+        async pipeline =>
+        {
+            SimulatedSilo home = await BuilderOfSlot3(pipeline);
+            pipeline.Context.Pause(home, Clustered.Options.PeerPatience / 2);
+            Assert.False(await pipeline.ComesToHold(
+                () => pipeline.Context.Silos.Any(silo => silo.IsDeclaredDead), pipeline.Setup.Slot));
+            Assert.DoesNotContain(pipeline.Events(home.Number), told => told is ReplicaEvent.FlashblocksWithdrawn);
+        },
+        Clustered);
+
+    [Fact]
+    public void A_silo_that_comes_back_gets_its_share_of_the_validators() => PipelineTest.Run(
+        async pipeline =>
+        {
+            int Hosted(int silo) => pipeline.Node(silo).Duties.Residents.Validators.Count;
+            await pipeline.UntilSlot(1);
+            pipeline.Kill(2);
+            await pipeline.Until(() => Hosted(0) + Hosted(1) == 9);
+            await pipeline.Restart(2);
+            await pipeline.Until(() => (Hosted(0), Hosted(1), Hosted(2)) == (3, 3, 3), TimeSpan.FromMinutes(2));
+        },
+        Clustered with { Validators = 9 });
+
+    /// <summary>Waits until slot 3 is being built, by when the silos have known each other for over 30 s.</summary>
+    private static async Task<SimulatedSilo> BuilderOfSlot3(SimulatedPipeline pipeline)
+    {
+        pipeline.Load(12);
+        await pipeline.UntilSlot(3, TimeSpan.FromSeconds(1.5));
+        return pipeline.Context.Silos.Single(
+            silo => pipeline.Node(silo.Number).Duties.Residents.Proposers.Exists(duty => duty.Slot == 3));
+    }
+}
