@@ -107,7 +107,8 @@ internal sealed class FlashblockAttester(
                         flashblock.Slot, flashblock.Chunk, flashblock.Index, flashblock.BlockHash, signatures));
             }
 
-            // Each round writes every member's ledger. A silo that is over its budget for that twice in a row leaves rounds out: the slot stands on chunks' attestations, not on these.
+            // Each round writes every member's ledger. A silo that is over its budget for that twice in a row
+            // leaves rounds out: the slot stands on chunks' attestations, not on these.
             bool isLate = signing > transport.SigningBudget;
             bool rests = isLate && _wasLate;
             _wasLate = isLate;

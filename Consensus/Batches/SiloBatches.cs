@@ -11,7 +11,10 @@ using Microsoft.Extensions.Logging;
 
 namespace Cloud.Consensus.Batches;
 
-/// <summary>A silo's part in certified batches: what its members share, and which of them has something to bundle. Safe for several threads.</summary>
+/// <summary>
+/// A silo's part in certified batches: what its members share, and which of them has something to bundle. Safe for
+/// several threads.
+/// </summary>
 internal sealed class SiloBatches(
     BatchValidator validator,
     ITransport transport,
@@ -29,7 +32,8 @@ internal sealed class SiloBatches(
     ILogger logger)
 {
     // In an order of their own: a simulation wakes them in the same order each time.
-    private ImmutableSortedDictionary<Address, BatchProducer> _producers = ImmutableSortedDictionary<Address, BatchProducer>.Empty;
+    private ImmutableSortedDictionary<Address, BatchProducer> _producers =
+        ImmutableSortedDictionary<Address, BatchProducer>.Empty;
 
     internal BatchValidator Validator => validator;
 
@@ -44,10 +48,13 @@ internal sealed class SiloBatches(
     private bool IsEpochEnding =>
         EpochAt(time.GetUtcNow()) != EpochAt(time.GetUtcNow() + validator.Rules.Interval + options.ResendAfter);
 
-    internal void Join(Address member, BatchProducer producer) => ImmutableInterlocked.Update(ref _producers, producers => producers.SetItem(member, producer));
+    internal void Join(Address member, BatchProducer producer) =>
+        ImmutableInterlocked.Update(ref _producers, producers => producers.SetItem(member, producer));
 
     internal void Leave(Address member, BatchProducer producer) =>
-        ImmutableInterlocked.Update(ref _producers, producers => producers.GetValueOrDefault(member) == producer ? producers.Remove(member) : producers);
+        ImmutableInterlocked.Update(
+            ref _producers,
+            producers => producers.GetValueOrDefault(member) == producer ? producers.Remove(member) : producers);
 
     /// <summary>Who bundles an account's transactions now; null where the committee is not known here.</summary>
     private Address? ProducerOf(in Address sender) =>
@@ -72,7 +79,10 @@ internal sealed class SiloBatches(
             : TransactionRoute.None;
     }
 
-    /// <summary>Looks after what nobody tells of: transactions that come back from a lost slot or an expired batch, or whose own producer is away.</summary>
+    /// <summary>
+    /// Looks after what nobody tells of: transactions that come back from a lost slot or an expired batch, or whose own
+    /// producer is away.
+    /// </summary>
     internal async Task RunAsync(CancellationToken cancellationToken)
     {
         while (true)

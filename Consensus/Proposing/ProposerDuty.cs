@@ -68,7 +68,10 @@ internal sealed partial class ProposerDuty(
     /// <summary>What waits to be built in. Messages from L1 go into the slot's first chunk, or into another slot.</summary>
     private int Waiting => replica.Node.Pool.Counts.Pending + (_hasChunks ? 0 : replica.Node.WaitingDeposits);
 
-    /// <summary>For a while after a transaction empty chunks keep the pace. Where the chain may rest they do so for those who look for its next block.</summary>
+    /// <summary>
+    /// For a while after a transaction empty chunks keep the pace. Where the chain may rest they do so for those who
+    /// look for its next block.
+    /// </summary>
     private DateTimeOffset? NewestTransactionAt =>
         options.LongestRest > TimeSpan.Zero && time.GetUtcNow() - transport.AwaitedAt > Attention
             ? DateTimeOffset.MinValue : follower.NewestTransactionAt;

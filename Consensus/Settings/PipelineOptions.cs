@@ -79,7 +79,10 @@ public sealed record PipelineOptions
     /// </summary>
     public bool SpreadsValidators { get; init; }
 
-    /// <summary>How long an own transaction waits in the pool before it is sent to the other silos again, since a stream may have lost it. Zero for never; in a <c>RollupNode</c>, for 3 s.</summary>
+    /// <summary>
+    /// How long an own transaction waits in the pool before it is sent to the other silos again, since a stream may
+    /// have lost it. Zero for never; in a <c>RollupNode</c>, for 3 s.
+    /// </summary>
     public TimeSpan ResendTransactionsAfter { get; init; }
 
     /// <summary>Most events of the replica that wait until this process passes them on, from 1; what comes beyond is read again from there.</summary>

@@ -147,7 +147,8 @@ internal sealed partial class SlasherGrain(
         {
             ChunkHeader header = proposal.Header;
             RollupGrains grains = new(GrainFactory, rollup.Context.Rollup);
-            foreach (ChunkAttestation attestation in await grains.Chunk(header.Slot, header.Index).PullAttestations(header.Hash))
+            foreach (ChunkAttestation attestation in
+                await grains.Chunk(header.Slot, header.Index).PullAttestations(header.Hash))
             {
                 Evidence.AttestedToInvalid attested = new(attestation, proposal.WithoutBodies(), claim);
                 if (_register.Add(attested, isReexecuted: true) is FaultOutcome.Recorded recorded)

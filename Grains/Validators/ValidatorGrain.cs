@@ -88,7 +88,8 @@ internal sealed partial class ValidatorGrain(
     {
         node.Residents.Leave(_self);
         _batchProducer?.End();
-        if (transport.HasPeers && reason.ReasonCode == DeactivationReasonCode.ShuttingDown && keys.Find(_self) is not null)
+        if (transport.HasPeers && reason.ReasonCode == DeactivationReasonCode.ShuttingDown
+            && keys.Find(_self) is not null)
         {
             // Calls to a grain that leaves wait until it is gone, and then wake it in a silo that stays: the slot goes on at once, and not when somebody there finds that nobody builds it.
             foreach (ulong slot in _duties.Keys.DefaultIfEmpty(

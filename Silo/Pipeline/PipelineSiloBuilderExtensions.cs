@@ -25,13 +25,18 @@ namespace Cloud.Grains.Hosting;
 /// <summary>Adds the slot pipeline to a silo.</summary>
 public static class PipelineSiloBuilderExtensions
 {
-    /// <summary>Adds what the pipeline's grains need. Storage <see cref="GrainStates.Storage"/> and streams <see cref="Interfaces.Feed.FeedStreams.Provider"/> come from the caller.</summary>
+    /// <summary>
+    /// Adds what the pipeline's grains need. Storage <see cref="GrainStates.Storage"/> and streams
+    /// <see cref="Interfaces.Feed.FeedStreams.Provider"/> come from the caller.
+    /// </summary>
     /// <param name="silo">The silo.</param>
     /// <param name="rollup">The rollup.</param>
     /// <param name="committees">Where committees come from.</param>
     /// <param name="keys">The validators' keys that this process may use.</param>
     /// <param name="replica">Gives the process's replica.</param>
-    /// <param name="l1">L1. What is to be published goes into the host's <see cref="Settlement.Publishing.PublicationQueue"/>.</param>
+    /// <param name="l1">
+    /// L1. What is to be published goes into the host's <see cref="Settlement.Publishing.PublicationQueue"/>.
+    /// </param>
     /// <param name="options">What this process decides by itself; null for the defaults.</param>
     /// <returns>The same silo.</returns>
     public static ISiloBuilder AddSlotPipeline(
@@ -59,7 +64,8 @@ public static class PipelineSiloBuilderExtensions
     {
         IServiceCollection services = silo.Services;
         services.AddSingleton(rollup);
-        services.AddSingleton(static services => services.GetRequiredService<RollupSettings>().GrainsOf(services.GetRequiredService<IGrainFactory>()));
+        services.AddSingleton(static services =>
+            services.GetRequiredService<RollupSettings>().GrainsOf(services.GetRequiredService<IGrainFactory>()));
         services.AddSingleton(committees);
         services.AddSingleton(keys);
         services.AddSingleton(replica);
@@ -80,7 +86,8 @@ public static class PipelineSiloBuilderExtensions
         services.AddSingleton(
             static services => ActivatorUtilities.CreateInstance<SiloDuties>(services, LoggerOf(services)));
         services.AddSingleton(static services => new SiloNode(services));
-        services.AddSingleton<ILifecycleParticipant<ISiloLifecycle>>(static provider => provider.GetRequiredService<SiloNode>());
+        services.AddSingleton<ILifecycleParticipant<ISiloLifecycle>>(
+            static provider => provider.GetRequiredService<SiloNode>());
         return silo;
     }
 
