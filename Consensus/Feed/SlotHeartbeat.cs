@@ -39,13 +39,16 @@ internal sealed class SlotHeartbeat(
     private const int QuickBeats = 3;
 
     private readonly ConcurrentDictionary<Address, DateTimeOffset> _elsewhereUntil = new();
-    private TaskCompletionSource _hurry = new(TaskCreationOptions.RunContinuationsAsynchronously);
+
+    // Only Task.WhenAny waits for it, and that would continue on the thread pool, outside a simulation, if it could
+    // not continue at once. The beat itself goes on in the silo's turns.
+    private TaskCompletionSource _hurry = new();
 
     /// <summary>A silo is gone: what was there has to wake elsewhere now, and not with the next beat. Safe for several threads.</summary>
     internal void Hurry()
     {
         _elsewhereUntil.Clear();
-        Interlocked.Exchange(ref _hurry, new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously)).TrySetResult();
+        Interlocked.Exchange(ref _hurry, new TaskCompletionSource()).TrySetResult();
     }
 
     internal async Task RunAsync(CancellationToken cancellationToken)

@@ -31,6 +31,8 @@ public sealed class FailureReportScenarios
                 Alarm alarm = Assert.Single(AlarmsOf(pipeline));
                 Assert.Equal("evm-exception", alarm.Kind.Name);
                 Assert.Contains($"in slot 2 on transaction {hash}", alarm.Cause, StringComparison.Ordinal);
+                Assert.Contains(pipeline.Log, line => line.Contains(
+                    $"Error AlarmReporter: Alarm evm-exception: {alarm.Cause}", StringComparison.Ordinal));
                 long counted = 0;
                 using MeterListener listener = Listen(
                     pipeline, "preconf.evm.exceptions", (_, count, _, _) => counted = count);

@@ -4,6 +4,7 @@ using System.Collections.Immutable;
 using Cloud.Consensus.Settings;
 using Cloud.Execution.Pool;
 using Cloud.Execution.Processing;
+using Cloud.Gateway.Health;
 using Cloud.Grains.Feed;
 using Cloud.Grains.Hosting;
 using Cloud.Grains.Interfaces;
@@ -449,7 +450,7 @@ public sealed class SimulatedPipeline
         silo.AddSimulatedPublisher(Genesis.Rollup, OpenL1, isOnlyProcess: isLocal);
         if (Setup.HasMetrics)
         {
-            silo.Services.AddMetrics();
+            silo.Services.AddMetrics().AddAlarms();
         }
 
         if (Setup.KeepsLog)
