@@ -17,12 +17,25 @@ printf %s "$PRECONF_L1" >"$values/l1"
 printf %s "$PRECONF_L1_BEACON" >"$values/beacon"
 printf %s "$PRECONF_OPERATOR_KEY" >"$values/operator"
 printf %s "$PRECONF_KEY_PASSWORD" >"$values/password"
+# A secret holds 25 KB, less than the code of the genesis contracts: genesis.json goes compressed, in four parts.
+gzip -9 <"$data/genesis.json" >"$values/genesis.gz"
+base64 <"$values/genesis.gz" | tr -d '\n' >"$values/genesis"
+size=$(wc -c <"$values/genesis")
+if [ "$size" -gt 100000 ]; then
+  echo "error: $data/genesis.json takes $size bytes when it is compressed and encoded; four secrets hold 100000" >&2
+  echo "       deploy a rollup with fewer accounts in its genesis" >&2
+  exit 1
+fi
+split -b $((size / 4)) "$values/genesis" "$values/part"
 put() {
   # By file, since arguments can be read by every user of the machine.
   az keyvault secret set --vault-name "$1" --name "$2" --file "$3" --encoding utf-8 --output none
 }
 put "$ROLLUP_VAULT_NAME" rollup "$data/rollup.json"
-put "$ROLLUP_VAULT_NAME" genesis "$data/genesis.json"
+put "$ROLLUP_VAULT_NAME" genesis1 "$values/partaa"
+put "$ROLLUP_VAULT_NAME" genesis2 "$values/partab"
+put "$ROLLUP_VAULT_NAME" genesis3 "$values/partac"
+put "$ROLLUP_VAULT_NAME" genesis4 "$values/partad"
 put "$ROLLUP_VAULT_NAME" l1 "$values/l1"
 put "$ROLLUP_VAULT_NAME" beacon "$values/beacon"
 put "$ROLLUP_VAULT_NAME" operator "$values/operator"

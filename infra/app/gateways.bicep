@@ -35,7 +35,10 @@ resource gateways 'Microsoft.App/containerApps@2024-03-01' = [for i in range(0, 
       ]
       secrets: [
         { name: 'rollup', keyVaultUrl: '${rollupVaultUri}secrets/rollup', identity: identityId }
-        { name: 'genesis', keyVaultUrl: '${rollupVaultUri}secrets/genesis', identity: identityId }
+        { name: 'genesis1', keyVaultUrl: '${rollupVaultUri}secrets/genesis1', identity: identityId }
+        { name: 'genesis2', keyVaultUrl: '${rollupVaultUri}secrets/genesis2', identity: identityId }
+        { name: 'genesis3', keyVaultUrl: '${rollupVaultUri}secrets/genesis3', identity: identityId }
+        { name: 'genesis4', keyVaultUrl: '${rollupVaultUri}secrets/genesis4', identity: identityId }
         { name: 'l1', keyVaultUrl: '${rollupVaultUri}secrets/l1', identity: identityId }
         { name: 'beacon', keyVaultUrl: '${rollupVaultUri}secrets/beacon', identity: identityId }
         { name: 'operator', keyVaultUrl: '${rollupVaultUri}secrets/operator', identity: identityId }
@@ -65,7 +68,7 @@ resource gateways 'Microsoft.App/containerApps@2024-03-01' = [for i in range(0, 
         {
           name: 'rollup'
           image: image
-          command: [ 'sh', '-c', 'install -m 600 /rollup/rollup.json /rollup/genesis.json /data/' ]
+          command: [ 'sh', '-c', 'install -m 600 /rollup/rollup.json /data/ && cat /rollup/genesis.? | base64 -d | gunzip >/data/genesis.json' ]
           resources: {
             cpu: json('0.25')
             memory: '0.5Gi'
@@ -129,7 +132,10 @@ resource gateways 'Microsoft.App/containerApps@2024-03-01' = [for i in range(0, 
           storageType: 'Secret'
           secrets: [
             { secretRef: 'rollup', path: 'rollup.json' }
-            { secretRef: 'genesis', path: 'genesis.json' }
+            { secretRef: 'genesis1', path: 'genesis.1' }
+            { secretRef: 'genesis2', path: 'genesis.2' }
+            { secretRef: 'genesis3', path: 'genesis.3' }
+            { secretRef: 'genesis4', path: 'genesis.4' }
           ]
         }
       ]

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
-import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { randomBytes } from 'node:crypto';
+import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { test } from 'node:test';
@@ -110,7 +111,7 @@ test('keys reach silos by their vault and nobody else, and what an app mounts is
     const mounted = [...text.matchAll(/path: '(\w+\.json)'/g)].map(([, name]) => name);
     const copied = /install -m 600 ([^']*) \/data\//.exec(text)[1].split(' ').map((path) => path.replace('/rollup/', ''));
     assert.deepEqual(copied, mounted, file);
-    assert.deepEqual(mounted, file === 'silos.bicep' ? ['rollup.json', 'genesis.json', 'keys.json'] : ['rollup.json', 'genesis.json']);
+    assert.deepEqual(mounted, file === 'silos.bicep' ? ['rollup.json', 'keys.json'] : ['rollup.json']);
   }
   const ignored = readFileSync(join(root, '.dockerignore'), 'utf8');
   assert.match(ignored, /keys\.json/);
@@ -141,9 +142,40 @@ test('put-rollup.sh refuses keys that lie open, and gives no secret as an argume
     assert.equal(run().status, 0);
     const given = readFileSync(calls, 'utf8');
     assert.doesNotMatch(given, /hidden|token/);
-    assert.deepEqual([...given.matchAll(/--vault-name (\w+) --name (\w+)/g)].map(([, vault, name]) => `${vault} ${name}`), ['rv rollup', 'rv genesis', 'rv l1', 'rv beacon', 'rv operator', 'kv keys', 'kv password']);
+    assert.deepEqual([...given.matchAll(/--vault-name (\w+) --name (\w+)/g)].map(([, vault, name]) => `${vault} ${name}`), ['rv rollup', 'rv genesis1', 'rv genesis2', 'rv genesis3', 'rv genesis4', 'rv l1', 'rv beacon', 'rv operator', 'kv keys', 'kv password']);
   } finally {
     rmSync(folder, { recursive: true });
+  }
+});
+
+test('a genesis with much code fits into the secrets, and each app puts it together again', (context) => {
+  const folder = mkdtempSync(join(tmpdir(), 'infra-'));
+  context.after(() => rmSync(folder, { recursive: true }));
+  const [vault, mounted, data] = ['vault', 'rollup', 'data'].map((name) => join(folder, name));
+  [vault, mounted, data].forEach((path) => mkdirSync(path));
+  writeFileSync(join(folder, 'rollup.json'), '{}');
+  writeFileSync(join(folder, 'keys.json'), '{"sealed":"AA=="}');
+  writeFileSync(join(folder, 'az'), `#!/bin/sh\ncp "$9" '${vault}'/"$7"\n`, { mode: 0o755 });
+  const env = { PATH: `${folder}:${process.env.PATH}` };
+  for (const [, name] of read('put-rollup.sh').matchAll(/\$\{([A-Z][A-Z1_]+):\?/g)) env[name] = 'x';
+  const put = (bytes) => {
+    writeFileSync(join(folder, 'genesis.json'), JSON.stringify({ code: randomBytes(bytes).toString('hex') }));
+    return spawnSync('sh', [join(infra, 'put-rollup.sh'), folder], { env, encoding: 'utf8' });
+  };
+
+  assert.match(put(100_000).stderr, /four secrets hold 100000/);
+  assert.equal(put(60_000).status, 0);
+  for (const { file } of apps) {
+    const text = read('app', file);
+    for (const [, secret, path] of text.matchAll(/secretRef: '(\w+)', path: '([\w.]+)'/g)) {
+      const value = readFileSync(join(vault, secret));
+      assert.ok(value.length <= 25_000, secret);
+      writeFileSync(join(mounted, path), value);
+    }
+    const command = /'-c', '(install [^']*)'/.exec(text)[1].replace(/\/(rollup|data)\//g, '$1/');
+    assert.equal(spawnSync('sh', ['-c', command], { cwd: folder }).status, 0);
+    assert.deepEqual(readFileSync(join(data, 'genesis.json')), readFileSync(join(folder, 'genesis.json')));
+    rmSync(join(data, 'genesis.json'));
   }
 });
 
