@@ -13,7 +13,9 @@ namespace Cloud.Testing;
 public static class FundedAccounts
 {
     private static readonly TimeSpan Poll = TimeSpan.FromMilliseconds(50);
-    private static readonly UInt256 Funds = UInt256.Parse("10000000000000000000000");
+
+    /// <summary>What each account gets, in wei.</summary>
+    internal static UInt256 Funds { get; } = UInt256.Parse("10000000000000000000000");
 
     /// <summary>Gives the first test accounts money on a new chain, 10,000 ETH each.</summary>
     /// <param name="plan">The new chain.</param>

@@ -26,6 +26,9 @@ public sealed record TestAccount(Address Address, string PrivateKey)
         "0x2a871d0798f97d79848a013d4936a73bf4cc922c825d33c1cf7073dff6d409c6",
     ];
 
+    /// <summary>How many accounts wallets and development tools know.</summary>
+    internal static int WellKnownCount => WellKnown.Length;
+
     /// <summary>An account by its number; the first ten are those that wallets and development tools know.</summary>
     /// <param name="number">From 0.</param>
     /// <returns>Always the same for a number.</returns>

@@ -155,6 +155,9 @@ internal static class Node
               dashboard  {url}/
               {(account is null ? "" : $"account    {account.Address} has 10000 ETH, key {account.PrivateKey}")}
 
+            For viem and wagmi:
+              defineChain({ChainDefinition.Of(host.Deployment, url, host.WebSocketUrl)})
+
             gateway: {url}
             Try:  {Launcher.Cli} status --watch{where}
                   {Launcher.Cli} {(account is null ? "doctor" : "load --tps 5 --duration 10s")}{where}

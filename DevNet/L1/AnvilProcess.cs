@@ -19,6 +19,9 @@ public sealed class AnvilProcess : IAsyncDisposable
     /// <summary>Environment variable that names the program, before the repository's npm folder is looked in.</summary>
     public const string ProgramVariable = "ANVIL";
 
+    /// <summary>How many of the well-known accounts anvil funds itself.</summary>
+    internal const int FundedAccounts = 4;
+
     private const string Listening = "Listening on ";
 
     // A shell stands between: it ends anvil when this program closes the pipe to it, which the system does where the program is killed. A signal to the whole
@@ -108,7 +111,7 @@ public sealed class AnvilProcess : IAsyncDisposable
         ProcessStartInfo start = new("/bin/sh") { RedirectStandardInput = true, RedirectStandardOutput = true, RedirectStandardError = true };
         // Old states go to disk, gigabytes of them in a long run, and a process that is killed leaves them there.
         string cache = Directory.CreateTempSubdirectory("anvil-states-").FullName;
-        foreach (string argument in (string[])["-c", Session, "session", Guard, "anvil", lockedFile, program, "--cache-path", cache, "--host", "127.0.0.1", "--port", "0", "--accounts", "4", "--balance", "1000000000", "--no-request-size-limit", .. arguments])
+        foreach (string argument in (string[])["-c", Session, "session", Guard, "anvil", lockedFile, program, "--cache-path", cache, "--host", "127.0.0.1", "--port", "0", "--accounts", $"{FundedAccounts}", "--balance", "1000000000", "--no-request-size-limit", .. arguments])
         {
             start.ArgumentList.Add(argument);
         }

@@ -79,6 +79,7 @@ public sealed class DevNetL1(Action<string>? progress = null) : IOwnL1
         _clock = new ChainClock(head > begin ? head : begin);
         if (isNew)
         {
+            await _chain.PrepareForToolsAsync(cancellationToken).ConfigureAwait(false);
             _clock.Run();
         }
     }

@@ -2,6 +2,7 @@ using System.Globalization;
 using System.Text.Json;
 using System.Text.Json.Nodes;
 using Cloud.Protocol.Primitives;
+using Cloud.Settlement.Deployment;
 using Cloud.Settlement.JsonRpc;
 using Cloud.Settlement.Keys;
 using Cloud.Settlement.L1;
@@ -226,6 +227,17 @@ public sealed class LocalL1 : IAsyncDisposable
         }
 
         await _anvil.DisposeAsync().ConfigureAwait(false);
+    }
+
+    /// <summary>Adds Multicall3, and ether for the well-known accounts. Anvil has the CREATE2 deployer.</summary>
+    internal async Task PrepareForToolsAsync(CancellationToken cancellationToken)
+    {
+        (string address, string code) = ($"{Predeploys.Multicall3.Address}", $"{Predeploys.Multicall3.Code}");
+        await AskAsync("anvil_setCode", [address, code], cancellationToken).ConfigureAwait(false);
+        for (int i = AnvilProcess.FundedAccounts; i < TestAccount.WellKnownCount; i++)
+        {
+            await GiveAsync(TestAccount.Of(i).Address, FundedAccounts.Funds, cancellationToken).ConfigureAwait(false);
+        }
     }
 
     /// <summary>Keeps the chain as it is now.</summary>

@@ -78,6 +78,11 @@ public sealed record RollupPlan
     /// <summary>The accounts of block 0.</summary>
     public ImmutableArray<GenesisAccount> Accounts { get; init; } = [];
 
+    /// <summary>
+    /// Whether block 0 has the <see cref="Predeploys"/>. One of <see cref="Accounts"/> replaces the one at its address.
+    /// </summary>
+    public bool WithPredeploys { get; init; } = true;
+
     /// <summary>A rollup on an L1 that exists: six L1 slots to a slot, chunks of 6 s.</summary>
     /// <param name="l1Slot">Duration of an L1 slot.</param>
     /// <returns>The plan.</returns>

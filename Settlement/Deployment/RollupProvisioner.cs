@@ -164,7 +164,13 @@ public sealed class RollupProvisioner
             Committee = plan.Committee,
             Validators = [.. keys.Signers.Select(validator => validator.Address)],
             Batches = plan.Batches is { } batches ? batches with { BlsKeys = [.. blsKeys] } : null,
-            Accounts = [.. plan.Accounts, new GenesisAccount(Withdrawal.MessagePasser, UInt256.Zero, 1, ContractArtifact.MessagePasser.Code)],
+            Accounts =
+            [
+                .. plan.Accounts,
+                new GenesisAccount(Withdrawal.MessagePasser, UInt256.Zero, 1, ContractArtifact.MessagePasser.Code),
+                .. (plan.WithPredeploys ? Predeploys.Create(plan.ChainId) : [])
+                    .ExceptBy(plan.Accounts.Select(account => account.Address), account => account.Address),
+            ],
         });
         if (config.Validate() is { IsEmpty: false } faults)
         {

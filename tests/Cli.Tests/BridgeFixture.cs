@@ -55,7 +55,13 @@ public sealed class BridgeFixture : IAsyncLifetime
             new PreconfCloudOptions
             {
                 Accounts = Accounts,
-                Plan = PreconfCloudOptions.Quick with { WithdrawalDelay = TimeSpan.FromSeconds(2) },
+
+                // Like the chains of earlier releases: the first deposit of a token has to create the CREATE2 deployer.
+                Plan = PreconfCloudOptions.Quick with
+                {
+                    WithdrawalDelay = TimeSpan.FromSeconds(2),
+                    WithPredeploys = false,
+                },
             },
             Cancel);
         _l1 = new HttpJsonRpc(_cloud.L1!.Address, TimeSpan.FromMinutes(1), 1 << 24, TimeProvider.System);

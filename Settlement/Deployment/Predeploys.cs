@@ -1,0 +1,125 @@
+using System.Collections.Immutable;
+using System.Text.Json.Nodes;
+using Cloud.Execution.Evm;
+using Cloud.Execution.Journal;
+using Cloud.Execution.Processing;
+using Cloud.Execution.Simulation;
+using Cloud.Execution.State;
+using Cloud.Protocol.Crypto;
+using Cloud.Protocol.Primitives;
+using Cloud.Protocol.Transactions;
+using Cloud.Replica.Genesis;
+using Cloud.Settlement.Withdrawals;
+
+namespace Cloud.Settlement.Deployment;
+
+/// <summary>The contracts that wallets and tools expect at fixed addresses, for the genesis of a new chain.</summary>
+/// <remarks>
+/// The build takes their code from the npm packages of contracts/predeploys. Their constructors run here, because
+/// immutables hold the chain id, domain separators and the addresses of helper contracts.
+/// </remarks>
+public static class Predeploys
+{
+    // The largest one needs about 5.5 million.
+    private const ulong CreationGas = 10_000_000;
+
+    private static readonly JsonNode Code = Load();
+
+    /// <summary>Created through the CREATE2 deployer with their makers' salts, as on Ethereum.</summary>
+    private static readonly (string Name, string Salt, string Address)[] Salted =
+    [
+        ("permit2", "0x0000000000000000000000000000000000000000d3af2663da51c10215000000",
+            "0x000000000022D473030F116dDEE9F6B43aC78BA3"),
+        ("entryPoint06", "0x0000000000000000000000000000000000000000000000000000000000000000",
+            "0x5FF137D4b0FDCD49DcA30c7CF57E578a026d2789"),
+        ("entryPoint07", "0x90d8084deab30c2a37c45e8d47f49f2f7965183cb6990a98943ef94940681de3",
+            "0x0000000071727De22E5E9d8BAf0edAc6f37da032"),
+        ("entryPoint08", "0x0a59dbff790c23c976a548690c27297883cc66b4c67024f9117b0238995e35e9",
+            "0x4337084D9E255Ff0702461CF8895CE9E3b5Ff108"),
+    ];
+
+    private static readonly Address Weth = Address.Parse("0x4200000000000000000000000000000000000006");
+    private static readonly Address SafeFactory = Address.Parse("0x914d7Fec6aaC8cd542e72Bca78B30650d45643d7");
+
+    /// <summary>Multicall3, which is the same on every chain.</summary>
+    public static GenesisAccount Multicall3 { get; } = new(
+        Address.Parse("0xcA11bde05977b3631167028862bE2a173976CA11"), UInt256.Zero, 1, CodeOf("runtime", "multicall3"));
+
+    /// <summary>Creates the contracts for one chain.</summary>
+    /// <param name="chainId">The chain.</param>
+    /// <returns>The contracts, and the helper contracts that their constructors create.</returns>
+    public static ImmutableArray<GenesisAccount> Create(ulong chainId)
+    {
+        BlockContext block = new()
+        {
+            ChainId = chainId,
+            Number = 0,
+            Timestamp = 0,
+            Coinbase = default,
+            GasLimit = CreationGas,
+            BaseFee = UInt256.Zero,
+        };
+        using BlockExecution execution = new();
+
+        // These have no immutables, so they work at any address. Safe's factory is a copy of the CREATE2 deployer.
+        GenesisAccount factory = Run(EmptyState.Instance, null, CodeOf("creation", "factory")).Single();
+        GenesisAccount weth = Run(EmptyState.Instance, null, CodeOf("creation", "weth")).Single();
+        List<GenesisAccount> accounts =
+        [
+            factory with { Address = TokenBridge.Deployer },
+            factory with { Address = SafeFactory },
+            weth with { Address = Weth },
+            Multicall3,
+        ];
+
+        StateChanges deployer = new();
+        Hash256 codeHash = Keccak256.Hash(factory.Code.Span);
+        deployer.For(TokenBridge.Deployer).After = new Account(1, UInt256.Zero, codeHash);
+        deployer.Code[codeHash] = factory.Code.Memory;
+        foreach ((string name, string salt, string address) in Salted)
+        {
+            byte[] call = [.. Hex.Decode(salt), .. CodeOf("creation", name).Span];
+            accounts.AddRange(Run(new OverlaidState(EmptyState.Instance, deployer), TokenBridge.Deployer, call));
+            if (!accounts.Exists(account => account.Address == Address.Parse(address)))
+            {
+                throw new InvalidOperationException($"The code of {name} does not give its address {address}.");
+            }
+        }
+
+        return [.. accounts];
+
+        IEnumerable<GenesisAccount> Run(IStateReader state, Address? to, Bytes data)
+        {
+            execution.Open(state, ForkRules.Osaka, block);
+            TransactionFields call = new() { To = to, Data = data, GasLimit = CreationGas };
+            TransactionResult result = execution.Simulate(call, default, keep: true);
+            return result is TransactionResult.Included { Receipt.Succeeded: true }
+                ? CreatedIn(execution.TakeChanges())
+                : throw new InvalidOperationException($"The constructor of a predeploy failed: {result}");
+        }
+    }
+
+    private static List<GenesisAccount> CreatedIn(StateChanges changes)
+    {
+        List<GenesisAccount> created = [];
+        foreach ((Address address, AccountChange change) in changes.Accounts)
+        {
+            if (change.After is { } account
+                && changes.Code.TryGetValue(account.CodeHash, out ReadOnlyMemory<byte> code))
+            {
+                created.Add(new GenesisAccount(
+                    address, UInt256.Zero, account.Nonce, code.ToArray(), change.Storage?.ToImmutableDictionary()));
+            }
+        }
+
+        return created;
+    }
+
+    private static Bytes CodeOf(string kind, string name) => Bytes.FromHex(Code[kind]![name]!.GetValue<string>());
+
+    private static JsonNode Load()
+    {
+        using Stream stream = typeof(Predeploys).Assembly.GetManifestResourceStream("predeploys.json")!;
+        return JsonNode.Parse(stream)!;
+    }
+}

@@ -1,0 +1,42 @@
+using Cloud.Execution.State;
+using Cloud.Protocol.Primitives;
+using Cloud.Replica.Genesis;
+using Cloud.Settlement.Deployment;
+using Cloud.Settlement.L1;
+using Cloud.Settlement.Withdrawals;
+
+namespace Cloud.Testing.Tests;
+
+/// <summary>What tools find on a chain that nobody has used yet.</summary>
+[Trait("Category", "EndToEnd")]
+public sealed class NewChainTests
+{
+    [Fact]
+    public async Task Block_0_has_the_predeploys_and_the_local_L1_has_two_of_them_and_funded_accounts()
+    {
+        CancellationToken cancel = TestContext.Current.CancellationToken;
+        GenesisAccount ownWeth = new(Address.Parse("0x4200000000000000000000000000000000000006"), 0, 1, new byte[1]);
+        await using PreconfCloud cloud = await PreconfCloud.StartAsync(
+            new PreconfCloudOptions { Plan = PreconfCloudOptions.Quick with { Accounts = [ownWeth] } }, cancel);
+
+        IStateReader state = cloud.Replica.View.FindState(0UL)!;
+        foreach (GenesisAccount wanted in Predeploys.Create(cloud.ChainId))
+        {
+            Assert.True(state.TryGetAccount(wanted.Address, out Account account));
+            Bytes code = wanted.Address == ownWeth.Address ? ownWeth.Code : wanted.Code;
+            Assert.Equal(code.ToArray(), state.GetCode(account.CodeHash).ToArray());
+            if (wanted.Address == TokenBridge.Deployer || wanted.Address == Predeploys.Multicall3.Address)
+            {
+                Assert.Equal(
+                    code, (await cloud.L1Client.GetCodeAsync(wanted.Address, BlockTag.Latest, cancel)).Require());
+            }
+        }
+
+        Assert.Equal(10, cloud.Accounts.Length);
+        foreach (TestAccount account in cloud.Accounts)
+        {
+            UInt256 wei = (await cloud.L1Client.GetBalanceAsync(account.Address, BlockTag.Latest, cancel)).Require();
+            Assert.True(wei >= UInt256.Parse("10000000000000000000000"), $"{account.Address} has {wei} wei");
+        }
+    }
+}
