@@ -31,7 +31,7 @@ public sealed record PoolOptions
     public int MaxTransactionBytes { get; init; } = 131_072;
 
     /// <summary>Most waiting transactions of an account that runs other code by EIP-7702, from 1: one call can make all of them invalid.</summary>
-    public int MaxPerDelegatedSender { get; init; } = 1;
+    public int MaxPerDelegatedSender { get; init; } = 4;
 
     /// <summary>By how many percent a replacement must raise both fee caps, from 1 to 1000.</summary>
     public int ReplacementBumpPercent { get; init; } = 10;
@@ -59,7 +59,7 @@ public sealed record PoolOptions
         Range(MaxPerSender, 1, MaxTransactions, nameof(MaxPerSender));
         Range(MaxQueuedPerSender, 0, MaxPerSender, nameof(MaxQueuedPerSender));
         Range(MaxBytesPerSender, MaxTransactionBytes, long.MaxValue, nameof(MaxBytesPerSender));
-        Range(MaxPerDelegatedSender, 1, MaxPerSender, nameof(MaxPerDelegatedSender));
+        Range(MaxPerDelegatedSender, 1, int.MaxValue, nameof(MaxPerDelegatedSender));
         Range(ReplacementBumpPercent, 1, 1000, nameof(ReplacementBumpPercent));
         Range(MaxRemembered, 0, int.MaxValue, nameof(MaxRemembered));
         if (Lifetime <= TimeSpan.Zero)

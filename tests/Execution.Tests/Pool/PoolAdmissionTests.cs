@@ -162,19 +162,23 @@ public sealed class PoolAdmissionTests
     }
 
     [Fact]
-    public void A_delegated_account_has_one_waiting_transaction_and_no_gap()
+    public void A_delegated_account_has_four_waiting_transactions_and_no_gap()
     {
         PoolFixture fixture = new();
         fixture.State.With(Alice.Address, 3, PoolFixture.Rich, [0xef, 0x01, 0x00, .. Wallet.Somebody.ToArray()]);
         Assert.StartsWith("gapped-nonce tx from delegated accounts", fixture.Refuse<PoolRefusal.DelegatedGap>(Alice.Send(4)).Message, StringComparison.Ordinal);
-        fixture.Accept(Alice.Send(3));
-        Assert.StartsWith("in-flight transaction limit reached", fixture.Refuse<PoolRefusal.DelegatedLimit>(Alice.Send(4)).Message, StringComparison.Ordinal);
+        for (ulong nonce = 3; nonce < 7; nonce++)
+        {
+            fixture.Accept(Alice.Send(nonce));
+        }
+
+        Assert.StartsWith("in-flight transaction limit reached", fixture.Refuse<PoolRefusal.DelegatedLimit>(Alice.Send(7)).Message, StringComparison.Ordinal);
         fixture.Accept(Alice.Send(3, tip: 2, cap: 200));
 
         // In a flashblock it is no longer in the way.
         MemoryState after = fixture.State.Copy().With(Alice.Address, 4, PoolFixture.Rich, [0xef, 0x01, 0x00, .. Wallet.Somebody.ToArray()]);
         Assert.True(fixture.Pool.Commit(fixture.Flashblock(0, after, Alice.Send(3, tip: 2, cap: 200))));
-        fixture.Accept(Alice.Send(4));
+        fixture.Accept(Alice.Send(7));
     }
 
     [Fact]
@@ -192,10 +196,14 @@ public sealed class PoolAdmissionTests
             Authorizations = [Bob.Authorize(Wallet.Somebody, 0)],
         });
         fixture.Accept(delegation);
-        fixture.Accept(Bob.Send(0));
-        fixture.Refuse<PoolRefusal.DelegatedLimit>(Bob.Send(1));
+        for (ulong nonce = 0; nonce < 4; nonce++)
+        {
+            fixture.Accept(Bob.Send(nonce));
+        }
+
+        fixture.Refuse<PoolRefusal.DelegatedLimit>(Bob.Send(4));
         Assert.True(fixture.Pool.Remove(delegation.Hash));
-        fixture.Accept(Bob.Send(1));
+        fixture.Accept(Bob.Send(4));
         Assert.StartsWith("authority already reserved", fixture.Refuse<PoolRefusal.AuthorityReserved>(delegation).Message, StringComparison.Ordinal);
     }
 
