@@ -21,8 +21,11 @@ public sealed unsafe partial class VirtualMachine
         return code;
     }
 
-    /// <summary>Reads a delegation.</summary>
-    internal static bool TryReadDelegation(ReadOnlySpan<byte> code, out Address target)
+    /// <summary>Reads a delegation (EIP-7702).</summary>
+    /// <param name="code">An account's code.</param>
+    /// <param name="target">The account whose code runs in its place.</param>
+    /// <returns>Whether the code is a delegation.</returns>
+    public static bool TryReadDelegation(ReadOnlySpan<byte> code, out Address target)
     {
         bool isDelegation = code.Length == DelegationLength && code.StartsWith(DelegationPrefix);
         target = isDelegation ? new Address(code[DelegationPrefix.Length..]) : default;

@@ -20,6 +20,7 @@ internal sealed class BlockMethods(ChainReader chain)
         new("eth_blockNumber", 0, GetNumber),
         new("eth_syncing", 0, GetSyncing),
         new("eth_accounts", 0, GetAccounts),
+        new("eth_pendingTransactions", 0, GetAccounts),
         new("eth_flashblocksEnabled", 0, call => Boolean(call, !chain.View.IsDegraded)),
         new("eth_getBlockByNumber", 2, GetBlock) { Cost = BlockCost, BlockAt = 0 },
         new("eth_getBlockByHash", 2, GetBlock) { Cost = BlockCost },
@@ -68,7 +69,7 @@ internal sealed class BlockMethods(ChainReader chain)
 
     private static ValueTask<RpcError?> GetAccounts(RpcCall call)
     {
-        // No key of a user is ever here.
+        // No key of a user is ever here, so the node has no accounts and no transactions of its own.
         call.Result.WriteStartArray();
         call.Result.WriteEndArray();
         return default;

@@ -41,8 +41,15 @@ internal sealed class CallMethods(ChainReader chain, CallGate gate, RpcOptions o
     /// <param name="stateOverrides">State overrides; undefined for none.</param>
     /// <param name="blockOverrides">Block overrides; undefined for none.</param>
     /// <param name="prepared">What to run on what.</param>
+    /// <param name="scene">Where to run it; null for the state after the block that the request names.</param>
     /// <returns>Why it cannot be run, or null.</returns>
-    internal RpcError? Prepare(RpcCall call, BlockReference standard, JsonElement stateOverrides, JsonElement blockOverrides, out PreparedCall prepared)
+    internal RpcError? Prepare(
+        RpcCall call,
+        BlockReference standard,
+        JsonElement stateOverrides,
+        JsonElement blockOverrides,
+        out PreparedCall prepared,
+        Scene? scene = null)
     {
         prepared = null!;
         RpcParameters parameters = call.Parameters;
@@ -69,12 +76,23 @@ internal sealed class CallMethods(ChainReader chain, CallGate gate, RpcOptions o
             return RpcError.InvalidArgument(3, blockFault);
         }
 
-        if (chain.FindScene(chain.View, reference, out Scene scene) is { } missing)
+        if (blockOverrides.Field("beaconRoot"u8).ValueKind != JsonValueKind.Undefined)
+        {
+            return RpcError.Server("block override \"beaconRoot\" is supported only by eth_simulateV1");
+        }
+
+        if (scene is null && chain.FindScene(chain.View, reference, out scene) is { } missing)
         {
             return missing;
         }
 
         BlockContext context = block.Apply(scene.Block);
+        if (wanted is { MaxFee: null, MaxTip: { IsZero: false, IsUInt64: true } tip } && context.BaseFee.IsUInt64)
+        {
+            // A tip alone is no fee cap: it could be below the base fee.
+            wanted = wanted with { Fields = wanted.Fields with { MaxFeePerGas = (2 * context.BaseFee) + tip } };
+        }
+
         if (wanted.Fields.MaxFeePerGas.IsZero && block.BaseFeePerGas is null)
         {
             // A call that pays nothing cannot be in a block with a base fee: contracts see none, as on go-ethereum.

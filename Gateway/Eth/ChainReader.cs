@@ -40,8 +40,8 @@ internal sealed class ChainReader
         BlockReference.Tagged tagged => view.FindBlock(TagOf(tagged.Tag)),
         // A number names one block for ever: what is under construction has tags.
         BlockReference.ByNumber byNumber => byNumber.Number <= view.Latest.Number ? view.FindBlock(byNumber.Number) : null,
-        // Receipts in a flashblock name their block by zeros: that block can be read, too.
-        BlockReference.ByHash { Hash.IsZero: true } => view.Pending is null ? null : view.FindBlock(NodeTag.Pending),
+        // Receipts of every unsealed block have this hash, so it cannot say which block the caller means.
+        BlockReference.ByHash { Hash.IsZero: true } => null,
         BlockReference.ByHash byHash => view.FindBlock(byHash.Hash),
         BlockReference.ByAnchor byAnchor => view.FindAnchor(byAnchor.Anchor) is { } anchor ? view.FindBlock(anchor.Number) : null,
         _ => throw new InvalidOperationException("Not a known reference."),

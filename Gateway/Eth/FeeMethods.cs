@@ -1,3 +1,4 @@
+using System.Globalization;
 using System.Text.Json;
 using Cloud.Execution.Pool;
 using Cloud.Gateway.JsonRpc;
@@ -216,7 +217,10 @@ internal sealed class FeeMethods(ChainReader chain, RpcOptions options)
     {
         // A plain number is what some clients send, and what the specification once said.
         JsonElement element = parameters.Raw(0);
-        return element.ValueKind == JsonValueKind.Number && element.TryGetUInt64(out ulong number) ? number : parameters.UInt64(0);
+        return (element.ValueKind == JsonValueKind.Number && element.TryGetUInt64(out ulong number))
+            || ulong.TryParse(RpcValues.Text(element), NumberStyles.None, CultureInfo.InvariantCulture, out number)
+            ? number
+            : parameters.UInt64(0);
     }
 
     private static double[] ReadPercentiles(RpcParameters parameters)

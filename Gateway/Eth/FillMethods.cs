@@ -23,6 +23,11 @@ internal sealed class FillMethods(ChainReader chain, CallMethods calls, CallGate
         : gate.RunAsync(
             execution =>
             {
+                if (prepared.Request is { GasPrice: not null, Fields.Authorizations.IsEmpty: false })
+                {
+                    return RpcError.Server("both gasPrice and authorizationList specified");
+                }
+
                 ulong gas = prepared.Request.Fields.GasLimit;
                 if (!prepared.Request.HasGas && calls.Estimate(execution, prepared, isNow: true, out gas) is { } refusal)
                 {

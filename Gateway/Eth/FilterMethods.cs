@@ -56,9 +56,9 @@ internal sealed class FilterMethods(ChainReader chain, LogMethods logs, RpcOptio
             return new(error);
         }
 
-        return LogFilterReader.TryRead(element, options.MaxFilterItems, out LogQuery query) is { } fault
+        string? malformed = LogFilterReader.TryRead(element, options.MaxFilterItems, out LogQuery query);
+        return (malformed ?? query.FollowFault) is { } fault
             ? new(RpcError.InvalidArgument(0, fault))
-            : query.Block is not null ? new(RpcError.InvalidArgument(0, "a filter that is polled has no blockHash"))
             : Open(call, new Filter(query, IsBlocks: false, chain.Node.Events.Newest));
     }
 
@@ -187,12 +187,12 @@ internal sealed class FilterMethods(ChainReader chain, LogMethods logs, RpcOptio
 
                 break;
             case ReplicaEvent.TipMoved moved when filter.Logs is { } query:
-                foreach (ExecutedBlock block in moved.Removed.Where(block => IsInRange(query, block.Number)))
+                foreach (ExecutedBlock block in moved.Removed.Where(block => query.Covers(block.Number)))
                 {
                     WriteLogs(writer, query.Filter, BlockJson.ViewOf(block), isRemoved: true);
                 }
 
-                foreach (ExecutedBlock block in moved.Added.Where(block => IsInRange(query, block.Number)))
+                foreach (ExecutedBlock block in moved.Added.Where(block => query.Covers(block.Number)))
                 {
                     WriteLogs(writer, query.Filter, BlockJson.ViewOf(block), isRemoved: false);
                 }
@@ -202,10 +202,6 @@ internal sealed class FilterMethods(ChainReader chain, LogMethods logs, RpcOptio
                 break;
         }
     }
-
-    private static bool IsInRange(LogQuery query, ulong number) =>
-        (query.From is not BlockReference.ByNumber from || number >= from.Number)
-        && (query.To is not BlockReference.ByNumber to || number <= to.Number);
 
     private static void WriteLogs(Utf8JsonWriter writer, LogFilter filter, BlockView block, bool isRemoved)
     {

@@ -89,6 +89,12 @@ internal static class OverrideReader
             BaseFeePerGas = reader.UInt256("baseFeePerGas"u8) ?? reader.UInt256("baseFee"u8),
             BlobBaseFee = reader.UInt256("blobBaseFee"u8),
         };
+        if (reader.Has("withdrawals"u8) && !(element.Field("withdrawals"u8) is { ValueKind: JsonValueKind.Array } list
+            && list.GetArrayLength() == 0))
+        {
+            return "withdrawals: not supported, because this chain's blocks have no withdrawals of validators";
+        }
+
         return reader.Fault ?? (overrides.GasLimit > long.MaxValue ? "gasLimit: must have at most 63 bits" : null);
     }
 

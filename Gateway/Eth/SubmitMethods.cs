@@ -126,7 +126,7 @@ internal sealed class SubmitMethods(
 
         CallRequest.Reader reader = new(parameters.Raw(position));
         Hash256? anchor = reader.Hash("anchor"u8);
-        if (reader.Fault is { } fault)
+        if ((reader.Fault ?? JsonFields.UnknownIn(parameters.Raw(position), "anchor")) is { } fault)
         {
             parameters.Refuse(position, fault);
         }

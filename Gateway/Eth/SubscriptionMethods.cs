@@ -1,7 +1,7 @@
 using System.Text.Json;
-using Cloud.Execution.Blocks;
 using Cloud.Gateway.JsonRpc;
 using Cloud.Gateway.Subscriptions;
+using Cloud.Protocol.Primitives;
 
 namespace Cloud.Gateway.Eth;
 
@@ -11,6 +11,9 @@ namespace Cloud.Gateway.Eth;
 internal sealed class SubscriptionMethods(SubscriptionHub hub, RpcOptions options)
 {
     private const int SubscribeCost = 10;
+
+    // As in go-ethereum.
+    private const int MaxHashes = 200;
 
     /// <summary>The methods.</summary>
     /// <returns>One for each name.</returns>
@@ -28,6 +31,7 @@ internal sealed class SubscriptionMethods(SubscriptionHub hub, RpcOptions option
         "newFlashblocks" => SubscriptionKind.Flashblocks,
         "newFlashblockTransactions" => SubscriptionKind.FlashblockTransactions,
         "pendingLogs" => SubscriptionKind.PendingLogs,
+        "transactionReceipts" => SubscriptionKind.Receipts,
         "syncing" => SubscriptionKind.Syncing,
         _ => null,
     };
@@ -63,7 +67,8 @@ internal sealed class SubscriptionMethods(SubscriptionHub hub, RpcOptions option
             return new(RpcError.InvalidParams($"no \"{name}\" subscription in eth namespace"));
         }
 
-        (LogFilter? filter, bool isFull) = ReadArgument(parameters, kind);
+        (LogQuery? filter, bool isFull) = ReadArgument(parameters, kind);
+        HashSet<Hash256>? hashes = kind == SubscriptionKind.Receipts ? ReadHashes(parameters) : null;
         if (parameters.Error is { } fault)
         {
             return new(fault);
@@ -75,13 +80,13 @@ internal sealed class SubscriptionMethods(SubscriptionHub hub, RpcOptions option
             return new(RpcError.Limit($"too many subscriptions: at most {connection.Subscriptions.Limit} on one connection"));
         }
 
-        Subscriber subscriber = new(kind, id, connection, filter, isFull);
+        Subscriber subscriber = new(kind, id, connection, filter, isFull) { Transactions = hashes };
         call.Session.AfterResponse.Add(() => connection.Subscriptions.Fill(id, hub.Add(subscriber)));
         call.Result.WriteStringValue(id);
         return default;
     }
 
-    private (LogFilter? Filter, bool IsFull) ReadArgument(RpcParameters parameters, SubscriptionKind kind)
+    private (LogQuery? Filter, bool IsFull) ReadArgument(RpcParameters parameters, SubscriptionKind kind)
     {
         JsonElement argument = parameters.Raw(1);
         switch (kind)
@@ -92,8 +97,11 @@ internal sealed class SubscriptionMethods(SubscriptionHub hub, RpcOptions option
                 return (ReadFilter(parameters, argument), true);
             case SubscriptionKind.PendingTransactions or SubscriptionKind.FlashblockTransactions:
                 return (null, parameters.Boolean(1, false));
+            case SubscriptionKind.Receipts:
+                return (null, false);
             default:
-                if (parameters.Has(1) && argument.ValueKind != JsonValueKind.Object)
+                if (parameters.Has(1)
+                    && (argument.ValueKind != JsonValueKind.Object || argument.GetPropertyCount() > 0))
                 {
                     parameters.Refuse(1, "no argument is expected");
                 }
@@ -102,13 +110,47 @@ internal sealed class SubscriptionMethods(SubscriptionHub hub, RpcOptions option
         }
     }
 
-    private LogFilter ReadFilter(RpcParameters parameters, JsonElement argument)
+    private LogQuery ReadFilter(RpcParameters parameters, JsonElement argument)
     {
-        if (LogFilterReader.TryRead(argument, options.MaxFilterItems, out LogQuery query) is { } fault)
+        string? malformed = LogFilterReader.TryRead(argument, options.MaxFilterItems, out LogQuery query);
+        if ((malformed ?? query.FollowFault) is { } fault)
         {
             parameters.Refuse(1, fault);
         }
 
-        return query.Filter;
+        return query;
+    }
+
+    /// <summary>Reads the filter of transactionReceipts; null stands for all transactions.</summary>
+    private static HashSet<Hash256>? ReadHashes(RpcParameters parameters)
+    {
+        if (!parameters.Has(1) || parameters.Object(1) is not { ValueKind: JsonValueKind.Object } filter)
+        {
+            return null;
+        }
+
+        string? fault = JsonFields.UnknownIn(filter, "transactionHashes");
+        JsonElement list = filter.Field("transactionHashes"u8);
+        HashSet<Hash256> hashes = [];
+        if (list.ValueKind == JsonValueKind.Array && list.GetArrayLength() <= MaxHashes)
+        {
+            foreach (JsonElement item in list.EnumerateArray())
+            {
+                string? wrong = RpcValues.TryReadHash(item, out Hash256 hash);
+                fault ??= wrong is null ? null : $"transactionHashes: {wrong}";
+                hashes.Add(hash);
+            }
+        }
+        else if (list.ValueKind != JsonValueKind.Undefined)
+        {
+            fault ??= $"transactionHashes: an array of at most {MaxHashes} hashes is expected";
+        }
+
+        if (fault is not null)
+        {
+            parameters.Refuse(1, fault);
+        }
+
+        return hashes.Count > 0 ? hashes : null;
     }
 }

@@ -310,7 +310,8 @@ internal sealed partial class JsonRpcServer
         CancellationTokenSource? linked = timer is null ? null : CancellationTokenSource.CreateLinkedTokenSource(timer.Token, cancellationToken);
         try
         {
-            RpcError? error = await method.Handler(new RpcCall(arguments, writer, session, linked?.Token ?? cancellationToken)).ConfigureAwait(false);
+            RpcCall call = new(arguments, writer, session, _time, linked?.Token ?? cancellationToken);
+            RpcError? error = await method.Handler(call).ConfigureAwait(false);
             if (error is null)
             {
                 writer.Flush();
@@ -329,6 +330,10 @@ internal sealed partial class JsonRpcServer
         catch (ResponseTooLargeException)
         {
             return TooLarge();
+        }
+        catch (TraceTimeoutException exception)
+        {
+            return RpcError.Server(exception.Message);
         }
         catch (TraceTooLongException exception)
         {

@@ -86,6 +86,13 @@ internal sealed record SimulationRequest(ImmutableArray<SimulationRequest.Block>
             return RpcError.InvalidArgument(0, $"stateOverrides: {stateFault}");
         }
 
+        CallRequest.Reader header = new(item.Field("blockOverrides"u8));
+        Hash256? beaconRoot = header.Hash("beaconRoot"u8);
+        if (beaconRoot is not null && header.Fault is { } rootFault)
+        {
+            return RpcError.InvalidArgument(0, $"blockOverrides: {rootFault}");
+        }
+
         ImmutableArray<CallRequest>.Builder requests = ImmutableArray.CreateBuilder<CallRequest>();
         if (reader.Has("calls"u8))
         {
@@ -113,7 +120,7 @@ internal sealed record SimulationRequest(ImmutableArray<SimulationRequest.Block>
             }
         }
 
-        block = new Block(overrides, states, requests.DrainToImmutable());
+        block = new Block(overrides, states, requests.DrainToImmutable()) { BeaconRoot = beaconRoot ?? default };
         return null;
     }
 
@@ -121,5 +128,9 @@ internal sealed record SimulationRequest(ImmutableArray<SimulationRequest.Block>
     /// <param name="Overrides">What is pretended of the block.</param>
     /// <param name="States">What is pretended of the state before it.</param>
     /// <param name="Calls">What is run in it.</param>
-    internal sealed record Block(BlockOverride Overrides, Dictionary<Address, StateOverride> States, ImmutableArray<CallRequest> Calls);
+    internal sealed record Block(BlockOverride Overrides, Dictionary<Address, StateOverride> States, ImmutableArray<CallRequest> Calls)
+    {
+        /// <summary>Its parent beacon block root (EIP-4788).</summary>
+        public Hash256 BeaconRoot { get; init; }
+    }
 }

@@ -96,7 +96,7 @@ internal sealed class Simulator(ChainReader chain, Scene scene, SimulationReques
         StateChanges overridden = StateOverrides.ToChanges(_state, wanted.States);
         IStateReader before = wanted.States.Count == 0 ? _state : new OverlaidState(_state, overridden);
         execution.Open(before, rules, context);
-        execution.RunSystemCalls(in _parentHash, Hash256.Zero);
+        execution.RunSystemCalls(in _parentHash, wanted.BeaconRoot);
         List<Transaction> transactions = [];
         List<Receipt> receipts = [];
         List<SimulatedCall> calls = [];
@@ -128,11 +128,12 @@ internal sealed class Simulator(ChainReader chain, Scene scene, SimulationReques
             calls.Add(new SimulatedCall(included.Execution!, included.GasUsed, Math.Max(included.GasUsed, fields.GasLimit - (ulong)included.Execution!.GasLeft), tracer?.Logs ?? included.Receipt.Logs));
         }
 
-        return Seal(context, overridden, execution, transactions, receipts, calls);
+        return Seal(context, wanted.BeaconRoot, overridden, execution, transactions, receipts, calls);
     }
 
     private RpcError? Seal(
-        BlockContext context, StateChanges changes, BlockExecution execution, List<Transaction> transactions, List<Receipt> receipts, List<SimulatedCall> calls)
+        BlockContext context, Hash256 beaconRoot, StateChanges changes, BlockExecution execution,
+        List<Transaction> transactions, List<Receipt> receipts, List<SimulatedCall> calls)
     {
         StateChanges made = execution.TakeChanges();
         _state = changes.Accounts.Count == 0 ? new OverlaidState(_state, made) : new OverlaidState(new OverlaidState(_state, changes), made);
@@ -162,6 +163,7 @@ internal sealed class Simulator(ChainReader chain, Scene scene, SimulationReques
             Timestamp = context.Timestamp,
             PrevRandao = context.PrevRandao,
             BaseFeePerGas = context.BaseFee,
+            ParentBeaconBlockRoot = beaconRoot,
             RequestsHash = KnownHashes.EmptyRequests,
         };
         _parent = header;

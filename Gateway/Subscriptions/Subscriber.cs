@@ -1,6 +1,7 @@
 using System.Text;
-using Cloud.Execution.Blocks;
+using Cloud.Gateway.Eth;
 using Cloud.Gateway.JsonRpc;
+using Cloud.Protocol.Primitives;
 
 namespace Cloud.Gateway.Subscriptions;
 
@@ -10,7 +11,7 @@ namespace Cloud.Gateway.Subscriptions;
 /// <param name="connection">Where it pushes.</param>
 /// <param name="filter">Which logs, or transactions with such logs; null for all.</param>
 /// <param name="isFull">Whether transactions are pushed in full.</param>
-internal sealed class Subscriber(SubscriptionKind kind, string id, IPushConnection connection, LogFilter? filter, bool isFull)
+internal sealed class Subscriber(SubscriptionKind kind, string id, IPushConnection connection, LogQuery? filter, bool isFull)
 {
     private readonly byte[] _head = Encoding.UTF8.GetBytes($"{{\"jsonrpc\":\"2.0\",\"method\":\"eth_subscription\",\"params\":{{\"subscription\":\"{id}\",\"result\":");
 
@@ -21,10 +22,13 @@ internal sealed class Subscriber(SubscriptionKind kind, string id, IPushConnecti
     public SubscriptionKind Kind => kind;
 
     /// <summary>Which logs, or transactions with such logs; null for all.</summary>
-    public LogFilter? Filter => filter;
+    public LogQuery? Query => filter;
 
     /// <summary>Whether transactions are pushed in full.</summary>
     public bool IsFull => isFull;
+
+    /// <summary>The transactions whose receipts it wants; null for all.</summary>
+    public IReadOnlySet<Hash256>? Transactions { get; init; }
 
     /// <summary>Pushes a result.</summary>
     /// <param name="body">The result and <see cref="Tail"/>.</param>

@@ -125,6 +125,43 @@ internal sealed class SubscriptionHub(ReplicaNode node, GatewayMetrics metrics) 
 
         Push(Of(SubscriptionKind.NewHeads), writer => BlockJson.WriteHeader(writer, block), _ => true);
         PushLogs(block, SubscriptionKind.Logs, 0, isRemoved: false);
+        PushReceipts(block);
+    }
+
+    private void PushReceipts(BlockView block)
+    {
+        Subscriber[] subscribers = Of(SubscriptionKind.Receipts);
+        if (subscribers.Length == 0 || block.Transactions.IsEmpty)
+        {
+            return;
+        }
+
+        // Indexed once for the block, so that a subscriber costs its few hashes and not the block's size.
+        Dictionary<Hash256, (int Index, int FirstLog)> places = [];
+        for (int i = 0, logs = 0; i < block.Transactions.Length; logs += block.Receipts[i++].Logs.Length)
+        {
+            places[block.Transactions[i].Hash] = (i, logs);
+        }
+
+        Push(subscribers, writer => Write(writer, places.Keys), subscriber => subscriber.Transactions is null);
+        foreach (Subscriber subscriber in subscribers)
+        {
+            if (subscriber.Transactions?.Where(places.ContainsKey).ToList() is { Count: > 0 } found)
+            {
+                Push([subscriber], writer => Write(writer, found), _ => true);
+            }
+        }
+
+        void Write(Utf8JsonWriter writer, IEnumerable<Hash256> hashes)
+        {
+            writer.WriteStartArray();
+            foreach ((int index, int firstLog) in hashes.Select(hash => places[hash]).Order())
+            {
+                BlockJson.WriteReceipt(writer, block, index, firstLog);
+            }
+
+            writer.WriteEndArray();
+        }
     }
 
     private void PushFlashblock(PendingBlock pending, bool endsFrame)
@@ -145,8 +182,8 @@ internal sealed class SubscriptionHub(ReplicaNode node, GatewayMetrics metrics) 
             {
                 int index = i;
                 int firstLog = log;
-                Push(subscribers, writer => writer.WriteHash(block.Transactions[index].Hash), subscriber => !subscriber.IsFull && Wants(subscriber, block.Receipts[index]));
-                Push(subscribers, writer => WriteFlashblockTransaction(writer, block, index, firstLog), subscriber => subscriber.IsFull && Wants(subscriber, block.Receipts[index]));
+                Push(subscribers, writer => writer.WriteHash(block.Transactions[index].Hash), subscriber => !subscriber.IsFull && Wants(subscriber, block, index));
+                Push(subscribers, writer => WriteFlashblockTransaction(writer, block, index, firstLog), subscriber => subscriber.IsFull && Wants(subscriber, block, index));
                 log += block.Receipts[i].Logs.Length;
             }
         }
@@ -154,16 +191,16 @@ internal sealed class SubscriptionHub(ReplicaNode node, GatewayMetrics metrics) 
         PushLogs(block, SubscriptionKind.PendingLogs, first, isRemoved: false);
     }
 
-    private static bool Wants(Subscriber subscriber, Receipt receipt)
+    private static bool Wants(Subscriber subscriber, BlockView block, int index)
     {
-        if (subscriber.Filter is not { } filter)
+        if (subscriber.Query is not { } query)
         {
             return true;
         }
 
-        foreach (Log log in receipt.Logs)
+        foreach (Log log in block.Receipts[index].Logs)
         {
-            if (filter.Matches(log))
+            if (query.Covers(block.Number) && query.Filter.Matches(log))
             {
                 return true;
             }
@@ -225,7 +262,8 @@ internal sealed class SubscriptionHub(ReplicaNode node, GatewayMetrics metrics) 
                 Push(
                     subscribers,
                     writer => BlockJson.WriteLog(writer, log, block.Number, in hash, block.Header.Timestamp, block.Transactions[transaction].Hash, transaction, index, isRemoved),
-                    subscriber => subscriber.Filter?.Matches(log) ?? true);
+                    subscriber => subscriber.Query is not { } query
+                        || (query.Covers(block.Number) && query.Filter.Matches(log)));
             }
         }
     }

@@ -21,6 +21,9 @@ internal enum SubscriptionKind
     /// <summary><c>pendingLogs</c>: the logs of each flashblock, one by one.</summary>
     PendingLogs,
 
+    /// <summary><c>transactionReceipts</c>: the receipts of each sealed block.</summary>
+    Receipts,
+
     /// <summary><c>syncing</c>.</summary>
     Syncing,
 }

@@ -32,22 +32,13 @@ internal sealed class BlockReplay(
             return null;
         }
 
-        if (view.FindState(block.Number - 1) is not { } state)
-        {
-            return PrunedErrors.OfState(view, block.Number - 1);
-        }
-
-        BlockContext context = chain.ContextOf(block.Header, view);
-        ForkRules rules = chain.Genesis.Chain.RulesAt(block.Header.Timestamp);
-        execution.Open(state, rules, context);
-        execution.RunSystemCalls(block.Header.ParentHash, block.Header.ParentBeaconBlockRoot);
         int first = only ?? 0;
-        for (int i = 0; i < first; i++)
+        if (Open(block, first, out Scene parent) is { } pruned)
         {
-            cancellationToken.ThrowIfCancellationRequested();
-            execution.Execute(block.Transactions[i]);
+            return pruned;
         }
 
+        (_, IStateReader state, BlockContext context, ForkRules rules) = parent;
         StateChanges earlier = execution.TakeChanges();
         for (int i = first; i <= (only ?? (block.Transactions.Length - 1)); i++)
         {
@@ -66,6 +57,44 @@ internal sealed class BlockReplay(
                 tracer,
                 new TraceSubject(included, transaction.GasLimit, before, changes, context.Coinbase, rules, block, i));
             earlier.Append(changes);
+        }
+
+        return null;
+    }
+
+    /// <summary>Finds the state before one of a block's transactions.</summary>
+    /// <param name="block">A block after genesis.</param>
+    /// <param name="index">Index of the transaction.</param>
+    /// <param name="scene">The block, with that state.</param>
+    /// <returns>Why there is none, or null.</returns>
+    public RpcError? FindSceneBefore(BlockView block, int index, out Scene scene)
+    {
+        if (Open(block, index, out scene) is { } pruned)
+        {
+            return pruned;
+        }
+
+        scene = scene with { State = new OverlaidState(scene.State, execution.TakeChanges()) };
+        return null;
+    }
+
+    /// <summary>Executes a block's first transactions. The scene has the state before the block.</summary>
+    private RpcError? Open(BlockView block, int count, out Scene scene)
+    {
+        scene = null!;
+        if (view.FindState(block.Number - 1) is not { } state)
+        {
+            return PrunedErrors.OfState(view, block.Number - 1);
+        }
+
+        ForkRules rules = chain.Genesis.Chain.RulesAt(block.Header.Timestamp);
+        scene = new Scene(block.Header, state, chain.ContextOf(block.Header, view), rules);
+        execution.Open(state, rules, scene.Block);
+        execution.RunSystemCalls(block.Header.ParentHash, block.Header.ParentBeaconBlockRoot);
+        for (int i = 0; i < count; i++)
+        {
+            cancellationToken.ThrowIfCancellationRequested();
+            execution.Execute(block.Transactions[i]);
         }
 
         return null;

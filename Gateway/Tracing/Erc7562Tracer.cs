@@ -10,9 +10,6 @@ internal sealed class Erc7562Tracer : CallTracer
 {
     private const int EntryBytes = 150;
 
-    // Memory that a hash may reach beyond the present end. A larger range is no storage key.
-    private const int MaxExpansion = 1 << 20;
-
     private readonly TraceRequest _request;
     private readonly TraceBudget _budget;
     private readonly Dictionary<CallNode, CallActivity> _activities = [];
@@ -54,8 +51,8 @@ internal sealed class Erc7562Tracer : CallTracer
             case Opcode.TStore when stack.Length >= 1:
                 Count(activity.TransientWrites, stack[^1]);
                 break;
-            case Opcode.Keccak256 when stack.Length >= 2:
-                AddPreimage(step.Memory, stack[^1], stack[^2]);
+            case Opcode.Keccak256 when KeccakInput.Of(in step) is { } preimage && _preimages.Add(Hex.Encode(preimage)):
+                _budget.Take(2L * preimage.Length);
                 break;
             case var opcode when (ReadsCode(opcode) && stack.Length >= 1) || (IsCall(opcode) && stack.Length >= 2):
                 Address account = AddressOf(IsCall(opcode) ? stack[^2] : stack[^1]);
@@ -147,23 +144,6 @@ internal sealed class Erc7562Tracer : CallTracer
         else
         {
             counts[key]++;
-        }
-    }
-
-    private void AddPreimage(ReadOnlySpan<byte> memory, in UInt256 offset, in UInt256 length)
-    {
-        UInt256 reach = (ulong)memory.Length + MaxExpansion;
-        if (length > reach || (!length.IsZero && offset > reach - length))
-        {
-            return;
-        }
-
-        byte[] preimage = new byte[length.U0];
-        ReadOnlySpan<byte> present = offset < (ulong)memory.Length ? memory[(int)offset.U0..] : default;
-        present[..Math.Min(present.Length, preimage.Length)].CopyTo(preimage);
-        if (_preimages.Add(Hex.Encode(preimage)))
-        {
-            _budget.Take(2L * preimage.Length);
         }
     }
 }

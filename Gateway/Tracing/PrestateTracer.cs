@@ -16,6 +16,7 @@ internal sealed class PrestateTracer(TraceRequest request, TraceBudget budget) :
     private const int SlotBytes = 140;
 
     private readonly Dictionary<Address, HashSet<UInt256>> _touched = [];
+    private readonly HashSet<Address> _called = [];
 
     /// <inheritdoc/>
     public override bool WantsSteps => true;
@@ -25,6 +26,7 @@ internal sealed class PrestateTracer(TraceRequest request, TraceBudget budget) :
     {
         Touch(call.From);
         Touch(call.To);
+        _called.Add(call.To);
     }
 
     /// <inheritdoc/>
@@ -61,6 +63,12 @@ internal sealed class PrestateTracer(TraceRequest request, TraceBudget budget) :
             Touch(changed);
         }
 
+        foreach (Address called in _called)
+        {
+            TouchDelegate(subject, subject.Before.TryGetAccount(in called, out Account before) ? before : null);
+            TouchDelegate(subject, subject.Changes.Accounts.GetValueOrDefault(called)?.After);
+        }
+
         writer.WriteStartObject();
         if (request.IsDiff)
         {
@@ -70,9 +78,14 @@ internal sealed class PrestateTracer(TraceRequest request, TraceBudget budget) :
         {
             foreach ((Address address, HashSet<UInt256> slots) in _touched)
             {
+                bool exists = subject.Before.TryGetAccount(in address, out Account account);
+                if (!exists && !request.IncludeEmpty)
+                {
+                    continue;
+                }
+
                 writer.WritePropertyName(address.ToString());
                 writer.WriteStartObject();
-                bool exists = subject.Before.TryGetAccount(in address, out Account account);
                 WriteAccount(writer, subject.Before, exists ? account : null);
                 WriteSlots(writer, slots.Select(slot => (slot, subject.Before.GetStorage(in address, in slot))));
                 writer.WriteEndObject();
@@ -91,6 +104,16 @@ internal sealed class PrestateTracer(TraceRequest request, TraceBudget budget) :
         }
 
         return slots;
+    }
+
+    /// <summary>A replay of the transaction needs the code that a delegated account runs.</summary>
+    private void TouchDelegate(TraceSubject subject, Account? account)
+    {
+        if (account is { } known
+            && VirtualMachine.TryReadDelegation(subject.CodeOf(known.CodeHash).Span, out Address target))
+        {
+            Touch(target);
+        }
     }
 
     private void WriteDiff(Utf8JsonWriter writer, TraceSubject subject)
@@ -117,6 +140,11 @@ internal sealed class PrestateTracer(TraceRequest request, TraceBudget budget) :
                 if (old.CodeHash != after.CodeHash && !request.DisableCode)
                 {
                     writer.WriteHex("code"u8, subject.CodeOf(after.CodeHash).Span);
+                }
+
+                if (old.CodeHash != after.CodeHash)
+                {
+                    writer.WriteHash("codeHash"u8, after.CodeHash);
                 }
 
                 WriteSlots(writer, slots.Where(slot => !change.Storage![slot].IsZero).Select(slot => (slot, change.Storage![slot])));
@@ -151,6 +179,11 @@ internal sealed class PrestateTracer(TraceRequest request, TraceBudget budget) :
             ReadOnlyMemory<byte> code = state.GetCode(known.CodeHash);
             budget.Take(2 * code.Length);
             writer.WriteHex("code"u8, code.Span);
+        }
+
+        if (account is { CodeHash: var codeHash } && codeHash != Keccak256.OfEmpty)
+        {
+            writer.WriteHash("codeHash"u8, codeHash);
         }
 
         if (account is { Nonce: > 0 })

@@ -1,6 +1,7 @@
 using System.Globalization;
 using System.Text.Json;
 using Cloud.Execution.Evm;
+using Cloud.Protocol.Primitives;
 
 namespace Cloud.Gateway.Tracing;
 
@@ -11,7 +12,7 @@ internal sealed class SelectorTracer(TraceBudget budget) : TraceRecorder
     private const int SelectorLength = 4;
     private const int EntryBytes = 32;
 
-    private readonly Dictionary<string, int> _counts = [];
+    private readonly Dictionary<(Address To, string Key), int> _counts = [];
 
     /// <inheritdoc/>
     public override void OnEnter(in CallInfo call)
@@ -23,19 +24,23 @@ internal sealed class SelectorTracer(TraceBudget budget) : TraceRecorder
         }
 
         string key = string.Create(CultureInfo.InvariantCulture, $"0x{Convert.ToHexStringLower(call.Input[..SelectorLength])}-{call.Input.Length - SelectorLength}");
-        if (!_counts.TryGetValue(key, out int count))
+        if (!_counts.TryGetValue((call.To, key), out int count))
         {
             budget.Take(EntryBytes);
         }
 
-        _counts[key] = count + 1;
+        _counts[(call.To, key)] = count + 1;
     }
 
     /// <inheritdoc/>
     public override void Write(Utf8JsonWriter writer, TraceSubject subject)
     {
         writer.WriteStartObject();
-        foreach ((string key, int count) in _counts)
+
+        // The input of a precompiled contract has no selector.
+        foreach ((string key, int count) in _counts
+            .Where(entry => !subject.Precompiles.Contains(entry.Key.To))
+            .AggregateBy(entry => entry.Key.Key, 0, (sum, entry) => sum + entry.Value))
         {
             writer.WriteNumber(key, count);
         }

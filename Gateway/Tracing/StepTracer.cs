@@ -14,6 +14,9 @@ internal sealed class StepTracer(TraceRequest request, TraceBudget budget) : Tra
     private const int StepBytes = 120;
     private const int WordBytes = 70;
 
+    // No step is shorter in JSON. The true length is known only when the step is written.
+    private const int LeastStepBytes = 48;
+
     private readonly List<Step> _steps = [];
     private readonly Stack<Scope> _scopes = new();
     private readonly Dictionary<Address, SortedDictionary<UInt256, UInt256>> _storage = [];
@@ -40,7 +43,7 @@ internal sealed class StepTracer(TraceRequest request, TraceBudget budget) : Tra
 
         scope.Last = null;
         scope.LoadKey = null;
-        if (request.Limit > 0 && (ulong)_steps.Count >= request.Limit)
+        if (request.Limit > 0 && (ulong)_steps.Count * LeastStepBytes > request.Limit)
         {
             return;
         }
@@ -112,9 +115,16 @@ internal sealed class StepTracer(TraceRequest request, TraceBudget budget) : Tra
         writer.WriteBoolean("failed"u8, _hasFailed || !subject.Included.Receipt.Succeeded);
         writer.WriteHex("returnValue"u8, _output.Span);
         writer.WriteStartArray("structLogs"u8);
-        foreach (Step step in _steps)
+        long start = writer.BytesCommitted + writer.BytesPending;
+        for (int i = 0; i < _steps.Count; i++)
         {
-            Write(writer, step);
+            Write(writer, _steps[i]);
+
+            // The commas between steps do not count.
+            if (request.Limit > 0 && (ulong)(writer.BytesCommitted + writer.BytesPending - start - i) > request.Limit)
+            {
+                break;
+            }
         }
 
         writer.WriteEndArray();

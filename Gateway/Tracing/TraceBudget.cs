@@ -13,6 +13,16 @@ internal sealed class TraceBudget(RpcOptions options, CancellationToken cancella
     private long _bytes;
     private int _steps;
     private int _looks;
+    private (TimeProvider Time, long Start, TimeSpan Length)? _timeout;
+
+    /// <summary>Starts the time of one transaction. The gateway's limit for the whole request applies too.</summary>
+    /// <param name="timeout">What the caller allows; null for no limit.</param>
+    /// <param name="time">The clock.</param>
+    public void Begin(TimeSpan? timeout, TimeProvider time)
+    {
+        _timeout = timeout is { } length ? (time, time.GetTimestamp(), length) : null;
+        _looks = 0;
+    }
 
     /// <summary>Counts something that is recorded.</summary>
     /// <param name="bytes">About as many bytes as it takes in the answer.</param>
@@ -43,9 +53,13 @@ internal sealed class TraceBudget(RpcOptions options, CancellationToken cancella
     /// <summary>Looks, now and then, whether the time is over.</summary>
     public void Look()
     {
-        if (++_looks % StepsBetweenLooks == 0)
+        if (_looks++ % StepsBetweenLooks == 0)
         {
             cancellationToken.ThrowIfCancellationRequested();
+            if (_timeout is var (time, start, length) && time.GetElapsedTime(start) >= length)
+            {
+                throw new TraceTimeoutException();
+            }
         }
     }
 }

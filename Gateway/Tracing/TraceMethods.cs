@@ -44,7 +44,7 @@ internal sealed class TraceMethods(ChainReader chain, CallMethods calls, CallGat
 
     private ValueTask<RpcError?> TraceTransactionAsync(RpcCall call) => TraceRequest.TryRead(call.Parameters.Raw(1), out TraceRequest request) is { } fault
         ? new(RpcError.InvalidArgument(1, fault))
-        : TraceTransactionAsync(call, budget => TraceRecorder.Create(request, budget));
+        : TraceTransactionAsync(call, budget => Begin(request, budget, call));
 
     private ValueTask<RpcError?> TraceBlockAsync(RpcCall call)
     {
@@ -62,7 +62,7 @@ internal sealed class TraceMethods(ChainReader chain, CallMethods calls, CallGat
         ReplicaView view = chain.View;
         return ChainReader.FindBlock(view, reference) is not { } block ? new(ChainReader.BlockNotFound(view, reference))
             : block.Number == 0 ? new(RpcError.Server("genesis is not traceable"))
-            : gate.RunAsync(execution => Replay(execution, view, block, only: null, budget => TraceRecorder.Create(request, budget), call), call.Cancellation);
+            : gate.RunAsync(execution => Replay(execution, view, block, only: null, budget => Begin(request, budget, call), call), call.Cancellation);
     }
 
     private ValueTask<RpcError?> TraceCallAsync(RpcCall call)
@@ -73,26 +73,71 @@ internal sealed class TraceMethods(ChainReader chain, CallMethods calls, CallGat
             return new(RpcError.InvalidArgument(2, fault));
         }
 
-        return calls.Prepare(call, BlockReference.Latest, settings.Field("stateOverrides"u8), settings.Field("blockOverrides"u8), out PreparedCall prepared) is { } error
-            ? new(error)
-            : gate.RunAsync(
-                execution =>
-                {
-                    execution.Open(prepared.State, prepared.Rules, prepared.Block);
-                    TransactionFields fields = prepared.Request.Fields with { GasLimit = calls.GasOf(prepared) };
-                    TraceRecorder tracer = TraceRecorder.Create(request, new TraceBudget(options, call.Cancellation));
-                    switch (execution.Simulate(fields, prepared.Request.Sender, tracer, keep: true))
-                    {
-                        case TransactionResult.Included included:
-                            tracer.Write(call.Result, new TraceSubject(included, fields.GasLimit, prepared.State, execution.TakeChanges(), prepared.Block.Coinbase, prepared.Rules));
-                            return null;
-                        case TransactionResult.Refused refused:
-                            return RpcError.Server(refused.Refusal.Message);
-                        default:
-                            throw new InvalidOperationException("A simulation is included or refused.");
-                    }
-                },
-                call.Cancellation);
+        CallRequest.Reader reader = new(settings);
+        ulong? index = reader.UInt64("txIndex"u8);
+        if (index is not null && reader.Fault is { } malformed)
+        {
+            return new(RpcError.InvalidArgument(2, malformed));
+        }
+
+        return gate.RunAsync(
+            execution =>
+            {
+                Scene? scene = null;
+                return index is { } before && FindSceneBefore(execution, call, before, out scene) is { } missing
+                    ? missing
+                    : TraceCall(execution, call, request, scene);
+            },
+            call.Cancellation);
+    }
+
+    private RpcError? FindSceneBefore(BlockExecution execution, RpcCall call, ulong index, out Scene? scene)
+    {
+        scene = null;
+        BlockReference reference = call.Parameters.Block(1);
+        ReplicaView view = chain.View;
+        if (call.Parameters.Error is not null || ChainReader.FindBlock(view, reference) is not { } block)
+        {
+            return call.Parameters.Error ?? ChainReader.BlockNotFound(view, reference);
+        }
+
+        // An empty block has index 0 too.
+        return block.Number == 0 ? RpcError.Server("txIndex: no transaction in genesis")
+            : index > 0 && index >= (ulong)block.Transactions.Length
+                ? RpcError.Server($"txIndex: transaction index {index} out of range for block {block.Hash}")
+            : new BlockReplay(chain, view, execution, call.Cancellation).FindSceneBefore(block, (int)index, out scene);
+    }
+
+    private RpcError? TraceCall(BlockExecution execution, RpcCall call, TraceRequest request, Scene? scene)
+    {
+        JsonElement states = call.Parameters.Raw(2).Field("stateOverrides"u8);
+        JsonElement block = call.Parameters.Raw(2).Field("blockOverrides"u8);
+        if (calls.Prepare(call, BlockReference.Latest, states, block, out PreparedCall prepared, scene) is { } error)
+        {
+            return error;
+        }
+
+        execution.Open(prepared.State, prepared.Rules, prepared.Block);
+        TransactionFields fields = prepared.Request.Fields with { GasLimit = calls.GasOf(prepared) };
+        TraceRecorder tracer = Begin(request, new TraceBudget(options, call.Cancellation), call);
+        switch (execution.Simulate(fields, prepared.Request.Sender, tracer, keep: true))
+        {
+            case TransactionResult.Included included:
+                tracer.Write(call.Result, new TraceSubject(
+                    included, fields.GasLimit, prepared.State, execution.TakeChanges(), prepared.Block.Coinbase,
+                    prepared.Rules));
+                return null;
+            case TransactionResult.Refused refused:
+                return RpcError.Server(refused.Refusal.Message);
+            default:
+                throw new InvalidOperationException("A simulation is included or refused.");
+        }
+    }
+
+    private static TraceRecorder Begin(TraceRequest request, TraceBudget budget, RpcCall call)
+    {
+        budget.Begin(request.Timeout, call.Time);
+        return TraceRecorder.Create(request, budget);
     }
 
     /// <summary>Runs a block's transactions again, and writes the trace of one of them, or an array with that of each.</summary>

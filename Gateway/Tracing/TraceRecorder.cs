@@ -17,6 +17,7 @@ internal abstract class TraceRecorder : Tracer
         TracerKind.Prestate => new PrestateTracer(request, budget),
         TracerKind.Selectors => new SelectorTracer(budget),
         TracerKind.Erc7562 => new Erc7562Tracer(request, budget),
+        TracerKind.Preimages => new PreimageTracer(budget),
         TracerKind.Several => new MuxTracer(request, budget),
         TracerKind.Nothing => new EmptyTracer(budget),
         _ => new StepTracer(request, budget),

@@ -10,7 +10,8 @@ namespace Cloud.Gateway.Tracing;
 internal sealed record TraceRequest
 {
     private const string Names =
-        "callTracer, flatCallTracer, prestateTracer, 4byteTracer, erc7562Tracer, muxTracer, noopTracer";
+        "callTracer, flatCallTracer, prestateTracer, 4byteTracer, erc7562Tracer, keccak256PreimageTracer, muxTracer, "
+        + "noopTracer";
 
     /// <summary>The flat calls of the trace_ methods.</summary>
     public static TraceRequest Parity { get; } = new() { Kind = TracerKind.FlatCalls, ConvertParityErrors = true };
@@ -39,6 +40,9 @@ internal sealed record TraceRequest
     /// <summary>prestateTracer: what changed, rather than what was touched.</summary>
     public bool IsDiff { get; private init; }
 
+    /// <summary>prestateTracer: with the accounts that did not exist.</summary>
+    public bool IncludeEmpty { get; private init; }
+
     /// <summary>prestateTracer: without code.</summary>
     public bool DisableCode { get; private init; }
 
@@ -54,8 +58,11 @@ internal sealed record TraceRequest
     /// <summary>Steps with what the last call returned.</summary>
     public bool EnableReturnData { get; private init; }
 
-    /// <summary>Most steps; 0 for as many as the gateway allows.</summary>
+    /// <summary>Bytes of steps after which no more follow; 0 for as many as the gateway allows.</summary>
     public ulong Limit { get; private init; }
+
+    /// <summary>How long the trace of one transaction may take; null for as long as the gateway allows.</summary>
+    public TimeSpan? Timeout { get; private init; }
 
     /// <summary>Reads the options.</summary>
     /// <param name="element">The object; undefined or null for the defaults.</param>
@@ -95,14 +102,29 @@ internal sealed record TraceRequest
             return "limit: a number is expected";
         }
 
+        TimeSpan? timeout = GoDuration.Parse(RpcValues.Text(element.Field("timeout"u8)));
+        if (timeout is null && reader.Has("timeout"u8))
+        {
+            return "timeout: a duration such as \"5s\" or \"300ms\" is expected";
+        }
+
+        if (reader.Has("overrides"u8))
+        {
+            return "overrides: a trace under another chain configuration is not supported";
+        }
+
+        // In go-ethereum the options beside tracerConfig are those of the opcode logger alone.
         string? fault = ReadTracer(kind, settings, inner, out request);
         request = request with
         {
-            DisableStorage = request.DisableStorage || reader.Boolean("disableStorage"u8),
+            DisableStorage = kind == TracerKind.Steps
+                ? reader.Boolean("disableStorage"u8)
+                : request.DisableStorage && settings.ValueKind == JsonValueKind.Object,
             DisableStack = reader.Boolean("disableStack"u8),
             EnableMemory = reader.Boolean("enableMemory"u8),
             EnableReturnData = reader.Boolean("enableReturnData"u8),
             Limit = limit,
+            Timeout = timeout,
         };
         return fault ?? reader.Fault;
     }
@@ -118,9 +140,15 @@ internal sealed record TraceRequest
             IncludePrecompiles = reader.Boolean("includePrecompiles"u8),
             ConvertParityErrors = reader.Boolean("convertParityErrors"u8),
             IsDiff = reader.Boolean("diffMode"u8),
+            IncludeEmpty = reader.Boolean("includeEmpty"u8),
             DisableCode = reader.Boolean("disableCode"u8),
             DisableStorage = reader.Boolean("disableStorage"u8),
         };
+        if (request is { Kind: TracerKind.Prestate, IsDiff: true, IncludeEmpty: true })
+        {
+            return "cannot use diffMode with includeEmpty";
+        }
+
         if (kind == TracerKind.Erc7562 && settings.ValueKind == JsonValueKind.Object && reader.Has("ignoredOpcodes"u8))
         {
             request = request with { IgnoredOpcodes = ReadOpcodes(settings.Field("ignoredOpcodes"u8)) };
@@ -189,6 +217,7 @@ internal sealed record TraceRequest
         "prestateTracer" => TracerKind.Prestate,
         "4byteTracer" => TracerKind.Selectors,
         "erc7562Tracer" => TracerKind.Erc7562,
+        "keccak256PreimageTracer" => TracerKind.Preimages,
         "muxTracer" => TracerKind.Several,
         "noopTracer" => TracerKind.Nothing,
         _ => null,

@@ -21,6 +21,9 @@ internal enum TracerKind
     /// <summary><c>erc7562Tracer</c>: the tree of calls with what bundlers check.</summary>
     Erc7562,
 
+    /// <summary><c>keccak256PreimageTracer</c>: the input of each hash.</summary>
+    Preimages,
+
     /// <summary><c>muxTracer</c>: several of the others.</summary>
     Several,
 

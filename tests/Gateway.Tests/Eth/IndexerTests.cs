@@ -47,7 +47,8 @@ public sealed class IndexerTests
             await chain.ResultAsync("debug_traceTransaction", hash));
 
         JsonElement touched = await chain.ResultAsync(
-            "debug_traceTransaction", hash, new { tracer = "prestateTracer" });
+            "debug_traceTransaction", hash,
+            new { tracer = "prestateTracer", tracerConfig = new { includeEmpty = true } });
         Assert.All([Sender, Receiver], account => Same(new { balance = "0x0" }, touched.GetProperty($"{account}")));
         JsonElement diff = await chain.ResultAsync(
             "debug_traceTransaction", hash, new { tracer = "prestateTracer", tracerConfig = new { diffMode = true } });

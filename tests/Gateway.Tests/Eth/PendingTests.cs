@@ -83,8 +83,8 @@ public sealed class PendingTests
         Hash256 hash = await chain.SendAsync(chain.Transfer(0, 0));
         await chain.FlashblockAsync();
         JsonElement receipt = await chain.ResultAsync("eth_getTransactionReceipt", hash.ToString());
-        JsonElement byHash = await chain.ResultAsync("eth_getBlockByHash", receipt.GetProperty("blockHash").GetString(), false);
-        Assert.Equal(hash.ToString(), byHash.GetProperty("transactions")[0].GetString());
+        JsonElement pending = await chain.ResultAsync("eth_getBlockByNumber", "pending", false);
+        Assert.Equal(hash.ToString(), pending.GetProperty("transactions")[0].GetString());
         Task<JsonElement> byNumber = chain.ResultAsync("eth_getBlockByNumber", receipt.GetProperty("blockNumber").GetString(), false);
         await chain.SealAsync();
         Assert.Equal(hash.ToString(), (await byNumber).GetProperty("transactions")[0].GetString());

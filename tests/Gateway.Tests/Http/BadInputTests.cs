@@ -60,7 +60,8 @@ public sealed class BadInputTests
         Assert.Equal(-32000, (await CodeAsync("eth_estimateGas", call, "latest", loop)).Code);
         Assert.Equal("trace too long: at most 1000 steps are recorded; ask for the first ones with limit", (await chain.ErrorAsync("debug_traceCall", call, "latest", new { stateOverrides = loop })).Message);
         JsonElement trace = await chain.ResultAsync("debug_traceCall", call, "latest", new { stateOverrides = loop, limit = 1000 });
-        Assert.Equal(1000, trace.GetProperty("structLogs").GetArrayLength());
+        int[] sizes = [.. trace.GetProperty("structLogs").EnumerateArray().Select(step => step.GetRawText().Length)];
+        Assert.InRange(1000, sizes[..^1].Sum(), sizes.Sum() - 1);
         Assert.True(trace.GetProperty("failed").GetBoolean());
         Assert.Equal(10_000_000UL, trace.GetProperty("gas").GetUInt64());
         Assert.Equal(-32601, (await chain.ErrorAsync("eth_mine")).Code);
