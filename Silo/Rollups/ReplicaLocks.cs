@@ -35,15 +35,26 @@ internal sealed class ReplicaLocks(ReplicaNode replica, RollupGrains grains, Rol
     public async Task<LockCertificate?> FindLockAfterAsync(Hash256 tip, CancellationToken cancellationToken = default)
     {
         LockCertificate? found = FindOn(tip);
+        if (found is null || queue is null || l1.View is not { } view)
+        {
+            return found;
+        }
+
+        PublicationLedger ledger = await queue.ReadAsync(cancellationToken).ConfigureAwait(false);
+        Hash256 checkpoint = found.Checkpoint.Hash;
+        if (replica.Options.Chain.Late is null)
+        {
+            // Without locks the replica abandons a checkpoint one L1 block after its publisher has. A late post would
+            // race with that, and could bring back blocks that the chain has already replaced.
+            return ledger.Queue.Any(queued => queued.Job.Checkpoint == checkpoint)
+                || ledger.History.Any(ended => ended.Job.Checkpoint == checkpoint) ? null : found;
+        }
 
         // The queue keeps an expired publication until L1 is final, which takes a quarter of an hour on Ethereum.
-        // A chain that does not hold locks gives such a checkpoint up, so it must not be posted late.
-        bool postsLate = replica.Options.Chain.Late is not null;
-        bool isOnItsWay = found is not null && queue is not null && l1.View is { } view
-            && (await queue.ReadAsync(cancellationToken).ConfigureAwait(false)).Queue
-                .Any(queued => queued.Job.Checkpoint == found.Checkpoint.Hash
-                    && !(postsLate && queue.HasExpired(queued.Job, view.Head)));
-        return isOnItsWay ? null : found;
+        return ledger.Queue.Any(
+            queued => queued.Job.Checkpoint == checkpoint && !queue.HasExpired(queued.Job, view.Head))
+            ? null
+            : found;
     }
 
     /// <inheritdoc/>
