@@ -86,6 +86,26 @@ public sealed class SenderCache
         Parallel.For(0, batches, options, batch => RecoverBatch(transactions, senders, batch));
     }
 
+    /// <summary>Compares the known senders with libsecp256k1's, and corrects those that differ.</summary>
+    /// <returns>Whether one differed. The fast paths are off then.</returns>
+    internal bool Correct(IEnumerable<Transaction> transactions, CancellationToken cancellationToken)
+    {
+        bool isCorrected = false;
+        foreach (Transaction transaction in transactions.Where(static each => each.Type != TransactionType.Deposit))
+        {
+            cancellationToken.ThrowIfCancellationRequested();
+            Address? known = TryGetSender(transaction, out Address sender) ? sender : null;
+            if (transaction.RecoverSenderAgain() != known)
+            {
+                isCorrected = true;
+                FastPaths.TurnOff($"Transaction {transaction.Hash} had another sender than libsecp256k1 recovers.");
+                ShardOf(transaction.Hash).Remove(transaction.Hash);
+            }
+        }
+
+        return isCorrected;
+    }
+
     private Shard ShardOf(in Hash256 hash) => _shards[Hash256.AsSpan(in hash)[0] & (ShardCount - 1)];
 
     private void RecoverBatch(IReadOnlyList<Transaction> transactions, Address?[] senders, int batch)
@@ -188,6 +208,15 @@ public sealed class SenderCache
                 {
                     Monitor.PulseAll(_gate);
                 }
+            }
+        }
+
+        public void Remove(in Hash256 hash)
+        {
+            lock (_gate)
+            {
+                _young.Remove(hash);
+                _old.Remove(hash);
             }
         }
 

@@ -13,7 +13,7 @@ namespace Cloud.Execution.Verification;
 /// <summary>The verification of one chunk, part by part: each flashblock goes on where the one before it ended. Not safe for several threads.</summary>
 public sealed class ChunkVerification : IDisposable
 {
-    private readonly ChunkExecution _execution;
+    private readonly IStateLayer _parent;
     private readonly ChunkLimits _limits;
     private readonly SenderCache _senders;
     private readonly TimeProvider _time;
@@ -22,12 +22,14 @@ public sealed class ChunkVerification : IDisposable
     private readonly AppendTrie<Transaction> _transactionTrie = new(static (transaction, writer) => writer.WriteRaw(transaction.Raw.Span));
     private readonly ChunkVerifier _verifier;
     private readonly PackedLength? _packed;
+    private ChunkExecution _execution;
     private ChunkLimits _claimed;
     private bool _isDisposed;
 
     internal ChunkVerification(IStateLayer parent, ChunkContext context, in ChunkLimits limits, SenderCache senders, TimeProvider time, int maxThreads, ChunkVerifier verifier)
     {
         _verifier = verifier;
+        _parent = parent;
         _execution = new ChunkExecution(parent, context);
         _packed = context.CountsPackedData ? new PackedLength() : null;
         _limits = limits;
@@ -94,7 +96,42 @@ public sealed class ChunkVerification : IDisposable
         }
     }
 
-    private VerificationResult Finish(ImmutableArray<Transaction> transactions, BlockHeader header, DateTimeOffset deadline, CancellationToken cancellationToken)
+    /// <summary>A wrong sender of this node's own making must not be blamed on the producer.</summary>
+    private VerificationResult Finish(
+        ImmutableArray<Transaction> transactions,
+        BlockHeader header,
+        DateTimeOffset deadline,
+        CancellationToken cancellationToken)
+    {
+        VerificationResult result = TryFinish(transactions, header, deadline, cancellationToken);
+        if (result is VerificationResult.Valid or VerificationResult.TimedOut
+            || !_senders.Correct(transactions, cancellationToken))
+        {
+            return result;
+        }
+
+        // An execution cannot go back, so the earlier parts are executed again too.
+        ChunkExecution spoiled = _execution;
+        _execution = new ChunkExecution(_parent, spoiled.Context);
+        spoiled.Dispose();
+        if (Verified is { } earlier)
+        {
+            if (Execute(earlier.Transactions, deadline, cancellationToken) is { } failure)
+            {
+                return failure;
+            }
+
+            _ = _execution.Close(earlier.Header.TransactionsRoot);
+        }
+
+        return TryFinish(transactions, header, deadline, cancellationToken);
+    }
+
+    private VerificationResult TryFinish(
+        ImmutableArray<Transaction> transactions,
+        BlockHeader header,
+        DateTimeOffset deadline,
+        CancellationToken cancellationToken)
     {
         VerificationResult? failure = Execute(transactions, deadline, cancellationToken);
         if (failure is not null)

@@ -37,8 +37,8 @@ public static unsafe partial class Kzg
     public const byte VersionedHashVersion = 1;
 
     private static readonly Lock Gate = new();
-    private static readonly Lazy<BlobProver> Tables = new(static () => new BlobProver(TrustedSetup.Read(SetupPath), Settings));
-    private static readonly Lazy<ShortBlobProver> ShortBlobs = new(static () => new ShortBlobProver(Tables.Value));
+    private static readonly Lazy<BlobProver> Tables = new(MakeTables);
+    private static readonly Lazy<ShortBlobProver> ShortBlobs = new(MakeShortBlobTable);
     private static nint s_settings;
 
     private enum NativeResult
@@ -58,8 +58,10 @@ public static unsafe partial class Kzg
 
     internal static string SetupPath => NativeLibraries.TrustedSetupFile.Find(NativeLibraryFile.Folders());
 
+    private static bool UsesTables => Tables.IsValueCreated && FastPaths.AreOn;
+
     // Written once, after the settings are complete; afterwards only read.
-    private static nint Settings
+    internal static nint Settings
     {
         get
         {
@@ -77,11 +79,11 @@ public static unsafe partial class Kzg
 
     /// <summary>Makes the tables that commitments and cell proofs are faster with, where there are none yet: for a process that proves many blobs. Others go on meanwhile with what there is.</summary>
     /// <exception cref="NativeLibraryMissingException">The library or the trusted set-up is missing or damaged.</exception>
-    public static void EnsureTables() => _ = Tables.Value;
+    public static void EnsureTables() => _ = FastPaths.AreOn ? Tables.Value : null;
 
     /// <summary>Makes the table that cell proofs of nearly empty blobs are faster with, which takes as long as proving 40 blobs: for a process with many quiet rollups.</summary>
     /// <exception cref="NativeLibraryMissingException">The library or the trusted set-up is missing or damaged.</exception>
-    public static void EnsureShortBlobTable() => _ = ShortBlobs.Value;
+    public static void EnsureShortBlobTable() => _ = FastPaths.AreOn ? ShortBlobs.Value : null;
 
     /// <summary>Commits to a blob.</summary>
     /// <param name="blob">131,072 bytes.</param>
@@ -94,10 +96,24 @@ public static unsafe partial class Kzg
             return KzgFault.Length;
         }
 
-        if (Tables.IsValueCreated && AreFieldElements(blob))
+        if (UsesTables && AreFieldElements(blob))
         {
             Tables.Value.Commit(blob, commitment);
             return KzgFault.None;
+        }
+
+        return CommitByReference(blob, commitment);
+    }
+
+    /// <summary>As <see cref="CommitToBlob"/>, by c-kzg alone.</summary>
+    /// <param name="blob">131,072 bytes.</param>
+    /// <param name="commitment">48 bytes, written on success.</param>
+    /// <returns>What is wrong with the input, or none.</returns>
+    public static KzgFault CommitByReference(ReadOnlySpan<byte> blob, Span<byte> commitment)
+    {
+        if (blob.Length != BlobLength || commitment.Length != CommitmentLength)
+        {
+            return KzgFault.Length;
         }
 
         nint settings = Settings;
@@ -241,7 +257,7 @@ public static unsafe partial class Kzg
             return KzgFault.Length;
         }
 
-        bool isProven = Tables.IsValueCreated && AreFieldElements(blob);
+        bool isProven = UsesTables && AreFieldElements(blob);
         if (isProven && !(ShortBlobs.IsValueCreated && ShortBlobs.Value.TryProve(blob, proofs)))
         {
             Tables.Value.ProveCells(blob, proofs);
@@ -249,6 +265,14 @@ public static unsafe partial class Kzg
 
         return ProveCells(blob, cells, isProven ? default : proofs, Settings);
     }
+
+    /// <summary>Extends a blob to its 128 cells and proves each, by c-kzg alone.</summary>
+    /// <param name="blob">131,072 bytes.</param>
+    /// <param name="cells">128 cells of 2048 bytes, written on success.</param>
+    /// <param name="proofs">128 proofs of 48 bytes, written on success.</param>
+    /// <returns>What is wrong with the input, or none.</returns>
+    public static KzgFault ProveCellsByReference(ReadOnlySpan<byte> blob, Span<byte> cells, Span<byte> proofs) =>
+        AreCellsOf(blob, cells, proofs) ? ProveCells(blob, cells, proofs, Settings) : KzgFault.Length;
 
     /// <summary>Commits to a blob and proves its cells. With tables the commitment costs nothing more.</summary>
     /// <param name="blob">131,072 bytes.</param>
@@ -263,7 +287,7 @@ public static unsafe partial class Kzg
             return KzgFault.Length;
         }
 
-        if (!Tables.IsValueCreated || !AreFieldElements(blob) || BlobProver.CountElements(blob) <= ShortBlobProver.MaxElements)
+        if (!UsesTables || !AreFieldElements(blob) || BlobProver.CountElements(blob) <= ShortBlobProver.MaxElements)
         {
             return CommitToBlob(blob, commitment) is var fault and not KzgFault.None ? fault : ProveCells(blob, cells, proofs);
         }
@@ -435,6 +459,32 @@ public static unsafe partial class Kzg
         fixed (byte* data = blob, outputCells = cells, outputProofs = proofs)
         {
             return Refusal(ComputeCellsAndProofs(outputCells, outputProofs, data, settings), blob, default);
+        }
+    }
+
+    private static BlobProver MakeTables()
+    {
+        BlobProver prover = new(TrustedSetup.Read(SetupPath), Settings);
+        SelfTest(FieldElementsPerBlob, (blob, commitment, proofs) => prover.ProveCells(blob, proofs, commitment));
+        return prover;
+    }
+
+    private static ShortBlobProver MakeShortBlobTable()
+    {
+        ShortBlobProver prover = new(Tables.Value);
+        SelfTest(ShortBlobProver.MaxElements, (blob, commitment, proofs) =>
+        {
+            Tables.Value.Commit(blob, commitment);
+            _ = prover.TryProve(blob, proofs);
+        });
+        return prover;
+    }
+
+    private static void SelfTest(int elements, Action<byte[], byte[], byte[]> prove)
+    {
+        if (!SelfTests.Proves(elements, prove))
+        {
+            FastPaths.TurnOff("The blob prover failed its self-test against c-kzg.");
         }
     }
 

@@ -20,6 +20,22 @@ public static unsafe class Secp256k1Batch
     // Four lanes take as long as two single recoveries, however many of them are used.
     private const int FewestLanes = 3;
 
+    private static readonly Lazy<bool> PassesSelfTest = new(static () =>
+    {
+        bool passes = SelfTests.Recovers(RecoverInLanes);
+        if (!passes)
+        {
+            FastPaths.TurnOff("Batch recovery failed its self-test against libsecp256k1.");
+        }
+
+        return passes;
+    });
+
+    private static bool UsesLanes => Avx2.IsSupported && FastPaths.AreOn && PassesSelfTest.Value;
+
+    /// <summary>Runs the self-test now, not at the first use. A failure sets <see cref="FastPaths.Fault"/>.</summary>
+    public static void EnsureTested() => _ = UsesLanes;
+
     /// <summary>Recovers the addresses that signed digests.</summary>
     /// <param name="digests">At most <see cref="MaxCount"/>.</param>
     /// <param name="signatures">One for each digest.</param>
@@ -30,7 +46,7 @@ public static unsafe class Secp256k1Batch
         ArgumentOutOfRangeException.ThrowIfNotEqual(signatures.Length, digests.Length, nameof(signatures));
         signers = signers[..digests.Length];
         signers.Clear();
-        int inLanes = !Avx2.IsSupported ? 0 : digests.Length % Lanes < FewestLanes ? digests.Length / Lanes * Lanes : digests.Length;
+        int inLanes = !UsesLanes ? 0 : digests.Length % Lanes < FewestLanes ? digests.Length / Lanes * Lanes : digests.Length;
         if (inLanes > 0)
         {
             RecoverInLanes(digests[..inLanes], signatures, signers);

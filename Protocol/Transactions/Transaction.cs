@@ -164,6 +164,16 @@ public sealed class Transaction : IEquatable<Transaction>
         return state == SenderKnown;
     }
 
+    /// <summary>Recovers the sender again with libsecp256k1, and keeps that answer. Not for deposits.</summary>
+    /// <returns>The sender; null where no key fits the signature.</returns>
+    public Address? RecoverSenderAgain()
+    {
+        bool isRecovered = Secp256k1.TryRecover(_fields.SigningHash(), Signature, out Address sender);
+        _sender = sender;
+        Volatile.Write(ref _senderState, isRecovered ? SenderKnown : SenderMissing);
+        return isRecovered ? sender : null;
+    }
+
     /// <summary>Recovers who signed its authorizations, once, and keeps the answer. There can be hundreds, each as costly as a sender.</summary>
     /// <returns>Each signer once; nobody for an authorization that does not verify.</returns>
     public ImmutableArray<Address> RecoverAuthorities()

@@ -11,7 +11,7 @@ public static class BlobCheck
     /// <param name="content">Any bytes.</param>
     /// <param name="versionedHash">The hash on L1.</param>
     /// <returns>Whether they are the blob.</returns>
-    public static bool Is(ReadOnlySpan<byte> content, in Hash256 versionedHash) => KnownBlobs.HashOf(content) == versionedHash;
+    public static bool Is(ReadOnlySpan<byte> content, in Hash256 versionedHash) => KnownBlobs.Is(content, versionedHash);
 
     /// <summary>As <see cref="Is"/>, in the background: it takes some hundredths of a second.</summary>
     /// <param name="content">Any bytes.</param>

@@ -147,9 +147,18 @@ internal sealed class TransactionManager(IL1Client client, IL1Signer signer, ulo
                 return true;
             }
 
-            ReadOnlyMemory<byte> raw = transaction.With(item.Last.Signature).Raw.Memory;
-            if (!(await client.SendAsync(raw, cancellationToken).ConfigureAwait(false))
-                .TryGet(out SendOutcome? outcome, out L1Failure? failure))
+            L1Result<SendOutcome> result = await SendRawAsync(transaction).ConfigureAwait(false);
+
+            // Nodes word a bad proof in many ways. The signature does not cover the proofs, so the hash stays the same.
+            if (result is L1Result<SendOutcome>.Ok { Value: SendOutcome.Refused }
+                    or L1Result<SendOutcome>.Failed { Failure: L1Failure.Refused { IsTransient: false } }
+                && transaction.Sidecar is { } refused
+                && await BlobSidecarBuilder.CorrectAsync(refused, cancellationToken).ConfigureAwait(false) is { } right)
+            {
+                result = await SendRawAsync(transaction with { Sidecar = right }).ConfigureAwait(false);
+            }
+
+            if (!result.TryGet(out SendOutcome? outcome, out L1Failure? failure))
             {
                 // It may have arrived; the next step finds out.
                 Failure = failure;
@@ -164,6 +173,9 @@ internal sealed class TransactionManager(IL1Client client, IL1Signer signer, ulo
             }
 
             return await owner.StoreAsync(new LaneDecision(after, [])).ConfigureAwait(false);
+
+            Task<L1Result<SendOutcome>> SendRawAsync(L1Transaction unsigned) =>
+                client.SendAsync(unsigned.With(item.Last.Signature).Raw.Memory, cancellationToken);
         }
 
         private async Task<L1Transaction?> TransactionOfAsync(LaneItem item)

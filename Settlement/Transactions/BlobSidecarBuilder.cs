@@ -36,6 +36,17 @@ public static class BlobSidecarBuilder
         return Assemble(blobs, proven);
     }
 
+    /// <summary>Proves the blobs of a refused sidecar by c-kzg alone.</summary>
+    /// <returns>The same blobs with other proofs; null if the proofs were right, or the hashes were not.</returns>
+    internal static async Task<BlobSidecar?> CorrectAsync(BlobSidecar refused, CancellationToken cancellationToken)
+    {
+        BlobSidecar right = await BackgroundWork.RunAsync(
+            () => Assemble(refused.Blobs, [.. refused.Blobs.Select(KnownBlobs.ProveByReference)]),
+            cancellationToken).ConfigureAwait(false);
+        return right.VersionedHashes.SequenceEqual(refused.VersionedHashes)
+            && !right.CellProofs.SequenceEqual(refused.CellProofs) ? right : null;
+    }
+
     private static async Task<ProvenBlob> ProveAsync(Bytes blob, CancellationToken cancellationToken)
     {
         await Processors.WaitAsync(cancellationToken).ConfigureAwait(false);

@@ -32,6 +32,13 @@ public static class KnownBlobs
     /// <exception cref="InvalidOperationException">A proof did not verify: the library or the machine is broken, and nothing may be sent.</exception>
     public static ProvenBlob Prove(Bytes blob) => Of(blob.Span).Prove(blob);
 
+    /// <summary>Whether bytes are the blob of a versioned hash. Only c-kzg can say that they are not.</summary>
+    internal static bool Is(ReadOnlySpan<byte> content, in Hash256 versionedHash) =>
+        HashOf(content) is { } hash && (hash == versionedHash || Of(content).HashByReference(content) == versionedHash);
+
+    /// <summary>Proves a blob by c-kzg alone, once, and replaces what was known of it.</summary>
+    internal static ProvenBlob ProveByReference(Bytes blob) => Of(blob.Span).ProveByReference(blob);
+
     private static Known Of(ReadOnlySpan<byte> content)
     {
         Span<byte> digest = stackalloc byte[SHA256.HashSizeInBytes];
@@ -56,6 +63,7 @@ public static class KnownBlobs
         private readonly Lock _gate = new();
         private volatile byte[]? _commitment;
         private volatile ProvenBlob? _proven;
+        private volatile ProvenBlob? _byReference;
 
         /// <summary>Null where the content is no blob.</summary>
         internal byte[]? Commit(ReadOnlySpan<byte> content)
@@ -71,7 +79,7 @@ public static class KnownBlobs
 
         internal ProvenBlob Prove(Bytes blob)
         {
-            if (_proven is { } proven)
+            if ((_byReference ?? _proven) is { } proven)
             {
                 return proven;
             }
@@ -89,6 +97,49 @@ public static class KnownBlobs
                     _gate.Exit();
                 }
             }
+        }
+
+        internal Hash256 HashByReference(ReadOnlySpan<byte> blob) => Kzg.VersionedHash(CommitByReference(blob));
+
+        internal ProvenBlob ProveByReference(Bytes blob)
+        {
+            if (_byReference is { } known)
+            {
+                return known;
+            }
+
+            byte[] commitment = CommitByReference(blob.Span);
+            byte[] cells = new byte[Kzg.CellsPerExtendedBlob * Kzg.CellLength];
+            byte[] proofs = new byte[Kzg.CellsPerExtendedBlob * Kzg.ProofLength];
+            if (Kzg.ProveCellsByReference(blob.Span, cells, proofs) != KzgFault.None
+                || !IsSampleRight(commitment, cells, proofs))
+            {
+                throw new InvalidOperationException(
+                    "The cell proofs of a blob do not verify; the KZG library or this machine's memory is broken.");
+            }
+
+            if (_proven is { } fast && !fast.CellProofs.Span.SequenceEqual(proofs))
+            {
+                FastPaths.TurnOff("A blob had other cell proofs than c-kzg computes.");
+            }
+
+            return _byReference = new ProvenBlob(commitment, proofs, Kzg.VersionedHash(commitment));
+        }
+
+        private byte[] CommitByReference(ReadOnlySpan<byte> blob)
+        {
+            byte[] commitment = new byte[Kzg.CommitmentLength];
+            if (Kzg.CommitByReference(blob, commitment) != KzgFault.None)
+            {
+                throw new ArgumentException("The bytes are not a blob.", nameof(blob));
+            }
+
+            if (_commitment is { } fast && !fast.AsSpan().SequenceEqual(commitment))
+            {
+                FastPaths.TurnOff("A blob had another commitment than c-kzg computes.");
+            }
+
+            return _commitment = commitment;
         }
 
         private static bool IsSampleRight(byte[] commitment, ReadOnlySpan<byte> cells, byte[] proofs)
@@ -117,9 +168,13 @@ public static class KnownBlobs
                 throw new ArgumentException($"{blob.Length} bytes are not a blob: it has {Kzg.BlobLength}, in field elements below the modulus.", nameof(blob));
             }
 
-            return IsSampleRight(commitment, cells, proofs)
-                ? new ProvenBlob(_commitment = commitment, proofs, Kzg.VersionedHash(commitment))
-                : throw new InvalidOperationException("The cell proofs of a blob do not verify; the native KZG library or this machine's memory is broken.");
+            if (IsSampleRight(commitment, cells, proofs))
+            {
+                return new ProvenBlob(_commitment = commitment, proofs, Kzg.VersionedHash(commitment));
+            }
+
+            FastPaths.TurnOff("c-kzg rejected the cell proofs of a blob.");
+            return ProveByReference(blob);
         }
     }
 }

@@ -1,3 +1,4 @@
+using Cloud.Protocol.Crypto;
 using Cloud.Settlement.Alarms;
 
 namespace Cloud.Silo.Health;
@@ -42,6 +43,12 @@ internal static class NodeAlarms
         AlarmSeverity.Degraded,
         "The node posts it again if the contract allows that. If the alarm stays, the chain waits until the contract "
         + "drops it after the proof window. Find out who published it.");
+
+    public static AlarmKind FastCryptoOff { get; } = new(
+        "fast-crypto-off",
+        AlarmSeverity.Degraded,
+        "The node now uses only libsecp256k1 and c-kzg, which needs more CPU. Test this machine's memory, report the "
+        + $"fault, and set {FastPaths.Variable}=off before the next start.");
 
     public static AlarmKind L1DutiesFailed { get; } = new(
         "l1-duties-failed", AlarmSeverity.Degraded, "The log has the exception. The duties are retried on every poll.");

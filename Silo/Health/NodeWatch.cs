@@ -2,6 +2,7 @@ using System.Collections.Immutable;
 using System.Diagnostics.Metrics;
 using Cloud.Grains.Interfaces;
 using Cloud.Grains.Interfaces.Faults;
+using Cloud.Protocol.Crypto;
 using Cloud.Replica.Node;
 using Cloud.Replica.Views;
 using Cloud.Settlement.Alarms;
@@ -75,6 +76,8 @@ internal sealed partial class NodeWatch(
 
     private Task CheckChain(CancellationToken cancellationToken)
     {
+        Secp256k1Batch.EnsureTested();
+        node.Alarms.Update(NodeAlarms.FastCryptoOff, FastPaths.Fault);
         node.Alarms.Update(
             AlarmKind.L1HeaderUnknown,
             l1.View?.Head is { Fork: L1Fork.Unknown } head

@@ -59,6 +59,24 @@ internal static class Vectors
         return files;
     }
 
+    /// <summary>The cases of one function in c-kzg's reference tests. Skips the calling test without them.</summary>
+    /// <param name="function">Name of its folder, among the vectors or in the checkout that C_KZG_DIR names.</param>
+    /// <returns>Full paths of the YAML files in a stable order; at least one.</returns>
+    public static IReadOnlyList<string> KzgCases(string function)
+    {
+        IEnumerable<string> roots = Environment.GetEnvironmentVariable("C_KZG_DIR") is { Length: > 0 } checkout
+            ? [checkout]
+            : Roots.Value;
+        string[] files =
+        [
+            .. roots.SelectMany(root => Directory.EnumerateDirectories(root, function, SearchOption.AllDirectories))
+                .SelectMany(folder => Directory.EnumerateFiles(folder, "data.yaml", SearchOption.AllDirectories))
+                .Order(StringComparer.Ordinal),
+        ];
+        Assert.SkipWhen(files.Length == 0, "No KZG vectors: set C_KZG_DIR to a checkout of ethereum/c-kzg-4844.");
+        return files;
+    }
+
     /// <summary>Reads one file.</summary>
     /// <param name="path">What <see cref="Files"/> returned.</param>
     /// <returns>Its root element, detached from the document.</returns>
