@@ -13,6 +13,7 @@ using Cloud.Settlement.Keys;
 using Cloud.Settlement.L1;
 using Cloud.Settlement.Proving;
 using Cloud.Settlement.Rollups;
+using Cloud.Settlement.Watching;
 using Cloud.Silo.Rollups;
 using Cloud.Storage;
 
@@ -88,7 +89,11 @@ internal static class ProverProcess
         IBlobSource blobs = settings.Blobs is { } archive ? new BlobArchive(new FileBlobStore(archive.FullName), beacon)
             : beacon ?? throw new SettingException("neither --beacon nor --blobs is given", "name a beacon node, a folder with blobs, or both");
         RollupDeployment deployment = new(chainId, settings.DeploymentBlock, default, deployed.Verifier, key.Address, deployed.Clock.ProofWindow, GenesisWorld.RootOf(genesis), genesis);
-        Follower follower = RebuiltRollup.Follow(deployment, client, blobs, world, new SenderCache(), time, deployed.GenesisHash);
+        using StoredWatcher watcher = StoredWatcher.Open(
+            Path.Combine(settings.Data.FullName, StoredWatcher.FolderName),
+            client,
+            RebuiltRollup.WatcherOptionsOf(deployment, deployed.GenesisHash));
+        Follower follower = RebuiltRollup.Follow(deployment, watcher, blobs, world, new SenderCache(), time);
         L1Sender? sender = settings.PayerVariable is { } variable
             ? new L1Sender(client, Loaded(LocalSigner.FromEnvironment(variable, Environment.GetEnvironmentVariable), "--payer-env"), chainId, SubmitLimit, Rest, time)
             : null;

@@ -31,18 +31,56 @@ public static class RebuiltRollup
         ArgumentNullException.ThrowIfNull(deployment);
         GenesisConfig genesis = deployment.Genesis;
         return new Follower(
-            new RollupWatcher(client, new WatcherOptions { Rollup = genesis.Rollup, GenesisHash = genesisHash, DeploymentBlock = deployment.DeploymentBlock }),
-            new CheckpointReader(client, blobs, new SigningDomains(genesis.Context), (uint)genesis.Committee.SlotsPerEpoch),
+            new RollupWatcher(client, WatcherOptionsOf(deployment, genesisHash)),
+            ReaderOf(genesis, client, blobs),
             world,
-            new BlockRules(genesis, ConsensusTimetable.Create(genesis.Timing).OrThrow()),
+            RulesOf(genesis),
             new ChunkVerifier(senders, time, 1),
-            new FollowerOptions
-            {
-                Genesis = GenesisBlock.HeaderOf(genesis, deployment.GenesisStateRoot),
-                MaxChunks = genesis.Timing.MaxChunksPerSlot,
-                Transactions = new TransactionRules { ChainId = genesis.Chain.ChainId, AllowDeposits = true },
-            },
+            OptionsOf(deployment),
             time);
+    }
+
+    /// <summary>Makes a follower that shares a watcher, and resumes at the checkpoint on disk.</summary>
+    /// <param name="deployment">The rollup.</param>
+    /// <param name="watcher">L1. It stores the place of one follower.</param>
+    /// <param name="blobs">Where blobs are read.</param>
+    /// <param name="world">Where the state is kept, from <see cref="OpenWorld"/>.</param>
+    /// <param name="senders">Senders that are known already.</param>
+    /// <param name="time">The clock.</param>
+    /// <returns>The follower.</returns>
+    public static Follower Follow(
+        RollupDeployment deployment,
+        StoredWatcher watcher,
+        IBlobSource blobs,
+        WorldState world,
+        SenderCache senders,
+        TimeProvider time)
+    {
+        ArgumentNullException.ThrowIfNull(deployment);
+        ArgumentNullException.ThrowIfNull(watcher);
+        return new Follower(
+            watcher,
+            ReaderOf(deployment.Genesis, watcher.Client, blobs),
+            world,
+            RulesOf(deployment.Genesis),
+            new ChunkVerifier(senders, time, 1),
+            OptionsOf(deployment),
+            time);
+    }
+
+    /// <summary>The settings of a rollup's watcher.</summary>
+    /// <param name="deployment">The rollup.</param>
+    /// <param name="genesisHash">What the first checkpoint names as its parent.</param>
+    /// <returns>The settings.</returns>
+    public static WatcherOptions WatcherOptionsOf(RollupDeployment deployment, Hash256 genesisHash = default)
+    {
+        ArgumentNullException.ThrowIfNull(deployment);
+        return new WatcherOptions
+        {
+            Rollup = deployment.Genesis.Rollup,
+            GenesisHash = genesisHash,
+            DeploymentBlock = deployment.DeploymentBlock,
+        };
     }
 
     /// <summary>Opens a follower's state; a new one begins with block 0.</summary>
@@ -59,4 +97,20 @@ public static class RebuiltRollup
 
         return world;
     }
+
+    private static CheckpointReader ReaderOf(GenesisConfig genesis, IL1Client client, IBlobSource blobs) =>
+        new(client, blobs, new SigningDomains(genesis.Context), (uint)genesis.Committee.SlotsPerEpoch);
+
+    private static BlockRules RulesOf(GenesisConfig genesis) =>
+        new(genesis, ConsensusTimetable.Create(genesis.Timing).OrThrow());
+
+    private static FollowerOptions OptionsOf(RollupDeployment deployment) => new()
+    {
+        Genesis = GenesisBlock.HeaderOf(deployment.Genesis, deployment.GenesisStateRoot),
+        MaxChunks = deployment.Genesis.Timing.MaxChunksPerSlot,
+        Transactions = new TransactionRules { ChainId = deployment.Genesis.Chain.ChainId, AllowDeposits = true },
+
+        // An epoch's proof is final long before that many blocks follow it. More would fill the memory.
+        MaxUnprovenBlocks = 4096,
+    };
 }

@@ -20,13 +20,16 @@ namespace Cloud.Settlement.Following;
 /// <summary>Rebuilds the L2 chain from genesis with nothing but L1 and blobs, and executes all of it. Not safe for several threads.</summary>
 /// <remarks>
 /// Attestations are verified before the data is used; nothing that somebody posts stops it: a checkpoint that is not good is named and left out, with all that stand on it, until the contract
-/// removes them. After a restart what is on disk is not executed again, but its data is read again.
+/// removes them. After a restart what is on disk is not executed again. With a <see cref="StoredWatcher"/> its data
+/// is not read again either.
 /// </remarks>
 public sealed class Follower
 {
-    private const ulong HashesKept = 512;
+    /// <summary>How far back BLOCKHASH reaches.</summary>
+    private const ulong HashesKept = 256;
 
-    private readonly RollupWatcher _watcher;
+    private readonly IWatchSteps _watcher;
+    private readonly FollowerBookmarks? _bookmarks;
     private readonly CheckpointReader _reader;
     private readonly WorldState _world;
     private readonly IBlockRules _rules;
@@ -36,9 +39,15 @@ public sealed class Follower
     private readonly List<FollowedCheckpoint> _chain = [];
     private readonly List<(PostedCheckpoint Posted, PostedCheckpoint Parent, RollupState State)> _queue = [];
     private readonly KnownBlocks _hashes = new();
+
+    // Proofs whose L1 block is not final yet.
+    private readonly List<(ulong Block, ulong To)> _proofs = [];
+
+    // The checkpoint on disk, until its event has passed: the events before it in its L1 block are applied already.
+    private PostedCheckpoint? _resumesAfter;
     private ulong _chunks;
     private ulong _transactions;
-    private ulong _proven;
+    private ulong _provenForGood;
     private L1BlockRef? _final;
     private (ulong Block, ulong Number) _finalTold;
 
@@ -52,11 +61,53 @@ public sealed class Follower
     /// <param name="time">The clock.</param>
     public Follower(
         RollupWatcher watcher, CheckpointReader reader, WorldState world, IBlockRules rules, ChunkVerifier verifier, FollowerOptions options, TimeProvider time)
+        : this(watcher, null, reader, world, rules, verifier, options, time)
+    {
+    }
+
+    /// <summary>Makes a follower that resumes at the checkpoint whose state is on disk.</summary>
+    /// <param name="watcher">L1. It stores where this follower is, and serves other readers too.</param>
+    /// <param name="reader">Reads checkpoints.</param>
+    /// <param name="world">The state; used by nobody else.</param>
+    /// <param name="rules">What blocks must look like.</param>
+    /// <param name="verifier">Executes.</param>
+    /// <param name="options">The rollup.</param>
+    /// <param name="time">The clock.</param>
+    public Follower(
+        StoredWatcher watcher,
+        CheckpointReader reader,
+        WorldState world,
+        IBlockRules rules,
+        ChunkVerifier verifier,
+        FollowerOptions options,
+        TimeProvider time)
+        : this(new WatchReader(watcher, null), new(watcher), reader, world, rules, verifier, options, time)
+    {
+        if (_bookmarks!.Find(world) is { } bookmark)
+        {
+            _watcher = new WatchReader(watcher, bookmark.After);
+            _chain.Clear();
+            _chain.AddRange(bookmark.Chain);
+            _hashes.Reset(Tip.LastBlock.Number, bookmark.Hashes);
+            (_resumesAfter, _provenForGood) = (Tip.Posted, _chain[0].Posted.Number);
+        }
+    }
+
+    private Follower(
+        IWatchSteps watcher,
+        FollowerBookmarks? bookmarks,
+        CheckpointReader reader,
+        WorldState world,
+        IBlockRules rules,
+        ChunkVerifier verifier,
+        FollowerOptions options,
+        TimeProvider time)
     {
         ArgumentNullException.ThrowIfNull(watcher);
         ArgumentNullException.ThrowIfNull(world);
         ArgumentNullException.ThrowIfNull(options);
         _watcher = watcher;
+        _bookmarks = bookmarks;
         _reader = reader;
         _world = world;
         _rules = rules;
@@ -145,6 +196,7 @@ public sealed class Follower
                 break;
             case WatchStep.Reorged reorged:
                 Remove(posted => posted.Block.Number > reorged.Ancestor.Number, events);
+                _proofs.RemoveAll(proof => proof.Block > reorged.Ancestor.Number);
                 Restore(reorged.State);
                 break;
             case WatchStep.Finalized finalized:
@@ -162,6 +214,13 @@ public sealed class Follower
     {
         foreach ((RollupEvent read, L1Log log) in block.Events)
         {
+            if (_resumesAfter is { } stored)
+            {
+                bool isStored = read == new RollupEvent.CheckpointProposed(stored.Number, stored.Record);
+                _resumesAfter = isStored ? null : stored;
+                continue;
+            }
+
             switch (read)
             {
                 case RollupEvent.CheckpointProposed proposed:
@@ -176,7 +235,7 @@ public sealed class Follower
                     Remove(other => other.Number > pruned.ProvenNumber, events);
                     break;
                 case RollupEvent.EpochProven proven:
-                    _proven = proven.To;
+                    _proofs.Add((block.Header.Number, proven.To));
                     events.Add(new FollowerEvent.Proven(proven.To));
                     break;
                 default:
@@ -229,9 +288,9 @@ public sealed class Follower
         }
 
         FollowedCheckpoint checkpoint = _chain[final];
-        if (_options.Flatten && checkpoint.State is { IsFlattened: false } layer)
+        for (; _proofs.Count > 0 && _proofs[0].Block <= block.Number; _proofs.RemoveAt(0))
         {
-            _ = _world.TryFlatten(layer, checkpoint.BlockHash);
+            _provenForGood = _proofs[0].To;
         }
 
         if (_finalTold != (block.Number, checkpoint.Posted.Number))
@@ -241,10 +300,31 @@ public sealed class Follower
         }
 
         // Provers need the checkpoints from the proven one on; below it and below the final one nothing is asked for again.
-        int keep = _chain.FindLastIndex(final, followed => followed.Posted.Number <= _proven);
+        int keep = _chain.FindLastIndex(final, followed => followed.Posted.Number <= _provenForGood);
         if (keep > 0)
         {
             _chain.RemoveRange(0, keep);
+        }
+
+        // The state on disk cannot go back, and a prune removes every checkpoint that is not proven.
+        int firm = _chain.FindLastIndex(final - Math.Max(keep, 0), followed => followed.Posted.Number <= _provenForGood
+            || followed.LastBlock.Number + _options.MaxUnprovenBlocks <= checkpoint.LastBlock.Number);
+        if (_options.Flatten && firm >= 0 && _chain[firm].State is { IsFlattened: false } layer)
+        {
+            Flatten(_chain[..(firm + 1)], layer);
+        }
+
+        _hashes.ForgetBelow(_chain[0].LastBlock.Number - Math.Min(_chain[0].LastBlock.Number, HashesKept));
+    }
+
+    /// <summary>The bookmark is written first, so that a crash leaves one for whichever state is on disk.</summary>
+    private void Flatten(List<FollowedCheckpoint> chain, StateLayer layer)
+    {
+        Hash256 before = _world.FlattenedHash;
+        _bookmarks?.Add(chain, _hashes.EndingWith(chain[^1].LastBlock.Number));
+        if (_world.TryFlatten(layer, chain[^1].BlockHash))
+        {
+            _bookmarks?.Remove(before);
         }
     }
 
@@ -337,27 +417,46 @@ public sealed class Follower
     {
         _queue.Clear();
         _chain.Clear();
-        _proven = 0;
+        _proofs.Clear();
+        (_resumesAfter, _provenForGood) = (null, 0);
         Hash256 hash = _options.Genesis.ComputeHash();
-        _hashes.Add(_options.Genesis.Number, hash);
+        _hashes.Reset(_options.Genesis.Number, [hash]);
         StateLayer? genesis = _world.Flattened.BlockNumber == _options.Genesis.Number ? _world.Flattened : null;
         _chain.Add(new FollowedCheckpoint(_watcher.Genesis, null, _options.Genesis, hash, genesis));
     }
 
-    /// <summary>Hashes of the newest blocks, for BLOCKHASH.</summary>
+    /// <summary>Hashes for BLOCKHASH, as far back as a block on the oldest followed checkpoint can ask.</summary>
     private sealed class KnownBlocks : IBlockHashes
     {
         private readonly Dictionary<ulong, Hash256> _hashes = [];
+        private ulong _oldest;
 
         public Hash256 GetBlockHash(ulong number) => _hashes.GetValueOrDefault(number);
 
-        public void Add(ulong number, in Hash256 hash)
+        public void Add(ulong number, in Hash256 hash) => _hashes[number] = hash;
+
+        public void Reset(ulong newest, ImmutableArray<Hash256> hashes)
         {
-            _hashes[number] = hash;
-            if (number >= HashesKept)
+            _hashes.Clear();
+            _oldest = newest + 1 - (ulong)hashes.Length;
+            for (int i = 0; i < hashes.Length; i++)
             {
-                _hashes.Remove(number - HashesKept);
+                _hashes[_oldest + (ulong)i] = hashes[i];
             }
+        }
+
+        public void ForgetBelow(ulong number)
+        {
+            for (; _oldest < number; _oldest++)
+            {
+                _hashes.Remove(_oldest);
+            }
+        }
+
+        public Hash256[] EndingWith(ulong newest)
+        {
+            int count = (int)Math.Min(newest + 1 - _oldest, HashesKept);
+            return [.. Enumerable.Range(1, count).Select(i => _hashes[newest - (ulong)(count - i)])];
         }
     }
 }

@@ -27,4 +27,7 @@ public sealed record FollowerOptions
 
     /// <summary>Whether final checkpoints go to disk.</summary>
     public bool Flatten { get; init; } = true;
+
+    /// <summary>How many blocks stay in memory until their proof is final: a prune can remove them.</summary>
+    public ulong MaxUnprovenBlocks { get; init; }
 }

@@ -31,6 +31,10 @@ public sealed class L1HeadTracker
         _chain.Add(start);
     }
 
+    /// <summary>Makes a tracker that knows consecutive blocks, oldest first.</summary>
+    internal L1HeadTracker(IL1Client client, IEnumerable<L1Block> known, int depth)
+        : this(client, depth) => _chain.AddRange(known);
+
     /// <summary>The newest block seen; null before the first look.</summary>
     public L1Block? Head => _chain.Count == 0 ? null : _chain[^1];
 
@@ -76,6 +80,13 @@ public sealed class L1HeadTracker
             if (_chain.Count == 0 || added.Count >= _depth || block.Number <= _chain[0].Number)
             {
                 return Replace(added, isComplete: _chain.Count == 0);
+            }
+
+            if (At(block.Number - 1) is { } known && known.Hash == block.ParentHash)
+            {
+                // L1 may have expired it since it was read.
+                block = known;
+                break;
             }
 
             L1Result<L1Block?> parent = await _client.GetBlockAsync(block.ParentHash, cancellationToken).ConfigureAwait(false);

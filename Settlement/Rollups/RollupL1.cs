@@ -23,13 +23,11 @@ public sealed class RollupL1 : IL1, IDisposable
     private readonly BlobArchive _blobs;
     private readonly RollupL1Options _options;
     private readonly PollTimes _polls;
-    private readonly RollupWatcher _watcher;
+    private readonly StoredWatcher _watcher;
+    private readonly string _folder;
     private readonly CheckpointReader _reader;
     private readonly PublicationPacker _packer;
-    private readonly SemaphoreSlim _turn = new(1, 1);
     private readonly SemaphoreSlim _wake = new(0, 1);
-    private readonly CheckpointIndex _index = new();
-    private volatile WatcherView? _view;
 
     // Blobs that were packed here last. They are not decoded again when they land.
     private ImmutableList<Hash256> _packed = [];
@@ -43,13 +41,14 @@ public sealed class RollupL1 : IL1, IDisposable
     public RollupL1(IL1Client client, Publisher? publisher, BlobArchive blobs, RollupL1Options options, TimeProvider time)
     {
         ArgumentNullException.ThrowIfNull(options);
-        _client = client;
+        _folder = options.Folder ?? Directory.CreateTempSubdirectory("preconf-watcher").FullName;
+        _watcher = StoredWatcher.Open(_folder, client, options.Watcher);
+        _client = _watcher.Client;
         _publisher = publisher;
         _blobs = blobs;
         _options = options;
         _polls = new PollTimes(options.PollInterval, time);
-        _watcher = new RollupWatcher(client, options.Watcher);
-        _reader = new CheckpointReader(client, blobs, new SigningDomains(options.Context), options.Clock.EpochSlots);
+        _reader = new CheckpointReader(_client, blobs, new SigningDomains(options.Context), options.Clock.EpochSlots);
         _packer = new PublicationPacker(_reader, options.Clock, options.ProvesEarly);
         if (publisher is not null)
         {
@@ -67,13 +66,16 @@ public sealed class RollupL1 : IL1, IDisposable
     public event Action<L1Failure>? Failed;
 
     /// <summary>L1 as it was seen last; null before the first look.</summary>
-    public WatcherView? View => _view;
+    public WatcherView? View => _watcher.LastView;
+
+    /// <summary>The watcher, for the other readers of L1 in this process.</summary>
+    public StoredWatcher Watcher => _watcher;
 
     /// <summary>Number of the last checkpoint that was read back for somebody whose chain lacks it; 0 before the first.</summary>
     public ulong LastReadBack { get; private set; }
 
     /// <summary>L1 blocks that are still to be read before there is a first <see cref="View"/>.</summary>
-    public ulong HistoryLeft => _view is null ? _watcher.Behind : 0;
+    public ulong HistoryLeft => View is null ? _watcher.Behind : 0;
 
     /// <summary>Looks at L1 and publishes, again and again.</summary>
     /// <param name="cancellationToken">Ends it.</param>
@@ -92,43 +94,26 @@ public sealed class RollupL1 : IL1, IDisposable
     /// <returns>Whether there is more to read at once.</returns>
     public async Task<bool> StepAsync(CancellationToken cancellationToken = default)
     {
-        await _turn.WaitAsync(cancellationToken).ConfigureAwait(false);
-        try
+        await _watcher.PollAsync(cancellationToken).ConfigureAwait(false);
+        if (_watcher.Problem is { } problem)
         {
-            L1Result<ImmutableArray<WatchStep>> polled = await _watcher.PollAsync(cancellationToken).ConfigureAwait(false);
-            if (polled.TryGet(out ImmutableArray<WatchStep> steps, out _))
-            {
-                foreach (WatchStep step in steps)
-                {
-                    _index.Take(step);
-                }
-            }
-
-            if (_watcher.Problem is { } problem)
-            {
-                Failed?.Invoke(problem);
-            }
-
-            if (polled is L1Result<ImmutableArray<WatchStep>>.Failed || _watcher.View is not { } view)
-            {
-                return _watcher.Problem is null && _watcher.Behind > 0;
-            }
-
-            _view = view;
-            Wake();
-            return false;
+            Failed?.Invoke(problem);
         }
-        finally
+
+        if (_watcher.View is null)
         {
-            _turn.Release();
+            return _watcher.Problem is null && _watcher.Behind > 0;
         }
+
+        Wake();
+        return false;
     }
 
     /// <inheritdoc/>
     public async Task<PackingOutcome> PackAsync(CheckpointPublication publication, CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(publication);
-        if (_view is not { } view)
+        if (View is not { } view)
         {
             return new PackingOutcome.Early("L1 was not read yet");
         }
@@ -153,58 +138,29 @@ public sealed class RollupL1 : IL1, IDisposable
     /// <remarks>Blocks that lie deep in history and change nothing are left out. Checkpoints that are proven at the newest block are taken as validly attested: their proof has shown it.</remarks>
     public async IAsyncEnumerable<L1Update> FollowAsync(L1BlockRef? after, [EnumeratorCancellation] CancellationToken cancellationToken = default)
     {
-        RollupWatcher watcher = new(_client, _options.Watcher);
-        L1BlockRef? from = after;
+        WatchReader reader = new(_watcher, after);
         L1BlockRef? last = after;
         while (true)
         {
-            L1Result<ImmutableArray<WatchStep>> polled = await watcher.PollAsync(cancellationToken).ConfigureAwait(false);
-            _ = polled.TryGet(out ImmutableArray<WatchStep> steps, out _);
-            if (watcher.Problem is { } problem)
+            Task polled = _watcher.Polled;
+            ImmutableArray<WatchStep> steps =
+                (await reader.PollAsync(cancellationToken).ConfigureAwait(false)).Require();
+            foreach (WatchStep step in steps)
             {
-                Failed?.Invoke(problem);
-            }
-
-            foreach (WatchStep step in steps.IsDefault ? [] : steps)
-            {
-                if (from is { } known && step is WatchStep.Added { Block.Header: { } header } && header.Number <= known.Number)
+                L1Update told = await UpdateOfAsync(step, cancellationToken).ConfigureAwait(false);
+                yield return told is L1Update.Block block && last is { } before && block.Id.Number > before.Number + 1 ? block with { IsAfterGap = true } : told;
+                last = told switch
                 {
-                    if (header.Number == known.Number)
-                    {
-                        from = null;
-                        if (header.Hash != known.Hash)
-                        {
-                            yield return new L1Update.Reorged(new L1BlockRef(header.Number - 1, header.ParentHash));
-                            yield return await UpdateOfAsync(step, cancellationToken).ConfigureAwait(false);
-                            last = new L1BlockRef(header.Number, header.Hash);
-                        }
-                    }
-
-                    continue;
-                }
-
-                if (from is null || step is not WatchStep.Finalized)
-                {
-                    L1Update told = await UpdateOfAsync(step, cancellationToken).ConfigureAwait(false);
-                    yield return told is L1Update.Block block && last is { } before && block.Id.Number > before.Number + 1 ? block with { IsAfterGap = true } : told;
-                    last = told switch
-                    {
-                        L1Update.Block added => added.Id,
-                        L1Update.Reorged reorged => reorged.Ancestor,
-                        _ => last,
-                    };
-                }
+                    L1Update.Block added => added.Id,
+                    L1Update.Reorged reorged => reorged.Ancestor,
+                    _ => last,
+                };
             }
 
-            // A block deep in history is not among the steps; it stays.
-            if (from is { } old && watcher.Position is { } position && position.Number > old.Number)
+            if (reader.Behind == 0 || reader.Problem is not null || steps.IsEmpty)
             {
-                from = null;
-            }
-
-            if (watcher.Behind == 0 || watcher.Problem is not null || steps.IsDefaultOrEmpty)
-            {
-                await _polls.NextAsync(cancellationToken).ConfigureAwait(false);
+                await (_watcher.HasLoop ? polled.WaitAsync(cancellationToken) : _polls.NextAsync(cancellationToken))
+                    .ConfigureAwait(false);
             }
         }
     }
@@ -214,7 +170,7 @@ public sealed class RollupL1 : IL1, IDisposable
     public async Task<ImmutableArray<ChunkProposal>?> ReadAsync(ulong number, CheckpointHeader header, CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(header);
-        if (_view is not { } view)
+        if (View is not { } view)
         {
             return null;
         }
@@ -237,35 +193,11 @@ public sealed class RollupL1 : IL1, IDisposable
             : null;
     }
 
-    /// <summary>Reads a checkpoint that the contract has forgotten. Where it was posted is known, and the block's receipts say the rest.</summary>
-    private async Task<CheckpointReading?> ReadProvenAsync(ulong number, CheckpointHeader header, CancellationToken cancellationToken)
-    {
-        if (_index.Find(number) is not { } height)
-        {
-            return null;
-        }
-
-        if (!(await _client.GetBlockAsync(BlockTag.Of(height), cancellationToken).ConfigureAwait(false)).TryGet(out L1Block? block, out L1Failure? failure) || block is null)
-        {
-            return new CheckpointReading.Unavailable(failure?.Message ?? $"L1 does not have block {height}, in which checkpoint {number} was posted.");
-        }
-
-        if (!(await _client.GetLogsAsync(block, _options.Watcher.Rollup, cancellationToken).ConfigureAwait(false)).TryGet(out ImmutableArray<L1Log>? logs, out failure))
-        {
-            return new CheckpointReading.Unavailable(failure.Message);
-        }
-
-        foreach (L1Log log in logs ?? [])
-        {
-            if (RollupEvent.Read(log) is RollupEvent.CheckpointProposed proposed && proposed.Number == number && proposed.Record.PayloadHash == header.Hash)
-            {
-                PostedCheckpoint posted = new(number, proposed.Record, new L1BlockRef(block.Number, block.Hash), block.Timestamp, log.TransactionHash);
-                return await _reader.ReadProvenAsync(posted, cancellationToken).ConfigureAwait(false);
-            }
-        }
-
-        return null;
-    }
+    /// <summary>Reads a checkpoint that the contract has forgotten, and the watcher has stored.</summary>
+    private async Task<CheckpointReading?> ReadProvenAsync(ulong number, CheckpointHeader header, CancellationToken cancellationToken) =>
+        _watcher.Find(log => log.FindCheckpoint(number)) is { } posted && posted.Record.PayloadHash == header.Hash
+            ? await _reader.ReadProvenAsync(posted, cancellationToken).ConfigureAwait(false)
+            : null;
 
     /// <inheritdoc/>
     public void Dispose()
@@ -275,12 +207,17 @@ public sealed class RollupL1 : IL1, IDisposable
             _publisher.Queue.Queued -= Wake;
         }
 
-        _turn.Dispose();
         _wake.Dispose();
+        _watcher.Dispose();
+        if (_options.Folder is null && Directory.Exists(_folder))
+        {
+            Directory.Delete(_folder, recursive: true);
+        }
     }
 
     private async Task WatchAsync(CancellationToken cancellationToken)
     {
+        _watcher.HasLoop = true;
         try
         {
             while (true)
@@ -293,6 +230,10 @@ public sealed class RollupL1 : IL1, IDisposable
         }
         catch (OperationCanceledException) when (cancellationToken.IsCancellationRequested)
         {
+        }
+        finally
+        {
+            _watcher.HasLoop = false;
         }
     }
 
@@ -309,7 +250,7 @@ public sealed class RollupL1 : IL1, IDisposable
                 {
                     publisher.Queue.Forget();
                 }
-                else if (_view is { } view && (view.Head.Hash != looked || await HasWorkAsync(publisher, cancellationToken).ConfigureAwait(false)))
+                else if (View is { } view && (view.Head.Hash != looked || await HasWorkAsync(publisher, cancellationToken).ConfigureAwait(false)))
                 {
                     PublisherTick tick = await publisher.TickAsync(view, cancellationToken).ConfigureAwait(false);
                     looked = tick is { Failure: null, IsConflict: false } ? view.Head.Hash : null;
@@ -408,7 +349,7 @@ public sealed class RollupL1 : IL1, IDisposable
     {
         while (true)
         {
-            if (_view is { } view && posted.Number <= view.State.Proven.Number
+            if (View is { } view && posted.Number <= view.State.Proven.Number
                 && (await _client.GetTransactionAsync(posted.Transaction, posted.Block.Hash, cancellationToken).ConfigureAwait(false)).TryGet(out L1TransactionData? transaction, out _)
                 && transaction is not null && HeaderSearch.Find(transaction.Input.Span, posted.Record.PayloadHash) is { } proven)
             {

@@ -9,6 +9,9 @@ public sealed record RollupL1Options
     /// <summary>Where the contract is and from which block on it is read.</summary>
     public required WatcherOptions Watcher { get; init; }
 
+    /// <summary>Where the watcher stores what it reads; null for a temporary folder.</summary>
+    public string? Folder { get; init; }
+
     /// <summary>The L2's chain id and the contract: what signatures are bound to.</summary>
     public required SigningContext Context { get; init; }
 

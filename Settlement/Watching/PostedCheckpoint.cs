@@ -1,5 +1,7 @@
 using Cloud.Protocol.Primitives;
 using Cloud.Settlement.Contracts;
+using Cloud.Settlement.Following;
+using Cloud.Settlement.L1;
 using Cloud.Settlement.L1Events;
 
 namespace Cloud.Settlement.Watching;
@@ -10,4 +12,23 @@ namespace Cloud.Settlement.Watching;
 /// <param name="Block">The L1 block in which it was posted; the default value for genesis.</param>
 /// <param name="Timestamp">The block's timestamp, Unix seconds.</param>
 /// <param name="Transaction">The transaction that posted it; zero for genesis.</param>
-public sealed record PostedCheckpoint(ulong Number, CheckpointRecord Record, L1BlockRef Block, ulong Timestamp, Hash256 Transaction);
+public sealed record PostedCheckpoint(ulong Number, CheckpointRecord Record, L1BlockRef Block, ulong Timestamp, Hash256 Transaction)
+{
+    /// <summary>The checkpoints that the contract's logs in a block announce.</summary>
+    internal static IEnumerable<PostedCheckpoint> In(L1Block block, IEnumerable<L1Log> logs)
+    {
+        foreach (L1Log log in logs)
+        {
+            if (RollupEvent.Read(log) is RollupEvent.CheckpointProposed(ulong number, CheckpointRecord record))
+            {
+                yield return new(number, record, new(block.Number, block.Hash), block.Timestamp, log.TransactionHash);
+            }
+        }
+    }
+
+    /// <summary>Whether an endpoint's answer has the blob hashes and the header that the contract saw.</summary>
+    internal bool IsPostedBy(L1TransactionData transaction) =>
+        transaction.Hash == Transaction
+        && PostedBlobs.PartsOf(transaction, Record.BlobsHash) is not null
+        && HeaderSearch.Find(transaction.Input.Span, Record.PayloadHash) is not null;
+}

@@ -45,6 +45,20 @@ public sealed record RollupState
     /// <returns>The state.</returns>
     public static RollupState Genesis(Hash256 genesisHash) => new([new PostedCheckpoint(0, CheckpointRecord.Genesis(genesisHash), default, 0, default)]);
 
+    /// <summary>A state that was stored.</summary>
+    internal static RollupState Restore(
+        Inbox inbox,
+        IEnumerable<PostedCheckpoint> checkpoints,
+        IEnumerable<Committee> committees,
+        IEnumerable<Punishment> punishments,
+        IEnumerable<CalledCheckpoint> calls) => new([.. checkpoints])
+        {
+            Inbox = inbox,
+            Committees = committees.ToImmutableSortedDictionary(static each => each.Epoch, static each => each),
+            Punishments = [.. punishments],
+            Calls = [.. calls],
+        };
+
     /// <summary>Whether an epoch has no committee and never gets one: the contract draws for the epoch it is in and those that follow, so that a later committee alone means that this one was over.</summary>
     /// <param name="epoch">The epoch.</param>
     /// <returns>False also for epochs whose committees are not kept any more.</returns>

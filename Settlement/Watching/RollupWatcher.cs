@@ -11,7 +11,7 @@ namespace Cloud.Settlement.Watching;
 /// Blocks further down than the reorganisation depth are read in ranges, and what they gave is compared with the contract itself when the newest block is reached; above it each block's events
 /// are those that its header commits to. So events that an endpoint leaves out are missed.
 /// </remarks>
-public sealed class RollupWatcher
+public sealed class RollupWatcher : IWatchSteps
 {
     private const int MaxDoubts = 3;
 
@@ -26,6 +26,8 @@ public sealed class RollupWatcher
     private int _doubts;
     private bool _isContradicted;
     private bool _isUncertain;
+    private bool _isResuming;
+    private bool _mustStartAgain;
 
     /// <summary>Makes a watcher that has read nothing yet.</summary>
     /// <param name="client">L1.</param>
@@ -38,6 +40,16 @@ public sealed class RollupWatcher
         _base = RollupState.Genesis(options.GenesisHash);
         Genesis = _base.Proven;
         _next = options.DeploymentBlock;
+    }
+
+    /// <summary>Makes a watcher that resumes at a stored place.</summary>
+    internal RollupWatcher(
+        IL1Client client, WatcherOptions options, WatchPlace place, RollupState atBase, List<WatchedBlock> blocks)
+        : this(client, options)
+    {
+        (_baseBlock, _base, Finalized) = (place.Base, atBase, place.Finalized);
+        _blocks.AddRange(blocks);
+        Resume();
     }
 
     /// <summary>Checkpoint 0.</summary>
@@ -64,6 +76,10 @@ public sealed class RollupWatcher
     /// <summary>One picture of L1; null until the newest block was read, and what history gave was compared with the contract.</summary>
     public WatcherView? View => _blocks.Count == 0 || _isUncertain ? null : new WatcherView(State, [.. _blocks.Select(block => block.Header)], Finalized?.Number ?? 0);
 
+    /// <summary>How far it has read; null before the first block.</summary>
+    internal WatchPlace? Place =>
+        _baseBlock is { } deepest ? new WatchPlace(Position!.Value, deepest, Finalized) : null;
+
     /// <summary>Reads what is new. While history is read each call takes one range of blocks.</summary>
     /// <param name="cancellationToken">Ends the wait.</param>
     /// <returns>The steps since the last call, in order, none where nothing is new; or why L1 gave no answer, with nothing changed.</returns>
@@ -76,13 +92,27 @@ public sealed class RollupWatcher
             failure = await FollowAsync(_tracker, steps, cancellationToken).ConfigureAwait(false);
         }
 
+        Doubt(failure);
+        if (_mustStartAgain)
+        {
+            failure = await StartAgainAsync(steps, cancellationToken).ConfigureAwait(false) ?? failure;
+        }
+
         Problem = failure;
-        Doubt(failure, steps);
         return failure is not null && steps.Count == 0 ? new L1Result<ImmutableArray<WatchStep>>.Failed(failure) : new L1Result<ImmutableArray<WatchStep>>.Ok([.. steps]);
     }
 
+    /// <summary>Why L1 cannot be read from the deployment on; null if it can.</summary>
+    internal static async Task<L1Failure?> ProbeHistoryAsync(
+        IL1Client client, WatcherOptions options, CancellationToken cancellationToken) =>
+        (await client.GetBlockAsync(BlockTag.Of(options.DeploymentBlock), cancellationToken).ConfigureAwait(false))
+            .TryGet(out L1Block? block, out L1Failure? failure) && block is null
+            ? new L1Failure.Unavailable(
+                $"L1 lacks block {options.DeploymentBlock}. Add an endpoint with full history to --l1.")
+            : failure;
+
     /// <summary>Who contradicts himself is not asked for a while. Where an answer contradicts what was read before, either may be the lie: when it stays, everything is read again, from somebody else.</summary>
-    private void Doubt(L1Failure? failure, List<WatchStep> steps)
+    private void Doubt(L1Failure? failure)
     {
         bool contradicted = _isContradicted;
         _isContradicted = false;
@@ -94,7 +124,7 @@ public sealed class RollupWatcher
         {
             _doubts = 0;
             _client.Distrust();
-            StartAgain(steps);
+            _mustStartAgain = true;
         }
         else if (failure is L1Failure.Lie && !contradicted)
         {
@@ -175,7 +205,7 @@ public sealed class RollupWatcher
         if (_baseBlock is { } known && known.Number == number && known.Hash != block.Hash)
         {
             // History moved while it was read: from the start, which is rare and safe.
-            Restart();
+            _mustStartAgain = true;
             return new L1Failure.Lie(_client.Endpoint, $"block {number} has another hash than before");
         }
 
@@ -185,7 +215,7 @@ public sealed class RollupWatcher
     }
 
     /// <summary>Compares what the events of history gave, and those of the blocks since, with what the contract says of itself at the newest block.</summary>
-    private async Task<L1Failure?> CompareAsync(List<WatchStep> steps, CancellationToken cancellationToken)
+    private async Task<L1Failure?> CompareAsync(CancellationToken cancellationToken)
     {
         (string? difference, L1Failure? failure) = await FindDifferenceAsync(cancellationToken).ConfigureAwait(false);
         if (difference is null)
@@ -201,7 +231,7 @@ public sealed class RollupWatcher
             return failure ?? new L1Failure.Unavailable($"Block {head.Number} of L1 left the chain while it was read; retrying at the next poll.");
         }
 
-        StartAgain(steps);
+        _mustStartAgain = true;
         return new L1Failure.Lie(_client.Endpoint, $"up to block {head.Number} its events give {difference}");
     }
 
@@ -247,17 +277,19 @@ public sealed class RollupWatcher
     {
         // After an outage L1 is further ahead than the tracker remembers. It catches up in pieces that leave a quarter
         // of its memory for a reorganisation. Reading everything again would look like one back to the deployment.
-        ulong highest = Position!.Value.Number + (ulong)Math.Max(1, _options.ReorgDepth * 3 / 4);
+        // The first piece after a restart is one block, which leaves all of it for a reorganisation across the stop.
+        ulong highest = Position!.Value.Number + (_isResuming ? 1 : (ulong)Math.Max(1, _options.ReorgDepth * 3 / 4));
         if (!(await tracker.PollAsync(highest, cancellationToken).ConfigureAwait(false)).TryGet(out L1HeadChange? change, out L1Failure? failure))
         {
             return failure;
         }
 
+        _isResuming = false;
         L1Block? head = tracker.Head;
         if (head is null || !change.IsComplete)
         {
             // Deeper than anything that L1 should do: everything is read again, and followers are told to start again.
-            StartAgain(steps);
+            _mustStartAgain = true;
             return null;
         }
 
@@ -282,8 +314,8 @@ public sealed class RollupWatcher
         }
         else if (failure is null && _isUncertain && _blocks.Count > 0)
         {
-            failure = await CompareAsync(steps, cancellationToken).ConfigureAwait(false);
-            if (_tracker is null)
+            failure = await CompareAsync(cancellationToken).ConfigureAwait(false);
+            if (_mustStartAgain)
             {
                 return failure;
             }
@@ -352,29 +384,16 @@ public sealed class RollupWatcher
 
     private L1Failure.Lie? Apply(L1Block header, ImmutableArray<L1Log> logs, RollupState before, out WatchedBlock watched)
     {
-        RollupState state = before;
-        ImmutableArray<(RollupEvent Event, L1Log Log)>.Builder events = ImmutableArray.CreateBuilder<(RollupEvent Event, L1Log Log)>(logs.Length);
-        watched = new WatchedBlock(header, [], before, before);
-        foreach (L1Log log in logs)
+        if (logs.FirstOrDefault(log => log.Address != _options.Rollup) is { } foreign)
         {
-            if (log.Address != _options.Rollup)
-            {
-                return new L1Failure.Lie(_client.Endpoint, $"an event of {log.Address} was given for {_options.Rollup}");
-            }
-
-            RollupEvent read = RollupEvent.Read(log);
-            (state, string? fault) = state.Apply(header, log, read);
-            if (fault is not null)
-            {
-                _isContradicted = true;
-                return new L1Failure.Lie(_client.Endpoint, $"in block {header.Number} {fault}");
-            }
-
-            events.Add((read, log));
+            watched = new WatchedBlock(header, [], before, before);
+            return new L1Failure.Lie(
+                _client.Endpoint, $"an event of {foreign.Address} was given for {_options.Rollup}");
         }
 
-        watched = new WatchedBlock(header, events.DrainToImmutable(), before, state);
-        return null;
+        (watched, string? fault) = WatchedBlock.Of(header, logs, before);
+        _isContradicted |= fault is not null;
+        return fault is null ? null : new L1Failure.Lie(_client.Endpoint, $"in block {header.Number} {fault}");
     }
 
     private void Trim()
@@ -388,10 +407,29 @@ public sealed class RollupWatcher
         }
     }
 
-    private void StartAgain(List<WatchStep> steps)
+    /// <summary>Forgets everything, unless L1 cannot give it again: what was read may be the only copy.</summary>
+    private async Task<L1Failure?> StartAgainAsync(List<WatchStep> steps, CancellationToken cancellationToken)
     {
+        _mustStartAgain = false;
+        if (await ProbeHistoryAsync(_client, _options, cancellationToken).ConfigureAwait(false) is { } failure)
+        {
+            Resume();
+            return new L1Failure.Unavailable(
+                $"L1 contradicts the blocks that were read before, and they cannot be read again. {failure.Message}");
+        }
+
         Restart();
         steps.Add(new WatchStep.Reorged(new L1BlockRef(_options.DeploymentBlock, default), _base));
+        return null;
+    }
+
+    /// <summary>Follows L1 from the known blocks. There is no view until the contract has confirmed them.</summary>
+    private void Resume()
+    {
+        (_isUncertain, _isResuming) = (true, true);
+        _next = _baseBlock?.Number + 1 ?? _options.DeploymentBlock;
+        _tracker = _blocks.Count == 0 ? null
+            : new L1HeadTracker(_client, _blocks.Select(static block => block.Header), _options.ReorgDepth);
     }
 
     private void Restart()

@@ -9,4 +9,23 @@ namespace Cloud.Settlement.Watching;
 /// <param name="Events">The contract's events in order, with their logs.</param>
 /// <param name="Before">The contract before the block.</param>
 /// <param name="After">The contract after it.</param>
-public sealed record WatchedBlock(L1Block Header, ImmutableArray<(RollupEvent Event, L1Log Log)> Events, RollupState Before, RollupState After);
+public sealed record WatchedBlock(L1Block Header, ImmutableArray<(RollupEvent Event, L1Log Log)> Events, RollupState Before, RollupState After)
+{
+    /// <summary>Applies a block's logs. The fault says what is impossible about one of them.</summary>
+    internal static (WatchedBlock Block, string? Fault) Of(
+        L1Block header, ImmutableArray<L1Log> logs, RollupState before)
+    {
+        RollupState state = before;
+        ImmutableArray<(RollupEvent Event, L1Log Log)> events = [.. logs.Select(log => (RollupEvent.Read(log), log))];
+        foreach ((RollupEvent read, L1Log log) in events)
+        {
+            (state, string? fault) = state.Apply(header, log, read);
+            if (fault is not null)
+            {
+                return (new WatchedBlock(header, [], before, before), fault);
+            }
+        }
+
+        return (new WatchedBlock(header, events, before, state), null);
+    }
+}

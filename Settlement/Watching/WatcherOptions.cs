@@ -20,6 +20,9 @@ public sealed record WatcherOptions
     /// <summary>The deepest reorganisation that is followed, in L1 blocks, 2 or more. Blocks further down are taken as they are.</summary>
     public int ReorgDepth { get; init; } = 96;
 
+    /// <summary>Blocks with events between two stored snapshots of the contract's state, from 1.</summary>
+    internal ulong SnapshotInterval { get; init; } = 256;
+
     /// <summary>Checks the values.</summary>
     /// <returns>A sentence for each that breaks its rule; none where all are good.</returns>
     public IEnumerable<string> Check()

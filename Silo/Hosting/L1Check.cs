@@ -1,6 +1,8 @@
 using Cloud.Settlement.BlobStores;
 using Cloud.Settlement.JsonRpc;
 using Cloud.Settlement.L1;
+using Cloud.Settlement.Rollups;
+using Cloud.Settlement.Watching;
 using Cloud.Silo.Rollups;
 
 namespace Cloud.Silo.Hosting;
@@ -34,7 +36,17 @@ internal sealed class L1Check(IL1Client client)
         }
 
         // Not by block 0: anvil makes another one each time it starts.
-        if (!(await client.GetBlockAsync(BlockTag.Of(deployment.DeploymentBlock), cancellationToken).ConfigureAwait(false)).TryGet(out L1Block? block, out L1Failure? failure) && failure is not null)
+        BlockTag first = BlockTag.Of(deployment.DeploymentBlock);
+        _ = (await client.GetBlockAsync(first, cancellationToken).ConfigureAwait(false))
+            .TryGet(out L1Block? block, out L1Failure? failure);
+        if (block is null && Directory.Exists(Path.Combine(dataFolder, StoredWatcher.FolderName))
+            && await HasContractAsync(deployment, cancellationToken).ConfigureAwait(false))
+        {
+            // L1 has expired the block. The watcher checks that L1's chain continues the stored one.
+            return;
+        }
+
+        if (failure is not null)
         {
             throw new RollupStartException($"L1 does not answer: {failure.Message}", "Check the L1 node, then start again.");
         }
@@ -46,6 +58,11 @@ internal sealed class L1Check(IL1Client client)
                 "Give the L1 endpoint that the folder was made with, or another data folder for a new rollup.");
         }
     }
+
+    private async Task<bool> HasContractAsync(RollupDeployment deployment, CancellationToken cancellationToken) =>
+        await DeployedRollup.ReadAsync(client, deployment.Genesis.Rollup, cancellationToken).ConfigureAwait(false)
+            is L1Result<DeployedRollup>.Ok { Value: var deployed }
+        && deployed.Clock.GenesisTime == (ulong)deployment.Genesis.Timing.Genesis.ToUnixTimeSeconds();
 
     /// <summary>An endpoint of another chain would be found out only when it is needed. One that does not answer now may do so then.</summary>
     internal async Task AgreesWithAsync(IEnumerable<Uri> fallbacks, CancellationToken cancellationToken)

@@ -71,11 +71,18 @@ public sealed partial class L1Duties : BackgroundService
     /// <inheritdoc/>
     /// <remarks>Locked checkpoints have a loop of their own: the chain waits for them, and not for a proof.</remarks>
     protected override Task ExecuteAsync(CancellationToken stoppingToken) => Task.WhenAll(
-        RepeatAsync("Proving, committee selection or evidence", "", StepAsync, stoppingToken),
-        RepeatAsync("Late publication", "late publication", PostLockedAsync, stoppingToken));
+        RepeatAsync("Proving, committee selection or evidence", "", StepAsync, AwaitL1Async, stoppingToken),
+        RepeatAsync("Late publication", "late publication", PostLockedAsync, _polls.NextAsync, stoppingToken));
+
+    /// <summary>The next step must see the transactions that this one sent, or it would send them again.</summary>
+    private Task AwaitL1Async(CancellationToken cancellationToken) => _l1.Watcher.WaitForPollAsync(cancellationToken);
 
     private async Task RepeatAsync(
-        string duty, string subject, Func<CancellationToken, Task> step, CancellationToken stoppingToken)
+        string duty,
+        string subject,
+        Func<CancellationToken, Task> step,
+        Func<CancellationToken, Task> pause,
+        CancellationToken stoppingToken)
     {
         while (!stoppingToken.IsCancellationRequested)
         {
@@ -90,7 +97,7 @@ public sealed partial class L1Duties : BackgroundService
                 _alarms.Raise(NodeAlarms.L1DutiesFailed, cause, subject, exception: exception);
             }
 
-            await _polls.NextAsync(stoppingToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            await pause(stoppingToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
     }
 

@@ -1,0 +1,116 @@
+using System.Collections.Immutable;
+using Cloud.Protocol.Primitives;
+using Cloud.Settlement.L1;
+
+namespace Cloud.Settlement.Watching;
+
+/// <summary>Answers from a watcher's log what the log has, and asks L1 for the rest. Thread-safe.</summary>
+internal sealed class StoredL1Client(IL1Client l1, StoredWatcher watcher) : IL1Client
+{
+    public string Endpoint => l1.Endpoint;
+
+    public void Distrust() => l1.Distrust();
+
+    public async Task<L1Result<L1Block?>> GetBlockAsync(Hash256 hash, CancellationToken cancellationToken = default) =>
+        watcher.Find(log => log.FindBlock(hash)) is { } stored
+            ? new L1Result<L1Block?>.Ok(stored.Header)
+            : await l1.GetBlockAsync(hash, cancellationToken).ConfigureAwait(false);
+
+    public async Task<L1Result<ImmutableArray<L1Log>>> GetLogsAsync(
+        LogFilter filter, CancellationToken cancellationToken = default)
+    {
+        ulong next = filter.From;
+        List<L1Log>? stored = watcher.Find<List<L1Log>>(log =>
+        {
+            if (filter.Contract != watcher.Options.Rollup || log.Place?.Position.Number is not { } newest)
+            {
+                return null;
+            }
+
+            List<L1Log> logs = [.. log.ReadBlocks(filter.From, filter.To).SelectMany(static block => block.Logs)];
+            next = Math.Max(next, newest + 1);
+            return logs;
+        });
+        L1Result<ImmutableArray<L1Log>> newer = next > filter.To
+            ? new L1Result<ImmutableArray<L1Log>>.Ok([])
+            : await l1.GetLogsAsync(filter with { From = next }, cancellationToken).ConfigureAwait(false);
+        return newer.Map(logs => new L1Result<ImmutableArray<L1Log>>.Ok([.. stored ?? [], .. logs]));
+    }
+
+    public async Task<L1Result<L1TransactionData?>> GetTransactionAsync(
+        Hash256 transaction, Hash256 block, CancellationToken cancellationToken = default)
+    {
+        if (watcher.Find(log => log.FindTransaction(transaction)) is { } stored)
+        {
+            return new L1Result<L1TransactionData?>.Ok(stored);
+        }
+
+        L1Result<L1TransactionData?> result =
+            await l1.GetTransactionAsync(transaction, block, cancellationToken).ConfigureAwait(false);
+        if (result is L1Result<L1TransactionData?>.Ok { Value: { } fetched })
+        {
+            _ = watcher.Find(log =>
+            {
+                if (log.FindBlock(block) is { } logged
+                    && PostedCheckpoint.In(logged.Header, logged.Logs).Any(posted => posted.IsPostedBy(fetched)))
+                {
+                    log.Add(fetched);
+                }
+
+                return log;
+            });
+        }
+
+        return result;
+    }
+
+    public Task<L1Result<L1Block?>> GetBlockAsync(BlockTag block, CancellationToken cancellationToken = default) =>
+        l1.GetBlockAsync(block, cancellationToken);
+
+    public Task<L1Result<ulong>> GetChainIdAsync(CancellationToken cancellationToken = default) =>
+        l1.GetChainIdAsync(cancellationToken);
+
+    public Task<L1Result<ulong>> GetNonceAsync(
+        Address account, BlockTag block, CancellationToken cancellationToken = default) =>
+        l1.GetNonceAsync(account, block, cancellationToken);
+
+    public Task<L1Result<UInt256>> GetBalanceAsync(
+        Address account, BlockTag block, CancellationToken cancellationToken = default) =>
+        l1.GetBalanceAsync(account, block, cancellationToken);
+
+    public Task<L1Result<Bytes>> GetCodeAsync(
+        Address account, BlockTag block, CancellationToken cancellationToken = default) =>
+        l1.GetCodeAsync(account, block, cancellationToken);
+
+    public Task<L1Result<CallOutcome>> CallAsync(
+        L1Call call, BlockTag block, CancellationToken cancellationToken = default) =>
+        l1.CallAsync(call, block, cancellationToken);
+
+    public Task<L1Result<ulong>> EstimateGasAsync(L1Call call, CancellationToken cancellationToken = default) =>
+        l1.EstimateGasAsync(call, cancellationToken);
+
+    public Task<L1Result<UInt256>> GetPriorityFeeAsync(CancellationToken cancellationToken = default) =>
+        l1.GetPriorityFeeAsync(cancellationToken);
+
+    public Task<L1Result<UInt256>> GetBlobBaseFeeAsync(CancellationToken cancellationToken = default) =>
+        l1.GetBlobBaseFeeAsync(cancellationToken);
+
+    public Task<L1Result<SendOutcome>> SendAsync(
+        ReadOnlyMemory<byte> raw, CancellationToken cancellationToken = default) =>
+        l1.SendAsync(raw, cancellationToken);
+
+    public Task<L1Result<L1Receipt?>> GetReceiptAsync(
+        Hash256 transaction, CancellationToken cancellationToken = default) =>
+        l1.GetReceiptAsync(transaction, cancellationToken);
+
+    public Task<L1Result<ImmutableArray<L1Log>?>> GetLogsAsync(
+        L1Block block, Address contract, CancellationToken cancellationToken = default) =>
+        l1.GetLogsAsync(block, contract, cancellationToken);
+
+    public Task<L1Result<L1TransactionData?>> GetTransactionAsync(
+        Hash256 transaction, CancellationToken cancellationToken = default) =>
+        l1.GetTransactionAsync(transaction, cancellationToken);
+
+    public Task<L1Result<BlobSchedule>> GetBlobScheduleAsync(CancellationToken cancellationToken = default) =>
+        l1.GetBlobScheduleAsync(cancellationToken);
+}

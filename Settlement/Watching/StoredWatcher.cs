@@ -1,0 +1,279 @@
+using System.Collections.Immutable;
+using Cloud.Protocol.Primitives;
+using Cloud.Settlement.Following;
+using Cloud.Settlement.L1;
+using Cloud.Settlement.L1Events;
+using Cloud.Storage;
+using Cloud.Storage.Lmdb;
+using Cloud.Storage.Records;
+
+namespace Cloud.Settlement.Watching;
+
+/// <summary>The one watcher of L1 in a node. It stores what it reads, and serves all readers. Thread-safe.</summary>
+/// <remarks>A step is on disk before a reader sees it. After a restart only newer blocks are read from L1.</remarks>
+public sealed class StoredWatcher : IDisposable
+{
+    /// <summary>The name of its folder in a data folder.</summary>
+    public const string FolderName = "watcher";
+
+    private static readonly LmdbOptions Store = new()
+    {
+        Format = "preconf-cloud watcher 1",
+        MapSize = 1L << 26,
+        MaxDatabases = 2,
+
+        // A commit that a power failure takes back is read from L1 again.
+        SyncMode = LmdbSyncMode.Consistent,
+        Remedy = "Stop the process and move the folder watcher out of the data folder. The next start reads it from "
+            + "L1 again, which needs an endpoint with all blocks since the deployment (--l1).",
+    };
+
+    private readonly IL1Client _l1;
+    private readonly RecordStore _store;
+    private readonly WatchLog _log;
+    private readonly Lock _gate = new();
+    private readonly SemaphoreSlim _turn = new(1, 1);
+    private TaskCompletionSource _polled = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private RollupWatcher? _watcher;
+    private StorageException? _damage;
+    private volatile bool _hasLoop;
+    private volatile WatcherView? _lastView;
+
+    private StoredWatcher(IL1Client l1, RecordStore store, WatcherOptions options)
+    {
+        _l1 = l1;
+        _store = store;
+        _log = new WatchLog(store, options);
+        Options = options;
+        Client = new StoredL1Client(l1, this);
+    }
+
+    /// <summary>L1, with the contract's logs and the posting transactions answered from disk.</summary>
+    public IL1Client Client { get; }
+
+    internal WatcherOptions Options { get; }
+
+    internal PostedCheckpoint Genesis => _log.Start.State.Proven;
+
+    /// <summary>L1 as of the stored place; null unless that is L1's newest block.</summary>
+    internal WatcherView? View { get; private set; }
+
+    /// <summary>The newest <see cref="View"/> that there was; null before the first.</summary>
+    internal WatcherView? LastView => _lastView;
+
+    /// <summary>L1 blocks after the stored place, as of the last poll.</summary>
+    internal ulong Behind { get; private set; }
+
+    /// <summary>What kept the last poll from reading everything; null for nothing.</summary>
+    internal L1Failure? Problem { get; private set; }
+
+    /// <summary>Grows when the stored history turns out to be false, so that every reader must start again.</summary>
+    internal int Generation { get; private set; }
+
+    /// <summary>Whether a loop calls <see cref="PollAsync"/>. Without one, each reader polls for itself.</summary>
+    internal bool HasLoop
+    {
+        get => _hasLoop;
+        set => _hasLoop = value;
+    }
+
+    /// <summary>Completes when the running poll ends, or the next one if none runs.</summary>
+    internal Task Polled => Volatile.Read(ref _polled).Task;
+
+    /// <summary>Opens a folder, and creates it if it is missing. Nothing is asked of L1 yet.</summary>
+    /// <param name="folder">A folder for this watcher alone.</param>
+    /// <param name="l1">L1.</param>
+    /// <param name="options">Settings that passed <see cref="WatcherOptions.Check"/>.</param>
+    /// <returns>The watcher, to be disposed.</returns>
+    /// <exception cref="StorageException">The folder is in use, or its file cannot be opened.</exception>
+    public static StoredWatcher Open(string folder, IL1Client l1, WatcherOptions options)
+    {
+        ArgumentNullException.ThrowIfNull(options);
+        StoredWatcher watcher = new(l1, RecordStore.Open(folder, Store), options);
+        try
+        {
+            _ = watcher.Find(static log =>
+            {
+                log.Load();
+                return log.Place;
+            });
+            return watcher;
+        }
+        catch
+        {
+            watcher.Dispose();
+            throw;
+        }
+    }
+
+    /// <summary>Waits for a poll that begins after this call: it sees every block that L1 has now.</summary>
+    /// <param name="cancellationToken">Ends the wait.</param>
+    /// <returns>Completes when that poll has ended.</returns>
+    public async Task WaitForPollAsync(CancellationToken cancellationToken)
+    {
+        await _turn.WaitAsync(cancellationToken).ConfigureAwait(false);
+        Task next = Polled;
+        _turn.Release();
+        await next.WaitAsync(cancellationToken).ConfigureAwait(false);
+    }
+
+    /// <summary>Finds a checkpoint of any age on disk.</summary>
+    /// <param name="number">Its number.</param>
+    /// <returns>The one that was posted last under that number; null for none.</returns>
+    public CheckpointTrace? FindCheckpoint(ulong number) => Find(log =>
+    {
+        if (log.FindCheckpoint(number) is not { } posted)
+        {
+            return null;
+        }
+
+        ImmutableArray<Hash256> blobs = log.FindTransaction(posted.Transaction) is { } transaction
+            && PostedBlobs.PartsOf(transaction, posted.Record.BlobsHash) is { } parts
+                ? [.. transaction.BlobHashes, .. parts.SelectMany(static part => part)]
+                : [];
+        return new CheckpointTrace(posted, blobs, log.FindProof(number));
+    });
+
+    /// <inheritdoc/>
+    public void Dispose()
+    {
+        _store.Dispose();
+        _turn.Dispose();
+    }
+
+    /// <summary>Reads what is new on L1, and stores it.</summary>
+    internal async Task PollAsync(CancellationToken cancellationToken)
+    {
+        await _turn.WaitAsync(cancellationToken).ConfigureAwait(false);
+        try
+        {
+            L1Failure? damage = await RepairAsync(cancellationToken).ConfigureAwait(false);
+
+            // If the poll throws, the watcher is ahead of the disk. The next poll then resumes from the disk.
+            RollupWatcher? watcher = _watcher ?? (damage is null ? Find(Resume) : null);
+            _watcher = null;
+            if (watcher is not null && await TryAdvanceAsync(watcher, cancellationToken).ConfigureAwait(false))
+            {
+                _watcher = watcher;
+            }
+
+            Problem = damage ?? (_watcher is null ? new L1Failure.Unavailable(_damage!.Message) : _watcher.Problem);
+        }
+        finally
+        {
+            Interlocked.Exchange(ref _polled, new(TaskCreationOptions.RunContinuationsAsynchronously)).SetResult();
+            _turn.Release();
+        }
+    }
+
+    /// <summary>Uses the log under its lock. Damage gives null, and the next poll repairs it.</summary>
+    internal T? Find<T>(Func<WatchLog, T?> use)
+        where T : class
+    {
+        lock (_gate)
+        {
+            try
+            {
+                return use(_log);
+            }
+            catch (StorageException exception) when (exception.Fault == StorageFault.CorruptFile)
+            {
+                _damage = exception;
+                return null;
+            }
+        }
+    }
+
+    /// <summary>Stores a reader's own record, or deletes it for null. It is on disk when the call returns.</summary>
+    internal void SetBookmark(Hash256 name, byte[]? value) => _ = Find(log =>
+    {
+        log.SetBookmark(name, value);
+        _store.Sync();
+        return log;
+    });
+
+    private RollupWatcher Resume(WatchLog log)
+    {
+        if (log.Place is not { } place)
+        {
+            return new RollupWatcher(_l1, Options);
+        }
+
+        (RollupState state, List<WatchedBlock> blocks) = log.RestoreNewest(place);
+        return new RollupWatcher(_l1, Options, place, state, blocks);
+    }
+
+    /// <summary>Empties a damaged log, but only if L1 can fill it again. Readers keep their places and wait.</summary>
+    private async Task<L1Failure?> RepairAsync(CancellationToken cancellationToken)
+    {
+        if (Volatile.Read(ref _damage) is not { } damage)
+        {
+            return null;
+        }
+
+        if (await RollupWatcher.ProbeHistoryAsync(_l1, Options, cancellationToken).ConfigureAwait(false) is { } failure)
+        {
+            return new L1Failure.Unavailable(
+                $"{damage.File}: {damage.Rule} The folder is read from L1 again once that works. {failure.Message}");
+        }
+
+        lock (_gate)
+        {
+            _log.Clear();
+            (_watcher, _damage, View) = (null, null, null);
+        }
+
+        return new L1Failure.Unavailable($"{damage.File}: {damage.Rule} The folder is read from L1 again.");
+    }
+
+    private async Task<bool> TryAdvanceAsync(RollupWatcher watcher, CancellationToken cancellationToken)
+    {
+        ImmutableArray<WatchStep> steps = (await watcher.PollAsync(cancellationToken).ConfigureAwait(false))
+            is L1Result<ImmutableArray<WatchStep>>.Ok read ? read.Value : [];
+        WatcherView? view = watcher.View;
+
+        // L1 may expire these blocks before a reader has asked for their transactions.
+        List<L1TransactionData> transactions = view is null ? []
+            : await FetchTransactionsAsync(steps, cancellationToken).ConfigureAwait(false);
+        return Find(log =>
+        {
+            if (steps is [.., WatchStep.Reorged { Ancestor.Hash.IsZero: true }])
+            {
+                log.Clear();
+                Generation++;
+            }
+            else if (watcher.Place is { } place && (place != log.Place || !steps.IsEmpty))
+            {
+                log.Append(steps, transactions, place);
+            }
+
+            (View, Behind) = (view, watcher.Behind);
+            _lastView = view ?? _lastView;
+            return log;
+        }) is not null;
+    }
+
+    /// <summary>A transaction that cannot be had now is left to the readers, which report why.</summary>
+    private async Task<List<L1TransactionData>> FetchTransactionsAsync(
+        ImmutableArray<WatchStep> steps, CancellationToken cancellationToken)
+    {
+        List<L1TransactionData> transactions = [];
+        foreach (PostedCheckpoint posted in steps.OfType<WatchStep.Added>().SelectMany(static added =>
+            PostedCheckpoint.In(added.Block.Header, added.Block.Events.Select(static found => found.Log))))
+        {
+            L1BlockRef block = posted.Block;
+            if (await _l1.GetTransactionAsync(posted.Transaction, block.Hash, cancellationToken).ConfigureAwait(false)
+                is not L1Result<L1TransactionData?>.Ok { Value: { } transaction })
+            {
+                break;
+            }
+
+            if (posted.IsPostedBy(transaction))
+            {
+                transactions.Add(transaction);
+            }
+        }
+
+        return transactions;
+    }
+}

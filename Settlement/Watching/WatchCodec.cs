@@ -1,0 +1,189 @@
+using System.Collections.Immutable;
+using Cloud.Protocol.Blocks;
+using Cloud.Protocol.Committees;
+using Cloud.Protocol.Deposits;
+using Cloud.Protocol.Primitives;
+using Cloud.Settlement.Contracts;
+using Cloud.Settlement.L1;
+using Cloud.Settlement.L1Events;
+using Cloud.Storage.Records;
+
+namespace Cloud.Settlement.Watching;
+
+/// <summary>The fields of the records in a <see cref="WatchLog"/>.</summary>
+internal static class WatchCodec
+{
+    internal static void WriteRef(this BinaryWriter writer, L1BlockRef block)
+    {
+        writer.Write(block.Number);
+        writer.WriteHash(block.Hash);
+    }
+
+    internal static L1BlockRef ReadRef(this BinaryReader reader) => new(reader.ReadUInt64(), reader.ReadHash());
+
+    internal static void WritePosted(this BinaryWriter writer, PostedCheckpoint posted)
+    {
+        writer.Write(posted.Number);
+        writer.WriteHash(posted.Record.PayloadHash);
+        writer.WriteHash(posted.Record.BlobsHash);
+        writer.Write(posted.Record.Slot);
+        writer.Write(posted.Record.DepositCount);
+        writer.WriteRef(posted.Block);
+        writer.Write(posted.Timestamp);
+        writer.WriteHash(posted.Transaction);
+    }
+
+    internal static PostedCheckpoint ReadPosted(this BinaryReader reader) => new(
+        reader.ReadUInt64(),
+        new CheckpointRecord(reader.ReadHash(), reader.ReadHash(), reader.ReadUInt64(), reader.ReadUInt64()),
+        reader.ReadRef(),
+        reader.ReadUInt64(),
+        reader.ReadHash());
+
+    internal static byte[] Encode(LoggedBlock block) => RecordFields.Encode(writer =>
+    {
+        L1Block header = block.Header;
+        writer.Write(header.Number);
+        writer.WriteHash(header.Hash);
+        writer.WriteHash(header.ParentHash);
+        writer.Write(header.Timestamp);
+        writer.WriteUInt256(header.BaseFeePerGas);
+        writer.Write(header.GasLimit);
+        writer.Write(header.BlobGasUsed);
+        writer.Write(header.ExcessBlobGas);
+        writer.WriteData(header.LogsBloom.Span);
+        writer.WriteHash(header.ReceiptsRoot);
+        writer.Write((int)header.Fork);
+        writer.Write(header.UnknownFields);
+        writer.WriteList(block.Logs, static (fields, log) =>
+        {
+            fields.WriteAddress(log.Address);
+            fields.WriteList(log.Topics, RecordFields.WriteHash);
+            fields.WriteData(log.Data.Span);
+            fields.WriteHash(log.TransactionHash);
+            fields.Write(log.Index);
+        });
+        writer.Write(block.Ordinal);
+    });
+
+    internal static LoggedBlock DecodeBlock(byte[] value) => RecordFields.Decode(value, static reader =>
+    {
+        L1Block header = new(
+            reader.ReadUInt64(),
+            reader.ReadHash(),
+            reader.ReadHash(),
+            reader.ReadUInt64(),
+            reader.ReadUInt256(),
+            reader.ReadUInt64(),
+            reader.ReadUInt64(),
+            reader.ReadUInt64())
+        {
+            LogsBloom = Bloom.FromBytes(reader.ReadData()),
+            ReceiptsRoot = reader.ReadHash(),
+            Fork = (L1Fork)reader.ReadInt32(),
+            UnknownFields = reader.ReadString(),
+        };
+        ImmutableArray<L1Log> logs = reader.ReadList(fields => new L1Log(
+            fields.ReadAddress(),
+            fields.ReadList(RecordFields.ReadHash),
+            fields.ReadData(),
+            header.Number,
+            header.Hash,
+            fields.ReadHash(),
+            fields.ReadUInt32()));
+        return new LoggedBlock(header, logs, reader.ReadUInt64());
+    });
+
+    internal static byte[] Encode(InboxMessage message) => RecordFields.Encode(writer =>
+    {
+        writer.Write(message.Index);
+        writer.WriteAddress(message.Sender);
+        writer.WriteAddress(message.To);
+        writer.WriteUInt256(message.Value);
+        writer.Write(message.GasLimit);
+        writer.WriteData(message.Data.Span);
+    });
+
+    internal static InboxMessage DecodeMessage(byte[] value) => RecordFields.Decode(
+        value,
+        static reader => new InboxMessage(
+            reader.ReadUInt64(),
+            reader.ReadAddress(),
+            reader.ReadAddress(),
+            reader.ReadUInt256(),
+            reader.ReadUInt64(),
+            reader.ReadData()));
+
+    internal static byte[] Encode(L1TransactionData transaction) => RecordFields.Encode(writer =>
+    {
+        writer.WriteHash(transaction.Hash);
+        writer.WriteData(transaction.Input.Span);
+        writer.WriteList(transaction.BlobHashes, RecordFields.WriteHash);
+    });
+
+    internal static L1TransactionData DecodeTransaction(byte[] value) => RecordFields.Decode(
+        value,
+        static reader =>
+            new L1TransactionData(reader.ReadHash(), reader.ReadData(), reader.ReadList(RecordFields.ReadHash)));
+
+    /// <summary>Of the inbox it writes only length and hash: each message is a record of its own.</summary>
+    internal static byte[] Encode(LogPoint point) => RecordFields.Encode(writer =>
+    {
+        RollupState state = point.State;
+        writer.Write(point.Next);
+        writer.Write(state.Inbox.Count);
+        writer.WriteHash(state.Inbox.InHash);
+        writer.WriteList(state.Checkpoints, WritePosted);
+        writer.WriteList([.. state.Committees.Values], static (BinaryWriter fields, Committee committee) =>
+        {
+            fields.Write(committee.Epoch);
+            fields.WriteList(committee.Members, RecordFields.WriteAddress);
+            fields.WriteHash(committee.Seed);
+        });
+        writer.WriteList(state.Punishments, static (fields, punishment) =>
+        {
+            fields.WriteAddress(punishment.Validator);
+            fields.Write(punishment.Kind);
+            fields.Write(punishment.Slot);
+            fields.WriteRef(punishment.Block);
+            fields.WriteHash(punishment.Transaction);
+            fields.WriteUInt256(punishment.Amount);
+            fields.WriteAddress(punishment.Reporter);
+        });
+        writer.WriteList(state.Calls, static (fields, call) =>
+        {
+            fields.WriteHash(call.PayloadHash);
+            fields.Write(call.Slot);
+            fields.Write(call.FirstSlot);
+            fields.Write(call.LastSlot);
+            fields.WriteList(call.Paid, RecordFields.WriteAddress);
+        });
+        writer.Write(point.Ordinal);
+    });
+
+    internal static LogPoint DecodePoint(byte[] value, Func<ulong, Hash256, Inbox> loadInbox) =>
+        RecordFields.Decode(value, reader => new LogPoint(
+            reader.ReadUInt64(),
+            RollupState.Restore(
+                loadInbox(reader.ReadUInt64(), reader.ReadHash()),
+                reader.ReadList(ReadPosted),
+                reader.ReadList(ReadCommittee),
+                reader.ReadList(static fields => new Punishment(
+                    fields.ReadAddress(),
+                    fields.ReadByte(),
+                    fields.ReadUInt64(),
+                    fields.ReadRef(),
+                    fields.ReadHash(),
+                    fields.ReadUInt256(),
+                    fields.ReadAddress())),
+                reader.ReadList(static fields => new CalledCheckpoint(
+                    fields.ReadHash(),
+                    fields.ReadUInt64(),
+                    fields.ReadUInt64(),
+                    fields.ReadUInt64(),
+                    [.. fields.ReadList(RecordFields.ReadAddress)]))),
+            reader.ReadUInt64()));
+
+    private static Committee ReadCommittee(BinaryReader reader) => ((CommitteeResult.Formed)Committee.Of(
+        reader.ReadUInt64(), reader.ReadList(RecordFields.ReadAddress), reader.ReadHash())).Committee;
+}

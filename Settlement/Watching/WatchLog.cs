@@ -1,0 +1,306 @@
+using System.Collections.Immutable;
+using Cloud.Protocol.Deposits;
+using Cloud.Protocol.Primitives;
+using Cloud.Settlement.Contracts;
+using Cloud.Settlement.L1;
+using Cloud.Settlement.L1Events;
+using Cloud.Storage.Records;
+using Changes = System.Collections.Generic.List<(byte[] Key, byte[]? Value)>;
+
+namespace Cloud.Settlement.Watching;
+
+/// <summary>What a watcher has read of L1, on disk. Not thread-safe.</summary>
+/// <remarks>
+/// It keeps every block with logs of the rollup contract, and the other blocks while a reorganisation can reach them.
+/// Snapshots of the contract's state bound the replay that a reader needs to start anywhere. Every read throws a
+/// <see cref="Storage.StorageException"/> for a record that is damaged or missing.
+/// </remarks>
+internal sealed class WatchLog(RecordStore store, WatcherOptions options)
+{
+    private const byte Heads = 1;
+    private const byte Blocks = 2;
+    private const byte Snapshots = 3;
+    private const byte Messages = 4;
+    private const byte Orphans = 5;
+    private const byte CheckpointHeights = 6;
+    private const byte BlockHeights = 7;
+    private const byte Transactions = 8;
+    private const byte Bookmarks = 9;
+    private const byte ProofHeights = 10;
+
+    /// <summary>The most records that one read loads.</summary>
+    private const int Page = 1024;
+
+    private ulong _ordinal;
+
+    /// <summary>How far L1 was read; null while nothing is stored.</summary>
+    public WatchPlace? Place { get; private set; }
+
+    /// <summary>The point before the first block.</summary>
+    public LogPoint Start { get; } = new(0, RollupState.Genesis(options.GenesisHash), 0);
+
+    /// <summary>Reads the stored place. Records of another rollup are deleted.</summary>
+    public void Load()
+    {
+        (Place, _ordinal) = store.Find(RecordKey.Of(Heads, 0)) is not { } head ? default
+            : RecordFields.Decode<(WatchPlace?, ulong)>(head, reader =>
+                reader.ReadAddress() != options.Rollup || reader.ReadHash() != options.GenesisHash
+                || reader.ReadUInt64() != options.DeploymentBlock
+                    ? default
+                    : (new WatchPlace(
+                        reader.ReadRef(), reader.ReadRef(), reader.ReadBoolean() ? reader.ReadRef() : null),
+                        reader.ReadUInt64()));
+        if (Place is null)
+        {
+            Clear();
+        }
+    }
+
+    public void Clear()
+    {
+        store.Write([], clearsFirst: true);
+        (Place, _ordinal) = (null, 0);
+    }
+
+    /// <summary>Stores the steps of one poll in one commit. A reorganisation is the first of them.</summary>
+    public void Append(ImmutableArray<WatchStep> steps, IEnumerable<L1TransactionData> transactions, WatchPlace place)
+    {
+        Changes changes = [];
+        ulong ordinal = _ordinal;
+        ulong newest = Place?.Position.Number ?? 0;
+        foreach (WatchStep step in steps)
+        {
+            if (step is WatchStep.Reorged reorged)
+            {
+                ordinal -= Rewind(reorged.Ancestor, changes);
+            }
+            else if (step is WatchStep.Added { Block: var block })
+            {
+                ordinal += block.Events.IsEmpty ? 0UL : 1UL;
+                Add(block, ordinal, place, changes);
+            }
+        }
+
+        if (Place is { } before && before.Base.Number < place.Base.Number)
+        {
+            changes.AddRange(ReadBlocks(before.Base.Number + 1, Math.Min(newest, place.Base.Number))
+                .Where(block => block.Logs.IsEmpty && !IsReplaced(block))
+                .Select(static block => (RecordKey.Of(Blocks, block.Header.Number), (byte[]?)null)));
+        }
+
+        changes.AddRange(transactions.Select(ChangeOf));
+        changes.Add((RecordKey.Of(Heads, 0), EncodeHead(place, ordinal)));
+        store.Write(changes);
+        (Place, _ordinal) = (place, ordinal);
+
+        bool IsReplaced(LoggedBlock block) =>
+            steps is [WatchStep.Reorged reorged, ..] && block.Header.Number > reorged.Ancestor.Number;
+    }
+
+    /// <summary>Restores the contract's state after a block that is not above the stored place.</summary>
+    public LogPoint Restore(ulong height)
+    {
+        LogPoint point = store.ReadBelow(Snapshots, height + 1, 1) is [var snapshot]
+            ? WatchCodec.DecodePoint(snapshot.Value, LoadInbox)
+            : Start;
+        while (point.Next <= height)
+        {
+            point = Replay(point, height).After;
+        }
+
+        return point;
+    }
+
+    /// <summary>Applies the next blocks, one page at most, up to a height that is not above the stored place.</summary>
+    public (List<WatchedBlock> Blocks, LogPoint After) Replay(LogPoint point, ulong last)
+    {
+        List<WatchedBlock> blocks = [];
+        foreach ((_, byte[] value) in store.Read(Blocks, point.Next, last, Page))
+        {
+            (L1Block header, ImmutableArray<L1Log> logs, ulong ordinal) = WatchCodec.DecodeBlock(value);
+            (WatchedBlock block, string? fault) = WatchedBlock.Of(header, logs, point.State);
+            if (fault is not null || ordinal != point.Ordinal + (logs.IsEmpty ? 0UL : 1UL))
+            {
+                throw store.Damaged($"A stored L1 block before block {header.Number} is missing.");
+            }
+
+            blocks.Add(block);
+            point = new LogPoint(header.Number + 1, block.After, ordinal);
+        }
+
+        if (blocks.Count == Page)
+        {
+            return (blocks, point);
+        }
+
+        return last == Place?.Position.Number && point.Ordinal != _ordinal
+            ? throw store.Damaged($"A stored L1 block from block {point.Next} on is missing.")
+            : (blocks, point with { Next = Math.Max(point.Next, last + 1) });
+    }
+
+    /// <summary>The contract after the base of the stored place, and each block above it.</summary>
+    public (RollupState Base, List<WatchedBlock> Blocks) RestoreNewest(WatchPlace place)
+    {
+        LogPoint start = Restore(place.Base.Number);
+        List<WatchedBlock> blocks = [];
+        for (LogPoint point = start; point.Next <= place.Position.Number;)
+        {
+            (List<WatchedBlock> page, point) = Replay(point, place.Position.Number);
+            blocks.AddRange(page);
+        }
+
+        return (ulong)blocks.Count == place.Position.Number - place.Base.Number
+            ? (start.State, blocks)
+            : throw store.Damaged($"A stored L1 block after block {place.Base.Number} is missing.");
+    }
+
+    /// <summary>Where a block's branch leaves the stored chain; null unless the block is known to be off it.</summary>
+    public L1BlockRef? FindAncestor(L1BlockRef block)
+    {
+        L1BlockRef at = block;
+        while (store.Find(RecordKey.Of(Orphans, at.Hash)) is { } ancestor)
+        {
+            at = RecordFields.Decode(ancestor, WatchCodec.ReadRef);
+        }
+
+        // A branch that was never read here: only its last block is known to differ.
+        if (at.Number > 0 && FindBlock(at.Number) is { Header: var other } && other.Hash != at.Hash)
+        {
+            at = new L1BlockRef(at.Number - 1, other.ParentHash);
+        }
+
+        return at == block ? null : at;
+    }
+
+    public LoggedBlock? FindBlock(ulong height) =>
+        store.Find(RecordKey.Of(Blocks, height)) is { } value ? WatchCodec.DecodeBlock(value) : null;
+
+    /// <summary>A block with logs of the contract.</summary>
+    public LoggedBlock? FindBlock(Hash256 hash) =>
+        FindIndexed(RecordKey.Of(BlockHeights, hash)) is { } block && block.Header.Hash == hash ? block : null;
+
+    /// <summary>The checkpoint that was posted last under a number, also after the contract has forgotten it.</summary>
+    public PostedCheckpoint? FindCheckpoint(ulong number) =>
+        FindIndexed(RecordKey.Of(CheckpointHeights, number)) is { } block
+            ? PostedCheckpoint.In(block.Header, block.Logs).LastOrDefault(posted => posted.Number == number)
+            : null;
+
+    /// <summary>The block with the proof that covers a checkpoint.</summary>
+    public L1BlockRef? FindProof(ulong number)
+    {
+        // The first entry is the one, unless a reorganisation has removed its proof.
+        for (ulong first = number; store.Read(ProofHeights, first, ulong.MaxValue, 1) is [var entry];)
+        {
+            first = entry.Number + 1;
+            if (FindBlock(HeightIn(entry.Value)) is { } block && block.Logs.Select(RollupEvent.Read)
+                .OfType<RollupEvent.EpochProven>().FirstOrDefault(proof => proof.To == entry.Number) is { } found)
+            {
+                return found.From <= number ? new L1BlockRef(block.Header.Number, block.Header.Hash) : null;
+            }
+        }
+
+        return null;
+    }
+
+    public IEnumerable<LoggedBlock> ReadBlocks(ulong first, ulong last) =>
+        store.Read(Blocks, first, last, int.MaxValue).Select(static found => WatchCodec.DecodeBlock(found.Value));
+
+    public L1TransactionData? FindTransaction(Hash256 hash) =>
+        store.Find(RecordKey.Of(Transactions, hash)) is { } value ? WatchCodec.DecodeTransaction(value) : null;
+
+    public void Add(L1TransactionData transaction) => store.Write([ChangeOf(transaction)]);
+
+    public byte[]? FindBookmark(Hash256 name) => store.Find(RecordKey.Of(Bookmarks, name));
+
+    /// <summary>Stores a reader's own record, or deletes it for null.</summary>
+    public void SetBookmark(Hash256 name, byte[]? value) => store.Write([(RecordKey.Of(Bookmarks, name), value)]);
+
+    private static ulong HeightIn(byte[] value) => RecordFields.Decode(value, static reader => reader.ReadUInt64());
+
+    private static (byte[] Key, byte[]? Value) ChangeOf(L1TransactionData transaction) =>
+        (RecordKey.Of(Transactions, transaction.Hash), WatchCodec.Encode(transaction));
+
+    private void Add(WatchedBlock block, ulong ordinal, WatchPlace place, Changes changes)
+    {
+        L1Block header = block.Header;
+        changes.Add((RecordKey.Of(Orphans, header.Hash), null));
+        if (block.Events.IsEmpty && header.Number <= place.Base.Number)
+        {
+            return;
+        }
+
+        LoggedBlock logged = new(header, [.. block.Events.Select(static found => found.Log)], ordinal);
+        changes.Add((RecordKey.Of(Blocks, header.Number), WatchCodec.Encode(logged)));
+        if (block.Events.IsEmpty)
+        {
+            return;
+        }
+
+        // A reorganisation leaves these indexes as they are. Readers check what they lead to.
+        byte[] height = RecordFields.Encode(writer => writer.Write(header.Number));
+        changes.Add((RecordKey.Of(BlockHeights, header.Hash), height));
+        foreach (PostedCheckpoint posted in PostedCheckpoint.In(header, logged.Logs))
+        {
+            changes.Add((RecordKey.Of(CheckpointHeights, posted.Number), height));
+        }
+
+        changes.AddRange(block.Events.Select(static found => found.Event).OfType<RollupEvent.EpochProven>()
+            .Select(proof => (RecordKey.Of(ProofHeights, proof.To), (byte[]?)height)));
+        for (ulong index = block.Before.Inbox.Count + 1; index <= block.After.Inbox.Count; index++)
+        {
+            changes.Add((RecordKey.Of(Messages, index), WatchCodec.Encode(block.After.Inbox[index])));
+        }
+
+        if (ordinal % options.SnapshotInterval == 0)
+        {
+            LogPoint point = new(header.Number + 1, block.After, ordinal);
+            changes.Add((RecordKey.Of(Snapshots, header.Number), WatchCodec.Encode(point)));
+        }
+    }
+
+    /// <summary>Removes the blocks above an ancestor, and returns how many of them had logs.</summary>
+    private ulong Rewind(L1BlockRef ancestor, Changes changes)
+    {
+        ulong withLogs = 0;
+        byte[] way = RecordFields.Encode(writer => writer.WriteRef(ancestor));
+        foreach ((L1Block header, ImmutableArray<L1Log> logs, _) in ReadBlocks(ancestor.Number + 1, ulong.MaxValue))
+        {
+            // A reader that is not running now may have stopped at this block.
+            changes.Add((RecordKey.Of(Orphans, header.Hash), way));
+            changes.Add((RecordKey.Of(Blocks, header.Number), null));
+            changes.Add((RecordKey.Of(Snapshots, header.Number), null));
+            withLogs += logs.IsEmpty ? 0UL : 1UL;
+        }
+
+        return withLogs;
+    }
+
+    private LoggedBlock? FindIndexed(byte[] key) => store.Find(key) is { } height ? FindBlock(HeightIn(height)) : null;
+
+    private Inbox LoadInbox(ulong count, Hash256 inHash)
+    {
+        Inbox inbox = Inbox.Empty;
+        while (inbox.Count < count && store.Find(RecordKey.Of(Messages, inbox.Count + 1)) is { } message)
+        {
+            inbox = inbox.Add(WatchCodec.DecodeMessage(message));
+        }
+
+        return inbox.InHash == inHash ? inbox : throw store.Damaged($"Deposit {inbox.Count + 1} is missing.");
+    }
+
+    private byte[] EncodeHead(WatchPlace place, ulong ordinal) => RecordFields.Encode(writer =>
+    {
+        writer.WriteAddress(options.Rollup);
+        writer.WriteHash(options.GenesisHash);
+        writer.Write(options.DeploymentBlock);
+        writer.WriteRef(place.Position);
+        writer.WriteRef(place.Base);
+        writer.Write(place.Finalized is not null);
+        if (place.Finalized is { } finalized)
+        {
+            writer.WriteRef(finalized);
+        }
+
+        writer.Write(ordinal);
+    });
+}

@@ -1,0 +1,43 @@
+using System.Globalization;
+using System.Text.Json;
+using System.Text.Json.Nodes;
+using Cloud.Settlement.JsonRpc;
+using Cloud.Settlement.L1;
+
+namespace Cloud.Settlement.Tests.Support;
+
+/// <summary>An endpoint that counts its requests, and answers error 4444 for everything in old blocks.</summary>
+internal sealed class ExpiringRpc(IJsonRpc inner) : IJsonRpc
+{
+    private int _requests;
+
+    public string Endpoint => "expiring";
+
+    public int Requests => _requests;
+
+    /// <summary>Height of the oldest block that is served.</summary>
+    public ulong Oldest { get; set; }
+
+    public async Task<L1Result<JsonElement>> CallAsync(
+        string method, JsonArray parameters, CancellationToken cancellationToken = default)
+    {
+        Interlocked.Increment(ref _requests);
+        JsonNode? first = parameters.FirstOrDefault()?.DeepClone();
+        L1Result<JsonElement> result = await inner.CallAsync(method, parameters, cancellationToken);
+        JsonNode? answer = result.TryGet(out JsonElement value, out _) ? JsonNode.Parse(value.GetRawText()) : null;
+        JsonNode? height = method switch
+        {
+            "eth_getBlockByNumber" when first!.ToString() is "latest" or "finalized" => null,
+            "eth_getBlockByNumber" or "eth_getBlockByHash" => answer?["number"],
+            "eth_getBlockReceipts" => answer?.AsArray().FirstOrDefault()?["blockNumber"],
+            "eth_getTransactionByHash" => answer?["blockNumber"],
+            "eth_getLogs" => first!["fromBlock"],
+            _ => null,
+        };
+        return height is not null
+            && ulong.Parse(height.ToString().AsSpan(2), NumberStyles.HexNumber, CultureInfo.InvariantCulture) < Oldest
+            ? new L1Result<JsonElement>.Failed(
+                new L1Failure.Refused(Endpoint, method, L1Failure.Refused.PrunedHistory, "pruned history", default))
+            : result;
+    }
+}
