@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using Cloud.Gateway.Status.Documents;
 using Cloud.Protocol.Blocks;
+using Cloud.Protocol.Crypto;
 using Cloud.Protocol.Primitives;
 
 namespace Cloud.Gateway.Status;
@@ -28,6 +29,9 @@ internal sealed class ChunkRecord(ulong slot, uint index, ulong number, Address 
     public BlockHeader? Header { get; set; }
 
     public bool IsLast { get; set; }
+
+    /// <summary>The producer's signature of the sealed chunk; the default for one that was read from L1.</summary>
+    public Signature Signature { get; set; }
 
     public bool IsPruned { get; set; }
 

@@ -101,7 +101,7 @@ internal sealed class CommitteeDocuments(
         }
 
         Address wanted = address;
-        ImmutableArray<EvidenceDocument> evidence = [.. incidents.Evidence.Where(item => item.Offender == wanted).Select(WithPunishment)];
+        ImmutableArray<EvidenceDocument> evidence = [.. incidents.Evidences(null).Where(item => item.Offender == wanted).Select(WithPunishment)];
         return isKnown || !evidence.IsEmpty ? new ValidatorDocument(address, index >= 0, index < 0 ? null : index, total, [.. duties], evidence) : null;
     }
 

@@ -1,53 +1,167 @@
+using System.Collections.Immutable;
 using System.Globalization;
+using System.Text;
 using Cloud.Gateway.Status.Documents;
+using Cloud.Protocol.Crypto;
+using Cloud.Protocol.Messages;
+using Cloud.Protocol.Primitives;
+using Cloud.Settlement.Slashing;
+using Cloud.Storage.Records;
 
 namespace Cloud.Gateway.Status;
 
-/// <summary>Reorganisations, broken promises and proven faults, the newest of each. Not safe for several threads.</summary>
-/// <param name="options">How many.</param>
-internal sealed class IncidentStore(StatusOptions options)
+/// <summary>Reorganisations, broken promises and proven faults, newest first. Not thread-safe.</summary>
+/// <remarks>With an archive it has all of them, and ids never repeat. Without one it has the newest of each.</remarks>
+internal sealed class IncidentStore
 {
+    private const int NewestReorgsKept = 8;
+
+    private readonly int _capacity;
+    private readonly StatusArchive? _archive;
     private readonly List<ReorgDocument> _reorgs = [];
     private readonly List<BrokenPromiseDocument> _broken = [];
     private readonly List<EvidenceDocument> _evidence = [];
-    private long _last;
+    private ulong _last;
 
-    /// <summary>Reorganisations, newest first.</summary>
-    public IEnumerable<ReorgDocument> Reorgs => Enumerable.Reverse(_reorgs);
+    public IncidentStore(StatusOptions options, StatusArchive? archive)
+    {
+        (_capacity, _archive) = (options.MaxIncidents, archive);
+        if (archive is not null)
+        {
+            byte[] tables = [StatusArchive.Reorgs, StatusArchive.Broken, StatusArchive.Evidence];
+            _last = tables.Max(archive.LastOf);
+            _reorgs.AddRange(Reorgs(null).Take(NewestReorgsKept).Reverse());
+        }
+    }
 
-    /// <summary>Broken promises, newest first.</summary>
-    public IEnumerable<BrokenPromiseDocument> Broken => Enumerable.Reverse(_broken);
+    /// <summary>The few reorganisations of an overview, without a read from disk.</summary>
+    public IEnumerable<ReorgDocument> NewestReorgs => Enumerable.Reverse(_reorgs).Take(NewestReorgsKept);
 
-    /// <summary>Proven faults, newest first.</summary>
-    public IEnumerable<EvidenceDocument> Evidence => Enumerable.Reverse(_evidence);
+    /// <summary>Reorganisations before the one with an id; all for null.</summary>
+    public IEnumerable<ReorgDocument> Reorgs(string? before) => _archive is null
+        ? Before(_reorgs, before, static item => item.Id)
+        : Read<ReorgDocument>(StatusArchive.Reorgs, BoundOf(before, 'r'));
 
-    /// <summary>A name for the next incident of a kind.</summary>
-    /// <param name="kind">A letter.</param>
-    public string NextId(char kind) => string.Create(CultureInfo.InvariantCulture, $"{kind}{++_last}");
+    /// <summary>Broken promises before the one with an id; all for null.</summary>
+    public IEnumerable<BrokenPromiseDocument> Broken(string? before) => _archive is null
+        ? Before(_broken, before, static item => item.Id)
+        : Read<BrokenPromiseDocument>(StatusArchive.Broken, BoundOf(before, 'b'));
 
-    /// <summary>Keeps a reorganisation.</summary>
-    public void Add(ReorgDocument reorg) => Push(_reorgs, reorg);
+    /// <summary>Proven faults before the one with an id; all for null.</summary>
+    public IEnumerable<EvidenceDocument> Evidences(string? before) => _archive is null
+        ? Before(_evidence, before, static item => item.Id)
+        : Read<EvidenceDocument>(StatusArchive.Evidence, before is null ? ulong.MaxValue : FindEvidence(before) ?? 0)
+            .Select(WithFault);
 
-    /// <summary>Keeps a broken promise.</summary>
-    public void Add(BrokenPromiseDocument broken) => Push(_broken, broken);
+    /// <summary>The broken promises of a transaction, oldest first.</summary>
+    public ImmutableArray<BrokenPromiseDocument> BrokenOf(Hash256 transaction) =>
+        _archive is null ? [.. _broken.Where(broken => broken.Transaction == transaction)]
+        : _archive.Find(RecordKey.Of(StatusArchive.BrokenByTransaction, transaction)) is { } stored
+            ? StatusJson.Read<ImmutableArray<BrokenPromiseDocument>>(stored)
+        : [];
+
+    /// <summary>Keeps a reorganisation under the next id.</summary>
+    /// <param name="reorg">The reorganisation, with any id.</param>
+    /// <param name="isReplayed">Whether it comes from the replay of the node's journal.</param>
+    /// <returns>Null if an earlier process has dealt with it.</returns>
+    public ReorgDocument? TryAdd(ReorgDocument reorg, bool isReplayed)
+    {
+        if (isReplayed && (IsOld(reorg.At) || Reorgs(null).TakeWhile(known => !IsBefore(known.At, reorg.At))
+            .Any(known => (known.Kind, known.Lost, known.Slot) == (reorg.Kind, reorg.Lost, reorg.Slot))))
+        {
+            return null;
+        }
+
+        reorg = reorg with { Id = NextId('r') };
+        Push(_reorgs, reorg);
+        _archive?.Put(RecordKey.Of(StatusArchive.Reorgs, _last), StatusJson.Write(reorg));
+        return reorg;
+    }
+
+    /// <summary>Keeps a broken promise under the next id.</summary>
+    /// <param name="broken">The broken promise, with any id.</param>
+    /// <param name="isReplayed">Whether it comes from the replay of the node's journal.</param>
+    /// <returns>Null if an earlier process has dealt with it.</returns>
+    public BrokenPromiseDocument? TryAdd(BrokenPromiseDocument broken, bool isReplayed)
+    {
+        if (_archive is null)
+        {
+            Push(_broken, broken with { Id = NextId('b') });
+            return _broken[^1];
+        }
+
+        ImmutableArray<BrokenPromiseDocument> earlier = BrokenOf(broken.Transaction);
+        if (isReplayed
+            && (IsOld(broken.At) || earlier.Any(known => known.Lost == broken.Lost && !IsBefore(known.At, broken.At))))
+        {
+            return null;
+        }
+
+        broken = broken with { Id = NextId('b') };
+        _archive.Put(RecordKey.Of(StatusArchive.Broken, _last), StatusJson.Write(broken));
+        _archive.Put(
+            RecordKey.Of(StatusArchive.BrokenByTransaction, broken.Transaction), StatusJson.Write(earlier.Add(broken)));
+        return broken;
+    }
 
     /// <summary>Keeps a proven fault.</summary>
     /// <returns>False where it was known.</returns>
     public bool TryAdd(EvidenceDocument evidence)
     {
-        bool isNew = !_evidence.Exists(known => known.Id == evidence.Id);
-        if (isNew)
+        if (_evidence.Exists(known => known.Id == evidence.Id) || FindEvidence(evidence.Id) is not null)
         {
-            Push(_evidence, evidence);
+            return false;
         }
 
-        return isNew;
+        if (_archive is null)
+        {
+            Push(_evidence, evidence);
+            return true;
+        }
+
+        _archive.Put(RecordKey.Of(StatusArchive.Evidence, ++_last), StatusJson.Write(evidence));
+        _archive.Put(KeyOfEvidence(evidence.Id), BitConverter.GetBytes(_last));
+        return true;
     }
+
+    private static IEnumerable<T> Before<T>(List<T> items, string? before, Func<T, string> id) => before is null
+        ? Enumerable.Reverse(items)
+        : Enumerable.Reverse(items).SkipWhile(item => id(item) != before).Skip(1);
+
+    private static ulong BoundOf(string? before, char kind) =>
+        before is null ? ulong.MaxValue
+        : before.StartsWith(kind)
+            && ulong.TryParse(before.AsSpan(1), NumberStyles.None, CultureInfo.InvariantCulture, out ulong number)
+            ? number
+        : 0;
+
+    /// <summary>Stored documents have whole milliseconds.</summary>
+    private static bool IsBefore(DateTimeOffset left, DateTimeOffset right) =>
+        left.ToUnixTimeMilliseconds() < right.ToUnixTimeMilliseconds();
+
+    private static byte[] KeyOfEvidence(string id) =>
+        RecordKey.Of(StatusArchive.EvidenceById, Keccak256.Hash(Encoding.UTF8.GetBytes(id)));
+
+    private static EvidenceDocument WithFault(EvidenceDocument document) =>
+        Evidence.Decode(document.Encoded.Span) is Decoded<Evidence>.Ok { Value: { } evidence }
+            ? document with { Fault = ContractFault.Of(evidence) }
+            : document;
+
+    /// <summary>A replay of a compacted journal can show what never happened, so the stored incidents count.</summary>
+    private bool IsOld(DateTimeOffset at) => at < _archive?.Before.At;
+
+    private ulong? FindEvidence(string id) =>
+        _archive?.Find(KeyOfEvidence(id)) is { } number ? BitConverter.ToUInt64(number) : null;
+
+    private IEnumerable<T> Read<T>(byte table, ulong bound) =>
+        _archive!.ReadBelow(table, bound).Select(static record => StatusJson.Read<T>(record.Value));
+
+    private string NextId(char kind) => string.Create(CultureInfo.InvariantCulture, $"{kind}{++_last}");
 
     private void Push<T>(List<T> list, T item)
     {
         list.Add(item);
-        if (list.Count > options.MaxIncidents)
+        if (list.Count > _capacity)
         {
             list.RemoveAt(0);
         }

@@ -30,6 +30,13 @@ internal static class Problems
     public static ProblemDocument NotReady(string detail) =>
         new("/problems/not-ready", "Not ready", StatusCodes.Status503ServiceUnavailable, detail, RetryAfterMs: 1000);
 
+    /// <summary>A stored record is damaged. The log has the file and the remedy.</summary>
+    public static ProblemDocument Damaged() => new(
+        "/problems/internal",
+        "Stored data is damaged",
+        StatusCodes.Status500InternalServerError,
+        "A record for this answer is damaged on this gateway. Ask another gateway, and tell the operator.");
+
     /// <summary>There is no proof of it.</summary>
     public static ProblemDocument NoProof(string detail) => new("/problems/no-proof", "No proof", StatusCodes.Status404NotFound, detail);
 

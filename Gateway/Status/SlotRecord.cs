@@ -82,6 +82,9 @@ internal sealed class CheckpointRecord(CheckpointHeader header)
 
     public bool IsOnL1 { get; set; }
 
+    /// <summary>Whether its landing comes from the replay of the node's journal, or from a rebuild.</summary>
+    public bool WasLandedInReplay { get; set; }
+
     public bool IsInvalidated { get; set; }
 
     public L1BlockRef? LandedIn { get; set; }

@@ -84,15 +84,15 @@ internal sealed partial class StatusBook
     public ImmutableArray<PublisherDocument> Publishers(ImmutableArray<(Address Publisher, LaneAlarm Alarm)> alarms) => _publishers.Publishers(alarms);
 
     /// <summary>A page of reorganisations.</summary>
-    public PageDocument<ReorgDocument> Reorgs(string? before, int limit) => Incidents(_incidents.Reorgs, before, limit, item => item.Id);
+    public PageDocument<ReorgDocument> Reorgs(string? before, int limit) => Incidents(() => _incidents.Reorgs(before), limit, item => item.Id);
 
     /// <summary>A page of broken promises.</summary>
-    public PageDocument<BrokenPromiseDocument> BrokenPromises(string? before, int limit) => Incidents(_incidents.Broken, before, limit, item => item.Id);
+    public PageDocument<BrokenPromiseDocument> BrokenPromises(string? before, int limit) => Incidents(() => _incidents.Broken(before), limit, item => item.Id);
 
     /// <summary>A page of proven faults.</summary>
     public PageDocument<EvidenceDocument> Evidences(string? before, int limit)
     {
-        PageDocument<EvidenceDocument> page = Incidents(_incidents.Evidence, before, limit, item => item.Id);
+        PageDocument<EvidenceDocument> page = Incidents(() => _incidents.Evidences(before), limit, item => item.Id);
         return page with { Items = [.. page.Items.Select(_members.WithPunishment)] };
     }
 
@@ -119,7 +119,7 @@ internal sealed partial class StatusBook
                 _metrics.Rate(now),
                 publishers,
                 health,
-                [.. _incidents.Reorgs.Take(OverviewReorgs)]);
+                [.. _incidents.NewestReorgs]);
         }
     }
 
@@ -234,11 +234,11 @@ internal sealed partial class StatusBook
         }
     }
 
-    private PageDocument<T> Incidents<T>(IEnumerable<T> newest, string? before, int limit, Func<T, string> id)
+    private PageDocument<T> Incidents<T>(Func<IEnumerable<T>> newest, int limit, Func<T, string> id)
     {
         lock (_gate)
         {
-            return Page(before is null ? newest : newest.SkipWhile(item => id(item) != before).Skip(1), limit, item => item, id);
+            return Page(newest(), limit, item => item, id);
         }
     }
 

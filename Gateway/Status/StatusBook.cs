@@ -16,10 +16,9 @@ namespace Cloud.Gateway.Status;
 
 /// <summary>Puts the node's events into the stores, tells what changed in the log, and answers the status API. Safe for several threads.</summary>
 /// <remarks>An event and what it changes are applied together, so that a document and the newest event's id that were read together fit.</remarks>
-internal sealed partial class StatusBook
+internal sealed partial class StatusBook : IDisposable
 {
     private const int OverviewItems = 32;
-    private const int OverviewReorgs = 8;
 
     private readonly Lock _gate = new();
     private readonly ReplicaNode _node;
@@ -34,21 +33,55 @@ internal sealed partial class StatusBook
     private readonly CommitteeDocuments _members;
     private readonly PublisherDocuments _publishers;
     private readonly DateTimeOffset _startedAt;
+    private readonly StatusArchive? _archive;
+    private readonly ArchivedProofs _archivedProofs;
+    private readonly SettlementBook _settlement;
+
+    // Sequence of the node's newest event when the book was made, and of the last one that was handled.
+    private readonly long _backlog;
+    private long _handled;
+
+    // While set, documents are brought up to date and no event is emitted: an earlier process has emitted them.
+    private bool _isReplay;
+
+    // Set while a node that has lost its chain reads it from L1 again. Only incidents are news then.
+    private bool _isRebuilding;
+    private StatusProgress _progress;
+
+    // The newest slot that the replay has restored, and whether L1's view of those slots is still to be applied.
+    private ulong? _restoredThrough;
+    private bool _awaitsL1;
     private BreakReason? _lastBreak;
     private StatusHistory _lastHistory;
 
     /// <summary>Makes a book that knows what the node has in memory.</summary>
-    public StatusBook(ReplicaNode node, StatusOptions options, CommitteeBook committees, SettlementBook settlement, EventLog log, ChainMetrics metrics, TimeProvider time)
+    public StatusBook(ReplicaNode node, StatusOptions options, CommitteeBook committees, SettlementBook settlement, EventLog log, ChainMetrics metrics, TimeProvider time,
+        StatusFolder? folder = null)
     {
         _node = node;
         _time = time;
         _slots = new SlotStore(options);
         _transactions = new TransactionStore(options);
-        _incidents = new IncidentStore(options);
+        _settlement = settlement;
+        _archive = folder is null ? null : new StatusArchive(folder.Path);
+        try
+        {
+            _incidents = new IncidentStore(options, _archive);
+        }
+        catch
+        {
+            _archive?.Dispose();
+            throw;
+        }
+
+        _archivedProofs = new ArchivedProofs(_archive, settlement, node.Genesis.Context);
+        _backlog = node.Events.Newest;
+        _progress = _archive?.Before ?? default;
+        _isRebuilding = node.View.Tips.Checkpointed.Number < _progress.Checkpointed;
         _committees = committees;
         _metrics = new StatusMetrics(metrics);
         _documents = new SlotDocuments(node, options, committees, settlement, _slots);
-        _ladders = new TransactionDocuments(node, committees, settlement, _slots, _transactions, _incidents, _documents, time);
+        _ladders = new TransactionDocuments(node, committees, settlement, _slots, _transactions, _incidents, _documents, _archivedProofs, time);
         _members = new CommitteeDocuments(node, committees, settlement, _slots, _incidents, _documents, time);
         _publishers = new PublisherDocuments(node, settlement);
         Log = log;
@@ -77,6 +110,11 @@ internal sealed partial class StatusBook
     {
         lock (_gate)
         {
+            (_handled, _isReplay) = (nodeEvent.Sequence, nodeEvent.IsReplayed);
+            StatusProgress before = _progress;
+            _progress = before.After(nodeEvent, _isReplay || _isRebuilding);
+            _isRebuilding &= _progress.Slot == before.Slot;
+            _archive?.Advance(_progress);
             switch (nodeEvent)
             {
                 case ReplicaEvent.TransactionAccepted accepted:
@@ -135,16 +173,34 @@ internal sealed partial class StatusBook
                 default:
                     break;
             }
+
+            if (_isReplay)
+            {
+                (_restoredThrough, _awaitsL1) = (_slots.Last, true);
+            }
         }
     }
+
+    /// <summary>The node no longer has its events up to a sequence.</summary>
+    public void SkipThrough(long sequence)
+    {
+        lock (_gate)
+        {
+            _handled = Math.Max(_handled, sequence);
+        }
+    }
+
+    /// <summary>Stores what is not stored yet.</summary>
+    public void Dispose() => _archive?.Dispose();
 
     /// <summary>Tells of what time alone changes: phases and results of slots, and what L1 says of checkpoints.</summary>
     public void Tick()
     {
+        _archive?.Flush();
         DateTimeOffset now = _time.GetUtcNow();
         lock (_gate)
         {
-            if (_documents.BuildingSlot(now) is not { } building)
+            if (_handled < _backlog || _documents.BuildingSlot(now) is not { } building)
             {
                 return;
             }
@@ -153,6 +209,7 @@ internal sealed partial class StatusBook
             _slots.Open(building);
             foreach (SlotRecord record in _slots.Newest.Take(OverviewItems).ToArray())
             {
+                _isReplay = _awaitsL1 && record.Slot <= _restoredThrough;
                 if (record.Checkpoint is not null)
                 {
                     TellCheckpoint(record.Slot);
@@ -160,6 +217,8 @@ internal sealed partial class StatusBook
 
                 TellSlot(record, now);
             }
+
+            _awaitsL1 &= _settlement.L1 is not null && _settlement.Present.View is null;
         }
     }
 
@@ -234,7 +293,7 @@ internal sealed partial class StatusBook
         record.Flashblocks.Add(document);
         record.SealedAt = payload.IsLast ? emitted : record.SealedAt;
         _slots.AddProof(record, proofs => proofs.Add(shown.Flashblock, record.Transactions - payload.Diff.Transactions.Length));
-        Log.Add(EventNames.Flashblock, document);
+        Emit(EventNames.Flashblock, document);
         if (payload.Index == 0)
         {
             TellChunk(record);
@@ -250,7 +309,7 @@ internal sealed partial class StatusBook
 
         record.IsAbandoned = true;
         BreakReason reason = _lastBreak as BreakReason.FlashblockAbandoned ?? new BreakReason.FlashblockAbandoned(withdrawn.Slot, withdrawn.Chunk, null);
-        Log.Add(
+        Emit(
             EventNames.FlashblockWithdrawn,
             new FlashblockWithdrawnDocument(withdrawn.Slot, withdrawn.Chunk, withdrawn.Flashblocks, record.Transactions, at, StatusDocuments.Of(reason)));
         TellChunk(record);
@@ -285,6 +344,7 @@ internal sealed partial class StatusBook
         record.Header = block.Header;
         _transactions.Place(record, header.Transactions);
         record.IsLast = header.IsLast;
+        record.Signature = proposal.Signature;
         record.Producer = header.Producer;
         record.Transactions = block.Transactions.Length;
         record.GasUsed = block.Header.GasUsed;
@@ -344,6 +404,7 @@ internal sealed partial class StatusBook
         record.Skipped = landed.Skipped;
         record.IsOnL1 = true;
         record.IsInvalidated = false;
+        record.WasLandedInReplay = _isReplay || _isRebuilding;
         record.LandedAt ??= at;
         _metrics.Landed();
         TellCheckpoint(landed.Header.Slot);
@@ -367,11 +428,13 @@ internal sealed partial class StatusBook
             _lastBreak = reason;
             if (before is { } promised)
             {
-                BrokenPromiseDocument broken = new(
-                    _incidents.NextId('b'), change.At, change.Transaction, StatusDocuments.StateOf(promised.Status), StatusDocuments.StateOf(change.Status), StatusDocuments.Of(reason));
-                _incidents.Add(broken);
-                _metrics.Broken(broken.Reason.Code);
-                Log.Add(EventNames.Broken, broken);
+                BrokenPromiseDocument unnamed = new(
+                    "", change.At, change.Transaction, StatusDocuments.StateOf(promised.Status), StatusDocuments.StateOf(change.Status), StatusDocuments.Of(reason));
+                if (_incidents.TryAdd(unnamed, _isReplay) is { } broken)
+                {
+                    _metrics.Broken(broken.Reason.Code);
+                    Emit(EventNames.Broken, broken);
+                }
             }
         }
         else if (change.Status.Level >= 2 && (before?.Status.Order ?? 2) < change.Status.Order)
@@ -379,7 +442,10 @@ internal sealed partial class StatusBook
             Count(change, history.First, before);
         }
 
-        Log.Add(new TransactionStep(_ladders, change.Transaction, _lastHistory));
+        if (!_isReplay && (!_isRebuilding || change.Broken is not null || change.Status.Level < 2))
+        {
+            Log.Add(new TransactionStep(_ladders, change.Transaction, _lastHistory));
+        }
     }
 
     private void Count(StatusChange change, StatusEntry? first, StatusEntry? before)
@@ -423,7 +489,7 @@ internal sealed partial class StatusBook
 
     private void Move(ReplicaEvent.TipMoved moved, DateTimeOffset at)
     {
-        Log.Add(EventNames.Tip, new TipEventDocument(moved.Tip, moved.From, moved.To, at));
+        Emit(EventNames.Tip, new TipEventDocument(moved.Tip, moved.From, moved.To, at));
         bool isBack = moved.To.Number < moved.From.Number;
         _slots.ProvenThrough = moved.Tip == Tip.Proven ? moved.To.Number : _slots.ProvenThrough;
         _slots.FinalThrough = moved.Tip == Tip.Finalized ? moved.To.Number : _slots.FinalThrough;
@@ -453,6 +519,12 @@ internal sealed partial class StatusBook
                 if (_slots.Find(slot) is { } record && record.Checkpoint is { } checkpoint)
                 {
                     Settle(checkpoint, moved.Tip, isBack, at, _node.View.L1Head);
+                    if (!isBack && moved.Tip == Tip.Checkpointed && checkpoint.Number is { } number)
+                    {
+                        _archivedProofs.Add(number, checkpoint.Header, [.. record.Shown().Where(
+                            chunk => chunk.IsLive && chunk.Index < checkpoint.Header.Chunks)]);
+                    }
+
                     TellCheckpoint(slot);
                     if (!isBack && moved.Tip >= Tip.Proven)
                     {
@@ -467,7 +539,7 @@ internal sealed partial class StatusBook
         if (isBack && moved.Tip is not (Tip.Proposed or Tip.Locked) && fallen.Count > 0 && _lastBreak is { } reason)
         {
             Tell(new ReorgDocument(
-                _incidents.NextId('r'), at, "fell-back", moved.Tip, fallen[0].Slot, [.. fallen.Select(PlaceOf)], fallen.Sum(record => record.Transactions), StatusDocuments.Of(reason)));
+                "", at, "fell-back", moved.Tip, fallen[0].Slot, [.. fallen.Select(PlaceOf)], fallen.Sum(record => record.Transactions), StatusDocuments.Of(reason)));
         }
     }
 
@@ -533,7 +605,7 @@ internal sealed partial class StatusBook
         }
 
         Tell(new ReorgDocument(
-            _incidents.NextId('r'), at, "pruned", Tip.Proposed, pruned.Slot, [.. lost.Select(PlaceOf)], lost.Sum(record => record.Transactions), StatusDocuments.Of(pruned.Reason)));
+            "", at, "pruned", Tip.Proposed, pruned.Slot, [.. lost.Select(PlaceOf)], lost.Sum(record => record.Transactions), StatusDocuments.Of(pruned.Reason)));
         TellSlot(slot, at);
     }
 
@@ -545,28 +617,42 @@ internal sealed partial class StatusBook
         if (_incidents.TryAdd(document))
         {
             _metrics.Evidence();
-            Log.Add(EventNames.Evidence, document);
+            Emit(EventNames.Evidence, document);
         }
     }
 
-    private void Tell(ReorgDocument reorg)
+    private void Tell(ReorgDocument unnamed)
     {
-        _incidents.Add(reorg);
-        _metrics.Reorg(reorg.Kind);
-        Log.Add(EventNames.Reorg, reorg);
+        if (_incidents.TryAdd(unnamed, _isReplay) is { } reorg)
+        {
+            _metrics.Reorg(reorg.Kind);
+            Emit(EventNames.Reorg, reorg);
+        }
     }
 
-    private void TellChunk(ChunkRecord record) => Log.Add(EventNames.Chunk, _documents.DocumentOf(record, _node.View, withFlashblocks: false));
+    private void Emit(string name, object document)
+    {
+        if (!_isReplay && (!_isRebuilding || name is EventNames.Broken or EventNames.Reorg or EventNames.Evidence))
+        {
+            Log.Add(name, document);
+        }
+    }
+
+    private void TellChunk(ChunkRecord record) => Emit(EventNames.Chunk, _documents.DocumentOf(record, _node.View, withFlashblocks: false));
 
     private void TellCheckpoint(ulong slot)
     {
         if (_slots.Find(slot) is { } record && record.Checkpoint is { } checkpoint)
         {
             CheckpointDocument document = _documents.DocumentOf(checkpoint, _node.View);
-            if (checkpoint.Told is not { } told || !IsSame(told, document))
+
+            // Details of a restored checkpoint come back one by one, and were emitted before the restart.
+            bool isRestored = checkpoint.IsOnL1 && checkpoint.WasLandedInReplay;
+            if (checkpoint.Told is not { } told
+                || (isRestored ? told.State != document.State : !IsSame(told, document)))
             {
                 checkpoint.Told = document;
-                Log.Add(EventNames.Checkpoint, document);
+                Emit(EventNames.Checkpoint, document);
                 TellSlot(record, _time.GetUtcNow());
             }
         }
@@ -578,7 +664,7 @@ internal sealed partial class StatusBook
         if (record.Told is not { } told || (told.Phase, told.Result, told.Checkpoint, told.Reorged) != (summary.Phase, summary.Result, summary.Checkpoint, summary.Reorged))
         {
             record.Told = summary;
-            Log.Add(EventNames.Slot, summary);
+            Emit(EventNames.Slot, summary);
         }
     }
 

@@ -9,7 +9,9 @@ using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Proofs;
 using Cloud.Replica.Node;
 using Cloud.Replica.Views;
+using Cloud.Settlement.Alarms;
 using Cloud.Settlement.LatePublishing;
+using Cloud.Storage;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Routing;
@@ -81,6 +83,9 @@ internal sealed class StatusEndpoints(
         application.MapFallback($"{Root}/{{**rest}}", context => Problems.WriteAsync(context, Problems.NotFound("There is no such resource; /api/v1/openapi.json names all of them.")));
     }
 
+    private static AlarmKind DamagedRecord { get; } =
+        new("status-damaged", AlarmSeverity.Degraded, "Until then, requests for that record fail with status 500.");
+
     private static object Answer(object document) => document;
 
     private void Get(IEndpointRouteBuilder application, string path, Func<HttpContext, object> answer) =>
@@ -107,7 +112,17 @@ internal sealed class StatusEndpoints(
                 return;
             }
 
-            object document = answer(context);
+            object document;
+            try
+            {
+                document = answer(context);
+            }
+            catch (StorageException exception) when (exception.Fault == StorageFault.CorruptFile)
+            {
+                context.RequestServices.GetService<AlarmRegistry>()?.Raise(DamagedRecord, exception.Message);
+                document = Problems.Damaged();
+            }
+
             if (document is Task<object> late)
             {
                 document = await late.ConfigureAwait(false);

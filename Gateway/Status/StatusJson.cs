@@ -21,6 +21,10 @@ internal static class StatusJson
     /// <returns>JSON text in UTF-8 on one line.</returns>
     public static byte[] Write<T>(T document) => JsonSerializer.SerializeToUtf8Bytes(document, document?.GetType() ?? typeof(T), Options);
 
+    /// <summary>Reads a document that <see cref="Write"/> has written.</summary>
+    public static T Read<T>(ReadOnlySpan<byte> json) =>
+        JsonSerializer.Deserialize<T>(json, Options) ?? throw new JsonException("The document is null.");
+
     /// <summary>An instant as the API writes it.</summary>
     /// <param name="instant">The instant.</param>
     /// <returns>RFC 3339 in UTC with milliseconds.</returns>
@@ -35,11 +39,12 @@ internal static class StatusJson
             TypeInfoResolver = new DefaultJsonTypeInfoResolver(),
             Converters =
             {
-                new TextConverter<Hash256>(value => value.ToString()),
-                new TextConverter<Address>(value => value.ToString()),
-                new TextConverter<Bytes>(value => value.ToString()),
-                new TextConverter<UInt256>(value => value.ToString()),
-                new TextConverter<DateTimeOffset>(Format),
+                new TextConverter<Hash256>(value => value.ToString(), text => Hash256.Parse(text)),
+                new TextConverter<Address>(value => value.ToString(), text => Address.Parse(text)),
+                new TextConverter<Bytes>(value => value.ToString(), text => Bytes.FromHex(text)),
+                new TextConverter<UInt256>(value => value.ToString(), text => UInt256.Parse(text)),
+                new TextConverter<DateTimeOffset>(
+                    Format, text => DateTimeOffset.Parse(text, CultureInfo.InvariantCulture)),
                 new JsonStringEnumConverter(JsonNamingPolicy.KebabCaseLower, allowIntegerValues: false),
             },
         };
@@ -47,10 +52,11 @@ internal static class StatusJson
         return options;
     }
 
-    /// <summary>Writes a value as text. Documents are never read.</summary>
-    private sealed class TextConverter<T>(Func<T, string> format) : JsonConverter<T>
+    /// <summary>Writes a value as text.</summary>
+    private sealed class TextConverter<T>(Func<T, string> format, Func<string, T> parse) : JsonConverter<T>
     {
-        public override T? Read(ref Utf8JsonReader reader, Type typeToConvert, JsonSerializerOptions options) => throw new NotSupportedException();
+        public override T? Read(ref Utf8JsonReader reader, Type typeToConvert, JsonSerializerOptions options) =>
+            parse(reader.GetString()!);
 
         public override void Write(Utf8JsonWriter writer, T value, JsonSerializerOptions options) => writer.WriteStringValue(format(value));
     }

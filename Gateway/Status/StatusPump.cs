@@ -45,6 +45,7 @@ internal sealed partial class StatusPump(
                     break;
                 case Subscribing.TooOld tooOld when isFirst:
                     after = tooOld.Oldest;
+                    book.SkipThrough(tooOld.Oldest);
                     isFirst = false;
                     break;
                 case Subscribing.TooOld tooOld:

@@ -3,7 +3,6 @@ using Cloud.Execution.Evm;
 using Cloud.Gateway.Eth;
 using Cloud.Gateway.Status.Documents;
 using Cloud.Protocol.Batches;
-using Cloud.Protocol.Blocks;
 using Cloud.Protocol.Committees;
 using Cloud.Protocol.Locks;
 using Cloud.Protocol.Messages;
@@ -28,6 +27,7 @@ internal sealed class TransactionDocuments(
     TransactionStore transactions,
     IncidentStore incidents,
     SlotDocuments documents,
+    ArchivedProofs archived,
     TimeProvider time)
 {
     private readonly DateTimeOffset _startedAt = time.GetUtcNow();
@@ -59,7 +59,6 @@ internal sealed class TransactionDocuments(
         }
 
         StatusEntry present = history[^1];
-        Hash256 wanted = hash;
         Address from = node.Senders.TryGetSender(transaction, out Address sender) ? sender : default;
         ChunkRecord? chunk = found is null ? null : slots.At(found.Block.Number);
         ImmutableArray<RungDocument> rungs = RungsOf(hash, history, view);
@@ -77,7 +76,7 @@ internal sealed class TransactionDocuments(
             found is null ? null : ReceiptOf(found),
             rungs,
             present.Status is TransactionStatus.Dropped dropped ? new DroppedDocument(dropped.Reason, present.At) : null,
-            [.. incidents.Broken.Reverse().Where(broken => broken.Transaction == wanted)],
+            incidents.BrokenOf(hash),
             chunk is null ? null : ShareOf(chunk));
     }
 
@@ -121,6 +120,11 @@ internal sealed class TransactionDocuments(
 
         // The verifiers of format version 1 refuse a rung that they do not know: a lock is shown to those who ask for it.
         ImmutableArray<ProofRung> rungs = ProofRungsOf(hash, found, rung ?? (top == TransactionState.Locked ? TransactionState.Attested : top), history);
+        if (top >= TransactionState.Checkpointed && found is not null)
+        {
+            rungs = OrArchived(rungs, found, rung ?? top);
+        }
+
         if (rungs.IsEmpty || (rung is { } wanted && rungs[^1].Status != NameOf(wanted)))
         {
             return null;
@@ -148,6 +152,19 @@ internal sealed class TransactionDocuments(
         // Settled before this process remembers: the block's own time is the only one that is left.
         DateTimeOffset at = found is null ? time.GetUtcNow() : DateTimeOffset.FromUnixTimeSeconds((long)Math.Min(found.Block.Header.Timestamp, 253_402_300_799));
         return [new StatusEntry(report.Status, at, null)];
+    }
+
+    /// <summary>The proof from memory has more rungs, so the archive serves only where that one falls short.</summary>
+    private ImmutableArray<ProofRung> OrArchived(
+        ImmutableArray<ProofRung> remembered, TransactionView found, TransactionState top)
+    {
+        bool isUsable = !remembered.IsEmpty
+            && !remembered.Any(static rung => rung is ProofRung.Proposed { Chunk.Signature.R.IsZero: true });
+        return !(isUsable && remembered[^1].Status == NameOf(top))
+            && archived.Find(found, top) is [.., var highest] stored
+            && (!isUsable || highest.Status == NameOf(top))
+                ? stored
+                : remembered;
     }
 
     private TransactionProof? StoredProof(in Hash256 hash, ImmutableArray<StatusEntry> history)
@@ -236,6 +253,13 @@ internal sealed class TransactionDocuments(
     {
         TransactionState rung = StatusDocuments.StateOf(entry.Status);
         (RungDetailDocument detail, bool hasProof) = DetailOf(entry.Status, view);
+        hasProof = hasProof || entry.Status switch
+        {
+            TransactionStatus.Checkpointed checkpointed => archived.Has(checkpointed.Place.Block),
+            TransactionStatus.Proven proven => archived.Has(proven.Place.Block),
+            TransactionStatus.Finalized final => archived.Has(final.Place.Block),
+            _ => false,
+        };
         return new RungDocument(
             rung,
             entry.At,
@@ -452,11 +476,7 @@ internal sealed class TransactionDocuments(
             return rungs.ToImmutable();
         }
 
-        rungs.Add(new ProofRung.Proposed(
-            proposal,
-            found.Index,
-            found.Receipt.Encode(),
-            OrderedTrie.Prove(found.Block.Receipts, static (receipt, writer) => receipt.WriteEnvelope(writer), found.Index)) { At = TimeOf(TransactionState.Proposed) });
+        rungs.Add(ArchivedProofs.Proposed(proposal, found) with { At = TimeOf(TransactionState.Proposed) });
         if (top >= TransactionState.Attested && proofs.Certificate is { } certificate)
         {
             rungs.Add(new ProofRung.Attested(certificate) { At = TimeOf(TransactionState.Attested) });

@@ -14,6 +14,9 @@ internal sealed partial class WebhookDelivery(
     EventLog log, WebhookEntry hook, string? owner, WebhookOptions options, HttpClient client, TimeProvider time, ILogger<WebhookDelivery> logger)
 {
     private readonly EventFilter _filter = new(hook.Types.Count > 0 ? hook.Types.ToFrozenSet(StringComparer.Ordinal) : null, null);
+
+    // Taken before the gateway runs, so that the events of its start do not depend on which service starts first.
+    private readonly string _firstAfter = log.LastId;
     private WebhookState _state = new(hook.Id, hook.Url, [.. hook.Types], owner, 0, 0, null, null);
     private TaskCompletionSource _enabled = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
@@ -34,7 +37,7 @@ internal sealed partial class WebhookDelivery(
     /// <param name="cancellationToken">Ends it.</param>
     public async Task RunAsync(CancellationToken cancellationToken)
     {
-        string? after = log.LastId;
+        string? after = _firstAfter;
         int failures = 0;
         while (!cancellationToken.IsCancellationRequested)
         {

@@ -54,6 +54,7 @@ internal sealed class NodeJournal(IJournal journal, string folder, ReplicaEvents
     {
         replicaEvent.Sequence = ++LastSequence;
         replicaEvent.At = at;
+        replicaEvent.IsReplayed = IsReplaying;
         _unshown.Add(replicaEvent);
     }
 

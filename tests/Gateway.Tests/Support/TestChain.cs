@@ -37,6 +37,7 @@ internal class TestChain : IAsyncDisposable, IFlashblockPublisher
     private readonly CancellationTokenSource _stop = new();
     private readonly CountedWork _work = new();
     private WebApplication _application = null!;
+    private Action<WebApplicationBuilder>? _configure;
     private ulong _slot;
     private uint _index;
     private bool _hasPlace;
@@ -80,7 +81,7 @@ internal class TestChain : IAsyncDisposable, IFlashblockPublisher
 
     public ReplicaOptions Options { get; init; } = new();
 
-    public HttpClient Http { get; } = new();
+    public HttpClient Http { get; private set; } = new();
 
     public Uri Address { get; private set; } = null!;
 
@@ -108,6 +109,24 @@ internal class TestChain : IAsyncDisposable, IFlashblockPublisher
         where T : TestChain
     {
         chain.Prepare(Path.Combine(chain._folder, "node"));
+        return await RunAsync(chain, configure);
+    }
+
+    /// <summary>Stops node and gateway while no chunk is built, and starts them on the same folder.</summary>
+    public async Task RestartAsync()
+    {
+        await _application.StopAsync(CancellationToken.None);
+        await _application.DisposeAsync();
+        await Node.DisposeAsync();
+        Http.Dispose();
+        Http = new HttpClient();
+        await RunAsync(this, _configure);
+    }
+
+    private static async Task<T> RunAsync<T>(T chain, Action<WebApplicationBuilder>? configure)
+        where T : TestChain
+    {
+        chain._configure = configure;
         chain.Node = await ReplicaNode.OpenAsync(chain.Genesis, chain.Options with { DataFolder = Path.Combine(chain._folder, "node") }, new ReplicaServices { Time = chain.Manual?.For(chain) ?? chain.Time, Work = chain._work });
         WebApplicationBuilder builder = WebHosts.CreateBuilder();
         builder.WebHost.UseUrls("http://127.0.0.1:0");

@@ -1,0 +1,139 @@
+using Cloud.Storage.Lmdb;
+using Cloud.Storage.Records;
+
+namespace Cloud.Gateway.Status;
+
+/// <summary>What the status API keeps for good, on disk. Thread-safe.</summary>
+/// <remarks>
+/// Writes are collected and committed together, since one event can break tens of thousands of promises. What a crash
+/// loses comes again when the node replays its journal. Reads throw a <see cref="Storage.StorageException"/> for a
+/// damaged record.
+/// </remarks>
+internal sealed class StatusArchive : IDisposable
+{
+    public const byte Reorgs = 2;
+    public const byte Broken = 3;
+    public const byte BrokenByTransaction = 4;
+    public const byte Evidence = 5;
+    public const byte EvidenceById = 6;
+    public const byte Checkpoints = 7;
+    public const byte Chunks = 8;
+
+    private const byte Progress = 1;
+    private const int Page = 64;
+
+    /// <summary>After a crash the events of about this long are examined again.</summary>
+    private static readonly TimeSpan ProgressInterval = TimeSpan.FromSeconds(10);
+
+    private static readonly LmdbOptions Options = new()
+    {
+        Format = "preconf-cloud status 1",
+        MapSize = 1L << 26,
+        MaxDatabases = 2,
+        Remedy = "Stop the process, and restore the folder status from a copy or move it out of the data folder. "
+            + "Without it, this gateway has no incidents and proofs from before.",
+    };
+
+    private readonly Lock _gate = new();
+    private readonly RecordStore _store;
+    private readonly Dictionary<string, (byte[] Key, byte[]? Value)> _pending = [];
+    private StatusProgress _handled;
+    private StatusProgress _stored;
+
+    /// <summary>Opens a folder, and creates it if it is missing.</summary>
+    public StatusArchive(string folder)
+    {
+        _store = RecordStore.Open(folder, Options);
+        try
+        {
+            Before = _handled = _stored =
+                _store.Find(RecordKey.Of(Progress, 0)) is { } value ? StatusProgress.Decode(value) : default;
+        }
+        catch
+        {
+            _store.Dispose();
+            throw;
+        }
+    }
+
+    /// <summary>How far earlier processes had come.</summary>
+    public StatusProgress Before { get; }
+
+    /// <summary>Records how far this process has come.</summary>
+    public void Advance(StatusProgress progress)
+    {
+        lock (_gate)
+        {
+            _handled = progress;
+        }
+    }
+
+    public void Put(byte[] key, byte[] value)
+    {
+        lock (_gate)
+        {
+            _pending[Convert.ToHexString(key)] = (key, value);
+        }
+    }
+
+    public byte[]? Find(byte[] key)
+    {
+        lock (_gate)
+        {
+            return _pending.TryGetValue(Convert.ToHexString(key), out (byte[] Key, byte[]? Value) pending)
+                ? pending.Value
+                : _store.Find(key);
+        }
+    }
+
+    /// <summary>The records of a table below a number, the highest first. They are read as they are needed.</summary>
+    public IEnumerable<(ulong Number, byte[] Value)> ReadBelow(byte table, ulong bound)
+    {
+        Flush();
+        while (_store.ReadBelow(table, bound, Page) is [.., var last] page)
+        {
+            foreach ((ulong Number, byte[] Value) record in page)
+            {
+                yield return record;
+            }
+
+            bound = last.Number;
+        }
+    }
+
+    /// <summary>The highest number in a table; 0 for an empty one.</summary>
+    public ulong LastOf(byte table) => _store.ReadBelow(table, ulong.MaxValue, 1) is [var last] ? last.Number : 0;
+
+    /// <summary>Commits what was put.</summary>
+    public void Flush()
+    {
+        lock (_gate)
+        {
+            if (_pending.Count > 0 || _handled.At - _stored.At >= ProgressInterval)
+            {
+                Commit();
+            }
+        }
+    }
+
+    public void Dispose()
+    {
+        lock (_gate)
+        {
+            using (_store)
+            {
+                if (_pending.Count > 0 || _handled != _stored)
+                {
+                    Commit();
+                }
+            }
+        }
+    }
+
+    private void Commit()
+    {
+        _store.Write([.. _pending.Values, (RecordKey.Of(Progress, 0), _handled.Encode())]);
+        _pending.Clear();
+        _stored = _handled;
+    }
+}

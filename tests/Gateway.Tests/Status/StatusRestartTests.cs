@@ -1,0 +1,152 @@
+using System.Net;
+using System.Text;
+using System.Text.Json;
+using Cloud.Gateway.Keys;
+using Cloud.Gateway.Operators;
+using Cloud.Gateway.Status;
+using Cloud.Gateway.Status.Documents;
+using Cloud.Protocol.Crypto;
+using Cloud.Protocol.Messages;
+using Cloud.Protocol.Primitives;
+using Cloud.Replica.Chain;
+using Microsoft.Extensions.DependencyInjection;
+
+namespace Cloud.Gateway.Tests.Status;
+
+/// <summary>What the status API has reported, after the node and its gateway were started again.</summary>
+public sealed class StatusRestartTests : IDisposable
+{
+    private const string Broken = "/api/v1/broken-promises";
+    private const string Reorgs = "/api/v1/reorgs";
+
+    private readonly string _folder = Directory.CreateTempSubdirectory("status").FullName;
+
+    public void Dispose() => Directory.Delete(_folder, recursive: true);
+
+    [Fact]
+    public async Task Incidents_keep_their_ids_and_no_old_event_is_emitted_again()
+    {
+        await using StatusChain chain = await StartAsync();
+        Hash256 hash = await BreakAsync(chain);
+        string broken = (await chain.GetAsync(Broken)).ToString();
+        string reorgs = (await chain.GetAsync(Reorgs)).ToString();
+        Assert.Contains("pruned", reorgs, StringComparison.Ordinal);
+
+        await chain.RestartAsync();
+        Hash256 later = await chain.SendAsync(chain.Transfer(1, 0));
+
+        // Web-hooks and streams read this log. The new transaction comes after all that the replay could emit.
+        EventLog log = chain.Services.GetRequiredService<EventLog>();
+        using EventStream events = log.Open(new EventFilter(null, null), log.IdOf(0))!;
+        await foreach (LoggedEvent logged in events.Reader.ReadAllAsync(TestContext.Current.CancellationToken))
+        {
+            if (logged.Transaction == later)
+            {
+                break;
+            }
+
+            Assert.Contains(logged.Name, (string[])[EventNames.Health, EventNames.Heartbeat, EventNames.Slot]);
+        }
+
+        Assert.Equal(broken, (await chain.GetAsync(Broken)).ToString());
+        Assert.Equal(reorgs, (await chain.GetAsync(Reorgs)).ToString());
+        Assert.Equal(1, (await chain.GetAsync("/api/v1/overview")).GetProperty("reorgs").GetArrayLength());
+        Assert.Equal(1, (await chain.GetAsync($"/api/v1/transactions/{hash}")).GetProperty("broken").GetArrayLength());
+    }
+
+    [Fact]
+    public async Task A_damaged_incident_is_refused_with_a_problem_and_never_served()
+    {
+        await using StatusChain chain = await StartAsync();
+        Hash256 hash = await BreakAsync(chain);
+        await chain.GetAsync(Broken);
+
+        // LMDB maps the file, so the running gateway sees the change.
+        string file = Path.Combine(_folder, "data.mdb");
+        using (FileStream stream = new(file, FileMode.Open, FileAccess.ReadWrite, FileShare.ReadWrite))
+        {
+            byte[] bytes = new byte[stream.Length];
+            stream.ReadExactly(bytes);
+            byte[] text = Encoding.ASCII.GetBytes(hash.ToString());
+            for (int at = 0; bytes.AsSpan(at).IndexOf(text) is >= 0 and var next; at += next + 1)
+            {
+                stream.Position = at + next + 2;
+                stream.WriteByte((byte)(text[2] == '0' ? '1' : '0'));
+            }
+        }
+
+        JsonElement problem = await chain.GetAsync(Broken, HttpStatusCode.InternalServerError);
+        Assert.Equal("/problems/internal", problem.GetProperty("type").GetString());
+    }
+
+    [Fact]
+    public void All_incidents_stay_beyond_the_bound_of_memory_and_a_replay_adds_only_what_was_not_stored()
+    {
+        const int Count = 200;
+        StatusOptions options = new() { MaxIncidents = 16 };
+        BreakReasonDocument reason = new("slot-unpublished", "Late.") { L1Block = new(7, Keccak256.Hash([7])) };
+        Evidence equivocation = new Evidence.Equivocation(
+            new SigningContext(1, Address.Parse(new string('c', 40))),
+            Duty.ChunkProposal(1, 0),
+            Keccak256.Hash([1]),
+            Secp256k1.Sign(StatusChain.KeyOf(1), Keccak256.Hash([1])),
+            Keccak256.Hash([2]),
+            Secp256k1.Sign(StatusChain.KeyOf(1), Keccak256.Hash([2])));
+        EvidenceDocument evidence = StatusDocuments.Of(equivocation, new SigningDomains(equivocation.Context), At(1));
+        using (StatusArchive first = new(_folder))
+        {
+            IncidentStore before = new(options, first);
+            for (int i = 1; i <= Count; i++)
+            {
+                first.Advance(new StatusProgress(At(i), 0, 0));
+                before.TryAdd(BrokenAt(i), isReplayed: false);
+            }
+
+            Assert.True(before.TryAdd(evidence));
+        }
+
+        using StatusArchive second = new(_folder);
+        IncidentStore after = new(options, second);
+
+        Assert.Equal(
+            Enumerable.Range(1, Count).Reverse().Select(i => BrokenAt(i) with { Id = $"b{i}" }), after.Broken(null));
+        Assert.Equal(["b2", "b1"], after.Broken("b3").Select(broken => broken.Id));
+        Assert.Equal(evidence, Assert.Single(after.Evidences(null)));
+        Assert.False(after.TryAdd(evidence));
+        Assert.Null(after.TryAdd(BrokenAt(Count), isReplayed: true));
+        Assert.Null(after.TryAdd(new ReorgDocument("", At(5), "pruned", Tip.Proposed, 1, [], 0, reason), true));
+        Assert.Equal($"b{Count + 2}", after.TryAdd(BrokenAt(Count + 1), isReplayed: true)?.Id);
+
+        static DateTimeOffset At(int second) => DateTimeOffset.UnixEpoch.AddSeconds(second);
+
+        BrokenPromiseDocument BrokenAt(int i) =>
+            new("", At(i), Keccak256.Hash([(byte)i]), TransactionState.Proposed, TransactionState.Pending, reason);
+    }
+
+    [Fact]
+    public void The_audit_log_has_its_entries_again_after_a_restart()
+    {
+        KeyOptions options = new() { AuditFile = Path.Combine(_folder, "audit") };
+        AuditEntry entry = new(DateTimeOffset.UnixEpoch, "operator", "127.0.0.1", "drain", "", 200);
+        new AuditLog(options).Add(entry);
+        File.AppendAllText(options.AuditFile, "{\"at\":\"20");
+
+        Assert.Equal(entry, Assert.Single(new AuditLog(options).Newest(10)));
+    }
+
+    private static async Task<Hash256> BreakAsync(StatusChain chain)
+    {
+        Hash256 hash = await chain.SendAsync(chain.Transfer(0, 0));
+        await chain.SealAsync();
+        await chain.GetUntilAsync(
+            $"/api/v1/transactions/{hash}", found => found.GetProperty("state").GetString() == "proposed");
+        chain.Manual!.Advance(TimeSpan.FromSeconds(60));
+        await chain.L1BlockAsync();
+        await chain.GetUntilAsync(Broken, page => page.GetProperty("items").GetArrayLength() > 0);
+        await chain.GetUntilAsync(Reorgs, page => page.GetProperty("items").GetArrayLength() > 0);
+        return hash;
+    }
+
+    private Task<StatusChain> StartAsync() =>
+        StatusChain.StartAsync(builder => builder.Services.AddSingleton(new StatusFolder(_folder)));
+}
