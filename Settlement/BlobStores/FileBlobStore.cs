@@ -76,6 +76,20 @@ public sealed class FileBlobStore : IBlobStore
         }
     }
 
+    /// <summary>The names of the files that were written before a time.</summary>
+    internal IEnumerable<Hash256> FindStoredBefore(DateTimeOffset time)
+    {
+        foreach (FileInfo file in new DirectoryInfo(_folder).EnumerateFiles("*", SearchOption.AllDirectories))
+        {
+            if (file.LastWriteTimeUtc < time.UtcDateTime && Hash256.TryParse($"0x{file.Name}", null, out Hash256 name))
+            {
+                yield return name;
+            }
+        }
+    }
+
+    internal void Delete(in Hash256 name) => File.Delete(PathOf(name));
+
     private string PathOf(in Hash256 name)
     {
         string text = name.ToString()[2..];

@@ -3,6 +3,7 @@ using System.Diagnostics.Metrics;
 using Cloud.Consensus.Settings;
 using Cloud.Execution.Pool;
 using Cloud.Execution.State;
+using Cloud.Gateway.Status;
 using Cloud.Grains.Hosting;
 using Cloud.Grains.Interfaces;
 using Cloud.Grains.Publishing;
@@ -47,6 +48,8 @@ public sealed class RollupNode : IAsyncDisposable
 {
     /// <summary>Folder of the chain in the data folder.</summary>
     internal const string ReplicaFolder = "replica";
+
+    private const string BlobsFolder = "blobs";
 
     private static readonly FeedOptions StreamFeed = new() { SealedPatience = TimeSpan.FromSeconds(2) };
 
@@ -118,7 +121,7 @@ public sealed class RollupNode : IAsyncDisposable
                 Policy = L1Policy,
             });
         _beacon = options.Beacon is { } beacon ? new BeaconBlobSource(new BeaconOptions { Endpoint = beacon, BlockId = BeaconBlockId.Detected, SecondsPerSlot = l1Slot }, time) : null;
-        FileBlobStore own = new(Path.Combine(options.DataFolder, "blobs"));
+        FileBlobStore own = new(Path.Combine(options.DataFolder, BlobsFolder));
         _blobs = new BlobArchive(options.BlobStore is { } shared ? new BlobStorePair(own, shared) : own, _beacon);
     }
 
@@ -233,6 +236,13 @@ public sealed class RollupNode : IAsyncDisposable
             Alarms,
             _time,
             services.GetRequiredService<ILogger<HistoryBackfill>>()));
+        services.AddSingleton(new StatusFolder(Path.Combine(_options.DataFolder, "status")));
+        if (_options.BlobStore is { } archive)
+        {
+            FileBlobStore local = new(Path.Combine(_options.DataFolder, BlobsFolder));
+            services.AddHostedService(_ => new BlobPruning(new BlobPruner(local, archive), Alarms));
+        }
+
         if (_publisher is not null && _deployment.Genesis.SlotLimits.Blobs is not null)
         {
             services.AddHostedService(services => new EarlyProofsService(
@@ -273,8 +283,6 @@ public sealed class RollupNode : IAsyncDisposable
         _beacon?.Dispose();
     }
 
-    private WatcherOptions WatcherOptions => new() { Rollup = _deployment.Genesis.Rollup, GenesisHash = default, DeploymentBlock = _deployment.DeploymentBlock };
-
     private TransportChoice ChooseTransport(SiloOptions silo)
     {
         PipelineOptions options = _options.Pipeline with
@@ -308,7 +316,8 @@ public sealed class RollupNode : IAsyncDisposable
             _blobs,
             new RollupL1Options
             {
-                Watcher = WatcherOptions,
+                Watcher = RebuiltRollup.WatcherOptionsOf(_deployment),
+                Folder = Path.Combine(_options.DataFolder, StoredWatcher.FolderName),
                 Context = _deployment.Genesis.Context,
                 Clock = _clock,
                 PollInterval = _options.L1Poll,
@@ -339,7 +348,8 @@ public sealed class RollupNode : IAsyncDisposable
         RollupKeys keys = _keys!;
         NodeSenders senders = new(keys, _client, _deployment.L1ChainId, L1Policy, _options.L1Poll, _time, Alarms);
         UInt256 feeCap = (UInt256)silo.EvidenceMaxGwei * 1_000_000_000UL;
-        Follower follower = RebuiltRollup.Follow(_deployment, _client, _blobs, _followed, Replica.Senders, _time);
+        StoredWatcher watcher = services.GetRequiredService<RollupL1>().Watcher;
+        Follower follower = RebuiltRollup.Follow(_deployment, watcher, _blobs, _followed, Replica.Senders, _time);
         Prover prover = new(
             follower,
             keys.Prover,
@@ -358,9 +368,9 @@ public sealed class RollupNode : IAsyncDisposable
         return new L1Duties(
             prover,
             new Keeper(senders.Keeper, genesis.Rollup, _clock),
-            new EvidenceSender(senders.KeeperUpTo(feeCap), _client, new EvidenceSenderOptions { Rollup = genesis.Rollup, DeploymentBlock = _deployment.DeploymentBlock }, _time),
+            new EvidenceSender(senders.KeeperUpTo(feeCap), watcher.Client, new EvidenceSenderOptions { Rollup = genesis.Rollup, DeploymentBlock = _deployment.DeploymentBlock }, _time),
             OpenLockDuties(services, silo, senders, feeCap),
-            OpenRewards(silo, senders, feeCap),
+            OpenRewards(silo, senders, feeCap, watcher.Client),
             _deployment.Portal is { } portal ? new OutputProposer(senders.Keeper, in portal) : null,
             services.GetRequiredService<RollupGrains>(),
             services.GetRequiredService<IMeterFactory>(),
@@ -414,7 +424,7 @@ public sealed class RollupNode : IAsyncDisposable
             services.GetRequiredService<ILogger<LockDuties>>());
     }
 
-    private RewardCollector? OpenRewards(SiloOptions silo, NodeSenders senders, UInt256 feeCap)
+    private RewardCollector? OpenRewards(SiloOptions silo, NodeSenders senders, UInt256 feeCap, IL1Client stored)
     {
         if (!Address.TryParse(silo.PublicationFund, null, out Address fund))
         {
@@ -430,6 +440,6 @@ public sealed class RollupNode : IAsyncDisposable
             DeploymentBlock = _deployment.DeploymentBlock,
             IsOwn = publisher => publisher == key.Address || Validators.Contains(publisher),
         };
-        return new RewardCollector(new PublicationFund(senders.KeeperUpTo(feeCap), _client), _client, options, _time);
+        return new RewardCollector(new PublicationFund(senders.KeeperUpTo(feeCap), _client), stored, options, _time);
     }
 }
