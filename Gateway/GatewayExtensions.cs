@@ -1,3 +1,4 @@
+using Cloud.Gateway.Addresses;
 using Cloud.Gateway.Eth;
 using Cloud.Gateway.Events;
 using Cloud.Gateway.Flashblocks;
@@ -53,6 +54,8 @@ public static class GatewayExtensions
         AddSink<FlashblockFeed>(services);
         services.AddHostedService<EventPump>();
         AddStatus(services);
+        services.AddSingleton<AddressIndexer>();
+        services.AddHostedService(provider => provider.GetRequiredService<AddressIndexer>());
         services.AddSingleton<LogMethods>();
         services.AddSingleton(CreateMethods);
         services.AddSingleton<JsonRpcServer>();
@@ -232,6 +235,7 @@ public static class GatewayExtensions
         CallMethods calls = new(chain, gate, options);
         TraceMethods traces = new(chain, calls, gate, options);
         TransactionWaiters waiters = services.GetRequiredService<TransactionWaiters>();
+        AddressIndexer indexer = services.GetRequiredService<AddressIndexer>();
         SealGate seals = new(chain, services.GetRequiredService<PositionGate>());
         IEnumerable<RpcMethod> methods =
         [
@@ -243,7 +247,8 @@ public static class GatewayExtensions
             .. new FillMethods(chain, calls, gate).All(),
             .. new SimulateMethods(chain, gate, options).All(),
             .. traces.All(),
-            .. new OtterscanMethods(chain, traces).All(),
+            .. new OtterscanMethods(chain, traces, indexer).All(),
+            .. new TokenMethods(chain, indexer).All(),
             .. new FeeMethods(chain, options).All(),
             .. logs.All(),
             .. new FilterMethods(chain, logs, options, time).All(),

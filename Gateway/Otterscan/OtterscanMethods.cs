@@ -1,5 +1,6 @@
 using System.Text.Json;
 using Cloud.Execution.State;
+using Cloud.Gateway.Addresses;
 using Cloud.Gateway.Eth;
 using Cloud.Gateway.JsonRpc;
 using Cloud.Gateway.Tracing;
@@ -12,7 +13,8 @@ namespace Cloud.Gateway.Otterscan;
 /// <summary>What the block explorer Otterscan asks beyond Ethereum's methods. It sends heights as plain numbers.</summary>
 /// <param name="chain">The chain.</param>
 /// <param name="traces">Runs transactions again.</param>
-internal sealed class OtterscanMethods(ChainReader chain, TraceMethods traces)
+/// <param name="indexer">Has the address index.</param>
+internal sealed class OtterscanMethods(ChainReader chain, TraceMethods traces, AddressIndexer indexer)
 {
     /// <summary>The version of Otterscan's interface that this is.</summary>
     private const int ApiLevel = 8;
@@ -21,9 +23,6 @@ internal sealed class OtterscanMethods(ChainReader chain, TraceMethods traces)
     private const int TraceCost = 50;
     private const int MaxPage = 1000;
     private const int SelectorLength = 4;
-
-    // A page that has something ends after so many blocks: reading the whole chain would outlast the request.
-    private const int BlocksPerPage = 8_192;
 
     /// <summary>The methods.</summary>
     /// <returns>One for each name.</returns>
@@ -221,7 +220,7 @@ internal sealed class OtterscanMethods(ChainReader chain, TraceMethods traces)
         return FindFirst(
             call,
             state => state.TryGetAccount(in contract, out Account account) && account.CodeHash != Keccak256.OfEmpty,
-            (block, i) => block.Transactions[i].To is null && CreatedBy(block, i) == contract,
+            (block, i) => Participants.CreatedBy(block, i) == contract,
             (block, i) =>
             {
                 _ = block.Transactions[i].TryGetSender(out Address creator);
@@ -229,16 +228,18 @@ internal sealed class OtterscanMethods(ChainReader chain, TraceMethods traces)
                 call.Result.WriteHash("hash"u8, block.Transactions[i].Hash);
                 call.Result.WriteAddress("creator"u8, in creator);
                 call.Result.WriteEndObject();
-            });
+            },
+            known: new AddressHistory(indexer.Index, chain, call.Cancellation).FindCreation(contract));
     }
 
-    private static Address? CreatedBy(BlockView block, int index) =>
-        block.Transactions[index].To is null && block.Receipts[index].Succeeded && block.Transactions[index].TryGetSender(out Address sender)
-            ? Execution.Evm.VirtualMachine.ContractAddress(in sender, block.Receipts[index].DepositNonce ?? block.Transactions[index].Nonce)
-            : null;
-
     /// <summary>Finds the block after which something holds that did not before, by halves, and in it the transaction that brought it about.</summary>
-    private ValueTask<RpcError?> FindFirst(RpcCall call, Func<IStateReader, bool> holds, Func<BlockView, int, bool> isIt, Action<BlockView, int> write)
+    /// <remarks>A block that is <c>known</c> from the index needs no search, and so no old state.</remarks>
+    private ValueTask<RpcError?> FindFirst(
+        RpcCall call,
+        Func<IStateReader, bool> holds,
+        Func<BlockView, int, bool> isIt,
+        Action<BlockView, int> write,
+        ulong? known = null)
     {
         if (call.Parameters.Error is { } error)
         {
@@ -247,8 +248,8 @@ internal sealed class OtterscanMethods(ChainReader chain, TraceMethods traces)
 
         ReplicaView view = chain.View;
         ulong oldest = view.OldestState;
-        ulong low = oldest;
-        ulong high = view.NumberOf(Replica.Views.BlockTag.Pending);
+        ulong low = known ?? oldest;
+        ulong high = known ?? view.NumberOf(Replica.Views.BlockTag.Pending);
         while (low < high)
         {
             ulong middle = low + ((high - low) / 2);
@@ -288,42 +289,14 @@ internal sealed class OtterscanMethods(ChainReader chain, TraceMethods traces)
             return new(error);
         }
 
-        ReplicaView view = chain.View;
-        ulong newest = view.Latest.Number;
-        ulong first = isBefore ? Math.Min(newest, bound == 0 ? newest : bound - 1) : bound == 0 ? 0 : bound + 1;
-        List<(BlockView Block, int Index)> found = [];
-        ulong number = first;
-        bool isAtEnd = isBefore ? bound == 1 : first > newest;
-        for (int read = 0; !isAtEnd && found.Count < size && (found.Count == 0 || read < BlocksPerPage); read++)
+        AddressHistory history = new(indexer.Index, chain, call.Cancellation);
+        HistoryPage page = history.Search(address, bound, size, isDescending: isBefore);
+        if (page is not HistoryPage.Found(var found, var isAtEnd))
         {
-            call.Cancellation.ThrowIfCancellationRequested();
-            if (PrunedErrors.OfBlock(view, number) is { } pruned)
-            {
-                if (found.Count == 0)
-                {
-                    return new(pruned);
-                }
-
-                break;
-            }
-
-            if (view.FindBlock(number) is { } block)
-            {
-                // A page ends with a whole block, and is in descending order in either case.
-                for (int i = 0; i < block.Transactions.Length; i++)
-                {
-                    int index = isBefore ? block.Transactions.Length - 1 - i : i;
-                    if (Concerns(block, index, in address))
-                    {
-                        found.Add((block, index));
-                    }
-                }
-            }
-
-            isAtEnd = isBefore ? number == 0 : number >= newest;
-            number = isBefore ? number - 1 : number + 1;
+            return new(((HistoryPage.Refused)page).Error);
         }
 
+        // A page is in descending order in either case.
         if (!isBefore)
         {
             found.Reverse();
@@ -353,25 +326,5 @@ internal sealed class OtterscanMethods(ChainReader chain, TraceMethods traces)
         writer.WriteBoolean("firstPage"u8, isFirst);
         writer.WriteBoolean("lastPage"u8, isLast);
         writer.WriteEndObject();
-    }
-
-    /// <summary>Whether an account sends or gets a transaction, is created by it, or logs in it. Calls inside that log nothing are not found: that would take to run every transaction again.</summary>
-    private static bool Concerns(BlockView block, int index, in Address address)
-    {
-        Protocol.Transactions.Transaction transaction = block.Transactions[index];
-        if (transaction.To == address || (transaction.TryGetSender(out Address sender) && sender == address) || CreatedBy(block, index) == address)
-        {
-            return true;
-        }
-
-        foreach (Protocol.Blocks.Log log in block.Receipts[index].Logs)
-        {
-            if (log.Address == address)
-            {
-                return true;
-            }
-        }
-
-        return false;
     }
 }

@@ -1,0 +1,147 @@
+using Cloud.Gateway.Eth;
+using Cloud.Gateway.JsonRpc;
+using Cloud.Protocol.Primitives;
+using Cloud.Replica.Views;
+
+namespace Cloud.Gateway.Addresses;
+
+/// <summary>One request's searches by address: in the index where it covers the blocks, else block by block.</summary>
+internal sealed class AddressHistory
+{
+    // Limits of the stored blocks that a request reads without the index. A sender's recovery takes about 50 µs.
+    private const int MaxScannedBlocks = 8192;
+    private const int MaxScannedTransactions = 20_000;
+
+    // A stored block is decoded as a whole, so a page ends early among full blocks.
+    private const int MaxDecodedTransactions = 100_000;
+
+    private readonly AddressIndex? _index;
+    private readonly IndexedRange? _range;
+    private readonly ReplicaView _view;
+    private readonly CancellationToken _cancellation;
+    private int _scannedBlocks;
+    private int _scannedTransactions;
+
+    /// <summary>Fixes the chain and the indexed range that the searches see.</summary>
+    /// <param name="index">The index; null for none.</param>
+    /// <param name="chain">The chain.</param>
+    /// <param name="cancellationToken">Ends a search.</param>
+    public AddressHistory(AddressIndex? index, ChainReader chain, CancellationToken cancellationToken)
+    {
+        // In this order: the view then has every block of the range.
+        IndexedRange? range = index?.ReadRange();
+        _view = chain.View;
+        _index = index;
+        _range = range is not null && range.IsOf(_view) ? range : null;
+        _cancellation = cancellationToken;
+    }
+
+    /// <summary>The oldest block whose transfers <see cref="FindTokens"/> certainly includes.</summary>
+    public ulong TokensSince => _range?.Low ?? _view.Oldest;
+
+    /// <summary>Finds a page of an address's transactions.</summary>
+    /// <param name="address">The address.</param>
+    /// <param name="bound">The block beyond which the search starts; 0 to start at the chain's end.</param>
+    /// <param name="size">The page ends with the block in which it reaches this many transactions.</param>
+    /// <param name="isDescending">Whether to go to older blocks, or to newer ones.</param>
+    public HistoryPage Search(Address address, ulong bound, int size, bool isDescending)
+    {
+        // Heights are signed here, so that one step past block 0 is the end.
+        long newest = (long)_view.Latest.Number;
+        long edge = (long)Math.Min(bound, (ulong)newest + 1);
+        long step = isDescending ? -1 : 1;
+        long number = bound > 0 ? edge + step : isDescending ? newest : 0;
+        List<(BlockView Block, int Index)> found = [];
+        for (int decoded = 0; number >= 0 && number <= newest; number += step)
+        {
+            _cancellation.ThrowIfCancellationRequested();
+            if (PrunedErrors.OfBlock(_view, (ulong)number) is { } pruned)
+            {
+                return Stop(pruned);
+            }
+
+            int[]? indexes = null;
+            if (_range is { } range && (ulong)number >= range.Low && (ulong)number <= range.High)
+            {
+                if (_index!.FindNearest(address, (ulong)number, isDescending) is not { } entry
+                    || entry.Block < range.Low || entry.Block > range.High)
+                {
+                    number = (long)(isDescending ? Math.Max(range.Low, _view.Oldest) : range.High);
+                    continue;
+                }
+
+                (number, indexes) = ((long)entry.Block, entry.Indexes);
+            }
+
+            // Only here, so that a full page with nothing after it is known to be the last one.
+            if (found.Count >= size || (found.Count > 0 && decoded > MaxDecodedTransactions))
+            {
+                return new HistoryPage.Found(found, IsAtEnd: false);
+            }
+
+            if (Read((ulong)number, isScanned: indexes is null, out RpcError? error) is not { } block)
+            {
+                return Stop(error!);
+            }
+
+            indexes ??= [.. Enumerable.Range(0, block.Transactions.Length).Where(i => Concerns(block, i))];
+            decoded += indexes.Length > 0 ? block.Transactions.Length : 0;
+            found.AddRange((isDescending ? Enumerable.Reverse(indexes) : indexes).Select(i => (block, i)));
+        }
+
+        return new HistoryPage.Found(found, IsAtEnd: true);
+
+        bool Concerns(BlockView block, int index) => Participants.Of(block, index).Contains(address);
+
+        HistoryPage Stop(RpcError error) =>
+            found.Count > 0 ? new HistoryPage.Found(found, IsAtEnd: false) : new HistoryPage.Refused(error);
+    }
+
+    /// <summary>Finds the tokens that an address has received.</summary>
+    /// <param name="holder">The address.</param>
+    /// <param name="from">The lowest token address to return.</param>
+    /// <param name="limit">The most tokens to return.</param>
+    /// <param name="tokens">In ascending order.</param>
+    /// <returns>Why the search is not possible; null if it succeeded.</returns>
+    public RpcError? FindTokens(Address holder, Address from, int limit, out Address[] tokens)
+    {
+        tokens = [];
+        SortedSet<Address> found = _range is null ? [] : [.. _index!.FindTokens(holder, from, limit)];
+        for (ulong number = _range?.High + 1 ?? _view.Oldest; number <= _view.Latest.Number; number++)
+        {
+            _cancellation.ThrowIfCancellationRequested();
+            if (Read(number, isScanned: true, out RpcError? error) is not { } block)
+            {
+                return error;
+            }
+
+            found.UnionWith(Participants.TokenReceivers(block)
+                .Where(received => received.Holder == holder && received.Token >= from)
+                .Select(static received => received.Token));
+        }
+
+        tokens = [.. found.Take(limit)];
+        return null;
+    }
+
+    /// <summary>The indexed block in which a transaction deployed a contract; null for none.</summary>
+    public ulong? FindCreation(Address contract) => _range is null ? null : _index!.FindCreation(contract);
+
+    private BlockView? Read(ulong number, bool isScanned, out RpcError? error)
+    {
+        bool counts = isScanned && number <= _view.Recent[0].Number;
+        if (counts && (_scannedBlocks >= MaxScannedBlocks || _scannedTransactions >= MaxScannedTransactions))
+        {
+            error = RpcError.Limit(FormattableString.Invariant(
+                $"the address index does not have block {number} yet; try again when the node has built it"));
+            return null;
+        }
+
+        BlockView? block = _view.FindBlock(number);
+        error = block is not null ? null : PrunedErrors.OfBlock(_view, number)
+            ?? RpcError.Server(FormattableString.Invariant($"block {number} cannot be read"));
+        _scannedBlocks += counts ? 1 : 0;
+        _scannedTransactions += counts ? block?.Transactions.Length ?? 0 : 0;
+        return block;
+    }
+}

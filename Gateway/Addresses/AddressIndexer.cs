@@ -1,0 +1,179 @@
+using Cloud.Replica.Node;
+using Cloud.Replica.Views;
+using Cloud.Settlement.Alarms;
+using Cloud.Storage;
+using Microsoft.Extensions.Hosting;
+using Microsoft.Extensions.Logging;
+
+namespace Cloud.Gateway.Addresses;
+
+/// <summary>Keeps the <see cref="AddressIndex"/> up with the node's stored blocks, in the background.</summary>
+/// <remarks>
+/// Stored blocks are settled, so no reorganisation reaches the index; searches read newer blocks from memory. Blocks
+/// from before the index are added newest first. The node never waits for the index.
+/// </remarks>
+internal sealed partial class AddressIndexer(
+    ReplicaNode node, AlarmRegistry alarms, TimeProvider time, ILogger<AddressIndexer> logger) : BackgroundService
+{
+    /// <summary>The index's folder inside the node's.</summary>
+    public const string FolderName = "addresses";
+
+    // One commit ends at this cost: a block counts 1, and so does each of its transactions.
+    private const int CostPerCommit = 4096;
+
+    // Filling in old blocks pauses three times as long as it works, and so takes a quarter of one core.
+    private const int PauseFactor = 3;
+
+    private static readonly TimeSpan PollInterval = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan FailureInterval = TimeSpan.FromMinutes(1);
+
+    private static readonly AlarmKind Failed = new(
+        "address-index-failed",
+        AlarmSeverity.Degraded,
+        "Check the disk. If the index is damaged, stop the node and delete replica/addresses; it is built again.");
+
+    private readonly Lock _writing = new();
+    private volatile AddressIndex? _index;
+
+    // The blocks in memory at the last step. They have their senders, which stored blocks must recover again.
+    private Dictionary<ulong, BlockView> _executed = [];
+
+    /// <summary>The index; null until it is open, and for a node without a folder.</summary>
+    public AddressIndex? Index => _index;
+
+    /// <summary>Indexes the next blocks in one commit: new ones first, then old ones.</summary>
+    /// <returns>False if there was nothing to do.</returns>
+    public bool Step()
+    {
+        lock (_writing)
+        {
+            AddressIndex index = _index ??= Open();
+            ReplicaView view = node.View;
+            (ulong oldest, ulong settled) = (view.Oldest, view.Recent[0].Number);
+            IndexedRange? range = index.ReadRange();
+            if (range is not null && (!range.IsOf(view) || range.High + 1 < oldest))
+            {
+                LogRebuilding("it does not continue into the node's blocks");
+                index.Clear();
+                range = null;
+            }
+
+            List<BlockView> blocks = range is null ? Read(view, settled, settled)
+                : range.High < settled ? Read(view, range.High + 1, settled)
+                : range.Low > oldest ? Read(view, range.Low - 1, oldest)
+                : [];
+            if (blocks.MaxBy(static block => block.Number) is { } newest)
+            {
+                ulong low = Math.Max(oldest, Math.Min(range?.Low ?? settled, blocks[^1].Number));
+                range = range is not null && range.High > newest.Number
+                    ? range with { Low = low }
+                    : new IndexedRange(low, newest.Number, newest.Hash);
+                index.Add(blocks, range, oldest);
+            }
+
+            // While a backlog is worked off, the blocks that it consists of stay.
+            if (range is null || range.High >= settled)
+            {
+                _executed = view.Recent.Skip(1).ToDictionary(
+                    static block => block.Number,
+                    static block => new BlockView(block.Header, block.Hash, block.Transactions, block.Receipts));
+            }
+
+            return blocks.Count > 0;
+        }
+    }
+
+    /// <inheritdoc/>
+    public override void Dispose()
+    {
+        base.Dispose();
+        lock (_writing)
+        {
+            _index?.Dispose();
+        }
+    }
+
+    /// <inheritdoc/>
+    protected override async Task ExecuteAsync(CancellationToken stoppingToken)
+    {
+        while (node.Disk is not null && !stoppingToken.IsCancellationRequested)
+        {
+            TimeSpan pause;
+            try
+            {
+                // On a thread of its own: a commit waits for the disk, and the pool's threads serve transactions.
+                pause = await Task.Factory
+                    .StartNew(Work, stoppingToken, TaskCreationOptions.LongRunning, TaskScheduler.Default)
+                    .ConfigureAwait(false);
+                alarms.Clear(Failed);
+            }
+            catch (Exception exception) when (!stoppingToken.IsCancellationRequested)
+            {
+                // An explorer's index is no reason to stop the chain.
+                alarms.Raise(Failed, $"Indexing addresses failed: {exception.Message}", exception: exception);
+                pause = FailureInterval;
+            }
+
+            await Task.Delay(pause, time, stoppingToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        }
+    }
+
+    /// <summary>Takes a step, and returns how long to pause after it.</summary>
+    private TimeSpan Work()
+    {
+        long start = time.GetTimestamp();
+        if (!Step())
+        {
+            return PollInterval;
+        }
+
+        // New blocks are not throttled, or the index would fall behind a busy chain for good.
+        bool isBehind = _index!.ReadRange()!.High < node.View.Recent[0].Number;
+        return isBehind ? TimeSpan.Zero : time.GetElapsedTime(start) * PauseFactor;
+    }
+
+    private AddressIndex Open()
+    {
+        string folder = Path.Combine(node.Options.DataFolder, FolderName);
+        try
+        {
+            return new AddressIndex(folder);
+        }
+        catch (StorageException e) when (e.Fault is StorageFault.CorruptFile or StorageFault.VersionMismatch)
+        {
+            LogRebuilding(e.Rule);
+            Directory.Delete(folder, recursive: true);
+            return new AddressIndex(folder);
+        }
+    }
+
+    /// <summary>Reads blocks for one commit, from the first towards the last in either direction.</summary>
+    private List<BlockView> Read(ReplicaView view, ulong first, ulong last)
+    {
+        List<BlockView> blocks = [];
+        int cost = 0;
+        for (ulong number = first; cost < CostPerCommit; number = first < last ? number + 1 : number - 1)
+        {
+            // A block that was in memory may have been replaced before its height was settled.
+            BlockView? block = _executed.TryGetValue(number, out BlockView? executed)
+                && view.FindHeader(number)?.ComputeHash() == executed.Hash ? executed : view.FindBlock(number);
+            if (block is null)
+            {
+                // Pruned meanwhile; the next step starts from the new oldest block.
+                break;
+            }
+
+            blocks.Add(block);
+            cost += 1 + block.Transactions.Length;
+            if (number == last)
+            {
+                break;
+            }
+        }
+
+        return blocks;
+    }
+
+    [LoggerMessage(Level = LogLevel.Warning, Message = "Rebuilding the address index: {Reason}")]
+    private partial void LogRebuilding(string reason);
+}

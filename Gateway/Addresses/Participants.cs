@@ -1,0 +1,91 @@
+using Cloud.Execution.Evm;
+using Cloud.Protocol.Blocks;
+using Cloud.Protocol.Crypto;
+using Cloud.Protocol.Primitives;
+using Cloud.Protocol.Transactions;
+using Cloud.Replica.Views;
+
+namespace Cloud.Gateway.Addresses;
+
+/// <summary>The addresses in whose history a transaction belongs.</summary>
+/// <remarks>
+/// Only the block and its receipts are read. An internal call without a log is not found, since that would need every
+/// transaction to be executed again.
+/// </remarks>
+internal static class Participants
+{
+    // ERC-20 and ERC-721 share the first event. WETH mints and burns with the other two.
+    private static readonly Hash256 Transfer = Keccak256.Hash("Transfer(address,address,uint256)"u8);
+    private static readonly Hash256 Deposit = Keccak256.Hash("Deposit(address,uint256)"u8);
+    private static readonly Hash256 Withdrawal = Keccak256.Hash("Withdrawal(address,uint256)"u8);
+
+    /// <summary>Sender, receiver or new contract, emitters of logs, and both sides of token transfers.</summary>
+    /// <returns>An address can come more than once.</returns>
+    public static IEnumerable<Address> Of(BlockView block, int index)
+    {
+        Transaction transaction = block.Transactions[index];
+        if ((transaction.To ?? CreatedBy(block, index)) is { } receiver)
+        {
+            yield return receiver;
+        }
+
+        foreach (Log log in block.Receipts[index].Logs)
+        {
+            yield return log.Address;
+            (Address? from, Address? to) = SidesOf(log);
+            if (from is not null)
+            {
+                yield return from.Value;
+            }
+
+            if (to is not null)
+            {
+                yield return to.Value;
+            }
+        }
+
+        // Last, since a stored transaction's sender must be recovered from its signature.
+        if (transaction.TryGetSender(out Address sender))
+        {
+            yield return sender;
+        }
+    }
+
+    /// <summary>Who receives which token in a block. Any contract can emit such a log.</summary>
+    public static IEnumerable<(Address Holder, Address Token)> TokenReceivers(BlockView block)
+    {
+        foreach (Log log in block.Receipts.SelectMany(static receipt => receipt.Logs))
+        {
+            if (SidesOf(log).To is { } holder)
+            {
+                yield return (holder, log.Address);
+            }
+        }
+    }
+
+    /// <summary>The contract that a transaction without a receiver deployed; null for other transactions.</summary>
+    public static Address? CreatedBy(BlockView block, int index)
+    {
+        (Transaction transaction, Receipt receipt) = (block.Transactions[index], block.Receipts[index]);
+        return transaction.To is null && receipt.Succeeded && transaction.TryGetSender(out Address sender)
+            ? VirtualMachine.ContractAddress(in sender, receipt.DepositNonce ?? transaction.Nonce)
+            : null;
+    }
+
+    private static (Address? From, Address? To) SidesOf(Log log) => log.Topics switch
+    {
+        [var name, var from, var to, ..] when name == Transfer => (AddressIn(from), AddressIn(to)),
+        [var name, var to] when name == Deposit => (null, AddressIn(to)),
+        [var name, var from] when name == Withdrawal => (AddressIn(from), null),
+        _ => (null, null),
+    };
+
+    /// <summary>Null for a topic that is no address, and for zero, which stands for minting and burning.</summary>
+    private static Address? AddressIn(Hash256 topic)
+    {
+        ReadOnlySpan<byte> word = Hash256.AsSpan(in topic);
+        return topic.IsZero || word[..^Address.Length].ContainsAnyExcept((byte)0)
+            ? null
+            : new Address(word[^Address.Length..]);
+    }
+}
