@@ -3,6 +3,7 @@ import { api, ApiError, read } from './api/client.js';
 import { EventStream, type StreamState } from './api/stream.js';
 import type { StreamEvent } from './api/types.js';
 import { duration } from './format.js';
+import { bridgePage } from './pages/bridge.js';
 import { committeePage } from './pages/committee.js';
 import { addressPage, healthPage, incidentsPage, missingPage, searchPage } from './pages/misc.js';
 import { overviewPage } from './pages/overview.js';
@@ -14,12 +15,14 @@ import { validatorsPage } from './pages/validators.js';
 import { parseRoute, type Route } from './router.js';
 import { apply, fromOverview, type Model } from './state/model.js';
 import { rooted, unrooted } from './root.js';
+import { addToWallet } from './view/add-to-wallet.js';
 
 const drawEveryMs = 100;
 const retryMs = 3000;
 const snapshotEveryMs = 15_000;
 const navigation = [
   ['/', 'Now'], ['/slots', 'Slots'], ['/checkpoints', 'Checkpoints'], ['/committee', 'Committee'], ['/validators', 'Validators'], ['/incidents', 'Incidents'], ['/publishers', 'Publishers'], ['/health', 'Health'],
+  ['/bridge', 'Bridge'],
 ] as const;
 
 /** The shell: one model, one event stream, one page at a time. */
@@ -35,6 +38,7 @@ export class App {
   #loading = false;
   #held: StreamEvent[] = [];
   #menu = false;
+  readonly #addToWallet = addToWallet(() => this.refresh());
 
   constructor(private readonly root: HTMLElement) {}
 
@@ -188,6 +192,7 @@ export class App {
       case 'committee': return committeePage(context);
       case 'validators': return validatorsPage(context);
       case 'address': return addressPage(context, route.address);
+      case 'bridge': return bridgePage(context, route.withdrawal);
       case 'incidents': return incidentsPage(context);
       case 'publishers': return publishersPage(context);
       case 'health': return healthPage(context);
@@ -226,7 +231,7 @@ export class App {
         const isCurrent = href === '/' ? path === '/' : path.startsWith(href);
         const mark = href === '/health' && alarms > 0 ? html`<span class="dot warn" title=${`${alarms} checks failed`}></span>` : nothing;
         return html`<li><a href=${rooted(href)} aria-current=${isCurrent ? 'page' : nothing}>${name}${mark}</a></li>`;
-      })}</ul></nav>
+      })}</ul>${model === null ? nothing : this.#addToWallet(model.network)}</nav>
       <main id="main" tabindex="-1">${this.#banner()}${model === null ? html`<p class="empty" aria-busy="true">${this.#failure === null ? 'Reading the state of the rollup…' : 'Nothing to show yet.'}</p>` : this.#page?.view() ?? nothing}</main>`, this.root);
     this.#measure();
     this.#moveNow();

@@ -2,6 +2,7 @@ import './styles/base.css';
 import './styles/shell.css';
 import './styles/parts.css';
 import './styles/pictures.css';
+import './styles/explorer.css';
 import { App } from './app.js';
 
 const root = document.querySelector<HTMLElement>('#app');

@@ -11,6 +11,7 @@ export type Route =
   | { page: 'committee' }
   | { page: 'validators' }
   | { page: 'address'; address: string }
+  | { page: 'bridge'; withdrawal: string | null }
   | { page: 'incidents' }
   | { page: 'publishers' }
   | { page: 'health' }
@@ -39,6 +40,8 @@ export function parseRoute(path: string, query = ''): Route {
       case 'publishers':
       case 'health':
         return { page: first };
+      case 'bridge':
+        return { page: 'bridge', withdrawal: new URLSearchParams(query).get('withdrawal') };
       case 'search':
         return { page: 'search', query: new URLSearchParams(query).get('q')?.trim() ?? '' };
     }

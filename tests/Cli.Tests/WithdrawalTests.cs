@@ -19,7 +19,7 @@ public sealed partial class WithdrawalTests : IDisposable
     public void Dispose() => Directory.Delete(_folder, recursive: true);
 
     [Fact]
-    public async Task Money_and_tokens_go_there_and_back_from_the_terminal_and_by_the_page_s_examples()
+    public async Task Money_and_tokens_go_there_and_back_from_the_terminal_by_the_docs_and_in_a_browser()
     {
         string root = Root();
         Assert.SkipWhen(!Directory.Exists(Path.Combine(root, "tests", "clients", "node_modules", "viem")), "viem is not installed: run ./test.sh once");
@@ -27,36 +27,9 @@ public sealed partial class WithdrawalTests : IDisposable
         limit.CancelAfter(Limit);
         await using PreconfCloud cloud = await PreconfCloud.StartAsync(
             new PreconfCloudOptions { Accounts = 0, Plan = PreconfCloudOptions.Quick with { WithdrawalDelay = TimeSpan.FromSeconds(2) } }, limit.Token);
-        Address token = await TestToken.DeployAsync(cloud.L1Client, cloud.Deployment.L1ChainId, limit.Token);
-        Dictionary<string, string?> user = new()
-        {
-            ["PRECONF_L1_KEY"] = TestAccount.Of(0).PrivateKey,
-            ["PRECONF_L1"] = cloud.L1!.Address.ToString(),
-            ["PRECONF_URL"] = cloud.Address.ToString().TrimEnd('/'),
-            ["PRECONF_API_KEY"] = null,
-            ["ROLLUP"] = cloud.Deployment.Genesis.Rollup.ToString(),
-            ["TOKEN"] = token.ToString(),
-        };
-        JsonElement deposited = await CloudProcess.JsonAsync(user, "deposit", "2.5", "--data", cloud.DataFolder);
-        Assert.Equal("2500000000000000000", deposited.GetProperty("wei").GetString());
-        await cloud.WaitForAsync<Replica.Statuses.TransactionStatus.Preconfirmed>(Hash256.Parse(deposited.GetProperty("l2Transaction").GetString()!), limit.Token);
 
-        // Through L1, as somebody whose transactions are left out.
-        JsonElement paid = await CloudProcess.JsonAsync(user, "withdraw", "--amount", "1.25", "--forced", "--to", Receiver.ToString(), "--wait", "--data", cloud.DataFolder);
-        Assert.Equal("paid", paid.GetProperty("stage").GetString());
-        Assert.Equal(UInt256.Parse("1250000000000000000"), (await cloud.L1Client.GetBalanceAsync(Receiver, BlockTag.Latest, limit.Token)).Require());
-        using HttpClient http = new() { BaseAddress = cloud.Address };
-        using JsonDocument way = JsonDocument.Parse(await http.GetStringAsync($"api/v1/transactions/{paid.GetProperty("transaction").GetString()}/withdrawals", limit.Token));
-        Assert.Equal("paid", Assert.Single(way.RootElement.GetProperty("withdrawals").EnumerateArray()).GetProperty("step").GetString());
-        JsonElement again = await CloudProcess.JsonAsync(user, "withdraw", "--transaction", paid.GetProperty("transaction").GetString()!, "--data", cloud.DataFolder);
-        Assert.Equal("paid", again.GetProperty("stage").GetString());
-
-        int examples = await RunPageAsync(root, user, limit.Token);
-        Assert.True(examples >= 7, $"Only {examples} examples were found.");
-
-        // All tokens are back but seven, which have left the L2.
-        Assert.Equal(TestToken.Supply - 7, await TestToken.BalanceAsync(cloud.L1Client, token, TestAccount.Of(0).Address, limit.Token));
-        Assert.Equal(UInt256.Parse("250000000000000000"), (await cloud.L1Client.GetBalanceAsync(Address.Parse("0x00000000000000000000000000000000000000d1"), BlockTag.Latest, limit.Token)).Require());
+        // Side by side, since both mostly wait for proofs.
+        await Task.WhenAll(UseTerminalAsync(cloud, root, limit), UseBrowserAsync(cloud, root));
     }
 
     [Fact]
@@ -87,6 +60,65 @@ public sealed partial class WithdrawalTests : IDisposable
         }
 
         return folder ?? throw new InvalidOperationException("The tests must run inside the repository.");
+    }
+
+    /// <summary>The dashboard's bridge page and explorer, in Chromium with a wallet of its own.</summary>
+    private static async Task UseBrowserAsync(PreconfCloud cloud, string root)
+    {
+        string dashboard = Path.Combine(root, "dashboard");
+        bool hasBrowser =
+            File.Exists("/usr/bin/chromium") || Environment.GetEnvironmentVariable("CHROMIUM") is not null;
+        if (!hasBrowser || !File.Exists(Path.Combine(dashboard, "dist", "index.html")))
+        {
+            TestContext.Current.AddWarning("The bridge page is not tested: Chromium or the dashboard is missing.");
+            return;
+        }
+
+        string said = await Command.OutputAsync(
+            dashboard,
+            new Dictionary<string, string?>(),
+            "node",
+            "--import",
+            "tsx",
+            "tests/gateway/bridge.ts",
+            cloud.Address.ToString(),
+            cloud.L1!.Address.ToString(),
+            Path.Combine(root, "artifacts", "dashboard", "bridge"));
+        TestContext.Current.TestOutputHelper?.WriteLine(said.Trim());
+    }
+
+    private async Task UseTerminalAsync(PreconfCloud cloud, string root, CancellationTokenSource limit)
+    {
+        Address token = await TestToken.DeployAsync(cloud.L1Client, cloud.Deployment.L1ChainId, limit.Token);
+        Dictionary<string, string?> user = new()
+        {
+            ["PRECONF_L1_KEY"] = TestAccount.Of(0).PrivateKey,
+            ["PRECONF_L1"] = cloud.L1!.Address.ToString(),
+            ["PRECONF_URL"] = cloud.Address.ToString().TrimEnd('/'),
+            ["PRECONF_API_KEY"] = null,
+            ["ROLLUP"] = cloud.Deployment.Genesis.Rollup.ToString(),
+            ["TOKEN"] = token.ToString(),
+        };
+        JsonElement deposited = await CloudProcess.JsonAsync(user, "deposit", "2.5", "--data", cloud.DataFolder);
+        Assert.Equal("2500000000000000000", deposited.GetProperty("wei").GetString());
+        await cloud.WaitForAsync<Replica.Statuses.TransactionStatus.Preconfirmed>(Hash256.Parse(deposited.GetProperty("l2Transaction").GetString()!), limit.Token);
+
+        // Through L1, as somebody whose transactions are left out.
+        JsonElement paid = await CloudProcess.JsonAsync(user, "withdraw", "--amount", "1.25", "--forced", "--to", Receiver.ToString(), "--wait", "--data", cloud.DataFolder);
+        Assert.Equal("paid", paid.GetProperty("stage").GetString());
+        Assert.Equal(UInt256.Parse("1250000000000000000"), (await cloud.L1Client.GetBalanceAsync(Receiver, BlockTag.Latest, limit.Token)).Require());
+        using HttpClient http = new() { BaseAddress = cloud.Address };
+        using JsonDocument way = JsonDocument.Parse(await http.GetStringAsync($"api/v1/transactions/{paid.GetProperty("transaction").GetString()}/withdrawals", limit.Token));
+        Assert.Equal("paid", Assert.Single(way.RootElement.GetProperty("withdrawals").EnumerateArray()).GetProperty("step").GetString());
+        JsonElement again = await CloudProcess.JsonAsync(user, "withdraw", "--transaction", paid.GetProperty("transaction").GetString()!, "--data", cloud.DataFolder);
+        Assert.Equal("paid", again.GetProperty("stage").GetString());
+
+        int examples = await RunPageAsync(root, user, limit.Token);
+        Assert.True(examples >= 7, $"Only {examples} examples were found.");
+
+        // All tokens are back but seven, which have left the L2.
+        Assert.Equal(TestToken.Supply - 7, await TestToken.BalanceAsync(cloud.L1Client, token, TestAccount.Of(0).Address, limit.Token));
+        Assert.Equal(UInt256.Parse("250000000000000000"), (await cloud.L1Client.GetBalanceAsync(Address.Parse("0x00000000000000000000000000000000000000d1"), BlockTag.Latest, limit.Token)).Require());
     }
 
     /// <summary>Runs the examples as a reader would: in order, in one folder.</summary>

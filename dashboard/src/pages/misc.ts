@@ -1,9 +1,11 @@
 import { html, nothing } from 'lit-html';
 import { api, ApiError, read } from '../api/client.js';
-import type { BrokenPromise, SearchMatch, Validator } from '../api/types.js';
-import { ago, bytes, compact, count, dayTime, duration, ether, percent, plural, words } from '../format.js';
+import type { AddressInfo, BrokenPromise, SearchMatch, Validator } from '../api/types.js';
+import { ago, bytes, compact, count, dayTime, duration, percent, plural, words } from '../format.js';
 import { pathOf } from '../router.js';
+import { etherFact } from '../view/amount.js';
 import { addressLink, badge, blockLink, facts, hex, panel, reasonText, resultOf, right, slotLink, table, txLink, type View } from '../view/parts.js';
+import { Deferred } from './deferred.js';
 import { Paged, Resource, type Context, type Page } from './page.js';
 import { rooted } from '../root.js';
 
@@ -72,15 +74,39 @@ export function healthPage(context: Context): Page {
 export function addressPage(context: Context, address: string): Page {
   const info = new Resource((signal) => api.GET('/api/v1/addresses/{address}', { params: { path: { address } }, signal }), context.refresh);
   const validator = new Resource((signal) => api.GET('/api/v1/validators/{address}', { params: { path: { address } }, signal }), context.refresh);
+  const account = new Deferred(async () => {
+    const { Account } = await import('../explorer/account.js');
+    return () => new Account(address as `0x${string}`, context.refresh);
+  }, context.refresh);
   return {
     title: `Address ${address.slice(0, 10)}`,
-    event: (event) => event.event === 'slot' && (info.stale(2000), validator.value !== null && validator.stale(2000)),
-    dispose: () => [info, validator].forEach((resource) => resource.dispose()),
+    event: (event) => {
+      if (event.event === 'slot' && validator.value !== null) {
+        validator.stale(2000);
+      }
+      const hasTransactions = event.event === 'chunk' && event.data.transactions > 0;
+      if (hasTransactions || event.event === 'slot' || event.event === 'reorg') {
+        info.stale(4000);
+        account.value?.stale();
+      }
+    },
+    dispose: () => [info, validator, account].forEach((resource) => resource.dispose()),
     view: () => html`<div class="title"><h1>${validator.value === null ? (info.value?.isContract === true ? 'Contract' : 'Address') : 'Validator'}</h1>${info.value?.roles.map((role) => badge('attested', words(role))) ?? nothing}</div><p class="full-hash">${hex(address, { full: true })}</p>
-      ${info.show('address', (value) => html`${facts(['Balance', ether(value.balance)], ['Nonce', value.nonce === value.pendingNonce ? count(value.nonce) : `${count(value.nonce)}, pending ${count(value.pendingNonce)}`])}`)}
+      ${info.show('address', (value) => html`${facts(['Balance', etherFact(value.balance)], ['Nonce', value.nonce === value.pendingNonce ? count(value.nonce) : `${count(value.nonce)}, pending ${count(value.pendingNonce)}`])}`)}
       ${validator.value === null ? nothing : validatorView(validator.value)}
-      ${info.value === null ? nothing : panel('Transactions', table('Transactions', ['Transaction', 'State', right('Nonce'), right('When')], info.value.transactions.map((transaction) => html`<tr><th scope="row">${txLink(transaction.hash)}</th><td>${badge(transaction.state)}</td><td class="right num">${count(transaction.nonce)}</td><td class="right num">${dayTime(transaction.at)}</td></tr>`), 'This gateway remembers none from it.'))}`,
+      ${unsealedView(info.value?.transactions ?? [])}
+      ${account.show((loaded) => loaded.view())}`,
   };
+}
+
+/** The history has sealed blocks only. */
+function unsealedView(sent: AddressInfo['transactions']): View {
+  const rows = sent.filter(({ state }) => ['pending', 'stored', 'preconfirmed', 'dropped'].includes(state)).map(
+    ({ hash, state, nonce, at }) => html`<tr><th scope="row">${txLink(hash)}</th><td>${badge(state)}</td>
+      <td class="right num">${count(nonce)}</td><td class="right num">${dayTime(at)}</td></tr>`);
+  const title = 'Sent, and in no sealed block';
+  const head = ['Transaction', 'State', right('Nonce'), right('When')];
+  return rows.length === 0 ? nothing : panel(title, table(title, head, rows));
 }
 
 function validatorView(validator: Validator): View {

@@ -1,15 +1,22 @@
 import { html, nothing } from 'lit-html';
 import { api } from '../api/client.js';
 import type { Transaction, Withdrawals } from '../api/types.js';
+import type { Execution } from '../explorer/execution.js';
 import { count, dayTime, ether, plural, words } from '../format.js';
+import { etherFact } from '../view/amount.js';
 import { ladder } from '../view/ladder.js';
 import { addressLink, badge, chunkLink, facts, hex, panel, reasonText, type View } from '../view/parts.js';
+import { Deferred } from './deferred.js';
 import { Resource, type Context, type Page } from './page.js';
 import { rooted } from '../root.js';
 
 export function transactionPage(context: Context, hash: string): Page {
   const resource = new Resource((signal) => api.GET('/api/v1/transactions/{hash}', { params: { path: { hash } }, signal }), context.refresh);
   const withdrawals = new Resource((signal) => api.GET('/api/v1/transactions/{hash}/withdrawals', { params: { path: { hash } }, signal }), context.refresh);
+  const execution = new Deferred(async () => {
+    const { Execution } = await import('../explorer/execution.js');
+    return () => new Execution(hash as `0x${string}`, context.refresh);
+  }, context.refresh);
   return {
     title: `Transaction ${hash.slice(0, 10)}`,
     transaction: hash,
@@ -30,28 +37,40 @@ export function transactionPage(context: Context, hash: string): Page {
     dispose: () => {
       resource.dispose();
       withdrawals.dispose();
+      execution.dispose();
     },
-    view: () => resource.show('transaction', (transaction) => transactionView(context, transaction, withdrawals.value)),
+    view: () => resource.show('transaction', (transaction) => {
+      const { position, receipt } = transaction;
+      const place = [position?.slot, position?.chunk, position?.index, receipt?.status, receipt?.gasUsed].join();
+      execution.value?.follow(receipt === null ? null : { place, hasFailed: receipt.status !== 'success' });
+      return transactionView(context, transaction, withdrawals.value, execution);
+    }),
   };
 }
 
-function transactionView(context: Context, transaction: Transaction, withdrawals: Withdrawals | null): View {
+function transactionView(
+  context: Context, transaction: Transaction, withdrawals: Withdrawals | null, execution: Deferred<Execution>,
+): View {
   const { position, receipt } = transaction;
+  const onward = html`<a href=${rooted(`/bridge?withdrawal=${transaction.hash}`)}>Continue on the bridge</a>`;
   return html`<div class="title"><h1>Transaction</h1><span aria-live="polite">${badge(transaction.state)}</span>${receipt?.status === 'reverted' ? html`<span class="tone-warn">Reverted</span>` : nothing}</div>
     <p class="full-hash">${hex(transaction.hash, { full: true })}</p>
     ${transaction.dropped === null ? nothing : html`<div class="notice bad" role="alert"><strong>Dropped</strong> ${dayTime(transaction.dropped.at)}. ${transaction.dropped.reason}</div>`}
     ${transaction.broken.map((promise) => html`<div class="notice bad" role="alert"><p><strong>A promise did not hold.</strong> It was ${promise.lost} and went back to ${promise.now} at ${dayTime(promise.at)}.</p><p>${reasonText(promise.reason)}</p>${promise.reason.evidence == null ? nothing : html`<p>Evidence: ${words(promise.reason.evidence.offence)} by ${addressLink(promise.reason.evidence.offender)} ${hex(promise.reason.evidence.encoded)}</p>`}${promise.reason.certificate === undefined ? nothing : html`<p>Certificate: ${hex(promise.reason.certificate)}</p>`}</div>`)}
+    ${execution.value?.summary() ?? nothing}
     <div class="grid-tx">
       ${panel('Ladder', ladder(transaction, context.model.network, context.now()), { aside: transaction.rungs.some((rung) => rung.proof !== null) ? html`<a class="button" href=${rooted(`/api/v1/transactions/${transaction.hash}/proof`)} download>Download strongest proof</a>` : nothing })}
       <div class="stack">
-        ${panel('Details', facts(['From', addressLink(transaction.from)], ['To', transaction.to === null ? 'creates a contract' : addressLink(transaction.to)], ['Value', ether(transaction.value)], ['Nonce', count(transaction.nonce)], ['Type', typeName(transaction.type)], ['Gas limit', count(transaction.gasLimit)],
+        ${panel('Details', facts(['From', addressLink(transaction.from)], ['To', transaction.to === null ? 'creates a contract' : addressLink(transaction.to)], ['Value', etherFact(transaction.value)], ['Nonce', count(transaction.nonce)], ['Type', typeName(transaction.type)], ['Gas limit', count(transaction.gasLimit)],
           position === null ? null : ['Position', html`chunk ${chunkLink(position.slot, position.chunk)}${position.flashblock === null ? nothing : html`, flashblock <span class="num">${position.flashblock}</span>`}${position.index === null ? nothing : html`, index <span class="num">${position.index}</span>`}`]))}
-        ${receipt === null ? nothing : panel('Receipt', facts(['Status', html`<span class=${`tone-${receipt.status === 'success' ? 'good' : 'warn'}`}>${words(receipt.status)}</span>`], ['Gas used', count(receipt.gasUsed)], ['Gas price', ether(receipt.effectiveGasPrice)], ['Fee', ether(String(BigInt(receipt.effectiveGasPrice) * BigInt(receipt.gasUsed)))], ['Logs', plural(receipt.logs, 'log')], receipt.contractAddress === null ? null : ['Contract', addressLink(receipt.contractAddress)]))}
-        ${(withdrawals?.withdrawals ?? []).map((withdrawal) => panel('Withdrawal', facts(['To', html`${hex(withdrawal.target)} on L1`], ['Value', ether(withdrawal.value)], ['Step', badge(withdrawal.step)], ['Next', withdrawal.next])))}
+        ${receipt === null ? nothing : panel('Receipt', facts(['Status', html`<span class=${`tone-${receipt.status === 'success' ? 'good' : 'warn'}`}>${words(receipt.status)}</span>`], ['Gas used', count(receipt.gasUsed)], ['Gas price', ether(receipt.effectiveGasPrice)], ['Fee', etherFact(BigInt(receipt.effectiveGasPrice) * BigInt(receipt.gasUsed))], ['Logs', plural(receipt.logs, 'log')], receipt.contractAddress === null ? null : ['Contract', addressLink(receipt.contractAddress)]))}
+        ${(withdrawals?.withdrawals ?? []).map((withdrawal) => panel('Withdrawal', facts(['To', html`${hex(withdrawal.target)} on L1`], ['Value', ether(withdrawal.value)], ['Step', badge(withdrawal.step)], ['Next', withdrawal.next]),
+          { aside: withdrawal.step === 'paid' ? nothing : onward }))}
         ${transaction.l1Cost === null ? nothing : panel('Share of L1 cost', facts(['Gas', count(Math.round(transaction.l1Cost.gas))], ['Blob gas', count(Math.round(transaction.l1Cost.blobGas))], ['Cost', ether(transaction.l1Cost.wei)]))}
         ${panel('Check it yourself', html`<p class="prose">Each proof is a document that needs no network and no trust in this gateway: signatures, Merkle paths, and what to look up on L1.</p><pre class="code"><code>cloud verify proof-${transaction.hash.slice(2, 10)}.json</code></pre>`)}
       </div>
-    </div>`;
+    </div>
+    ${execution.show((loaded) => loaded.details())}`;
 }
 
 function typeName(type: number): string {

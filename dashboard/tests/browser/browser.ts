@@ -11,6 +11,14 @@ const pictures = fileURLToPath(new URL('../../../artifacts/dashboard', import.me
 /** A browser of the system; CHROMIUM names another one. */
 const executable = process.env['CHROMIUM'] ?? ['/usr/bin/chromium', '/usr/bin/chromium-browser', '/usr/bin/google-chrome'].find(existsSync);
 
+export async function launch(): Promise<Browser> {
+  if (executable === undefined) {
+    throw new Error('No Chromium is installed: apt-get install chromium, or name one in CHROMIUM.');
+  }
+  const args = ['--no-sandbox', '--disable-gpu', '--force-color-profile=srgb'];
+  return chromium.launch({ executablePath: executable, args });
+}
+
 export interface Bench {
   api: ScenarioApi;
   url: string;
@@ -21,15 +29,12 @@ export interface Bench {
 
 /** A built dashboard before a scenario whose time only the test moves. What the console complains of ends in `complaints`. */
 export async function bench(complaints: string[]): Promise<Bench> {
-  if (executable === undefined) {
-    throw new Error('No Chromium is installed: apt-get install chromium, or name one in CHROMIUM.');
-  }
   if (!existsSync(built)) {
     throw new Error('The dashboard is not built: npm run build.');
   }
+  const browser = await launch();
   const api = new ScenarioApi(new Scenario());
   const { url, server } = await serve(api, built);
-  const browser: Browser = await chromium.launch({ executablePath: executable, args: ['--no-sandbox', '--disable-gpu', '--force-color-profile=srgb'] });
   await mkdir(pictures, { recursive: true });
   return {
     api,

@@ -224,7 +224,8 @@ test('every page has one heading, a title, and fits a phone', async () => {
   const page = await desk.page({ viewport: { width: 360, height: 800 }, hasTouch: true });
   const { scenario } = desk.api;
   const hash = scenario.chunkDetail(60, 2)!.transactionHashes[1]!;
-  for (const path of ['/', '/slots', '/slots/41', '/slots/60/chunks/2', '/blocks/latest', `/tx/${hash}`, '/checkpoints', '/checkpoints/12', '/committee', '/validators', `/address/${scenario.members[19]!}`, '/incidents', '/publishers', '/health', '/search', '/no/such/page']) {
+  for (const path of ['/', '/slots', '/slots/41', '/slots/60/chunks/2', '/blocks/latest', `/tx/${hash}`, '/checkpoints', '/checkpoints/12', '/committee', '/validators', `/address/${scenario.members[19]!}`, '/incidents', '/publishers', '/health',
+    '/bridge', '/search', '/no/such/page']) {
     await open(path, page);
     await page.locator('main h1').waitFor({ state: 'attached' });
     await page.waitForFunction(() => document.querySelector('[aria-busy="true"]') === null);
@@ -238,6 +239,25 @@ test('every page has one heading, a title, and fits a phone', async () => {
   await page.getByRole('link', { name: 'Checkpoints', exact: true }).tap();
   await page.getByRole('heading', { level: 1, name: 'Checkpoints' }).waitFor();
   await desk.picture(page, 'phone');
+  assert.deepEqual(complaints, []);
+  await page.context().close();
+});
+
+test('only the pages that read contracts load the code for it', async () => {
+  const page = await desk.page();
+  const scripts: string[] = [];
+  page.on('request', (request) => request.url().includes('/assets/') && request.resourceType() === 'script'
+    && scripts.push(request.url()));
+  await open('/bakery/', page);
+  assert.equal(scripts.length, 1);
+  assert.doesNotMatch(await (await fetch(scripts[0]!)).text(), /viem\.sh/);
+  await page.getByRole('link', { name: 'Bridge' }).click();
+  await page.getByRole('region', { name: 'Wallet' }).getByText('This browser has no wallet').waitFor();
+  const loaded = await Promise.all(scripts.map(async (script) => (await fetch(script)).text()));
+  assert.match(loaded.join(), /viem\.sh/);
+  assert.deepEqual(scripts.filter((script) => !script.startsWith(`${desk.url}/bakery/`)), []);
+  await page.getByRole('button', { name: 'Add to wallet' }).click();
+  await page.getByText(`RPC URL ${desk.api.scenario.network().links.rpc ?? `${desk.url}/bakery/rpc`}`).waitFor();
   assert.deepEqual(complaints, []);
   await page.context().close();
 });

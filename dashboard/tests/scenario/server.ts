@@ -2,6 +2,7 @@ import { readFile } from 'node:fs/promises';
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from 'node:http';
 import { extname, join, normalize } from 'node:path';
 import type { AddressInfo } from 'node:net';
+import { json } from 'node:stream/consumers';
 import { Scenario } from './scenario.js';
 import type { StreamEvent } from '../../src/api/types.js';
 
@@ -18,6 +19,14 @@ export class ScenarioApi {
     const url = new URL(request.url ?? '/', 'http://localhost');
     if (url.pathname.startsWith('/__scenario/')) {
       this.#control(url, response);
+      return true;
+    }
+    if (url.pathname === '/rpc') {
+      void json(request).then((body) => {
+        const error = { code: -32601, message: 'the recorded scenario has no JSON-RPC' };
+        const refuse = (call: unknown) => ({ jsonrpc: '2.0', id: (call as { id: unknown }).id, error });
+        send(response, 200, Array.isArray(body) ? body.map(refuse) : refuse(body));
+      }, () => response.destroy());
       return true;
     }
     if (!url.pathname.startsWith('/api/v1/')) {

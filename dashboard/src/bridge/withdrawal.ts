@@ -1,0 +1,161 @@
+import { encodeFunctionData, isAddressEqual, type Address, type Hex } from 'viem';
+import { buildProveWithdrawal, getWithdrawals } from 'viem/op-stack';
+import { api, read } from '../api/client.js';
+import type { Network, Withdrawals } from '../api/types.js';
+import { messagePasser, messagePasserAbi, portalAbi } from '../chain/abi.js';
+import { dayTime } from '../format.js';
+import { exactEther } from '../text.js';
+import { Refusal } from '../wallet.js';
+import type { Chain } from './chain.js';
+import { failureOnL2, followUnmined } from './inclusion.js';
+import { findPortal, l2, type Session } from './session.js';
+import type { Transfer } from './transfers.js';
+
+/** A risk that the user may accept. */
+export class Warning extends Refusal {}
+
+type Progress = Withdrawals['withdrawals'][number];
+
+// Gas of the call that pays on L1: the default and the maximum of contracts/src/MessagePasser.sol.
+const leastCallGas = 100_000n;
+const mostCallGas = 10_000_000n;
+
+// How long the wallet's node may take to learn of a transaction, before the page offers to send it again.
+const propagationMs = 120_000;
+
+/** Simulates the payment on L1 and the start on L2, and starts the withdrawal. */
+export async function withdraw(session: Session, to: Address, wei: bigint, isWarned: boolean): Promise<Hex> {
+  const { l1, portal } = session;
+  await session.checkRuns();
+  await session.checkFunds(l2, 'the withdrawal', wei);
+  if (isAddressEqual(to, portal) || isAddressEqual(to, session.rollup)) {
+    throw new Refusal('L1 pays no withdrawal to a contract of the rollup. Name another receiver.');
+  }
+  await session.checkReceiver(l2, l1, to);
+
+  const held = await l1.balance(portal);
+  const payment = (await l1.code(to)) === undefined ? { gas: 0n }
+    : await l1.simulate(portal, { to, value: wei }, held < wei ? wei : undefined);
+  if ('failure' in payment || payment.gas > mostCallGas) {
+    const reason = 'failure' in payment ? payment.failure : `it needs more than ${mostCallGas} gas`;
+    throw new Refusal(`The receiver takes no ETH on L1: ${reason}. Name another receiver.`);
+  }
+
+  // Balances of block 0 have no deposit behind them.
+  if (held < wei && !isWarned) {
+    throw new Warning(
+      `The portal on L1 holds only ${exactEther(held)}. It pays this withdrawal once deposits cover it.`);
+  }
+  const wanted = payment.gas + payment.gas / 2n;
+  const gas = wanted < leastCallGas ? leastCallGas : wanted > mostCallGas ? mostCallGas : wanted;
+  const data = encodeFunctionData({ abi: messagePasserAbi, functionName: 'initiateWithdrawal', args: [to, gas, '0x'] });
+  return session.send(l2, 'the withdrawal', { to: messagePasser, data, value: wei }, 'Check the amount.');
+}
+
+/** Sends the step that is due on L1: the proof, or the payment. */
+export async function advance(
+  session: Session, hash: Hex, stage: 'provable' | 'payable',
+): Promise<{ hash: Hex; withdrawal: Hex }> {
+  const { l1, portal } = session;
+  const progress = await findProgress(hash);
+  const logs = (await l2.receipt(hash))?.logs.filter((log) => isAddressEqual(log.address, messagePasser)) ?? [];
+  const withdrawal = getWithdrawals({ logs }).find(({ withdrawalHash }) => withdrawalHash === progress?.hash);
+  if (withdrawal === undefined || progress?.step !== stage) {
+    throw new Refusal('The withdrawal is at another step now.');
+  }
+  const command = `cloud withdraw --transaction ${hash}`;
+  const send = async (purpose: string, data: Hex, remedy: string) => ({
+    hash: await session.send(l1, purpose, { to: portal, data, value: 0n }, `The withdrawal stays valid. ${remedy}`),
+    withdrawal: withdrawal.withdrawalHash,
+  });
+
+  if (stage === 'payable') {
+    const held = await l1.balance(portal);
+    if (held < withdrawal.value) {
+      throw new Refusal(`The portal on L1 holds ${exactEther(held)}, less than the withdrawal. `
+        + 'The withdrawal stays valid; finalize it once deposits cover it.');
+    }
+    const data = encodeFunctionData(
+      { abi: portalAbi, functionName: 'finalizeWithdrawalTransaction', args: [withdrawal] });
+    const redirect = `If the receiver rejects ETH, the sender can run: ${command} --redirect ADDRESS`;
+    return send('the payment', data, withdrawal.value === 0n ? '' : redirect);
+  }
+
+  // Every later output has the withdrawal too, and the gateway is most likely to have the state of the newest.
+  const output = await l1.ask(async (client) => {
+    const contract = { address: portal, abi: portalAbi };
+    const outputIndex = (await client.readContract({ ...contract, functionName: 'nextOutputIndex' })) - 1n;
+    const found = await client.readContract({ ...contract, functionName: 'getL2Output', args: [outputIndex] });
+    return { ...found, outputIndex };
+  });
+  const otherwise = `Try again later, or run: ${command}`;
+  const proof = await l2.ask((client) => buildProveWithdrawal(client, { chain: null, output, withdrawal })).catch(
+    (error: Refusal) => {
+      throw new Refusal(`${error.message} ${otherwise}`, { cause: error });
+    });
+  const args = [withdrawal, proof.l2OutputIndex, proof.outputRootProof, proof.withdrawalProof] as const;
+  const data = encodeFunctionData({ abi: portalAbi, functionName: 'proveWithdrawalTransaction', args });
+  return send('the proof', data, otherwise);
+}
+
+/** Milliseconds from a withdrawal's proof to its payment; null for a rollup without withdrawals. */
+export async function readDelay(l1: Chain, network: Network): Promise<number | null> {
+  const address = await findPortal(l1, network);
+  return address === null ? null : 1000 * Number(await l1.ask(
+    (client) => client.readContract({ address, abi: portalAbi, functionName: 'FINALIZATION_PERIOD_SECONDS' })));
+}
+
+/** The first withdrawal of an L2 transaction that is not paid, or else its last one. */
+export async function findProgress(hash: Hex): Promise<Progress | undefined> {
+  const { withdrawals } = await read(
+    (signal) => api.GET('/api/v1/transactions/{hash}/withdrawals', { params: { path: { hash } }, signal }));
+  return withdrawals.find(({ step }) => step !== 'paid') ?? withdrawals.at(-1);
+}
+
+/** What has changed about a withdrawal. `l1` is null while the wallet is not on L1. */
+export async function followWithdrawal(transfer: Transfer, l1: Chain | null): Promise<Partial<Transfer>> {
+  const { hash, pending } = transfer;
+  const receipt = await l2.receipt(hash);
+  if (receipt === null) {
+    return followUnmined(l2, transfer, 'If it was sped up, follow the new transaction\'s hash below.');
+  }
+  if (receipt.status !== 'success') {
+    const reason = await failureOnL2(hash);
+    return { stage: 'failed', note: `The withdrawal failed on L2: ${reason}. The ETH is still there.` };
+  }
+  const progress = await findProgress(hash);
+  if (progress === undefined) {
+    return { stage: 'failed', note: 'The transaction succeeded on L2, but withdraws nothing.' };
+  }
+  const seen = { ...describe(progress), to: progress.target as Address, wei: progress.value };
+  if (pending === null) {
+    return seen;
+  }
+  if (pending.stage !== seen.stage || pending.withdrawal !== progress.hash) {
+    return { ...seen, pending: null };
+  }
+  const purpose = pending.stage === 'provable' ? 'proof' : 'payment';
+  if (l1 === null) {
+    return { ...seen, note: `The ${purpose} is sent. If nothing changes, switch the wallet to L1.` };
+  }
+  const status = (await l1.receipt(pending.hash))?.status;
+  const isLost = status === undefined && Date.now() - pending.at > propagationMs
+    && (await l1.transaction(pending.hash)) === null;
+  if (status === 'reverted' || isLost) {
+    const fate = isLost ? 'is unknown to L1' : 'failed on L1';
+    return { ...seen, pending: null, setback: `The ${purpose} in transaction ${pending.hash} ${fate}. Send it again.` };
+  }
+  return { ...seen, note: `The ${purpose} is sent. Waiting for L1 to include it.` };
+}
+
+function describe({ step, payableAt }: Progress): Pick<Transfer, 'stage' | 'note'> {
+  switch (step) {
+    case 'sent': return { stage: 'started', note: 'It has left L2. Waiting for its block to reach L1.' };
+    case 'checkpointed': return { stage: 'started', note: 'Its block is on L1. Waiting for the proof of its epoch.' };
+    case 'proven': return { stage: 'started', note: 'Its epoch is proven. Waiting for the portal to get that state.' };
+    case 'provable': return { stage: step, note: 'It can be proven on L1 now.' };
+    case 'delayed': return { stage: step, note: `It is proven, and can be finalized from ${dayTime(payableAt)} UTC.` };
+    case 'payable': return { stage: step, note: 'The delay is over. Finalizing it pays the receiver.' };
+    case 'paid': return { stage: step, note: 'It is paid on L1.' };
+  }
+}

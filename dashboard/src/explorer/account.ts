@@ -1,0 +1,125 @@
+import { html, nothing } from 'lit-html';
+import type { Address, Hex } from 'viem';
+import { ask, flatten, gateway, trace } from '../chain/gateway.js';
+import { readBalance } from '../chain/tokens.js';
+import { count } from '../format.js';
+import { addressLink, facts, panel, txLink, type View } from '../view/parts.js';
+import { History } from './history.js';
+import { button, Query, rawData, TokenNames } from './parts.js';
+
+// EIP-7702: this prefix and an address are the code of an account with a key.
+const delegation = '0xef0100';
+const updateEveryMs = 4000;
+
+interface Holdings {
+  tokens: { token: Address; balance: bigint | null }[];
+  next: Address | null;
+  fromBlock: number;
+  pages: number;
+}
+
+/** An address's tokens and history, and a contract's code and creator. */
+export class Account {
+  readonly #names: TokenNames;
+  readonly #history: History;
+  readonly #holdings: Query<Holdings>;
+  readonly #code: Query<Hex>;
+  readonly #creation: Query<{ hash: Hex; creator: Address } | null>;
+  #timer: ReturnType<typeof setTimeout> | undefined;
+
+  constructor(private readonly address: Address, refresh: () => void) {
+    this.#names = new TokenNames(refresh);
+    this.#history = new History(address, this.#names, refresh);
+    this.#holdings = new Query(refresh);
+    this.#code = new Query(refresh);
+    this.#creation = new Query(refresh);
+    void this.#update();
+  }
+
+  /** Reads again soon; many calls in a short time are one. */
+  stale(): void {
+    this.#timer ??= setTimeout(() => {
+      this.#timer = undefined;
+      void this.#update();
+    }, updateEveryMs);
+  }
+
+  dispose(): void {
+    clearTimeout(this.#timer);
+  }
+
+  view(): View {
+    const code = this.#code.value ?? '0x';
+    return html`${code === '0x' ? nothing : panel('Code', this.#contract(code))}
+      ${panel('Tokens', this.#holdings.show('the tokens', (holdings) => this.#tokens(holdings)))}
+      ${panel('History', this.#history.view())}`;
+  }
+
+  async #update(): Promise<void> {
+    const before = this.#history.newest;
+    await this.#history.update();
+    if (this.#holdings.value !== undefined && this.#history.newest === before) {
+      return;
+    }
+    if ((this.#holdings.value?.pages ?? 0) <= 1) {
+      void this.#holdings.load(() => this.#extend(undefined));
+    }
+    await this.#code.load(async () => (await gateway.getCode({ address: this.address })) ?? '0x');
+    const code = this.#code.value ?? '0x';
+    if (code !== '0x' && !code.startsWith(delegation) && this.#creation.value === undefined) {
+      await this.#creation.load(() => this.#findCreation());
+    }
+  }
+
+  async #extend(known: Holdings | undefined): Promise<Holdings> {
+    const page = await ask('preconf_getTokenContracts', this.address, known?.next ?? null);
+    const added = await Promise.all(
+      page.tokens.map(async (token) => ({ token, balance: await readBalance(token, this.address) })));
+    return {
+      tokens: [...(known?.tokens ?? []), ...added.filter(({ balance }) => balance !== 0n)],
+      next: page.next,
+      fromBlock: Number(page.fromBlock),
+      pages: (known?.pages ?? 0) + 1,
+    };
+  }
+
+  /** The gateway knows what transactions deploy. What a factory deploys is looked for in its first transaction. */
+  async #findCreation(): Promise<{ hash: Hex; creator: Address } | null> {
+    const deployed = await ask('ots_getContractCreator', this.address);
+    if (deployed !== null) {
+      return deployed;
+    }
+    const hash = (await ask('ots_searchTransactionsAfter', this.address, '0x0', 1)).txs.at(-1)?.hash;
+    const frames = hash === undefined ? [] : flatten(await trace(hash, false));
+    const creating = frames.find(({ frame }) => frame.type.startsWith('CREATE') && frame.to === this.address);
+    return creating === undefined ? null : { hash: hash!, creator: creating.frame.from };
+  }
+
+  #contract(code: Hex): View {
+    if (code.startsWith(delegation)) {
+      return facts(['Delegates to', addressLink(`0x${code.slice(delegation.length)}`)]);
+    }
+    const token = this.#names.of(this.address);
+    const text = (value: string | null | undefined) =>
+      (value == null ? null : html`<bdi class="untrusted">${value}</bdi>`);
+    return html`${this.#creation.show('the creator', (creation) => (creation === null
+      ? html`<p class="empty">The creator is unknown: the contract is in block 0, or another contract deployed it.</p>`
+      : facts(['Creator', addressLink(creation.creator)], ['Deployed in', txLink(creation.hash)])))}
+      ${facts(['Name', text(token?.name)], ['Symbol', text(token?.symbol)], ['Decimals', token?.decimals])}
+      ${rawData(code, 'code')}`;
+  }
+
+  #tokens(holdings: Holdings): View {
+    const { tokens, next, fromBlock } = holdings;
+    const more = () => void this.#holdings.load(() => this.#extend(holdings));
+    const rows = tokens.map(({ token, balance }) => html`<li class="line">
+      <span>${balance === null ? html`Unknown amount of ${this.#names.link(token)}`
+        : this.#names.amount(token, balance)}
+      </span><bdi class="quiet untrusted">${this.#names.of(token)?.name}</bdi></li>`);
+    return html`${rows.length > 0 ? html`<ul class="rows">${rows}</ul>`
+      : html`<p class="empty">${next === null ? 'None.' : 'None so far.'}</p>`}
+      ${fromBlock === 0 ? nothing
+        : html`<p class="note">Tokens received before block ${count(fromBlock)} may be missing.</p>`}
+      ${next === null ? nothing : button('More', more, this.#holdings.isBusy)}`;
+  }
+}

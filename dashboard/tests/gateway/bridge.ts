@@ -1,0 +1,247 @@
+// Uses the bridge page and the explorer of a running gateway: `bridge.ts URL L1_URL FOLDER`. L1 must be anvil. The
+// script brings its own account, and leaves screenshots in FOLDER. It exits with 0 if everything holds.
+import assert from 'node:assert/strict';
+import { mkdir } from 'node:fs/promises';
+import {
+  createTestClient, createWalletClient, erc20Abi, http, maxUint256, parseEther, publicActions, type Abi, type Address,
+  type Hex,
+} from 'viem';
+import { generatePrivateKey, privateKeyToAccount } from 'viem/accounts';
+import type { Network } from '../../src/api/types.js';
+import { launch } from '../browser/browser.js';
+import { deploying, reverting, tokenNamed, uniswap } from './contracts.js';
+import { Wallet } from './wallet.js';
+
+const [url, l1Url, folder] = process.argv.slice(2);
+if (url === undefined || l1Url === undefined || folder === undefined) {
+  throw new Error('Give URL, L1_URL and FOLDER.');
+}
+
+const timeout = 120_000;
+const markup = '<img src=x>\u202egnp';
+const markupShown = '<img src=x>\\u202egnp';
+
+const newAccount = () => privateKeyToAccount(generatePrivateKey());
+const account = newAccount();
+const [receiver, refuser] = [newAccount().address, newAccount().address];
+const network = (await (await fetch(`${url}api/v1/network`)).json()) as Network;
+const l1 = createTestClient({ mode: 'anvil', transport: http(l1Url) }).extend(publicActions);
+const l2 = createWalletClient({ account, transport: http(`${url}rpc`), pollingInterval: 100 }).extend(publicActions);
+const wallet = new Wallet(account, network.l1ChainId, l1Url);
+const complaints: string[] = [];
+
+await mkdir(folder, { recursive: true });
+const browser = await launch();
+const context = await browser.newContext({ viewport: { width: 1280, height: 900 }, reducedMotion: 'reduce' });
+await wallet.inject(context);
+const page = await context.newPage();
+page.setDefaultTimeout(timeout);
+page.on('pageerror', (error) => complaints.push(error.message));
+page.on('console', (message) => {
+  // The browser itself logs each 404, such as that of an address that is no validator.
+  if (message.type() === 'error' && !/status of (404|410)/.test(message.text())) {
+    complaints.push(message.text());
+  }
+});
+
+const region = (name: string) => page.getByRole('region', { name, exact: true });
+const transfer = (title: string, stage: string) => page.locator(`.transfer[data-stage=${stage}]`, { hasText: title });
+
+try {
+  await l1.setBalance({ address: account.address, value: parseEther('10') });
+  await l1.setCode({ address: refuser, bytecode: reverting(markup) });
+  await depositEther();
+  const withdrawal = await startWithdrawal();
+  await explore();
+  await finishWithdrawal(withdrawal);
+  assert.deepEqual(complaints, []);
+  console.log('ETH went in and out through the bridge page, and the explorer showed why a swap reverted');
+} catch (error) {
+  console.error(await page.locator('main').innerText(), complaints);
+  throw error;
+} finally {
+  await browser.close();
+}
+
+async function depositEther(): Promise<void> {
+  await page.goto(`${url}bridge`);
+  await page.getByRole('button', { name: 'Connect wallet' }).click();
+  await region('Wallet').getByText('10 ETH').waitFor();
+  await refused('Deposit', '1,5', '', 'not a number of ETH');
+  await refused('Deposit', '1', '0x000000000000000000000000000000000000DeaD', 'wrong checksum');
+  await refused('Deposit', '11', '', 'has 10 ETH on L1, and the deposit needs 11 ETH');
+  await refused('Deposit', '10', '', 'the deposit with its gas needs');
+  await refused('Deposit', '1', refuser, 'is a contract on L1 but not on L2');
+
+  // The wallet's network has L1's chain id, and is another chain.
+  wallet.networks.set(network.l1ChainId, `${url}rpc`);
+  await refused('Deposit', '1', '', 'does not have this rollup');
+  wallet.networks.set(network.l1ChainId, l1Url!);
+  wallet.declines = true;
+  await refused('Deposit', '1', '', 'You declined the deposit');
+  wallet.declines = false;
+
+  await submit('Deposit', '5', '');
+  await page.locator('.transfer').waitFor();
+  await page.reload();
+  await transfer('Deposit of 5 ETH', 'arrived').waitFor();
+  assert.equal(await l2.getBalance({ address: account.address, blockTag: 'pending' }), parseEther('5'));
+}
+
+async function startWithdrawal(): Promise<Hex> {
+  const onL2 = await deploy({ abi: [], bytecode: deploying(reverting(markup)) });
+  await refused('Deposit', '1', onL2, `L2 rejects the deposit: ${markupShown}`);
+  await refused('Withdraw', '1', onL2, 'is a contract on L2 but not on L1');
+  await refused('Withdraw', '1', network.rollup, 'a contract of the rollup');
+  await refused('Withdraw', '6', '', 'on L2, and the withdrawal needs 6 ETH');
+  await refused('Withdraw', '1', refuser, `takes no ETH on L1: ${markupShown}`);
+  await page.getByText(/The delay is \d/).waitFor();
+  await pictures('bridge-refusal');
+
+  // The wallet's network has the rollup's chain id, and is another chain.
+  wallet.networks.set(network.chainId, l1Url!);
+  await refused('Withdraw', '1', '', 'The wallet\'s L2');
+  await page.getByRole('button', { name: 'Add to wallet' }).click();
+  await page.getByText(`The wallet has ${network.name}`).waitFor();
+  assert.equal(wallet.networks.get(network.chainId), `${url}rpc`);
+
+  // A wallet that lacks the rollup is asked to add it.
+  wallet.chainId = network.l1ChainId;
+  wallet.networks.delete(network.chainId);
+  await submit('Withdraw', '0.25', receiver);
+  await page.locator('.transfer:not([data-stage=sent])', { hasText: 'Withdrawal of 0.25 ETH' }).waitFor();
+  return wallet.sent.at(-1)!;
+}
+
+async function finishWithdrawal(hash: Hex): Promise<void> {
+  const title = 'Withdrawal of 0.25 ETH';
+  await page.goto(`${url}bridge`);
+  await transfer(title, 'provable').waitFor({ timeout: 2 * timeout });
+  await pictures('bridge-provable');
+  await press('Prove');
+  await page.reload();
+  await transfer(title, 'payable').waitFor();
+
+  // Another browser finds the withdrawal through its transaction.
+  await page.evaluate('localStorage.clear()');
+  await page.goto(`${url}tx/${hash}`);
+  await page.getByRole('link', { name: 'Continue on the bridge' }).click();
+  await l1.setCode({ address: receiver, bytecode: reverting('closed') });
+  await page.getByRole('button', { name: 'Finalize' }).click();
+  assert.match(await alert(), /^Nothing was sent\. L1 rejects the payment: .* rejects the call \(closed\).*--redirect/);
+  await l1.setCode({ address: receiver, bytecode: '0x00' });
+  await press('Finalize');
+  await transfer(title, 'paid').waitFor();
+  assert.equal(await l1.getBalance({ address: receiver }), parseEther('0.25'));
+  assert.equal(wallet.sent.length, 4);
+  await pictures('bridge-paid');
+}
+
+async function explore(): Promise<void> {
+  const router = uniswap('v2-periphery/build/UniswapV2Router02');
+  const token = uniswap('v2-periphery/build/ERC20');
+  const factory = await deploy(uniswap('v2-core/build/UniswapV2Factory'), [account.address]);
+  const path = [await deploy(token, [parseEther('5000')]), await deploy(token, [parseEther('5000')])] as const;
+  const address = await deploy(router, [factory, await deploy(uniswap('v2-periphery/build/WETH9'))]);
+  const named = await deploy({ abi: [], bytecode: tokenNamed(markup) });
+  await write(path[0], erc20Abi, 'approve', [address, maxUint256]);
+  await write(path[1], erc20Abi, 'approve', [address, maxUint256]);
+  const pool = parseEther('1000');
+  const added = await write(address, router.abi, 'addLiquidity', [...path, pool, pool, 0n, 0n, receiver, maxUint256]);
+  const swap = (least: bigint) =>
+    write(address, router.abi, 'swapExactTokensForTokens', [parseEther('1'), least, path, receiver, maxUint256]);
+
+  // More than a page of history.
+  const nonce = await l2.getTransactionCount({ address: account.address, blockTag: 'pending' });
+  await Promise.all(Array.from(
+    { length: 20 }, (_, i) => write(path[0], erc20Abi, 'transfer', [refuser, parseEther('1')], nonce + i)));
+  const [done, failed] = [await swap(0n), await swap(parseEther('2'))];
+
+  await page.goto(`${url}tx/${failed.transactionHash}`);
+  await page.locator('.revert').getByText('UniswapV2Router: INSUFFICIENT_OUTPUT_AMOUNT').waitFor();
+  await region('Input').getByText('swapExactTokensForTokens').waitFor();
+  await region('Calls').getByText('getReserves').waitFor();
+  await pictures('swap-reverted');
+
+  // The constant product less a fee of 0.3 %.
+  await page.goto(`${url}tx/${done.transactionHash}`);
+  await region('Token transfers').getByText('0.996006981039903216 TT').waitFor();
+  await region('Logs').getByText('Swap', { exact: true }).waitFor();
+  await pictures('swap');
+
+  await page.goto(`${url}address/${receiver}`);
+  await region('Tokens').getByText('0.996006981039903216 TT').waitFor();
+  await region('History').getByText('+0.996006981039903216 TT').waitFor();
+
+  await page.goto(`${url}address/${account.address}`);
+  await region('History').getByText('Reverted').waitFor();
+  await region('Tokens').getByText('3,979 TT').waitFor();
+  await region('Tokens').getByText(markupShown).first().waitFor();
+  assert.equal(await page.locator('.history > li').count(), 25);
+  await page.getByRole('button', { name: 'Older' }).click();
+  await region('History').getByText('+5 ETH').waitFor();
+  await region('History').getByText('−0.25 ETH').waitFor();
+  await region('History').getByText(`+7 units of ${markupShown}`).waitFor();
+  assert.equal(await page.locator('.history > li').count(), await l2.getTransactionCount(account));
+  await pictures('address');
+
+  await page.goto(`${url}address/${named}`);
+  await region('Code').locator(`a[title="${account.address.toLowerCase()}"]`).waitFor();
+  await region('Code').getByText(markupShown).first().waitFor();
+  await pictures('token');
+
+  // The factory deployed the pair, which logs last.
+  await page.goto(`${url}address/${added.logs.at(-1)!.address}`);
+  await region('Code').locator(`a[title="${factory}"]`).waitFor();
+  await pictures('pair');
+}
+
+async function submit(verb: 'Deposit' | 'Withdraw', amount: string, to: string): Promise<void> {
+  await page.getByRole('radiogroup').getByText(verb).click();
+  await page.getByLabel('Amount in ETH').fill(amount);
+  await page.getByLabel('Receiver on').fill(to);
+  await page.getByRole('button', { name: verb, exact: true }).click();
+}
+
+async function refused(verb: 'Deposit' | 'Withdraw', amount: string, to: string, reason: string): Promise<void> {
+  const before = wallet.sent.length;
+  await submit(verb, amount, to);
+  const said = await alert();
+  assert.ok(said.startsWith('Nothing was sent.') && said.includes(reason), `${said} lacks: ${reason}`);
+  assert.equal(wallet.sent.length, before);
+}
+
+async function alert(): Promise<string> {
+  return (await page.locator('.outcome[role=alert]').innerText()).replaceAll('\u00a0', ' ');
+}
+
+/** Sends a step of a withdrawal. Its button then goes, so that nobody sends the step twice. */
+async function press(name: string): Promise<void> {
+  const button = page.getByRole('button', { name, exact: true });
+  await button.click();
+  await button.waitFor({ state: 'detached' });
+}
+
+/** Saves the page at a desktop's and a phone's width. It must fit both, and no markup may have become an image. */
+async function pictures(name: string): Promise<void> {
+  await page.locator('[aria-busy=true]').first().waitFor({ state: 'detached' });
+  assert.equal(await page.locator('main img').count(), 0, name);
+  for (const [suffix, width] of [['-phone', 360], ['', 1280]] as const) {
+    await page.setViewportSize({ width, height: 900 });
+    await page.evaluate('scrollTo(0, 0)');
+    await page.screenshot({ path: `${folder}/${name}${suffix}.png`, fullPage: true });
+    const excess = await page.evaluate<number>('document.documentElement.scrollWidth - innerWidth');
+    assert.ok(excess <= 0, `${name} is ${excess} pixels wider than ${width}`);
+  }
+}
+
+async function deploy(contract: { abi: Abi; bytecode: Hex }, args: unknown[] = []): Promise<Address> {
+  const hash = await l2.deployContract({ ...contract, args, chain: null });
+  return (await l2.waitForTransactionReceipt({ hash, timeout })).contractAddress!;
+}
+
+async function write(address: Address, abi: Abi, functionName: string, args: unknown[], nonce?: number) {
+  const gas = functionName === 'addLiquidity' ? 4_000_000n : 300_000n;
+  const hash = await l2.writeContract({ address, abi, functionName, args, gas, nonce, chain: null });
+  return l2.waitForTransactionReceipt({ hash, timeout });
+}
