@@ -152,9 +152,9 @@ async function explore(): Promise<void> {
     write(address, router.abi, 'swapExactTokensForTokens', [parseEther('1'), least, path, receiver, maxUint256]);
 
   // More than a page of history.
-  const nonce = await l2.getTransactionCount({ address: account.address, blockTag: 'pending' });
-  await Promise.all(Array.from(
-    { length: 20 }, (_, i) => write(path[0], erc20Abi, 'transfer', [refuser, parseEther('1')], nonce + i)));
+  for (let i = 0; i < 20; i++) {
+    await send(path[0], erc20Abi, 'transfer', [refuser, parseEther('1')]);
+  }
   const [done, failed] = [await swap(0n), await swap(parseEther('2'))];
 
   await page.goto(`${url}tx/${failed.transactionHash}`);
@@ -240,8 +240,11 @@ async function deploy(contract: { abi: Abi; bytecode: Hex }, args: unknown[] = [
   return (await l2.waitForTransactionReceipt({ hash, timeout })).contractAddress!;
 }
 
-async function write(address: Address, abi: Abi, functionName: string, args: unknown[], nonce?: number) {
+function send(address: Address, abi: Abi, functionName: string, args: unknown[]): Promise<Hex> {
   const gas = functionName === 'addLiquidity' ? 4_000_000n : 300_000n;
-  const hash = await l2.writeContract({ address, abi, functionName, args, gas, nonce, chain: null });
-  return l2.waitForTransactionReceipt({ hash, timeout });
+  return l2.writeContract({ address, abi, functionName, args, gas, chain: null });
+}
+
+async function write(...call: Parameters<typeof send>) {
+  return l2.waitForTransactionReceipt({ hash: await send(...call), timeout });
 }
