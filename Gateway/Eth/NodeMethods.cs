@@ -9,7 +9,8 @@ namespace Cloud.Gateway.Eth;
 /// <param name="chainId">The chain.</param>
 internal sealed class NodeMethods(ulong chainId)
 {
-    private static readonly string[] Modules = ["debug", "eth", "net", "op", "ots", "rpc", "trace", "txpool", "web3"];
+    private static readonly string[] Modules =
+        ["debug", "eth", "net", "op", "ots", "preconf", "rpc", "trace", "txpool", "web3"];
 
     /// <summary>What consumers of flashblocks look for first, then what only this product has.</summary>
     private static readonly string[] Capabilities = ["flashblocksv1", "signed-flashblocks", "flashblocks-resume", "send-raw-transaction-sync", "status-proofs", "read-position"];
