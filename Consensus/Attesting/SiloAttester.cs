@@ -54,9 +54,6 @@ internal sealed partial class SiloAttester(
     // What was begun, by payload; only of slots that are near.
     private readonly Dictionary<Hash256, ulong> _begun = [];
 
-    /// <summary>What the validators here have said that they have.</summary>
-    internal AttestedChunks Attested { get; } = new(rollup, replica, time);
-
     /// <summary>A chunk is announced.</summary>
     internal void Consider(ChunkAnnouncement notice)
     {
@@ -246,7 +243,6 @@ internal sealed partial class SiloAttester(
             return;
         }
 
-        Attested.Keep(header);
         SigningRound<CheckpointAttestation> round = new(residents, header.Slot, logger);
         await duties.RetryAsync(DutyKind.Attest, header.Slot, new RetryPolicy(deadline), TryAsync, stopped);
 
@@ -273,7 +269,7 @@ internal sealed partial class SiloAttester(
     /// <summary>An isolated validator attests a checkpoint only after its own execution of every chunk.</summary>
     private async Task<bool> HasExecuted(IValidator validator, CheckpointHeader header) =>
         _isolated is null
-        || (Attested.Find(header.Hash) is { } chunks
+        || (replica.Node.View.FindChunks(header) is { } chunks
             && await _isolated.CheckAsync(validator, chunks) == ChunkVerdict.Valid);
 
     private async Task<ChunkCheck> WaitForVerdict(Hash256 chunkHash, DateTimeOffset deadline)

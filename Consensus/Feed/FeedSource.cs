@@ -1,5 +1,4 @@
 using System.Collections.Immutable;
-using Cloud.Consensus.Attesting;
 using Cloud.Consensus.Ports;
 using Cloud.Consensus.Settings;
 using Cloud.Protocol.Committees;
@@ -16,7 +15,7 @@ namespace Cloud.Consensus.Feed;
 /// <summary>Pulls from chunk grains, and what is on L1 from there.</summary>
 internal sealed class FeedSource(
     IL1 l1,
-    AttestedChunks attested,
+    LocalReplica replica,
     RollupSettings rollup,
     ICommittees committees,
     IChunkTallies chunkTallies,
@@ -84,10 +83,10 @@ internal sealed class FeedSource(
     public Task<ImmutableArray<ChunkProposal>?> ReadCheckpointAsync(ulong? number, CheckpointHeader header, CancellationToken cancellationToken) =>
         number is { } landed ? l1.ReadAsync(landed, header, cancellationToken) : CollectAsync(header, cancellationToken);
 
-    /// <summary>Gets the chunks of a checkpoint that was not attested here from their grains, the last one first, since only its block is named.</summary>
+    /// <summary>Gets the chunks of a checkpoint that are not here from their grains, the last one first, since only its block is named.</summary>
     private async Task<ImmutableArray<ChunkProposal>?> CollectAsync(CheckpointHeader header, CancellationToken cancellationToken)
     {
-        if (attested.Find(header.Hash) is { } kept)
+        if (replica.Node.View.FindChunks(header) is { } kept)
         {
             return kept;
         }

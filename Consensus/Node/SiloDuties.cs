@@ -95,7 +95,7 @@ internal sealed class SiloDuties : ITransportInbox
         Receiver = new FeedReceiver(
             _attester, _certificates, locks, Batches?.Certified, rollup, options, replica, committees, turns, duties,
             time, logger, stopped);
-        _source = new FeedSource(l1, _attester.Attested, rollup, committees, chunkTallies, archive, time);
+        _source = new FeedSource(l1, replica, rollup, committees, chunkTallies, archive, time);
         _heartbeat = new SlotHeartbeat(
             residents, _attester, _certificates, locks, keys, transport, rollup, options, replica, committees,
             validators, slotTallies, duties, time, stopped);

@@ -51,6 +51,9 @@ internal sealed class BlockTree
     /// <summary>At which heights a transaction is, also one under construction.</summary>
     internal TransactionIndex Index { get; } = new();
 
+    /// <summary>What left the chain, for as long as a lock can bring it back.</summary>
+    internal AbandonedChunks Abandoned { get; private set; } = AbandonedChunks.None;
+
     internal bool HasUnstored => _settled.Count > 0;
 
     /// <summary>Starts again at a settled block.</summary>
@@ -95,6 +98,7 @@ internal sealed class BlockTree
     /// <summary>Takes an executed block, where the chain does.</summary>
     internal ChainStep Add(ExecutedBlock block, DateTimeOffset now)
     {
+        Abandoned = Abandoned.WithoutSlotsBefore(Tips.Restart.Slot + 1 ?? 0);
         bool isNew = _executed.TryAdd(block.Hash, block);
         _hashes.Add(block.Hash, block.Number, block.Header.ParentHash);
         ChainStep step = Tips.Executed(new ChainChunk(block.Proposal!.Header, block.Id), now);
@@ -127,7 +131,14 @@ internal sealed class BlockTree
 
     /// <summary>Forgets a block that left the chain, unless it can come back.</summary>
     /// <returns>Whether it is gone.</returns>
-    internal bool Remove(ExecutedBlock block) => Tips.FindParent(block.Hash) is null && _executed.Remove(block.Hash);
+    internal bool Remove(ExecutedBlock block)
+    {
+        // A slot can be locked during its inclusion window and the late slots after it.
+        ulong slot = block.Slot!.Value;
+        ulong lockable = (ulong)_timetable.Consensus.Timing.InclusionWindow + ConsensusTimetable.LateSlots + 1;
+        Abandoned = Abandoned.WithoutSlotsBefore(slot - Math.Min(slot, lockable)).With(block);
+        return Tips.FindParent(block.Hash) is null && _executed.Remove(block.Hash);
+    }
 
     /// <summary>Forgets the transactions of a chunk that will not be sealed as it was shown.</summary>
     internal void Forget(PendingBlock block)

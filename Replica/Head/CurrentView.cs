@@ -37,6 +37,7 @@ internal sealed class CurrentView(IChainStorage storage, BlockTree tree, Pending
                 IsDegraded)
             {
                 Locks = [.. tree.Tips.Unpublished],
+                Abandoned = tree.Abandoned,
                 CheckpointedSlot = tree.Tips.CheckpointedSlot,
             });
             WaitingDeposits = inbox.CountWaiting(tree.InHashOf(tree.Head));

@@ -66,6 +66,8 @@ public sealed class ReplicaView
     /// <summary>The newest chunk under construction; null where there is none, or where its flashblocks are missing.</summary>
     public PendingBlock? Pending => IsDegraded || PendingBlocks.IsEmpty ? null : PendingBlocks[^1];
 
+    internal AbandonedChunks Abandoned { get; init; } = AbandonedChunks.None;
+
     /// <summary>An executed block that is in memory.</summary>
     /// <param name="hash">Its hash.</param>
     /// <returns>Null where it is older, or was never here.</returns>
@@ -80,6 +82,24 @@ public sealed class ReplicaView
         }
 
         return null;
+    }
+
+    /// <summary>The chunks of a checkpoint with their transactions, also if the chain has abandoned them.</summary>
+    /// <param name="header">The checkpoint.</param>
+    /// <returns>Null unless all of them are in memory.</returns>
+    public ImmutableArray<ChunkProposal>? FindChunks(CheckpointHeader header)
+    {
+        ArgumentNullException.ThrowIfNull(header);
+        Stack<ChunkProposal> chunks = new();
+        Hash256 wanted = header.BlockHash;
+        while (chunks.Count < header.Chunks
+            && (FindRecent(in wanted)?.Proposal ?? Abandoned.Find(in wanted)) is { } found)
+        {
+            chunks.Push(Complete(found));
+            wanted = found.Header.Block.ParentHash;
+        }
+
+        return header.CommitsTo([.. chunks.Select(chunk => chunk.Header.Hash)]) ? [.. chunks] : null;
     }
 
     /// <summary>Whether a block is executed, as a whole or as far as it was shown.</summary>

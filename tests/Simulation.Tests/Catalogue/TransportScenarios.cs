@@ -2,6 +2,8 @@ using Cloud.Consensus.Ports;
 using Cloud.Grains.Hosting;
 using Cloud.Grains.Interfaces.Chunks;
 using Cloud.Grains.Interfaces.Feed;
+using Cloud.Grains.Interfaces.Publishing;
+using Cloud.Grains.Interfaces.Validators;
 using Cloud.Protocol.Primitives;
 using Cloud.Replica.Events;
 using Cloud.Silo.Transports;
@@ -78,6 +80,34 @@ public sealed class TransportScenarios
             await pipeline.SettleAsync();
             Assert.Contains(pipeline.Landed(), checkpoint => checkpoint.Header.Slot == 2);
             Assert.Equal(0, pipeline.Invariants.Broken);
+        },
+        Local);
+
+    [Theory]
+    [InlineData(1)]
+    [InlineData(2)]
+    public void A_slot_that_is_abandoned_after_a_restart_and_then_locked_still_lands(int restarts) => PipelineTest.Run(
+        async pipeline =>
+        {
+            pipeline.Load(8);
+            await pipeline.UntilSlot(2, pipeline.Setup.Slot / 2);
+
+            // The chunks' grains stay silent, as if the crash had come before their writes.
+            static bool IsPull(SimulatedMessage message) => message.Method == nameof(IChunkGrain.Pull);
+            pipeline.Lose = static message =>
+                IsPull(message) || message.Method is nameof(IValidatorGrain.Lock) or nameof(IPublisherGrain.Queue);
+            await pipeline.UntilSlot(3, TimeSpan.FromSeconds(1));
+            Assert.NotNull((await pipeline.Grains.Slot(2).View())?.Certificate);
+            for (int restart = 0; restart < restarts; restart++)
+            {
+                pipeline.Kill(0);
+                await pipeline.Restart(0);
+                await pipeline.Until(() => pipeline.Events(0).Any(told => told is ReplicaEvent.Pruned { Slot: 2 }));
+            }
+
+            pipeline.Lose = IsPull;
+            await pipeline.Until(() => pipeline.Landed().Any(landed => landed.Header.Slot > 2), what: "a later slot");
+            Assert.Contains(pipeline.Landed(), landed => landed.Header.Slot == 2);
         },
         Local);
 
