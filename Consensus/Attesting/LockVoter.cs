@@ -132,6 +132,7 @@ internal sealed partial class LockVoter(
         SigningRound<CheckpointAttestation> round = new(residents, slot, logger);
         CheckpointProposal? proposal = null;
         bool isCompared = false;
+        bool isStored = false;
         await duties.RetryAsync(DutyKind.Attest, slot, new RetryPolicy(deadline), TryAsync, stopped);
 
         async Task<bool> TryAsync(int attempt)
@@ -150,8 +151,11 @@ internal sealed partial class LockVoter(
                 Compare(proposal.Header, certificate);
             }
 
+            // A vote binds its member. If a crash then lost the certificate, nobody could complete or publish the lock.
+            isStored = isStored || await requests.Ask(slotTallies.Keep(slot, certificate)) is not null;
+
             // What is locked must be able to land, also late: it stands on what is locked, or deep in L1.
-            if (proposal is not null && await replica.Node.IsHeldAsync(proposal.Header.Parent))
+            if (isStored && proposal is not null && await replica.Node.IsHeldAsync(proposal.Header.Parent))
             {
                 await round.AskAsync(validator => requests.Ask(validator.Lock(proposal))!);
                 if (!round.Given.IsEmpty

@@ -1,9 +1,12 @@
+using System.Collections.Immutable;
 using Cloud.Consensus.Ports;
 using Cloud.Grains.Hosting;
 using Cloud.Grains.Interfaces.Chunks;
 using Cloud.Grains.Interfaces.Feed;
 using Cloud.Grains.Interfaces.Publishing;
 using Cloud.Grains.Interfaces.Validators;
+using Cloud.Grains.State;
+using Cloud.Protocol.Messages;
 using Cloud.Protocol.Primitives;
 using Cloud.Replica.Events;
 using Cloud.Silo.Transports;
@@ -110,6 +113,39 @@ public sealed class TransportScenarios
             Assert.Contains(pipeline.Landed(), landed => landed.Header.Slot == 2);
         },
         Local);
+
+    [Fact]
+    public void The_chain_goes_on_after_a_crash_that_loses_a_checkpoints_certificate()
+    {
+        bool isDown = false;
+        PipelineTest.Run(
+            async pipeline =>
+            {
+                pipeline.Load(8);
+                await pipeline.UntilSlot(2, pipeline.Setup.Slot / 2);
+                isDown = true;
+
+                // No lock forms either, which the replica would journal.
+                pipeline.Lose = static message => message.Argument(0)
+                    is ImmutableArray<CheckpointAttestation> and [{ Attestation: AttestationKind.Locked }, ..];
+                await pipeline.UntilSlot(3, TimeSpan.FromSeconds(1));
+                Assert.NotNull((await pipeline.Grains.Slot(2).View())?.Certificate);
+                pipeline.Kill(0);
+                (isDown, pipeline.Lose) = (false, null);
+                await pipeline.UntilSlot(5);
+                await pipeline.SettleAsync();
+                Assert.Contains(pipeline.Landed(), landed => landed.Header.Slot > 2);
+            },
+            Local with
+            {
+                StorageOf = (services, inner) => new SlowlyFailingStorage(
+                    inner,
+                    GrainStates.Tally,
+                    () => isDown,
+                    TimeSpan.FromMilliseconds(100),
+                    services.GetRequiredService<TimeProvider>()),
+            });
+    }
 
     [Fact]
     public void A_crash_is_found_within_a_second_and_another_silo_finishes_the_slot() => PipelineTest.Run(
