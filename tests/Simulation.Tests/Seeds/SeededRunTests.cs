@@ -49,7 +49,10 @@ public sealed class SeededRunTests
 
     [Fact]
     public void Signatures_that_leave_before_they_are_recorded_are_found() =>
-        Assert.Contains("signed two things", FirstFailure(PlantedDefect.SignBeforeStoring, transactionsPerSlot: 1), StringComparison.Ordinal);
+        Assert.Contains(
+            "signed two things",
+            FirstFailure(PlantedDefect.SignBeforeStoring, transactionsPerSlot: 1, "signed two things"),
+            StringComparison.Ordinal);
 
     [Fact]
     public void A_certificate_that_is_one_short_of_the_quorum_is_found() =>
