@@ -48,21 +48,24 @@ public sealed record RollupDeployment(ulong L1ChainId, ulong DeploymentBlock, Ha
 
         try
         {
-            JsonNode json = JsonNode.Parse(DurableFile.Read(file))!;
+            JsonObject json = JsonNode.Parse(DurableFile.Read(file)) as JsonObject
+                ?? throw new FormatException("It is no JSON object.");
             return new RollupDeployment(
-                json["l1ChainId"]!.GetValue<ulong>(),
-                json["deploymentBlock"]!.GetValue<ulong>(),
-                Hash256.Parse(json["deploymentHash"]!.GetValue<string>()),
-                Address.Parse(json["verifier"]!.GetValue<string>()),
-                Address.Parse(json["prover"]!.GetValue<string>()),
-                json["proofWindow"]!.GetValue<uint>(),
-                Hash256.Parse(json["genesisStateRoot"]!.GetValue<string>()),
+                Field(json, "l1ChainId", value => value.GetValue<ulong>()),
+                Field(json, "deploymentBlock", value => value.GetValue<ulong>()),
+                Field(json, "deploymentHash", value => Hash256.Parse(value.GetValue<string>())),
+                Field(json, "verifier", value => Address.Parse(value.GetValue<string>())),
+                Field(json, "prover", value => Address.Parse(value.GetValue<string>())),
+                Field(json, "proofWindow", value => value.GetValue<uint>()),
+                Field(json, "genesisStateRoot", value => Hash256.Parse(value.GetValue<string>())),
                 genesis)
             {
-                Portal = json["portal"]?.GetValue<string>() is { } portal ? Address.Parse(portal) : null,
+                Portal = json["portal"] is null
+                    ? null
+                    : Field(json, "portal", value => Address.Parse(value.GetValue<string>())),
             };
         }
-        catch (Exception exception) when (exception is JsonException or FormatException or InvalidOperationException or NullReferenceException)
+        catch (Exception exception) when (exception is JsonException or FormatException or ArgumentException)
         {
             throw Damaged(file, exception.Message);
         }
@@ -98,6 +101,19 @@ public sealed record RollupDeployment(ulong L1ChainId, ulong DeploymentBlock, Ha
             ["genesisStateRoot"] = GenesisStateRoot.ToString(),
         };
         DurableFile.Write(Path.Combine(folder, File), JsonSerializer.SerializeToUtf8Bytes(json));
+    }
+
+    private static T Field<T>(JsonObject json, string name, Func<JsonNode, T> read)
+    {
+        JsonNode value = json[name] ?? throw new FormatException($"{name} is missing.");
+        try
+        {
+            return read(value);
+        }
+        catch (Exception exception) when (exception is FormatException or InvalidOperationException)
+        {
+            throw new FormatException($"{name} has the invalid value {value.ToJsonString()}.", exception);
+        }
     }
 
     private static StorageException Damaged(string file, string why) =>

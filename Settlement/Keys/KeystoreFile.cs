@@ -50,7 +50,7 @@ public static class KeystoreFile
         {
             using JsonDocument document = JsonDocument.Parse(json);
             JsonElement root = document.RootElement;
-            if (Get(root, "version").GetInt32() != 3)
+            if (Number(root, "version") != 3)
             {
                 return new KeyResult.Refused("the keystore is not of version 3; export it again, for instance with geth or cast");
             }
@@ -70,8 +70,9 @@ public static class KeystoreFile
             }
 
             // A password from a .env file with Windows line ends has encrypted keys with its carriage return.
-            string[] candidates = password.EndsWith('\r') ? [password] : [password, password + '\r'];
-            foreach (string candidate in candidates)
+            // Editors leave blanks at the end of a password file; these can also be part of the password.
+            string[] candidates = [password, password.TrimEnd(), password.EndsWith('\r') ? password : password + '\r'];
+            foreach (string candidate in candidates.Distinct())
             {
                 if (Derive(crypto, Encoding.UTF8.GetBytes(candidate), out byte[] derived) is { } refusal)
                 {
@@ -143,7 +144,7 @@ public static class KeystoreFile
         {
             using JsonDocument document = JsonDocument.Parse(json);
             JsonElement root = document.RootElement;
-            return Get(root, "version").GetInt32() == 3 && Hex.TryDecode(Get(root, "address").GetString(), out byte[] address) && address.Length == Address.Length
+            return Number(root, "version") == 3 && Hex.TryDecode(Get(root, "address").GetString(), out byte[] address) && address.Length == Address.Length
                 ? new Address(address)
                 : null;
         }
@@ -163,7 +164,7 @@ public static class KeystoreFile
         {
             using JsonDocument document = JsonDocument.Parse(json);
             JsonElement root = document.RootElement;
-            if (Get(root, "version").GetInt32() != 3)
+            if (Number(root, "version") != 3)
             {
                 return "the keystore is not of version 3; export it again, for instance with geth or cast";
             }
@@ -189,7 +190,7 @@ public static class KeystoreFile
         derived = [];
         JsonElement parameters = Get(crypto, "kdfparams");
         byte[] salt = Bytes(parameters, "salt");
-        if (Get(parameters, "dklen").GetInt32() != DerivedLength)
+        if (Number(parameters, "dklen") != DerivedLength)
         {
             return new KeyResult.Refused("the keystore derives a key of another length than 32 bytes");
         }
@@ -198,7 +199,7 @@ public static class KeystoreFile
         switch (function)
         {
             case "pbkdf2":
-                int iterations = Get(parameters, "c").GetInt32();
+                int iterations = Number(parameters, "c");
                 if (Get(parameters, "prf").GetString() != "hmac-sha256" || iterations is < 1 or > MaxIterations)
                 {
                     return new KeyResult.Refused($"the keystore's PBKDF2 is not with hmac-sha256 and 1 to {MaxIterations} rounds");
@@ -207,7 +208,7 @@ public static class KeystoreFile
                 derived = Rfc2898DeriveBytes.Pbkdf2(password, salt, iterations, HashAlgorithmName.SHA256, DerivedLength);
                 return null;
             case "scrypt":
-                (int n, int r, int p) = (Get(parameters, "n").GetInt32(), Get(parameters, "r").GetInt32(), Get(parameters, "p").GetInt32());
+                (int n, int r, int p) = (Number(parameters, "n"), Number(parameters, "r"), Number(parameters, "p"));
                 if (n < 2 || (n & (n - 1)) != 0 || r is < 1 or > 64 || p is < 1 or > 64 || 128L * n * r > MaxScryptMemory)
                 {
                     return new KeyResult.Refused($"the keystore's scrypt parameters are out of range: n a power of two, r and p 1 to 64, at most {MaxScryptMemory >> 20} MiB");
@@ -239,6 +240,11 @@ public static class KeystoreFile
     }
 
     private static JsonElement CryptoOf(JsonElement root) => root.ValueKind == JsonValueKind.Object && root.TryGetProperty("crypto", out JsonElement lower) ? lower : Get(root, "Crypto");
+
+    private static int Number(JsonElement container, string name) =>
+        Get(container, name) is { ValueKind: JsonValueKind.Number } value && value.TryGetInt32(out int number)
+            ? number
+            : throw new FormatException($"the field {name} is no whole number of 32 bits");
 
     private static JsonElement Get(JsonElement container, string name) =>
         container.ValueKind == JsonValueKind.Object && container.TryGetProperty(name, out JsonElement value) ? value : throw new FormatException($"the field {name} is missing");

@@ -63,6 +63,10 @@ public sealed class KeyTests
         Assert.Equal(expected, Convert.ToHexStringLower(Settlement.Keys.Scrypt.Derive(Hex.Decode(password), Hex.Decode(salt), n, r, p, 64)));
 
     [Fact]
+    public void Blanks_after_the_password_in_its_file_do_not_keep_a_keystore_shut() =>
+        Assert.IsType<KeyResult.Loaded>(KeystoreFile.Decrypt(Pbkdf2, KeystoreFile.PasswordIn($"{Password} \n \n")));
+
+    [Fact]
     public void A_keystore_that_cannot_be_opened_says_why_and_no_secret()
     {
         (string File, string Password, string Reason)[] cases =
@@ -77,6 +81,7 @@ public sealed class KeyTests
             (Pbkdf2.Replace("6087da", "60", StringComparison.Ordinal), Password, "iv"),
             (Scrypt.Replace("262144", "262143", StringComparison.Ordinal), Password, "out of range"),
             (Scrypt.Replace("\"n\":262144", "\"n\":1073741824", StringComparison.Ordinal), Password, "out of range"),
+            (Scrypt.Replace("262144", "null", StringComparison.Ordinal), Password, "field n is no whole number"),
             ("{", Password, "no keystore"),
             ("{}", Password, "version is missing"),
             ("[3]", Password, "version is missing"),
