@@ -68,8 +68,10 @@ internal sealed class TransactionManager(IL1Client client, IL1Signer signer, ulo
                     continue;
                 }
 
+                // A receipt that L1 has expired never comes back. The key's nonce then ends the item.
                 if (!(await client.GetReceiptAsync(hash, cancellationToken).ConfigureAwait(false))
-                    .TryGet(out L1Receipt? receipt, out L1Failure? failure))
+                        .TryGet(out L1Receipt? receipt, out L1Failure? failure)
+                    && failure is not L1Failure.Refused { IsPruned: true })
                 {
                     return new L1Result<ImmutableDictionary<Hash256, Inclusion>>.Failed(failure);
                 }

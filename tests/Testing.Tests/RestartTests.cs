@@ -20,7 +20,7 @@ public sealed class RestartTests : IDisposable
     private readonly CancellationTokenSource _limit =
         CancellationTokenSource.CreateLinkedTokenSource(TestContext.Current.CancellationToken);
 
-    public RestartTests() => _limit.CancelAfter(TimeSpan.FromMinutes(3));
+    public RestartTests() => _limit.CancelAfter(TimeSpan.FromMinutes(6));
 
     private CancellationToken Cancel => _limit.Token;
 
@@ -37,8 +37,8 @@ public sealed class RestartTests : IDisposable
         PreconfCloudOptions options = new()
         {
             DataFolder = _folder,
-            Plan = PreconfCloudOptions.Quick,
-            L1Habits = new L1Habits { HistoryBlocks = HistoryBlocks },
+            Plan = PreconfCloudOptions.Quick with { Slot = TimeSpan.FromSeconds(6) },
+            L1Habits = new L1Habits { HistoryBlocks = HistoryBlocks, EpochBlocks = 4 },
             Accounts = 2,
         };
         await using (PreconfCloud first = await PreconfCloud.StartAsync(options, Cancel))
