@@ -71,7 +71,9 @@ public static class KeystoreFile
 
             // A password from a .env file with Windows line ends has encrypted keys with its carriage return.
             // Editors leave blanks at the end of a password file; these can also be part of the password.
-            string[] candidates = [password, password.TrimEnd(), password.EndsWith('\r') ? password : password + '\r'];
+            string[] candidates = password.EndsWith('\r')
+                ? [password]
+                : [password, password.TrimEnd(), password + '\r'];
             foreach (string candidate in candidates.Distinct())
             {
                 if (Derive(crypto, Encoding.UTF8.GetBytes(candidate), out byte[] derived) is { } refusal)
