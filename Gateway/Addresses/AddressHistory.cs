@@ -8,8 +8,7 @@ namespace Cloud.Gateway.Addresses;
 /// <summary>One request's searches by address: in the index where it covers the blocks, else block by block.</summary>
 internal sealed class AddressHistory
 {
-    // Limits of the stored blocks that a request reads without the index. A sender's recovery takes about 50 µs.
-    private const int MaxScannedBlocks = 8192;
+    // Without the index, the sender of each stored transaction must be recovered, at about 50 µs each.
     private const int MaxScannedTransactions = 20_000;
 
     // A stored block is decoded as a whole, so a page ends early among full blocks.
@@ -35,6 +34,9 @@ internal sealed class AddressHistory
         _range = range is not null && range.IsOf(_view) ? range : null;
         _cancellation = cancellationToken;
     }
+
+    /// <summary>The most stored blocks that the request reads without the index.</summary>
+    public int MaxScannedBlocks { get; init; } = 8192;
 
     /// <summary>The oldest block whose transfers <see cref="FindTokens"/> certainly includes.</summary>
     public ulong TokensSince => _range?.Low ?? _view.Oldest;

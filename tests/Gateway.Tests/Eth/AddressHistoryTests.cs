@@ -54,7 +54,10 @@ public sealed class AddressHistoryTests
 
         Assert.Empty(Hashes(await chain.ResultAsync(After, Receiver.ToString(), ulong.MaxValue, 10)));
         Assert.Equal(8, Hashes(await chain.ResultAsync(Before, Receiver.ToString(), ulong.MaxValue, 10)).Length);
-        Assert.Contains("1 to 1000", (await chain.ErrorAsync(Before, Receiver.ToString(), 0, 1001)).Message);
+        Assert.Contains(
+            "1 to 1000",
+            (await chain.ErrorAsync(Before, Receiver.ToString(), 0, 1001)).Message,
+            StringComparison.Ordinal);
 
         static string[] Newest(string[] pair) => [pair[1], pair[0]];
     }
@@ -81,6 +84,23 @@ public sealed class AddressHistoryTests
 
         HistoryPage.Found Search(AddressIndex? used) => Assert.IsType<HistoryPage.Found>(
             new AddressHistory(used, new ChainReader(chain.Node), Token).Search(Receiver, 0, 10, isDescending: true));
+    }
+
+    [Fact]
+    public async Task Without_the_index_a_search_ends_at_its_limit_with_a_short_page_or_a_refusal()
+    {
+        await using StatusChain chain = await StatusChain.StartAsync();
+        await chain.SendAsync(chain.Transfer(0, 0, Receiver));
+        await SettleAsync(chain);
+
+        HistoryPage.Found page = Assert.IsType<HistoryPage.Found>(Limited().Search(Receiver, 0, 10, false));
+        Assert.Equal((1, false), (page.Transactions.Count, page.IsAtEnd));
+        HistoryPage.Refused refused = Assert.IsType<HistoryPage.Refused>(Limited().Search(Receiver, 0, 10, true));
+        Assert.Equal(-32005, refused.Error.Code);
+        Assert.Contains("address index", refused.Error.Message, StringComparison.Ordinal);
+        Assert.Equal(-32005, Limited().FindTokens(Receiver, Address.Zero, 10, out _)?.Code);
+
+        AddressHistory Limited() => new(null, new ChainReader(chain.Node), Token) { MaxScannedBlocks = 2 };
     }
 
     [Fact]
