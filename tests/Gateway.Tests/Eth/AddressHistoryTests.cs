@@ -199,6 +199,7 @@ public sealed class AddressHistoryTests
     [Theory]
     [InlineData(0)]
     [InlineData(64)]
+    [Trait("Category", "EndToEnd")]
     public async Task Old_entries_and_creators_outlast_the_state_and_go_with_their_blocks(int keptBlocks)
     {
         await using StatusChain chain = await StatusChain.StartAsync(options: new ReplicaOptions
