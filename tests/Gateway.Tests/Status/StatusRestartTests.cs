@@ -1,3 +1,4 @@
+using System.Collections.Frozen;
 using System.Net;
 using System.Text;
 using System.Text.Json;
@@ -37,7 +38,7 @@ public sealed class StatusRestartTests : IDisposable
 
         // Web-hooks and streams read this log. The new transaction comes after all that the replay could emit.
         EventLog log = chain.Services.GetRequiredService<EventLog>();
-        using EventStream events = log.Open(new EventFilter(null, null), log.IdOf(0))!;
+        using EventStream events = log.Open(new EventFilter(null, FrozenSet.Create(later)), log.IdOf(0))!;
         await foreach (LoggedEvent logged in events.Reader.ReadAllAsync(TestContext.Current.CancellationToken))
         {
             if (logged.Transaction == later)
