@@ -5,9 +5,10 @@ public static class StorageRemedy
 {
     /// <summary>For blocks, state and journal. They depend on each other, so they are only rebuilt together.</summary>
     public const string Rebuild =
-        "Stop the process, move the whole folders replica, follower and claim (of a prover: state) out of the data "
-        + "folder, and start it again: it rebuilds them from L1. Leave all other files: they hold the keys, the blobs "
-        + "and the slashing protection.";
+        "A node repairs this by itself when it finds it. By hand: stop the process, move the whole folders replica, "
+        + "follower and claim (of a prover: state), and the folder of this file, out of the data folder, and start it "
+        + "again: it rebuilds them from L1. Leave all other files: they hold the keys, the blobs and the slashing "
+        + "protection.";
 
     /// <summary>For data that L1 cannot rebuild, such as the slashing-protection database.</summary>
     public const string Restore =

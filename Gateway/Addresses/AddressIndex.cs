@@ -23,6 +23,7 @@ internal sealed class AddressIndex : IDisposable
     private static readonly LmdbOptions Options = new()
     {
         Format = "address-index/1",
+        HasChecksums = true,
         MapSize = 64L << 20,
         SyncMode = LmdbSyncMode.Consistent,
         Remedy = "Stop the node and delete this folder; the node builds it again.",

@@ -34,6 +34,7 @@ internal sealed partial class AddressIndexer(
 
     private readonly Lock _writing = new();
     private volatile AddressIndex? _index;
+    private volatile bool _isDamaged;
 
     // The blocks in memory at the last step. They have their senders, which stored blocks must recover again.
     private Dictionary<ulong, BlockView> _executed = [];
@@ -48,6 +49,13 @@ internal sealed partial class AddressIndexer(
         lock (_writing)
         {
             AddressIndex index = _index ??= Open();
+            if (_isDamaged)
+            {
+                _isDamaged = false;
+                LogRebuilding("it is damaged");
+                index.Clear();
+            }
+
             ReplicaView view = node.View;
             (ulong oldest, ulong settled) = (view.Oldest, view.Recent[0].Number);
             IndexedRange? range = index.ReadRange();
@@ -96,6 +104,8 @@ internal sealed partial class AddressIndexer(
     /// <inheritdoc/>
     protected override async Task ExecuteAsync(CancellationToken stoppingToken)
     {
+        using IDisposable watch = StorageDamage.Watch(
+            Path.Combine(node.Options.DataFolder, FolderName), _ => _isDamaged = _index is not null);
         while (node.Disk is not null && !stoppingToken.IsCancellationRequested)
         {
             TimeSpan pause;

@@ -25,7 +25,14 @@ public sealed class LmdbPublicationStore : IPublicationStore, IDisposable
     /// <returns>The store.</returns>
     /// <exception cref="StorageException">The folder cannot be used; the message says why and what to do.</exception>
     public static LmdbPublicationStore Open(string directory) =>
-        new(LmdbEnvironment.Open(directory, new LmdbOptions { MapSize = 1L << 30, MaxDatabases = 2, Format = "preconf-cloud publisher 1" }));
+        new(LmdbEnvironment.Open(directory, new LmdbOptions
+        {
+            MapSize = 1L << 30,
+            MaxDatabases = 2,
+            Format = "preconf-cloud publisher 1",
+            HasChecksums = true,
+            Remedy = StorageRemedy.Rebuild,
+        }));
 
     /// <inheritdoc/>
     public ValueTask<PublicationLedger> ReadAsync(CancellationToken cancellationToken = default)

@@ -67,7 +67,7 @@ public sealed class Journal : IJournal
         Journal journal = new(directory, options, DirectoryLock.Take(directory));
         try
         {
-            report = journal.Load();
+            report = journal.Load(repairs: true);
             journal._writer.Start();
             return journal;
         }
@@ -81,6 +81,46 @@ public sealed class Journal : IJournal
             }
 
             throw;
+        }
+    }
+
+    /// <summary>Checks a journal that no process has open, and changes nothing.</summary>
+    /// <param name="directory">Its folder.</param>
+    /// <param name="options">How it was written.</param>
+    /// <returns>What opening it would find.</returns>
+    /// <exception cref="StorageException">The folder is in use, damaged, or of another format.</exception>
+    public static JournalReport Check(string directory, JournalOptions options)
+    {
+        using DirectoryLock held = DirectoryLock.Take(directory);
+        Journal journal = new(directory, options, held);
+        using (journal._arrived)
+        {
+            return journal.Load(repairs: false);
+        }
+    }
+
+    /// <summary>Reads every record that is intact, also behind damage. Any of them may be missing.</summary>
+    /// <param name="directory">The folder of a journal that no process has open.</param>
+    /// <returns>The records, oldest first.</returns>
+    public static IEnumerable<JournalRecord> Salvage(string directory)
+    {
+        string[] paths = Directory.Exists(directory) ? Directory.GetFiles(directory, "*" + Extension) : [];
+        foreach (string path in paths.Order(StringComparer.Ordinal))
+        {
+            byte[] file = ReadFile(path, long.MaxValue);
+            for (int at = JournalFormat.HeaderLength; at < file.Length;)
+            {
+                int length = JournalFormat.TryReadRecord(
+                    file.AsSpan(at), int.MaxValue, out ReadOnlySpan<byte> content, out long sequence, out _)
+                    ? content.Length
+                    : -1;
+                if (length >= 0)
+                {
+                    yield return new(sequence, file.AsMemory(at + JournalFormat.RecordHeaderLength, length));
+                }
+
+                at += length < 0 ? JournalFormat.Alignment : (int)JournalFormat.LengthInFile(length);
+            }
         }
     }
 
@@ -230,7 +270,7 @@ public sealed class Journal : IJournal
         return await pending.Completion.Task.ConfigureAwait(false);
     }
 
-    private JournalReport Load()
+    private JournalReport Load(bool repairs)
     {
         string[] paths = Directory.GetFiles(_directory, "*" + Extension);
         Array.Sort(paths, StringComparer.Ordinal);
@@ -249,7 +289,11 @@ public sealed class Journal : IJournal
                 {
                     tornFile = paths[i];
                     tornBytes = file.Length;
-                    File.Delete(paths[i]);
+                    if (repairs)
+                    {
+                        File.Delete(paths[i]);
+                    }
+
                     break;
                 }
 
@@ -296,20 +340,23 @@ public sealed class Journal : IJournal
                     tornBytes = file.Length - at;
                 }
 
-                using FileStream stream = new(paths[i], FileMode.Open, FileAccess.Write);
-                stream.SetLength(at);
-                stream.Flush(flushToDisk: true);
+                if (repairs)
+                {
+                    using FileStream stream = new(paths[i], FileMode.Open, FileAccess.Write);
+                    stream.SetLength(at);
+                    stream.Flush(flushToDisk: true);
+                }
             }
 
             _segments.Add(new JournalSegment(paths[i], first) { DurableLength = at });
         }
 
         _nextSequence = Math.Max(next, 0);
-        if (_segments.Count == 0)
+        if (repairs && _segments.Count == 0)
         {
             BeginSegment();
         }
-        else
+        else if (repairs)
         {
             _file = new JournalFile(_segments[^1].Path, File.OpenHandle(_segments[^1].Path, FileMode.Open, FileAccess.Write, FileShare.Read));
         }

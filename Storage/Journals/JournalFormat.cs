@@ -1,5 +1,4 @@
 using System.Buffers.Binary;
-using System.Numerics;
 using System.Text;
 
 namespace Cloud.Storage.Journals;
@@ -31,7 +30,7 @@ internal static class JournalFormat
         BinaryPrimitives.WriteUInt64LittleEndian(header, Magic);
         BinaryPrimitives.WriteInt64LittleEndian(header.AsSpan(8), firstSequence);
         BinaryPrimitives.WriteInt32LittleEndian(header.AsSpan(16), Encoding.UTF8.GetBytes(format, header.AsSpan(20, MaxFormatLength)));
-        BinaryPrimitives.WriteUInt32LittleEndian(header.AsSpan(92), Crc32C(header.AsSpan(0, 92)));
+        BinaryPrimitives.WriteUInt32LittleEndian(header.AsSpan(92), Crc32C.Of(header.AsSpan(0, 92)));
         return header;
     }
 
@@ -40,7 +39,7 @@ internal static class JournalFormat
         format = "";
         firstSequence = 0;
         if (header.Length < HeaderLength || BinaryPrimitives.ReadUInt64LittleEndian(header) != Magic
-            || BinaryPrimitives.ReadUInt32LittleEndian(header[92..]) != Crc32C(header[..92]))
+            || BinaryPrimitives.ReadUInt32LittleEndian(header[92..]) != Crc32C.Of(header[..92]))
         {
             return false;
         }
@@ -64,7 +63,7 @@ internal static class JournalFormat
         BinaryPrimitives.WriteInt64LittleEndian(destination[16..], durableLength);
         content.CopyTo(destination[RecordHeaderLength..]);
         destination[(RecordHeaderLength + content.Length)..].Clear();
-        BinaryPrimitives.WriteUInt32LittleEndian(destination[4..], Crc32C(destination.Slice(8, RecordHeaderLength - 8 + content.Length)));
+        BinaryPrimitives.WriteUInt32LittleEndian(destination[4..], Crc32C.Of(destination.Slice(8, RecordHeaderLength - 8 + content.Length)));
     }
 
     /// <summary>Reads the record at the start of a span.</summary>
@@ -80,7 +79,7 @@ internal static class JournalFormat
 
         int length = BinaryPrimitives.ReadInt32LittleEndian(source);
         if (length < 0 || length > maxLength || LengthInFile(length) > source.Length
-            || BinaryPrimitives.ReadUInt32LittleEndian(source[4..]) != Crc32C(source.Slice(8, RecordHeaderLength - 8 + length)))
+            || BinaryPrimitives.ReadUInt32LittleEndian(source[4..]) != Crc32C.Of(source.Slice(8, RecordHeaderLength - 8 + length)))
         {
             return false;
         }
@@ -107,23 +106,5 @@ internal static class JournalFormat
         }
 
         return false;
-    }
-
-    /// <summary>CRC-32C (Castagnoli, RFC 3720 appendix B.4).</summary>
-    public static uint Crc32C(ReadOnlySpan<byte> bytes)
-    {
-        uint crc = uint.MaxValue;
-        while (bytes.Length >= sizeof(ulong))
-        {
-            crc = BitOperations.Crc32C(crc, BinaryPrimitives.ReadUInt64LittleEndian(bytes));
-            bytes = bytes[sizeof(ulong)..];
-        }
-
-        foreach (byte b in bytes)
-        {
-            crc = BitOperations.Crc32C(crc, b);
-        }
-
-        return ~crc;
     }
 }

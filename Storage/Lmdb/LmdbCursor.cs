@@ -4,21 +4,59 @@ namespace Cloud.Storage.Lmdb;
 public sealed unsafe class LmdbCursor : IDisposable
 {
     private readonly LmdbEnvironment _environment;
+    private readonly LmdbTransaction _transaction;
+    private readonly bool _hasChecksums;
     private nint _native;
     private LmdbNative.Value _key;
     private LmdbNative.Value _value;
 
-    internal LmdbCursor(LmdbEnvironment environment, nint native)
+    internal LmdbCursor(LmdbEnvironment environment, LmdbTransaction transaction, nint native, bool hasChecksums)
     {
         _environment = environment;
+        _transaction = transaction;
         _native = native;
+        _hasChecksums = hasChecksums;
     }
 
     /// <summary>The key here: a view of the map, good until the transaction ends or writes.</summary>
     public ReadOnlySpan<byte> Key => new(_key.Data, checked((int)_key.Size));
 
     /// <summary>The value here: a view of the map, good until the transaction ends or writes.</summary>
-    public ReadOnlySpan<byte> Value => new(_value.Data, checked((int)_value.Size));
+    public ReadOnlySpan<byte> Value
+    {
+        get
+        {
+            // The move has checked the first block.
+            if (UncheckedValue.Length > RecordChecksums.BlockLength)
+            {
+                CheckValue(RecordChecksums.BlockLength, int.MaxValue);
+            }
+
+            return UncheckedValue;
+        }
+    }
+
+    /// <summary>The value here, of which only the length is checked. See <see cref="CheckValue"/>.</summary>
+    public ReadOnlySpan<byte> UncheckedValue
+    {
+        get
+        {
+            ReadOnlySpan<byte> stored = new(_value.Data, checked((int)_value.Size));
+            return _hasChecksums && !stored.IsEmpty ? RecordChecksums.ValueOf(stored) : stored;
+        }
+    }
+
+    /// <summary>Checks a part of a long value, so that a search need not read all of it.</summary>
+    /// <param name="from">Offset of its first byte.</param>
+    /// <param name="to">Offset behind its last byte; may lie behind the value's end.</param>
+    /// <exception cref="StorageException">The part is damaged.</exception>
+    public void CheckValue(int from, int to)
+    {
+        if (_hasChecksums)
+        {
+            _transaction.Check(Key, in _value, from, to);
+        }
+    }
 
     /// <summary>Moves to the smallest key.</summary>
     /// <returns>False where there is none.</returns>
@@ -41,11 +79,19 @@ public sealed unsafe class LmdbCursor : IDisposable
     /// <returns>False where there is none.</returns>
     public bool MoveToAtLeast(ReadOnlySpan<byte> key)
     {
+        bool found;
         fixed (byte* start = key)
         {
             _key = new LmdbNative.Value { Size = (nuint)key.Length, Data = start };
-            return Move(LmdbNative.CursorSetRange);
+            found = Move(LmdbNative.CursorSetRange);
         }
+
+        if (_hasChecksums && !(found && Key.SequenceEqual(key)))
+        {
+            CheckGap(key, found);
+        }
+
+        return found;
     }
 
     /// <inheritdoc/>
@@ -55,6 +101,22 @@ public sealed unsafe class LmdbCursor : IDisposable
         {
             LmdbNative.CursorClose(_native);
             _native = 0;
+        }
+    }
+
+    /// <summary>A damaged key hides its record, and misleads the search. Two intact neighbours show a gap.</summary>
+    private void CheckGap(ReadOnlySpan<byte> key, bool hasNext)
+    {
+        bool isBelowNext = !hasNext || Key.SequenceCompareTo(key) > 0;
+        bool hasPrevious = hasNext ? MovePrevious() : MoveToLast();
+        if (!isBelowNext || (hasPrevious && Key.SequenceCompareTo(key) >= 0))
+        {
+            throw _environment.Corrupt("its keys are out of order");
+        }
+
+        if (hasNext || hasPrevious)
+        {
+            _ = hasPrevious ? MoveNext() : MoveToFirst();
         }
     }
 
@@ -74,6 +136,7 @@ public sealed unsafe class LmdbCursor : IDisposable
         _environment.Check(code);
         _key = key;
         _value = value;
+        CheckValue(0, 0);
         return true;
     }
 }

@@ -1,6 +1,5 @@
 using System.Collections.Concurrent;
 using System.Runtime.InteropServices;
-using System.Text;
 using Cloud.Protocol.Crypto;
 
 namespace Cloud.Storage.Lmdb;
@@ -12,15 +11,22 @@ namespace Cloud.Storage.Lmdb;
 /// </remarks>
 public sealed unsafe class LmdbEnvironment : IDisposable
 {
+    /// <summary>Longest file, in bytes, whose pages are all checked on opening: a start must stay quick.</summary>
+    public const long CheckedWhole = 64 << 20;
+
     private const string DataFileName = "data.mdb";
     private const int InputOutputError = 5;
     private const int NoSpaceError = 28;
     private const long NearlyFull = 1 << 20;
-    private const string FormatDatabase = "format";
-    private static readonly byte[] FormatKey = "format"u8.ToArray();
+
+    // LMDB takes a missing or empty file for a new one. This empty file shows that there was one.
+    private const string MarkerFileName = "CREATED";
+
+    // LMDB's locks are per process, so a second open in one process would reset the first one's table of readers.
+    private static readonly ConcurrentDictionary<string, LmdbEnvironment> OpenFolders = new(StringComparer.Ordinal);
 
     private readonly LmdbOptions _options;
-    private readonly DirectoryLock _lock;
+    private readonly DirectoryLock? _lock;
     private readonly string _file;
     private readonly ConcurrentStack<LmdbReadTransaction> _readers = new();
     private readonly Lock _growing = new();
@@ -30,7 +36,7 @@ public sealed unsafe class LmdbEnvironment : IDisposable
     private volatile bool _paused;
     private volatile bool _isClosed;
 
-    private LmdbEnvironment(string directory, LmdbOptions options, DirectoryLock directoryLock)
+    private LmdbEnvironment(string directory, LmdbOptions options, DirectoryLock? directoryLock)
     {
         Directory = directory;
         _file = Path.Combine(directory, DataFileName);
@@ -55,6 +61,13 @@ public sealed unsafe class LmdbEnvironment : IDisposable
         }
     }
 
+    /// <summary>Whether this open has added checksums to records that had none, and that nothing has checked.</summary>
+    public bool GainedChecksums { get; internal set; }
+
+    internal bool HasChecksums { get; set; }
+
+    internal string DataFile => _file;
+
     internal nint Handle => _handle != 0 ? _handle : throw new ObjectDisposedException(nameof(LmdbEnvironment));
 
     /// <summary>Opens a folder, and makes it where there is none.</summary>
@@ -66,9 +79,11 @@ public sealed unsafe class LmdbEnvironment : IDisposable
     {
         ArgumentOutOfRangeException.ThrowIfLessThan(options.MapSize, 1 << 16);
         ArgumentOutOfRangeException.ThrowIfLessThan(options.MaxMapSize, options.MapSize);
-        LmdbEnvironment environment = new(Path.GetFullPath(directory), options, DirectoryLock.Take(directory));
+        LmdbEnvironment environment = new(
+            Path.GetFullPath(directory), options, options.IsReadOnly ? null : DirectoryLock.Take(directory));
         try
         {
+            environment.CheckFile();
             environment.Open();
             environment.CheckFormat();
             return environment;
@@ -80,10 +95,57 @@ public sealed unsafe class LmdbEnvironment : IDisposable
         }
     }
 
+    /// <summary>Checks the pages of the file in a folder that no process has open.</summary>
+    /// <param name="directory">The folder.</param>
+    /// <param name="remedy">What an operator is told to do where the file is damaged.</param>
+    /// <param name="wholeUpTo">Of a longer file, in bytes, only the meta pages are checked.</param>
+    /// <exception cref="StorageException">The folder is in use, or the file is damaged.</exception>
+    public static void CheckPages(string directory, string remedy, long wholeUpTo)
+    {
+        using DirectoryLock held = DirectoryLock.Take(directory);
+        CheckUnlocked(directory, wholeUpTo, remedy);
+    }
+
+    /// <summary>Whether a folder holds an LMDB file, or has held one.</summary>
+    /// <param name="directory">The folder.</param>
+    /// <returns>False also where there is no such folder.</returns>
+    public static bool Exists(string directory) =>
+        File.Exists(Path.Combine(directory, DataFileName)) || File.Exists(Path.Combine(directory, MarkerFileName));
+
+    /// <summary>Reads every record, and so verifies all checksums.</summary>
+    /// <returns>The number of records.</returns>
+    /// <exception cref="StorageException">A record is damaged.</exception>
+    public long CheckRecords()
+    {
+        long records = 0;
+        using LmdbReadTransaction transaction = BeginRead();
+        foreach (string name in transaction.ListDatabases())
+        {
+            using LmdbCursor cursor = transaction.OpenCursor(transaction.FindDatabase(name)!.Value);
+            for (; cursor.MoveNext(); records++)
+            {
+                _ = cursor.Value;
+            }
+        }
+
+        return records;
+    }
+
     /// <summary>Opens a named database, and makes it where there is none. To be done once, before it is used.</summary>
     /// <param name="name">Its name.</param>
     /// <returns>What transactions take to name it.</returns>
-    public LmdbDatabase OpenDatabase(string name) => Write(transaction => transaction.OpenDatabase(name));
+    public LmdbDatabase OpenDatabase(string name)
+    {
+        if (!_options.IsReadOnly)
+        {
+            return Write(transaction => transaction.OpenDatabase(name));
+        }
+
+        using LmdbReadTransaction reading = BeginRead();
+        LmdbDatabase database = reading.FindDatabase(name) ?? throw OlderFormat();
+        reading.KeepDatabases();
+        return database;
+    }
 
     /// <summary>Begins a read transaction on the last commit.</summary>
     /// <returns>The transaction, to be disposed.</returns>
@@ -188,7 +250,8 @@ public sealed unsafe class LmdbEnvironment : IDisposable
                 _handle = 0;
             }
 
-            _lock.Dispose();
+            OpenFolders.TryRemove(KeyValuePair.Create(Directory, this));
+            _lock?.Dispose();
         }
     }
 
@@ -208,6 +271,7 @@ public sealed unsafe class LmdbEnvironment : IDisposable
             LmdbNative.MapFull => new StorageException(
                 StorageFault.MapFull, _file, $"The map of {MapSize} bytes is full.", $"It may grow to {_options.MaxMapSize} bytes; raise that limit, or delete data."),
             LmdbNative.Corrupted or LmdbNative.PageNotFound or LmdbNative.Invalid or LmdbNative.Panic => Corrupt(text),
+            LmdbNative.Incompatible => Corrupt(text),
             LmdbNative.VersionMismatch => new StorageException(
                 StorageFault.VersionMismatch, _file, "The file was written by another version of LMDB.", "Open it with that version, or restore from a backup."),
             LmdbNative.ReadersFull => new StorageException(
@@ -229,8 +293,50 @@ public sealed unsafe class LmdbEnvironment : IDisposable
 
     internal void EndWrite() => Leave();
 
-    private StorageException Corrupt(string detail) =>
-        new(StorageFault.CorruptFile, _file, $"The file is damaged ({detail}).", _options.Remedy);
+    internal StorageException Corrupt(string detail) =>
+        StorageDamage.Report(_file, $"The file is damaged ({detail}).", _options.Remedy);
+
+    private static void CheckUnlocked(string directory, long wholeUpTo, string remedy)
+    {
+        string file = Path.Combine(directory, DataFileName);
+        try
+        {
+            string? damage = new FileInfo(file) is { Exists: true, Length: > 0 } ? LmdbPages.FindDamage(file, wholeUpTo)
+                : File.Exists(Path.Combine(directory, MarkerFileName)) ? "it is missing or empty"
+                : null;
+            if (damage is not null)
+            {
+                throw StorageDamage.Report(file, $"The file is damaged ({damage}).", remedy);
+            }
+        }
+        catch (Exception e) when (e is UnauthorizedAccessException or IOException and not StorageException)
+        {
+            throw StorageException.From(file, e);
+        }
+    }
+
+    private StorageException OlderFormat() => new(
+        StorageFault.VersionMismatch, _file, "The file has an older format.", "Start the node once to migrate it.");
+
+    private void CheckFile()
+    {
+        if (_options.IsReadOnly && !File.Exists(_file))
+        {
+            throw new StorageException(
+                StorageFault.InputOutput, _file, "There is no such file.", "Name the data folder of a node.");
+        }
+
+        if (!OpenFolders.TryAdd(Directory, this))
+        {
+            throw new StorageException(
+                StorageFault.Locked, _file, "This process has the file open already.", "Use another process.");
+        }
+
+        if (!_options.IsReadOnly)
+        {
+            CheckUnlocked(Directory, CheckedWhole, _options.Remedy);
+        }
+    }
 
     // LMDB reports a write that the full disk cut short as an I/O error.
     private bool IsDiskFull() => new DriveInfo(Directory).AvailableFreeSpace < NearlyFull;
@@ -249,14 +355,16 @@ public sealed unsafe class LmdbEnvironment : IDisposable
 
         // The map must hold what the file has, however it came to be.
         long length = File.Exists(_file) ? new FileInfo(_file).Length : 0;
-        long size = _options.MapSize;
+
+        // A reader's map has room for what the owner adds meanwhile. It is address space only.
+        long size = _options.IsReadOnly ? Math.Max(_options.MapSize, 4 * length) : _options.MapSize;
         while (size < length && size < long.MaxValue / 2)
         {
             size *= 2;
         }
 
         Check(LmdbNative.EnvironmentSetMapSize(_handle, (nuint)size));
-        Check(LmdbNative.EnvironmentSetMaxDatabases(_handle, (uint)_options.MaxDatabases + 1));
+        Check(LmdbNative.EnvironmentSetMaxDatabases(_handle, (uint)_options.MaxDatabases + 2));
         Check(LmdbNative.EnvironmentSetMaxReaders(_handle, (uint)_options.MaxReaders));
         uint flags = LmdbNative.EnvironmentNoTls | LmdbNative.EnvironmentNoReadAhead | _options.SyncMode switch
         {
@@ -264,6 +372,7 @@ public sealed unsafe class LmdbEnvironment : IDisposable
             LmdbSyncMode.None => LmdbNative.EnvironmentNoSync,
             _ => 0,
         };
+        flags |= _options.IsReadOnly ? LmdbNative.EnvironmentReadOnly : 0;
         const uint OwnerOnly = 0x180;
         Check(LmdbNative.EnvironmentOpen(_handle, Directory, flags, OwnerOnly));
         Check(LmdbNative.EnvironmentInformation(_handle, out LmdbNative.EnvironmentInfo info));
@@ -280,32 +389,23 @@ public sealed unsafe class LmdbEnvironment : IDisposable
 
     private void CheckFormat()
     {
-        if (_options.Format is not { } format)
+        if (!_options.IsReadOnly)
         {
+            Write(transaction => LmdbFormat.Upgrade(this, transaction, _options));
+            string marker = Path.Combine(Directory, MarkerFileName);
+            if (HasChecksums && !File.Exists(marker))
+            {
+                File.Create(marker).Dispose();
+            }
+
             return;
         }
 
-        byte[] expected = Encoding.UTF8.GetBytes(format);
-        LmdbDatabase database = OpenDatabase(FormatDatabase);
-        string? found = Write(transaction =>
+        using LmdbReadTransaction reading = BeginRead();
+        string stored = LmdbFormat.Read(this, reading) ?? "no format";
+        if (_options.Format is { } format && stored != format)
         {
-            if (transaction.TryGet(database, FormatKey, out ReadOnlySpan<byte> value) && Encoding.UTF8.GetString(value) is var stored)
-            {
-                if (_options.Migration is not { } migration || migration.From != stored)
-                {
-                    return stored;
-                }
-
-                migration.Change(transaction);
-            }
-
-            transaction.Put(database, FormatKey, expected);
-            return null;
-        });
-        if (found is not null && found != format)
-        {
-            throw new StorageException(
-                StorageFault.VersionMismatch, _file, $"The file holds {found}, and this program reads {format}.", "Use the program's other version, or another folder.");
+            throw stored == _options.Migration?.From ? OlderFormat() : LmdbFormat.Mismatch(this, stored, format);
         }
     }
 

@@ -18,9 +18,11 @@ internal static unsafe partial class LmdbNative
     public const int DatabasesFull = -30791;
     public const int ReadersFull = -30790;
     public const int MapResized = -30785;
+    public const int Incompatible = -30784;
     public const int BadValueSize = -30781;
 
     public const uint EnvironmentNoSync = 0x10000;
+    public const uint EnvironmentReadOnly = 0x20000;
     public const uint EnvironmentNoMetaSync = 0x40000;
     public const uint EnvironmentNoTls = 0x200000;
     public const uint EnvironmentNoReadAhead = 0x800000;

@@ -24,6 +24,13 @@ public sealed record LmdbOptions
     /// <summary>What is done with a file of an older format; null where it is refused.</summary>
     public LmdbMigration? Migration { get; init; }
 
+    /// <summary>Whether each record has checksums, which every read verifies. Needs <see cref="Format"/>.</summary>
+    /// <remarks>A file without them gets them when it is opened, in one transaction.</remarks>
+    public bool HasChecksums { get; init; }
+
+    /// <summary>Whether to read the file beside the process that owns it. Nothing is created or migrated.</summary>
+    public bool IsReadOnly { get; init; }
+
     /// <summary>How long growing the map waits for open read transactions to end.</summary>
     public TimeSpan GrowTimeout { get; init; } = TimeSpan.FromSeconds(30);
 

@@ -36,6 +36,16 @@ public sealed class LmdbReadTransaction : LmdbTransaction
         _active = true;
     }
 
+    /// <summary>Ends the snapshot so that the databases that it has opened stay open.</summary>
+    internal void KeepDatabases()
+    {
+        nint native = RequireOpen();
+        (Native, _active) = (0, false);
+        int code = LmdbNative.TransactionCommit(native);
+        Environment.Return(this);
+        Environment.Check(code);
+    }
+
     internal void Free()
     {
         if (Native != 0)

@@ -3,6 +3,9 @@ namespace Cloud.Storage.Lmdb;
 /// <summary>The one write transaction of an environment. All its calls must come from the thread that began it.</summary>
 public sealed unsafe class LmdbWriteTransaction : LmdbTransaction
 {
+    private int _unsealedLength;
+    private uint _unsealedSeed;
+
     internal LmdbWriteTransaction(LmdbEnvironment environment, nint native)
         : base(environment) => Native = native;
 
@@ -37,13 +40,8 @@ public sealed unsafe class LmdbWriteTransaction : LmdbTransaction
     /// <exception cref="StorageException">The map is full, or the disk.</exception>
     public Span<byte> Reserve(LmdbDatabase database, ReadOnlySpan<byte> key, int length)
     {
-        fixed (byte* start = key)
-        {
-            LmdbNative.Value nativeKey = new() { Size = (nuint)key.Length, Data = start };
-            LmdbNative.Value nativeValue = new() { Size = (nuint)length };
-            Environment.Check(LmdbNative.Put(RequireOpen(), database.Handle, &nativeKey, &nativeValue, LmdbNative.PutReserve));
-            return new Span<byte>(nativeValue.Data, length);
-        }
+        _ = TryReserve(database, key, length, 0, out Span<byte> room);
+        return room;
     }
 
     /// <summary>Removes a key.</summary>
@@ -53,6 +51,7 @@ public sealed unsafe class LmdbWriteTransaction : LmdbTransaction
     /// <exception cref="StorageException">The map is full, or the disk.</exception>
     public bool Delete(LmdbDatabase database, ReadOnlySpan<byte> key)
     {
+        Seal();
         fixed (byte* start = key)
         {
             LmdbNative.Value nativeKey = new() { Size = (nuint)key.Length, Data = start };
@@ -69,13 +68,18 @@ public sealed unsafe class LmdbWriteTransaction : LmdbTransaction
 
     /// <summary>Removes all keys of a database.</summary>
     /// <param name="database">Which.</param>
-    public void Clear(LmdbDatabase database) => Environment.Check(LmdbNative.DatabaseDrop(RequireOpen(), database.Handle, 0));
+    public void Clear(LmdbDatabase database)
+    {
+        Seal();
+        Environment.Check(LmdbNative.DatabaseDrop(RequireOpen(), database.Handle, 0));
+    }
 
     /// <summary>Makes the changes durable, as far as the <see cref="LmdbSyncMode"/> says, and visible to transactions that begin later. Ends the transaction.</summary>
     /// <exception cref="StorageException">Nothing of the transaction was written.</exception>
     public void Commit()
     {
         nint native = RequireOpen();
+        Seal();
         Native = 0;
         try
         {
@@ -93,6 +97,7 @@ public sealed unsafe class LmdbWriteTransaction : LmdbTransaction
         if (Native != 0)
         {
             LmdbNative.TransactionAbort(Native);
+            Unsealed = null;
             Native = 0;
             Environment.EndWrite();
         }
@@ -103,25 +108,73 @@ public sealed unsafe class LmdbWriteTransaction : LmdbTransaction
     /// <returns>What this transaction takes to name it, and others after its commit.</returns>
     public LmdbDatabase OpenDatabase(string name)
     {
+        if (FindDatabase(name) is { } known)
+        {
+            return known;
+        }
+
+        Seal();
         Environment.Check(LmdbNative.DatabaseOpen(RequireOpen(), name, LmdbNative.DatabaseCreate, out uint handle));
+        if (Environment.HasChecksums)
+        {
+            LmdbFormat.WriteDatabases(this);
+        }
+
         return new LmdbDatabase(handle);
     }
 
     private bool Put(LmdbDatabase database, ReadOnlySpan<byte> key, ReadOnlySpan<byte> value, uint flags)
     {
-        fixed (byte* keyStart = key)
-        fixed (byte* valueStart = value)
+        if (!TryReserve(database, key, value.Length, flags, out Span<byte> room))
         {
-            LmdbNative.Value nativeKey = new() { Size = (nuint)key.Length, Data = keyStart };
-            LmdbNative.Value nativeValue = new() { Size = (nuint)value.Length, Data = valueStart };
-            int code = LmdbNative.Put(RequireOpen(), database.Handle, &nativeKey, &nativeValue, flags);
+            return flags == LmdbNative.PutAppend
+                ? throw new ArgumentException("The key is not above every other key.", nameof(key))
+                : false;
+        }
+
+        value.CopyTo(room);
+        Seal();
+        return true;
+    }
+
+    private bool TryReserve(
+        LmdbDatabase database, scoped ReadOnlySpan<byte> key, int length, uint flags, out Span<byte> room)
+    {
+        Seal();
+        int storedLength = Environment.HasChecksums ? RecordChecksums.StoredLength(length) : length;
+        uint seed = Environment.HasChecksums ? RecordChecksums.SeedOf(key, storedLength) : 0;
+        fixed (byte* start = key)
+        {
+            LmdbNative.Value nativeKey = new() { Size = (nuint)key.Length, Data = start };
+            LmdbNative.Value stored = new() { Size = (nuint)storedLength };
+            flags |= LmdbNative.PutReserve;
+            int code = LmdbNative.Put(RequireOpen(), database.Handle, &nativeKey, &stored, flags);
             if (code == LmdbNative.KeyExists)
             {
-                return flags == LmdbNative.PutAppend ? throw new ArgumentException("The key is not above every other key.", nameof(key)) : false;
+                room = default;
+                return false;
             }
 
             Environment.Check(code);
+            room = new Span<byte>(stored.Data, storedLength);
+            if (Environment.HasChecksums)
+            {
+                Unsealed = stored.Data;
+                (_unsealedLength, _unsealedSeed) = (storedLength, seed);
+                room = RecordChecksums.RoomOf(room);
+            }
+
             return true;
+        }
+    }
+
+    /// <summary>Writes the checksums of the last reserved record, before another write can move it.</summary>
+    private void Seal()
+    {
+        if (Unsealed is not null)
+        {
+            RecordChecksums.Seal(new Span<byte>(Unsealed, _unsealedLength), _unsealedSeed);
+            Unsealed = null;
         }
     }
 }

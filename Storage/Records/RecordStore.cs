@@ -1,6 +1,3 @@
-using System.Buffers.Binary;
-using Cloud.Protocol.Primitives;
-using Cloud.Storage.Journals;
 using Cloud.Storage.Lmdb;
 
 namespace Cloud.Storage.Records;
@@ -9,8 +6,6 @@ namespace Cloud.Storage.Records;
 /// <remarks>The checksum covers the key too, so a record is never returned under another key.</remarks>
 public sealed class RecordStore : IDisposable
 {
-    private const int ChecksumLength = sizeof(uint);
-
     private readonly LmdbEnvironment _environment;
     private readonly LmdbDatabase _records;
     private readonly string _remedy;
@@ -30,7 +25,7 @@ public sealed class RecordStore : IDisposable
     public static RecordStore Open(string folder, LmdbOptions options)
     {
         ArgumentNullException.ThrowIfNull(options);
-        LmdbEnvironment environment = LmdbEnvironment.Open(folder, options);
+        LmdbEnvironment environment = LmdbEnvironment.Open(folder, options with { HasChecksums = true });
         try
         {
             return new RecordStore(environment, options.Remedy);
@@ -49,7 +44,7 @@ public sealed class RecordStore : IDisposable
     public byte[]? Find(byte[] key)
     {
         using LmdbReadTransaction transaction = _environment.BeginRead();
-        return transaction.TryGet(_records, key, out ReadOnlySpan<byte> stored) ? Verify(key, stored) : null;
+        return transaction.TryGet(_records, key, out ReadOnlySpan<byte> stored) ? stored.ToArray() : null;
     }
 
     /// <summary>Reads numbered records in ascending order.</summary>
@@ -68,7 +63,7 @@ public sealed class RecordStore : IDisposable
             has && found.Count < limit && RecordKey.NumberOf(table, cursor.Key) is { } number && number <= last;
             has = cursor.MoveNext())
         {
-            found.Add((number, Verify(cursor.Key, cursor.Value)));
+            found.Add((number, cursor.Value.ToArray()));
         }
 
         return found;
@@ -89,7 +84,7 @@ public sealed class RecordStore : IDisposable
             has && found.Count < limit && RecordKey.NumberOf(table, cursor.Key) is { } number;
             has = cursor.MovePrevious())
         {
-            found.Add((number, Verify(cursor.Key, cursor.Value)));
+            found.Add((number, cursor.Value.ToArray()));
         }
 
         return found;
@@ -115,9 +110,7 @@ public sealed class RecordStore : IDisposable
                     continue;
                 }
 
-                Span<byte> stored = transaction.Reserve(_records, key, ChecksumLength + value.Length);
-                BinaryPrimitives.WriteUInt32LittleEndian(stored, ChecksumOf(key, value));
-                value.CopyTo(stored[ChecksumLength..]);
+                transaction.Put(_records, key, value);
             }
         });
 
@@ -133,13 +126,4 @@ public sealed class RecordStore : IDisposable
 
     /// <inheritdoc/>
     public void Dispose() => _environment.Dispose();
-
-    private static uint ChecksumOf(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value) =>
-        JournalFormat.Crc32C(key) + JournalFormat.Crc32C(value);
-
-    private byte[] Verify(ReadOnlySpan<byte> key, ReadOnlySpan<byte> stored) =>
-        stored.Length >= ChecksumLength
-        && BinaryPrimitives.ReadUInt32LittleEndian(stored) == ChecksumOf(key, stored[ChecksumLength..])
-            ? stored[ChecksumLength..].ToArray()
-            : throw Damaged($"The record {Hex.Encode(key)} does not match its checksum.");
 }

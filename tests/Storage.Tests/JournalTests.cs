@@ -236,7 +236,7 @@ public sealed class JournalTests
     }
 
     [Fact]
-    public void The_checksum_is_CRC_32C() => Assert.Equal(0xe3069283, JournalFormat.Crc32C("123456789"u8));
+    public void The_checksum_is_CRC_32C() => Assert.Equal(0xe3069283, Crc32C.Of("123456789"u8));
 
     private static async Task<string> Fill(TemporaryFolder folder, int records)
     {
