@@ -33,6 +33,9 @@ public sealed class BlockStore : IDisposable
     // The header of each pruned block.
     private readonly LmdbDatabase _headers;
 
+    // Headers below the first block of a store that began with a snapshot. BLOCKHASH needs them.
+    private readonly LmdbDatabase _ancestors;
+
     // Places of transactions by hash, as formats 1 and 2 of the data folder have them. Nothing is added to it.
     private readonly LmdbDatabase _formerTransactions;
 
@@ -49,6 +52,7 @@ public sealed class BlockStore : IDisposable
             environment.OpenDatabase("transaction segments"),
             environment.OpenDatabase("transaction shards"));
         _headers = environment.OpenDatabase("headers");
+        _ancestors = environment.OpenDatabase("ancestors");
         _formerTransactions = environment.OpenDatabase("transactions");
     }
 
@@ -87,12 +91,23 @@ public sealed class BlockStore : IDisposable
     /// <param name="syncMode">What a write waits for.</param>
     /// <returns>The store, to be disposed.</returns>
     /// <exception cref="StorageException">The folder is in use, or damaged, or of another format.</exception>
-    public static BlockStore Open(string directory, LmdbSyncMode syncMode = LmdbSyncMode.Full)
+    public static BlockStore Open(string directory, LmdbSyncMode syncMode = LmdbSyncMode.Full) =>
+        Open(directory, syncMode, isReadOnly: false);
+
+    /// <summary>Opens a folder for reading, also beside the process that owns it.</summary>
+    /// <param name="directory">The folder.</param>
+    /// <returns>The store, to be disposed.</returns>
+    /// <exception cref="StorageException">There is no store, or it is damaged or of another format.</exception>
+    public static BlockStore OpenReadOnly(string directory) => Open(directory, default, isReadOnly: true);
+
+    private static BlockStore Open(string directory, LmdbSyncMode syncMode, bool isReadOnly)
     {
         LmdbEnvironment environment = LmdbEnvironment.Open(directory, new LmdbOptions
         {
             Format = Format,
             Migration = new LmdbMigration("preconf-blocks/1", static _ => { }),
+            HasChecksums = true,
+            IsReadOnly = isReadOnly,
             SyncMode = syncMode,
             Remedy = StorageRemedy.Rebuild,
         });
@@ -142,6 +157,38 @@ public sealed class BlockStore : IDisposable
             transaction.Put(_numbers, Hash256.AsSpan(in hash), number);
             _transactions.Add(transaction, block.Header.Number, block.Transactions);
         });
+    }
+
+    /// <summary>Keeps headers of blocks below the first one, for <see cref="TryGetHeader"/>.</summary>
+    /// <param name="headers">The headers.</param>
+    /// <exception cref="StorageException">Nothing was written.</exception>
+    public void AddAncestors(IReadOnlyList<BlockHeader> headers) => _environment.Write(transaction =>
+    {
+        foreach (BlockHeader header in headers)
+        {
+            transaction.Put(_ancestors, KeyOf(header.Number), header.Encode());
+        }
+    });
+
+    /// <summary>Checks each block against its parent, its roots and the indexes. Reads everything: slow.</summary>
+    /// <param name="cancellationToken">Stops the check.</param>
+    /// <exception cref="StorageException">A block is damaged.</exception>
+    public void Verify(CancellationToken cancellationToken = default)
+    {
+        Hash256? parent = null;
+        ulong? head = Head;
+        for (ulong number = First ?? 1, oldest = Oldest ?? 0; number <= head; number++)
+        {
+            cancellationToken.ThrowIfCancellationRequested();
+            BlockHeader header = TryGetHeader(number) ?? throw Damaged(number, "it is missing");
+            Hash256 hash = header.ComputeHash();
+            string? fault = header.ParentHash != (parent ?? header.ParentHash) ? "it is no child of the block before"
+                : !TryFindBlock(in hash, out ulong found) || found != number ? "its hash is not in the index"
+                : TryGetBlock(number) is { } block ? FindFault(block)
+                : number >= oldest ? "its transactions are missing"
+                : null;
+            parent = fault is null ? hash : throw Damaged(number, fault);
+        }
     }
 
     /// <summary>Takes back the newest blocks, as a reorg does.</summary>
@@ -324,6 +371,17 @@ public sealed class BlockStore : IDisposable
         return key;
     }
 
+    private string? FindFault(Block block)
+    {
+        ImmutableArray<Receipt> receipts = TryGetReceipts(block.Header.Number);
+        return Block.TransactionsRootOf(block.Transactions) != block.Header.TransactionsRoot
+                ? "its transactions do not match its header"
+            : receipts.IsDefault || Block.ReceiptsRootOf(receipts) != block.Header.ReceiptsRoot
+                ? "its receipts do not match its header"
+            : block.Transactions.All(included => TryFindTransaction(included.Hash, out _)) ? null
+            : "a transaction is not in the index";
+    }
+
     private ulong? HeadOf(LmdbTransaction transaction) => Edge(transaction, _blocks, newest: true);
 
     private ulong? OldestOf(LmdbTransaction transaction) =>
@@ -390,7 +448,9 @@ public sealed class BlockStore : IDisposable
         byte[] key = KeyOf(number);
         if (!transaction.TryGet(_blocks, key, out ReadOnlySpan<byte> stored))
         {
-            return transaction.TryGet(_headers, key, out stored) ? stored : default;
+            return transaction.TryGet(_headers, key, out stored) || transaction.TryGet(_ancestors, key, out stored)
+                ? stored
+                : default;
         }
 
         return new RlpReader(stored).TryReadList(out RlpReader fields) && fields.TryReadItem(out ReadOnlySpan<byte> header)
@@ -447,8 +507,7 @@ public sealed class BlockStore : IDisposable
         return true;
     }
 
-    private StorageException Damaged(ulong number, string detail) => new(
-        StorageFault.CorruptFile,
+    private StorageException Damaged(ulong number, string detail) => StorageDamage.Report(
         _environment.Directory,
         $"Block {number} is damaged ({detail}).",
         StorageRemedy.Rebuild);

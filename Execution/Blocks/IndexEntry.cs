@@ -1,6 +1,7 @@
 using System.Buffers.Binary;
 using System.Runtime.InteropServices;
 using Cloud.Protocol.Primitives;
+using Cloud.Storage.Lmdb;
 
 namespace Cloud.Execution.Blocks;
 
@@ -49,13 +50,14 @@ internal readonly struct IndexEntry(Hash256 hash, TransactionPlace place) : ICom
     /// The search begins where evenly spread hashes would have it, so it reads few pages. It takes at most twice the
     /// steps of a bisection.
     /// </remarks>
-    /// <param name="run">Sorted entries.</param>
+    /// <param name="stored">Is at sorted entries. Only the two that decide the result are checked.</param>
     /// <param name="sharedBits">How many leading bits all their hashes have in common, 0 to 32.</param>
     /// <param name="hash">The transaction.</param>
     /// <param name="place">Its place; the default where the result is false.</param>
     internal static bool TryFind(
-        ReadOnlySpan<IndexEntry> run, int sharedBits, in Hash256 hash, out TransactionPlace place)
+        LmdbCursor stored, int sharedBits, in Hash256 hash, out TransactionPlace place)
     {
+        ReadOnlySpan<IndexEntry> run = Of(stored.UncheckedValue);
         int low = (int)Math.BigMul(LeadOf(in hash) << sharedBits, (ulong)run.Length, out _);
         int high = low;
         for (int step = 64; low > 0 && run[low - 1].Hash > hash; step *= 2)
@@ -74,6 +76,7 @@ internal readonly struct IndexEntry(Hash256 hash, TransactionPlace place) : ICom
             (low, high) = run[middle].Hash > hash ? (low, middle) : (middle + 1, high);
         }
 
+        stored.CheckValue(Math.Max(0, low - 1) * Length, (low + 1) * Length);
         bool found = low > 0 && run[low - 1].Hash == hash;
         place = found ? run[low - 1].Place : default;
         return found;

@@ -30,7 +30,7 @@ internal sealed class TransactionRuns(LmdbDatabase runs, int longest = 1 << 18)
         int length = block.Length;
         using (LmdbCursor cursor = transaction.OpenCursor(runs))
         {
-            for (bool more = cursor.MoveToLast(); more && IndexEntry.Of(cursor.Value).Length is var older && older < 2 * length && older + length <= longest; more = cursor.MovePrevious())
+            for (bool more = cursor.MoveToLast(); more && IndexEntry.Of(cursor.UncheckedValue).Length is var older && older < 2 * length && older + length <= longest; more = cursor.MovePrevious())
             {
                 merged.Add(NumberOf(cursor));
                 length += older;
@@ -62,7 +62,7 @@ internal sealed class TransactionRuns(LmdbDatabase runs, int longest = 1 << 18)
         using LmdbCursor cursor = transaction.OpenCursor(runs);
         for (bool more = cursor.MoveToLast(); more; more = cursor.MovePrevious())
         {
-            if (IndexEntry.TryFind(IndexEntry.Of(cursor.Value), 0, in hash, out place))
+            if (IndexEntry.TryFind(cursor, 0, in hash, out place))
             {
                 return true;
             }
@@ -113,20 +113,19 @@ internal sealed class TransactionRuns(LmdbDatabase runs, int longest = 1 << 18)
                 full.Add(NumberOf(cursor));
             }
 
-            newer += IndexEntry.Of(cursor.Value).Length;
+            newer += IndexEntry.Of(cursor.UncheckedValue).Length;
         }
 
         full.Reverse();
         return full;
     }
 
-    /// <summary>The entries of the run that ends with a block.</summary>
-    internal ReadOnlySpan<IndexEntry> Read(LmdbTransaction transaction, ulong number) =>
-        transaction.TryGet(runs, KeyOf(number), out ReadOnlySpan<byte> stored) ? IndexEntry.Of(stored) : default;
+    /// <summary>A cursor over the runs, each under <see cref="KeyOf"/> its last block.</summary>
+    internal LmdbCursor OpenCursor(LmdbTransaction transaction) => transaction.OpenCursor(runs);
 
     private static ulong NumberOf(LmdbCursor cursor) => BinaryPrimitives.ReadUInt64BigEndian(cursor.Key);
 
-    private static byte[] KeyOf(ulong number)
+    internal static byte[] KeyOf(ulong number)
     {
         byte[] key = new byte[sizeof(ulong)];
         BinaryPrimitives.WriteUInt64BigEndian(key, number);

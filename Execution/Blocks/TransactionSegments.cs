@@ -23,11 +23,13 @@ internal sealed class TransactionSegments(TransactionRuns runs, LmdbDatabase seg
     internal bool TryFind(LmdbTransaction transaction, in Hash256 hash, out TransactionPlace place)
     {
         using LmdbCursor cursor = transaction.OpenCursor(segments);
+        using LmdbCursor shard = transaction.OpenCursor(shards);
         for (bool more = cursor.MoveToLast(); more; more = cursor.MovePrevious())
         {
             Segment segment = Segment.Read(cursor.Key);
-            if (transaction.TryGet(shards, segment.KeyOf(segment.ShardOf(in hash)), out ReadOnlySpan<byte> stored)
-                && IndexEntry.TryFind(IndexEntry.Of(stored), segment.Level * NibbleBits, in hash, out place))
+            byte[] key = segment.KeyOf(segment.ShardOf(in hash));
+            if (shard.MoveToAtLeast(key) && shard.Key.SequenceEqual(key)
+                && IndexEntry.TryFind(shard, segment.Level * NibbleBits, in hash, out place))
             {
                 return true;
             }
@@ -104,11 +106,18 @@ internal sealed class TransactionSegments(TransactionRuns runs, LmdbDatabase seg
     /// <summary>The entries of a source that belong into a shard of the target.</summary>
     private ReadOnlySpan<IndexEntry> Slice(LmdbTransaction transaction, Segment source, Segment target, uint shard)
     {
-        ReadOnlySpan<IndexEntry> entries = source.Level == 0 ? runs.Read(transaction, source.LastBlock)
-            : transaction.TryGet(shards, source.KeyOf(shard / FanIn), out ReadOnlySpan<byte> stored)
-                ? IndexEntry.Of(stored)
-                : default;
-        return entries[StartOf(entries, target, shard)..StartOf(entries, target, shard + 1)];
+        using LmdbCursor cursor = source.Level == 0 ? runs.OpenCursor(transaction) : transaction.OpenCursor(shards);
+        byte[] key = source.Level == 0 ? TransactionRuns.KeyOf(source.LastBlock) : source.KeyOf(shard / FanIn);
+        if (!cursor.MoveToAtLeast(key) || !cursor.Key.SequenceEqual(key))
+        {
+            return default;
+        }
+
+        // The entries on both sides of the slice have decided its bounds, so they are checked too.
+        ReadOnlySpan<IndexEntry> entries = IndexEntry.Of(cursor.UncheckedValue);
+        (int from, int to) = (StartOf(entries, target, shard), StartOf(entries, target, shard + 1));
+        cursor.CheckValue(Math.Max(0, Math.Min(from, to) - 1) * IndexEntry.Length, (to + 1) * IndexEntry.Length);
+        return entries[from..to];
     }
 
     private static int StartOf(ReadOnlySpan<IndexEntry> entries, Segment target, uint shard)

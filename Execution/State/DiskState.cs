@@ -18,6 +18,7 @@ internal sealed class DiskState(LmdbEnvironment environment) : INodeSource, IDis
     private const int NodeKeyCapacity = (2 * Hash256.Length) + 1;
 
     private static readonly byte[] HeadKey = "head"u8.ToArray();
+    private static readonly byte[] OriginKey = "origin"u8.ToArray();
 
     private readonly LmdbDatabase _head = environment.OpenDatabase("head");
     private readonly LmdbDatabase _accounts = environment.OpenDatabase("accounts");
@@ -138,37 +139,109 @@ internal sealed class DiskState(LmdbEnvironment environment) : INodeSource, IDis
             return written;
         });
 
-    /// <summary>Computes the root from the flat records alone: slow, for checks.</summary>
-    /// <exception cref="StateCorruptException">A storage root does not fit its slots.</exception>
+    /// <summary>Computes the root from the flat records, and compares branches and code: slow, for checks.</summary>
+    /// <exception cref="StateCorruptException">A storage root, a branch or code does not fit.</exception>
     public Hash256 ComputeRoot()
     {
         using LmdbReadTransaction transaction = environment.BeginRead();
         using LmdbCursor slots = transaction.OpenCursor(_slots);
         using LmdbCursor accounts = transaction.OpenCursor(_accounts);
         bool more = slots.MoveToFirst();
-        List<TrieLeaf> leaves = [];
-        List<TrieLeaf> storage = [];
+        Hash256 key = default;
+        HashSet<Hash256> codes = [Keccak256.OfEmpty];
+
+        // A branch that is not the stored one is reported last: a wrong leaf, which causes that, says more.
+        bool hasBranches = true;
+        SortedTrieBuilder trie = new((path, branch) => hasBranches &= Holds(transaction, null, in path, branch));
+        SortedTrieBuilder storage = new((path, branch) => hasBranches &= Holds(transaction, key, in path, branch));
         while (accounts.MoveNext())
         {
-            Hash256 key = new(accounts.Key);
+            key = new(accounts.Key);
             AccountRecord record = AccountRecord.FromStored(accounts.Value);
-            storage.Clear();
             while (more && slots.Key[..Hash256.Length].SequenceEqual(accounts.Key))
             {
-                storage.Add(new SlotLeaf(new Hash256(slots.Key[Hash256.Length..]), SlotValue.Read(slots.Value)));
+                _ = storage.TryAdd(new SlotLeaf(new Hash256(slots.Key[Hash256.Length..]), SlotValue.Read(slots.Value)));
                 more = slots.MoveNext();
             }
 
-            Hash256 root = TrieUpdate.RootOf(storage);
+            Hash256 root = storage.Finish();
             if (root != record.StorageRoot)
             {
                 throw new StateCorruptException($"The storage of {key} has root {root}, and its account says {record.StorageRoot}.");
             }
 
-            leaves.Add(new AccountLeaf(in key, in record));
+            Hash256 code = record.Account.CodeHash;
+            if (codes.Add(code) && transaction.TryGet(_code, Hash256.AsSpan(in code), out ReadOnlySpan<byte> stored)
+                && Keccak256.Hash(stored) != code)
+            {
+                throw new StateCorruptException($"The code {code} does not match its hash.");
+            }
+
+            _ = trie.TryAdd(new AccountLeaf(in key, in record));
         }
 
-        return more ? throw new StateCorruptException($"Slots of {Convert.ToHexString(slots.Key[..Hash256.Length])} belong to no account.") : TrieUpdate.RootOf(leaves);
+        if (more)
+        {
+            throw new StateCorruptException($"Slots of {Convert.ToHexString(slots.Key[..Hash256.Length])} belong to no account.");
+        }
+
+        Hash256 computed = trie.Finish();
+        return hasBranches || computed != ReadHead(transaction)?.StateRoot
+            ? computed
+            : throw new StateCorruptException("A stored branch of the trie does not match its leaves.");
+    }
+
+    /// <summary>The accounts of a block in the history, or one account's slots, in key order, as stored.</summary>
+    internal IEnumerable<(Hash256 Key, byte[] Value)> Scan(ulong blockNumber, Hash256? owner)
+    {
+        byte[] prefix = owner?.ToArray() ?? [];
+        byte[] from = [.. prefix, 0];
+        while (ReadNext(blockNumber, prefix, from) is var (key, value))
+        {
+            // Behind the key, and behind all of its history.
+            from = [.. key, .. BitConverter.GetBytes(ulong.MaxValue)];
+            if (value.Length > 0)
+            {
+                yield return (new Hash256(key.AsSpan(prefix.Length)), value);
+            }
+        }
+    }
+
+    internal void PutRecord(
+        LmdbWriteTransaction transaction, StateRecordKind kind, in Hash256 owner, in Hash256 key, byte[] value)
+    {
+        Span<byte> slotKey = stackalloc byte[StateKeys.SlotLength];
+        StateKeys.WriteSlot(slotKey, in owner, in key);
+        transaction.Put(
+            kind == StateRecordKind.Slot ? _slots : kind == StateRecordKind.Code ? _code : _accounts,
+            kind == StateRecordKind.Slot ? slotKey : slotKey[Hash256.Length..],
+            value);
+    }
+
+    internal void PutBranch(LmdbWriteTransaction transaction, Hash256? owner, in NibblePath path, TrieBranch branch)
+    {
+        Span<byte> key = stackalloc byte[NodeKeyCapacity];
+        int length = WriteNodeKey(key, owner, in path);
+        LmdbDatabase database = owner is null ? _accountNodes : _storageNodes;
+        BranchRecord.Write(branch, transaction.Reserve(database, key[..length], BranchRecord.LengthOf(branch)));
+    }
+
+    internal byte[]? ReadOrigin()
+    {
+        using LmdbReadTransaction transaction = environment.BeginRead();
+        return transaction.TryGet(_head, OriginKey, out ReadOnlySpan<byte> stored) ? stored.ToArray() : null;
+    }
+
+    internal void PutOrigin(LmdbWriteTransaction transaction, byte[] origin) =>
+        transaction.Put(_head, OriginKey, origin);
+
+    /// <summary>Makes the imported records the state of a block that has no history.</summary>
+    internal void PutFirstHead(LmdbWriteTransaction transaction, StateHead head)
+    {
+        Span<byte> key = stackalloc byte[BlockKeyLength];
+        StateKeys.WriteBlock(key, head.BlockNumber);
+        transaction.Put(_blocks, key, [.. head.StateRoot.ToArray(), .. head.BlockHash.ToArray(), 0, 0, 0, 0]);
+        head.Write(transaction.Reserve(_head, HeadKey, StateHead.Length));
     }
 
     /// <summary>Reads what a block in the history changed.</summary>
@@ -233,6 +306,34 @@ internal sealed class DiskState(LmdbEnvironment environment) : INodeSource, IDis
 
     internal StateHead? ReadHead(LmdbTransaction transaction) =>
         transaction.TryGet(_head, HeadKey, out ReadOnlySpan<byte> stored) ? StateHead.Read(stored) : null;
+
+    private bool Holds(LmdbReadTransaction transaction, Hash256? owner, in NibblePath path, TrieBranch branch) =>
+        LoadBranch(transaction, owner, in path) is { } stored
+        && (stored.Children, stored.Leaves, stored.Inlines) == (branch.Children, branch.Leaves, branch.Inlines)
+        && stored.Prefix.AsSpan().SequenceEqual(branch.Prefix)
+        && stored.References.AsSpan().SequenceEqual(branch.References);
+
+    /// <summary>The next key that the disk or its history has, with its value at a block: empty for none.</summary>
+    private (byte[] Key, byte[] Value)? ReadNext(ulong blockNumber, byte[] prefix, byte[] from)
+    {
+        (LmdbDatabase flat, LmdbDatabase history) =
+            prefix.Length == 0 ? (_accounts, _accountHistory) : (_slots, _slotHistory);
+        using LmdbReadTransaction transaction = environment.BeginRead();
+        using LmdbCursor present = transaction.OpenCursor(flat);
+        using LmdbCursor past = transaction.OpenCursor(history);
+        ReadOnlySpan<byte> key = present.MoveToAtLeast(from) ? present.Key : default;
+        ReadOnlySpan<byte> value = key.IsEmpty ? default : present.Value;
+        if (past.MoveToAtLeast(from) && (key.IsEmpty || past.Key[..key.Length].SequenceCompareTo(key) < 0))
+        {
+            key = past.Key[..^BlockKeyLength];
+            value = default;
+        }
+
+        return key.IsEmpty || !key.StartsWith(prefix) ? null
+            : TryReadHistory(transaction, history, blockNumber, key, out ReadOnlySpan<byte> before)
+                ? (key.ToArray(), before.ToArray())
+                : (key.ToArray(), value.ToArray());
+    }
 
     /// <summary>Looks for the first block after a view's that changed a key: what the key was before that block is what the view sees.</summary>
     private bool TryReadHistory(LmdbReadTransaction transaction, LmdbDatabase history, ulong blockNumber, ReadOnlySpan<byte> key, out ReadOnlySpan<byte> stored)
@@ -454,10 +555,7 @@ internal sealed class DiskState(LmdbEnvironment environment) : INodeSource, IDis
             return;
         }
 
-        Span<byte> key = stackalloc byte[NodeKeyCapacity];
-        int length = WriteNodeKey(key, owner, in path);
-        LmdbDatabase database = owner is null ? _accountNodes : _storageNodes;
-        BranchRecord.Write(branch, transaction.Reserve(database, key[..length], BranchRecord.LengthOf(branch)));
+        PutBranch(transaction, owner, in path, branch);
         written.Add(branch);
         NibblePath at = path.Append(branch.Prefix);
         for (int nibble = 0; nibble < 16; nibble++)

@@ -31,7 +31,9 @@ public sealed class WorldState : IDisposable
         StateHead? head = disk.ReadHead();
         _isNew = head is null;
         _head = head ?? new StateHead(0, Keccak256.OfEmptyRlpString, default, 0);
-        TrieSlot root = VerifiedRoot();
+
+        // The owner of a folder that is only read may flatten between the reads of head and root.
+        TrieSlot root = options.IsReadOnly ? default : VerifiedRoot();
         _flattened = new StateLayer(this, _head.BlockNumber, _head.StateRoot, new TrieRoot(in root), content: null);
     }
 
@@ -79,25 +81,37 @@ public sealed class WorldState : IDisposable
     public static WorldState Open(string directory, WorldStateOptions options)
     {
         ArgumentOutOfRangeException.ThrowIfLessThan(options.HistoryBlocks, WorldStateOptions.MinHistoryBlocks);
-        LmdbEnvironment environment = LmdbEnvironment.Open(
-            directory,
-            new LmdbOptions
-            {
-                Format = Format,
-                SyncMode = options.SyncMode,
-                MapSize = options.MapSize,
-                Remedy = Storage.StorageRemedy.Rebuild,
-            });
+        DiskState disk = OpenDisk(directory, options);
         try
         {
-            return new WorldState(new DiskState(environment), options);
+            WorldState world = new(disk, options);
+            if (disk.Environment.GainedChecksums)
+            {
+                // The new checksums would vouch for older damage too.
+                world.Verify();
+            }
+
+            return world;
         }
-        catch
+        catch (Exception failure)
         {
-            environment.Dispose();
+            (failure as StateCorruptException)?.Folder = directory;
+            disk.Dispose();
             throw;
         }
     }
+
+    /// <summary>Reads the whole state of a flattened block, also while later blocks are flattened.</summary>
+    /// <param name="blockNumber">The block.</param>
+    /// <param name="partLength">A part ends with the record that takes it to this length, in bytes.</param>
+    /// <returns>Parts for <see cref="StateImport"/>, read as they are asked for.</returns>
+    /// <exception cref="StateUnavailableException">The block is not in the history, or leaves it meanwhile.</exception>
+    public IEnumerable<byte[]> Export(ulong blockNumber, int partLength) =>
+        StateExport.Parts(Disk, blockNumber, partLength);
+
+    /// <summary>Reads what <see cref="StateImport.SetOrigin"/> has stored.</summary>
+    /// <returns>Null for a state that was not imported.</returns>
+    public byte[]? ReadOrigin() => Disk.ReadOrigin();
 
     /// <summary>Moves the disk to a layer's block in one transaction. Forks that do not contain it are discarded; layers above it stay as they are.</summary>
     /// <param name="layer">The last part of a block.</param>
@@ -201,6 +215,30 @@ public sealed class WorldState : IDisposable
     /// <summary>Closes the files. Nobody may use a layer any more.</summary>
     public void Dispose() => Disk.Dispose();
 
+    internal static DiskState OpenDisk(string directory, WorldStateOptions options)
+    {
+        LmdbEnvironment environment = LmdbEnvironment.Open(
+            directory,
+            new LmdbOptions
+            {
+                Format = Format,
+                HasChecksums = true,
+                IsReadOnly = options.IsReadOnly,
+                SyncMode = options.SyncMode,
+                MapSize = options.MapSize,
+                Remedy = Storage.StorageRemedy.Rebuild,
+            });
+        try
+        {
+            return new DiskState(environment);
+        }
+        catch
+        {
+            environment.Dispose();
+            throw;
+        }
+    }
+
     internal StateLayer? TryExtend(StateLayer parent, StateChanges changes, ulong blockNumber)
     {
         if (parent.Trie is not { } trie)
@@ -232,6 +270,11 @@ public sealed class WorldState : IDisposable
         {
             // Another fork was flattened meanwhile, and took this one's nodes away.
             return null;
+        }
+        catch (Exception e) when (IsMissingNode(e))
+        {
+            string rule = (e.GetBaseException() as StateCorruptException)?.Rule ?? "Trie nodes are missing.";
+            throw Storage.StorageDamage.Report(Disk.Environment.Directory, rule, Storage.StorageRemedy.Rebuild);
         }
 
         Dictionary<Address, Hash256> storageRoots = [];

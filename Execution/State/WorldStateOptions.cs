@@ -20,6 +20,9 @@ public sealed record WorldStateOptions
     /// <summary>What a flatten waits for.</summary>
     public LmdbSyncMode SyncMode { get; init; }
 
+    /// <summary>Whether to read the folder beside the process that owns it. Nothing can be flattened.</summary>
+    public bool IsReadOnly { get; init; }
+
     /// <summary>Size of the memory map at first, in bytes. It grows as it must.</summary>
     public long MapSize { get; init; } = 4L << 30;
 }
