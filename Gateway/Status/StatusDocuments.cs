@@ -73,6 +73,8 @@ internal static class StatusDocuments
             PayloadHash = batch.Hash,
             Deadline = DateTimeOffset.FromUnixTimeMilliseconds((long)batch.Expiry),
         },
+        BreakReason.DataLost => new BreakReasonDocument(
+            "data-lost", "The node lost data or rebuilt its chain from L1, and the chain does not have it there."),
         BreakReason.L1Mismatch mismatch => new BreakReasonDocument("l1-mismatch", Text($"Checkpoint {mismatch.Number} on L1 has other blocks."))
         {
             Checkpoint = mismatch.Number,

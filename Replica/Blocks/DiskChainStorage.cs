@@ -38,8 +38,12 @@ public sealed class DiskChainStorage : IChainStorage
     /// <inheritdoc/>
     public ulong OldestState => _world.OldestBlock;
 
-    /// <summary>How many blocks, from block 0 on, an earlier release deleted; see <see cref="Restore"/>.</summary>
+    /// <summary>How many blocks, from block 0 on, are not even here as headers; see <see cref="Restore"/>.</summary>
     public ulong MissingBlocks => _history.Missing;
+
+    internal WorldState World => _world;
+
+    internal BlockStore Blocks => _blocks;
 
     /// <summary>Opens a storage that keeps all blocks whole.</summary>
     /// <param name="directory">A folder for this storage alone.</param>
@@ -203,7 +207,7 @@ public sealed class DiskChainStorage : IChainStorage
     /// <summary>A crash may have come after blocks were written and before their state was: those are executed again, and are the same.</summary>
     private void Recover()
     {
-        if (_world.IsNew)
+        if (_world.IsNew && !(_blocks.Head > 0))
         {
             return;
         }

@@ -63,6 +63,9 @@ public abstract record BreakReason
     /// <param name="Evidence">The producer's contradicting signatures; null where it gave up rather than contradicted itself.</param>
     public sealed record FlashblockAbandoned(ulong Slot, uint Chunk, Evidence? Evidence) : BreakReason;
 
+    /// <summary>The node has lost or set aside the data that held it, and the rebuilt chain differs.</summary>
+    public sealed record DataLost : BreakReason;
+
     /// <summary>Its batch expired before a proposer could build it in.</summary>
     /// <param name="Batch">The batch.</param>
     public sealed record BatchExpired(BatchHeader Batch) : BreakReason;

@@ -33,7 +33,7 @@ internal sealed class LandedCheckpoints(ulong settled, L1BlockRef? start, int ma
     }
 
     /// <summary>Adds a change of the block that was begun last.</summary>
-    /// <returns>False where events before it are missing.</returns>
+    /// <returns>False where events before it are missing, or where it removes a settled checkpoint.</returns>
     internal bool Apply(RollupChange change)
     {
         (L1BlockRef id, ImmutableArray<RollupChange> changes) = _blocks[^1];
@@ -134,10 +134,10 @@ internal sealed class LandedCheckpoints(ulong settled, L1BlockRef? start, int ma
                 return true;
             case RollupChange.CheckpointInvalidated invalidated:
                 Truncate(list, invalidated.Number);
-                return true;
+                return invalidated.Number > _settled;
             case RollupChange.ChainPruned pruned:
                 Truncate(list, pruned.ProvenNumber + 1);
-                return true;
+                return pruned.ProvenNumber >= _settled;
             case RollupChange.EpochProven proven:
                 for (int i = 0; i < list.Count && list[i].Number <= proven.To; i++)
                 {

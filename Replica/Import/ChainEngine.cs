@@ -42,6 +42,9 @@ internal sealed class ChainEngine
     private readonly FlashblockNews _news;
     private readonly SettledBlocks _settled;
     private readonly CheckpointFetches _fetches;
+    private readonly TaskCompletionSource<Contradiction> _contradicted =
+        new(TaskCreationOptions.RunContinuationsAsynchronously);
+
     private FeedFollower _feed;
     private FlashblockFollower _flashblocks;
     private long _wholeExecutions;
@@ -101,6 +104,9 @@ internal sealed class ChainEngine
 
     /// <summary>Whether L1 went back further than is remembered.</summary>
     internal bool IsRebuildNeeded { get; private set; }
+
+    /// <summary>Completes when the stored chain turns out not to be L1's.</summary>
+    internal Task<Contradiction> Contradicted => _contradicted.Task;
 
     /// <summary>How many chunks were executed as a whole. Safe for use by several threads.</summary>
     internal long WholeExecutions => Interlocked.Read(ref _wholeExecutions);
@@ -301,9 +307,15 @@ internal sealed class ChainEngine
                 case ChainEffect.Settled settled:
                     _tree.Settle(settled.Chunks);
                     break;
-                case ChainEffect.RebuildNeeded when !_journal.IsReplaying:
-                    IsRebuildNeeded = true;
-                    _journal.Raise(new ReplicaEvent.RebuildNeeded(), now);
+                case ChainEffect.RebuildNeeded:
+                    const string Cause = "L1 has removed settled blocks, by a prune or a deep reorganisation.";
+                    _contradicted.TrySetResult(new Contradiction(Cause, IsDivergence: false));
+                    if (!_journal.IsReplaying)
+                    {
+                        IsRebuildNeeded = true;
+                        _journal.Raise(new ReplicaEvent.RebuildNeeded(), now);
+                    }
+
                     break;
                 default:
                     break;
@@ -528,6 +540,14 @@ internal sealed class ChainEngine
         if (check.Evidence is { } evidence)
         {
             _journal.Raise(new ReplicaEvent.EvidenceFound(evidence), now);
+        }
+
+        if (reject.Fault is not null && work.IsFromL1 && _tree.Tips.Landed.Any(
+            landed => landed.Skipped is null && landed.Header.Slot == work.Header.Slot))
+        {
+            _contradicted.TrySetResult(new Contradiction(
+                $"Block {work.Header.Block.Number} on L1, {work.BlockHash}, gives another result on the stored state.",
+                IsDivergence: true));
         }
 
         _verdicts.Decide(work.Header.Hash, check);

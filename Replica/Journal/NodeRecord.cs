@@ -62,4 +62,7 @@ internal abstract record NodeRecord(DateTimeOffset At)
     internal sealed record BatchCertified(DateTimeOffset At, BatchCertificate Certificate) : NodeRecord(At);
 
     internal sealed record BatchesExpired(DateTimeOffset At) : NodeRecord(At);
+
+    /// <summary>The node has reported that it lost what it had promised for a transaction.</summary>
+    internal sealed record PromiseLost(DateTimeOffset At, Hash256 Transaction) : NodeRecord(At);
 }

@@ -101,6 +101,9 @@ internal static class NodeRecordCodec
                 writer.Write(intended.Payload.WithTransactions([]).Encode());
                 Write(writer, intended.Payload.Diff.Transactions, distanceTo);
                 break;
+            case PromiseLost lost:
+                writer.Write(lost.Transaction);
+                break;
             case Dropped dropped:
                 writer.Write(dropped.Transaction);
                 writer.Write(System.Text.Encoding.UTF8.GetBytes(dropped.Reason));
@@ -156,6 +159,7 @@ internal static class NodeRecordCodec
             RebaseKind => ReadRebase(at, ref fields),
             18 => fields.TryReadString(out ReadOnlySpan<byte> copied) && Decode(copied, static _ => null) is { } record ? new Copy(record) : null,
             BaseAbandonedKind => new BaseAbandoned(at),
+            20 => fields.TryReadHash256(out Hash256 lost) ? new PromiseLost(at, lost) : null,
             _ => null,
         };
     }
@@ -181,6 +185,7 @@ internal static class NodeRecordCodec
         BatchesExpired => 16,
         Copy => 18,
         BaseAbandoned => BaseAbandonedKind,
+        PromiseLost => 20,
         _ => throw new ArgumentOutOfRangeException(nameof(record)),
     };
 

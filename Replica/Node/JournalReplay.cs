@@ -7,6 +7,7 @@ using Cloud.Protocol.Validation;
 using Cloud.Replica.Chain;
 using Cloud.Replica.Chains;
 using Cloud.Replica.Events;
+using Cloud.Replica.Recovery;
 using Cloud.Replica.Statuses;
 using Cloud.Storage;
 
@@ -30,13 +31,27 @@ internal sealed class JournalReplay(
     ProductionHandler production,
     TransactionIngress ingress,
     StoredBatches? batches,
+    LostPromises promises,
     ReplicaDriver driver)
 {
     private readonly List<(Transaction, Hash256?)> _submitted = [];
+    private bool _hasBase;
 
-    internal void Run()
+    /// <param name="isWhole">Whether the journal must account for every stored block.</param>
+    internal void Run(bool isWhole)
     {
         journal.Replay(Handle, turns.RunAfterwards);
+
+        // Blocks are stored after the records that settle them, so only damage leaves the journal behind.
+        if (isWhole && !(_hasBase && tree.Tips.Tips.Checkpointed.Number >= tree.Chain[0].Number))
+        {
+            throw new StorageException(
+                StorageFault.CorruptFile,
+                folder,
+                $"The journal has lost records of the stored blocks, which end with block {tree.Chain[0].Number}.",
+                StorageRemedy.Rebuild);
+        }
+
         driver.Resume(turns.Now);
         foreach ((Hash256 hash, string reason) in poolFollower.Refill(tree, statuses, _submitted))
         {
@@ -59,6 +74,7 @@ internal sealed class JournalReplay(
         {
             case NodeRecord.Base start:
                 RequireStored(start.Start.Block);
+                _hasBase = true;
                 engine.Restart(start.Start);
                 journal.Record(record);
                 break;
@@ -119,6 +135,9 @@ internal sealed class JournalReplay(
             case NodeRecord.GaveUp:
                 journal.Record(record);
                 engine.Apply(tree.Tips.Tick(at).Effects, at);
+                break;
+            case NodeRecord.PromiseLost lost:
+                promises.Break(lost.Transaction, at);
                 break;
             case NodeRecord.Dropped dropped:
                 journal.Record(record);

@@ -5,6 +5,7 @@ using Cloud.Replica.Batches;
 using Cloud.Replica.Chains;
 using Cloud.Replica.Events;
 using Cloud.Replica.Genesis;
+using Cloud.Replica.Recovery;
 using Cloud.Replica.Statuses;
 using Cloud.Replica.Views;
 using Cloud.Replica.Work;
@@ -40,6 +41,8 @@ public sealed partial class ReplicaNode
     private readonly TransactionIngress _ingress;
     private readonly StoredBatches? _storedBatches;
     private readonly ReplicaDriver _driver;
+    private readonly TimeProvider _time;
+    private readonly LostPromises _promises;
 
     // A factory, because a replay holds the transactions that it has read and must not outlive the start.
     private readonly Func<JournalReplay> _newReplay;
@@ -55,7 +58,7 @@ public sealed partial class ReplicaNode
         (Genesis, Options, Timetable) = (genesis, options, timetable);
         (_ownStorage, _ownJournal) = (ownStorage, ownJournal);
         IChainStorage storage = services.Storage ?? ownStorage!;
-        TimeProvider time = services.Time;
+        TimeProvider time = _time = services.Time;
         ConsensusTimetable consensus = timetable.Consensus;
         _work = services.Work ?? new ThreadPoolWorkRunner();
         Senders = services.Senders ?? new SenderCache();
@@ -123,12 +126,15 @@ public sealed partial class ReplicaNode
             ? new StoredBatches(store, _journal, statuses, Pool, _tree, storage)
             : null;
 
+        // Recovery.
+        _promises = new LostPromises(storage, _turns, _journal, statuses, _histories, _reports, Pool, _ingress, _view);
+
         _driver = new ReplicaDriver(
             genesis, timetable, _turns, _journal, Events, _tree, _view, inbox, _proofs, _checkpoints, _engine, Pool,
             intake, _storedBatches);
         _newReplay = () => new JournalReplay(
             options.DataFolder, storage, _turns, _journal, _tree, pending, _view, poolFollower, statuses, Senders,
-            _engine, _news, _own, _production, _ingress, _storedBatches, _driver);
+            _engine, _news, _own, _production, _ingress, _storedBatches, _promises, _driver);
         _turns.Attach(_driver);
         _view.Show();
     }

@@ -113,13 +113,14 @@ public sealed partial class ReplicaNode : IAsyncDisposable
             throw new ArgumentException(string.Join(" ", faults));
         }
 
-        DiskChainStorage? ownStorage = services.Storage is null ? DiskChainStorage.Open(Path.Combine(options.DataFolder, "chain"), options.State, options.BlockHistory) : null;
+        DiskChainStorage? ownStorage = services.Storage is null ? DiskChainStorage.Open(ReplicaFolder.ChainOf(options.DataFolder), options.State, options.BlockHistory) : null;
         IChainStorage storage = services.Storage ?? ownStorage!;
         Journal? ownJournal = null;
+        ReplicaNode? node = null;
         try
         {
             CheckGenesis(storage, genesis, options.DataFolder);
-            ownJournal = services.Journal is null ? Journal.Open(Path.Combine(options.DataFolder, "journal"), new JournalOptions { Format = NodeRecord.Format, ContinuesInWriter = true }, out _) : null;
+            ownJournal = services.Journal is null ? Journal.Open(ReplicaFolder.JournalOf(options.DataFolder), new JournalOptions { Format = NodeRecord.Format, ContinuesInWriter = true }, out _) : null;
             if (options.RequiresJournal && ownJournal is { NextSequence: 0 } && storage.Head!.Number > 0)
             {
                 throw new StorageException(
@@ -129,12 +130,13 @@ public sealed partial class ReplicaNode : IAsyncDisposable
                     StorageRemedy.Rebuild);
             }
 
-            ReplicaNode node = new(genesis, options, services, timetable.OrThrow(), ownStorage, ownJournal);
+            node = new(genesis, options, services, timetable.OrThrow(), ownStorage, ownJournal);
             await node.BeginAsync(services.Source);
             return node;
         }
         catch
         {
+            node?.Abort();
             if (ownJournal is not null)
             {
                 await ownJournal.DisposeAsync();
@@ -423,6 +425,7 @@ public sealed partial class ReplicaNode : IAsyncDisposable
             await _ownJournal.DisposeAsync();
         }
 
+        _promises.Dispose();
         _ownStorage?.Dispose();
     }
 
@@ -448,7 +451,7 @@ public sealed partial class ReplicaNode : IAsyncDisposable
     private async Task BeginAsync(IFeedSource? source)
     {
         await _journal.BeginAsync(new ChainStart(_tree.Chain[0].Id), _turns.Now);
-        _newReplay().Run();
+        _newReplay().Run(Options.RequiresJournal);
         _pulls.Source = source;
         Pool.ObserveDrops(_ingress.OnPoolChanged);
         _turns.StartTimer();

@@ -13,9 +13,19 @@ namespace Cloud.Replica.Node;
 internal sealed class ProductionHandler(
     OwnChunks own, ChainEngine engine, BlockTree tree, SecondExecutions second, NodeJournal journal)
 {
+    private volatile bool _isSynced = true;
+
+    /// <summary>False while the node must first catch up with L1. Safe for use by several threads.</summary>
+    internal bool IsSynced
+    {
+        get => _isSynced;
+        set => _isSynced = value;
+    }
+
     /// <summary>Chooses the block that a slot is built on.</summary>
     internal ParentChoice ChooseParent(ulong slot, DateTimeOffset now) =>
         engine.IsRebuildNeeded ? new ParentChoice.NotSynced("the node must be rebuilt from L1")
+        : !IsSynced ? new ParentChoice.NotSynced("the node has not caught up with L1 since its start")
         : tree.Tips.IsBehindL1 ? new ParentChoice.NotSynced("this node lacks the chunks of a checkpoint on L1")
         : own.ChooseParent(slot, now);
 

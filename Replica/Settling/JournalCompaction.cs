@@ -78,6 +78,7 @@ internal sealed class JournalCompaction(
                 start.L1 is not { } l1 || moved.Id.Number > l1.Number,
             NodeRecord.L1Moved { Update: L1Update.Reorged reorged } =>
                 start.L1 is not { } l1 || reorged.Ancestor.Number >= l1.Number,
+            NodeRecord.PromiseLost lost => statuses.Find(lost.Transaction) is not null,
             NodeRecord.Dropped { Transaction: var transaction } =>
                 statuses.Find(transaction) is { Status: TransactionStatus.Dropped } && dropped.Add(transaction),
 

@@ -39,6 +39,44 @@ public sealed class TransactionStatuses
     public (TransactionStatus Status, DateTimeOffset Since)? Find(in Hash256 transaction) =>
         _entries.TryGetValue(transaction, out Entry entry) ? (entry.Status, entry.Since) : null;
 
+    /// <summary>The block of each transaction that is not dropped; 0 for one in the pool.</summary>
+    internal IEnumerable<KeyValuePair<Hash256, ulong>> Blocks =>
+        from entry in _entries
+        let block = BlockOf(entry.Value.Status)
+        where block is not null
+        select KeyValuePair.Create(entry.Key, block.GetValueOrDefault());
+
+    /// <summary>A transaction's block; 0 while it is in the pool, null where it is dropped or unknown.</summary>
+    internal ulong? BlockOf(in Hash256 transaction) =>
+        _entries.TryGetValue(transaction, out Entry entry) ? BlockOf(entry.Status) : null;
+
+    /// <summary>The block that a status promises; 0 for the pool, null for a dropped transaction.</summary>
+    internal ulong? BlockOf(TransactionStatus status) => status switch
+    {
+        TransactionStatus.Dropped => null,
+        TransactionStatus.Preconfirmed open => _open.GetValueOrDefault((open.Slot, open.Chunk))?.BlockNumber ?? 0,
+        TransactionStatus.Proposed proposed => proposed.Place.Block.Number,
+        TransactionStatus.Attested attested => attested.Place.Block.Number,
+        TransactionStatus.Locked locked => locked.Place.Block.Number,
+        TransactionStatus.Checkpointed checkpointed => checkpointed.Place.Block.Number,
+        TransactionStatus.Proven proven => proven.Place.Block.Number,
+        TransactionStatus.Finalized finalized => finalized.Place.Block.Number,
+        _ => 0,
+    };
+
+    /// <summary>An earlier status, which the node has lost, does not hold. What is unknown now is dropped.</summary>
+    internal ImmutableArray<StatusChange> Lost(in Hash256 transaction, BreakReason reason, DateTimeOffset now)
+    {
+        TransactionStatus? known = Find(in transaction)?.Status;
+        Set(transaction, known ?? new TransactionStatus.Dropped("The node has lost it. Send it again."), reason, now);
+        if (known is null)
+        {
+            _dropped.Enqueue(transaction);
+        }
+
+        return Take();
+    }
+
     /// <summary>The pool took a transaction.</summary>
     /// <param name="transaction">Its hash.</param>
     /// <param name="now">The present.</param>

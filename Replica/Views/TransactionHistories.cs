@@ -13,8 +13,12 @@ internal sealed class TransactionHistories(int maxDropped)
     private readonly Queue<Hash256> _dropped = [];
     private StatusHistory _newest;
 
+    /// <summary>Gets each change, on the writer's thread; null for nobody.</summary>
+    internal Action<StatusChange>? Added { get; set; }
+
     internal void Add(StatusChange change)
     {
+        Added?.Invoke(change);
         lock (_gate)
         {
             ref StatusHistory history = ref CollectionsMarshal.GetValueRefOrAddDefault(_histories, change.Transaction, out _);

@@ -9,7 +9,7 @@ using Cloud.Protocol.Primitives;
 namespace Cloud.Settlement.BlobStores;
 
 /// <summary>A store in an Azure Blob container. Safe for several threads.</summary>
-public sealed class AzureBlobStore : IBlobStore
+public sealed class AzureBlobStore : IBlobStore, INamedStore
 {
     private readonly BlobContainerClient _container;
 
@@ -65,6 +65,30 @@ public sealed class AzureBlobStore : IBlobStore
             return null;
         }
     }
+
+    /// <inheritdoc/>
+    Task INamedStore.WriteAsync(string name, byte[] content, CancellationToken cancellationToken) => AskAsync(
+        () => _container.GetBlobClient(name).UploadAsync(new BinaryData(content), overwrite: true, cancellationToken));
+
+    /// <inheritdoc/>
+    async Task<byte[]?> INamedStore.ReadAsync(string name, int maxLength, CancellationToken cancellationToken)
+    {
+        try
+        {
+            BlobDownloadOptions start = new() { Range = new HttpRange(0, maxLength) };
+            return (await AskAsync(() => _container.GetBlobClient(name).DownloadContentAsync(start, cancellationToken))
+                .ConfigureAwait(false)).Value.Content.ToArray();
+        }
+        catch (IOException exception)
+            when (exception.InnerException is RequestFailedException { ErrorCode: "BlobNotFound" })
+        {
+            return null;
+        }
+    }
+
+    /// <inheritdoc/>
+    Task INamedStore.DeleteAsync(string name, CancellationToken cancellationToken) =>
+        AskAsync(() => _container.GetBlobClient(name).DeleteIfExistsAsync(cancellationToken: cancellationToken));
 
     private BlobClient BlobOf(in Hash256 name) => _container.GetBlobClient(name.ToString()[2..]);
 

@@ -418,6 +418,14 @@ public sealed class Follower
         _queue.Clear();
         _chain.Clear();
         _proofs.Clear();
+        if (FollowerOrigin.Of(_world) is { Checkpoint: var origin, Hashes: var hashes })
+        {
+            _hashes.Reset(origin.LastBlock.Number, hashes);
+            _chain.Add(origin with { State = _world.FlattenedHash == origin.BlockHash ? _world.Flattened : null });
+            (_resumesAfter, _provenForGood) = (origin.Posted, origin.Posted.Number);
+            return;
+        }
+
         (_resumesAfter, _provenForGood) = (null, 0);
         Hash256 hash = _options.Genesis.ComputeHash();
         _hashes.Reset(_options.Genesis.Number, [hash]);

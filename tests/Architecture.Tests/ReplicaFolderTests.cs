@@ -11,7 +11,8 @@ public sealed partial class ReplicaFolderTests
     private static readonly string[] Order =
     [
         "Work", "Turns", "Verdicts", "ForkChoice", "Feed", "Batches", "Statuses", "Blocks", "Options", "Views",
-        "Events", "Journal", "Head", "Sync", "Attestation", "Settling", "Import", "Production", "Ingress", "Node",
+        "Events", "Journal", "Head", "Sync", "Attestation", "Settling", "Import", "Production", "Ingress", "Recovery",
+        "Snapshots", "Node",
     ];
 
     private static readonly Source[] Sources =

@@ -1,0 +1,19 @@
+namespace Cloud.Replica.Chains;
+
+/// <summary>Where a node keeps what L1 can rebuild.</summary>
+public static class ReplicaFolder
+{
+    /// <summary>The replica's folder in a data folder.</summary>
+    public const string Name = "replica";
+
+    /// <summary>The folder of the state that the prover derives from L1, in a data folder.</summary>
+    public const string FollowerName = "follower";
+
+    internal static string ChainOf(string replica) => Path.Combine(replica, "chain");
+
+    internal static string JournalOf(string replica) => Path.Combine(replica, "journal");
+
+    internal static string BlocksOf(string replica) => Path.Combine(ChainOf(replica), "blocks");
+
+    internal static string StateOf(string replica) => Path.Combine(ChainOf(replica), "state");
+}

@@ -1,0 +1,121 @@
+using System.Collections.Immutable;
+using System.Runtime.CompilerServices;
+using Cloud.Protocol.Messages;
+using Cloud.Protocol.Primitives;
+using Cloud.Settlement.Contracts;
+using Cloud.Settlement.Following;
+using Cloud.Settlement.L1;
+using Cloud.Settlement.L1Events;
+using Cloud.Settlement.Watching;
+using Cloud.Silo.Rollups;
+
+namespace Cloud.Replica.Snapshots;
+
+/// <summary>Finds on L1 the checkpoints at which a snapshot can be taken.</summary>
+/// <remarks>
+/// Such a checkpoint ends a proof in a final L1 block, so nothing can remove it. It is also the last one that was
+/// posted in its L1 block, because a node follows L1 from the next block on.
+/// </remarks>
+internal sealed class ProvenCheckpoints(IL1Client client, RollupDeployment deployment)
+{
+    // L1 blocks of one query for logs.
+    private const ulong Range = 1000;
+
+    private Address Rollup => deployment.Genesis.Rollup;
+
+    /// <summary>Lists them, newest first.</summary>
+    /// <exception cref="SnapshotException">L1 does not answer.</exception>
+    internal async IAsyncEnumerable<Proven> ListAsync([EnumeratorCancellation] CancellationToken token)
+    {
+        Dictionary<(ulong Number, Hash256 Hash), ulong> proofs = [];
+        ulong? postedIn = null;
+        for (ulong end = await FindFinalAsync(token).ConfigureAwait(false) + 1; end > deployment.DeploymentBlock;)
+        {
+            ulong from = Math.Max(end - Math.Min(end, Range), deployment.DeploymentBlock);
+            foreach (L1Log log in (await ReadLogsAsync(from, end - 1, token).ConfigureAwait(false)).Reverse())
+            {
+                RollupEvent read = RollupEvent.Read(log);
+                if (read is RollupEvent.EpochProven proof)
+                {
+                    proofs[(proof.To, proof.PayloadHash)] = log.BlockNumber;
+                }
+                else if (read is RollupEvent.CheckpointProposed posted)
+                {
+                    if (proofs.Remove((posted.Number, posted.Record.PayloadHash), out ulong provenIn)
+                        && postedIn != log.BlockNumber)
+                    {
+                        yield return await DescribeAsync(posted, log, provenIn, token).ConfigureAwait(false);
+                    }
+
+                    postedIn = log.BlockNumber;
+                }
+            }
+
+            end = from;
+        }
+    }
+
+    /// <summary>Finds the checkpoint that a manifest names. The manifest only says where to look.</summary>
+    /// <returns>Null where L1 has no final proof of it there.</returns>
+    /// <exception cref="SnapshotException">L1 does not answer.</exception>
+    internal async Task<Proven?> FindAsync(SnapshotManifest manifest, CancellationToken token)
+    {
+        if (manifest.PostedIn > manifest.ProvenIn
+            || manifest.ProvenIn > await FindFinalAsync(token).ConfigureAwait(false))
+        {
+            return null;
+        }
+
+        (L1Log Log, RollupEvent Read)[] events = [..
+            (await ReadLogsAsync(manifest.PostedIn, manifest.ProvenIn, token).ConfigureAwait(false))
+                .Select(static log => (log, RollupEvent.Read(log)))];
+        int at = Array.FindLastIndex(events, found => found.Read is RollupEvent.CheckpointProposed proposed
+            && (proposed.Number == manifest.Checkpoint || found.Log.BlockNumber == manifest.PostedIn));
+        return at >= 0 && events[at] is (var log, RollupEvent.CheckpointProposed posted)
+            && (posted.Number, log.BlockNumber) == (manifest.Checkpoint, manifest.PostedIn)
+            && events[at..].Any(found => found.Read is RollupEvent.EpochProven proof
+                && (proof.To, proof.PayloadHash) == (posted.Number, posted.Record.PayloadHash))
+                ? await DescribeAsync(posted, log, manifest.ProvenIn, token).ConfigureAwait(false)
+                : null;
+    }
+
+    private static T Require<T>(L1Result<T> result) =>
+        result.TryGet(out T? value, out L1Failure? failure) ? value : throw Unreadable(failure.Message);
+
+    private static SnapshotException Unreadable(string cause) => new(
+        $"The proven checkpoint cannot be read from L1: {cause}", "Check --l1 and the node behind it, then try again.")
+    {
+        IsTransient = true,
+    };
+
+    private async Task<ulong> FindFinalAsync(CancellationToken token) =>
+        Require(await client.GetBlockAsync(BlockTag.Finalized, token).ConfigureAwait(false))?.Number ?? 0;
+
+    private async Task<ImmutableArray<L1Log>> ReadLogsAsync(ulong from, ulong to, CancellationToken token) =>
+        Require(await client.GetLogsAsync(new LogFilter(Rollup, from, to), token).ConfigureAwait(false));
+
+    private async Task<Proven> DescribeAsync(
+        RollupEvent.CheckpointProposed posted, L1Log log, ulong provenIn, CancellationToken token)
+    {
+        L1Block? block = Require(await client.GetBlockAsync(BlockTag.Of(log.BlockNumber), token).ConfigureAwait(false));
+        L1TransactionData? transaction =
+            Require(await client.GetTransactionAsync(log.TransactionHash, log.BlockHash, token).ConfigureAwait(false));
+        if (block is null || transaction is null
+            || HeaderSearch.Find(transaction.Input.Span, posted.Record.PayloadHash) is not { } header)
+        {
+            throw Unreadable($"it lacks transaction {log.TransactionHash}, which posted checkpoint {posted.Number}.");
+        }
+
+        L1BlockRef place = new(block.Number, block.Hash);
+        return new Proven(
+            new PostedCheckpoint(posted.Number, posted.Record, place, block.Timestamp, log.TransactionHash),
+            header,
+            provenIn);
+    }
+
+    /// <summary>A checkpoint with its header, and the L1 block of its proof.</summary>
+    internal sealed record Proven(PostedCheckpoint Posted, CheckpointHeader Header, ulong ProvenIn)
+    {
+        internal ulong LastBlock => Header.FirstBlock + Header.Chunks - 1;
+    }
+}

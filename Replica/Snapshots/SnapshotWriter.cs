@@ -1,0 +1,134 @@
+using System.Collections.Immutable;
+using Cloud.Execution.Blocks;
+using Cloud.Execution.State;
+using Cloud.Replica.Chains;
+using Cloud.Settlement.L1;
+using Cloud.Silo.Rollups;
+
+namespace Cloud.Replica.Snapshots;
+
+/// <summary>Writes the state at the newest proven checkpoint to a store, which keeps the newest two.</summary>
+/// <remarks>It reads state and blocks only, so a snapshot has no keys and no slashing-protection data.</remarks>
+/// <param name="store">The store.</param>
+/// <param name="deployment">The rollup.</param>
+/// <param name="client">L1.</param>
+/// <param name="time">The clock.</param>
+public sealed class SnapshotWriter(
+    SnapshotStore store, RollupDeployment deployment, IL1Client client, TimeProvider time)
+{
+    // A reader that began with the older one can finish while the newer one is written.
+    private const int Kept = 2;
+
+    /// <summary>About how long a part is, in bytes. One part at a time is in memory.</summary>
+    public int PartLength { get; init; } = 8 << 20;
+
+    /// <summary>Takes a snapshot of a data folder, whose node may be running in another process.</summary>
+    /// <param name="dataFolder">The data folder.</param>
+    /// <param name="cancellationToken">Ends the work.</param>
+    /// <returns>The snapshot; null where the folder has no checkpoint with a final proof yet.</returns>
+    /// <exception cref="SnapshotException">It was not written.</exception>
+    public async Task<SnapshotManifest?> CreateAsync(string dataFolder, CancellationToken cancellationToken = default)
+    {
+        string replica = Path.Combine(dataFolder, ReplicaFolder.Name);
+        try
+        {
+            using WorldState world =
+                WorldState.Open(ReplicaFolder.StateOf(replica), new WorldStateOptions { IsReadOnly = true });
+            using BlockStore blocks = BlockStore.OpenReadOnly(ReplicaFolder.BlocksOf(replica));
+            return await CreateAsync(world, blocks, cancellationToken).ConfigureAwait(false);
+        }
+        catch (IOException failure)
+        {
+            throw SnapshotException.From(failure);
+        }
+    }
+
+    /// <summary>Takes a snapshot of a node in this process, which goes on meanwhile.</summary>
+    /// <param name="storage">The node's storage.</param>
+    /// <param name="cancellationToken">Ends the work.</param>
+    /// <returns>The snapshot; null where the node has no checkpoint with a final proof yet.</returns>
+    /// <exception cref="SnapshotException">It was not written.</exception>
+    public Task<SnapshotManifest?> CreateAsync(DiskChainStorage storage, CancellationToken cancellationToken = default)
+    {
+        ArgumentNullException.ThrowIfNull(storage);
+        return CreateAsync(storage.World, storage.Blocks, cancellationToken);
+    }
+
+    private static SnapshotException Pruned(ulong block, Exception? cause = null) => new(
+        $"The node has pruned block {block} or its state, which ends the newest proven checkpoint.",
+        "Raise Silo:StateHistory and Silo:BlockHistory, so that they reach back to the last final proof.",
+        cause);
+
+    private async Task<SnapshotManifest?> CreateAsync(WorldState world, BlockStore blocks, CancellationToken token)
+    {
+        ImmutableArray<SnapshotManifest> older = await store.ListAsync(token).ConfigureAwait(false);
+        await foreach (ProvenCheckpoints.Proven proven in
+            new ProvenCheckpoints(client, deployment).ListAsync(token).ConfigureAwait(false))
+        {
+            if (proven.LastBlock <= world.Flattened.BlockNumber)
+            {
+                return await WriteAsync(proven, world, blocks, older, token).ConfigureAwait(false);
+            }
+        }
+
+        return null;
+    }
+
+    private async Task<SnapshotManifest> WriteAsync(
+        ProvenCheckpoints.Proven proven,
+        WorldState world,
+        BlockStore blocks,
+        ImmutableArray<SnapshotManifest> older,
+        CancellationToken token)
+    {
+        (ulong checkpoint, ulong number) = (proven.Posted.Number, proven.LastBlock);
+        SnapshotBlocks first = SnapshotBlocks.Read(blocks, number) ?? throw Pruned(number);
+        if (first.Block.Hash != proven.Header.BlockHash)
+        {
+            throw new SnapshotException(
+                $"Block {number} of this node is not the one that L1 has proven.",
+                "Start the node: it rebuilds its chain from L1.");
+        }
+
+        // The same checkpoint gives the same parts, so writing it again mends a damaged copy.
+        List<string> parts = [];
+        bool isListed = older.Any(other => other.Checkpoint == checkpoint);
+        try
+        {
+            foreach (byte[] part in world.Export(number, PartLength).Prepend(first.Encode()))
+            {
+                parts.Add(await store.WritePartAsync(checkpoint, parts.Count, part, token).ConfigureAwait(false));
+            }
+
+            SnapshotManifest manifest = new(
+                deployment.Genesis.Rollup.ToString(),
+                checkpoint,
+                number,
+                proven.Posted.Block.Number,
+                proven.ProvenIn,
+                time.GetUtcNow(),
+                [.. parts]);
+            SnapshotManifest[] all = [manifest, .. older.Where(other => other.Checkpoint != checkpoint)];
+            isListed = true;
+            await store.WriteIndexAsync([.. all.Take(Kept)], token).ConfigureAwait(false);
+            foreach (SnapshotManifest old in all.Skip(Kept))
+            {
+                await store.DeletePartsAsync(old.Checkpoint, old.Parts.Length).ConfigureAwait(false);
+            }
+
+            return manifest;
+        }
+        catch (StateUnavailableException pruned)
+        {
+            throw Pruned(number, pruned);
+        }
+        catch (IOException failure)
+        {
+            throw SnapshotException.From(failure);
+        }
+        finally
+        {
+            await store.DeletePartsAsync(checkpoint, isListed ? 0 : parts.Count).ConfigureAwait(false);
+        }
+    }
+}

@@ -1,0 +1,43 @@
+using System.Collections.Immutable;
+using Cloud.Execution.State;
+using Cloud.Protocol.Blocks;
+using Cloud.Protocol.Messages;
+using Cloud.Protocol.Primitives;
+using Cloud.Settlement.Watching;
+using Cloud.Storage;
+using Cloud.Storage.Records;
+
+namespace Cloud.Settlement.Following;
+
+/// <summary>The proven checkpoint at which a state from a snapshot begins. A follower reads no blob below it.</summary>
+/// <param name="Checkpoint">The checkpoint, without its state.</param>
+/// <param name="Hashes">Hashes of its last block and of up to 255 before, oldest first.</param>
+public sealed record FollowerOrigin(FollowedCheckpoint Checkpoint, ImmutableArray<Hash256> Hashes)
+{
+    /// <summary>Stores the origin in the state that begins with it.</summary>
+    /// <param name="import">The state.</param>
+    /// <exception cref="StorageException">It cannot be written.</exception>
+    public void AddTo(StateImport import)
+    {
+        ArgumentNullException.ThrowIfNull(import);
+        import.SetOrigin(RecordFields.Encode(writer =>
+        {
+            writer.WritePosted(Checkpoint.Posted);
+            writer.WriteData(Checkpoint.Header!.Encode());
+            writer.WriteData(Checkpoint.LastBlock.Encode());
+            writer.WriteList(Hashes, RecordFields.WriteHash);
+        }));
+    }
+
+    /// <summary>Reads a state's origin; null for a state that began with block 0.</summary>
+    internal static FollowerOrigin? Of(WorldState world) => world.ReadOrigin() is not { } stored ? null
+        : RecordFields.Decode(stored, static reader =>
+        {
+            PostedCheckpoint posted = reader.ReadPosted();
+            CheckpointHeader header = ((Decoded<CheckpointHeader>.Ok)CheckpointHeader.Decode(reader.ReadData())).Value;
+            _ = BlockHeader.TryDecode(reader.ReadData(), out BlockHeader? block);
+            return new FollowerOrigin(
+                new FollowedCheckpoint(posted, header, block!, header.BlockHash, null),
+                reader.ReadList(RecordFields.ReadHash));
+        });
+}

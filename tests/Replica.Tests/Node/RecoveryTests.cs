@@ -1,0 +1,250 @@
+using System.Collections.Immutable;
+using Cloud.Execution.State;
+using Cloud.Protocol.Blocks;
+using Cloud.Protocol.Checkpoints;
+using Cloud.Protocol.Flashblocks;
+using Cloud.Protocol.Locks;
+using Cloud.Protocol.Messages;
+using Cloud.Protocol.Primitives;
+using Cloud.Protocol.Tallies;
+using Cloud.Replica.Chain;
+using Cloud.Replica.Chains;
+using Cloud.Replica.Node;
+using Cloud.Replica.Statuses;
+using Cloud.Settlement.L1Events;
+using Cloud.Storage;
+using Cloud.Storage.Journals;
+using Cloud.Storage.Lmdb;
+
+namespace Cloud.Replica.Tests.Node;
+
+public sealed class RecoveryTests : IDisposable
+{
+    private static readonly ReplicaOptions Options =
+        new() { Chain = new ChainOptions { SettleDepth = 1 }, RequiresJournal = true };
+
+    private readonly NodeRollup _rollup = new();
+    private readonly ManualTime _time = new(NodeRollup.Start);
+    private readonly TemporaryFolder _folder = new();
+
+    private string PromiseFile => Path.Combine(_folder.Path, "promises");
+
+    public void Dispose() => _folder.Dispose();
+
+    [Fact]
+    public void A_node_builds_nothing_until_it_has_read_L1_up_to_its_head() => VirtualRun.Run(_time, async () =>
+    {
+        await using ReplicaNode node = (await OpenAsync()).Node;
+        Task sync = node.SyncAsync(101, [], TimeSpan.Zero);
+        await node.L1MovedAsync(NodeRollup.L1(100, 0));
+        await Task.Delay(TimeSpan.FromSeconds(1), _time);
+        Assert.IsType<ParentChoice.NotSynced>(await node.ChooseParentAsync(1));
+
+        await node.L1MovedAsync(NodeRollup.L1(101, 2));
+        await sync;
+        Assert.IsType<ParentChoice.Chosen>(await node.ChooseParentAsync(1));
+    });
+
+    [Fact]
+    public void Wherever_the_journal_is_cut_each_lost_promise_is_reported_once() => VirtualRun.Run(_time, async () =>
+    {
+        TestNode first = await OpenAsync();
+        Hash256[] hashes = new Hash256[3];
+        for (uint i = 0; i < hashes.Length; i++)
+        {
+            hashes[i] = await first.SubmitAsync(_rollup.Send(_rollup.Accounts[0], i));
+            await first.BuildAsync(1, i);
+        }
+
+        await first.Node.DisposeAsync();
+        byte[] promises = File.ReadAllBytes(PromiseFile);
+        HashSet<int> counts = [];
+        for (long length = 1; length <= first.Journal.NextSequence; length++)
+        {
+            File.WriteAllBytes(PromiseFile, promises);
+            TestNode node = await OpenAsync(await CutAsync(first.Journal, length));
+            Hash256[] lost = [.. hashes.Where(hash => node.Node.View.FindTransaction(hash) is null)];
+            await node.Node.L1MovedAsync(NodeRollup.L1(100, 2));
+            Assert.Equal(lost.Length, await node.Node.SyncAsync(100, [], TimeSpan.Zero));
+            Assert.Equal(lost, hashes.Where(hash => Breaks(node, hash) == 1));
+            counts.Add(lost.Length);
+
+            // The reports outlive a restart, and are not made again.
+            await node.Node.DisposeAsync();
+            node = await OpenAsync(node.Journal);
+            Assert.Equal(0, await node.Node.SyncAsync(100, [], TimeSpan.Zero));
+            Assert.Equal(lost, hashes.Where(hash => Breaks(node, hash) == 1));
+            await node.Node.DisposeAsync();
+        }
+
+        Assert.Equal([0, 1, 2, 3], counts.Order());
+
+        static int Breaks(TestNode node, Hash256 hash) =>
+            node.HistoryOf(hash).Count(static step => step.Broken is BreakReason.DataLost);
+    });
+
+    [Fact]
+    public void A_journal_that_ends_before_the_stored_blocks_is_damaged() => VirtualRun.Run(_time, async () =>
+    {
+        TestNode node = await SettleAsync(await OpenAsync());
+        await node.Node.DisposeAsync();
+        MemoryJournal cut = await CutAsync(node.Journal, 3);
+        StorageException damage = await Assert.ThrowsAsync<StorageException>(() => OpenAsync(cut, node.Storage));
+        Assert.Equal(StorageFault.CorruptFile, damage.Fault);
+    });
+
+    [Fact]
+    public void A_prune_of_the_checkpoint_at_which_the_chain_starts_needs_a_rebuild()
+    {
+        ChainTips tips = new(
+            _rollup.Timetable, new ChainStart(new BlockId(6, NodeRollup.Digest("block")), Slot: 1, Checkpoint: 2));
+        Assert.DoesNotContain(
+            tips.Observe(NodeRollup.L1(100, 20, "", new RollupChange.ChainPruned(2))).Effects,
+            static effect => effect is ChainEffect.RebuildNeeded);
+        Assert.Contains(
+            tips.Observe(NodeRollup.L1(101, 22, "", new RollupChange.ChainPruned(1))).Effects,
+            static effect => effect is ChainEffect.RebuildNeeded);
+    }
+
+    [Fact]
+    public void A_reorganisation_below_the_settled_blocks_is_a_contradiction() => VirtualRun.Run(_time, async () =>
+    {
+        await using ReplicaNode node = (await SettleAsync(await OpenAsync())).Node;
+        Assert.False(node.Contradicted.IsCompleted);
+        await node.L1MovedAsync(new L1Update.Reorged(NodeRollup.L1(100, 12).Id));
+        Assert.False((await node.Contradicted).IsDivergence);
+    });
+
+    [Fact]
+    public void A_checkpoint_on_L1_that_gives_another_state_root_is_a_divergence() => VirtualRun.Run(_time, async () =>
+    {
+        TestNode honest = await TestNode.OpenAsync(_rollup, _time);
+        ChunkHeader built = (await honest.BuildAsync(1, 0, isLast: true)).Header;
+        BlockHeader block = built.Block with { StateRoot = NodeRollup.Digest("another root") };
+        ChunkHeader wrong = new(1, built.Producer, 0, true, built.InHash, block, []);
+        CandidateChunk[] chunks = [new(wrong, block.ComputeHash(), ChunkStanding.Certified)];
+        CheckpointHeader posted =
+            CheckpointAssembly.HeaderOf(_rollup.Timetable.Consensus, Hash256.Zero, chunks, default);
+
+        await using ReplicaNode node = (await OpenAsync()).Node;
+        node.Connect(new OneCheckpoint(_rollup.Propose(wrong, [])));
+        await node.L1MovedAsync(
+            NodeRollup.L1(100, 14, "", new RollupChange.CheckpointLanded(1, posted, AttestationVerdict.Valid)));
+        Assert.True((await node.Contradicted).IsDivergence);
+    });
+
+    [Fact]
+    public void A_locked_block_comes_back_from_the_journal_that_was_set_aside() => VirtualRun.Run(_time, async () =>
+    {
+        ReplicaOptions options = Options with { Chain = new ChainOptions { Late = new LateInclusion(32, 30) } };
+        TestNode first = await TestNode.OpenAsync(_rollup, _time, options: options);
+        await first.Node.BeginSyncAsync(PromiseFile);
+        Hash256 locked = await first.SubmitAsync(_rollup.Send(_rollup.Accounts[0], 0));
+        ChunkProposal chunk = await first.BuildAsync(1, 0, isLast: true);
+        await first.Node.LockArrivedAsync(
+            new LockCertificate(_rollup.Genesis.Context, first.Checkpoint(1), _rollup.Certify(chunk.Header).Signers));
+        Hash256 waiting = await first.SubmitAsync(_rollup.Send(_rollup.Accounts[0], 1));
+        await first.Node.DisposeAsync();
+        await Task.Delay(TimeSpan.FromMinutes(5), _time);
+
+        // The files are written on other threads, which the virtual clock must not wait for.
+        string aside = Path.Combine(_folder.Path, "aside");
+        Assert.True(Task.Run(() => WriteAsync(first.Journal, aside)).Wait(TimeSpan.FromMinutes(1)));
+        TestNode second = await TestNode.OpenAsync(_rollup, _time, options: options);
+        await using ReplicaNode node = second.Node;
+        await node.BeginSyncAsync(PromiseFile);
+        await node.L1MovedAsync(NodeRollup.L1(100, 300));
+        Assert.Equal(0, await node.SyncAsync(100, [aside], TimeSpan.Zero));
+        Assert.IsType<TransactionStatus.Locked>(second.StatusOf(locked));
+        Assert.IsType<TransactionStatus.Pending>(second.StatusOf(waiting));
+    });
+
+    [Fact]
+    public void A_flipped_bit_in_the_transaction_index_is_reported_and_gives_no_answer() =>
+        VirtualRun.Run(_time, async () =>
+    {
+        string folder = Path.Combine(_folder.Path, "chain");
+        WorldStateOptions state = new() { SyncMode = LmdbSyncMode.None };
+        Hash256 hash = _rollup.Send(_rollup.Accounts[0], 0).Hash;
+        using (DiskChainStorage storage = DiskChainStorage.Open(folder, state))
+        {
+            await (await SettleAsync(await OpenAsync(storage: storage))).Node.DisposeAsync();
+        }
+
+        string blocks = Path.Combine(folder, "blocks", "data.mdb");
+        byte[] file = File.ReadAllBytes(blocks);
+        for (int at = 0, found; (found = file.AsSpan(at).IndexOf(hash.ToArray())) >= 0; at += found + 1)
+        {
+            file[at + found + Hash256.Length] ^= 1;
+        }
+
+        File.WriteAllBytes(blocks, file);
+        StorageException damage = Assert.Throws<StorageException>(() =>
+        {
+            using DiskChainStorage storage = DiskChainStorage.Open(folder, state);
+            _ = storage.TryFindTransaction(hash, out _);
+        });
+        Assert.Equal(StorageFault.CorruptFile, damage.Fault);
+    });
+
+    private static async Task WriteAsync(IJournal journal, string replica)
+    {
+        await using Journal files = Journal.Open(ReplicaFolder.JournalOf(replica), new JournalOptions(), out _);
+        await files.AppendAllAsync([.. journal.Read().Select(static record => record.Content)]);
+    }
+
+    private static async Task<MemoryJournal> CutAsync(IJournal journal, long length)
+    {
+        MemoryJournal cut = new();
+        foreach (JournalRecord record in journal.Read().Take((int)length))
+        {
+            await cut.AppendAsync(record.Content);
+        }
+
+        return cut;
+    }
+
+    private async Task<TestNode> OpenAsync(IJournal? journal = null, IChainStorage? storage = null)
+    {
+        TestNode node = await TestNode.OpenAsync(_rollup, _time, storage, journal, options: Options);
+        await node.Node.BeginSyncAsync(PromiseFile);
+        return node;
+    }
+
+    private async Task<TestNode> SettleAsync(TestNode node)
+    {
+        await node.SubmitAsync(_rollup.Send(_rollup.Accounts[0], 0));
+        await node.SubmitAsync(_rollup.Send(_rollup.Accounts[0], 1));
+        await node.BuildAsync(1, 0, isLast: true);
+        CheckpointHeader checkpoint = node.Checkpoint(1);
+        await node.Node.L1MovedAsync(NodeRollup.L1(100, 12));
+        await node.Node.L1MovedAsync(
+            NodeRollup.L1(101, 14, "", new RollupChange.CheckpointLanded(1, checkpoint, AttestationVerdict.Valid)));
+        await node.Node.L1MovedAsync(NodeRollup.L1(102, 16));
+        Assert.Equal(1UL, node.Storage.Head!.Number);
+        return node;
+    }
+
+    private sealed class OneCheckpoint(ChunkProposal chunk) : IFeedSource
+    {
+        public Task<ImmutableArray<ChunkProposal>?> ReadCheckpointAsync(
+            ulong? number, CheckpointHeader header, CancellationToken cancellationToken) =>
+            Task.FromResult<ImmutableArray<ChunkProposal>?>([chunk]);
+
+        public Task<ImmutableArray<Validated<ChunkProposal>>> PullChunksAsync(
+            ulong slot, uint from, uint through, CancellationToken cancellationToken) =>
+            Nothing<Validated<ChunkProposal>>();
+
+        public Task<Validated<ChunkProposal>?> PullBlockAsync(
+            Hash256 blockHash, ulong beforeSlot, CancellationToken cancellationToken) =>
+            Task.FromResult<Validated<ChunkProposal>?>(null);
+
+        public Task<ImmutableArray<Validated<Flashblock>>> PullFlashblocksAsync(
+            ulong slot, uint chunk, uint from, CancellationToken cancellationToken) => Nothing<Validated<Flashblock>>();
+
+        public Task<ImmutableArray<Bytes>> PullTransactionsAsync(
+            ChunkHeader chunk, ImmutableArray<Hash256> hashes, CancellationToken cancellationToken) => Nothing<Bytes>();
+
+        private static Task<ImmutableArray<T>> Nothing<T>() => Task.FromResult<ImmutableArray<T>>([]);
+    }
+}
