@@ -45,6 +45,7 @@ internal static class CloudCommand
             ValidatorCommand.Create(terminal),
             BackupCommand.CreateBackup(terminal),
             BackupCommand.CreateRestore(terminal),
+            SnapshotCommand.Create(terminal),
             ClusterCommand.Create(terminal),
             RollupCommand.Create(terminal),
             LoadCommand.Create(terminal),

@@ -10,7 +10,7 @@ args = LineEnds.RemoveFrom(args);
 RunCommand command = new();
 SettingsHelp.AddTo(command);
 IConfiguration? file = null;
-command.SetAction((arguments, cancellationToken) => Node.RunAsync(command.Read(arguments) with { Settings = file }, cancellationToken));
+command.SetAction((arguments, cancellationToken) => RepairingRun.RunAsync(command.Read(arguments) with { Settings = file }, cancellationToken));
 ParseResult parsed = command.Parse(args);
 if (parsed.Errors is [var mistake, ..])
 {

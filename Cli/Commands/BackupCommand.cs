@@ -1,6 +1,8 @@
 using System.CommandLine;
 using Cloud.Cli.CommandLine;
 using Cloud.Settlement.Deployment;
+using Cloud.Settlement.JsonRpc;
+using Cloud.Settlement.L1;
 using Cloud.Silo.Rollups;
 using Cloud.Storage;
 using Spectre.Console;
@@ -30,14 +32,43 @@ internal static class BackupCommand
     {
         Argument<FileInfo> file = new("file") { Description = "A backup that cloud backup has written" };
         Option<DirectoryInfo> data = Data();
-        Command restore = new("restore", "Creates a data folder from a backup. The first start rebuilds the chain from L1 and its blobs. Stop the node that ran the rollup first.") { file, data };
-        restore.SetAction(arguments => Run(terminal, () =>
+        Option<string?> snapshot = SnapshotCommand.Option();
+        Option<IReadOnlyList<Uri>?> l1 = L1Options.L1();
+        Command restore = new("restore", "Creates a data folder from a backup. The first start rebuilds the chain from L1 and its blobs. Stop the node that ran the rollup first.") { file, data, snapshot, l1 };
+        restore.SetAction(async (arguments, cancellationToken) =>
         {
             string folder = arguments.GetRequiredValue(data).FullName;
-            (RollupDeployment deployment, ulong signFrom) = RollupBackup.Restore(arguments.GetRequiredValue(file).FullName, folder, terminal.Time.GetUtcNow());
-            terminal.Console.WriteLine($"{folder} holds the rollup {deployment.Genesis.Rollup}; its validators sign from slot {signFrom} on");
+            string? store = arguments.GetValue(snapshot);
+            using FailoverJsonRpc? rpc = store is null ? null : L1Options.Connect(terminal, arguments.GetValue(l1));
+            RollupDeployment? restored = null;
+            if ((store is not null && rpc is null) || Run(terminal, Restore) != CloudCommand.Right)
+            {
+                return CloudCommand.Unusable;
+            }
+
+            if (rpc is not null)
+            {
+                if (await SnapshotCommand.InstallAsync(
+                        terminal, store!, restored!, new L1Client(rpc),
+                        installer => installer.InstallNodeAsync(folder, cancellationToken))
+                    .ConfigureAwait(false) is not { } used)
+                {
+                    terminal.Warn("the keys are restored; the node uses Silo:Snapshots, or executes the whole chain");
+                    return CloudCommand.Unusable;
+                }
+
+                terminal.Say($"its chain starts at checkpoint {used.Checkpoint}, which L1 has proven");
+            }
+
             terminal.Console.WriteLine($"run it with: {Launcher.Node} --l1 URL --l1-beacon URL --data {folder}");
-        }));
+            return CloudCommand.Right;
+
+            void Restore()
+            {
+                (restored, ulong signFrom) = RollupBackup.Restore(arguments.GetRequiredValue(file).FullName, folder, terminal.Time.GetUtcNow());
+                terminal.Console.WriteLine($"{folder} holds the rollup {restored.Genesis.Rollup}; its validators sign from slot {signFrom} on");
+            }
+        });
         return restore;
     }
 

@@ -27,12 +27,13 @@ internal static class ClaimCommand
         Option<DirectoryInfo> data = RollupOptions.Data();
         Option<Address?> to = new("--to") { Description = "Recipient of the funds on L1 (default: the account)", CustomParser = OptionValues.Receiver };
         Option<Address?> token = new("--token") { Description = "L1 address of a bridged ERC-20 token (default: ETH)", CustomParser = OptionValues.Account };
+        Option<string?> snapshot = SnapshotCommand.Option();
         Option<bool> json = CommonOptions.Json();
         Command command = new(
             "claim",
             $"Pays out an account's balance on L1 after the chain has ended, and refunds deposits that never reached the L2. Ends the chain first if no proof has arrived within the deployment's close delay. The last state is rebuilt from L1 and blobs; the data folder needs only rollup.json and genesis.json. The account's key comes from --keystore or {L1Options.PayerVariable}. Exit code 1: the chain goes on; 2: nothing could be done.")
         {
-            payer.L1, beacon, data, to, token, payer.Keystore, payer.Password, json,
+            payer.L1, beacon, data, snapshot, to, token, payer.Keystore, payer.Password, json,
         };
         command.SetAction(async (arguments, cancellationToken) =>
         {
@@ -89,6 +90,17 @@ internal static class ClaimCommand
             }
 
             string rebuilt = Path.Combine(folder.FullName, "claim");
+            if (arguments.GetValue(snapshot) is { } store && !Directory.Exists(rebuilt)
+                && await SnapshotCommand.InstallAsync(
+                    terminal,
+                    store,
+                    deployment,
+                    session.L1.Client,
+                    installer => installer.InstallStateAsync(rebuilt, cancellationToken)).ConfigureAwait(false) is null)
+            {
+                return CloudCommand.Unusable;
+            }
+
             using WorldState world = RebuiltRollup.OpenWorld(rebuilt, deployment.Genesis);
             using BeaconBlobSource? source = arguments.GetValue(beacon) is { } node
                 ? new BeaconBlobSource(new BeaconOptions { Endpoint = node, BlockId = BeaconBlockId.Number, SecondsPerSlot = (ulong)deployment.Genesis.Timing.L1Slot.TotalSeconds }, terminal.Time)

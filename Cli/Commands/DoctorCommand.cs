@@ -4,6 +4,8 @@ using System.Net;
 using System.Text.Json;
 using Cloud.Cli.CommandLine;
 using Cloud.Protocol.Crypto;
+using Cloud.Replica.Recovery;
+using Cloud.Storage;
 using Spectre.Console;
 
 namespace Cloud.Cli.Commands;
@@ -20,9 +22,15 @@ internal static class DoctorCommand
         Option<string> url = CommonOptions.Url();
         Option<DirectoryInfo> data = new("--data") { Description = "The data folder, to check its disk", DefaultValueFactory = _ => new DirectoryInfo("data") };
         Option<bool> json = CommonOptions.Json();
-        Command command = new("doctor", "Checks native libraries, disk, clock, gateway, L1 and publisher, and says what to fix. Exit code 0: no problem found; 1: something needs fixing.") { url, data, json };
-        command.SetAction((arguments, cancellationToken) => RunAsync(
-            terminal, arguments.GetRequiredValue(url), arguments.GetRequiredValue(data), arguments.GetValue(json), cancellationToken));
+        Option<bool> verify = new("--verify")
+        {
+            Description = "Read and check every store in the data folder of a stopped node. No gateway is asked",
+        };
+        Command command = new("doctor", "Checks native libraries, disk, clock, gateway, L1 and publisher, and says what to fix. Exit code 0: no problem found; 1: something needs fixing.") { url, data, verify, json };
+        command.SetAction((arguments, cancellationToken) => arguments.GetValue(verify)
+            ? Task.FromResult(
+                Verify(terminal, arguments.GetRequiredValue(data), arguments.GetValue(json), cancellationToken))
+            : RunAsync(terminal, arguments.GetRequiredValue(url), arguments.GetRequiredValue(data), arguments.GetValue(json), cancellationToken));
         return command;
     }
 
@@ -39,6 +47,31 @@ internal static class DoctorCommand
             await AskAsync(terminal, client, findings, cancellationToken).ConfigureAwait(false);
         }
 
+        return Show(terminal, findings, isJson);
+    }
+
+    private static int Verify(Terminal terminal, DirectoryInfo data, bool isJson, CancellationToken cancellationToken)
+    {
+        if (RollupOptions.Find(terminal, null, data) is not { Deployment: { } deployment })
+        {
+            return CloudCommand.Unusable;
+        }
+
+        try
+        {
+            deployment.CheckGenesis(data.FullName);
+            IReadOnlyList<FolderCheck> checks = FolderCheck.Run(data.FullName, cancellationToken);
+            return Show(terminal, [.. checks.Select(one => new Finding(one.Store, one.Found, one.Remedy))], isJson);
+        }
+        catch (StorageException exception)
+        {
+            terminal.Fail($"{exception.File}: {exception.Rule}", exception.Remedy);
+            return CloudCommand.Unusable;
+        }
+    }
+
+    private static int Show(Terminal terminal, List<Finding> findings, bool isJson)
+    {
         if (isJson)
         {
             terminal.Json(new { isWell = findings.TrueForAll(finding => finding.Remedy is null), findings });

@@ -5,8 +5,10 @@ using Cloud.Gateway.Http;
 using Cloud.Gateway.Operators;
 using Cloud.Gateway.Status;
 using Cloud.Grains.Interfaces;
+using Cloud.Grains.Publishing;
 using Cloud.Protocol.Crypto;
 using Cloud.Protocol.Primitives;
+using Cloud.Replica.Chains;
 using Cloud.Replica.Node;
 using Cloud.Settlement.Alarms;
 using Cloud.Settlement.BlobStores;
@@ -15,9 +17,11 @@ using Cloud.Settlement.JsonRpc;
 using Cloud.Settlement.Keys;
 using Cloud.Settlement.L1;
 using Cloud.Settlement.Rollups;
+using Cloud.Settlement.Watching;
 using Cloud.Silo.Clustering;
 using Cloud.Silo.Health;
 using Cloud.Silo.Operating;
+using Cloud.Silo.Repair;
 using Cloud.Silo.Rollups;
 using Cloud.Storage;
 using Microsoft.AspNetCore.Builder;
@@ -41,6 +45,7 @@ public sealed class RollupHost : IAsyncDisposable
     private readonly List<Func<ValueTask>> _owned = [];
     private readonly RollupHostOptions _options;
     private WebApplication _application = null!;
+    private NodeRepair _repair = null!;
     private bool _isHosted;
 
     private RollupHost(RollupHostOptions options) => _options = options;
@@ -194,8 +199,7 @@ public sealed class RollupHost : IAsyncDisposable
             throw new RollupStartException(what, remedy);
         }
 
-        Node = await RollupNode.OpenAsync(Deployment, keys, L1Client, NodeOptionsOf(silo), Clock).ConfigureAwait(false);
-        Own(() => Node.DisposeAsync());
+        await OpenNodeAsync(builder.Services, silo, keys, found is null, cancellationToken).ConfigureAwait(false);
         await StartHostAsync(builder, silo, cancellationToken).ConfigureAwait(false);
         if (_options.OwnL1 is { } own)
         {
@@ -208,6 +212,39 @@ public sealed class RollupHost : IAsyncDisposable
         if (_options.Progress is { } say)
         {
             _ = RebuildProgress.ShowAsync(Services.GetRequiredService<RollupL1>(), Replica, say, _application.Lifetime.ApplicationStopping);
+        }
+    }
+
+    /// <summary>Opens the node's stores: repaired where they are damaged, from a snapshot where they are new.</summary>
+    private async Task OpenNodeAsync(
+        IServiceCollection services, SiloOptions silo, RollupKeys? keys, bool isNew, CancellationToken token)
+    {
+        string folder = _options.DataFolder;
+        Action<string> say = _options.Progress ?? (static _ => { });
+        NodeSnapshots? snapshots = silo.Snapshots is "" ? null : new(silo, Deployment, L1Client, Clock);
+        NodeRepair repair = _repair = new(folder, Clock, say);
+        Own(repair.Dispose);
+        Node = await repair.OpenAsync(async () =>
+        {
+            if (snapshots is not null && !isNew)
+            {
+                await snapshots.InstallAsync(folder, say, token).ConfigureAwait(false);
+            }
+
+            // The host opens it later, when damage could no longer be repaired within this start.
+            string watcher = Path.Combine(folder, StoredWatcher.FolderName);
+            StoredWatcher.Open(watcher, L1Client, RebuiltRollup.WatcherOptionsOf(Deployment)).Dispose();
+            return await RollupNode.OpenAsync(Deployment, keys, L1Client, NodeOptionsOf(silo), Clock)
+                .ConfigureAwait(false);
+        }).ConfigureAwait(false);
+        Own(() => Node.DisposeAsync());
+        bool lacksPromises = await Replica.BeginSyncAsync(Path.Combine(folder, "promises")).ConfigureAwait(false) > 0;
+        TimeSpan peerTimeout = silo.IsClustered && lacksPromises ? Deployment.Genesis.Timing.Slot : TimeSpan.Zero;
+        services.AddHostedService(all => ActivatorUtilities.CreateInstance<NodeSync>(all, repair, peerTimeout));
+        if (snapshots is not null && silo.SnapshotInterval > TimeSpan.Zero)
+        {
+            services.AddSingleton(all => snapshots.Schedule(
+                Replica.Disk!, () => !silo.IsClustered || all.GetRequiredService<PublisherPresence>().IsHere, Alarms));
         }
     }
 
@@ -355,6 +392,11 @@ public sealed class RollupHost : IAsyncDisposable
         _options.Configure?.Invoke(builder);
         _application = builder.Build();
         Own(() => _application.DisposeAsync());
+        if (!_repair.Replaced.IsEmpty)
+        {
+            _application.Use(next => RebuildGuard.Before(next, _repair));
+        }
+
         _application.MapHealth();
         _ = IsGateway ? _application.MapGateway() : _application.MapMetrics();
         try

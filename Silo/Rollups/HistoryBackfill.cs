@@ -8,12 +8,13 @@ using Cloud.Settlement.Alarms;
 using Cloud.Settlement.BlobStores;
 using Cloud.Settlement.Following;
 using Cloud.Settlement.L1;
+using Cloud.Storage;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 
 namespace Cloud.Silo.Rollups;
 
-/// <summary>Restores the blocks that an earlier release deleted, from L1 and blobs, while the node runs.</summary>
+/// <summary>Restores the blocks that a snapshot or an earlier release left out, from L1 and blobs.</summary>
 /// <remarks>Receipts are in no blob, so it executes the chain from block 0 on a state of its own.</remarks>
 /// <param name="deployment">The rollup.</param>
 /// <param name="client">L1.</param>
@@ -45,16 +46,28 @@ internal sealed partial class HistoryBackfill(
     /// <inheritdoc/>
     protected override async Task ExecuteAsync(CancellationToken stoppingToken)
     {
+        bool isDamaged = false;
+        using IDisposable watch = StorageDamage.Watch(folder, _ => isDamaged = true);
         while (storage.MissingBlocks > 0 || Directory.Exists(folder))
         {
             try
             {
+                if (isDamaged)
+                {
+                    isDamaged = false;
+                    Directory.Delete(folder, recursive: true);
+                }
+
                 if (storage.MissingBlocks > 0)
                 {
                     await RestoreAsync(stoppingToken).ConfigureAwait(false);
                 }
 
-                Directory.Delete(folder, recursive: true);
+                if (Directory.Exists(folder))
+                {
+                    Directory.Delete(folder, recursive: true);
+                }
+
                 alarms.Clear(Incomplete);
             }
             catch (Exception exception) when (!stoppingToken.IsCancellationRequested)

@@ -71,7 +71,14 @@ public sealed class ClaimTests : IDisposable
 
         // The token's name, in slot 3, becomes "X".
         await l1.AskAsync("anvil_setStorageAt", [token, "0x3", $"0x58{new string('0', 60)}02"], limit.Token);
-        JsonElement tokens = await CloudProcess.JsonAsync(user, "claim", "--token", token, "--to", Receiver.ToString(), "--data", _folder);
+
+        // This claim starts from a snapshot. Anvil's blocks are final 64 blocks later.
+        string store = Path.Combine(_folder, "snapshots");
+        await l1.AskAsync("anvil_mine", [70], limit.Token);
+        await CloudProcess.JsonAsync(user, "snapshot", "create", store, "--data", _folder);
+        Directory.Delete(Path.Combine(_folder, "claim"), recursive: true);
+        JsonElement tokens = await CloudProcess.JsonAsync(
+            user, "claim", "--token", token, "--to", Receiver.ToString(), "--snapshot", store, "--data", _folder);
         Assert.Equal("100000000", tokens.GetProperty("units").GetString());
         Assert.Equal(100_000_000UL, await TestToken.BalanceAsync(l1.Client, Address.Parse(token), Receiver, limit.Token));
     }

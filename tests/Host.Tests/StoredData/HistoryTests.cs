@@ -1,7 +1,6 @@
 using Cloud.Execution.Blocks;
 using Cloud.Protocol.Primitives;
 using Cloud.Replica.Views;
-using Cloud.Storage;
 using Cloud.Testing;
 
 namespace Cloud.Host.Tests.StoredData;
@@ -47,21 +46,18 @@ public sealed class HistoryTests : IDisposable
     }
 
     [Fact]
-    public async Task Blocks_without_their_journal_are_refused_and_the_printed_remedy_brings_the_chain_back()
+    public async Task Blocks_without_their_journal_are_set_aside_and_the_chain_comes_back_from_L1()
     {
         string data = await StoredFolder.UnpackAsync(1, _folder);
         Directory.Delete(Path.Combine(data, "replica", "journal"), recursive: true);
-        StorageException refusal = await Assert.ThrowsAsync<StorageException>(() => StartAsync(data));
-        Assert.Contains("move the whole folders replica, follower", refusal.Remedy, StringComparison.Ordinal);
-
-        Directory.Delete(Path.Combine(data, "replica"), recursive: true);
-        Directory.Delete(Path.Combine(data, "follower"), recursive: true);
         await using PreconfCloud cloud = await StartAsync(data);
 
         // The folder's validators had signed up to slot 5.
         await UntilAsync(() => cloud.Replica.View is { Latest.Slot: > 5, Tips.Checkpointed.Number: >= 2 });
         Hash256 second = Hash256.Parse(StoredFolder.ExpectedOf(1).GetProperty("blocks")[2].GetString()!);
         Assert.Equal(second, cloud.Replica.View.FindBlock(2)!.Hash);
+        string aside = Assert.Single(Directory.GetDirectories(Path.Combine(data, "set-aside")));
+        Assert.True(File.Exists(Path.Combine(aside, "replica", "chain", "blocks", "data.mdb")));
     }
 
     private static Task<PreconfCloud> StartAsync(string data) =>

@@ -1,0 +1,93 @@
+using System.Collections.Immutable;
+using Cloud.Replica.Chains;
+using Cloud.Replica.Snapshots;
+using Cloud.Settlement.Alarms;
+using Cloud.Settlement.BlobStores;
+using Cloud.Settlement.L1;
+using Cloud.Silo.Hosting;
+using Cloud.Silo.Rollups;
+using Microsoft.Extensions.Hosting;
+using static System.FormattableString;
+
+namespace Cloud.Silo.Repair;
+
+/// <summary>A node's use of its store of snapshots: it starts from the newest, and writes new ones.</summary>
+/// <param name="silo">The settings, which name a store.</param>
+/// <param name="deployment">The rollup.</param>
+/// <param name="client">L1.</param>
+/// <param name="time">The clock.</param>
+internal sealed class NodeSnapshots(
+    SiloOptions silo, RollupDeployment deployment, IL1Client client, TimeProvider time)
+{
+    private static readonly TimeSpan LongestRetry = TimeSpan.FromMinutes(5);
+
+    private static readonly AlarmKind Failed = new(
+        "snapshot-failed", AlarmSeverity.Degraded, "Check the store that Silo:Snapshots names, and its free space.");
+
+    private readonly SnapshotStore _store = new(NamedFolder.OrContainer(silo.Snapshots), deployment.Genesis.Rollup);
+
+    /// <summary>Fills the folders that the node lacks. Without a good snapshot it executes L1's history.</summary>
+    /// <exception cref="RollupStartException">The store, L1 or the disk fails: the next start may succeed.</exception>
+    internal async Task InstallAsync(string dataFolder, Action<string> say, CancellationToken cancellationToken)
+    {
+        if (Directory.Exists(Path.Combine(dataFolder, ReplicaFolder.Name))
+            && Directory.Exists(Path.Combine(dataFolder, ReplicaFolder.FollowerName)))
+        {
+            return;
+        }
+
+        try
+        {
+            SnapshotManifest used = await new SnapshotInstaller(_store, deployment, client) { Skipped = say }
+                .InstallNodeAsync(dataFolder, cancellationToken).ConfigureAwait(false);
+            say(Invariant($"starting from the snapshot of checkpoint {used.Checkpoint}, which L1 has proven"));
+        }
+        catch (SnapshotException unusable)
+        {
+            say(unusable.IsTransient
+                ? throw new RollupStartException(unusable.What, unusable.Remedy, unusable)
+                : $"{unusable.What} The node executes the chain from block 0.");
+        }
+    }
+
+    /// <summary>The service that writes a snapshot whenever the store's newest is older than the interval.</summary>
+    /// <param name="storage">The node's storage.</param>
+    /// <param name="isDuty">Whether this process is the one of its cluster that does it.</param>
+    /// <param name="alarms">The node's alarms.</param>
+    internal IHostedService Schedule(DiskChainStorage storage, Func<bool> isDuty, AlarmRegistry alarms) =>
+        new Service(stoppingToken => RepeatAsync(storage, isDuty, alarms, stoppingToken));
+
+    private async Task RepeatAsync(
+        DiskChainStorage storage, Func<bool> isDuty, AlarmRegistry alarms, CancellationToken stoppingToken)
+    {
+        SnapshotWriter writer = new(_store, deployment, client, time);
+        TimeSpan pause = silo.SnapshotInterval < LongestRetry ? silo.SnapshotInterval : LongestRetry;
+        while (true)
+        {
+            await Task.Delay(pause, time, stoppingToken).ConfigureAwait(false);
+            try
+            {
+                if (isDuty() && IsDue(await _store.ListAsync(stoppingToken).ConfigureAwait(false)))
+                {
+                    _ = await writer.CreateAsync(storage, stoppingToken).ConfigureAwait(false);
+                }
+
+                alarms.Clear(Failed);
+            }
+            catch (Exception failure) when (!stoppingToken.IsCancellationRequested)
+            {
+                // A snapshot is no reason to stop the chain.
+                SnapshotException? known = failure as SnapshotException;
+                alarms.Raise(Failed, known?.What ?? failure.Message, remedy: known?.Remedy);
+            }
+        }
+    }
+
+    private bool IsDue(ImmutableArray<SnapshotManifest> snapshots) =>
+        snapshots.IsEmpty || (time.GetUtcNow() - snapshots[0].CreatedAt).Duration() >= silo.SnapshotInterval;
+
+    private sealed class Service(Func<CancellationToken, Task> run) : BackgroundService
+    {
+        protected override Task ExecuteAsync(CancellationToken stoppingToken) => run(stoppingToken);
+    }
+}

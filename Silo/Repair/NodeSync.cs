@@ -1,0 +1,80 @@
+using Cloud.Replica.Node;
+using Cloud.Settlement.Alarms;
+using Cloud.Settlement.Rollups;
+using Microsoft.Extensions.Hosting;
+using Microsoft.Extensions.Logging;
+
+namespace Cloud.Silo.Repair;
+
+/// <summary>Lets the replica build once it has L1's chain, ends a repair, and passes on contradictions.</summary>
+/// <param name="repair">The node's repairs.</param>
+/// <param name="peerTimeout">How long peers get to bring back lost blocks; zero where there are none.</param>
+/// <param name="replica">The replica.</param>
+/// <param name="l1">L1.</param>
+/// <param name="alarms">The node's alarms.</param>
+/// <param name="time">The clock.</param>
+/// <param name="logger">The log.</param>
+internal sealed partial class NodeSync(
+    NodeRepair repair,
+    TimeSpan peerTimeout,
+    ReplicaNode replica,
+    RollupL1 l1,
+    AlarmRegistry alarms,
+    TimeProvider time,
+    ILogger<NodeSync> logger) : BackgroundService
+{
+    private static readonly TimeSpan Poll = TimeSpan.FromMilliseconds(20);
+    private static readonly TimeSpan StableAfter = TimeSpan.FromMinutes(10);
+
+    private static readonly AlarmKind Rebuilding = new(
+        "rebuilding",
+        AlarmSeverity.NotReady,
+        "Wait until the node has caught up with L1. The log names a blob or an L1 block that is missing.");
+
+    /// <inheritdoc/>
+    public override Task StartAsync(CancellationToken cancellationToken)
+    {
+        // Before the gateway listens, so that it is never ready with the old chain's beginning.
+        alarms.Update(Rebuilding, repair.Replaced is [.., var (_, cause)] ? $"The chain is rebuilt. {cause}" : null);
+        return base.StartAsync(cancellationToken);
+    }
+
+    /// <inheritdoc/>
+    protected override Task ExecuteAsync(CancellationToken stoppingToken) =>
+        Task.WhenAll(SyncAsync(stoppingToken), WatchAsync(stoppingToken));
+
+    private async Task WatchAsync(CancellationToken stoppingToken) =>
+        repair.OnContradiction(await replica.Contradicted.WaitAsync(stoppingToken).ConfigureAwait(false));
+
+    private async Task SyncAsync(CancellationToken stoppingToken)
+    {
+        try
+        {
+            while (l1.View is null)
+            {
+                await Task.Delay(Poll, time, stoppingToken).ConfigureAwait(false);
+            }
+
+            string[] setAside = [.. repair.Replaced.Select(static replaced => replaced.Folder)];
+            int broken = await replica.SyncAsync(l1.View.Head.Number, setAside, peerTimeout, stoppingToken)
+                .ConfigureAwait(false);
+            if (broken > 0)
+            {
+                LogBroken(broken);
+            }
+
+            repair.Finish();
+            alarms.Clear(Rebuilding);
+            await Task.Delay(StableAfter, time, stoppingToken).ConfigureAwait(false);
+            repair.ForgetStarts();
+        }
+        catch (Exception failure) when (!stoppingToken.IsCancellationRequested)
+        {
+            // The host reports why the replica has stopped.
+            replica.Fail(failure);
+        }
+    }
+
+    [LoggerMessage(1, LogLevel.Warning, "The node has lost {Count} promises, and has reported each as broken")]
+    private partial void LogBroken(int count);
+}

@@ -1,0 +1,177 @@
+using System.Security.Cryptography;
+using System.Text.Json.Nodes;
+using Cloud.Execution.Pool;
+using Cloud.Execution.State;
+using Cloud.Replica.Chains;
+using Cloud.Replica.Snapshots;
+using Cloud.Replica.Statuses;
+using Cloud.Settlement.BlobStores;
+using Cloud.Settlement.Following;
+using Cloud.Silo.Rollups;
+using Cloud.Storage;
+using Cloud.Testing.L1;
+
+namespace Cloud.Host.Tests.Repair;
+
+[Trait("Category", "EndToEnd")]
+[Collection(nameof(StoppedChain))]
+public sealed class SnapshotTests(StoppedChain chain)
+{
+    private static CancellationToken Token => TestContext.Current.CancellationToken;
+
+    [Fact]
+    public async Task A_restored_node_starts_from_the_snapshot_of_a_running_one_fetches_history_and_proves()
+    {
+        string folder = chain.Copy("source");
+        (string store, string backup, string restored) = ($"{folder}-store", $"{folder}.tar.gz", $"{folder}-restored");
+        Dictionary<string, string?> settings = new()
+        {
+            ["Silo:Snapshots"] = store,
+            ["Silo:SnapshotInterval"] = "00:00:01",
+        };
+        await StoppedChain.RunAsync(folder, async host =>
+        {
+            string l1 = host.L1Address.ToString();
+            await CloudAsync(folder, "snapshot", "create", store, "--data", folder, "--l1", l1);
+            await CloudAsync(folder, "backup", backup, "--data", folder);
+            await CloudAsync(folder, "restore", backup, "--data", restored, "--snapshot", store, "--l1", l1);
+            await CloudAsync(folder, "doctor", "--verify", "--data", restored);
+        });
+        Assert.All(
+            Directory.GetFiles(store, "*", SearchOption.AllDirectories),
+            file => Assert.Matches(@"(\.part|index\.json)$", file));
+
+        // The same machine with the same L1 and slashing protection, and the chain of the restored folder.
+        Directory.Delete(Path.Combine(folder, "replica"), recursive: true);
+        Directory.Delete(Path.Combine(folder, "follower"), recursive: true);
+        Directory.Move(Path.Combine(restored, "replica"), Path.Combine(folder, "replica"));
+        List<string> said = await StoppedChain.RunAsync(
+            folder,
+            async host =>
+            {
+                SnapshotStore snapshots = new(new NamedFolder(store), host.Deployment.Genesis.Rollup);
+                ulong first = (await snapshots.ListAsync(Token))[0].Checkpoint;
+                await StoppedChain.UntilAsync(() => host.Replica.View.Oldest == 0, host);
+                Assert.NotNull(host.Replica.View.FindTransaction(chain.First));
+                await StoppedChain.ProbeAsync(
+                    host, static status => status is TransactionStatus.Proven or TransactionStatus.Finalized);
+                while ((await snapshots.ListAsync(Token))[0].Checkpoint == first)
+                {
+                    await Task.Delay(TimeSpan.FromMilliseconds(200), TimeProvider.System, Token);
+                }
+
+                chain.AssertRoot(host);
+            },
+            settings);
+        Assert.Single(said, line => line.StartsWith("starting from the snapshot", StringComparison.Ordinal));
+    }
+
+    [Fact]
+    public async Task A_bad_snapshot_is_refused_with_its_remedy_and_a_good_one_needs_no_older_blob()
+    {
+        string folder = chain.Copy("bad-input");
+        RollupDeployment deployment = RollupDeployment.Load(folder)!;
+        await using LocalL1 l1 =
+            await LocalL1.StartAsync(Path.Combine(folder, "l1"), default, cancellationToken: Token);
+        string store = Path.Combine(folder, "store");
+        SnapshotStore snapshots = new(new NamedFolder(store), deployment.Genesis.Rollup);
+        SnapshotManifest good = (await WriterOf(snapshots).CreateAsync(folder, Token))!;
+        string[] parts = [.. Directory.GetFiles(store, "*.part", SearchOption.AllDirectories).Order()];
+        string index = Path.Combine(Path.GetDirectoryName(parts[0])!, "index.json");
+        Dictionary<string, byte[]> files = parts.Append(index).ToDictionary(file => file, File.ReadAllBytes);
+        string target = Path.Combine(folder, "claim");
+        Assert.True(parts.Length > 2);
+
+        await RefusedAsync("is cut off or damaged", () => File.WriteAllBytes(parts[1], files[parts[1]][..100]));
+        await RefusedAsync("is missing", () => File.Delete(parts[^1]));
+        await RefusedAsync("index.json, is cut off", () => File.WriteAllBytes(index, files[index][..100]));
+        await RefusedAsync("no snapshot of the rollup", () => File.Delete(index));
+        await RefusedAsync("have the root", () => Edit(one => one["parts"]!.AsArray().RemoveAt(parts.Length - 1)));
+        await RefusedAsync("another rollup", () => Edit(one => one["rollup"] = StoppedChain.Receiver.ToString()));
+        await RefusedAsync("no final proof", () => Edit(one => one["provenIn"] = good.PostedIn));
+        await RefusedAsync("no final proof", () => Edit(one => one["checkpoint"] = good.Checkpoint + 1));
+        await RefusedAsync("have the root", () => Forge([0x11, 0x22, 0x33, 0x44, 0x56]));
+        await RefusedAsync("not those that L1 has proven", () => Forge(deployment.GenesisStateRoot.ToArray()));
+
+        // A disk that fills after the first part.
+        SnapshotStore full = new(new FillingFolder(Path.Combine(folder, "full")), deployment.Genesis.Rollup);
+        SnapshotException refusal =
+            await Assert.ThrowsAsync<SnapshotException>(() => WriterOf(full).CreateAsync(folder, Token));
+        Assert.StartsWith("Free disk space", refusal.Remedy, StringComparison.Ordinal);
+        Assert.Empty(Directory.GetFiles(Path.Combine(folder, "full"), "*", SearchOption.AllDirectories));
+
+        // An archive without any blob: a follower is at the snapshot, and asks for the next checkpoint's.
+        await new SnapshotInstaller(snapshots, deployment, l1.Client).InstallStateAsync(target, Token);
+        using WorldState world = RebuiltRollup.OpenWorld(target, deployment.Genesis);
+        BlobArchive none = new(new FileBlobStore(Path.Combine(folder, "no-blobs")), null);
+        Follower follower = RebuiltRollup.Follow(
+            deployment, l1.Client, none, world, new SenderCache(), TimeProvider.System);
+        FollowerEvent.Waiting? waiting = null;
+        while (waiting is null)
+        {
+            waiting = (await follower.StepAsync(Token)).OfType<FollowerEvent.Waiting>().FirstOrDefault();
+        }
+
+        Assert.Contains("--blobs", waiting.Message, StringComparison.Ordinal);
+        Assert.Equal((good.Checkpoint, good.Block), (follower.Tip.Posted.Number, follower.Tip.State!.BlockNumber));
+        Assert.NotNull(follower.Tip.State.TryProve(StoppedChain.Sender.Address, [])?.Account);
+
+        SnapshotWriter WriterOf(SnapshotStore to) =>
+            new(to, deployment, l1.Client, TimeProvider.System) { PartLength = 500 };
+
+        void Edit(Action<JsonNode> change)
+        {
+            JsonNode document = JsonNode.Parse(File.ReadAllText(index))!;
+            change(document["snapshots"]![0]!);
+            File.WriteAllText(index, document.ToJsonString());
+        }
+
+        // Changes a part, and its hash in the index as well.
+        void Forge(byte[] content)
+        {
+            int part = Array.FindLastIndex(parts, file => files[file].AsSpan().IndexOf(content) >= 0);
+            byte[] forged = [.. files[parts[part]]];
+            forged[forged.AsSpan().IndexOf(content)] ^= 4;
+            File.WriteAllBytes(parts[part], forged);
+            Edit(one => one["parts"]![part] = Convert.ToHexStringLower(SHA256.HashData(forged)));
+        }
+
+        async Task RefusedAsync(string cause, Action damage)
+        {
+            damage();
+            SnapshotException refused = await Assert.ThrowsAsync<SnapshotException>(
+                () => new SnapshotInstaller(snapshots, deployment, l1.Client).InstallStateAsync(target, Token));
+            Assert.Contains(cause, refused.What, StringComparison.Ordinal);
+            Assert.Contains("cloud snapshot create", refused.Remedy, StringComparison.Ordinal);
+            Assert.Empty(Directory.GetDirectories(folder, "claim*"));
+            foreach ((string file, byte[] content) in files)
+            {
+                File.WriteAllBytes(file, content);
+            }
+        }
+    }
+
+    private static async Task CloudAsync(string folder, params string[] words)
+    {
+        (int code, string output, string errors) = await RepairTests.CloudAsync(folder, words);
+        Assert.True(code == 0, $"cloud {words[0]}: {output}{errors}");
+    }
+
+    private sealed class FillingFolder(string folder) : INamedStore
+    {
+        private const int NoSpace = 28;
+
+        private readonly NamedFolder _folder = new(folder);
+        private int _writes;
+
+        public Task WriteAsync(string name, byte[] content, CancellationToken cancellationToken) => _writes++ == 0
+            ? _folder.WriteAsync(name, content, cancellationToken)
+            : throw StorageException.From(name, new IOException("No space left on device", NoSpace));
+
+        public Task<byte[]?> ReadAsync(string name, int maxLength, CancellationToken cancellationToken) =>
+            _folder.ReadAsync(name, maxLength, cancellationToken);
+
+        public Task DeleteAsync(string name, CancellationToken cancellationToken) =>
+            _folder.DeleteAsync(name, cancellationToken);
+    }
+}
