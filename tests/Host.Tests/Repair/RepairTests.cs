@@ -95,7 +95,9 @@ public sealed class RepairTests(StoppedChain chain, ITestOutputHelper output)
         string folder = chain.Copy("outage");
         string clock = Path.Combine(folder, "clock");
         long stopped = BitConverter.ToInt64(File.ReadAllBytes(clock));
-        File.WriteAllBytes(clock, BitConverter.GetBytes(stopped + TimeSpan.TicksPerDay));
+
+        // The proof window is 20 minutes. Orleans ends a silo whose clock is an hour ahead of the machine's.
+        File.WriteAllBytes(clock, BitConverter.GetBytes(stopped + (30 * TimeSpan.TicksPerMinute)));
 
         List<string> said = await StoppedChain.RunAsync(folder, async host =>
         {
