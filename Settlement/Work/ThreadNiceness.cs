@@ -3,7 +3,7 @@ using System.Runtime.InteropServices;
 namespace Cloud.Settlement.Work;
 
 /// <summary>Lets other threads go before this one. .NET's priorities of threads mean nothing on Linux. Where a call is not allowed, the thread stays like the others.</summary>
-internal static partial class ThreadNiceness
+public static partial class ThreadNiceness
 {
     private const int OfProcess = 0;
 
@@ -16,10 +16,13 @@ internal static partial class ThreadNiceness
     // Nanoseconds. From Linux 6.12 on a thread that wakes takes the processor at once from one with a longer slice; the usual one is 1 to 3 ms (sched_setattr(2)).
     private const ulong LongSlice = 30_000_000;
 
+    /// <summary>False leaves the threads that this process starts from then on as they are.</summary>
+    public static bool IsEnabled { get; set; } = true;
+
     /// <summary>Makes the calling thread a nice one, for ever.</summary>
     internal static void Yield()
     {
-        if (OperatingSystem.IsLinux())
+        if (IsEnabled && OperatingSystem.IsLinux())
         {
             _ = SetPriority(OfProcess, ThisThread, Niceness);
         }
@@ -30,7 +33,7 @@ internal static partial class ThreadNiceness
     {
         // The C library has no function for it before glibc 2.41.
         long? setAttributes = RuntimeInformation.ProcessArchitecture switch { Architecture.X64 => 314, Architecture.Arm64 => 274, _ => null };
-        if (OperatingSystem.IsLinux() && setAttributes is { } number)
+        if (IsEnabled && OperatingSystem.IsLinux() && setAttributes is { } number)
         {
             SchedulingAttributes attributes = new() { Size = SchedulingAttributes.Length, Niceness = GetPriority(OfProcess, ThisThread), Slice = LongSlice };
             _ = SystemCall(number, ThisThread, in attributes, 0);
