@@ -20,9 +20,11 @@ internal sealed class L1HealthCheck(ReplicaNode node, SettlementBook settlement,
 
         double age = Math.Max(0, (time.GetUtcNow() - DateTimeOffset.FromUnixTimeSeconds((long)Math.Min(view.Head.Timestamp, 253_402_300_799))).TotalSeconds);
         Dictionary<string, object> data = new(StringComparer.Ordinal) { [StatusHealth.Value] = Math.Round(age, 1), [StatusHealth.Unit] = "s" };
+        string why = settlement.Failure is { } cause ? $": {cause.Message.TrimEnd('.')}" : "";
         return Task.FromResult(age > (node.Genesis.Timing.L1Slot * PatienceBlocks).TotalSeconds
             ? HealthCheckResult.Degraded(
-                string.Create(CultureInfo.InvariantCulture, $"The newest L1 block known here is {age:F0} s old{(settlement.Failure is { } cause ? $": {cause.Message}" : "")}."), data: data)
+                string.Create(CultureInfo.InvariantCulture, $"The newest L1 block known here is {age:F0} s old{why}."),
+                data: data)
             : HealthCheckResult.Healthy(data: data));
     }
 }
