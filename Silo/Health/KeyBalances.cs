@@ -32,11 +32,12 @@ internal sealed class KeyBalances(
 
     /// <summary>Reads the balances. If L1 does not answer, which the check of L1 reports, the last ones stay.</summary>
     /// <param name="baseFee">L1's base fee in wei.</param>
+    /// <param name="payer">The key that pays for hosted validators; null while there are none.</param>
     /// <param name="cancellationToken">Gives up.</param>
-    public async Task RefreshAsync(UInt256 baseFee, CancellationToken cancellationToken)
+    public async Task RefreshAsync(UInt256 baseFee, Address? payer, CancellationToken cancellationToken)
     {
         UInt256 reserve = (baseFee + TipWei) * ReserveGas;
-        foreach ((string role, Address key) in keys)
+        foreach ((string role, Address key) in payer is { } host ? keys.Prepend(("payer", host)) : keys)
         {
             L1Result<UInt256> answer =
                 await client.GetBalanceAsync(key, BlockTag.Latest, cancellationToken).ConfigureAwait(false);

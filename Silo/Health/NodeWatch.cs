@@ -1,14 +1,17 @@
 using System.Collections.Immutable;
 using System.Diagnostics.Metrics;
+using Cloud.Gateway.Operators;
 using Cloud.Grains.Interfaces;
 using Cloud.Grains.Interfaces.Faults;
 using Cloud.Protocol.Crypto;
+using Cloud.Protocol.Primitives;
 using Cloud.Replica.Node;
 using Cloud.Replica.Views;
 using Cloud.Settlement.Alarms;
 using Cloud.Settlement.L1;
 using Cloud.Settlement.Rollups;
 using Cloud.Settlement.Watching;
+using Cloud.Silo.Operating;
 using Cloud.Silo.Rollups;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
@@ -25,7 +28,8 @@ internal sealed partial class NodeWatch(
     RollupGrains grains,
     IMeterFactory meters,
     TimeProvider time,
-    ILogger<NodeWatch> logger) : BackgroundService
+    ILogger<NodeWatch> logger,
+    IHostedValidators? hosted = null) : BackgroundService
 {
     private static readonly TimeSpan BalanceInterval = TimeSpan.FromSeconds(30);
 
@@ -132,7 +136,10 @@ internal sealed partial class NodeWatch(
         if (l1.View is WatcherView view && (time.GetUtcNow() >= _balancesDue || balances.IsAnyLow))
         {
             _balancesDue = time.GetUtcNow() + BalanceInterval;
-            await balances.RefreshAsync(view.Head.BaseFeePerGas, cancellationToken).ConfigureAwait(false);
+
+            // A payer that has only deployed the rollup may well be empty. One that hosts validators pays their exits.
+            Address? payer = hosted is HostedValidators { Payments.IsEmpty: false } host ? host.Payer : null;
+            await balances.RefreshAsync(view.Head.BaseFeePerGas, payer, cancellationToken).ConfigureAwait(false);
         }
     }
 

@@ -31,6 +31,9 @@ internal sealed class HostedValidators(
     /// <inheritdoc/>
     public ImmutableArray<ValidatorPayment> Payments => _book.All;
 
+    /// <summary>The key that pays stakes and gas.</summary>
+    public Address Payer => registry.Payer;
+
     /// <inheritdoc/>
     public Task<L1Result<RegisteredValidator>> FindAsync(Address validator, CancellationToken cancellationToken = default) => registry.FindAsync(validator, cancellationToken);
 

@@ -4,6 +4,7 @@ using System.Text.RegularExpressions;
 using Cloud.Gateway;
 using Cloud.Gateway.Health;
 using Cloud.Gateway.Http;
+using Cloud.Gateway.Operators;
 using Cloud.Gateway.Tests.Status;
 using Cloud.Protocol.Inputs;
 using Cloud.Protocol.Primitives;
@@ -30,6 +31,8 @@ public sealed class NodeAlarmTests
         await using PreconfCloud cloud = await PreconfCloud.StartAsync(cancellationToken: token);
         using HttpClient http = new() { BaseAddress = cloud.Address };
         Assert.Empty(cloud.Host.Alarms.Active);
+        await cloud.Services.GetRequiredService<IHostedValidators>()
+            .RegisterAsync(new HostedRegistration("customer", null, null, null, null), token);
         RollupKeys keys = RollupKeys.LoadOrCreate(Path.Combine(cloud.DataFolder, RollupKeys.FileName), 0);
         await cloud.L1!.GiveAsync(keys.Prover.Address, default, token);
         await cloud.L1.GiveAsync(keys.Keeper.Address, default, token);
@@ -55,6 +58,7 @@ public sealed class NodeAlarmTests
 
         string metrics = await http.GetStringAsync("/metrics", token);
         Assert.Contains("preconf_key_balance{role=\"prover\"} 0\n", metrics, StringComparison.Ordinal);
+        Assert.Contains("preconf_key_balance{role=\"payer\"} ", metrics, StringComparison.Ordinal);
         Assert.Contains("{alarm=\"no-committee\",status=\"unavailable\"} 1", metrics, StringComparison.Ordinal);
         Assert.Contains("preconf_tasks_failed_total{task=\"build\"} ", metrics, StringComparison.Ordinal);
         Assert.Contains("preconf_evm_exceptions_total{} 0", metrics, StringComparison.Ordinal);
