@@ -23,7 +23,7 @@ internal sealed class Member(
     DutyRunner duties,
     TimeProvider time)
 {
-    private readonly MemberMachine _machine = new(self, rollup.Timetable.Consensus, options.Mode);
+    private readonly MemberMachine _machine = new(self, rollup.Timetable.Consensus, options.Mode, time.GetUtcNow());
 
     // Requests that have not ended, by number. The value is made when another request joins.
     private readonly Dictionary<long, TaskCompletionSource<MemberOutcome>?> _running = [];

@@ -14,7 +14,8 @@ namespace Cloud.Consensus.Attesting;
 /// parent (checkpoints only), comparison with the highest attested block, decision, ledger. Each request has one
 /// effect outstanding, and the steps of different requests may interleave in any order.
 /// </remarks>
-internal sealed class MemberMachine(Address self, ConsensusTimetable timetable, AttestationMode mode)
+internal sealed class MemberMachine(
+    Address self, ConsensusTimetable timetable, AttestationMode mode, DateTimeOffset startedAt)
 {
     private readonly AttestationDuty _attesting = new(self, timetable, mode);
     private readonly MemberAnswers _chunks = new(timetable);
@@ -149,10 +150,12 @@ internal sealed class MemberMachine(Address self, ConsensusTimetable timetable, 
 
         // Attesting a checkpoint leaves the slot before, and with it the lock vote there. So an early checkpoint waits
         // for that lock: otherwise its proposer could leave some members locked, and no quorum.
+        // A validator that has just started has had no time for that vote, however old the slot is.
         progress.Ground = found.Ground;
+        DateTimeOffset frameStart = timetable.FrameStart(progress.Request.Slot);
         return progress.Request is MemberRequest.Checkpoint checkpoint
             && found.Ground is not null
-            && now < timetable.FrameStart(checkpoint.Slot) + (timetable.Timing.Slot / 2)
+            && now < (startedAt > frameStart ? startedAt : frameStart) + (timetable.Timing.Slot / 2)
                 ? new MemberEffect.CheckParent(checkpoint.Proposal.Header.Parent)
                 : CompareOrDecide(progress, now);
     }

@@ -4,6 +4,7 @@ using Cloud.Grains.Tests.Support;
 using Cloud.Protocol.Attesting;
 using Cloud.Protocol.Locks;
 using Cloud.Protocol.Messages;
+using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Time;
 
 namespace Cloud.Grains.Tests.Attesting;
@@ -22,8 +23,8 @@ public sealed class MemberMachineTests
 
     public MemberMachineTests()
     {
-        _machine = new MemberMachine(_rollup.Committee.Members[0], Timetable, AttestationMode.PerChunk);
         _now = Timetable.FrameStart(Slot);
+        _machine = Start(_rollup.Committee.Members[0]);
     }
 
     private ConsensusTimetable Timetable => _rollup.Settings.Timetable.Consensus;
@@ -130,6 +131,21 @@ public sealed class MemberMachineTests
     }
 
     [Fact]
+    public void After_a_restart_the_wait_for_the_lock_of_the_parent_begins_anew()
+    {
+        MemberRequest.Checkpoint checkpoint = new(Checkpoint(), IsValid: true);
+        _now += Timetable.Timing.Slot / 4;
+        _machine = Start(_rollup.Committee.Members[0]);
+
+        _now += (Timetable.Timing.Slot / 2) - TimeSpan.FromTicks(1);
+        Assert.IsType<MemberEffect.CheckParent>(PassGround(1, checkpoint));
+        Apply(1, new MemberInput.ParentChecked(IsHeld: false));
+
+        _now += TimeSpan.FromTicks(1);
+        Assert.IsType<MemberEffect.Sign>(PassGround(2, checkpoint));
+    }
+
+    [Fact]
     public void An_early_checkpoint_on_a_locked_parent_is_signed_at_once()
     {
         PassGround(1, new MemberRequest.Checkpoint(Checkpoint(), IsValid: true));
@@ -165,7 +181,7 @@ public sealed class MemberMachineTests
     [Fact]
     public void A_validator_outside_the_committee_gives_no_lock_vote()
     {
-        _machine = new MemberMachine(_rollup.Outsider, Timetable, AttestationMode.PerChunk);
+        _machine = Start(_rollup.Outsider);
         Ask(1, new MemberRequest.LockVote(Checkpoint()));
 
         Assert.Equal(Declined(NoneReason.NotInCommittee), GiveCommittee(1));
@@ -208,6 +224,8 @@ public sealed class MemberMachineTests
 
     private static MemberOutcome.Declined DeclineOf(MemberEffect effect) =>
         Assert.IsType<MemberOutcome.Declined>(Assert.IsType<MemberEffect.Answer>(effect).Outcome);
+
+    private MemberMachine Start(Address self) => new(self, Timetable, AttestationMode.PerChunk, _now);
 
     private MemberRequest.Chunk Chunk(uint index, string variant = "")
     {
