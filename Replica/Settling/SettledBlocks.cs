@@ -74,8 +74,9 @@ internal sealed class SettledBlocks(
         {
             Store();
         }
-        else
+        else if (!tree.Abandoned.HasAfter(tree.Tips.CheckpointedSlot))
         {
+            // Compaction drops abandoned chunks, which a late lock needs until L1 has passed their slot.
             compaction.CompactIfLong(now);
         }
     }

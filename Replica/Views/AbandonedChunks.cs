@@ -9,8 +9,7 @@ namespace Cloud.Replica.Views;
 /// <remarks>
 /// The replica abandons a slot that misses its time on L1, and the committee may lock that slot afterwards. Its members
 /// then sign nothing that skips the slot, so the chain stops unless somebody still has the chunks. Replaying the
-/// journal abandons the same chunks again, so they are here after a restart too, unless it was compacted in
-/// between.
+/// journal abandons the same chunks again, so they are here after a restart too.
 /// </remarks>
 internal sealed class AbandonedChunks
 {
@@ -21,6 +20,9 @@ internal sealed class AbandonedChunks
     internal static AbandonedChunks None { get; } = new(ImmutableDictionary<Hash256, ChunkProposal>.Empty);
 
     internal ChunkProposal? Find(in Hash256 blockHash) => _chunks.GetValueOrDefault(blockHash);
+
+    /// <summary>Whether it has a chunk of a slot after the given one; null stands for before the first slot.</summary>
+    internal bool HasAfter(ulong? slot) => _chunks.Values.Any(chunk => !(chunk.Header.Slot <= slot));
 
     internal AbandonedChunks With(ExecutedBlock block)
     {

@@ -148,6 +148,33 @@ public sealed class TransportScenarios
     }
 
     [Fact]
+    public void The_journal_keeps_an_abandoned_slot_while_it_can_still_be_locked() => PipelineTest.Run(
+        async pipeline =>
+        {
+            pipeline.Load(8);
+            await pipeline.UntilSlot(2, pipeline.Setup.Slot / 2);
+            static bool IsPull(SimulatedMessage message) => message.Method == nameof(IChunkGrain.Pull);
+            pipeline.Lose = static message =>
+                IsPull(message) || message.Method is nameof(IValidatorGrain.Lock) or nameof(IPublisherGrain.Queue);
+            await pipeline.UntilSlot(3, TimeSpan.FromSeconds(1));
+            pipeline.Kill(0);
+            await pipeline.Restart(0);
+
+            // The journal is compacted when older blocks are stored.
+            await pipeline.Until(() => pipeline.Events(0)
+                .SkipWhile(static told => told is not ReplicaEvent.Pruned { Slot: 2 })
+                .Any(static told => told is ReplicaEvent.Stored));
+            await pipeline.UntilSlot(7, TimeSpan.Zero);
+            pipeline.Kill(0);
+            await pipeline.Restart(0);
+
+            pipeline.Lose = IsPull;
+            await pipeline.Until(() => pipeline.Landed().Any(landed => landed.Header.Slot > 2), what: "a later slot");
+            Assert.Contains(pipeline.Landed(), landed => landed.Header.Slot == 2);
+        },
+        Local with { Replica = Local.Replica with { CompactAfter = 64 } });
+
+    [Fact]
     public void A_crash_is_found_within_a_second_and_another_silo_finishes_the_slot() => PipelineTest.Run(
         async pipeline =>
         {
