@@ -18,13 +18,19 @@ internal sealed class JournalCompaction(
     Func<FlashblockPayload, bool> isIntended,
     int compactAfter)
 {
+    // How many times longer the journal may get for the sake of abandoned chunks. A busy chain can always have some.
+    private const long Patience = 8;
+
     internal void CompactIfLong(DateTimeOffset now)
     {
         ChainStart start = tree.Tips.Restart;
 
+        // Compaction drops abandoned chunks, which a late lock needs until L1 has passed their slot.
+        long limit = compactAfter * (tree.Abandoned.HasAfter(tree.Tips.CheckpointedSlot) ? Patience : 1);
+
         // A busy chain needs more than compactAfter records by itself, and each compaction reads all of them.
         if (journal.IsReplaying
-            || journal.Length - journal.Kept <= Math.Max(compactAfter, journal.Kept / 2)
+            || journal.Length - journal.Kept <= Math.Max(limit, journal.Kept / 2)
             || start.Block != tree.Chain[0].Id)
         {
             return;

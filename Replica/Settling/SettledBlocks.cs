@@ -74,9 +74,8 @@ internal sealed class SettledBlocks(
         {
             Store();
         }
-        else if (!tree.Abandoned.HasAfter(tree.Tips.CheckpointedSlot))
+        else
         {
-            // Compaction drops abandoned chunks, which a late lock needs until L1 has passed their slot.
             compaction.CompactIfLong(now);
         }
     }

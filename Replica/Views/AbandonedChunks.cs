@@ -9,7 +9,8 @@ namespace Cloud.Replica.Views;
 /// <remarks>
 /// The replica abandons a slot that misses its time on L1, and the committee may lock that slot afterwards. Its members
 /// then sign nothing that skips the slot, so the chain stops unless somebody still has the chunks. Replaying the
-/// journal abandons the same chunks again, so they are here after a restart too.
+/// journal abandons the same chunks again, so they are here after a restart too. Its compaction waits for them, up to
+/// a bound.
 /// </remarks>
 internal sealed class AbandonedChunks
 {
