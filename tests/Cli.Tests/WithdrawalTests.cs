@@ -74,7 +74,8 @@ public sealed partial class WithdrawalTests : IDisposable
             return;
         }
 
-        string said = await Command.OutputAsync(
+        (int code, string said, string errors) = await Command.RunAsync(
+            Limit,
             dashboard,
             new Dictionary<string, string?>(),
             "node",
@@ -82,8 +83,8 @@ public sealed partial class WithdrawalTests : IDisposable
             "tsx",
             "tests/gateway/bridge.ts",
             cloud.Address.ToString(),
-            cloud.L1!.Address.ToString(),
-            Path.Combine(root, "artifacts", "dashboard", "bridge"));
+            cloud.L1!.Address.ToString());
+        Assert.True(code == 0, $"The browser test ended with {code}: {errors}{said}");
         TestContext.Current.TestOutputHelper?.WriteLine(said.Trim());
     }
 

@@ -13,7 +13,17 @@ internal static class Command
     /// <param name="program">Its name or path.</param>
     /// <param name="arguments">As a shell would give them.</param>
     /// <returns>Its exit code and all that it wrote.</returns>
-    internal static async Task<(int Code, string Output, string Errors)> RunAsync(string folder, IReadOnlyDictionary<string, string?> variables, string program, params string[] arguments)
+    internal static Task<(int Code, string Output, string Errors)> RunAsync(
+        string folder, IReadOnlyDictionary<string, string?> variables, string program, params string[] arguments) =>
+        RunAsync(Limit, folder, variables, program, arguments);
+
+    /// <summary>Runs a program with a time limit of its own.</summary>
+    internal static async Task<(int Code, string Output, string Errors)> RunAsync(
+        TimeSpan within,
+        string folder,
+        IReadOnlyDictionary<string, string?> variables,
+        string program,
+        params string[] arguments)
     {
         ProcessStartInfo start = new(program) { WorkingDirectory = folder, RedirectStandardOutput = true, RedirectStandardError = true };
         foreach (string argument in arguments)
@@ -27,7 +37,7 @@ internal static class Command
         }
 
         using CancellationTokenSource limit = CancellationTokenSource.CreateLinkedTokenSource(TestContext.Current.CancellationToken);
-        limit.CancelAfter(Limit);
+        limit.CancelAfter(within);
         using Process process = Process.Start(start)!;
         try
         {
@@ -40,7 +50,7 @@ internal static class Command
             catch (OperationCanceledException) when (!TestContext.Current.CancellationToken.IsCancellationRequested)
             {
                 process.Kill(entireProcessTree: true);
-                throw new TimeoutException($"{program} {string.Join(' ', arguments)} did not end within {Limit}, and wrote: {await errors}{await output}");
+                throw new TimeoutException($"{program} {string.Join(' ', arguments)} did not end within {within}, and wrote: {await errors}{await output}");
             }
 
             return (process.ExitCode, await output, await errors);

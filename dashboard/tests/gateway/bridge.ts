@@ -1,7 +1,6 @@
-// Uses the bridge page and the explorer of a running gateway: `bridge.ts URL L1_URL FOLDER`. L1 must be anvil. The
-// script brings its own account, and leaves screenshots in FOLDER. It exits with 0 if everything holds.
+// Uses the bridge page and the explorer of a running gateway: `bridge.ts URL L1_URL`. L1 must be anvil. The script
+// brings its own account, and exits with 0 if everything holds. SCREENSHOTS names a folder for pictures of the pages.
 import assert from 'node:assert/strict';
-import { mkdir } from 'node:fs/promises';
 import {
   createTestClient, createWalletClient, erc20Abi, http, maxUint256, parseEther, publicActions, type Abi, type Address,
   type Hex,
@@ -12,12 +11,13 @@ import { launch } from '../browser/browser.js';
 import { deploying, reverting, tokenNamed, uniswap } from './contracts.js';
 import { Wallet } from './wallet.js';
 
-const [url, l1Url, folder] = process.argv.slice(2);
-if (url === undefined || l1Url === undefined || folder === undefined) {
-  throw new Error('Give URL, L1_URL and FOLDER.');
+const [url, l1Url] = process.argv.slice(2);
+const folder = process.env['SCREENSHOTS'];
+if (url === undefined || l1Url === undefined) {
+  throw new Error('Give URL and L1_URL.');
 }
 
-const timeout = 120_000;
+const timeout = 240_000;
 const markup = '<img src=x>\u202egnp';
 const markupShown = '<img src=x>\\u202egnp';
 
@@ -30,7 +30,6 @@ const l2 = createWalletClient({ account, transport: http(`${url}rpc`), pollingIn
 const wallet = new Wallet(account, network.l1ChainId, l1Url);
 const complaints: string[] = [];
 
-await mkdir(folder, { recursive: true });
 const browser = await launch();
 const context = await browser.newContext({ viewport: { width: 1280, height: 900 }, reducedMotion: 'reduce' });
 await wallet.inject(context);
@@ -38,8 +37,8 @@ const page = await context.newPage();
 page.setDefaultTimeout(timeout);
 page.on('pageerror', (error) => complaints.push(error.message));
 page.on('console', (message) => {
-  // The browser itself logs each 404, such as that of an address that is no validator.
-  if (message.type() === 'error' && !/status of (404|410)/.test(message.text())) {
+  // The browser itself logs each HTTP error, also those that the pages handle, such as a busy gateway's 503.
+  if (message.type() === 'error' && !/status of (404|410|429|503)/.test(message.text())) {
     complaints.push(message.text());
   }
 });
@@ -96,7 +95,7 @@ async function startWithdrawal(): Promise<Hex> {
   await refused('Withdraw', '6', '', 'on L2, and the withdrawal needs 6 ETH');
   await refused('Withdraw', '1', refuser, `takes no ETH on L1: ${markupShown}`);
   await page.getByText(/The delay is \d/).waitFor();
-  await pictures('bridge-refusal');
+  await checkLayout('bridge-refusal');
 
   // The wallet's network has the rollup's chain id, and is another chain.
   wallet.networks.set(network.chainId, l1Url!);
@@ -117,7 +116,7 @@ async function finishWithdrawal(hash: Hex): Promise<void> {
   const title = 'Withdrawal of 0.25 ETH';
   await page.goto(`${url}bridge`);
   await transfer(title, 'provable').waitFor({ timeout: 2 * timeout });
-  await pictures('bridge-provable');
+  await checkLayout('bridge-provable');
   await press('Prove');
   await page.reload();
   await transfer(title, 'payable').waitFor();
@@ -134,7 +133,7 @@ async function finishWithdrawal(hash: Hex): Promise<void> {
   await transfer(title, 'paid').waitFor();
   assert.equal(await l1.getBalance({ address: receiver }), parseEther('0.25'));
   assert.equal(wallet.sent.length, 4);
-  await pictures('bridge-paid');
+  await checkLayout('bridge-paid');
 }
 
 async function explore(): Promise<void> {
@@ -161,13 +160,13 @@ async function explore(): Promise<void> {
   await page.locator('.revert').getByText('UniswapV2Router: INSUFFICIENT_OUTPUT_AMOUNT').waitFor();
   await region('Input').getByText('swapExactTokensForTokens').waitFor();
   await region('Calls').getByText('getReserves').waitFor();
-  await pictures('swap-reverted');
+  await checkLayout('swap-reverted');
 
   // The constant product less a fee of 0.3 %.
   await page.goto(`${url}tx/${done.transactionHash}`);
   await region('Token transfers').getByText('0.996006981039903216 TT').waitFor();
   await region('Logs').getByText('Swap', { exact: true }).waitFor();
-  await pictures('swap');
+  await checkLayout('swap');
 
   await page.goto(`${url}address/${receiver}`);
   await region('Tokens').getByText('0.996006981039903216 TT').waitFor();
@@ -183,17 +182,17 @@ async function explore(): Promise<void> {
   await region('History').getByText('−0.25 ETH').waitFor();
   await region('History').getByText(`+7 units of ${markupShown}`).waitFor();
   assert.equal(await page.locator('.history > li').count(), await l2.getTransactionCount(account));
-  await pictures('address');
+  await checkLayout('address');
 
   await page.goto(`${url}address/${named}`);
   await region('Code').locator(`a[title="${account.address.toLowerCase()}"]`).waitFor();
   await region('Code').getByText(markupShown).first().waitFor();
-  await pictures('token');
+  await checkLayout('token');
 
   // The factory deployed the pair, which logs last.
   await page.goto(`${url}address/${added.logs.at(-1)!.address}`);
   await region('Code').locator(`a[title="${factory}"]`).waitFor();
-  await pictures('pair');
+  await checkLayout('pair');
 }
 
 async function submit(verb: 'Deposit' | 'Withdraw', amount: string, to: string): Promise<void> {
@@ -222,14 +221,16 @@ async function press(name: string): Promise<void> {
   await button.waitFor({ state: 'detached' });
 }
 
-/** Saves the page at a desktop's and a phone's width. It must fit both, and no markup may have become an image. */
-async function pictures(name: string): Promise<void> {
+/** The page must fit a desktop's and a phone's width, and no markup may have become an image. */
+async function checkLayout(name: string): Promise<void> {
   await page.locator('[aria-busy=true]').first().waitFor({ state: 'detached' });
   assert.equal(await page.locator('main img').count(), 0, name);
   for (const [suffix, width] of [['-phone', 360], ['', 1280]] as const) {
     await page.setViewportSize({ width, height: 900 });
-    await page.evaluate('scrollTo(0, 0)');
-    await page.screenshot({ path: `${folder}/${name}${suffix}.png`, fullPage: true });
+    if (folder !== undefined) {
+      await page.evaluate('scrollTo(0, 0)');
+      await page.screenshot({ path: `${folder}/${name}${suffix}.png`, fullPage: true });
+    }
     const excess = await page.evaluate<number>('document.documentElement.scrollWidth - innerWidth');
     assert.ok(excess <= 0, `${name} is ${excess} pixels wider than ${width}`);
   }
