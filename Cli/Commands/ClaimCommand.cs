@@ -1,4 +1,5 @@
 using System.CommandLine;
+using System.CommandLine.Parsing;
 using Cloud.Cli.CommandLine;
 using Cloud.Cli.Funds;
 using Cloud.Execution.Pool;
@@ -13,6 +14,7 @@ using Cloud.Settlement.Following;
 using Cloud.Settlement.L1;
 using Cloud.Settlement.Withdrawals;
 using Cloud.Silo.Rollups;
+using Cloud.Storage;
 
 namespace Cloud.Cli.Commands;
 
@@ -24,6 +26,12 @@ internal static class ClaimCommand
     {
         PayerOptions payer = new();
         Option<Uri?> beacon = new("--beacon") { Description = "L1's beacon node, for blobs that the data folder does not have", CustomParser = OptionValues.Server };
+        Option<IBlobStore?> archive = new("--blobs")
+        {
+            Description = "Folder or Azure Blob container with the blobs that the data folder does not have",
+            Arity = ArgumentArity.ExactlyOne,
+            CustomParser = OpenArchive,
+        };
         Option<DirectoryInfo> data = RollupOptions.Data();
         Option<Address?> to = new("--to") { Description = "Recipient of the funds on L1 (default: the account)", CustomParser = OptionValues.Receiver };
         Option<Address?> token = new("--token") { Description = "L1 address of a bridged ERC-20 token (default: ETH)", CustomParser = OptionValues.Account };
@@ -33,7 +41,7 @@ internal static class ClaimCommand
             "claim",
             $"Pays out an account's balance on L1 after the chain has ended, and refunds deposits that never reached the L2. Ends the chain first if no proof has arrived within the deployment's close delay. The last state is rebuilt from L1 and blobs; the data folder needs only rollup.json and genesis.json. The account's key comes from --keystore or {L1Options.PayerVariable}. Exit code 1: the chain goes on; 2: nothing could be done.")
         {
-            payer.L1, beacon, data, snapshot, to, token, payer.Keystore, payer.Password, json,
+            payer.L1, beacon, archive, data, snapshot, to, token, payer.Keystore, payer.Password, json,
         };
         command.SetAction(async (arguments, cancellationToken) =>
         {
@@ -105,7 +113,9 @@ internal static class ClaimCommand
             using BeaconBlobSource? source = arguments.GetValue(beacon) is { } node
                 ? new BeaconBlobSource(new BeaconOptions { Endpoint = node, BlockId = BeaconBlockId.Number, SecondsPerSlot = (ulong)deployment.Genesis.Timing.L1Slot.TotalSeconds }, terminal.Time)
                 : null;
-            BlobArchive blobs = new(new FileBlobStore(Path.Combine(folder.FullName, "blobs")), source);
+            FileBlobStore own = new(Path.Combine(folder.FullName, "blobs"));
+            BlobArchive blobs =
+                new(arguments.GetValue(archive) is { } named ? new BlobStorePair(own, named) : own, source);
             Follower follower =
                 RebuiltRollup.Follow(deployment, session.L1.Client, blobs, world, new SenderCache(), terminal.Time);
             if (await RebuildAsync(terminal, follower, cancellationToken).ConfigureAwait(false) is not { } last)
@@ -117,6 +127,27 @@ internal static class ClaimCommand
                 ? await ClaimAsync(session, portal, follower, last, receiver, cancellationToken).ConfigureAwait(false)
                 : await ClaimTokens.RunAsync(session, pair, follower, last, receiver, cancellationToken)
                     .ConfigureAwait(false);
+        }
+    }
+
+    /// <summary>Opens the store while the arguments are parsed, so that a typo is found before a payment.</summary>
+    private static IBlobStore? OpenArchive(ArgumentResult result)
+    {
+        string name = result.Tokens[0].Value;
+        if (!name.Contains("://", StringComparison.Ordinal) && !Directory.Exists(name))
+        {
+            result.AddError("--blobs names no folder: give the folder or the Azure Blob container with the blobs");
+            return null;
+        }
+
+        try
+        {
+            return BlobStoreAddress.Open(name);
+        }
+        catch (StorageException exception)
+        {
+            result.AddError($"--blobs: {exception.Rule} {exception.Remedy}");
+            return null;
         }
     }
 
@@ -153,7 +184,7 @@ internal static class ClaimCommand
             {
                 if (found is FollowerEvent.Waiting waiting)
                 {
-                    terminal.Fail(waiting.Message, "name L1's beacon node with --beacon, or use a data folder that has the blobs");
+                    terminal.Fail(waiting.Message, "name L1's beacon node with --beacon, or a store of the blobs with --blobs");
                     return null;
                 }
             }

@@ -57,7 +57,14 @@ public sealed class ClaimTests : IDisposable
         await l1.AskAsync("evm_mine", [], limit.Token);
         await CloudProcess.RefusedAsync(
             $"L1 rejects the claim: {token} rejects the call", "--to", user, "claim", "--to", token, "--data", _folder);
-        JsonElement claimed = await CloudProcess.JsonAsync(user, "claim", "--to", Receiver.ToString(), "--data", _folder);
+
+        // This claim has only an archive, as after the node has pruned its blobs.
+        (string blobs, string archive) = (Path.Combine(_folder, "blobs"), Path.Combine(_folder, "archive"));
+        Directory.Move(blobs, archive);
+        JsonElement claimed = await CloudProcess.JsonAsync(
+            user, "claim", "--to", Receiver.ToString(), "--blobs", archive, "--data", _folder);
+        Directory.Delete(blobs, recursive: true);
+        Directory.Move(archive, blobs);
 
         // The bridge's side on the L2 was paid by this account.
         UInt256 wei = UInt256.Parse(claimed.GetProperty("wei").GetString()!);
