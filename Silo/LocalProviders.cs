@@ -1,4 +1,5 @@
 using Cloud.Silo.States;
+using Orleans.Configuration;
 
 namespace Cloud.Silo;
 
@@ -13,6 +14,10 @@ internal static class LocalProviders
     {
         // Nobody joins: no port is open for clients, and the one for silos is on loopback.
         silo.UseLocalhostClustering(options.SiloPort ?? SiloPorts.FindFree(), gatewayPort: 0, serviceId: options.ServiceId, clusterId: options.ClusterId);
+
+        // Orleans stamps the join with the machine's clock and judges it by the chain's. Where that is ahead, as on a
+        // local L1, the silo would evict itself and end the process.
+        silo.Configure<ClusterMembershipOptions>(static alone => alone.EvictWhenMaxJoinAttemptTimeExceeded = false);
         if (options.GrainStorage == GrainStorageKind.Memory)
         {
             return silo.AddMemoryGrainStorage(SiloBuilderExtensions.StateStorage).AddMemoryGrainStorageAsDefault();
