@@ -19,6 +19,7 @@ internal sealed class DiskState(LmdbEnvironment environment) : INodeSource, IDis
 
     private static readonly byte[] HeadKey = "head"u8.ToArray();
     private static readonly byte[] OriginKey = "origin"u8.ToArray();
+    private static readonly byte[] VerifiedKey = "verified"u8.ToArray();
 
     private readonly LmdbDatabase _head = environment.OpenDatabase("head");
     private readonly LmdbDatabase _accounts = environment.OpenDatabase("accounts");
@@ -31,6 +32,18 @@ internal sealed class DiskState(LmdbEnvironment environment) : INodeSource, IDis
     private readonly LmdbDatabase _blocks = environment.OpenDatabase("blocks");
 
     public LmdbEnvironment Environment => environment;
+
+    /// <summary>Whether the root was computed from all records since they have checksums.</summary>
+    internal bool IsVerified
+    {
+        get
+        {
+            using LmdbReadTransaction transaction = environment.BeginRead();
+            return transaction.TryGet(_head, VerifiedKey, out _);
+        }
+    }
+
+    internal void PutVerified(LmdbWriteTransaction transaction) => transaction.Put(_head, VerifiedKey, []);
 
     public StateHead? ReadHead()
     {
@@ -242,6 +255,7 @@ internal sealed class DiskState(LmdbEnvironment environment) : INodeSource, IDis
         StateKeys.WriteBlock(key, head.BlockNumber);
         transaction.Put(_blocks, key, [.. head.StateRoot.ToArray(), .. head.BlockHash.ToArray(), 0, 0, 0, 0]);
         head.Write(transaction.Reserve(_head, HeadKey, StateHead.Length));
+        PutVerified(transaction);
     }
 
     /// <summary>Reads what a block in the history changed.</summary>

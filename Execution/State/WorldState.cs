@@ -85,10 +85,11 @@ public sealed class WorldState : IDisposable
         try
         {
             WorldState world = new(disk, options);
-            if (disk.Environment.GainedChecksums)
+            if (!options.IsReadOnly && !disk.IsVerified)
             {
-                // The new checksums would vouch for older damage too.
+                // Checksums that a migration has added would vouch for older damage too.
                 world.Verify();
+                disk.Environment.Write(disk.PutVerified);
             }
 
             return world;

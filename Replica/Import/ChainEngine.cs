@@ -45,6 +45,9 @@ internal sealed class ChainEngine
     private readonly TaskCompletionSource<Contradiction> _contradicted =
         new(TaskCreationOptions.RunContinuationsAsynchronously);
 
+    private readonly TaskCompletionSource<Contradiction> _diverged =
+        new(TaskCreationOptions.RunContinuationsAsynchronously);
+
     private FeedFollower _feed;
     private FlashblockFollower _flashblocks;
     private long _wholeExecutions;
@@ -105,8 +108,11 @@ internal sealed class ChainEngine
     /// <summary>Whether L1 went back further than is remembered.</summary>
     internal bool IsRebuildNeeded { get; private set; }
 
-    /// <summary>Completes when the stored chain turns out not to be L1's.</summary>
+    /// <summary>Completes when L1 removes settled blocks.</summary>
     internal Task<Contradiction> Contradicted => _contradicted.Task;
+
+    /// <summary>Completes when a checkpoint on L1 gives another result here.</summary>
+    internal Task<Contradiction> Diverged => _diverged.Task;
 
     /// <summary>How many chunks were executed as a whole. Safe for use by several threads.</summary>
     internal long WholeExecutions => Interlocked.Read(ref _wholeExecutions);
@@ -545,7 +551,7 @@ internal sealed class ChainEngine
         if (reject.Fault is not null && work.IsFromL1 && _tree.Tips.Landed.Any(
             landed => landed.Skipped is null && landed.Header.Slot == work.Header.Slot))
         {
-            _contradicted.TrySetResult(new Contradiction(
+            _diverged.TrySetResult(new Contradiction(
                 $"Block {work.Header.Block.Number} on L1, {work.BlockHash}, gives another result on the stored state.",
                 IsDivergence: true));
         }

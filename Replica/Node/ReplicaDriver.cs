@@ -167,6 +167,12 @@ internal sealed class ReplicaDriver(
     internal ChainOutcome HandleL1(L1Update update, DateTimeOffset now)
     {
         ChainStep step = _tree.Tips.Observe(update);
+        if (_journal.IsReplaying && step.Outcome is ChainOutcome.ContradictsL1)
+        {
+            // Only accepted updates are journaled. Earlier releases kept orphaned L1 blocks in a compaction.
+            return step.Outcome;
+        }
+
         if (step.Outcome is ChainOutcome.Accepted)
         {
             _journal.Record(new NodeRecord.L1Moved(now, update));

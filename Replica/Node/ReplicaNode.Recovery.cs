@@ -11,8 +11,11 @@ public sealed partial class ReplicaNode
 {
     private static readonly TimeSpan SyncPoll = TimeSpan.FromMilliseconds(20);
 
-    /// <summary>Completes if the stored chain turns out not to be L1's. Only a rebuild helps then.</summary>
+    /// <summary>Completes if L1 removes settled blocks. Only a rebuild helps then.</summary>
     public Task<Contradiction> Contradicted => _engine.Contradicted;
+
+    /// <summary>Completes if a checkpoint on L1 gives another result on the stored state.</summary>
+    public Task<Contradiction> Diverged => _engine.Diverged;
 
     /// <summary>Stops the node after the present turn, and fails <see cref="Completion"/>. Does not block.</summary>
     /// <param name="cause">Why.</param>
@@ -43,9 +46,21 @@ public sealed partial class ReplicaNode
         ArgumentNullException.ThrowIfNull(setAside);
         await UntilAsync(_ => _tree.Tips.L1Head?.Number >= l1Head && !_tree.Tips.IsBehindL1, cancellationToken);
         List<NodeRecord> salvaged = [.. setAside.SelectMany(Salvage.ReadJournal)];
-        DateTimeOffset limit = _turns.Now + Genesis.Timing.Slot;
         ulong locked = await _turns.AskAsync(now => RestoreLocks(salvaged, now));
-        await UntilAsync(now => _tree.Head.Number >= locked || now > limit, cancellationToken);
+
+        // The wait ends early only if the head stands still, as it does behind an expired lock.
+        (ulong head, DateTimeOffset limit) = (ulong.MaxValue, default);
+        await UntilAsync(
+            now =>
+            {
+                if (_tree.Head.Number != head || _lane.IsRunning)
+                {
+                    (head, limit) = (_tree.Head.Number, now + Genesis.Timing.Slot);
+                }
+
+                return head >= locked || now > limit;
+            },
+            cancellationToken);
         _production.IsSynced = true;
         await Task.Delay(peerTimeout, _time, cancellationToken);
         return await _promises.ReportAsync(

@@ -43,7 +43,7 @@ internal static class Salvage
         {
             if (LmdbEnvironment.Exists(blocks))
             {
-                LmdbEnvironment.CheckPages(blocks, StorageRemedy.Rebuild, LmdbEnvironment.CheckedWhole);
+                LmdbEnvironment.CheckPages(blocks, StorageRemedy.Rebuild, long.MaxValue);
                 using BlockStore store = BlockStore.OpenReadOnly(blocks);
                 for (ulong number = store.Head ?? 0;
                     number > view.Oldest && store.TryGetBlock(number) is { } block

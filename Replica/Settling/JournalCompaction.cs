@@ -60,6 +60,9 @@ internal sealed class JournalCompaction(
         HashSet<Hash256> submitted = [];
         HashSet<Hash256> dropped = [];
         HashSet<(ulong Slot, uint Chunk)> attested = [];
+
+        // What came before a reorganisation below the base is in the base, or has left L1.
+        bool isBeforeReorg = false;
         return record => record switch
         {
             NodeRecord.Submitted { Hash: var hash } => statuses.Find(hash) is not null && submitted.Add(hash),
@@ -80,10 +83,11 @@ internal sealed class JournalCompaction(
             NodeRecord.BatchCertified certified => batches?.Find(certified.Certificate.Header.Hash).Batch is not null,
             NodeRecord.Locked held => held.Certificate.Checkpoint.Slot > (start.Slot ?? 0),
             NodeRecord.CheckpointProposed proposed => proposed.Proposal.Header.Slot > (start.Slot ?? 0),
+            NodeRecord.L1Moved when isBeforeReorg => false,
             NodeRecord.L1Moved { Update: L1Update.Block moved } =>
                 start.L1 is not { } l1 || moved.Id.Number > l1.Number,
             NodeRecord.L1Moved { Update: L1Update.Reorged reorged } =>
-                start.L1 is not { } l1 || reorged.Ancestor.Number >= l1.Number,
+                !(isBeforeReorg = reorged.Ancestor.Number < start.L1?.Number),
             NodeRecord.PromiseLost lost => statuses.Find(lost.Transaction) is not null,
             NodeRecord.Dropped { Transaction: var transaction } =>
                 statuses.Find(transaction) is { Status: TransactionStatus.Dropped } && dropped.Add(transaction),

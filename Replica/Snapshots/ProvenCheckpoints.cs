@@ -66,16 +66,15 @@ internal sealed class ProvenCheckpoints(IL1Client client, RollupDeployment deplo
             return null;
         }
 
-        (L1Log Log, RollupEvent Read)[] events = [..
-            (await ReadLogsAsync(manifest.PostedIn, manifest.ProvenIn, token).ConfigureAwait(false))
-                .Select(static log => (log, RollupEvent.Read(log)))];
-        int at = Array.FindLastIndex(events, found => found.Read is RollupEvent.CheckpointProposed proposed
-            && (proposed.Number == manifest.Checkpoint || found.Log.BlockNumber == manifest.PostedIn));
-        return at >= 0 && events[at] is (var log, RollupEvent.CheckpointProposed posted)
-            && (posted.Number, log.BlockNumber) == (manifest.Checkpoint, manifest.PostedIn)
-            && events[at..].Any(found => found.Read is RollupEvent.EpochProven proof
-                && (proof.To, proof.PayloadHash) == (posted.Number, posted.Record.PayloadHash))
-                ? await DescribeAsync(posted, log, manifest.ProvenIn, token).ConfigureAwait(false)
+        (ulong postedIn, ulong provenIn) = (manifest.PostedIn, manifest.ProvenIn);
+        L1Log? log = (await ReadLogsAsync(postedIn, postedIn, token).ConfigureAwait(false))
+            .LastOrDefault(static one => RollupEvent.Read(one) is RollupEvent.CheckpointProposed);
+        return log is not null && RollupEvent.Read(log) is RollupEvent.CheckpointProposed posted
+            && posted.Number == manifest.Checkpoint
+            && (await ReadLogsAsync(provenIn, provenIn, token).ConfigureAwait(false))
+                .Select(RollupEvent.Read).OfType<RollupEvent.EpochProven>()
+                .Any(proof => (proof.To, proof.PayloadHash) == (posted.Number, posted.Record.PayloadHash))
+                ? await DescribeAsync(posted, log, provenIn, token).ConfigureAwait(false)
                 : null;
     }
 

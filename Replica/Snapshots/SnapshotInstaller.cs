@@ -121,6 +121,11 @@ public sealed class SnapshotInstaller(SnapshotStore store, RollupDeployment depl
 
                 Skipped?.Invoke(what);
             }
+            catch (SnapshotException unreadable) when (i < snapshots.Length - 1)
+            {
+                // The manifest may name a block that L1 does not serve.
+                Skipped?.Invoke(unreadable.What);
+            }
             catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
             {
                 throw SnapshotException.From(failure);

@@ -80,13 +80,14 @@ internal sealed class NodeRepair : IAlarmListener, IDisposable
     }
 
     /// <summary>The replica has caught up with L1.</summary>
-    internal void Finish()
+    /// <inheritdoc cref="RepairLog.Finish" path="/param"/>
+    internal void Finish(DateTimeOffset obsoleteBefore)
     {
         lock (_gate)
         {
             if (!_isOver)
             {
-                _log.Finish();
+                _log.Finish(obsoleteBefore);
                 Replaced = [];
             }
         }

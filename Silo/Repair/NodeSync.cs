@@ -1,4 +1,5 @@
 using Cloud.Replica.Node;
+using Cloud.Replica.Views;
 using Cloud.Settlement.Alarms;
 using Cloud.Settlement.Rollups;
 using Microsoft.Extensions.Hosting;
@@ -41,10 +42,13 @@ internal sealed partial class NodeSync(
 
     /// <inheritdoc/>
     protected override Task ExecuteAsync(CancellationToken stoppingToken) =>
-        Task.WhenAll(SyncAsync(stoppingToken), WatchAsync(stoppingToken));
+        Task.WhenAll(
+            SyncAsync(stoppingToken),
+            WatchAsync(replica.Contradicted, stoppingToken),
+            WatchAsync(replica.Diverged, stoppingToken));
 
-    private async Task WatchAsync(CancellationToken stoppingToken) =>
-        repair.OnContradiction(await replica.Contradicted.WaitAsync(stoppingToken).ConfigureAwait(false));
+    private async Task WatchAsync(Task<Contradiction> found, CancellationToken stoppingToken) =>
+        repair.OnContradiction(await found.WaitAsync(stoppingToken).ConfigureAwait(false));
 
     private async Task SyncAsync(CancellationToken stoppingToken)
     {
@@ -63,7 +67,10 @@ internal sealed partial class NodeSync(
                 LogBroken(broken);
             }
 
-            repair.Finish();
+            ReplicaView view = replica.View;
+            repair.Finish(replica.Disk!.MissingBlocks == 0 && view.FindHeader(view.Tips.Checkpointed.Number) is { } last
+                ? DateTimeOffset.FromUnixTimeSeconds((long)last.Timestamp)
+                : DateTimeOffset.MinValue);
             alarms.Clear(Rebuilding);
             await Task.Delay(StableAfter, time, stoppingToken).ConfigureAwait(false);
             repair.ForgetStarts();

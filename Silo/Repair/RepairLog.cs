@@ -110,11 +110,13 @@ public sealed class RepairLog
         }
     }
 
-    /// <summary>Ends the running repairs. Only their folders stay, so the disk holds one earlier copy.</summary>
-    internal void Finish()
+    /// <summary>Ends the running repairs, and deletes what earlier ones have set aside if it is obsolete.</summary>
+    /// <param name="obsoleteBefore">The node has all blocks, and L1 one of this time: no older lock is open.</param>
+    internal void Finish(DateTimeOffset obsoleteBefore)
     {
-        string[] kept = [.. _entries.Where(static entry => entry.Stage != Stage.Done).Select(FolderOf)];
-        if (kept.Length > 0)
+        string[] kept =
+            [.. _entries.Where(entry => entry.Stage != Stage.Done || entry.At >= obsoleteBefore).Select(FolderOf)];
+        if (_entries.Any(static entry => entry.Stage == Stage.Rebuilding))
         {
             Save([.. _entries.Select(static one => one.Stage == Stage.Due ? one : one with { Stage = Stage.Done })]);
             Guard(() => Array.ForEach(

@@ -11,8 +11,8 @@ namespace Cloud.Storage.Lmdb;
 /// </remarks>
 public sealed unsafe class LmdbEnvironment : IDisposable
 {
-    /// <summary>Longest file, in bytes, whose pages are all checked on opening: a start must stay quick.</summary>
-    public const long CheckedWhole = 64 << 20;
+    // Longest file, in bytes, whose pages are all checked on opening: a start must stay quick.
+    private const long CheckedWhole = 64 << 20;
 
     private const string DataFileName = "data.mdb";
     private const int InputOutputError = 5;
@@ -60,9 +60,6 @@ public sealed unsafe class LmdbEnvironment : IDisposable
             return ((long)info.LastPage + 1) * statistics.PageSize;
         }
     }
-
-    /// <summary>Whether this open has added checksums to records that had none, and that nothing has checked.</summary>
-    public bool GainedChecksums { get; internal set; }
 
     internal bool HasChecksums { get; set; }
 

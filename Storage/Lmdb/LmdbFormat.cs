@@ -67,8 +67,6 @@ internal static class LmdbFormat
             byte[] text = Encoding.UTF8.GetBytes(environment.HasChecksums ? format + Suffix : format);
             transaction.Put(transaction.OpenDatabase(FormatDatabase), FormatKey, text);
         }
-
-        environment.GainedChecksums = addsChecksums && stored is not null;
     }
 
     /// <summary>Writes the list of databases, after one was added.</summary>

@@ -76,6 +76,12 @@ internal sealed class LmdbPages
             throw new InvalidDataException($"it has {length} bytes, and its last page is {last}");
         }
 
+        // Each commit lists the pages that it frees under its id. A damaged id would open the commit before.
+        Require(
+            NewestFreedOf(file, odd > even ? first : second, pageSize) <= NewestFreedOf(file, meta, pageSize),
+            0,
+            "or page 1 has a wrong commit id");
+
         // Another version of LMDB's format is for the library to refuse.
         if (length <= wholeUpTo && U32(meta, 20) == 1)
         {
@@ -83,6 +89,32 @@ internal sealed class LmdbPages
             pages.CheckTree(meta.AsSpan(MainTreeAt, TreeLength), TreeKind.Main);
             pages.CheckTree(meta.AsSpan(FreeTreeAt, TreeLength), TreeKind.Free);
         }
+    }
+
+    /// <summary>The last key of a meta page's tree of free pages; 0 for none, or a damaged way.</summary>
+    private static ulong NewestFreedOf(SafeFileHandle file, byte[] meta, int pageSize)
+    {
+        ulong pages = (ulong)(RandomAccess.GetLength(file) / pageSize);
+        ulong number = U64(meta, FreeTreeAt + 40);
+        for (int depth = 0; depth < MaxDepth && number < pages; depth++)
+        {
+            byte[] page = Read(file, (long)number * pageSize, pageSize);
+            int lower = U16(page, 12);
+            int at = lower > PageHeader && lower <= pageSize ? U16(page, lower - 2) : pageSize;
+            if (at + NodeHeader + sizeof(ulong) > pageSize || U16(page, 10) is not (BranchPage or LeafPage))
+            {
+                break;
+            }
+
+            if (U16(page, 10) == LeafPage)
+            {
+                return U64(page, at + NodeHeader);
+            }
+
+            number = U32(page, at) | ((ulong)U16(page, at + 4) << 32);
+        }
+
+        return 0;
     }
 
     private static bool IsMeta(byte[] page) => U16(page, 10) == MetaPage && U32(page, PageHeader) == Magic;

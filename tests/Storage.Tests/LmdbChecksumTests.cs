@@ -73,14 +73,37 @@ public sealed class LmdbChecksumTests : IDisposable
     public void A_file_without_checksums_gets_them_once_and_keeps_its_records()
     {
         Fill(Plain);
-        foreach (bool isFirst in (bool[])[true, false])
+        using (LmdbEnvironment environment = LmdbEnvironment.Open(_folder.Path, Checked))
         {
-            using LmdbEnvironment environment = LmdbEnvironment.Open(_folder.Path, Checked);
-            Assert.Equal((isFirst, true), (environment.GainedChecksums, environment.CheckRecords() > Records));
+            Assert.True(environment.CheckRecords() > Records);
         }
 
         ReadAll(Checked);
         ReadAll(Checked with { IsReadOnly = true });
+    }
+
+    [Theory]
+    [InlineData(0)]
+    [InlineData(1)]
+    [InlineData(2)]
+    [InlineData(3)]
+    public void A_flipped_commit_id_never_opens_the_commit_before(int more)
+    {
+        Fill(Checked);
+        for (int i = 0; i < more; i++)
+        {
+            Fill(Checked);
+        }
+
+        byte[] whole = File.ReadAllBytes(DataFile);
+        int[] ids = [144, Environment.SystemPageSize + 144];
+        foreach (int at in ids)
+        {
+            byte[] damaged = [.. whole];
+            damaged[at] ^= 2;
+            File.WriteAllBytes(DataFile, damaged);
+            Assert.Equal(StorageFault.CorruptFile, Assert.Throws<StorageException>(() => ReadAll(Checked)).Fault);
+        }
     }
 
     [Theory]

@@ -11,7 +11,7 @@ using Cloud.Storage;
 
 namespace Cloud.Host.Tests.Repair;
 
-/// <summary>A whole node on damaged copies of one folder. <c>DAMAGE_SEEDS=0-199</c> runs more seeds.</summary>
+/// <summary>A whole node on damaged copies of one folder. <c>DAMAGE_SEEDS=0-199</c> adds random ones.</summary>
 [Trait("Category", "EndToEnd")]
 [Collection(nameof(StoppedChain))]
 public sealed class RepairTests(StoppedChain chain, ITestOutputHelper output)
@@ -23,9 +23,23 @@ public sealed class RepairTests(StoppedChain chain, ITestOutputHelper output)
     ];
 
     [Fact]
+    public async Task A_deleted_state_and_a_halved_block_file_are_both_repaired()
+    {
+        string folder = chain.Copy("known");
+        File.Delete(Path.Combine(folder, "follower", "data.mdb"));
+        string blocks = Path.Combine(folder, "replica", "chain", "blocks", "data.mdb");
+        File.WriteAllBytes(blocks, File.ReadAllBytes(blocks)[..(int)(new FileInfo(blocks).Length / 2)]);
+
+        Assert.Equal("repaired", await SurviveAsync(folder, "replica"));
+        Assert.Equal(2, Directory.GetDirectories(Path.Combine(folder, RepairLog.FolderName)).Length);
+    }
+
+    [Fact]
     public async Task Each_seeded_damage_ends_in_right_answers_or_in_a_repair()
     {
-        int[] range = [.. (Environment.GetEnvironmentVariable("DAMAGE_SEEDS") ?? "0-4").Split('-').Select(int.Parse)];
+        string? seeds = Environment.GetEnvironmentVariable("DAMAGE_SEEDS");
+        Assert.SkipWhen(seeds is null, "DAMAGE_SEEDS names no seeds");
+        int[] range = [.. seeds!.Split('-').Select(int.Parse)];
         ConcurrentQueue<string> failures = [];
         await Parallel.ForAsync(range[0], range[^1] + 1, new ParallelOptions { MaxDegreeOfParallelism = 5 }, RunAsync);
         Assert.True(failures.IsEmpty, string.Join('\n', failures));
@@ -96,7 +110,7 @@ public sealed class RepairTests(StoppedChain chain, ITestOutputHelper output)
         string clock = Path.Combine(folder, "clock");
         long stopped = BitConverter.ToInt64(File.ReadAllBytes(clock));
 
-        // The proof window is 20 minutes. Orleans ends a silo whose clock is an hour ahead of the machine's.
+        // The proof window is 20 minutes.
         File.WriteAllBytes(clock, BitConverter.GetBytes(stopped + (30 * TimeSpan.TicksPerMinute)));
 
         List<string> said = await StoppedChain.RunAsync(folder, async host =>

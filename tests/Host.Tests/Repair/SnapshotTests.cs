@@ -15,9 +15,13 @@ namespace Cloud.Host.Tests.Repair;
 
 [Trait("Category", "EndToEnd")]
 [Collection(nameof(StoppedChain))]
-public sealed class SnapshotTests(StoppedChain chain)
+public sealed class SnapshotTests(StoppedChain chain) : IDisposable
 {
-    private static CancellationToken Token => TestContext.Current.CancellationToken;
+    private readonly CancellationTokenSource _limit = new(TimeSpan.FromMinutes(8));
+
+    private CancellationToken Token => _limit.Token;
+
+    public void Dispose() => _limit.Dispose();
 
     [Fact]
     public async Task A_restored_node_starts_from_the_snapshot_of_a_running_one_fetches_history_and_proves()

@@ -116,6 +116,20 @@ public sealed class RecoveryTests : IDisposable
     });
 
     [Fact]
+    public void An_orphaned_L1_block_in_the_journal_is_no_contradiction() => VirtualRun.Run(_time, async () =>
+    {
+        TestNode first = await OpenAsync();
+        await first.Node.L1MovedAsync(NodeRollup.L1(100, 2));
+        await first.Node.DisposeAsync();
+        NodeRecord orphan = new NodeRecord.L1Moved(_time.GetUtcNow(), NodeRollup.L1(101, 4, "other"));
+        await first.Journal.AppendAsync(NodeRecordCodec.Encode(orphan, static _ => 0));
+
+        await using ReplicaNode node = (await OpenAsync(first.Journal, first.Storage)).Node;
+        Assert.False(node.Contradicted.IsCompleted);
+        Assert.Equal(100UL, node.View.L1Head?.Number);
+    });
+
+    [Fact]
     public void A_checkpoint_on_L1_that_gives_another_state_root_is_a_divergence() => VirtualRun.Run(_time, async () =>
     {
         TestNode honest = await TestNode.OpenAsync(_rollup, _time);
@@ -130,7 +144,8 @@ public sealed class RecoveryTests : IDisposable
         node.Connect(new OneCheckpoint(_rollup.Propose(wrong, [])));
         await node.L1MovedAsync(
             NodeRollup.L1(100, 14, "", new RollupChange.CheckpointLanded(1, posted, AttestationVerdict.Valid)));
-        Assert.True((await node.Contradicted).IsDivergence);
+        Assert.True((await node.Diverged).IsDivergence);
+        Assert.False(node.Contradicted.IsCompleted);
     });
 
     [Fact]
