@@ -3,7 +3,6 @@ using System.Reflection;
 using System.Runtime.InteropServices;
 using Cloud.Execution.Building;
 using Cloud.Execution.Pool;
-using Cloud.Execution.State;
 using Cloud.Execution.Verification;
 using Cloud.Protocol.Blocks;
 using Cloud.Protocol.Crypto;
