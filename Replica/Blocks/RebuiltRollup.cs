@@ -21,12 +21,14 @@ public static class RebuiltRollup
     /// <param name="deployment">The rollup.</param>
     /// <param name="client">L1.</param>
     /// <param name="blobs">Where blobs are read.</param>
-    /// <param name="world">Where the state is kept: what a follower left there, or a new one with the state of block 0 (<see cref="OpenWorld"/>).</param>
+    /// <param name="world">The state that a follower left, or that of block 0 (<see cref="OpenWorld"/>).</param>
     /// <param name="senders">Senders that are known already.</param>
     /// <param name="time">The clock.</param>
     /// <param name="genesisHash">What the first checkpoint names as its parent.</param>
     /// <returns>The follower, which has read nothing yet.</returns>
-    public static Follower Follow(RollupDeployment deployment, IL1Client client, IBlobSource blobs, WorldState world, SenderCache senders, TimeProvider time, Hash256 genesisHash = default)
+    public static Follower Follow(
+        RollupDeployment deployment, IL1Client client, IBlobSource blobs, WorldState world, SenderCache senders,
+        TimeProvider time, Hash256 genesisHash = default)
     {
         ArgumentNullException.ThrowIfNull(deployment);
         GenesisConfig genesis = deployment.Genesis;

@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using Cloud.Protocol.Messages;
 using Cloud.Settlement.L1Events;
 
 namespace Cloud.Replica.Chain;
@@ -6,6 +7,10 @@ namespace Cloud.Replica.Chain;
 /// <summary>The contract's list of checkpoints as a fold over L1's blocks, so that taking blocks back also brings back what they had removed.</summary>
 internal sealed class LandedCheckpoints(ulong settled, L1BlockRef? start, int maxBlocks)
 {
+    // Stands in for a header that nobody can read. Its checkpoint is skipped, and only takes up its number.
+    private static readonly CheckpointHeader UnknownHeader =
+        new(0, default, firstBlock: 1, chunks: 1, default, default, default, default, default, 0, default, 0);
+
     private readonly List<(L1BlockRef Id, ImmutableArray<RollupChange> Changes)> _blocks = [];
     private readonly List<LandedCheckpoint> _base = [];
     private List<LandedCheckpoint> _current = [];
@@ -132,6 +137,10 @@ internal sealed class LandedCheckpoints(ulong settled, L1BlockRef? start, int ma
                     };
                 list.Add(new LandedCheckpoint(landed.Number, landed.Header, block, skipped, null));
                 return true;
+            case RollupChange.UnreadableLanded unreadable:
+                AttestationVerdict verdict =
+                    unreadable.Verdict == AttestationVerdict.Valid ? AttestationVerdict.Unreadable : unreadable.Verdict;
+                return Apply(list, block, new RollupChange.CheckpointLanded(unreadable.Number, UnknownHeader, verdict));
             case RollupChange.CheckpointInvalidated invalidated:
                 Truncate(list, invalidated.Number);
                 return invalidated.Number > _settled;

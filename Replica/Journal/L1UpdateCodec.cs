@@ -117,6 +117,12 @@ internal static class L1UpdateCodec
                 writer.Write(4UL);
                 writer.Write(proven.To);
                 break;
+            case RollupChange.UnreadableLanded unreadable:
+                writer.Write(5UL);
+                writer.Write(unreadable.Number);
+                writer.Write(unreadable.PayloadHash);
+                writer.Write((ulong)unreadable.Verdict);
+                break;
             default:
                 throw new ArgumentOutOfRangeException(nameof(change));
         }
@@ -140,6 +146,10 @@ internal static class L1UpdateCodec
             2 => fields.TryReadHash256(out Hash256 payload) ? new RollupChange.CheckpointInvalidated(number, payload) : null,
             3 => new RollupChange.ChainPruned(number),
             4 => new RollupChange.EpochProven(number),
+            5 => fields.TryReadHash256(out Hash256 hash) && fields.TryReadUInt64(out ulong judged)
+                && judged <= (ulong)AttestationVerdict.Unreadable
+                    ? new RollupChange.UnreadableLanded(number, hash, (AttestationVerdict)judged)
+                    : null,
             _ => null,
         };
     }
