@@ -2,6 +2,7 @@ using System.Collections.Concurrent;
 using Cloud.Consensus.Duties;
 using Cloud.Consensus.Ports;
 using Cloud.Consensus.Settings;
+using Cloud.Consensus.Signing;
 using Cloud.Protocol.Committees;
 using Cloud.Protocol.Crypto;
 using Cloud.Protocol.Locks;
@@ -30,8 +31,9 @@ internal sealed class LockGrounds(
     /// <param name="slot">The slot.</param>
     /// <param name="block">The last block that counts; those of the slot itself are passed over.</param>
     /// <param name="isCheckpoint">Whether the slot's checkpoint is to be attested.</param>
+    /// <param name="member">The ledger of the member that asks.</param>
     /// <returns>Null where L1 takes nothing late, so that a lock obliges to nothing.</returns>
-    internal async Task<LockGround?> FindAsync(ulong slot, Hash256 block, bool isCheckpoint = false)
+    internal async Task<LockGround?> FindAsync(ulong slot, Hash256 block, bool isCheckpoint, ISigningLedger member)
     {
         if (replica.Node.Options.Chain.Late is not { } late)
         {
@@ -60,7 +62,7 @@ internal sealed class LockGrounds(
             return ground;
         }
 
-        if (await FindLockableAsync(first, slot) is { } lockable)
+        if (await FindLockableAsync(first, slot, member) is { } lockable)
         {
             return ground with { LandsFrom = Math.Min(ground.LandsFrom, lockable) };
         }
@@ -85,13 +87,14 @@ internal sealed class LockGrounds(
     }
 
     /// <summary>Whether a member loses nothing by leaving the slots before one: no checkpoint of them can still be proposed, and none that was can still be certified or locked.</summary>
-    internal async Task<bool> IsLeftAsync(ulong slot) =>
+    internal async Task<bool> IsLeftAsync(ulong slot, ISigningLedger member) =>
         slot == 0
             || (time.GetUtcNow() > rollup.Timetable.Consensus.ReceiveDeadline(slot - 1)
-            && await FindLockableAsync(0, slot, isAttestable: true) is null);
+            && await FindLockableAsync(0, slot, member, isAttestable: true) is null);
 
     /// <summary>Finds a slot whose checkpoint a quorum has attested, and whose lock can still come: what passes it by has to wait.</summary>
-    private async Task<ulong?> FindLockableAsync(ulong from, ulong before, bool isAttestable = false)
+    private async Task<ulong?> FindLockableAsync(
+        ulong from, ulong before, ISigningLedger member, bool isAttestable = false)
     {
         ulong oldest = Math.Max(
             replica.Node.View.CheckpointedSlot + 1 ?? 0, before - Math.Min(before, ConsensusTimetable.LateSlots));
@@ -118,7 +121,12 @@ internal sealed class LockGrounds(
                 && await replica.Node.IsHeldAsync(proposal.Header.Parent))
             {
                 duties.Start(DutyKind.Import, slot, () => certificates.Take(certificate));
-                return slot;
+
+                // A member that has left the slot has no vote to lose. If all have, waiting would only stop the chain.
+                if (view.Lock is not null || !member.HasLeft(slot))
+                {
+                    return slot;
+                }
             }
         }
 

@@ -111,7 +111,7 @@ internal sealed class Member(
             case MemberEffect.FindCommittee find:
                 return new MemberInput.CommitteeFound(await committees.OfSlot(find.Slot));
             case MemberEffect.FindGround find:
-                LockGround? ground = await grounds.FindAsync(find.Slot, find.Block, find.IsCheckpoint);
+                LockGround? ground = await grounds.FindAsync(find.Slot, find.Block, find.IsCheckpoint, ledger);
                 return new MemberInput.GroundFound(ground, ledger.Refuse(ground));
             case MemberEffect.CheckParent parent:
                 return new MemberInput.ParentChecked(await replica.Node.IsHeldAsync(parent.Checkpoint));
@@ -119,7 +119,7 @@ internal sealed class Member(
                 (bool isOpen, bool agrees) = await replica.Node.CompareAsync(compare.Own, compare.Block);
                 return new MemberInput.Compared(compare.Own, isOpen, agrees);
             case MemberEffect.CheckEarlierSlots check:
-                return new MemberInput.EarlierSlotsChecked(await grounds.IsLeftAsync(check.Slot));
+                return new MemberInput.EarlierSlotsChecked(await grounds.IsLeftAsync(check.Slot, ledger));
             case MemberEffect.Sign sign:
                 (Duty duty, TypedMessage message) = (sign.Statement.Duty, rollup.Domains.MessageOf(sign.Statement));
                 return new MemberInput.LedgerAnswered(await (sign.RetryUntil is { } deadline

@@ -91,6 +91,9 @@ internal sealed partial class SigningLedger(
     /// <summary>Whether the key is locked on something else than what a chunk or checkpoint stands on, as far as is known without asking the store. The signature is decided about again.</summary>
     public LockRefusal? Refuse(LockGround? ground) => ground is null || !_isLoaded ? null : Protection.Refuse(ground);
 
+    /// <inheritdoc/>
+    public bool HasLeft(ulong slot) => _isLoaded && Protection.HasLeft(slot);
+
     /// <summary>What was signed.</summary>
     public async Task<ValidatorHistory> ExportAsync(Address validator)
     {

@@ -96,6 +96,11 @@ public sealed class SlashingProtection(
         Promised.RefuseAttestation(ground, committees, domains)
         ?? (UnknownPast.MayAttest(ground, Watermarks) ? null : LockRefusal.PassesOpenSlot);
 
+    /// <summary>Whether the key has left a slot, and so gives no new lock vote there.</summary>
+    /// <param name="slot">The slot.</param>
+    /// <returns>True once it has attested a later checkpoint, or entered a later slot.</returns>
+    public bool HasLeft(ulong slot) => Promised.RefuseVote(slot) is not null;
+
     /// <summary>What the key's view-change message for a slot says. Once recorded, it never changes.</summary>
     /// <param name="slot">The slot.</param>
     /// <param name="lapsed">Slots whose inclusion window L1 has closed without a checkpoint.</param>

@@ -243,6 +243,24 @@ public sealed class LockScenarios
         Assert.NotEqual(nameof(LockRefusal.TooEarly), (await member.Attest(early)).Reason);
     });
 
+    [Fact]
+    public void A_slot_that_all_have_left_without_a_lock_vote_does_not_hold_up_the_chain() => PipelineTest.Run(
+        async pipeline =>
+        {
+            pipeline.Load(8);
+            await pipeline.UntilSlot(2, pipeline.Setup.Slot / 2);
+            pipeline.Lose = static message =>
+                message.Method is nameof(IValidatorGrain.Lock) or nameof(IPublisherGrain.Queue);
+            await pipeline.UntilSlot(4, pipeline.Setup.Slot / 2);
+            Assert.NotNull((await pipeline.Grains.Slot(3).View())?.Certificate);
+            await pipeline.UntilSlot(6);
+
+            pipeline.Lose = null;
+            await pipeline.Until(() => pipeline.Landed().Any(landed => landed.Header.Slot > 3), what: "a later slot");
+            Assert.InRange(pipeline.Landed().First(landed => landed.Header.Slot > 3).Header.Slot, 4UL, 8UL);
+        },
+        new PipelineSetup { InclusionWindow = 2 });
+
     private static void AssertKept(SimulatedPipeline pipeline)
     {
         for (int silo = 0; silo < pipeline.Setup.Silos; silo++)
