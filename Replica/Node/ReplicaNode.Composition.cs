@@ -100,7 +100,8 @@ public sealed partial class ReplicaNode
         // Settling. Compaction keeps the flashblocks that this node may have signed.
         _own = new OwnChunks(_tree, pending, inbox, _checkpoints, storage, Rules, timetable, options, genesis.Context);
         JournalCompaction compaction = new(
-            _journal, _turns, _tree, pending, statuses, Batches, _own.IsIntended, options.CompactAfter);
+            _journal, _turns, _tree, pending, statuses, Batches, _own.IsIntended, options.CompactAfter,
+            holdsLocks: options.Chain.Late is not null);
         SettledBlocks settled = new(
             _tree, storage, _journal, compaction, _turns, _lane, _view, _verdicts, _checkpoints, attested, _proofs,
             _histories);

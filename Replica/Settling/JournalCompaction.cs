@@ -16,7 +16,8 @@ internal sealed class JournalCompaction(
     TransactionStatuses statuses,
     BatchStore? batches,
     Func<FlashblockPayload, bool> isIntended,
-    int compactAfter)
+    int compactAfter,
+    bool holdsLocks)
 {
     // How many times longer the journal may get for the sake of abandoned chunks. A busy chain can always have some.
     private const long Patience = 8;
@@ -26,7 +27,7 @@ internal sealed class JournalCompaction(
         ChainStart start = tree.Tips.Restart;
 
         // Compaction drops abandoned chunks, which a late lock needs until L1 has passed their slot.
-        long limit = compactAfter * (tree.Abandoned.HasAfter(tree.Tips.CheckpointedSlot) ? Patience : 1);
+        long limit = compactAfter * (holdsLocks && tree.Abandoned.HasAfter(tree.Tips.CheckpointedSlot) ? Patience : 1);
 
         // A busy chain needs more than compactAfter records by itself, and each compaction reads all of them.
         if (journal.IsReplaying
