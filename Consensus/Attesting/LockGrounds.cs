@@ -123,7 +123,7 @@ internal sealed class LockGrounds(
                 duties.Start(DutyKind.Import, slot, () => certificates.Take(certificate));
 
                 // A member that has left the slot has no vote to lose. If all have, waiting would only stop the chain.
-                if (view.Lock is not null || !member.HasLeft(slot))
+                if (view.Lock is not null || !member.HasLeft(slot) || !await IsClosedForGoodAsync(slot))
                 {
                     return slot;
                 }
@@ -131,6 +131,16 @@ internal sealed class LockGrounds(
         }
 
         return null;
+    }
+
+    /// <summary>Whether the L1 block that closed a slot's inclusion window is settled.</summary>
+    /// <remarks>Until then a reorg can bring the checkpoint in, and a voter that skipped it would be slashed.</remarks>
+    private async Task<bool> IsClosedForGoodAsync(ulong slot)
+    {
+        ConsensusTiming timing = rollup.Timetable.Consensus.Timing;
+        return replica.Node.Options.Chain.SettleDepth is { } depth
+            && (await replica.Node.FindLapsedSlotsAsync())
+                .Contains(slot + (ulong)Math.Ceiling(timing.L1Slot * depth / timing.Slot));
     }
 
     /// <summary>Whether a member has signed its entry. A signed entry that denies a known vote is reported.</summary>

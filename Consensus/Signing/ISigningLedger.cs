@@ -20,6 +20,6 @@ internal interface ISigningLedger
     /// <summary>Checks the lock without asking the store. Signing checks it again.</summary>
     LockRefusal? Refuse(LockGround? ground);
 
-    /// <summary>Whether the key can give no new lock vote in a slot. False while its record is not loaded.</summary>
+    /// <summary>Whether the key has left a slot without a lock there. False while its record is not loaded.</summary>
     bool HasLeft(ulong slot);
 }

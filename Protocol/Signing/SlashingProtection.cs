@@ -96,10 +96,11 @@ public sealed class SlashingProtection(
         Promised.RefuseAttestation(ground, committees, domains)
         ?? (UnknownPast.MayAttest(ground, Watermarks) ? null : LockRefusal.PassesOpenSlot);
 
-    /// <summary>Whether the key has left a slot, and so gives no new lock vote there.</summary>
+    /// <summary>Whether the key has left a slot in which it holds no lock, and so never will.</summary>
     /// <param name="slot">The slot.</param>
-    /// <returns>True once it has attested a later checkpoint, or entered a later slot.</returns>
-    public bool HasLeft(ulong slot) => Promised.RefuseVote(slot) is not null;
+    /// <returns>False for the slot of its lock: a voter waits for the other votes.</returns>
+    public bool HasLeft(ulong slot) =>
+        Promised is var locks && locks.Locked != slot && locks.RefuseVote(slot) is not null;
 
     /// <summary>What the key's view-change message for a slot says. Once recorded, it never changes.</summary>
     /// <param name="slot">The slot.</param>

@@ -69,6 +69,14 @@ public sealed class SlashingProtectionTests
     }
 
     [Fact]
+    public void A_slot_is_left_by_a_later_entry_unless_it_holds_the_lock()
+    {
+        _key.Decide(Vote(4), One);
+        _key.Decide(Duty.SlotEntry(6), One);
+        Assert.Equal((false, true, false), (_key.HasLeft(4), _key.HasLeft(5), _key.HasLeft(6)));
+    }
+
+    [Fact]
     public void A_key_does_not_vote_in_a_slot_that_it_has_left()
     {
         _key.Decide(Duty.SlotEntry(6), One);

@@ -257,7 +257,9 @@ public sealed class LockScenarios
 
             pipeline.Lose = null;
             await pipeline.Until(() => pipeline.Landed().Any(landed => landed.Header.Slot > 3), what: "a later slot");
-            Assert.InRange(pipeline.Landed().First(landed => landed.Header.Slot > 3).Header.Slot, 4UL, 8UL);
+
+            // The close of the window is settled when slot 7 begins, which is in the window of slot 6.
+            Assert.InRange(pipeline.Landed().First(landed => landed.Header.Slot > 3).Header.Slot, 6UL, 8UL);
         },
         new PipelineSetup { InclusionWindow = 2 });
 
