@@ -414,7 +414,7 @@ public sealed partial class ChainTips
         ImmutableArray<L1Proof>.Builder proofs = ImmutableArray.CreateBuilder<L1Proof>(0);
         foreach (LandedCheckpoint checkpoint in landed)
         {
-            if (checkpoint.LastBlock.Number > from && checkpoint.Header.FirstBlock <= to)
+            if (checkpoint.Skipped is null && checkpoint.LastBlock.Number > from && checkpoint.Header.FirstBlock <= to)
             {
                 proofs.Add(tip == Tip.Proven ? checkpoint.Landed with { Block = checkpoint.ProvenIn!.Value } : checkpoint.Landed);
             }

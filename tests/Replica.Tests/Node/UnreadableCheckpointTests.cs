@@ -34,5 +34,9 @@ public sealed class UnreadableCheckpointTests
                 101, 14, "", new RollupChange.CheckpointInvalidated(1, sent),
                 new RollupChange.CheckpointLanded(1, checkpoint, AttestationVerdict.Valid)));
             Assert.IsType<TransactionStatus.Checkpointed>(restarted.StatusOf(sent));
+
+            await restarted.Node.L1MovedAsync(NodeRollup.L1(
+                102, 16, "", new RollupChange.UnreadableLanded(2, sent, verdict), new RollupChange.EpochProven(1)));
+            Assert.IsType<TransactionStatus.Proven>(restarted.StatusOf(sent));
         });
 }
