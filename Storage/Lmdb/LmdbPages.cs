@@ -77,8 +77,10 @@ internal sealed class LmdbPages
         }
 
         // Each commit lists the pages that it frees under its id. A damaged id would open the commit before.
+        // After a power loss the older meta page can lead to a reused page, whose key is no commit id near these.
+        ulong freedByOlder = NewestFreedOf(file, odd > even ? first : second, pageSize);
         Require(
-            NewestFreedOf(file, odd > even ? first : second, pageSize) <= NewestFreedOf(file, meta, pageSize),
+            freedByOlder <= NewestFreedOf(file, meta, pageSize) || freedByOlder > Math.Max(even, odd) + 2,
             0,
             "or page 1 has a wrong commit id");
 
