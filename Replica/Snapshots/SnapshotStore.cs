@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using System.Security.Cryptography;
 using System.Text.Json;
+using Cloud.Protocol.Inputs;
 using Cloud.Protocol.Primitives;
 using Cloud.Settlement.BlobStores;
 using static System.FormattableString;
@@ -38,8 +39,8 @@ public sealed class SnapshotStore(INamedStore store, Address rollup)
         {
             return await store.ReadAsync(IndexName, MaxIndexLength, cancellationToken).ConfigureAwait(false)
                 is not { } content ? []
-                : JsonSerializer.Deserialize<Index>(content, Json) is { Format: Format, Snapshots: var all }
-                    && all.All(static one => one is { Parts.Length: > 0 }) ? all
+                : JsonSerializer.Deserialize<Index>(Utf8Text.Of(content).Span, Json)
+                    is { Format: Format, Snapshots: var all } && all.All(static one => one is { Parts.Length: > 0 }) ? all
                 : throw new JsonException("It has another format.");
         }
         catch (JsonException damage)

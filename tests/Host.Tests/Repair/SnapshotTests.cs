@@ -97,6 +97,10 @@ public sealed class SnapshotTests(StoppedChain chain) : IDisposable
         await RefusedAsync("have the root", () => Forge([0x11, 0x22, 0x33, 0x44, 0x56]));
         await RefusedAsync("not those that L1 has proven", () => Forge(deployment.GenesisStateRoot.ToArray()));
 
+        // An index that an editor has saved with a byte order mark.
+        await File.WriteAllBytesAsync(index, (byte[])[0xef, 0xbb, 0xbf, .. files[index]], Token);
+        Assert.Equal(good.Checkpoint, Assert.Single(await snapshots.ListAsync(Token)).Checkpoint);
+
         // A disk that fills after the first part.
         SnapshotStore full = new(new FillingFolder(Path.Combine(folder, "full")), deployment.Genesis.Rollup);
         SnapshotException refusal =
