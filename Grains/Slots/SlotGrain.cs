@@ -39,6 +39,7 @@ internal sealed class SlotGrain(
     /// <summary>A silo that has not entered for so long, several heartbeats, is not named to the others any more.</summary>
     private static readonly TimeSpan Presence = TimeSpan.FromSeconds(2);
 
+    private readonly IPersistentState<TallyState> _state = state;
     private readonly IWorkRunner _work = work;
     private readonly TimeProvider _time = time;
     private readonly Dictionary<string, (ISiloFeed Feed, DateTimeOffset EnteredAt)> _silos = new(StringComparer.Ordinal);
@@ -53,6 +54,9 @@ internal sealed class SlotGrain(
     private protected override bool IsPosition => _isPosition;
 
     private protected override string Position => $"Slot {_slot}";
+
+    // The lock is stored after the certificate, as a second one.
+    private protected override bool LacksLock => _state.State.Certificates.Count == 1;
 
     public override Task OnActivateAsync(CancellationToken cancellationToken)
     {

@@ -167,10 +167,22 @@ internal abstract partial class TallyGrain<TTally, TProposal, TAttestation, TCer
 
     /// <summary>Whether what is stored may be asked for although the slot's time on L1 is over.</summary>
     /// <remarks>What a quorum attested can still be locked, and replicas that gave it up then fetch it here. A locked checkpoint is posted late, with attestations that nobody else has stored.</remarks>
-    private async ValueTask<bool> IsAwaited() =>
-        ServiceProvider.GetService<LocalReplica>()?.Node is { Options.Chain.Late: not null } replica
-            && !(replica.View.CheckpointedSlot >= Slot)
-        && (Now < rollup.Timetable.Consensus.InclusionEnd(Slot + ConsensusTimetable.LateSlots + 1) || (await Tally())?.Certificate(AttestationKind.Locked) is not null);
+    private async ValueTask<bool> IsAwaited()
+    {
+        if (ServiceProvider.GetService<LocalReplica>()?.Node is not { Options.Chain.Late: not null } replica)
+        {
+            return false;
+        }
+
+        bool mayLock = Now < rollup.Timetable.Consensus.InclusionEnd(Slot + ConsensusTimetable.LateSlots + 1);
+        return replica.View.CheckpointedSlot >= Slot
+            ? mayLock && LacksLock
+            : mayLock || (await Tally())?.Certificate(AttestationKind.Locked) is not null;
+    }
+
+    /// <summary>Whether a checkpoint is stored with a certificate and without a lock.</summary>
+    /// <remarks>If a reorg takes it off L1, its voters stay bound, so the others must still be able to vote.</remarks>
+    private protected virtual bool LacksLock => false;
 
     /// <summary>An empty tally of the position.</summary>
     private protected abstract TTally New(Committee committee);

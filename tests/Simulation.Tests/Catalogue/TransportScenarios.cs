@@ -148,6 +148,23 @@ public sealed class TransportScenarios
     }
 
     [Fact]
+    public void A_slot_that_landed_without_a_lock_keeps_its_certificate_for_a_reorg() => PipelineTest.Run(
+        async pipeline =>
+        {
+            pipeline.Load(8);
+            await pipeline.UntilSlot(2, pipeline.Setup.Slot / 2);
+            pipeline.Lose = static message => message.Method == nameof(IValidatorGrain.Lock);
+            await pipeline.UntilSlot(7);
+            Assert.Contains(pipeline.Landed(), landed => landed.Header.Slot == 2);
+
+            pipeline.Kill(0);
+            await pipeline.Restart(0);
+            Assert.Null((await pipeline.Grains.Slot(1).View())?.Certificate);
+            Assert.NotNull((await pipeline.Grains.Slot(2).View())?.Certificate);
+        },
+        Local);
+
+    [Fact]
     public void The_journal_keeps_an_abandoned_slot_while_it_can_still_be_locked() => PipelineTest.Run(
         async pipeline =>
         {
