@@ -49,7 +49,12 @@ public sealed class LoadSenderTests
         Task run = sender.RunAsync(Rate, TimeSpan.FromSeconds(1), Transfer, TestContext.Current.CancellationToken);
         while (target.Asked < _accounts.Length || _time.GetUtcNow() < Begin + TimeSpan.FromSeconds(6))
         {
-            AdvanceToNextTimer();
+            // A sender that starts after the load has ended never asks, so the clock waits for all of them.
+            if (target.Asked == _accounts.Length || _time.GetUtcNow() < Begin + TimeSpan.FromSeconds(1))
+            {
+                AdvanceToNextTimer();
+            }
+
             await Task.Yield();
         }
 
