@@ -110,8 +110,11 @@ public sealed class RestartTests : IDisposable
             new Uri(cloud.Address, $"/api/v1/events?types=transaction&after={log}-0"), Cancel));
         while (await lines.ReadLineAsync(Cancel) is { } line)
         {
+            // An old transaction can be proven or finalized at any time, and that is news.
             if (line.StartsWith("data:", StringComparison.Ordinal)
-                && line.Contains("\"hash\"", StringComparison.Ordinal))
+                && line.Contains("\"hash\"", StringComparison.Ordinal)
+                && !line.Contains("\"state\":\"proven\"", StringComparison.Ordinal)
+                && !line.Contains("\"state\":\"finalized\"", StringComparison.Ordinal))
             {
                 return line;
             }
