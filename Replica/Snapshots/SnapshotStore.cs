@@ -37,10 +37,15 @@ public sealed class SnapshotStore(INamedStore store, Address rollup)
     {
         try
         {
-            return await store.ReadAsync(IndexName, MaxIndexLength, cancellationToken).ConfigureAwait(false)
-                is not { } content ? []
-                : JsonSerializer.Deserialize<Index>(Utf8Text.Of(content).Span, Json)
-                    is { Format: Format, Snapshots: var all } && all.All(static one => one is { Parts.Length: > 0 }) ? all
+            if (await store.ReadAsync(IndexName, MaxIndexLength, cancellationToken).ConfigureAwait(false)
+                is not { } content)
+            {
+                return [];
+            }
+
+            return JsonSerializer.Deserialize<Index>(Utf8Text.Of(content).Span, Json) is { Format: Format } index
+                && index.Snapshots.All(static one => one is { Parts.Length: > 0 })
+                ? index.Snapshots
                 : throw new JsonException("It has another format.");
         }
         catch (JsonException damage)
