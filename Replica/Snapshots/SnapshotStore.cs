@@ -25,6 +25,7 @@ public sealed class SnapshotStore(INamedStore store, Address rollup)
         WriteIndented = true,
         RespectNullableAnnotations = true,
         RespectRequiredConstructorParameters = true,
+        Converters = { new TimestampConverter() },
     };
 
     private string IndexName => $"{rollup}/index.json";
@@ -50,8 +51,9 @@ public sealed class SnapshotStore(INamedStore store, Address rollup)
         }
         catch (JsonException damage)
         {
+            string place = damage.LineNumber is { } line ? Invariant($" (line {line + 1})") : "";
             throw new SnapshotException(
-                $"The index of snapshots, {IndexName}, is cut off, damaged or of another version.",
+                $"The index of snapshots, {IndexName}, is cut off, damaged or of another version{place}.",
                 $"Delete it. {Replace}",
                 damage);
         }
