@@ -6,7 +6,7 @@ namespace Cloud.Execution.Building;
 /// lengthens the wait for the next: at 200 transactions a second 5 ms become 5.3, at 2,000 they are 10, and from 3,200 on 25.
 /// Where flashblocks are slow to go out, processors or the database are short, and chunks' certificates wait for the same. Then there are fewer.
 /// </remarks>
-/// <param name="spacing">Shortest time between two flashblocks; zero where none closes early.</param>
+/// <param name="spacing">Shortest average time between flashblocks; zero where none closes early.</param>
 /// <param name="time">The clock.</param>
 internal sealed class FlashblockPace(TimeSpan spacing, TimeProvider time)
 {
@@ -19,9 +19,10 @@ internal sealed class FlashblockPace(TimeSpan spacing, TimeProvider time)
     private TimeSpan _lastDelay;
     private long _closed;
     private TimeSpan _wait;
+    private TimeSpan _lateness;
 
     /// <summary>How long until one may close early, zero or less where it may now; null where none does.</summary>
-    internal TimeSpan? Left => spacing <= TimeSpan.Zero ? null : _wait - time.GetElapsedTime(_closed);
+    internal TimeSpan? Left => spacing <= TimeSpan.Zero ? null : _wait - _lateness - time.GetElapsedTime(_closed);
 
     /// <summary>How long transactions are taken without a pause before what was taken is shown.</summary>
     internal TimeSpan Longest => _wait > spacing ? _wait : spacing;
@@ -30,6 +31,9 @@ internal sealed class FlashblockPace(TimeSpan spacing, TimeProvider time)
     /// <param name="transactions">How many it adds.</param>
     internal void Closing(int transactions)
     {
+        // Timers fire on the kernel's tick, up to 4 ms late. Counting from the due time keeps that out of the pace.
+        TimeSpan lateness = -Left ?? TimeSpan.Zero;
+        _lateness = lateness > TimeSpan.Zero && lateness < spacing ? lateness : TimeSpan.Zero;
         _closed = time.GetTimestamp();
         Wait(spacing + TimeSpan.FromTicks(Math.Min(transactions * PerTransaction.Ticks, (BusiestFactor - 1) * spacing.Ticks)));
     }

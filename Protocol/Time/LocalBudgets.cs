@@ -28,7 +28,7 @@ public sealed record LocalBudgets
     public TimeSpan FlashblockInterval { get; init; } = TimeSpan.FromMilliseconds(200);
 
     /// <summary>
-    /// Shortest time between flashblocks that close before their time, because there are transactions to show; zero where each waits for its time. More of them at once lengthen it.
+    /// Shortest average time between flashblocks that close before their time, because there are transactions to show; zero where each waits for its time. More of them at once lengthen it.
     /// </summary>
     public TimeSpan FlashblockSpacing { get; init; }
 

@@ -27,7 +27,7 @@ public sealed record RollupNodeOptions
     /// <summary>Time between flashblocks, from 10 ms to a chunk.</summary>
     public TimeSpan FlashblockInterval { get; init; } = TimeSpan.FromMilliseconds(200);
 
-    /// <summary>Shortest time between flashblocks that show transactions before the interval is over; zero where they wait for it. Where silos share storage each costs a write there.</summary>
+    /// <summary>Shortest average time between flashblocks that show transactions before the interval is over; zero where they wait for it. Where silos share storage each costs a write there.</summary>
     public TimeSpan? FlashblockSpacing { get; init; }
 
     /// <summary>With the sequential profile: how long before the slot's end its checkpoint is sent to L1; at least an L1 slot. Null for two L1 slots, 24 s on Ethereum. The other profiles publish while the next slot is built.</summary>

@@ -23,6 +23,20 @@ public sealed class FlashblockPaceTests
     }
 
     [Theory]
+    [InlineData(3, 5)]
+    [InlineData(5, 5)]
+    [InlineData(8, 2)]
+    [InlineData(10, 5)]
+    public void A_timer_that_fires_late_does_not_delay_the_next_flashblock(int closesAfterMs, int leftMs)
+    {
+        FlashblockPace pace = new(Spacing, _time);
+        pace.Closing(0);
+        _time.Advance(TimeSpan.FromMilliseconds(closesAfterMs));
+        pace.Closing(0);
+        Assert.Equal(TimeSpan.FromMilliseconds(leftMs), pace.Left);
+    }
+
+    [Theory]
     [InlineData(9, 9, 5)]
     [InlineData(2, 300, 5)]
     [InlineData(300, 2, 5)]
