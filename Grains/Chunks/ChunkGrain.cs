@@ -15,6 +15,7 @@ using Cloud.Protocol.Messages;
 using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Tallies;
 using Cloud.Protocol.Validation;
+using Cloud.Replica.Views;
 using Cloud.Replica.Work;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
@@ -175,6 +176,8 @@ internal sealed class ChunkGrain(
         await Tally();
         return hashes.IsDefaultOrEmpty ? [] : FeedAnswers.Bodies(hashes, hash => _bodies?.GetValueOrDefault(hash) ?? Bytes.Empty);
     }
+
+    private protected override ulong? NeedlessThrough(ReplicaView view) => view.CheckpointedSlot;
 
     private protected override AttestationKind KindOf(ChunkAttestation attestation) => attestation.Attestation;
 

@@ -16,6 +16,7 @@ using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Tallies;
 using Cloud.Protocol.Time;
 using Cloud.Protocol.Validation;
+using Cloud.Replica.Views;
 using Cloud.Replica.Work;
 using Microsoft.Extensions.Logging;
 using Orleans.Concurrency;
@@ -39,7 +40,6 @@ internal sealed class SlotGrain(
     /// <summary>A silo that has not entered for so long, several heartbeats, is not named to the others any more.</summary>
     private static readonly TimeSpan Presence = TimeSpan.FromSeconds(2);
 
-    private readonly IPersistentState<TallyState> _state = state;
     private readonly IWorkRunner _work = work;
     private readonly TimeProvider _time = time;
     private readonly Dictionary<string, (ISiloFeed Feed, DateTimeOffset EnteredAt)> _silos = new(StringComparer.Ordinal);
@@ -54,9 +54,6 @@ internal sealed class SlotGrain(
     private protected override bool IsPosition => _isPosition;
 
     private protected override string Position => $"Slot {_slot}";
-
-    // The lock is stored after the certificate, as a second one.
-    private protected override bool LacksLock => _state.State.Certificates.Count == 1;
 
     public override Task OnActivateAsync(CancellationToken cancellationToken)
     {
@@ -169,6 +166,9 @@ internal sealed class SlotGrain(
 
     public async Task<LockCertificate?> FindLock() => await Tally() is { } tally ? LockOf(tally) : null;
 
+    // After a reorg, lock votes and a late publication both need the stored certificate.
+    private protected override ulong? NeedlessThrough(ReplicaView view) => view.SettledSlot;
+
     private protected override AttestationKind KindOf(CheckpointAttestation attestation) => attestation.Attestation;
 
     private protected override AttestationKind KindOf(CheckpointCertificate certificate) => certificate.Attestation;
@@ -277,6 +277,14 @@ internal sealed class SlotGrain(
         }
 
         Duties.Start(DutyKind.Cleanup, _slot, () => ExpireBefore(_slot));
+        if (tally.Proposal is not null)
+        {
+            // The chain may rest after this slot, and then no later one clears it. The timer ends with the activation.
+            TimeSpan period = Rollup.Timetable.Consensus.Timing.Slot * ConsensusTimetable.LateSlots;
+            _ = this.RegisterGrainTimer(
+                Expire, new GrainTimerCreationOptions(period, period) { Interleave = true, KeepAlive = true });
+        }
+
         SlotResult result = tally.Certificate(AttestationKind.Executed) is not null ? SlotResult.CheckpointValid
             : tally.Proposal is not null ? SlotResult.CheckpointUnvalidated
             : _chunks.Count > 0 ? SlotResult.CheckpointMissed

@@ -10,6 +10,7 @@ using Cloud.Protocol.Messages;
 using Cloud.Protocol.Tallies;
 using Cloud.Protocol.Time;
 using Cloud.Protocol.Validation;
+using Cloud.Replica.Views;
 using Cloud.Replica.Work;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
@@ -174,15 +175,13 @@ internal abstract partial class TallyGrain<TTally, TProposal, TAttestation, TCer
             return false;
         }
 
-        bool mayLock = Now < rollup.Timetable.Consensus.InclusionEnd(Slot + ConsensusTimetable.LateSlots + 1);
-        return replica.View.CheckpointedSlot >= Slot
-            ? mayLock && LacksLock
-            : mayLock || (await Tally())?.Certificate(AttestationKind.Locked) is not null;
+        return !(NeedlessThrough(replica.View) >= Slot)
+            && (Now < rollup.Timetable.Consensus.InclusionEnd(Slot + ConsensusTimetable.LateSlots + 1)
+                || (await Tally())?.Certificate(AttestationKind.Locked) is not null);
     }
 
-    /// <summary>Whether a checkpoint is stored with a certificate and without a lock.</summary>
-    /// <remarks>If a reorg takes it off L1, its voters stay bound, so the others must still be able to vote.</remarks>
-    private protected virtual bool LacksLock => false;
+    /// <summary>The newest slot for which L1 has made such tallies needless; null for none.</summary>
+    private protected abstract ulong? NeedlessThrough(ReplicaView view);
 
     /// <summary>An empty tally of the position.</summary>
     private protected abstract TTally New(Committee committee);

@@ -39,6 +39,7 @@ internal sealed class CurrentView(IChainStorage storage, BlockTree tree, Pending
                 Locks = [.. tree.Tips.Unpublished],
                 Abandoned = tree.Abandoned,
                 CheckpointedSlot = tree.Tips.CheckpointedSlot,
+                SettledSlot = tree.Tips.Restart.Slot,
             });
             WaitingDeposits = inbox.CountWaiting(tree.InHashOf(tree.Head));
         }

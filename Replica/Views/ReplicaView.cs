@@ -45,6 +45,9 @@ public sealed class ReplicaView
     /// <summary>Slot of the newest checkpoint on L1; null for none.</summary>
     public ulong? CheckpointedSlot { get; internal init; }
 
+    /// <summary>Slot of the newest checkpoint that is settled, so that no reorg is expected to take it back.</summary>
+    public ulong? SettledSlot { get; internal init; }
+
     /// <summary>The newest L1 block that the node knows.</summary>
     public L1BlockRef? L1Head { get; }
 

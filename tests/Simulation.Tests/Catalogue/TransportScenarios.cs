@@ -147,22 +147,28 @@ public sealed class TransportScenarios
             });
     }
 
-    [Fact]
-    public void A_slot_that_landed_without_a_lock_keeps_its_certificate_for_a_reorg() => PipelineTest.Run(
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void A_slot_that_landed_keeps_its_certificate_until_it_is_settled(bool isLocked) => PipelineTest.Run(
         async pipeline =>
         {
             pipeline.Load(8);
             await pipeline.UntilSlot(2, pipeline.Setup.Slot / 2);
-            pipeline.Lose = static message => message.Method == nameof(IValidatorGrain.Lock);
+            pipeline.Lose = message => !isLocked && message.Method == nameof(IValidatorGrain.Lock);
             await pipeline.UntilSlot(7);
             Assert.Contains(pipeline.Landed(), landed => landed.Header.Slot == 2);
 
+            pipeline.Lose = null;
             pipeline.Kill(0);
             await pipeline.Restart(0);
-            Assert.Null((await pipeline.Grains.Slot(1).View())?.Certificate);
             Assert.NotNull((await pipeline.Grains.Slot(2).View())?.Certificate);
+
+            await pipeline.UntilSlot(16);
+            Assert.True(pipeline.Replica(0).View.SettledSlot >= 2);
+            Assert.Null((await pipeline.Grains.Slot(2).View())?.Certificate);
         },
-        Local);
+        Local with { Replica = Local.Replica with { Chain = Local.Replica.Chain with { SettleDepth = 28 } } });
 
     [Fact]
     public void The_journal_keeps_an_abandoned_slot_while_it_can_still_be_locked() => PipelineTest.Run(
