@@ -2,6 +2,7 @@ using Cloud.Gateway.Eth;
 using Cloud.Gateway.JsonRpc;
 using Cloud.Protocol.Primitives;
 using Cloud.Replica.Views;
+using Cloud.Storage;
 
 namespace Cloud.Gateway.Addresses;
 
@@ -15,9 +16,9 @@ internal sealed class AddressHistory
     private const int MaxDecodedTransactions = 100_000;
 
     private readonly AddressIndex? _index;
-    private readonly IndexedRange? _range;
     private readonly ReplicaView _view;
     private readonly CancellationToken _cancellation;
+    private IndexedRange? _range;
     private int _scannedBlocks;
     private int _scannedTransactions;
 
@@ -28,7 +29,7 @@ internal sealed class AddressHistory
     public AddressHistory(AddressIndex? index, ChainReader chain, CancellationToken cancellationToken)
     {
         // In this order: the view then has every block of the range.
-        IndexedRange? range = index?.ReadRange();
+        IndexedRange? range = index is null ? null : ReadIndex(index.ReadRange);
         _view = chain.View;
         _index = index;
         _range = range is not null && range.IsOf(_view) ? range : null;
@@ -65,8 +66,17 @@ internal sealed class AddressHistory
             int[]? indexes = null;
             if (_range is { } range && (ulong)number >= range.Low && (ulong)number <= range.High)
             {
-                if (_index!.FindNearest(address, (ulong)number, isDescending) is not { } entry
-                    || entry.Block < range.Low || entry.Block > range.High)
+                ulong from = (ulong)number;
+                (ulong Block, int[] Indexes)? nearest =
+                    ReadIndex(() => _index!.FindNearest(address, from, isDescending));
+                if (_range is null)
+                {
+                    // The same block again, without the index.
+                    number -= step;
+                    continue;
+                }
+
+                if (nearest is not { } entry || entry.Block < range.Low || entry.Block > range.High)
                 {
                     number = (long)(isDescending ? Math.Max(range.Low, _view.Oldest) : range.High);
                     continue;
@@ -108,7 +118,8 @@ internal sealed class AddressHistory
     public RpcError? FindTokens(Address holder, Address from, int limit, out Address[] tokens)
     {
         tokens = [];
-        SortedSet<Address> found = _range is null ? [] : [.. _index!.FindTokens(holder, from, limit)];
+        SortedSet<Address> found =
+            _range is null ? [] : [.. ReadIndex(() => _index!.FindTokens(holder, from, limit)) ?? []];
         for (ulong number = _range?.High + 1 ?? _view.Oldest; number <= _view.Latest.Number; number++)
         {
             _cancellation.ThrowIfCancellationRequested();
@@ -127,7 +138,24 @@ internal sealed class AddressHistory
     }
 
     /// <summary>The indexed block in which a transaction deployed a contract; null for none.</summary>
-    public ulong? FindCreation(Address contract) => _range is null ? null : _index!.FindCreation(contract);
+    public ulong? FindCreation(Address contract) =>
+        _range is null ? null : ReadIndex(() => _index!.FindCreation(contract));
+
+    /// <summary>If the index is damaged, or was closed for its rebuild, the request goes on without it.</summary>
+    private T? ReadIndex<T>(Func<T> read)
+    {
+        try
+        {
+            return read();
+        }
+        catch (Exception failure)
+            when (failure is StorageException { Fault: StorageFault.CorruptFile } or ObjectDisposedException)
+        {
+            // The store has reported the damage to the indexer.
+            _range = null;
+            return default;
+        }
+    }
 
     private BlockView? Read(ulong number, bool isScanned, out RpcError? error)
     {

@@ -42,20 +42,24 @@ internal sealed partial class AddressIndexer(
     /// <summary>The index; null until it is open, and for a node without a folder.</summary>
     public AddressIndex? Index => _index;
 
+    private string Folder => Path.Combine(node.Options.DataFolder, FolderName);
+
     /// <summary>Indexes the next blocks in one commit: new ones first, then old ones.</summary>
     /// <returns>False if there was nothing to do.</returns>
     public bool Step()
     {
         lock (_writing)
         {
-            AddressIndex index = _index ??= Open();
-            if (_isDamaged)
+            if (_isDamaged && _index is { } damaged)
             {
-                _isDamaged = false;
+                // Clearing would keep damaged pages, and a running search would take the empty index for complete.
                 LogRebuilding("it is damaged");
-                index.Clear();
+                (_index, _isDamaged) = (null, false);
+                damaged.Dispose();
+                Directory.Delete(Folder, recursive: true);
             }
 
+            AddressIndex index = _index ??= Open();
             ReplicaView view = node.View;
             (ulong oldest, ulong settled) = (view.Oldest, view.Recent[0].Number);
             IndexedRange? range = index.ReadRange();
@@ -104,8 +108,7 @@ internal sealed partial class AddressIndexer(
     /// <inheritdoc/>
     protected override async Task ExecuteAsync(CancellationToken stoppingToken)
     {
-        using IDisposable watch = StorageDamage.Watch(
-            Path.Combine(node.Options.DataFolder, FolderName), _ => _isDamaged = _index is not null);
+        using IDisposable watch = StorageDamage.Watch(Folder, _ => _isDamaged = _index is not null);
         while (node.Disk is not null && !stoppingToken.IsCancellationRequested)
         {
             TimeSpan pause;
@@ -116,6 +119,11 @@ internal sealed partial class AddressIndexer(
                     .StartNew(Work, stoppingToken, TaskCreationOptions.LongRunning, TaskScheduler.Default)
                     .ConfigureAwait(false);
                 alarms.Clear(Failed);
+            }
+            catch (StorageException) when (_isDamaged)
+            {
+                // The next step logs it, and starts a new index.
+                pause = PollInterval;
             }
             catch (Exception exception) when (!stoppingToken.IsCancellationRequested)
             {
@@ -144,16 +152,15 @@ internal sealed partial class AddressIndexer(
 
     private AddressIndex Open()
     {
-        string folder = Path.Combine(node.Options.DataFolder, FolderName);
         try
         {
-            return new AddressIndex(folder);
+            return new AddressIndex(Folder);
         }
         catch (StorageException e) when (e.Fault is StorageFault.CorruptFile or StorageFault.VersionMismatch)
         {
             LogRebuilding(e.Rule);
-            Directory.Delete(folder, recursive: true);
-            return new AddressIndex(folder);
+            Directory.Delete(Folder, recursive: true);
+            return new AddressIndex(Folder);
         }
     }
 

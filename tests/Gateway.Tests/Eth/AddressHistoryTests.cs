@@ -162,6 +162,23 @@ public sealed class AddressHistoryTests
     }
 
     [Fact]
+    public async Task A_search_that_meets_a_damaged_entry_reads_the_blocks_and_the_index_is_built_again()
+    {
+        await using StatusChain chain = await StatusChain.StartAsync();
+        Hash256 hash = await chain.SendAsync(chain.Transfer(0, 0, Receiver));
+        await SettleAsync(chain);
+        AddressIndex damaged = CatchUp(chain);
+        AddressHistory running = new(damaged, new ChainReader(chain.Node), Token);
+
+        MappedFile.Flip(Path.Combine(chain.Node.Options.DataFolder, AddressIndexer.FolderName), Receiver.ToArray());
+
+        Assert.Equal([hash.ToString()], Hashes(await chain.ResultAsync(Before, Receiver.ToString(), 0, 10)));
+        Assert.NotSame(damaged, CatchUp(chain));
+        Assert.Equal(1UL, CatchUp(chain).FindNearest(Receiver, 0, isDescending: false)?.Block);
+        Assert.Single(Assert.IsType<HistoryPage.Found>(running.Search(Receiver, 0, 10, false)).Transactions);
+    }
+
+    [Fact]
     public async Task The_receiver_of_tokens_has_the_transfers_in_its_history_and_the_tokens_in_pages()
     {
         Address[] tokens = [.. Enumerable.Range(0x1000, 30).Select(number => Address.Parse($"0x{number:x40}"))];

@@ -1,0 +1,19 @@
+namespace Cloud.Gateway.Tests.Support;
+
+/// <summary>Damages an LMDB file in place. LMDB maps the file, so a running gateway sees the change.</summary>
+internal static class MappedFile
+{
+    /// <summary>Flips a bit in the last byte of every occurrence of some bytes.</summary>
+    public static void Flip(string folder, byte[] content)
+    {
+        using FileStream stream =
+            new(Path.Combine(folder, "data.mdb"), FileMode.Open, FileAccess.ReadWrite, FileShare.ReadWrite);
+        byte[] bytes = new byte[stream.Length];
+        stream.ReadExactly(bytes);
+        for (int at = 0; bytes.AsSpan(at).IndexOf(content) is >= 0 and var next; at += next + 1)
+        {
+            stream.Position = at + next + content.Length - 1;
+            stream.WriteByte((byte)(content[^1] ^ 1));
+        }
+    }
+}
