@@ -87,6 +87,10 @@ public abstract record ProofRung
     {
         /// <inheritdoc/>
         public override string Status => "checkpointed";
+
+        /// <summary>The chunk with a zero signature, in a proof that starts with this rung; else null.</summary>
+        /// <remarks>Blobs do not carry the producer's signature. The header on L1 commits to the chunk.</remarks>
+        public Proposed? UnsignedChunk { get; init; }
     }
 
     /// <summary>The checkpoint is proven on L1.</summary>

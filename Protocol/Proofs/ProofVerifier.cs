@@ -163,12 +163,15 @@ public sealed class ProofVerifier
 
         private RungVerdict Check(ProofRung.Proposed rung)
         {
-            ChunkHeader header = rung.Chunk.Header;
-            if (CheckProducer(rung, rung.Chunk.Context, header.Statement, rung.Chunk.Signature, header.Producer, header.Slot) is { } fault)
-            {
-                return fault;
-            }
+            (ChunkProposal chunk, ChunkHeader header) = (rung.Chunk, rung.Chunk.Header);
+            return CheckProducer(rung, chunk.Context, header.Statement, chunk.Signature, header.Producer, header.Slot)
+                ?? CheckContent(rung);
+        }
 
+        /// <summary>Whether a chunk has the transaction and its receipt, whoever signed it.</summary>
+        private RungVerdict CheckContent(ProofRung.Proposed rung)
+        {
+            ChunkHeader header = rung.Chunk.Header;
             if (rung.TransactionIndex < 0 || rung.TransactionIndex >= header.Transactions.Length || header.Transactions[rung.TransactionIndex] != proof.Transaction)
             {
                 return Fail(rung, ProofFault.TransactionMissing, $"the chunk does not hold the transaction at place {rung.TransactionIndex}");
@@ -259,9 +262,22 @@ public sealed class ProofVerifier
                     : null;
         }
 
+        /// <summary>A verdict names the committee whose signatures were checked, so such a proof has none.</summary>
+        private RungVerdict? CheckUnsigned(ProofRung.Checkpointed rung, ProofRung.Proposed chunk) =>
+            chunk.Chunk.Context != proof.Context ? Fail(rung, ProofFault.OtherRollup, "the chunk is of another rollup")
+            : proof.Committee is not null || !ReferenceEquals(proof.Rungs[0], rung)
+                ? Fail(rung, ProofFault.WrongSignature, "an unsigned chunk comes without a committee or a lower rung")
+            : CheckContent(chunk) is { IsValid: false } wrong ? Fail(rung, wrong.Fault, wrong.Detail)
+            : null;
+
         private RungVerdict Check(ProofRung.Checkpointed rung)
         {
             CheckpointHeader header = rung.Header;
+            if (rung.UnsignedChunk is { } unsigned && CheckUnsigned(rung, unsigned) is { } refused)
+            {
+                return refused;
+            }
+
             if (CheckPlace(rung, header, rung.Chunks, out ChunkHeader chunk) is { } misplaced)
             {
                 return misplaced;

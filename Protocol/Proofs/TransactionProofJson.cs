@@ -134,16 +134,7 @@ public static class TransactionProofJson
                 writer.WriteString("flashblock"u8, Hex.Encode(preconfirmed.Flashblock.Encode()));
                 break;
             case ProofRung.Proposed proposed:
-                writer.WriteString("chunk"u8, Hex.Encode(proposed.Chunk.Encode()));
-                writer.WriteNumber("transactionIndex"u8, proposed.TransactionIndex);
-                writer.WriteString("receipt"u8, proposed.Receipt.ToString());
-                writer.WriteStartArray("receiptNodes"u8);
-                foreach (Bytes node in proposed.ReceiptNodes)
-                {
-                    writer.WriteStringValue(node.ToString());
-                }
-
-                writer.WriteEndArray();
+                WriteChunk(writer, proposed);
                 break;
             case ProofRung.Attested attested:
                 writer.WriteString("certificate"u8, Hex.Encode(attested.Certificate.Encode()));
@@ -172,6 +163,11 @@ public static class TransactionProofJson
                     writer.WriteString("certificate"u8, Hex.Encode(certificate.Encode()));
                 }
 
+                if (checkpointed.UnsignedChunk is { } unsigned)
+                {
+                    WriteChunk(writer, unsigned);
+                }
+
                 Write(writer, checkpointed.L1);
                 break;
             case ProofRung.Proven proven:
@@ -185,6 +181,20 @@ public static class TransactionProofJson
         }
 
         writer.WriteEndObject();
+    }
+
+    private static void WriteChunk(Utf8JsonWriter writer, ProofRung.Proposed proposed)
+    {
+        writer.WriteString("chunk"u8, Hex.Encode(proposed.Chunk.Encode()));
+        writer.WriteNumber("transactionIndex"u8, proposed.TransactionIndex);
+        writer.WriteString("receipt"u8, proposed.Receipt.ToString());
+        writer.WriteStartArray("receiptNodes"u8);
+        foreach (Bytes node in proposed.ReceiptNodes)
+        {
+            writer.WriteStringValue(node.ToString());
+        }
+
+        writer.WriteEndArray();
     }
 
     private static void Write(Utf8JsonWriter writer, L1Anchor anchor)
@@ -302,7 +312,7 @@ public static class TransactionProofJson
             {
                 "stored" => ParseStored(element),
                 "preconfirmed" => Message<Flashblock>(element, "flashblock") is { } flashblock ? new ProofRung.Preconfirmed(flashblock) : null,
-                "proposed" => ParseProposed(element),
+                "proposed" => ParseProposed(element, Message<ChunkProposal>(element, "chunk")),
                 "attested" when element.TryGetProperty("header", out _) => ParseAttestedFlashblock(element),
                 "attested" => Message<ChunkCertificate>(element, "certificate") is { } certificate ? new ProofRung.Attested(certificate) : null,
                 "locked" => Message<LockCertificate>(element, "certificate") is { } votes
@@ -334,9 +344,8 @@ public static class TransactionProofJson
             return _fault is null ? new ProofRung.Stored(certificate!, transactions, keys.DrainToImmutable()) : null;
         }
 
-        private ProofRung.Proposed? ParseProposed(JsonElement element)
+        private ProofRung.Proposed? ParseProposed(JsonElement element, ChunkProposal? chunk)
         {
-            ChunkProposal? chunk = Message<ChunkProposal>(element, "chunk");
             ulong index = Number(element, "transactionIndex");
             Bytes receipt = ByteString(element, "receipt");
             ImmutableArray<Bytes>.Builder nodes = ImmutableArray.CreateBuilder<Bytes>();
@@ -392,7 +401,21 @@ public static class TransactionProofJson
             ImmutableArray<Hash256> chunks = Hashes(element, "chunks", MessageLimits.MaxTransactionsPerChunk);
             CheckpointCertificate? certificate = element.TryGetProperty("certificate", out _) ? Message<CheckpointCertificate>(element, "certificate") : null;
             L1Anchor anchor = ParseAnchor(element);
-            return _fault is null ? new ProofRung.Checkpointed(header!, chunks, certificate, anchor) : null;
+            ProofRung.Proposed? unsigned = null;
+            if (element.TryGetProperty("chunk", out _))
+            {
+                ChunkProposal? chunk = ChunkProposal.DecodeStored(ByteString(element, "chunk").Span);
+                if (chunk is null)
+                {
+                    Fail("chunk: a chunk proposal is expected");
+                }
+
+                unsigned = ParseProposed(element, chunk);
+            }
+
+            return _fault is null
+                ? new ProofRung.Checkpointed(header!, chunks, certificate, anchor) { UnsignedChunk = unsigned }
+                : null;
         }
 
         private L1Anchor ParseAnchor(JsonElement rung)

@@ -190,12 +190,15 @@ class Walk {
     return `${producer} signed flashblock ${index} of chunk ${chunk} in slot ${slot}, block ${block}, with the transaction`;
   }
 
-  #proposed(rung: Record<string, unknown>): string {
+  #proposed(rung: Record<string, unknown>, isSigned = true): string {
     const [payload, signature] = this.#message(rung['chunk'], 'chunk', kinds.ChunkProposal, 2, 3);
     const field = fields(payload, 7);
     const header = fields(field[5]);
     const chunk: Chunk = { slot: number(field[0]), producer: address(field[1]), index: number(field[2]), hash: toHex(keccak_256(payload!.raw)), block: number(header[8]) };
-    this.#producer('ChunkProposal', [word(chunk.slot), word(chunk.index), fromHex(chunk.hash)], bytes(signature, 65), chunk.producer, chunk.slot);
+    if (isSigned) {
+      const values = [word(chunk.slot), word(chunk.index), fromHex(chunk.hash)];
+      this.#producer('ChunkProposal', values, bytes(signature, 65), chunk.producer, chunk.slot);
+    }
     const place = natural(rung['transactionIndex'], 'transactionIndex');
     const held = fields(field[6])[place];
     if (held === undefined || toHex(bytes(held, 32)) !== this.transaction) {
@@ -257,6 +260,13 @@ class Walk {
   }
 
   #checkpointed(rung: Record<string, unknown>): { detail: string; toConfirm: L1Anchor } {
+    // Blobs do not carry the producer's signature, so a proof from L1 starts here and brings its chunk.
+    if (rung['chunk'] !== undefined) {
+      if (this.committee !== null || this.#flashblock !== null || this.#chunk !== null) {
+        throw new Fault('wrong-signature', 'an unsigned chunk comes without a committee or a lower rung');
+      }
+      this.#proposed(rung, false);
+    }
     const encoded = byteString(rung['header'], 'header');
     const hash = toHex(keccak_256(encoded));
     const anchor = anchorOf(rung);

@@ -61,6 +61,28 @@ test('a lock is shown by the votes of a quorum over a checkpoint with the chunk'
   assert.equal(faultOf(shorter, 'locked'), 'not-committed');
 });
 
+test('a proof from L1 starts at checkpointed, and its unsigned chunk must be the one in the checkpoint', () => {
+  const fromL1 = (): Sample => {
+    const { committee, ...proof } = sample();
+    assert.ok(committee);
+    const [, proposed, , checkpointed, ...above] = proof.rungs;
+    const chunk = (proposed!['chunk'] as string).slice(0, -130) + '0'.repeat(128) + '1b';
+    return { ...proof, rungs: [{ ...proposed, ...checkpointed, chunk, certificate: undefined }, ...above] };
+  };
+  const faultWith = (key: string, change: (value: string) => unknown) => {
+    const proof = fromL1();
+    proof.rungs[0]![key] = change(proof.rungs[0]![key] as string);
+    return faultOf(proof, 'checkpointed');
+  };
+  const verdict = verify(fromL1());
+  assert.deepEqual([verdict.isValid, verdict.proven, verdict.succeeded], [true, 'finalized', true]);
+  assert.equal(faultWith('chunk', (text) => flipped(text, text.length - 140)), 'not-committed');
+  assert.equal(faultWith('chunk', () => undefined), 'no-footing');
+  assert.equal(faultWith('transactionIndex', () => 1), 'transaction-missing');
+  assert.equal(faultWith('receipt', (text) => flipped(text, 12)), 'receipt-not-proven');
+  assert.equal(faultOf({ ...sample(), rungs: fromL1().rungs }, 'checkpointed'), 'wrong-signature');
+});
+
 test('no bit of what was signed can be changed', () => {
   for (const [rung, key] of [[0, 'flashblock'], [1, 'chunk'], [2, 'certificate'], [3, 'certificate'], [3, 'header'], [1, 'receipt']] as const) {
     const text = sample().rungs[rung]![key] as string;

@@ -70,6 +70,34 @@ public sealed class ProofVerifierTests
     }
 
     [Fact]
+    public void A_proof_from_L1_starts_at_checkpointed_and_its_unsigned_chunk_must_be_the_one_in_the_checkpoint()
+    {
+        ProofRung.Proposed chunk = (ProofRung.Proposed)_sample.Proof.Rungs[1] with { Chunk = Unsigned(_sample.Chunk) };
+        byte[] written = TransactionProofJson.Write(With(chunk));
+        ProofVerdict verdict =
+            new ProofVerifier().Verify(Assert.IsType<ProofReading.Ok>(TransactionProofJson.Read(written)).Proof);
+        Assert.Equal((true, "finalized", true), (verdict.IsValid, verdict.Proven, verdict.Succeeded));
+
+        AssertFault(ProofFault.NotCommitted, 0, With(chunk with { Chunk = Unsigned(_sample.Chunk.WithLast(true)) }));
+        AssertFault(ProofFault.TransactionMissing, 0, With(chunk with { TransactionIndex = 1 }));
+        AssertFault(ProofFault.ReceiptNotProven, 0, With(chunk with { Receipt = _sample.Receipts[3].Encode() }));
+        AssertFault(ProofFault.WrongSignature, 0, With(chunk) with { Committee = _sample.Rollup.Committee });
+        AssertFault(ProofFault.NoFooting, 0, With(null));
+
+        ChunkProposal Unsigned(ChunkHeader header) => new(_sample.Rollup.Context, header, default);
+
+        TransactionProof With(ProofRung.Proposed? unsigned) => _sample.Proof with
+        {
+            Committee = null,
+            Rungs =
+            [
+                (ProofRung.Checkpointed)_sample.Proof.Rungs[3] with { Certificate = null, UnsignedChunk = unsigned },
+                .. _sample.Proof.Rungs[4..],
+            ],
+        };
+    }
+
+    [Fact]
     public void Every_rung_of_a_sound_proof_is_valid()
     {
         ProofVerdict verdict = new ProofVerifier().Verify(_sample.Proof);
