@@ -12,6 +12,12 @@ public static class StorageRemedy
 
     /// <summary>For data that L1 cannot rebuild, such as the slashing-protection database.</summary>
     public const string Restore =
-        "Do not delete it or replace it with an older copy: validators could sign twice. Stop the process, make a new "
-        + "data folder with cloud backup and cloud restore, copy the folder blobs into it, and start there.";
+        "Do not delete it or replace it with an older copy: validators could sign twice. A node repairs this by itself "
+        + "when it finds it. By hand: stop the process, make a new data folder with cloud backup and cloud restore, "
+        + "copy the folder blobs into it, and start there.";
+
+    /// <summary>For the incidents and proofs of a gateway.</summary>
+    public const string Salvage =
+        "A node repairs this by itself when it finds it, and keeps the intact records. By hand: stop the process, and "
+        + "restore the folder status from a copy or move it out of the data folder.";
 }

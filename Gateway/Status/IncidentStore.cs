@@ -28,7 +28,8 @@ internal sealed class IncidentStore
         (_capacity, _archive) = (options.MaxIncidents, archive);
         if (archive is not null)
         {
-            byte[] tables = [StatusArchive.Reorgs, StatusArchive.Broken, StatusArchive.Evidence];
+            byte[] tables =
+                [StatusArchive.Reorgs, StatusArchive.Broken, StatusArchive.Evidence, StatusArchive.SpentIds];
             _last = tables.Max(archive.LastOf);
             _reorgs.AddRange(Reorgs(null).Take(NewestReorgsKept).Reverse());
         }
@@ -36,6 +37,28 @@ internal sealed class IncidentStore
 
     /// <summary>The few reorganisations of an overview, without a read from disk.</summary>
     public IEnumerable<ReorgDocument> NewestReorgs => Enumerable.Reverse(_reorgs).Take(NewestReorgsKept);
+
+    /// <summary>Builds the indexes of an imported archive, and rules out the ids of its lost incidents.</summary>
+    /// <param name="archive">An archive without indexes.</param>
+    /// <param name="now">The present.</param>
+    public static void Reindex(StatusArchive archive, DateTimeOffset now)
+    {
+        foreach ((_, byte[] value) in archive.ReadBelow(StatusArchive.Broken, ulong.MaxValue))
+        {
+            BrokenPromiseDocument broken = StatusJson.Read<BrokenPromiseDocument>(value);
+            byte[] key = KeyOfBroken(broken.Transaction);
+            archive.Put(key, StatusJson.Write(ReadBroken(archive.Find(key)).Insert(0, broken)));
+        }
+
+        foreach ((ulong number, byte[] value) in archive.ReadBelow(StatusArchive.Evidence, ulong.MaxValue))
+        {
+            archive.Put(KeyOfEvidence(StatusJson.Read<EvidenceDocument>(value).Id), BitConverter.GetBytes(number));
+        }
+
+        // The highest id may be lost. No gateway stores an incident each microsecond, so the clock is ahead of it.
+        long microseconds = (now - DateTimeOffset.UnixEpoch).Ticks / TimeSpan.TicksPerMicrosecond;
+        archive.Put(RecordKey.Of(StatusArchive.SpentIds, (ulong)microseconds), []);
+    }
 
     /// <summary>Reorganisations before the one with an id; all for null.</summary>
     public IEnumerable<ReorgDocument> Reorgs(string? before) => _archive is null
@@ -56,9 +79,7 @@ internal sealed class IncidentStore
     /// <summary>The broken promises of a transaction, oldest first.</summary>
     public ImmutableArray<BrokenPromiseDocument> BrokenOf(Hash256 transaction) =>
         _archive is null ? [.. _broken.Where(broken => broken.Transaction == transaction)]
-        : _archive.Find(RecordKey.Of(StatusArchive.BrokenByTransaction, transaction)) is { } stored
-            ? StatusJson.Read<ImmutableArray<BrokenPromiseDocument>>(stored)
-        : [];
+        : ReadBroken(_archive.Find(KeyOfBroken(transaction)));
 
     /// <summary>Keeps a reorganisation under the next id.</summary>
     /// <param name="reorg">The reorganisation, with any id.</param>
@@ -98,9 +119,9 @@ internal sealed class IncidentStore
         }
 
         broken = broken with { Id = NextId('b') };
-        _archive.Put(RecordKey.Of(StatusArchive.Broken, _last), StatusJson.Write(broken));
-        _archive.Put(
-            RecordKey.Of(StatusArchive.BrokenByTransaction, broken.Transaction), StatusJson.Write(earlier.Add(broken)));
+        _archive.Put([
+            (RecordKey.Of(StatusArchive.Broken, _last), StatusJson.Write(broken)),
+            (KeyOfBroken(broken.Transaction), StatusJson.Write(earlier.Add(broken)))]);
         return broken;
     }
 
@@ -119,8 +140,12 @@ internal sealed class IncidentStore
             return true;
         }
 
-        _archive.Put(RecordKey.Of(StatusArchive.Evidence, ++_last), StatusJson.Write(evidence));
-        _archive.Put(KeyOfEvidence(evidence.Id), BitConverter.GetBytes(_last));
+        _archive.Put([
+            (RecordKey.Of(StatusArchive.Evidence, ++_last), StatusJson.Write(evidence)),
+            (KeyOfEvidence(evidence.Id), BitConverter.GetBytes(_last))]);
+
+        // A replay need not find the fault again, and would then give the later incidents other ids.
+        _archive.Flush();
         return true;
     }
 
@@ -138,6 +163,12 @@ internal sealed class IncidentStore
     /// <summary>Stored documents have whole milliseconds.</summary>
     private static bool IsBefore(DateTimeOffset left, DateTimeOffset right) =>
         left.ToUnixTimeMilliseconds() < right.ToUnixTimeMilliseconds();
+
+    private static byte[] KeyOfBroken(Hash256 transaction) =>
+        RecordKey.Of(StatusArchive.BrokenByTransaction, transaction);
+
+    private static ImmutableArray<BrokenPromiseDocument> ReadBroken(byte[]? stored) =>
+        stored is null ? [] : StatusJson.Read<ImmutableArray<BrokenPromiseDocument>>(stored);
 
     private static byte[] KeyOfEvidence(string id) =>
         RecordKey.Of(StatusArchive.EvidenceById, Keccak256.Hash(Encoding.UTF8.GetBytes(id)));

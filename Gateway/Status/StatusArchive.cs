@@ -1,3 +1,4 @@
+using Cloud.Storage;
 using Cloud.Storage.Lmdb;
 using Cloud.Storage.Records;
 
@@ -6,7 +7,7 @@ namespace Cloud.Gateway.Status;
 /// <summary>What the status API keeps for good, on disk. Thread-safe.</summary>
 /// <remarks>
 /// Writes are collected and committed together, since one event can break tens of thousands of promises. What a crash
-/// loses comes again when the node replays its journal. Reads throw a <see cref="Storage.StorageException"/> for a
+/// loses comes again when the node replays its journal. Reads throw a <see cref="StorageException"/> for a
 /// damaged record.
 /// </remarks>
 internal sealed class StatusArchive : IDisposable
@@ -19,8 +20,12 @@ internal sealed class StatusArchive : IDisposable
     public const byte Checkpoints = 7;
     public const byte Chunks = 8;
 
+    /// <summary>Keys without values. No incident gets an id up to the highest of them.</summary>
+    public const byte SpentIds = 9;
+
     private const byte Progress = 1;
     private const int Page = 64;
+    private const int RecordsPerImport = 4096;
 
     /// <summary>After a crash the events of about this long are examined again.</summary>
     private static readonly TimeSpan ProgressInterval = TimeSpan.FromSeconds(10);
@@ -30,8 +35,7 @@ internal sealed class StatusArchive : IDisposable
         Format = "preconf-cloud status 1",
         MapSize = 1L << 26,
         MaxDatabases = 2,
-        Remedy = "Stop the process, and restore the folder status from a copy or move it out of the data folder. "
-            + "Without it, this gateway has no incidents and proofs from before.",
+        Remedy = StorageRemedy.Salvage,
     };
 
     private readonly Lock _gate = new();
@@ -68,11 +72,38 @@ internal sealed class StatusArchive : IDisposable
         }
     }
 
-    public void Put(byte[] key, byte[] value)
+    public void Put(byte[] key, byte[] value) => Put([(key, value)]);
+
+    /// <summary>Puts records that go into the same commit.</summary>
+    public void Put(ReadOnlySpan<(byte[] Key, byte[] Value)> records)
     {
         lock (_gate)
         {
-            _pending[Convert.ToHexString(key)] = (key, value);
+            foreach ((byte[] key, byte[] value) in records)
+            {
+                _pending[Convert.ToHexString(key)] = (key, value);
+            }
+        }
+    }
+
+    /// <summary>Stores the records of a damaged archive, without its indexes: these may be out of date.</summary>
+    public void Import(IEnumerable<(byte[] Key, byte[] Value)> records)
+    {
+        foreach ((byte[] Key, byte[] Value)[] some in records.Chunk(RecordsPerImport))
+        {
+            foreach ((byte[] key, byte[] value) in some)
+            {
+                if (key is [Reorgs or Broken or Evidence or Checkpoints or Chunks or SpentIds, ..])
+                {
+                    Put(key, value);
+                }
+                else if (key is [Progress, ..] && StatusProgress.Decode(value) is var old && old.At > _handled.At)
+                {
+                    Advance(old);
+                }
+            }
+
+            Flush();
         }
     }
 

@@ -41,6 +41,10 @@ internal sealed partial class StatusBook
         }
     }
 
+    /// <inheritdoc cref="ArchivedProofs.FetchAsync"/>
+    public Task FetchProofAsync(Hash256 transaction, CancellationToken cancellationToken) =>
+        _archivedProofs.FetchAsync(transaction, cancellationToken);
+
     /// <inheritdoc cref="TransactionDocuments.Proof"/>
     public TransactionProof? Proof(in Hash256 hash, TransactionState? rung, out bool isKnown)
     {

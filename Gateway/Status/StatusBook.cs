@@ -74,7 +74,7 @@ internal sealed partial class StatusBook : IDisposable
             throw;
         }
 
-        _archivedProofs = new ArchivedProofs(_archive, settlement, node.Genesis.Context);
+        _archivedProofs = new ArchivedProofs(_archive, settlement, node);
         _backlog = node.Events.Newest;
         _progress = _archive?.Before ?? default;
         _isRebuilding = node.View.Tips.Checkpointed.Number < _progress.Checkpointed;
@@ -191,7 +191,11 @@ internal sealed partial class StatusBook : IDisposable
     }
 
     /// <summary>Stores what is not stored yet.</summary>
-    public void Dispose() => _archive?.Dispose();
+    public void Dispose()
+    {
+        _archivedProofs.Dispose();
+        _archive?.Dispose();
+    }
 
     /// <summary>Tells of what time alone changes: phases and results of slots, and what L1 says of checkpoints.</summary>
     public void Tick()
@@ -423,6 +427,7 @@ internal sealed partial class StatusBook : IDisposable
         _lastHistory = history.Append(in entry, in _lastHistory);
         _transactions.Remember(change.Transaction, _lastHistory);
         NoteL1(change.Status);
+        bool isNewIncident = false;
         if (change.Broken is { } reason)
         {
             _lastBreak = reason;
@@ -433,7 +438,7 @@ internal sealed partial class StatusBook : IDisposable
                 if (_incidents.TryAdd(unnamed, _isReplay) is { } broken)
                 {
                     _metrics.Broken(broken.Reason.Code);
-                    Emit(EventNames.Broken, broken);
+                    isNewIncident = EmitIncident(EventNames.Broken, broken);
                 }
             }
         }
@@ -442,7 +447,7 @@ internal sealed partial class StatusBook : IDisposable
             Count(change, history.First, before);
         }
 
-        if (!_isReplay && (!_isRebuilding || change.Broken is not null || change.Status.Level < 2))
+        if (isNewIncident || (!_isReplay && (!_isRebuilding || change.Broken is not null || change.Status.Level < 2)))
         {
             Log.Add(new TransactionStep(_ladders, change.Transaction, _lastHistory));
         }
@@ -617,7 +622,7 @@ internal sealed partial class StatusBook : IDisposable
         if (_incidents.TryAdd(document))
         {
             _metrics.Evidence();
-            Emit(EventNames.Evidence, document);
+            EmitIncident(EventNames.Evidence, document);
         }
     }
 
@@ -626,16 +631,30 @@ internal sealed partial class StatusBook : IDisposable
         if (_incidents.TryAdd(unnamed, _isReplay) is { } reorg)
         {
             _metrics.Reorg(reorg.Kind);
-            Emit(EventNames.Reorg, reorg);
+            EmitIncident(EventNames.Reorg, reorg);
         }
     }
 
     private void Emit(string name, object document)
     {
-        if (!_isReplay && (!_isRebuilding || name is EventNames.Broken or EventNames.Reorg or EventNames.Evidence))
+        if (!_isReplay && !_isRebuilding)
         {
             Log.Add(name, document);
         }
+    }
+
+    /// <summary>Emits an incident that was not stored before.</summary>
+    /// <returns>False in a replay without stored progress, where an earlier process may have emitted any.</returns>
+    private bool EmitIncident(string name, object document)
+    {
+        // A process can be killed after its node has journaled the cause, and before it has emitted the incident.
+        bool isNews = !_isReplay || (_archive is not null && _archive.Before != default);
+        if (isNews)
+        {
+            Log.Add(name, document);
+        }
+
+        return isNews;
     }
 
     private void TellChunk(ChunkRecord record) => Emit(EventNames.Chunk, _documents.DocumentOf(record, _node.View, withFlashblocks: false));

@@ -116,16 +116,15 @@ internal sealed class StatusEndpoints(
             try
             {
                 document = answer(context);
+                if (document is Task<object> late)
+                {
+                    document = await late.ConfigureAwait(false);
+                }
             }
             catch (StorageException exception) when (exception.Fault == StorageFault.CorruptFile)
             {
                 context.RequestServices.GetService<AlarmRegistry>()?.Raise(DamagedRecord, exception.Message);
                 document = Problems.Damaged();
-            }
-
-            if (document is Task<object> late)
-            {
-                document = await late.ConfigureAwait(false);
             }
 
             if (document is ProblemDocument problem)
@@ -245,9 +244,23 @@ internal sealed class StatusEndpoints(
             }
         }
 
+        return ProveAsync(context, hash, rung);
+    }
+
+    private async Task<object> ProveAsync(HttpContext context, Hash256 hash, TransactionState? rung)
+    {
+        if (rung is null or >= TransactionState.Checkpointed)
+        {
+            await book.FetchProofAsync(hash, context.RequestAborted).ConfigureAwait(false);
+        }
+
         if (book.Proof(in hash, rung, out bool isKnown) is not { } proof)
         {
-            return isKnown ? Problems.NoProof("The transaction has not reached that status, or its proof is not kept any more.") : Problems.NoTransaction(node.View, in hash);
+            return isKnown
+                ? Problems.NoProof(
+                    "The transaction has not reached that status, or its proof is not kept any more. From checkpointed "
+                    + "on, a gateway that can read the checkpoint's blobs has a proof.")
+                : Problems.NoTransaction(node.View, in hash);
         }
 
         context.Response.Headers.ContentDisposition = $"attachment; filename=\"{hash.ToString()[..12]}-{proof.Rungs[^1].Status}.proof.json\"";

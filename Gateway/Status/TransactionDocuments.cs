@@ -120,6 +120,9 @@ internal sealed class TransactionDocuments(
 
         // The verifiers of format version 1 refuse a rung that they do not know: a lock is shown to those who ask for it.
         ImmutableArray<ProofRung> rungs = ProofRungsOf(hash, found, rung ?? (top == TransactionState.Locked ? TransactionState.Attested : top), history);
+
+        // Blobs carry no signatures, so a chunk that was read from L1 has none.
+        rungs = rungs.Any(static item => item is ProofRung.Proposed { Chunk.Signature.R.IsZero: true }) ? [] : rungs;
         if (top >= TransactionState.Checkpointed && found is not null)
         {
             rungs = OrArchived(rungs, found, rung ?? top);
@@ -158,8 +161,7 @@ internal sealed class TransactionDocuments(
     private ImmutableArray<ProofRung> OrArchived(
         ImmutableArray<ProofRung> remembered, TransactionView found, TransactionState top)
     {
-        bool isUsable = !remembered.IsEmpty
-            && !remembered.Any(static rung => rung is ProofRung.Proposed { Chunk.Signature.R.IsZero: true });
+        bool isUsable = !remembered.IsEmpty;
         return !(isUsable && remembered[^1].Status == NameOf(top))
             && archived.Find(found, top) is [.., var highest] stored
             && (!isUsable || highest.Status == NameOf(top))
@@ -253,13 +255,8 @@ internal sealed class TransactionDocuments(
     {
         TransactionState rung = StatusDocuments.StateOf(entry.Status);
         (RungDetailDocument detail, bool hasProof) = DetailOf(entry.Status, view);
-        hasProof = hasProof || entry.Status switch
-        {
-            TransactionStatus.Checkpointed checkpointed => archived.Has(checkpointed.Place.Block),
-            TransactionStatus.Proven proven => archived.Has(proven.Place.Block),
-            TransactionStatus.Finalized final => archived.Has(final.Place.Block),
-            _ => false,
-        };
+        hasProof |= archived.IsAvailable
+            && rung is TransactionState.Checkpointed or TransactionState.Proven or TransactionState.Finalized;
         return new RungDocument(
             rung,
             entry.At,
@@ -296,7 +293,7 @@ internal sealed class TransactionDocuments(
                     },
                     opened?.Proofs?.HasFlashblock(preconfirmed.PayloadHash) == true);
             case TransactionStatus.Proposed { Place: var place }:
-                return (PlaceDetail(place), RecordOf(place)?.Proofs?.HasProposal == true);
+                return (PlaceDetail(place), RecordOf(place) is { Proofs.HasProposal: true, Signature.R.IsZero: false });
             case TransactionStatus.Attested { Flashblock: { } flashblock, Place: var part }:
                 ChunkRecord? building = slots.Find(part.Slot)?.Chunks.FindLast(record => record.Index == part.Chunk);
                 return (

@@ -70,6 +70,7 @@ public sealed record FolderCheck(string Store, string Found, string? Remedy)
         Path.GetRelativePath(dataFolder, store).Split(Path.DirectorySeparatorChar)[0] switch
         {
             "grains" => StorageRemedy.Restore,
+            "status" => StorageRemedy.Salvage,
             ReplicaFolder.Name or ReplicaFolder.FollowerName or "publications" or "watcher" or "claim" =>
                 StorageRemedy.Rebuild,
             var other => $"Restore the folder {other} from a copy, or move it out of the data folder.",

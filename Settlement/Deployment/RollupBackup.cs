@@ -78,15 +78,16 @@ public static class RollupBackup
 
         RollupDeployment deployment = RollupDeployment.Load(dataFolder)!;
         deployment.CheckGenesis(dataFolder);
-        ConsensusTiming timing = deployment.Genesis.Timing;
-
-        // No committee is drawn before genesis, so nothing is signed by then.
-        ulong signFrom = now < timing.Genesis
-            ? 0
-            : ConsensusTimetable.Create(timing).OrThrow().FirstUnsignedSlotAt(now);
-        DurableFile.Write(Path.Combine(dataFolder, SignFromFile), JsonSerializer.SerializeToUtf8Bytes(new { slot = signFrom }));
-        return (deployment, signFrom);
+        return (deployment, WriteSignFrom(dataFolder, deployment.Genesis.Timing, now, atLeast: 0));
     }
+
+    /// <summary>Makes a folder's validators sit out every slot that they may have signed, as after a restore.</summary>
+    /// <param name="dataFolder">The data folder of a rollup that no process runs.</param>
+    /// <param name="now">The present.</param>
+    /// <returns>The first slot in which they sign. It is never lower than before.</returns>
+    /// <exception cref="StorageException">A file is damaged, or cannot be written.</exception>
+    public static ulong SitOut(string dataFolder, DateTimeOffset now) =>
+        WriteSignFrom(dataFolder, RollupDeployment.Load(dataFolder)!.Genesis.Timing, now, SignFrom(dataFolder));
 
     /// <summary>The first slot in which a folder's validators sign.</summary>
     /// <param name="dataFolder">The data folder.</param>
@@ -103,5 +104,15 @@ public static class RollupBackup
         {
             throw new StorageException(StorageFault.CorruptFile, file, "The file does not say from which slot on the validators sign.", "Restore the backup into another folder.", exception);
         }
+    }
+
+    private static ulong WriteSignFrom(string dataFolder, ConsensusTiming timing, DateTimeOffset now, ulong atLeast)
+    {
+        // No committee is drawn before genesis, so nothing is signed by then.
+        ulong slot = now < timing.Genesis
+            ? atLeast
+            : Math.Max(atLeast, ConsensusTimetable.Create(timing).OrThrow().FirstUnsignedSlotAt(now));
+        DurableFile.Write(Path.Combine(dataFolder, SignFromFile), JsonSerializer.SerializeToUtf8Bytes(new { slot }));
+        return slot;
     }
 }

@@ -2,6 +2,7 @@ using System.Collections.Immutable;
 using System.Runtime.CompilerServices;
 using Cloud.Protocol.Messages;
 using Cloud.Protocol.Primitives;
+using Cloud.Settlement.Blobs;
 using Cloud.Settlement.BlobStores;
 using Cloud.Settlement.Contracts;
 using Cloud.Settlement.Following;
@@ -191,6 +192,29 @@ public sealed class RollupL1 : IL1, IDisposable
         return reading is CheckpointReading.Readable readable
             ? [.. readable.Data.Chunks.Select(chunk => new ChunkProposal(_options.Context, chunk.Header, default, chunk.Transactions))]
             : null;
+    }
+
+    /// <summary>Reads the checkpoint of a slot of any age from its blobs. Its attestations are not checked.</summary>
+    /// <param name="slot">The slot.</param>
+    /// <param name="cancellationToken">Ends the wait.</param>
+    /// <returns>Its number and content; null if L1 has none, or its blobs cannot be read.</returns>
+    public async Task<(ulong Number, CheckpointData Data)?> ReadSlotAsync(
+        ulong slot, CancellationToken cancellationToken = default)
+    {
+        for ((ulong low, ulong high) = (1, View?.State.Pending.Number ?? 0); low <= high;)
+        {
+            ulong number = low + ((high - low) / 2);
+            PostedCheckpoint? posted = _watcher.Find(log => log.FindCheckpoint(number));
+            if (posted?.Record.Slot == slot)
+            {
+                return await _reader.ReadProvenAsync(posted, cancellationToken).ConfigureAwait(false)
+                    is CheckpointReading.Readable readable ? (number, readable.Data) : null;
+            }
+
+            (low, high) = posted?.Record.Slot > slot ? (low, number - 1) : (number + 1, high);
+        }
+
+        return null;
     }
 
     /// <summary>Reads a checkpoint that the contract has forgotten, and the watcher has stored.</summary>

@@ -16,7 +16,7 @@ namespace Cloud.Silo.Repair;
 /// <remarks>A stopped replica gives no verdict and builds nothing, so its validators sign no further block.</remarks>
 internal sealed class NodeRepair : IAlarmListener, IDisposable
 {
-    /// <summary>The only folders that a repair moves.</summary>
+    /// <summary>The folders that a repair moves, and L1 fills again.</summary>
     internal static readonly ImmutableArray<string> Rebuildable =
         [ReplicaFolder.Name, ReplicaFolder.FollowerName, "publications", StoredWatcher.FolderName];
 
@@ -50,13 +50,13 @@ internal sealed class NodeRepair : IAlarmListener, IDisposable
     private string StartsFile => Path.Combine(_dataFolder, "starts");
 
     /// <summary>Opens the node. Whatever is due or turns out to be damaged is set aside first.</summary>
-    /// <exception cref="StorageException">Data that L1 cannot rebuild is damaged, or repairs do not help.</exception>
+    /// <exception cref="StorageException">The keys or the deployment are damaged, or repairs do not help.</exception>
     internal async Task<RollupNode> OpenAsync(Func<Task<RollupNode>> open)
     {
         bool hasCrashed = new FileInfo(StartsFile) is { Exists: true, Length: >= CrashesBeforeCheck };
         while (true)
         {
-            _log.SetAside(_say);
+            _log.SetAside(_time.GetUtcNow(), _say);
             _damage = null;
             try
             {
@@ -66,6 +66,13 @@ internal sealed class NodeRepair : IAlarmListener, IDisposable
                 }
 
                 DurableFile.Write(StartsFile, new byte[hasCrashed || !File.Exists(StartsFile) ? 1 : 2]);
+
+                // The host opens these later, when their repair would take another start.
+                foreach (string store in SalvagedFolders.Names.Select(name => Path.Combine(_dataFolder, name)))
+                {
+                    LmdbEnvironment.CheckIfShort(store, FolderCheck.RemedyOf(_dataFolder, store));
+                }
+
                 return Attach(await open().ConfigureAwait(false));
             }
             catch (Exception failure) when (DamageOf(failure) is { } damage)
@@ -156,9 +163,9 @@ internal sealed class NodeRepair : IAlarmListener, IDisposable
         _ => _damage,
     };
 
-    /// <summary>The rebuildable folder that holds a file; null for none.</summary>
-    private string? FolderOf(string file) =>
-        Rebuildable.FirstOrDefault(name => StorageDamage.IsIn(Path.Combine(_dataFolder, name), file));
+    /// <summary>The repairable folder that holds a file; null for none.</summary>
+    private string? FolderOf(string file) => Rebuildable.Concat(SalvagedFolders.Names)
+        .FirstOrDefault(name => StorageDamage.IsIn(Path.Combine(_dataFolder, name), file));
 
     private void OnDamage(StorageException damage)
     {
@@ -182,10 +189,6 @@ internal sealed class NodeRepair : IAlarmListener, IDisposable
         {
             Stop(CauseOf(damage), [folder], isOnce: false);
         }
-        else if (StorageDamage.IsIn(Path.Combine(_dataFolder, LocalProviders.Folder), damage.File))
-        {
-            _replica.Fail(damage);
-        }
     }
 
     /// <param name="cause">A sentence.</param>
@@ -205,7 +208,7 @@ internal sealed class NodeRepair : IAlarmListener, IDisposable
             try
             {
                 stop = _log.TryRequest(cause, folders, _time.GetUtcNow())
-                    ? new(StorageFault.CorruptFile, _dataFolder, cause, "The node restarts, and rebuilds this from L1.")
+                    ? new(StorageFault.CorruptFile, _dataFolder, cause, "The node restarts, and repairs this.")
                     : TooOften(cause);
             }
             catch (StorageException unwritable)

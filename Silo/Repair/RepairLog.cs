@@ -83,8 +83,9 @@ public sealed class RepairLog
     }
 
     /// <summary>Moves the folders of due repairs out of the way. No store may be open.</summary>
+    /// <param name="now">The present.</param>
     /// <param name="say">Told of each repair.</param>
-    internal void SetAside(Action<string> say)
+    internal void SetAside(DateTimeOffset now, Action<string> say)
     {
         foreach (Entry entry in _entries.Where(static entry => entry.Stage == Stage.Due))
         {
@@ -93,13 +94,19 @@ public sealed class RepairLog
             {
                 Directory.CreateDirectory(target);
 
-                // The list is checked again: a damaged log must not move keys or slashing protection.
+                // The list is checked again: a damaged log must not move keys or blobs.
                 foreach (string name in entry.Folders.Intersect(NodeRepair.Rebuildable))
                 {
                     if (Directory.Exists(Path.Combine(_dataFolder, name)))
                     {
                         Directory.Move(Path.Combine(_dataFolder, name), Path.Combine(target, name));
                     }
+                }
+
+                foreach (string name in entry.Folders.Intersect(SalvagedFolders.Names))
+                {
+                    // The clock may have been set back since the validators stopped.
+                    SalvagedFolders.Replace(_dataFolder, name, target, now > entry.At ? now : entry.At);
                 }
 
                 DurableFolder.Flush(target);
@@ -142,7 +149,8 @@ public sealed class RepairLog
         {
             change();
         }
-        catch (Exception exception) when (exception is IOException or UnauthorizedAccessException)
+        catch (Exception exception)
+            when (exception is UnauthorizedAccessException or IOException and not StorageException)
         {
             throw StorageException.From(_file, exception);
         }

@@ -14,7 +14,7 @@ public sealed unsafe class LmdbEnvironment : IDisposable
     // Longest file, in bytes, whose pages are all checked on opening: a start must stay quick.
     private const long CheckedWhole = 64 << 20;
 
-    private const string DataFileName = "data.mdb";
+    internal const string DataFileName = "data.mdb";
     private const int InputOutputError = 5;
     private const int NoSpaceError = 28;
     private const long NearlyFull = 1 << 20;
@@ -101,6 +101,25 @@ public sealed unsafe class LmdbEnvironment : IDisposable
     {
         using DirectoryLock held = DirectoryLock.Take(directory);
         CheckUnlocked(directory, wholeUpTo, remedy);
+    }
+
+    /// <summary>Checks the pages and all records of a file of up to 64 MiB that no process has open.</summary>
+    /// <param name="directory">The folder. A missing one passes, and so do the records of a longer file.</param>
+    /// <param name="remedy">What an operator is told to do where the file is damaged.</param>
+    /// <exception cref="StorageException">The folder is in use, or the file is damaged.</exception>
+    public static void CheckIfShort(string directory, string remedy)
+    {
+        if (!Exists(directory))
+        {
+            return;
+        }
+
+        CheckPages(directory, remedy, CheckedWhole);
+        if (new FileInfo(Path.Combine(directory, DataFileName)).Length is > 0 and <= CheckedWhole)
+        {
+            using LmdbEnvironment environment = Open(directory, new LmdbOptions { IsReadOnly = true, Remedy = remedy });
+            _ = environment.CheckRecords();
+        }
     }
 
     /// <summary>Whether a folder holds an LMDB file, or has held one.</summary>

@@ -10,21 +10,22 @@ namespace Cloud.Storage.Lmdb;
 internal sealed class LmdbPages
 {
     // Offsets and constants of MDB_page, MDB_meta, MDB_db and MDB_node in mdb.c, for 64-bit little-endian machines.
-    private const int PageHeader = 16;
-    private const int NodeHeader = 8;
-    private const int TreeLength = 48;
-    private const int MetaLength = 152;
-    private const int FreeTreeAt = 40;
-    private const int MainTreeAt = 88;
+    internal const int PageHeader = 16;
+    internal const int NodeHeader = 8;
+    internal const int TreeLength = 48;
+    internal const int RootAt = 40;
+    internal const int MetaLength = 152;
+    internal const int FreeTreeAt = 40;
+    internal const int MainTreeAt = 88;
     private const int LastPageAt = 136;
-    private const int TransactionAt = 144;
+    internal const int TransactionAt = 144;
     private const uint Magic = 0xBEEFC0DE;
-    private const int BranchPage = 1;
-    private const int LeafPage = 2;
-    private const int OverflowPage = 4;
+    internal const int BranchPage = 1;
+    internal const int LeafPage = 2;
+    internal const int OverflowPage = 4;
     private const int MetaPage = 8;
-    private const int OverflowNode = 1;
-    private const int TreeNode = 2;
+    internal const int OverflowNode = 1;
+    internal const int TreeNode = 2;
     private const int IntegerKeys = 8;
     private const int MaxDepth = 32;
 
@@ -97,7 +98,7 @@ internal sealed class LmdbPages
     private static ulong NewestFreedOf(SafeFileHandle file, byte[] meta, int pageSize)
     {
         ulong pages = (ulong)(RandomAccess.GetLength(file) / pageSize);
-        ulong number = U64(meta, FreeTreeAt + 40);
+        ulong number = U64(meta, FreeTreeAt + RootAt);
         for (int depth = 0; depth < MaxDepth && number < pages; depth++)
         {
             byte[] page = Read(file, (long)number * pageSize, pageSize);
@@ -119,7 +120,7 @@ internal sealed class LmdbPages
         return 0;
     }
 
-    private static bool IsMeta(byte[] page) => U16(page, 10) == MetaPage && U32(page, PageHeader) == Magic;
+    internal static bool IsMeta(byte[] page) => U16(page, 10) == MetaPage && U32(page, PageHeader) == Magic;
 
     private static byte[] Read(SafeFileHandle file, long at, int length)
     {
@@ -137,16 +138,17 @@ internal sealed class LmdbPages
         }
     }
 
-    private static int U16(ReadOnlySpan<byte> bytes, int at) => BinaryPrimitives.ReadUInt16LittleEndian(bytes[at..]);
+    internal static int U16(ReadOnlySpan<byte> bytes, int at) => BinaryPrimitives.ReadUInt16LittleEndian(bytes[at..]);
 
-    private static uint U32(ReadOnlySpan<byte> bytes, int at) => BinaryPrimitives.ReadUInt32LittleEndian(bytes[at..]);
+    internal static uint U32(ReadOnlySpan<byte> bytes, int at) => BinaryPrimitives.ReadUInt32LittleEndian(bytes[at..]);
 
-    private static ulong U64(ReadOnlySpan<byte> bytes, int at) => BinaryPrimitives.ReadUInt64LittleEndian(bytes[at..]);
+    internal static ulong U64(ReadOnlySpan<byte> bytes, int at) =>
+        BinaryPrimitives.ReadUInt64LittleEndian(bytes[at..]);
 
     private void CheckTree(ReadOnlySpan<byte> record, TreeKind kind)
     {
         (int flags, int depth, ulong entries, ulong root) =
-            (U16(record, 4), U16(record, 6), U64(record, 32), U64(record, 40));
+            (U16(record, 4), U16(record, 6), U64(record, 32), U64(record, RootAt));
         Require(flags == (kind == TreeKind.Free ? IntegerKeys : 0), root, "is the root of a tree with wrong flags");
         Tree tree = new(kind);
         if (root != ulong.MaxValue)

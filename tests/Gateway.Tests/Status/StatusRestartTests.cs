@@ -6,6 +6,7 @@ using Cloud.Gateway.Keys;
 using Cloud.Gateway.Operators;
 using Cloud.Gateway.Status;
 using Cloud.Gateway.Status.Documents;
+using Cloud.Gateway.Tests.Support;
 using Cloud.Protocol.Crypto;
 using Cloud.Protocol.Messages;
 using Cloud.Protocol.Primitives;
@@ -56,25 +57,83 @@ public sealed class StatusRestartTests : IDisposable
     }
 
     [Fact]
+    public async Task A_break_that_the_journal_has_and_a_killed_gateway_had_not_stored_is_emitted_after_the_restart()
+    {
+        // The second start gets a folder that was last written before the break.
+        string[] folders = [Path.Combine(_folder, "first"), Path.Combine(_folder, "killed")];
+        int starts = 0;
+        await using StatusChain chain = await StatusChain.StartAsync(
+            builder => builder.Services.AddSingleton(new StatusFolder(folders[starts++])));
+        using (StatusArchive killed = new(folders[1]))
+        {
+            killed.Advance(new StatusProgress(chain.Manual!.GetUtcNow(), 0, 0));
+        }
+
+        Hash256 hash = await BreakAsync(chain);
+
+        await chain.RestartAsync();
+        Hash256 later = await chain.SendAsync(chain.Transfer(1, 0));
+
+        EventLog log = chain.Services.GetRequiredService<EventLog>();
+        using EventStream events = log.Open(new EventFilter(null, FrozenSet.Create(hash, later)), log.IdOf(0))!;
+        List<string> names = [];
+        await foreach (LoggedEvent logged in events.Reader.ReadAllAsync(TestContext.Current.CancellationToken))
+        {
+            if (logged.Transaction == later)
+            {
+                break;
+            }
+
+            names.Add(logged.Name);
+        }
+
+        names.RemoveAll(static name => name is EventNames.Health or EventNames.Heartbeat or EventNames.Slot);
+        Assert.Equal([EventNames.Broken, EventNames.Reorg, EventNames.Transaction], names.Order());
+    }
+
+    [Fact]
+    public void A_salvaged_folder_has_the_intact_incidents_and_gives_no_id_again()
+    {
+        string damaged = Path.Combine(_folder, "damaged");
+        StatusFolder copy = new(Path.Combine(_folder, "copy"));
+        DateTimeOffset now = DateTimeOffset.UnixEpoch.AddDays(1);
+        using (StatusArchive archive = new(damaged))
+        {
+            archive.Advance(new StatusProgress(now, 7, 8));
+            IncidentStore before = new(new StatusOptions(), archive);
+            Assert.Equal("b3", Array.ConvertAll<byte, string>([1, 1, 2], one => Add(before, one))[^1]);
+        }
+
+        MappedFile.Flip(damaged, Encoding.ASCII.GetBytes(Keccak256.Hash([2]).ToString()));
+
+        copy.Salvage(damaged, now);
+
+        using StatusArchive salvaged = new(copy.Path);
+        IncidentStore after = new(new StatusOptions(), salvaged);
+        Assert.Equal(new StatusProgress(now, 7, 8), salvaged.Before);
+        Assert.Equal(["b2", "b1"], after.Broken(null).Select(static broken => broken.Id));
+        Assert.Equal(["b1", "b2"], after.BrokenOf(Keccak256.Hash([1])).Select(static broken => broken.Id));
+        Assert.Equal("b86400000001", Add(after, 3));
+
+        string Add(IncidentStore store, byte transaction) => store.TryAdd(
+            new BrokenPromiseDocument(
+                "",
+                now,
+                Keccak256.Hash([transaction]),
+                TransactionState.Proposed,
+                TransactionState.Pending,
+                new BreakReasonDocument("slot-unpublished", "Late.")),
+            isReplayed: false)!.Id;
+    }
+
+    [Fact]
     public async Task A_damaged_incident_is_refused_with_a_problem_and_never_served()
     {
         await using StatusChain chain = await StartAsync();
         Hash256 hash = await BreakAsync(chain);
         await chain.GetAsync(Broken);
 
-        // LMDB maps the file, so the running gateway sees the change.
-        string file = Path.Combine(_folder, "data.mdb");
-        using (FileStream stream = new(file, FileMode.Open, FileAccess.ReadWrite, FileShare.ReadWrite))
-        {
-            byte[] bytes = new byte[stream.Length];
-            stream.ReadExactly(bytes);
-            byte[] text = Encoding.ASCII.GetBytes(hash.ToString());
-            for (int at = 0; bytes.AsSpan(at).IndexOf(text) is >= 0 and var next; at += next + 1)
-            {
-                stream.Position = at + next + 2;
-                stream.WriteByte((byte)(text[2] == '0' ? '1' : '0'));
-            }
-        }
+        MappedFile.Flip(_folder, Encoding.ASCII.GetBytes(hash.ToString()));
 
         JsonElement problem = await chain.GetAsync(Broken, HttpStatusCode.InternalServerError);
         Assert.Equal("/problems/internal", problem.GetProperty("type").GetString());

@@ -1,13 +1,16 @@
 using System.Collections.Concurrent;
 using System.Net.Http.Json;
+using System.Text;
 using System.Text.Json;
 using Cloud.Protocol.Primitives;
+using Cloud.Protocol.Time;
 using Cloud.Replica.Chain;
+using Cloud.Replica.Genesis;
 using Cloud.Replica.Statuses;
 using Cloud.Silo;
 using Cloud.Silo.Hosting;
 using Cloud.Silo.Repair;
-using Cloud.Storage;
+using Cloud.Silo.Rollups;
 
 namespace Cloud.Host.Tests.Repair;
 
@@ -22,6 +25,8 @@ public sealed class RepairTests(StoppedChain chain, ITestOutputHelper output)
         "grains", "blobs", "promises", "status", "replica/addresses",
     ];
 
+    private static readonly Dictionary<string, string?> WithLocks = new() { ["Silo:HoldsLocks"] = "true" };
+
     [Fact]
     public async Task A_deleted_state_and_a_halved_block_file_are_both_repaired()
     {
@@ -30,8 +35,44 @@ public sealed class RepairTests(StoppedChain chain, ITestOutputHelper output)
         string blocks = Path.Combine(folder, "replica", "chain", "blocks", "data.mdb");
         File.WriteAllBytes(blocks, File.ReadAllBytes(blocks)[..(int)(new FileInfo(blocks).Length / 2)]);
 
-        Assert.Equal("repaired", await SurviveAsync(folder, "replica"));
+        Assert.Equal("repaired", await SurviveAsync(folder));
         Assert.Equal(2, Directory.GetDirectories(Path.Combine(folder, RepairLog.FolderName)).Length);
+    }
+
+    [Fact]
+    public async Task After_damage_to_slashing_protection_and_incidents_the_validators_sit_out_and_proofs_come_from_L1()
+    {
+        string folder = chain.Copy("unrebuildable");
+        File.Delete(Path.Combine(folder, "status", "data.mdb"));
+
+        // One validator's record, in every version of its page.
+        GenesisConfig genesis = RollupDeployment.Load(folder)!.Genesis;
+        string grains = Path.Combine(folder, "grains", "data.mdb");
+        byte[] file = File.ReadAllBytes(grains);
+        byte[] validator = Encoding.ASCII.GetBytes(genesis.Validators[0].ToString());
+        for (int at; (at = file.AsSpan().IndexOf(validator)) >= 0;)
+        {
+            file[at + validator.Length - 1] ^= 1;
+        }
+
+        File.WriteAllBytes(grains, file);
+        DateTimeOffset stopped =
+            new(BitConverter.ToInt64(File.ReadAllBytes(Path.Combine(folder, "clock"))), TimeSpan.Zero);
+
+        List<string> said = await StoppedChain.RunAsync(folder, async host =>
+        {
+            await CheckAsync(host, []);
+            ConsensusTimetable timetable = host.Replica.Timetable.Consensus;
+            ulong slot = timetable.FirstUnsignedSlotAt(stopped) + (ulong)genesis.Timing.InclusionWindow - 1;
+            Hash256 probe = await StoppedChain.ProbeAsync(host, static _ => true);
+            Assert.InRange(
+                host.Replica.View.FindTransaction(probe)!.Block.Header.Timestamp,
+                timetable.ChunkTimestamp(slot, 0),
+                ulong.MaxValue);
+        }, WithLocks);
+
+        Assert.Equal(2, said.Count(line => line.StartsWith("repair:", StringComparison.Ordinal)));
+        Assert.Equal(0, (await CloudAsync(folder, "doctor", "--verify", "--data", folder)).Code);
     }
 
     [Fact]
@@ -39,18 +80,22 @@ public sealed class RepairTests(StoppedChain chain, ITestOutputHelper output)
     {
         string? seeds = Environment.GetEnvironmentVariable("DAMAGE_SEEDS");
         Assert.SkipWhen(seeds is null, "DAMAGE_SEEDS names no seeds");
-        int[] range = [.. seeds!.Split('-').Select(int.Parse)];
+        IEnumerable<int> chosen =
+            from part in seeds!.Split(',')
+            let range = part.Split('-').Select(int.Parse).ToArray()
+            from seed in Enumerable.Range(range[0], range[^1] + 1 - range[0])
+            select seed;
         ConcurrentQueue<string> failures = [];
-        await Parallel.ForAsync(range[0], range[^1] + 1, new ParallelOptions { MaxDegreeOfParallelism = 5 }, RunAsync);
+        await Parallel.ForEachAsync(chosen, new ParallelOptions { MaxDegreeOfParallelism = 5 }, RunAsync);
         Assert.True(failures.IsEmpty, string.Join('\n', failures));
 
         async ValueTask RunAsync(int seed, CancellationToken cancellationToken)
         {
             string folder = chain.Copy($"seed-{seed}");
-            (string store, string damage) = Damage(folder, seed);
+            string damage = Damage(folder, seed);
             try
             {
-                output.WriteLine($"seed {seed}: {damage}: {await SurviveAsync(folder, store)}");
+                output.WriteLine($"seed {seed}: {damage}: {await SurviveAsync(folder)}");
             }
             catch (Exception failure)
             {
@@ -155,7 +200,7 @@ public sealed class RepairTests(StoppedChain chain, ITestOutputHelper output)
     }
 
     /// <summary>Consecutive seeds take the stores in turn. Half of them flip a bit.</summary>
-    private static (string Store, string Damage) Damage(string folder, int seed)
+    private static string Damage(string folder, int seed)
     {
         Random random = new(seed);
         string store = Stores[seed % Stores.Length];
@@ -175,33 +220,22 @@ public sealed class RepairTests(StoppedChain chain, ITestOutputHelper output)
         {
             case 1:
                 File.Delete(target);
-                return (store, $"{name} deleted");
+                return $"{name} deleted";
             case 2:
                 File.WriteAllBytes(target, bytes[..at]);
-                return (store, $"{name} cut at {at} of {bytes.Length}");
+                return $"{name} cut at {at} of {bytes.Length}";
             default:
                 bytes[at] ^= (byte)(1 << random.Next(8));
                 File.WriteAllBytes(target, bytes);
-                return (store, $"{name} flipped at {at}");
+                return $"{name} flipped at {at}";
         }
     }
 
-    private async Task<string> SurviveAsync(string folder, string store)
+    private async Task<string> SurviveAsync(string folder)
     {
-        try
-        {
-            HashSet<Hash256> broken = [];
-            List<string> said = await StoppedChain.RunAsync(folder, host => CheckAsync(host, broken));
-            return said.Exists(line => line.StartsWith("repair:", StringComparison.Ordinal)) ? "repaired" : "right";
-        }
-        catch (StorageException refusal)
-            when (store is "grains" or "status" && refusal.Fault == StorageFault.CorruptFile)
-        {
-            // L1 has neither slashing protection nor incidents, so the node must stop, and leave them where they are.
-            Assert.Contains("restore", refusal.Remedy, StringComparison.Ordinal);
-            Assert.False(Directory.Exists(Path.Combine(folder, RepairLog.FolderName)));
-            return "refused";
-        }
+        HashSet<Hash256> broken = [];
+        List<string> said = await StoppedChain.RunAsync(folder, host => CheckAsync(host, broken), WithLocks);
+        return said.Exists(line => line.StartsWith("repair:", StringComparison.Ordinal)) ? "repaired" : "right";
     }
 
     private async Task CheckAsync(RollupHost host, HashSet<Hash256> broken)
@@ -213,5 +247,6 @@ public sealed class RepairTests(StoppedChain chain, ITestOutputHelper output)
         await StoppedChain.UntilAsync(
             () => host.Replica.View.FindTransaction(probe) is { Block.IsPending: false }, host);
         chain.AssertRoot(host);
+        await chain.AssertServedAsync(host);
     }
 }

@@ -1,7 +1,9 @@
 using System.Collections.Immutable;
+using System.Net.Http.Json;
 using Cloud.Execution.State;
 using Cloud.Protocol.Crypto;
 using Cloud.Protocol.Primitives;
+using Cloud.Protocol.Proofs;
 using Cloud.Protocol.Transactions;
 using Cloud.Replica.Node;
 using Cloud.Replica.Statuses;
@@ -175,6 +177,23 @@ public sealed class StoppedChain : IAsyncLifetime
         Assert.Equal([0], state.GetCode(AccountOf(state, Contract).CodeHash).ToArray());
     }
 
+    /// <summary>Asserts that the gateway proves the first transaction, and finds it by its contract.</summary>
+    internal async Task AssertServedAsync(RollupHost host)
+    {
+        await UntilAsync(() => host.Replica.FindReport(First)?.Status is TransactionStatus.Finalized, host);
+        using HttpClient http = new() { BaseAddress = host.Address };
+        byte[] text =
+            await http.GetByteArrayAsync(new Uri($"api/v1/transactions/{First}/proof", UriKind.Relative));
+        ProofVerdict verdict =
+            new ProofVerifier().Verify(Assert.IsType<ProofReading.Ok>(TransactionProofJson.Read(text)).Proof);
+        Assert.Equal((true, "finalized", true), (verdict.IsValid, verdict.Proven, verdict.Succeeded));
+
+        object[] search = [Contract.ToString(), 0, 10];
+        using HttpResponseMessage found = await http.PostAsJsonAsync(
+            host.RpcUrl, new { jsonrpc = "2.0", id = 1, method = "ots_searchTransactionsBefore", @params = search });
+        Assert.Contains(First.ToString(), await found.Content.ReadAsStringAsync(), StringComparison.Ordinal);
+    }
+
     /// <summary>Asserts that the newest state root, which the node has signed, commits to the right accounts.</summary>
     internal void AssertRoot(RollupHost host)
     {
@@ -213,7 +232,7 @@ public sealed class StoppedChain : IAsyncLifetime
         OwnL1 = new DevNetL1(),
         Listen = "http://127.0.0.1:0",
 
-        // A lone node whose journal loses a locked block waits for the lock to expire, which takes the proof window.
+        // A lone node that loses the only copy of a locked block waits for the lock to expire. Some tests delete all.
         Settings = new ConfigurationBuilder().AddInMemoryCollection([new("Silo:HoldsLocks", "false")]).Build(),
         LogLevel = LogLevel.Error,
     };

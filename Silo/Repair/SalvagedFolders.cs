@@ -1,0 +1,56 @@
+using System.Collections.Immutable;
+using Cloud.Gateway.Status;
+using Cloud.Settlement.Deployment;
+using Cloud.Silo.States;
+using Cloud.Storage;
+
+namespace Cloud.Silo.Repair;
+
+/// <summary>The folders that L1 cannot rebuild. A repair replaces each with a copy of its intact records.</summary>
+internal static class SalvagedFolders
+{
+    internal static readonly ImmutableArray<string> Names = [LocalProviders.Folder, StatusFolder.Name];
+
+    /// <summary>Sets a folder aside, and puts the copy in its place. A call after a crash finishes the work.</summary>
+    /// <param name="dataFolder">The data folder of a node that is not running.</param>
+    /// <param name="name">One of <see cref="Names"/>.</param>
+    /// <param name="target">The folder that takes the damaged one.</param>
+    /// <param name="now">The present. The node's validators have signed nothing since.</param>
+    internal static void Replace(string dataFolder, string name, string target, DateTimeOffset now)
+    {
+        (string folder, string damaged) = (Path.Combine(dataFolder, name), Path.Combine(target, name));
+        if (name == LocalProviders.Folder)
+        {
+            // On disk before the move, so that no crash leaves keys with neither their past nor this limit.
+            _ = RollupBackup.SitOut(dataFolder, now);
+        }
+
+        if (Directory.Exists(folder) && !Directory.Exists(damaged))
+        {
+            Directory.Move(folder, damaged);
+        }
+
+        if (Directory.Exists(folder))
+        {
+            return;
+        }
+
+        string draft = $"{damaged}.new";
+        if (Directory.Exists(draft))
+        {
+            Directory.Delete(draft, recursive: true);
+        }
+
+        if (name == LocalProviders.Folder)
+        {
+            GrainSalvage.Copy(damaged, draft);
+        }
+        else
+        {
+            new StatusFolder(draft).Salvage(damaged, now);
+        }
+
+        DurableFolder.Flush(draft);
+        Directory.Move(draft, folder);
+    }
+}

@@ -1,0 +1,142 @@
+using System.Numerics;
+using System.Text;
+using Microsoft.Win32.SafeHandles;
+using static Cloud.Storage.Lmdb.LmdbPages;
+
+namespace Cloud.Storage.Lmdb;
+
+/// <summary>Reads the records that match their checksums from a damaged LMDB file that nobody writes to.</summary>
+/// <remarks>It does not use LMDB, which trusts its pages. A missing file has no records.</remarks>
+public sealed class LmdbSalvage : IDisposable
+{
+    private readonly SafeFileHandle? _file;
+    private readonly long _length;
+    private readonly int _pageSize;
+
+    /// <summary>Opens the file in a folder.</summary>
+    /// <param name="directory">The folder.</param>
+    /// <exception cref="IOException">The file exists, and cannot be opened.</exception>
+    public LmdbSalvage(string directory)
+    {
+        string path = Path.Combine(directory, LmdbEnvironment.DataFileName);
+        _file = File.Exists(path) ? File.OpenHandle(path) : null;
+        _length = _file is null ? 0 : RandomAccess.GetLength(_file);
+        uint stored = Read(0, MetaLength) is { } meta ? U32(meta, FreeTreeAt) : 0;
+        _pageSize = stored is >= 512 and <= 1 << 16 && BitOperations.IsPow2(stored)
+            ? (int)stored
+            : Environment.SystemPageSize;
+    }
+
+    private ulong Pages => (ulong)(_length / _pageSize);
+
+    /// <summary>Reads a database as of the last commit. A damaged page hides all records below it.</summary>
+    /// <param name="database">The database's name.</param>
+    /// <returns>The intact records. Damage in a meta page can give those of the commit before.</returns>
+    public IEnumerable<(byte[] Key, byte[] Value)> ReadCommitted(string database)
+    {
+        byte[] name = Encoding.UTF8.GetBytes(database);
+        byte[]? meta = new[] { Read(0, MetaLength), Read(_pageSize, MetaLength) }
+            .OfType<byte[]>().Where(IsMeta).MaxBy(static page => U64(page, TransactionAt));
+        return meta is null ? [] : Intact(
+            LeavesBelow(U64(meta, MainTreeAt + RootAt))
+                .SelectMany(NodesOf)
+                .Where(node => node is { Flags: TreeNode, Size: TreeLength, Data.Length: >= TreeLength }
+                    && node.Key.Span.SequenceEqual(name))
+                .SelectMany(node => LeavesBelow(U64(node.Data.Span, RootAt))));
+    }
+
+    /// <summary>Reads every page, also the free ones. It suits records that never change.</summary>
+    /// <returns>The intact records of all databases in no order, with replaced and deleted ones.</returns>
+    public IEnumerable<(byte[] Key, byte[] Value)> ReadAll() => Intact(AllLeaves());
+
+    /// <inheritdoc/>
+    public void Dispose() => _file?.Dispose();
+
+    private static IEnumerable<Node> NodesOf(byte[] page)
+    {
+        for (int pointer = PageHeader; pointer + 2 <= Math.Min(U16(page, 12), page.Length); pointer += 2)
+        {
+            int at = U16(page, pointer);
+            int key = at + NodeHeader;
+            if (key <= page.Length && key + U16(page, at + 6) is var data && data <= page.Length)
+            {
+                yield return new Node(U32(page, at), U16(page, at + 4), page.AsMemory(key..data), page.AsMemory(data));
+            }
+        }
+    }
+
+    private IEnumerable<byte[]> AllLeaves()
+    {
+        for (ulong number = 0; number < Pages; number++)
+        {
+            if (ReadPage(number) is { } page && U16(page, 10) == LeafPage)
+            {
+                yield return page;
+            }
+        }
+    }
+
+    private IEnumerable<byte[]> LeavesBelow(ulong root)
+    {
+        HashSet<ulong> seen = [];
+        Stack<ulong> waiting = new([root]);
+        while (waiting.TryPop(out ulong number))
+        {
+            if (!seen.Add(number) || ReadPage(number) is not { } page)
+            {
+                continue;
+            }
+
+            if (U16(page, 10) == LeafPage)
+            {
+                yield return page;
+            }
+            else if (U16(page, 10) == BranchPage)
+            {
+                foreach (Node child in NodesOf(page))
+                {
+                    waiting.Push(child.Size | ((ulong)child.Flags << 32));
+                }
+            }
+        }
+    }
+
+    private IEnumerable<(byte[] Key, byte[] Value)> Intact(IEnumerable<byte[]> leaves)
+    {
+        foreach (Node node in leaves.SelectMany(NodesOf))
+        {
+            if (StoredOf(node) is { } stored && RecordChecksums.IsIntact(node.Key.Span, stored, 0, int.MaxValue))
+            {
+                yield return (node.Key.ToArray(), RecordChecksums.ValueOf(stored).ToArray());
+            }
+        }
+    }
+
+    private byte[]? StoredOf(Node node) => node switch
+    {
+        { Flags: 0 } when node.Size <= node.Data.Length => node.Data[..(int)node.Size].ToArray(),
+        { Flags: OverflowNode, Data.Length: >= sizeof(ulong) }
+            when U64(node.Data.Span, 0) is var first
+                && ReadPage(first) is { } page
+                && U16(page, 10) == OverflowPage
+                && node.Size <= Math.Min(Array.MaxLength, (long)U32(page, 12) * _pageSize) =>
+            Read(((long)first * _pageSize) + PageHeader, (int)node.Size),
+        _ => null,
+    };
+
+    private byte[]? ReadPage(ulong number) => number < Pages ? Read((long)number * _pageSize, _pageSize) : null;
+
+    private byte[]? Read(long at, int length)
+    {
+        if (_file is null || at + length > _length)
+        {
+            return null;
+        }
+
+        byte[] bytes = new byte[length];
+        return RandomAccess.Read(_file, bytes, at) == length ? bytes : null;
+    }
+
+    /// <summary>An MDB_node. Its data runs to the end of the page.</summary>
+    private readonly record struct Node(uint Size, int Flags, ReadOnlyMemory<byte> Key, ReadOnlyMemory<byte> Data);
+}
