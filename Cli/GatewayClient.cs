@@ -95,7 +95,10 @@ internal sealed class GatewayClient : IDisposable
     /// <inheritdoc/>
     public void Dispose() => _http.Dispose();
 
-    private async Task<(byte[]? Body, string? Refusal)> SendAsync(HttpMethod method, string path, byte[]? json, CancellationToken cancellationToken)
+    /// <summary>Sends a request to a path below the gateway's address.</summary>
+    /// <returns>The bytes, or why there are none.</returns>
+    public async Task<(byte[]? Body, string? Refusal)> SendAsync(
+        HttpMethod method, string path, byte[]? json, CancellationToken cancellationToken)
     {
         try
         {

@@ -22,10 +22,11 @@ internal static class FleetRun
         await using (fleet.ConfigureAwait(false))
         {
             string url = fleet.Address.ToString().TrimEnd('/');
+            string manage = $"Create one in the console at {url}/ or: {Launcher.Cli} rollup create NAME --url {url}";
             Console.WriteLine($"""
 
                 {fleet.Names.Count} rollups of {folder} at {url}/NAME/ and at host names that begin with NAME
-                {(key.Length > 0 ? $"Add one with: {Launcher.Cli} rollup add NAME --data FOLDER --url {url}" : "Set Gateway__Keys__OperatorKey to add and remove rollups while it runs.")}
+                {(key.Length > 0 ? manage : "Set Gateway__Keys__OperatorKey to add and remove rollups while it runs.")}
                 """);
             await fleet.WaitForShutdownAsync(cancellationToken).ConfigureAwait(false);
         }

@@ -8,7 +8,7 @@ using Spectre.Console;
 namespace Cloud.Cli.Commands;
 
 /// <summary><c>cloud rollup</c>: the rollups of a process that hosts several.</summary>
-internal static class RollupCommand
+internal static partial class RollupCommand
 {
     private const string Remedy = $"check --url and the operator's key in {CommonOptions.KeyVariable}";
 
@@ -18,7 +18,7 @@ internal static class RollupCommand
     /// <summary>Makes the command.</summary>
     public static Command Create(Terminal terminal) => new("rollup", $"Manages the rollups of a process that hosts several. Needs its operator's key in {CommonOptions.KeyVariable}.")
     {
-        List(terminal), Add(terminal), Remove(terminal), Move(terminal),
+        List(terminal), CreateRollup(terminal), Cancel(terminal), Add(terminal), Remove(terminal), Move(terminal),
     };
 
     private static Command List(Terminal terminal)
@@ -45,7 +45,10 @@ internal static class RollupCommand
             foreach (JsonElement rollup in document.RootElement.EnumerateArray())
             {
                 string chain = rollup.GetProperty("chainId") is { ValueKind: JsonValueKind.Number } id ? id.GetUInt64().ToString(CultureInfo.InvariantCulture) : "";
-                table.AddRow([.. new[] { Text("name"), Text("state"), chain, Text("rollup"), Text("reason") }.Select(Markup.Escape)]);
+                string note = Text("reason") is "" ? ProgressOf(rollup) ?? "" : Text("reason");
+                string[] cells = [Text("name"), Text("state"), chain, Text("rollup"), note];
+                table.AddRow([.. cells.Select(PlainText.Of).Select(Markup.Escape)]);
+                Warn(terminal, rollup);
                 string Text(string field) => rollup.GetProperty(field).GetString() ?? "";
             }
 
@@ -210,7 +213,13 @@ internal static class RollupCommand
     private static async Task<int> PutAsync(Terminal terminal, GatewayClient client, string name, byte[] backup, CancellationToken cancellationToken)
     {
         (byte[]? answer, string? refusal) = await client.OperateAsync(HttpMethod.Put, Path(name), backup, cancellationToken).ConfigureAwait(false);
-        return answer is null ? Fail(terminal, refusal!) : CloudCommand.Right;
+        if (answer is null)
+        {
+            return Fail(terminal, refusal!);
+        }
+
+        Warn(terminal, JsonElement.Parse(answer));
+        return CloudCommand.Right;
     }
 
     private static int Fail(Terminal terminal, string refusal)

@@ -8,7 +8,7 @@ using Microsoft.Extensions.FileProviders;
 namespace Cloud.Gateway.Status;
 
 /// <summary>Serves the dashboard: its files, and its page for every path of its own where a browser asks.</summary>
-internal static partial class DashboardFiles
+public static partial class DashboardFiles
 {
     private const string ContentPolicy = "default-src 'self'; style-src 'self'; img-src 'self' data:; connect-src 'self'; frame-ancestors 'none'; base-uri 'none'; form-action 'none'";
     private const string Forever = "public, max-age=31536000, immutable";
@@ -19,7 +19,19 @@ internal static partial class DashboardFiles
     /// <summary>Maps the files.</summary>
     /// <param name="application">The host.</param>
     /// <param name="folder">The dashboard's build; empty for none.</param>
-    public static void Map(WebApplication application, string folder)
+    internal static void Map(WebApplication application, string folder) =>
+        Map(application, folder, "index.html", hasPaths: true);
+
+    /// <summary>Maps the files for a process that hosts several rollups: its root is the console.</summary>
+    /// <param name="application">The host.</param>
+    /// <param name="folder">The dashboard's build; empty for none.</param>
+    public static void MapConsole(WebApplication application, string folder)
+    {
+        ArgumentNullException.ThrowIfNull(folder);
+        Map(application, folder, "console.html", hasPaths: false);
+    }
+
+    private static void Map(WebApplication application, string folder, string pageFile, bool hasPaths)
     {
         if (folder.Length == 0)
         {
@@ -41,13 +53,15 @@ internal static partial class DashboardFiles
 
             // Who asks for a page gets it under every path of the dashboard; a probe or a script gets the truth: a health check, or that there is nothing.
             bool isPage = !Path.HasExtension(path);
-            if (isPage && path != "/" && !context.Request.Headers.Accept.ToString().Contains("text/html", StringComparison.OrdinalIgnoreCase))
+            string accepted = context.Request.Headers.Accept.ToString();
+            bool wantsHtml = accepted.Contains("text/html", StringComparison.OrdinalIgnoreCase);
+            if (isPage && path != "/" && !(hasPaths && wantsHtml))
             {
                 await next(context).ConfigureAwait(false);
                 return;
             }
 
-            IFileInfo file = files.GetFileInfo(isPage ? "index.html" : path);
+            IFileInfo file = files.GetFileInfo(isPage ? pageFile : path);
             if (!file.Exists || file.IsDirectory)
             {
                 await next(context).ConfigureAwait(false);

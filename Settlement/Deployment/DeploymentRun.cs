@@ -36,6 +36,9 @@ internal sealed class DeploymentRun(
 
     internal Action<string>? Progress { get; init; }
 
+    /// <summary>Told the number of each step that is sent, from 1, and the number of all.</summary>
+    internal Action<int, int>? Stepped { get; init; }
+
     internal DeploymentRecord Record { get; private set; } = record;
 
     internal RollupContracts Contracts { get; private set; } = RollupContracts.None;
@@ -66,6 +69,11 @@ internal sealed class DeploymentRun(
             values.Add(to).Add(value);
         }
 
+        if (plan.Owner is { } owner)
+        {
+            values.Add(owner);
+        }
+
         return Keccak256.Hash(values.Encode());
     }
 
@@ -87,6 +95,7 @@ internal sealed class DeploymentRun(
                 continue;
             }
 
+            Stepped?.Invoke(i + 1, steps.Length);
             Progress?.Invoke($"{step.Name} (step {i + 1} of {steps.Length})");
             SenderOutcome outcome = await SendAsync(step, cancellationToken).ConfigureAwait(false);
             HasSent |= outcome is not SenderOutcome.NotSent;
@@ -206,14 +215,15 @@ internal sealed class DeploymentRun(
     private async Task<SenderOutcome.NotSent?> SignRegistrationAsync(
         IL1Signer validator, CancellationToken cancellationToken)
     {
-        byte[] message = RollupDigests.Registration(plan.ChainId, Contracts.Rollup, payer.Address);
+        Address withdrawer = plan.Owner ?? payer.Address;
+        byte[] message = RollupDigests.Registration(plan.ChainId, Contracts.Rollup, withdrawer);
         SigningOutcome signing = await validator.SignAsync(message, cancellationToken).ConfigureAwait(false);
         if (signing is not SigningOutcome.Signed signed)
         {
             return new SenderOutcome.NotSent(((SigningOutcome.Failed)signing).Message);
         }
 
-        Bytes call = RollupCalls.Register(payer.Address, CompactSignature.From(signed.Signature));
+        Bytes call = RollupCalls.Register(withdrawer, CompactSignature.From(signed.Signature));
         Update(Record with { Registrations = Record.Registrations.Add(call) });
         return null;
     }
@@ -263,7 +273,10 @@ internal sealed class DeploymentRun(
     {
         SenderOutcome.Reverted reverted => new(
             $"The step '{step.Name}' reverted in transaction {reverted.Receipt.TransactionHash}.",
-            $"Check that L1 has the opcodes and precompiles of Prague, {Resume}"),
+            $"Check that L1 has the opcodes and precompiles of Prague, {Resume}")
+        {
+            HasReverted = true,
+        },
         SenderOutcome.NotMined waiting => new(
             $"The step '{step.Name}' was not mined within {waiting.After.TotalSeconds:0} s.",
             $"Check that L1 makes blocks, {Resume}"),

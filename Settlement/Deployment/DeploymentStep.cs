@@ -16,9 +16,6 @@ internal abstract record DeploymentStep(string Name, UInt256 Value = default)
     /// <summary>A place costs 110,000 gas under Amsterdam, so a transaction needs 14 million.</summary>
     private const uint PlacesPerTransaction = 128;
 
-    /// <summary>10 ETH.</summary>
-    private static readonly UInt256 KeyMoney = UInt256.Parse("10000000000000000000");
-
     /// <summary>The steps of a plan, in order.</summary>
     internal static ImmutableArray<DeploymentStep> Of(RollupPlan plan)
     {
@@ -26,9 +23,9 @@ internal abstract record DeploymentStep(string Name, UInt256 Value = default)
         UInt256 deposited = plan.Deposits.Aggregate(UInt256.Zero, (sum, deposit) => sum + deposit.Value);
         return
         [
-            new Fund("funding the publisher", KeyMoney, keys => keys.Publisher.Address),
-            new Fund("funding the keeper", KeyMoney, keys => keys.Keeper.Address),
-            new Fund("funding the prover", KeyMoney, keys => keys.Prover.Address),
+            new Fund("funding the publisher", plan.KeyFunds, keys => keys.Publisher.Address),
+            new Fund("funding the keeper", plan.KeyFunds, keys => keys.Keeper.Address),
+            new Fund("funding the prover", plan.KeyFunds, keys => keys.Prover.Address),
             new Verifier(),
             .. RollupContracts.Order.Select(part => new Create(part)),
             .. Enumerable.Range(0, plan.CommitteeSize).Select(index => new Register(index, parameters.Stake)),

@@ -16,5 +16,9 @@ public abstract record ProvisioningOutcome
     /// <summary>It does not. A deployment into a data folder can be resumed.</summary>
     /// <param name="What">What failed.</param>
     /// <param name="Remedy">What to do.</param>
-    public sealed record Failed(string What, string Remedy) : ProvisioningOutcome;
+    public sealed record Failed(string What, string Remedy) : ProvisioningOutcome
+    {
+        /// <summary>Whether a step was mined and reverted. Each attempt that ends so costs gas.</summary>
+        public bool HasReverted { get; init; }
+    }
 }

@@ -22,6 +22,9 @@ public sealed record RollupDeployment(ulong L1ChainId, ulong DeploymentBlock, Ha
     /// <summary>The contract that pays withdrawals; null for a rollup of version 1, which has none.</summary>
     public Address? Portal { get; init; }
 
+    /// <summary>See <see cref="RollupPlan.Owner"/>.</summary>
+    public Address? Owner { get; init; }
+
     private const string GenesisFileName = "genesis.json";
 
     /// <summary>The files of a deployment in its data folder.</summary>
@@ -63,6 +66,9 @@ public sealed record RollupDeployment(ulong L1ChainId, ulong DeploymentBlock, Ha
                 Portal = json["portal"] is null
                     ? null
                     : Field(json, "portal", value => Address.Parse(value.GetValue<string>())),
+                Owner = json["owner"] is null
+                    ? null
+                    : Field(json, "owner", value => Address.Parse(value.GetValue<string>())),
             };
         }
         catch (Exception exception) when (exception is JsonException or FormatException or ArgumentException)
@@ -100,6 +106,11 @@ public sealed record RollupDeployment(ulong L1ChainId, ulong DeploymentBlock, Ha
             ["proofWindow"] = ProofWindow,
             ["genesisStateRoot"] = GenesisStateRoot.ToString(),
         };
+        if (Owner is { } owner)
+        {
+            json["owner"] = owner.ToString();
+        }
+
         DurableFile.Write(Path.Combine(folder, File), JsonSerializer.SerializeToUtf8Bytes(json));
     }
 

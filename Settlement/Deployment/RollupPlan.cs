@@ -83,6 +83,15 @@ public sealed record RollupPlan
     /// </summary>
     public bool WithPredeploys { get; init; } = true;
 
+    /// <summary>
+    /// The withdrawer of the first validators, and the fee recipient of all blocks; null for the payer and the
+    /// proposers. The contracts give it no other right.
+    /// </summary>
+    public Address? Owner { get; init; }
+
+    /// <summary>Wei that each of the publisher, the keeper and the prover gets on L1; 10 ETH by default.</summary>
+    public UInt256 KeyFunds { get; init; } = UInt256.Parse("10000000000000000000");
+
     /// <summary>A rollup on an L1 that exists: six L1 slots to a slot, chunks of 6 s.</summary>
     /// <param name="l1Slot">Duration of an L1 slot.</param>
     /// <returns>The plan.</returns>

@@ -37,6 +37,29 @@ public sealed class RollupProvisioner
         _payer = payer;
     }
 
+    /// <summary>Most that a unit of gas may cost, in wei; null for the ceiling of <see cref="L1Sender"/>.</summary>
+    public UInt256? FeeCap { get; init; }
+
+    /// <summary>Shared with the payer's other senders in this process, for <see cref="DeployIntoAsync"/>.</summary>
+    public SendTurn? Turn { get; init; }
+
+    /// <summary>Told by <see cref="DeployIntoAsync"/> each step's number, from 1, and the number of steps.</summary>
+    public Action<int, int>? Stepped { get; init; }
+
+    /// <summary>Finds what would make a plan's genesis file unusable, before anything is paid for it.</summary>
+    /// <param name="plan">A plan that passed <see cref="RollupPlan.Check"/>.</param>
+    /// <returns>One sentence for each broken rule.</returns>
+    public static IReadOnlyList<string> CheckGenesis(RollupPlan plan)
+    {
+        ArgumentNullException.ThrowIfNull(plan);
+        GenesisConfig genesis = GenesisOf(plan, default, DateTimeOffset.UnixEpoch.AddDays(365));
+
+        // The file has bounds of its own, and cannot hold every fault: it lists an account once.
+        return GenesisFile.Parse(GenesisFile.Write(genesis)) is GenesisReading.Refused refused
+            ? refused.Faults
+            : genesis.Validate();
+    }
+
     /// <summary>Time for a deployment on an L1 whose blocks nobody makes to order, with blocks to spare.</summary>
     /// <param name="plan">The plan.</param>
     /// <returns>The time from L1's newest block to a genesis by which the validators are registered.</returns>
@@ -112,11 +135,12 @@ public sealed class RollupProvisioner
             record.Save(dataFolder);
         }
 
-        SendJournal journal = SendJournal.Open(Path.Combine(dataFolder, DeploymentRecord.JournalFileName));
+        SendJournal journal = SendJournal.Open(Path.Combine(dataFolder, DeploymentRecord.JournalFileName), Turn);
         DeploymentRun run = new(_client, Sender(_payer, journal), Sender(keys.Keeper, journal), plan, keys, record)
         {
             Store = next => next.Save(dataFolder),
             Reach = ReachAsync,
+            Stepped = Stepped,
             Progress = progress,
         };
         ProvisioningOutcome outcome = await run.RunAsync(cancellationToken).ConfigureAwait(false)
@@ -132,8 +156,25 @@ public sealed class RollupProvisioner
         return outcome;
     }
 
+    /// <summary>The genesis without what depends on the validators' keys.</summary>
+    private static GenesisConfig GenesisOf(RollupPlan plan, Address rollup, DateTimeOffset start) =>
+        plan.Capacity.ApplyTo(new GenesisConfig
+        {
+            Chain = new ChainConfig { ChainId = plan.ChainId, PragueTime = 0, OsakaTime = 0 },
+            Rollup = rollup,
+            Timing = plan.TimingFrom(start),
+            Committee = plan.Committee,
+            Accounts =
+            [
+                .. plan.Accounts,
+                new GenesisAccount(Withdrawal.MessagePasser, UInt256.Zero, 1, ContractArtifact.MessagePasser.Code),
+                .. (plan.WithPredeploys ? Predeploys.Create(plan.ChainId) : [])
+                    .ExceptBy(plan.Accounts.Select(account => account.Address), account => account.Address),
+            ],
+        });
+
     private L1Sender Sender(IL1Signer key, SendJournal journal) =>
-        new(_client, key, _l1ChainId, MineLimit, _poll, _time) { Journal = journal };
+        new(_client, key, _l1ChainId, MineLimit, _poll, _time) { Journal = journal, FeeCap = FeeCap };
 
     /// <summary>What a node has to know of a rollup whose steps are all mined.</summary>
     private async Task<ProvisioningOutcome> DescribeAsync(
@@ -156,22 +197,12 @@ public sealed class RollupProvisioner
             }
         }
 
-        GenesisConfig config = plan.Capacity.ApplyTo(new GenesisConfig
+        DateTimeOffset start = DateTimeOffset.FromUnixTimeSeconds(run.Record.Genesis!.Value);
+        GenesisConfig config = GenesisOf(plan, rollup, start) with
         {
-            Chain = new ChainConfig { ChainId = plan.ChainId, PragueTime = 0, OsakaTime = 0 },
-            Rollup = rollup,
-            Timing = plan.TimingFrom(DateTimeOffset.FromUnixTimeSeconds(run.Record.Genesis!.Value)),
-            Committee = plan.Committee,
             Validators = [.. keys.Signers.Select(validator => validator.Address)],
             Batches = plan.Batches is { } batches ? batches with { BlsKeys = [.. blsKeys] } : null,
-            Accounts =
-            [
-                .. plan.Accounts,
-                new GenesisAccount(Withdrawal.MessagePasser, UInt256.Zero, 1, ContractArtifact.MessagePasser.Code),
-                .. (plan.WithPredeploys ? Predeploys.Create(plan.ChainId) : [])
-                    .ExceptBy(plan.Accounts.Select(account => account.Address), account => account.Address),
-            ],
-        });
+        };
         if (config.Validate() is { IsEmpty: false } faults)
         {
             return new ProvisioningOutcome.Failed(string.Join(" ", faults), "Correct the plan of the rollup.");
@@ -183,6 +214,7 @@ public sealed class RollupProvisioner
             GenesisWorld.RootOf(config), config)
         {
             Portal = run.Contracts.Addresses[RollupPart.Portal],
+            Owner = plan.Owner,
         });
     }
 

@@ -16,7 +16,6 @@ public sealed class SendJournal
 {
     private readonly string? _file;
     private readonly Dictionary<(Address Key, Hash256 Id), LaneItem> _items = [];
-    private Task _turn = Task.CompletedTask;
 
     /// <summary>Makes a journal in memory.</summary>
     public SendJournal()
@@ -25,16 +24,20 @@ public sealed class SendJournal
 
     private SendJournal(string file) => _file = file;
 
+    /// <summary>By default its own. Journals that have senders of the same key share one.</summary>
+    public SendTurn Turn { get; init; } = new();
+
     /// <summary>The request that timed out last, while it may still be mined.</summary>
     internal L1Request? Unfinished { get; set; }
 
     /// <summary>Opens a journal that survives the process. The file is made with the first transaction.</summary>
     /// <param name="file">The file, in a folder that exists.</param>
+    /// <param name="turn">See <see cref="Turn"/>; null for its own.</param>
     /// <returns>The journal.</returns>
     /// <exception cref="StorageException">The file cannot be read, or is damaged.</exception>
-    public static SendJournal Open(string file)
+    public static SendJournal Open(string file, SendTurn? turn = null)
     {
-        SendJournal journal = new(file);
+        SendJournal journal = new(file) { Turn = turn ?? new SendTurn() };
         foreach (LaneState lane in File.Exists(file) ? Read(file).Lanes : [])
         {
             foreach (LaneItem item in lane.Items)
@@ -63,19 +66,7 @@ public sealed class SendJournal
     }
 
     /// <summary>Runs after all that were begun before it.</summary>
-    internal async Task<T> InTurnAsync<T>(Func<Task<T>> work)
-    {
-        TaskCompletionSource done = new(TaskCreationOptions.RunContinuationsAsynchronously);
-        try
-        {
-            await Interlocked.Exchange(ref _turn, done.Task).ConfigureAwait(false);
-            return await work().ConfigureAwait(false);
-        }
-        finally
-        {
-            done.SetResult();
-        }
-    }
+    internal Task<T> InTurnAsync<T>(Func<Task<T>> work) => Turn.RunAsync(work);
 
     internal LaneItem? Find(Address key, Hash256 id) => _items.GetValueOrDefault((key, id));
 

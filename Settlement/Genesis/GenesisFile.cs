@@ -185,7 +185,7 @@ public static class GenesisFile
                 : defaults.SlotLimits,
             MaxTransactionsPerChunk = (int)Number(file, "maxTransactionsPerChunk", (ulong)defaults.MaxTransactionsPerChunk, int.MaxValue),
             Batches = Optional(file, "batches") is { } batches ? Batches(batches) : null,
-            Accounts = Optional(file, "alloc") is { } alloc ? Accounts(alloc) : [],
+            Accounts = Optional(file, "alloc") is { } alloc ? ReadAccounts(alloc) : [],
         };
     }
 
@@ -237,7 +237,11 @@ public static class GenesisFile
         static TimeSpan Missing(string name) => throw new FormatException($"timing.{name} is missing.");
     }
 
-    private static ImmutableArray<GenesisAccount> Accounts(JsonElement alloc)
+    /// <summary>Reads the accounts of block 0.</summary>
+    /// <param name="alloc">The value of <c>alloc</c>, as geth has it.</param>
+    /// <returns>The accounts.</returns>
+    /// <exception cref="FormatException">A value is wrong; the message names it.</exception>
+    public static ImmutableArray<GenesisAccount> ReadAccounts(JsonElement alloc)
     {
         if (alloc.ValueKind != JsonValueKind.Object)
         {
@@ -262,9 +266,17 @@ public static class GenesisFile
                     throw new FormatException($"alloc.{property.Name}.storage is no object of slots.");
                 }
 
-                storage = slots.EnumerateObject().ToImmutableDictionary(
-                    slot => UInt256.TryParse(slot.Name, out UInt256 key) ? key : throw new FormatException($"alloc.{property.Name}.storage holds '{slot.Name}', which is no slot."),
-                    slot => Wei(slot.Value, $"alloc.{property.Name}.storage.{slot.Name}"));
+                storage = [];
+                string place = $"alloc.{property.Name}.storage";
+                foreach (JsonProperty slot in slots.EnumerateObject())
+                {
+                    UInt256 value = Wei(slot.Value, $"{place}.{slot.Name}");
+                    storage = !UInt256.TryParse(slot.Name, out UInt256 key)
+                        ? throw new FormatException($"{place} holds '{slot.Name}', which is no slot.")
+                        : storage.GetValueOrDefault(key, value) != value
+                            ? throw new FormatException($"{place} holds the slot {slot.Name} twice.")
+                            : storage.Add(key, value);
+                }
             }
 
             accounts.Add(new GenesisAccount(

@@ -19,6 +19,15 @@ public abstract record FleetChange
     /// <param name="Name">The name.</param>
     public sealed record Unknown(string Name) : FleetChange;
 
+    /// <summary>A field of the request is wrong, and nothing was changed.</summary>
+    /// <param name="Field">The field.</param>
+    /// <param name="Why">The cause and the remedy.</param>
+    public sealed record Invalid(string Field, string Why) : FleetChange;
+
+    /// <summary>L1 or the disk failed, and nothing was changed. The same request may succeed later.</summary>
+    /// <param name="Why">The cause.</param>
+    public sealed record Unavailable(string Why) : FleetChange;
+
     /// <summary>Nothing was changed.</summary>
     /// <param name="What">What is wrong, a sentence.</param>
     /// <param name="Remedy">What to do, a sentence.</param>

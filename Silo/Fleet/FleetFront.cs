@@ -2,6 +2,8 @@ using System.Net;
 using System.Security.Cryptography;
 using System.Text;
 using Cloud.Gateway.Http;
+using Cloud.Gateway.Status;
+using Cloud.Silo.Hosting;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Hosting;
 using Microsoft.AspNetCore.Hosting.Server;
@@ -17,9 +19,8 @@ using Yarp.ReverseProxy.Forwarder;
 namespace Cloud.Silo.Fleet;
 
 /// <summary>The one address of a fleet. Requests go to the rollup that the host name begins with, or else the path; what is left are the fleet's own endpoints.</summary>
-internal sealed class FleetFront : IAsyncDisposable
+internal sealed partial class FleetFront : IAsyncDisposable
 {
-    private const string Root = "/operator/v1/rollups";
     private const int MaxBackup = RollupHandover.MaxLength;
 
     // A stream of events says something every few seconds; a call may take as long as the gateway lets it.
@@ -50,14 +51,21 @@ internal sealed class FleetFront : IAsyncDisposable
         _application = builder.Build();
         _forwarder = _application.Services.GetRequiredService<IHttpForwarder>();
         _application.Use(next => context => ForwardAsync(context, next));
+        string? dashboard = fleet.ReadSettings()["Gateway:Status:DashboardFolder"];
+        DashboardFiles.MapConsole(_application, dashboard ?? RollupHost.FindDashboard());
         _application.UseRoutingWithHead();
         _application.MapGet("/health/live", static () => Results.Text("Healthy"));
-        _application.MapGet("/health/ready", () => Results.Json(_fleet.All.ToDictionary(rollup => rollup.Name, rollup => StateOf(rollup.State))));
-        RouteGroupBuilder operators = _application.MapGroup(Root);
-        operators.AddEndpointFilter(async (call, next) => IsAllowed(call.HttpContext) ? await next(call).ConfigureAwait(false)
+        _application.MapGet("/health/ready", ReadReady);
+        RouteGroupBuilder host = _application.MapGroup("/operator/v1");
+        RouteGroupBuilder operators = host.MapGroup("/rollups");
+        host.AddEndpointFilter(async (call, next) => IsAllowed(call.HttpContext)
+            ? await next(call).ConfigureAwait(false)
             : Results.Problem("Send the operator's key of this process: Authorization: Bearer KEY.", statusCode: StatusCodes.Status401Unauthorized));
-        operators.MapGet("/", () => Results.Json(_fleet.All.Select(Describe)));
-        operators.MapGet("/{name}", (string name) => _fleet.Find(name) is { } rollup ? Results.Json(Describe(rollup)) : Unknown(name));
+        host.MapGet("/payer", ReadPayerAsync);
+        operators.MapGet("/", (HttpRequest request) => Results.Json(RollupDocument.AllOf(_fleet, request)));
+        operators.MapGet("/{name}", Read);
+        operators.MapPost("/", CreateAsync);
+        operators.MapPost("/{name}/cancel", CancelAsync);
         operators.MapPut("/{name}", AddAsync);
         operators.MapDelete("/{name}", RemoveAsync);
         _application.MapFallback((HttpContext context) => Results.Problem(
@@ -96,30 +104,30 @@ internal sealed class FleetFront : IAsyncDisposable
     private static IResult Unknown(string name) => Results.Problem(
         $"There is no rollup {RollupName.Quote(name)} here.", statusCode: StatusCodes.Status404NotFound);
 
-    private static IResult ResultOf(FleetChange change) => change switch
+    private IResult ResultOf(FleetChange change) => change switch
     {
-        FleetChange.Done done => Results.Json(new { name = done.Name }, statusCode: StatusCodes.Status201Created),
+        FleetChange.Done done => Results.Json(
+            new { name = done.Name, warnings = _fleet.Find(done.Name) is { } added ? _fleet.WarningsOf(added) : [] },
+            statusCode: StatusCodes.Status201Created),
+        FleetChange.Invalid invalid => Results.Problem(
+            invalid.Why,
+            statusCode: StatusCodes.Status400BadRequest,
+            extensions: new Dictionary<string, object?> { ["parameter"] = invalid.Field }),
+        FleetChange.Unavailable failed =>
+            Results.Problem(failed.Why, statusCode: StatusCodes.Status503ServiceUnavailable),
         FleetChange.Removed removed => Results.Bytes(removed.Backup, "application/gzip"),
         FleetChange.Unknown unknown => Unknown(unknown.Name),
         FleetChange.Refused refused => Results.Problem($"{refused.What} {refused.Remedy}", statusCode: StatusCodes.Status409Conflict),
         _ => throw new InvalidOperationException("A change of an unknown kind."),
     };
 
-    private static string StateOf(HostedState state) => state switch
-    {
-        HostedState.Starting => "starting",
-        HostedState.Running => "running",
-        _ => "failed",
-    };
+    private IResult Read(string name, HttpRequest request) =>
+        RollupDocument.Find(_fleet, name, request) is { } document ? Results.Json(document) : Unknown(name);
 
-    private static object Describe(HostedRollup rollup) => new
-    {
-        name = rollup.Name,
-        state = StateOf(rollup.State),
-        rollup = (rollup.State as HostedState.Running)?.Rollup.ToString(),
-        chainId = (rollup.State as HostedState.Running)?.ChainId,
-        reason = (rollup.State as HostedState.Failed)?.Reason,
-    };
+    /// <summary>The names are those of customers, so only the host gets them.</summary>
+    private IResult ReadReady(HttpContext context) =>
+        Results.Json((IsAllowed(context) ? RollupDocument.AllOf(_fleet, context.Request) : [])
+            .ToDictionary(rollup => rollup.Name, rollup => rollup.State));
 
     private async Task<IResult> AddAsync(string name, HttpRequest request)
     {

@@ -20,6 +20,7 @@ internal sealed class HostedRollup(string name, RollupHostOptions options, Semap
 
     private readonly CancellationTokenSource _ended = new();
     private readonly Retries _retries = new(TimeSpan.FromSeconds(1), TimeSpan.FromMinutes(1), TimeProvider.System);
+    private ulong? _storedChainId;
     private Task _life = Task.CompletedTask;
     private volatile HostedState _state = new HostedState.Starting();
 
@@ -29,6 +30,9 @@ internal sealed class HostedRollup(string name, RollupHostOptions options, Semap
     internal ReplicaNode? Replica { get; private set; }
 
     internal string Folder => options.DataFolder;
+
+    /// <summary>Its chain id, also while it does not run; null where its genesis cannot be read.</summary>
+    internal ulong? ChainId => (_state as HostedState.Running)?.ChainId ?? (_storedChainId ??= ReadChainId());
 
     internal HostedState State => _state;
 
@@ -101,6 +105,19 @@ internal sealed class HostedRollup(string name, RollupHostOptions options, Semap
 
         ReplicaView view = replica.View;
         return ReplicaBacklog.CountOffL1(view) == 0 && view.Tips.Locked.Number <= view.Tips.Checkpointed.Number;
+    }
+
+    private ulong? ReadChainId()
+    {
+        try
+        {
+            return RollupDeployment.Load(Folder)?.Genesis.Chain.ChainId;
+        }
+        catch (StorageException)
+        {
+            // Its start fails for the same reason, and reports it.
+            return null;
+        }
     }
 
     private async Task LiveAsync()

@@ -14,7 +14,7 @@ using Microsoft.Extensions.Configuration;
 namespace Cloud.Silo.Fleet;
 
 /// <summary>The rollups of a process: each with a silo, storage, keys, quotas and metrics of its own, behind one address. Safe for several threads.</summary>
-public sealed class RollupFleet : IAsyncDisposable
+public sealed partial class RollupFleet : IAsyncDisposable
 {
     /// <summary>Folder beside the rollups for those that were removed.</summary>
     public const string RemovedFolder = ".removed";
@@ -61,6 +61,8 @@ public sealed class RollupFleet : IAsyncDisposable
         RollupFleet fleet = new(options, DirectoryLock.Take(options.Folder));
         try
         {
+            // A request must find every name and chain id that is taken.
+            await fleet._changes.WaitAsync(cancellationToken).ConfigureAwait(false);
             fleet._front = await FleetFront.StartAsync(fleet, options, cancellationToken).ConfigureAwait(false);
         }
         catch
@@ -84,6 +86,8 @@ public sealed class RollupFleet : IAsyncDisposable
             }
         }
 
+        fleet.ResumeCreations();
+        fleet._changes.Release();
         return fleet;
     }
 
@@ -104,13 +108,13 @@ public sealed class RollupFleet : IAsyncDisposable
         }
 
         await _changes.WaitAsync(cancellationToken).ConfigureAwait(false);
-        string coming = Path.Combine(_options.Folder, $".{name}");
+        string coming = Path.Combine(_options.Folder, $".adding-{name}");
         try
         {
             string folder = Path.Combine(_options.Folder, name);
-            if (_rollups.ContainsKey(name) || Directory.Exists(folder))
+            if (RefuseTaken(name) is { } taken)
             {
-                return new FleetChange.Refused($"There is a rollup {name} already.", "Choose another name, or remove that one first.");
+                return taken;
             }
 
             // Under a name that no start looks at: what is half there after a crash is nothing.
@@ -152,7 +156,7 @@ public sealed class RollupFleet : IAsyncDisposable
         Find(name) is { } rollup
             ? await rollup.DrainAsync(() => TakeOutAsync(rollup, isDrained: true, cancellationToken), cancellationToken)
                 .ConfigureAwait(false)
-            : new FleetChange.Unknown(name);
+            : Missing(name);
 
     /// <summary>Stops a rollup at once and takes it out. Transactions that are not on L1 stay behind.</summary>
     /// <param name="name">Its name.</param>
@@ -161,7 +165,7 @@ public sealed class RollupFleet : IAsyncDisposable
     public async Task<FleetChange> ForceRemoveAsync(string name, CancellationToken cancellationToken = default) =>
         Find(name) is { } rollup
             ? await TakeOutAsync(rollup, isDrained: false, cancellationToken).ConfigureAwait(false)
-            : new FleetChange.Unknown(name);
+            : Missing(name);
 
     /// <inheritdoc/>
     public async ValueTask DisposeAsync()
@@ -171,6 +175,13 @@ public sealed class RollupFleet : IAsyncDisposable
             await front.DisposeAsync().ConfigureAwait(false);
         }
 
+        // The last one first, since each begins to send when the one before it ends.
+        foreach (RollupCreation creation in _creations.Reverse())
+        {
+            await creation.DisposeAsync().ConfigureAwait(false);
+        }
+
+        _creations = [];
         await Task.WhenAll(_rollups.Values.Select(rollup => rollup.DisposeAsync().AsTask())).ConfigureAwait(false);
         _rollups.Clear();
         _l1.Dispose();
@@ -215,9 +226,7 @@ public sealed class RollupFleet : IAsyncDisposable
                 return new FleetChange.Refused($"{Path.GetFileName(exception.File)}: {exception.Rule}", exception.Remedy);
             }
 
-            string removed = Path.Combine(_options.Folder, RemovedFolder);
-            Directory.CreateDirectory(removed);
-            Directory.Move(rollup.Folder, Path.Combine(removed, $"{name}-{TimeProvider.System.GetUtcNow().ToString("yyyyMMddHHmmssfff", CultureInfo.InvariantCulture)}"));
+            SetAside(name, rollup.Folder);
             return new FleetChange.Removed(backup);
         }
         finally
@@ -226,7 +235,14 @@ public sealed class RollupFleet : IAsyncDisposable
         }
     }
 
-    private IConfigurationRoot ReadSettings() => new ConfigurationBuilder()
+    private void SetAside(string name, string folder)
+    {
+        string removed = Directory.CreateDirectory(Path.Combine(_options.Folder, RemovedFolder)).FullName;
+        string now = TimeProvider.System.GetUtcNow().ToString("yyyyMMddHHmmssfff", CultureInfo.InvariantCulture);
+        Directory.Move(folder, Path.Combine(removed, $"{name}-{now}"));
+    }
+
+    internal IConfigurationRoot ReadSettings() => new ConfigurationBuilder()
         .AddConfiguration(_options.Rollup.Settings ?? new ConfigurationBuilder().Build())
         .AddEnvironmentVariables()
         .Build();
@@ -239,6 +255,11 @@ public sealed class RollupFleet : IAsyncDisposable
         if (_rollups.TryAdd(name, rollup))
         {
             rollup.Start();
+            foreach (string warning in WarningsOf(rollup))
+            {
+                _options.Progress?.Invoke($"{name}: warning: {warning}");
+            }
+
             if (_rollups.Count == ManyRollups)
             {
                 // Each checkpoint of each rollup is a blob to prove, which is most of what a quiet one costs.

@@ -323,7 +323,8 @@ public sealed class RollupHost : IAsyncDisposable
         Pipeline = RollupNodeOptions.DefaultPipeline with
         {
             Isolated = silo.Isolated,
-            FeeRecipient = silo.FeeRecipient is "" ? null : Protocol.Primitives.Address.Parse(silo.FeeRecipient),
+            FeeRecipient = Deployment.Owner
+                ?? (silo.FeeRecipient is "" ? null : Protocol.Primitives.Address.Parse(silo.FeeRecipient)),
         },
         BlockHistory = silo.BlockHistory,
         StateHistory = silo.Archive ? Execution.State.WorldStateOptions.AllBlocks : silo.StateHistory,
@@ -376,6 +377,7 @@ public sealed class RollupHost : IAsyncDisposable
             L1Sender payer = new(L1Client, _options.Payer, Deployment.L1ChainId, Deployment.Genesis.Timing.L1Slot * 20, L1Poll, TimeProvider.System)
             {
                 Policy = Node.L1Policy,
+                Journal = new SendJournal { Turn = _options.PayerTurn },
             };
             builder.Services.AddSingleton<IHostedValidators>(_ => new HostedValidators(
                 Node.Add, new ValidatorRegistry(L1Client, payer, Deployment.Genesis.Rollup), ChainId,
@@ -413,7 +415,7 @@ public sealed class RollupHost : IAsyncDisposable
     }
 
     /// <summary>The dashboard's files: beside the program, or where the repository builds them.</summary>
-    private static string FindDashboard()
+    internal static string FindDashboard()
     {
         for (DirectoryInfo? at = new(AppContext.BaseDirectory); at is not null; at = at.Parent)
         {

@@ -1,3 +1,4 @@
+using Cloud.Settlement.Deployment;
 using Cloud.Settlement.Keys;
 using Cloud.Settlement.L1;
 using Cloud.Silo.Rollups;
@@ -21,6 +22,9 @@ public sealed record RollupHostOptions
 
     /// <summary>Who pays for a deployment.</summary>
     public required IL1Signer Payer { get; init; }
+
+    /// <summary>Shared by all in the process that send with <see cref="Payer"/>.</summary>
+    public SendTurn PayerTurn { get; init; } = new();
 
     /// <summary>L1's JSON-RPC, best first; none for <see cref="OwnL1"/>.</summary>
     public IReadOnlyList<Uri> L1 { get; init; } = [];

@@ -1,0 +1,234 @@
+using System.CommandLine;
+using System.Net;
+using System.Text.Json;
+using System.Text.Json.Nodes;
+using Cloud.Cli.CommandLine;
+using Cloud.Protocol.Primitives;
+
+namespace Cloud.Cli.Commands;
+
+/// <summary><c>cloud rollup create</c> and <c>cancel</c>. The host checks the values, and pays.</summary>
+internal static partial class RollupCommand
+{
+    private const string Continues = "the host continues the creation: see cloud rollup list. "
+        + "Create the first key in the console, or with POST /NAME/operator/v1/keys";
+
+    private static readonly TimeSpan CreationPoll = TimeSpan.FromMilliseconds(250);
+
+    /// <summary>Long enough for a restart of the host, or for a short outage of L1.</summary>
+    private static readonly TimeSpan FailureTimeout = TimeSpan.FromMinutes(5);
+
+    private static Command CreateRollup(Terminal terminal)
+    {
+        Argument<string> name = Name();
+        Option<string> url = CommonOptions.Url();
+        Option<bool> json = CommonOptions.Json();
+        Option<ulong?> chainId = new("--chain-id")
+        {
+            Description = "Chain id of the L2 (default: a free one)",
+            CustomParser = OptionValues.Quantity,
+        };
+        Option<int?> committee = new("--committee")
+        {
+            Description = "Members of the committee, 1 to 128 (default: the host's)",
+            CustomParser = result => OptionValues.Number(result, 1, 128),
+        };
+        Option<string?> slot = new("--slot") { Description = "Duration of a slot, such as 36s (default: the host's)" };
+        Option<string?> chunk = new("--chunk") { Description = "Duration of an L2 block (default: the host's)" };
+        Option<string?> delay = new("--withdrawal-delay")
+        {
+            Description = "Time from a withdrawal's proof on L1 to its payment (default: 60m)",
+        };
+        Option<FileInfo?> alloc = new("--alloc")
+        {
+            Description = "JSON file with the accounts of block 0, like alloc in geth's genesis file",
+        };
+        Option<bool> noPredeploys = new("--no-predeploys")
+        {
+            Description = "Leave Multicall3, WETH, Permit2 and the other predeploys out of block 0",
+        };
+        Option<Address?> owner = new("--owner")
+        {
+            Description = "Gets the tips, and alone can exit the first validators and gets their stakes",
+            CustomParser = OptionValues.Receiver,
+        };
+        Option<string?> budget = new("--budget")
+        {
+            Description = "Most ETH that the host pays for stakes, gas and the rollup's keys (default: 10)",
+        };
+        const string Description = "Has the host deploy, fund and start a new rollup. Prints its URLs and first key.";
+        Command create = new("create", Description)
+        {
+            name, chainId, committee, slot, chunk, delay, alloc, noPredeploys, owner, budget, url, json,
+        };
+        create.SetAction((arguments, token) => With(terminal, arguments.GetRequiredValue(url), async client =>
+        {
+            JsonElement? accounts = null;
+            if (arguments.GetValue(alloc) is { } file && (accounts = ReadAlloc(terminal, file)) is null)
+            {
+                return CloudCommand.Unusable;
+            }
+
+            string rollup = arguments.GetRequiredValue(name);
+            byte[] request = JsonSerializer.SerializeToUtf8Bytes(new
+            {
+                name = rollup,
+                chainId = arguments.GetValue(chainId),
+                committee = arguments.GetValue(committee),
+                slot = arguments.GetValue(slot),
+                chunk = arguments.GetValue(chunk),
+                withdrawalDelay = arguments.GetValue(delay),
+                alloc = accounts,
+                predeploys = !arguments.GetValue(noPredeploys),
+                owner = arguments.GetValue(owner)?.ToString(),
+                budgetEther = arguments.GetValue(budget),
+            });
+            client.Patience = FailureTimeout;
+            (byte[]? accepted, string? refusal) =
+                await client.OperateAsync(HttpMethod.Post, "rollups?wait=false", request, token).ConfigureAwait(false);
+            if (accepted is null)
+            {
+                bool isRefused = client.LastStatus
+                    is HttpStatusCode.BadRequest or HttpStatusCode.Conflict or HttpStatusCode.ServiceUnavailable;
+                terminal.Fail(refusal!, isRefused ? "nothing was paid for this request" : Remedy);
+                return CloudCommand.Wrong;
+            }
+
+            Warn(terminal, JsonElement.Parse(accepted));
+            bool isJson = arguments.GetValue(json);
+            return await FollowAsync(terminal, client, rollup, isJson, token).ConfigureAwait(false) is { } running
+                ? await FinishAsync(terminal, client, running, isJson, token).ConfigureAwait(false)
+                : CloudCommand.Wrong;
+        }));
+        return create;
+    }
+
+    private static Command Cancel(Terminal terminal)
+    {
+        Argument<string> name = Name();
+        Option<string> url = CommonOptions.Url();
+        const string Description = "Abandons the creation of a rollup. What was paid is not returned; "
+            + "the host keeps the rollup's keys.";
+        Command cancel = new("cancel", Description) { name, url };
+        cancel.SetAction((arguments, token) => With(terminal, arguments.GetRequiredValue(url), async client =>
+        {
+            client.Patience = FailureTimeout;
+            string path = $"{Path(arguments.GetRequiredValue(name))}/cancel";
+            (byte[]? answer, string? refusal) =
+                await client.OperateAsync(HttpMethod.Post, path, null, token).ConfigureAwait(false);
+            return answer is null ? Fail(terminal, refusal!) : CloudCommand.Right;
+        }));
+        return cancel;
+    }
+
+    private static JsonElement? ReadAlloc(Terminal terminal, FileInfo file)
+    {
+        const string Expected = """name a JSON file such as {"0x...": {"balance": "1000000000000000000"}}""";
+        try
+        {
+            return terminal.ReadText(file, Expected) is { } text ? JsonElement.Parse(text) : null;
+        }
+        catch (JsonException exception)
+        {
+            terminal.Fail($"{file.FullName} is not JSON: {exception.Message}", Expected);
+            return null;
+        }
+    }
+
+    /// <summary>Prints each step until the rollup runs; null where it does not, and then that was said.</summary>
+    private static async Task<JsonElement?> FollowAsync(
+        Terminal terminal, GatewayClient client, string name, bool isJson, CancellationToken token)
+    {
+        HashSet<string> said = [];
+        long lastWell = terminal.Time.GetTimestamp();
+        while (true)
+        {
+            (byte[]? answer, string? failure) =
+                await client.OperateAsync(HttpMethod.Get, Path(name), null, token).ConfigureAwait(false);
+            if (answer is not null && JsonElement.Parse(answer) is var rollup)
+            {
+                if (rollup.GetProperty("state").ValueEquals("running"))
+                {
+                    return rollup;
+                }
+
+                failure = rollup.GetProperty("reason").GetString();
+                if (!isJson && (ProgressOf(rollup) ?? "starting") is var step && said.Add(step))
+                {
+                    terminal.Say(step);
+                }
+            }
+            else if (client.LastStatus == HttpStatusCode.NotFound)
+            {
+                terminal.Fail($"the creation of {name} was cancelled", "create it again");
+                return null;
+            }
+
+            if (failure is null)
+            {
+                lastWell = terminal.Time.GetTimestamp();
+            }
+            else if (terminal.Time.GetElapsedTime(lastWell) > FailureTimeout)
+            {
+                terminal.Fail(failure, Continues);
+                return null;
+            }
+            else if (said.Add(failure))
+            {
+                terminal.Warn(failure);
+            }
+
+            await Task.Delay(CreationPoll, terminal.Time, token).ConfigureAwait(false);
+        }
+    }
+
+    private static async Task<int> FinishAsync(
+        Terminal terminal, GatewayClient client, JsonElement rollup, bool isJson, CancellationToken token)
+    {
+        string name = rollup.GetProperty("name").GetString()!;
+        byte[] admin = """{"id":"admin","scopes":["operator"],"maxEther":0}"""u8.ToArray();
+        (byte[]? key, string? refusal) = await client
+            .SendAsync(HttpMethod.Post, $"{name}/operator/v1/keys", admin, token).ConfigureAwait(false);
+        if (key is null)
+        {
+            terminal.Fail($"{name} runs, but its first key was not made: {refusal}", "create one in the console");
+            return CloudCommand.Wrong;
+        }
+
+        JsonObject result = JsonObject.Create(rollup)!;
+        result["key"] = JsonNode.Parse(key);
+        if (isJson)
+        {
+            terminal.Json(result);
+            return CloudCommand.Right;
+        }
+
+        terminal.Say($"{name} runs: chain id {result["chainId"]}, contract {result["rollup"]}");
+        foreach (JsonProperty address in rollup.GetProperty("urls").EnumerateObject())
+        {
+            terminal.Say($"  {address.Name,-10} {address.Value}");
+        }
+
+        // On its own line, which a narrow terminal does not wrap.
+        terminal.Say("its key admin, which is shown only once:");
+        terminal.Say($"{result["key"]!["secret"]}");
+        return CloudCommand.Right;
+    }
+
+    private static string? ProgressOf(JsonElement rollup) =>
+        rollup.TryGetProperty("progress", out JsonElement progress) && progress.ValueKind == JsonValueKind.Object
+            ? progress.GetProperty("text").GetString()
+            : null;
+
+    private static void Warn(Terminal terminal, JsonElement rollup)
+    {
+        // A host of an earlier release sends none.
+        if (rollup.TryGetProperty("warnings", out JsonElement warnings))
+        {
+            foreach (JsonElement warning in warnings.EnumerateArray())
+            {
+                terminal.Warn(warning.GetString()!);
+            }
+        }
+    }
+}

@@ -1,0 +1,129 @@
+using System.Net;
+using System.Text.Json;
+using Cloud.Protocol.Primitives;
+using Cloud.Settlement.L1;
+using Cloud.Settlement.Withdrawals;
+using Cloud.Silo.Fleet;
+using Cloud.Testing;
+using Cloud.Testing.L1;
+
+namespace Cloud.Host.Tests.Fleet;
+
+/// <summary>On an L1 that makes no blocks by itself, so that a creation never gets past genesis.</summary>
+[Trait("Category", "EndToEnd")]
+public sealed class CreationRefusalTests : IAsyncLifetime
+{
+    private const string Bakery = $"{HostApi.Rollups}/bakery";
+
+    private readonly string _folder = Directory.CreateTempSubdirectory("creation-refusals-").FullName;
+    private readonly CancellationToken _token = TestContext.Current.CancellationToken;
+    private AnvilProcess _l1 = null!;
+    private RollupFleet _fleet = null!;
+
+    public async ValueTask InitializeAsync()
+    {
+        _l1 = await AnvilProcess.StartAsync([], _token);
+        string balance = UInt256.Parse("25000000000000000000").ToQuantity();
+        await _l1.AskAsync("anvil_setBalance", [LocalL1.Rich.Address.ToString(), balance], _token);
+        _fleet = await HostApi.StartAsync(_folder, _l1.Address);
+    }
+
+    public async ValueTask DisposeAsync()
+    {
+        await _fleet.DisposeAsync();
+        await _l1.DisposeAsync();
+        Directory.Delete(_folder, recursive: true);
+    }
+
+    [Fact]
+    public async Task A_bad_request_is_refused_with_its_cause_and_nothing_is_paid_or_made()
+    {
+        using HostApi api = new(_fleet.Address);
+        Address user = TestAccount.Of(7).Address;
+        (string Body, int Status, string Cause)[] cases =
+        [
+            ("", 400, "malformed"),
+            ("{", 400, "malformed"),
+            ("[]", 400, "malformed"),
+            ("null", 400, "cannot be a rollup's name"),
+            ("""{"name":"a"}""" + new string(' ', 1 << 20), 400, "more than 1048576 bytes"),
+            ("""{"name":"a","name":"b"}""", 400, "malformed at $.name"),
+            ("""{"name":"a","budget":5}""", 400, "malformed at $.budget"),
+            ("""{"name":"a","chainId":-1}""", 400, "malformed at $.chainId"),
+            ("""{"name":"a\n"}""", 400, "a%0A cannot be a rollup's name"),
+            ("""{"name":"../a"}""", 400, "cannot be a rollup's name"),
+            ("""{"name":"rpc"}""", 400, "cannot be a rollup's name"),
+            (With("\"chainId\":0"), 400, "chainId is a number from 1"),
+            (With($"\"chainId\":{AnvilProcess.ChainId}"), 409, "is taken by L1"),
+            (With("\"committee\":129"), 400, "committee is a number"),
+            (With("\"slot\":\"soon\""), 400, "slot is a duration"),
+            (With("\"slot\":\"1500ms\""), 400, "do not fit together"),
+            (With("\"slot\":\"8000h\""), 400, "do not fit together"),
+            (With("\"chunk\":\"0.1ms\""), 400, "do not fit together"),
+            (With($"\"owner\":\"{default(Address)}\""), 400, "owner is an address"),
+            (With("\"budgetEther\":-1"), 400, "budgetEther is an amount"),
+            (With("\"budgetEther\":4"), 400, "The budget of 4 ETH is too small"),
+            (With("\"budgetEther\":30"), 409, $"payer {LocalL1.Rich.Address} has 25 ETH"),
+            (With("\"alloc\":[]"), 400, "alloc is no object"),
+            (Alloc(user, """{"balance":"lots"}"""), 400, "no number of 256 bits"),
+            (Alloc(user, """{"balanse":"1"}"""), 400, "no field balanse"),
+            (Alloc(user, $$"""{"balance":"0x{{new string('f', 64)}}"}"""), 400, "more than 2^128"),
+            (Alloc(user, """{"storage":{"0x1":"1","0x01":"2"}}"""), 400, "twice"),
+            (Alloc(Withdrawal.MessagePasser, "{}"), 400, "system contract"),
+            (With($"\"alloc\":{{\"{user}\":{{}},\"{user.ToString()[2..]}\":{{}}}}"), 400, "an address twice"),
+        ];
+        foreach ((string body, int expected, string cause) in cases)
+        {
+            (HttpStatusCode status, JsonElement problem) = await api.BeginAsync(body);
+            Assert.True(expected == (int)status, $"{body.Trim()} got {status} {problem}");
+            Assert.Contains(cause, problem.GetProperty("detail").GetString(), StringComparison.Ordinal);
+        }
+
+        (HttpStatusCode keyless, _) = await api.SendAsync(HttpMethod.Post, HostApi.Rollups, new { name = "a" }, null);
+        Assert.Equal(HttpStatusCode.Unauthorized, keyless);
+        Assert.Equal(0UL, (await _l1.Client.GetNonceAsync(LocalL1.Rich.Address, BlockTag.Pending, _token)).Require());
+        Assert.Empty(Directory.GetDirectories(_folder));
+        Assert.Equal(0, (await api.GetAsync(HostApi.Rollups)).GetArrayLength());
+
+        static string With(string field) => $"{{\"name\":\"a\",{field}}}";
+        static string Alloc(Address address, string account) => With($"\"alloc\":{{\"{address}\":{account}}}");
+    }
+
+    [Fact]
+    public async Task A_creation_reserves_its_name_chain_id_and_ether_until_it_is_cancelled()
+    {
+        using HostApi api = new(_fleet.Address);
+        object bakery = new { name = "bakery", chainId = 801, committee = 1 };
+        (HttpStatusCode Status, JsonElement Body)[] twice =
+            await Task.WhenAll(api.BeginAsync(bakery), api.BeginAsync(bakery));
+        Assert.Equal([HttpStatusCode.Accepted, HttpStatusCode.Conflict], twice.Select(one => one.Status).Order());
+        Assert.Contains(twice, one => one.Body.ToString().Contains("being created already", StringComparison.Ordinal));
+        await RefusedAsync("801 is taken by bakery", api.BeginAsync(new { name = "b", chainId = 801 }));
+        Assert.Equal(HttpStatusCode.Accepted, (await api.BeginAsync(new { name = "brewery", committee = 1 })).Status);
+        await RefusedAsync("those before it need", api.BeginAsync(new { name = "dairy" }));
+        await RefusedAsync("cloud rollup cancel", api.SendAsync(HttpMethod.Delete, Bakery));
+
+        await HostApi.UntilAsync(() => SaysAsync(api, "bakery", "drawing the first committees"));
+        Assert.True(await SaysAsync(api, "brewery", "waiting for the creation of bakery"));
+        Assert.Equal(HttpStatusCode.OK, (await api.SendAsync(HttpMethod.Post, $"{Bakery}/cancel")).Status);
+        await HostApi.UntilAsync(() => SaysAsync(api, "brewery", "drawing the first committees"));
+        Assert.Equal(HttpStatusCode.NotFound, (await api.SendAsync(HttpMethod.Get, Bakery)).Status);
+
+        // A rollup may have the name of the folder that keeps the cancelled one's keys.
+        byte[] noBackup = [1, 2, 3];
+        await RefusedAsync("cannot be read", api.SendAsync(HttpMethod.Put, $"{HostApi.Rollups}/removed", noBackup));
+        string kept = Assert.Single(Directory.GetDirectories(Path.Combine(_folder, RollupFleet.RemovedFolder)));
+        Assert.True(File.Exists(Path.Combine(kept, "keys.json")));
+    }
+
+    private static async Task<bool> SaysAsync(HostApi api, string name, string text) =>
+        (await api.GetAsync($"{HostApi.Rollups}/{name}")).GetProperty("progress").GetProperty("text").GetString()!
+            .StartsWith(text, StringComparison.Ordinal);
+
+    private static async Task RefusedAsync(string cause, Task<(HttpStatusCode Status, JsonElement Body)> request)
+    {
+        (HttpStatusCode status, JsonElement body) = await request;
+        Assert.True(status == HttpStatusCode.Conflict, $"{status} {body}");
+        Assert.Contains(cause, body.GetProperty("detail").GetString(), StringComparison.Ordinal);
+    }
+}

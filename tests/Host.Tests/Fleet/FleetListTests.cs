@@ -1,0 +1,85 @@
+using System.Collections.Concurrent;
+using System.Net;
+using System.Text.Json;
+using Cloud.Execution.Processing;
+using Cloud.Replica.Genesis;
+using Cloud.Settlement.Deployment;
+using Cloud.Silo.Fleet;
+using Cloud.Silo.Rollups;
+using Cloud.Testing;
+using Cloud.Testing.L1;
+
+namespace Cloud.Host.Tests.Fleet;
+
+/// <summary>What a host says of its rollups. These are on no L1, so they are listed and never run.</summary>
+[Trait("Category", "EndToEnd")]
+public sealed class FleetListTests : IAsyncLifetime
+{
+    private readonly string _folder = Directory.CreateTempSubdirectory("fleet-list-").FullName;
+    private AnvilProcess _l1 = null!;
+
+    private string Hosted => Path.Combine(_folder, "hosted");
+
+    public async ValueTask InitializeAsync() =>
+        _l1 = await AnvilProcess.StartAsync([], TestContext.Current.CancellationToken);
+
+    public async ValueTask DisposeAsync()
+    {
+        await _l1.DisposeAsync();
+        Directory.Delete(_folder, recursive: true);
+    }
+
+    [Fact]
+    public async Task Readiness_names_customers_only_to_the_host()
+    {
+        Store(Path.Combine(Hosted, "bakery"), 1, 7357);
+        await using RollupFleet fleet = await HostApi.StartAsync(Hosted, _l1.Address);
+        using HostApi api = new(fleet.Address);
+
+        Assert.Equal("{}", (await api.GetAsync("health/ready", null)).GetRawText());
+        Assert.Equal("{}", (await api.GetAsync("health/ready", "another key")).GetRawText());
+        Assert.Equal("bakery", Assert.Single((await api.GetAsync("health/ready")).EnumerateObject()).Name);
+    }
+
+    [Fact]
+    public async Task Two_rollups_with_one_chain_id_are_warned_of_when_added_listed_and_started()
+    {
+        const string Warning = "has the same chain id, 7357, as";
+        Store(Path.Combine(Hosted, "bakery"), 1, 7357);
+        Store(Path.Combine(Hosted, "dairy"), 2, 7358);
+        byte[] backup = RollupBackup.Read(Store(Path.Combine(_folder, "brewery"), 3, 7357));
+        await using (RollupFleet fleet = await HostApi.StartAsync(Hosted, _l1.Address))
+        {
+            using HostApi api = new(fleet.Address);
+            (_, JsonElement added) = await api.SendAsync(HttpMethod.Put, $"{HostApi.Rollups}/brewery", backup);
+            Assert.Contains($"{Warning} bakery", added.GetProperty("warnings").ToString(), StringComparison.Ordinal);
+            JsonElement all = await api.GetAsync(HostApi.Rollups);
+            Assert.Equal([1, 1, 0], all.EnumerateArray().Select(one => one.GetProperty("warnings").GetArrayLength()));
+
+            // The chain id of a rollup that does not run is taken too.
+            (HttpStatusCode status, JsonElement refusal) = await api.BeginAsync(new { name = "mill", chainId = 7358 });
+            Assert.Equal(HttpStatusCode.Conflict, status);
+            Assert.Contains("is taken by dairy", refusal.ToString(), StringComparison.Ordinal);
+            (_, refusal) = await api.BeginAsync(new { name = "dairy" });
+            Assert.Contains("There is a rollup dairy already", refusal.ToString(), StringComparison.Ordinal);
+        }
+
+        ConcurrentQueue<string> log = [];
+        await using RollupFleet restarted = await HostApi.StartAsync(Hosted, _l1.Address, log.Enqueue);
+        Assert.Single(log, line => line.Contains(Warning, StringComparison.Ordinal));
+    }
+
+    private static string Store(string folder, int contract, ulong chainId)
+    {
+        Directory.CreateDirectory(folder);
+        _ = RollupKeys.LoadOrCreate(Path.Combine(folder, RollupKeys.FileName), 1);
+        GenesisConfig genesis = new()
+        {
+            Chain = new ChainConfig { ChainId = chainId, PragueTime = 0, OsakaTime = 0 },
+            Rollup = TestAccount.Of(contract).Address,
+            Timing = PreconfCloudOptions.Quick.TimingFrom(DateTimeOffset.UnixEpoch.AddYears(50)),
+        };
+        new RollupDeployment(1, 1, default, default, default, 30, GenesisWorld.RootOf(genesis), genesis).Save(folder);
+        return folder;
+    }
+}

@@ -1,0 +1,105 @@
+using System.Net;
+using System.Text;
+using System.Text.Json;
+using Cloud.Protocol.Transactions;
+using Cloud.Silo.Fleet;
+using Cloud.Silo.Hosting;
+using Cloud.Testing;
+using Cloud.Testing.L1;
+using Microsoft.Extensions.Configuration;
+
+namespace Cloud.Host.Tests.Fleet;
+
+/// <summary>A client of a process that hosts several rollups.</summary>
+internal sealed class HostApi(Uri address) : IDisposable
+{
+    public const string Key = "the key of the host of all these rollups";
+    public const string Rollups = "operator/v1/rollups";
+
+    private static readonly TimeSpan Limit = TimeSpan.FromMinutes(6);
+
+    private readonly HttpClient _http = new() { BaseAddress = address, Timeout = Limit };
+
+    private static CancellationToken Token => TestContext.Current.CancellationToken;
+
+    /// <summary>Starts a host in this process. Like the program's, its own plan funds well-known accounts.</summary>
+    public static Task<RollupFleet> StartAsync(string folder, Uri l1, Action<string>? progress = null) =>
+        RollupFleet.StartAsync(
+            new FleetOptions
+            {
+                Folder = folder,
+                Listen = "http://127.0.0.1:0",
+                OperatorKey = Key,
+                Progress = progress,
+                Rollup = new RollupHostOptions
+                {
+                    DataFolder = "",
+                    Listen = "",
+                    Plan = FundedAccounts.AddTo(PreconfCloudOptions.Quick with { ProofWindow = 30 }, 2, false),
+                    Payer = LocalL1.Rich,
+                    L1 = [l1],
+                    Settings = new ConfigurationBuilder().AddInMemoryCollection(
+                    [
+                        new("Gateway:Keys:OperatorKey", Key), new("Gateway:Webhooks:AllowPrivateAddresses", "true"),
+                    ]).Build(),
+                },
+            },
+            Token);
+
+    public static async Task UntilAsync(Func<Task<bool>> condition)
+    {
+        DateTimeOffset end = DateTimeOffset.UtcNow + Limit;
+        while (!await condition())
+        {
+            Assert.True(DateTimeOffset.UtcNow < end, $"The condition did not hold within {Limit}.");
+            await Task.Delay(50, Token);
+        }
+    }
+
+    public static Transaction Transfer(TestAccount from, ulong chainId) => from.Sign(new TransactionFields
+    {
+        ChainId = chainId,
+        To = TestAccount.Of(99).Address,
+        Value = 1,
+        GasLimit = 21_000,
+        MaxFeePerGas = 10_000_000_000,
+        MaxPriorityFeePerGas = 1_000_000_000,
+    });
+
+    /// <summary>Sends a request. A string is sent as it is, and any other body as JSON.</summary>
+    public async Task<(HttpStatusCode Status, JsonElement Body)> SendAsync(
+        HttpMethod method, string path, object? body = null, string? key = Key)
+    {
+        using HttpRequestMessage request = new(method, path);
+        request.Headers.Authorization = key is null ? null : new("Bearer", key);
+
+        // A server that refuses a long body closes the connection while the client still writes.
+        request.Headers.ExpectContinue = body is not null;
+        request.Content = body switch
+        {
+            null => null,
+            byte[] bytes => new ByteArrayContent(bytes),
+            _ => new StringContent(body as string ?? JsonSerializer.Serialize(body), Encoding.UTF8, "application/json"),
+        };
+        using HttpResponseMessage response = await _http.SendAsync(request, Token);
+        return (response.StatusCode, JsonElement.Parse(await response.Content.ReadAsByteArrayAsync(Token)));
+    }
+
+    public async Task<JsonElement> GetAsync(string path, string? key = Key)
+    {
+        (HttpStatusCode status, JsonElement body) = await SendAsync(HttpMethod.Get, path, null, key);
+        Assert.True(status == HttpStatusCode.OK, $"{status} {body}");
+        return body;
+    }
+
+    /// <summary>Asks for a rollup, and does not wait for it.</summary>
+    public Task<(HttpStatusCode Status, JsonElement Body)> BeginAsync(object body) =>
+        SendAsync(HttpMethod.Post, $"{Rollups}?wait=false", body);
+
+    /// <summary>The whole answer to a JSON-RPC call.</summary>
+    public async Task<JsonElement> CallAsync(string url, string? key, string method, params object[] parameters) =>
+        (await SendAsync(HttpMethod.Post, url, new { jsonrpc = "2.0", id = 1, method, @params = parameters }, key))
+            .Body;
+
+    public void Dispose() => _http.Dispose();
+}
