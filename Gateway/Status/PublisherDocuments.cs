@@ -16,6 +16,7 @@ internal sealed class PublisherDocuments(ReplicaNode node, SettlementBook settle
     public ImmutableArray<PublisherDocument> Publishers(ImmutableArray<(Address Publisher, LaneAlarm Alarm)> alarms)
     {
         SettlementSnapshot present = settlement.Present;
+        present = present with { Ledger = present.ClusterLedger ?? present.Ledger };
         ImmutableArray<PublisherDocument>.Builder documents = ImmutableArray.CreateBuilder<PublisherDocument>();
         foreach (PublisherKeyStatus key in present.Keys)
         {

@@ -20,6 +20,7 @@ internal sealed class SettlementBook
 
     private readonly RollupL1? _l1;
     private readonly Publisher? _publisher;
+    private readonly IPublisherSource? _cluster;
     private readonly IL1Client? _client;
     private readonly TimeProvider _time;
     private readonly Queue<Hash256> _order = [];
@@ -37,6 +38,7 @@ internal sealed class SettlementBook
     {
         _l1 = services.GetService<RollupL1>();
         _publisher = services.GetService<Publisher>();
+        _cluster = services.GetService<IPublisherSource>();
         _client = services.GetService<IL1Client>();
         _time = time;
         Stakes = new StakeBook(_client, time);
@@ -104,7 +106,7 @@ internal sealed class SettlementBook
 
         WatcherView? view = _l1?.View;
         PublicationLedger ledger = _publisher is null ? PublicationLedger.Empty : await _publisher.ReadLedgerAsync(cancellationToken).ConfigureAwait(false);
-        ImmutableArray<PublisherKeyStatus> keys = _publisher?.Keys ?? [];
+        ImmutableArray<PublisherKeyStatus> keys = _cluster?.Keys ?? _publisher?.Keys ?? [];
         SettlementSnapshot before = Present;
         ImmutableDictionary<Hash256, L1Posting> postings = before.Postings;
         MarketFees? market = before.Market;
@@ -118,7 +120,7 @@ internal sealed class SettlementBook
             }
         }
 
-        Volatile.Write(ref _present, new SettlementSnapshot(view, ledger, keys, postings, market));
+        Volatile.Write(ref _present, new(view, ledger, keys, postings, market) { ClusterLedger = _cluster?.Ledger });
     }
 
     private static Address? KeyOf(LaneAlarm alarm) => alarm switch

@@ -16,6 +16,9 @@ namespace Cloud.Gateway.Status;
 internal sealed record SettlementSnapshot(
     WatcherView? View, PublicationLedger Ledger, ImmutableArray<PublisherKeyStatus> Keys, ImmutableDictionary<Hash256, L1Posting> Postings, MarketFees? Market)
 {
+    /// <summary>The ledger of the cluster's publisher; null where this process is alone.</summary>
+    public PublicationLedger? ClusterLedger { get; init; }
+
     /// <summary>Nothing is known.</summary>
     public static SettlementSnapshot Empty { get; } = new(null, PublicationLedger.Empty, [], ImmutableDictionary<Hash256, L1Posting>.Empty, null);
 }

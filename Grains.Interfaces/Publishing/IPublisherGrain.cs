@@ -21,4 +21,10 @@ public interface IPublisherGrain : IGrainWithStringKey
     [Alias("Wake")]
     [AlwaysInterleave]
     Task Wake();
+
+    /// <summary>Reads the publisher, for a gateway in another process.</summary>
+    /// <returns>Its keys and its state.</returns>
+    [Alias("Read")]
+    [AlwaysInterleave]
+    Task<PublisherView> Read();
 }

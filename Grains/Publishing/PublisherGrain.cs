@@ -13,6 +13,7 @@ using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Validation;
 using Cloud.Replica.Work;
 using Cloud.Settlement.Publishing;
+using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
 using Orleans.Concurrency;
 
@@ -33,6 +34,9 @@ internal sealed class PublisherGrain(
     TimeProvider time,
     ILogger<PublisherGrain> logger) : Grain, IPublisherGrain, IDisposable
 {
+    /// <summary>Ended publications of which a gateway averages the cost.</summary>
+    private const int Shown = 32;
+
     private readonly CancellationTokenSource _stopped = new();
 
     /// <summary>Whether this is the rollup's grain, and not one that a stranger's key has woken.</summary>
@@ -67,6 +71,18 @@ internal sealed class PublisherGrain(
     public void Dispose() => _stopped.Dispose();
 
     public Task Wake() => Task.CompletedTask;
+
+    public async Task<PublisherView> Read()
+    {
+        PublicationLedger ledger = await queue.ReadAsync(_stopped.Token);
+        IEnumerable<PublisherKeyView> keys =
+            from key in ServiceProvider.GetRequiredService<Publisher>().Keys
+            where key.Runway is not null
+            select new PublisherKeyView(
+                key.Publisher, key.Balance.ToString(), key.InFlight, key.Runway.GetValueOrDefault());
+        return new PublisherView(
+            [.. keys], PublicationLedgerCodec.Encode(ledger with { History = [.. ledger.History.TakeLast(Shown)] }));
+    }
 
     public async Task<MessageReply> Queue(CheckpointCertificate certificate, byte[] publication)
     {

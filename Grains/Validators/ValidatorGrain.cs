@@ -54,6 +54,7 @@ internal sealed partial class ValidatorGrain(
     private readonly SortedDictionary<ulong, ProposerDuty> _duties = [];
     private Address _self;
     private bool _isValidator;
+    private bool _hasKey;
     private SigningLedger? _ledger;
     private Member? _member;
     private BatchSigner? _batchSigner;
@@ -67,6 +68,7 @@ internal sealed partial class ValidatorGrain(
             && of == rollup.Context.Rollup;
         if (_isValidator)
         {
+            _hasKey = keys.Find(_self) is not null;
             _ledger = new SigningLedger(
                 ledgerState, shelf, keys.Find(_self), rollup, options.SignFrom, transport.MayActAsync, logger);
             _member = node.NewMember(_self, _ledger);
@@ -110,7 +112,13 @@ internal sealed partial class ValidatorGrain(
 
     public async Task<ValidatorView> Wake(ulong slot)
     {
-        bool canSign = _isValidator && keys.Find(_self) is not null;
+        bool canSign = _hasKey;
+        if (!canSign && _isValidator && keys.Find(_self) is not null)
+        {
+            // The key of a hosted validator has reached this silo since. The next activation signs with it.
+            DeactivateOnIdle();
+        }
+
         if (canSign && options.Mode != AttestationMode.Fisherman && rollup.IsNear(slot, time.GetUtcNow())
             && !_duties.ContainsKey(slot)
             && await committees.OfSlot(slot) is Committee committee && committee.ProposerAt(slot) == _self

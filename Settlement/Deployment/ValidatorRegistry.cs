@@ -39,7 +39,18 @@ public sealed class ValidatorRegistry(IL1Client client, L1Sender payer, Address 
     /// <param name="keep">Makes the key durable before the money leaves: a stake whose key is lost would stand there for ever. Told the stake; false where it could not, and nothing is paid.</param>
     /// <param name="cancellationToken">Ends the wait.</param>
     /// <returns>What became of it; null where <paramref name="keep"/> refused.</returns>
-    public async Task<ValidatorOutcome?> RegisterAsync(IL1Signer validator, ulong chainId, Address? withdrawer, Func<UInt256, bool> keep, CancellationToken cancellationToken = default)
+    public Task<ValidatorOutcome?> RegisterAsync(
+        IL1Signer validator, ulong chainId, Address? withdrawer, Func<UInt256, bool> keep,
+        CancellationToken cancellationToken = default)
+    {
+        ArgumentNullException.ThrowIfNull(keep);
+        return RegisterKeptAsync(validator, chainId, withdrawer, wei => Task.FromResult(keep(wei)), cancellationToken);
+    }
+
+    /// <inheritdoc cref="RegisterAsync"/>
+    public async Task<ValidatorOutcome?> RegisterKeptAsync(
+        IL1Signer validator, ulong chainId, Address? withdrawer, Func<UInt256, Task<bool>> keep,
+        CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(validator);
         ArgumentNullException.ThrowIfNull(keep);
@@ -54,7 +65,7 @@ public sealed class ValidatorRegistry(IL1Client client, L1Sender payer, Address 
             return new ValidatorOutcome.Refused(ValidatorRefusal.IsRegistered, found, Payer);
         }
 
-        return keep(stake)
+        return await keep(stake).ConfigureAwait(false)
             ? await ReportAsync(validator.Address, await new RollupDeployer(payer).RegisterAsync(rollup, chainId, stake, validator, withdrawer ?? Payer, cancellationToken).ConfigureAwait(false), cancellationToken).ConfigureAwait(false)
             : null;
     }

@@ -1,6 +1,4 @@
 using System.Net;
-using System.Security.Cryptography;
-using System.Text;
 using Cloud.Gateway.Http;
 using Cloud.Gateway.Status;
 using Cloud.Silo.Hosting;
@@ -27,7 +25,7 @@ internal sealed partial class FleetFront : IAsyncDisposable
     private static readonly ForwarderRequestConfig Forwarding = new() { ActivityTimeout = TimeSpan.FromMinutes(5) };
 
     private readonly RollupFleet _fleet;
-    private readonly byte[] _key;
+    private readonly HostKeyFilter _key;
     private readonly WebApplication _application;
     private readonly IHttpForwarder _forwarder;
     private readonly HttpMessageInvoker _client = new(new SocketsHttpHandler
@@ -42,8 +40,7 @@ internal sealed partial class FleetFront : IAsyncDisposable
     private FleetFront(RollupFleet fleet, FleetOptions options)
     {
         _fleet = fleet;
-        _key = SHA256.HashData(Encoding.UTF8.GetBytes(options.OperatorKey));
-        HasKey = options.OperatorKey.Length > 0;
+        _key = new HostKeyFilter(options.OperatorKey);
         WebApplicationBuilder builder = WebHosts.CreateBuilder();
         builder.WebHost.UseUrls(options.Listen).ConfigureKestrel(static server => server.AddServerHeader = false);
         builder.Logging.SetMinimumLevel(options.Rollup.LogLevel).AddFilter("Microsoft", LogLevel.Warning).AddFilter("Yarp", LogLevel.Error);
@@ -58,9 +55,7 @@ internal sealed partial class FleetFront : IAsyncDisposable
         _application.MapGet("/health/ready", ReadReady);
         RouteGroupBuilder host = _application.MapGroup("/operator/v1");
         RouteGroupBuilder operators = host.MapGroup("/rollups");
-        host.AddEndpointFilter(async (call, next) => IsAllowed(call.HttpContext)
-            ? await next(call).ConfigureAwait(false)
-            : Results.Problem("Send the operator's key of this process: Authorization: Bearer KEY.", statusCode: StatusCodes.Status401Unauthorized));
+        host.AddEndpointFilter(_key);
         host.MapGet("/payer", ReadPayerAsync);
         operators.MapGet("/", (HttpRequest request) => Results.Json(RollupDocument.AllOf(_fleet, request)));
         operators.MapGet("/{name}", Read);
@@ -73,8 +68,6 @@ internal sealed partial class FleetFront : IAsyncDisposable
     }
 
     internal Uri Address { get; private set; } = null!;
-
-    private bool HasKey { get; }
 
     internal static async Task<FleetFront> StartAsync(RollupFleet fleet, FleetOptions options, CancellationToken cancellationToken)
     {
@@ -126,7 +119,7 @@ internal sealed partial class FleetFront : IAsyncDisposable
 
     /// <summary>The names are those of customers, so only the host gets them.</summary>
     private IResult ReadReady(HttpContext context) =>
-        Results.Json((IsAllowed(context) ? RollupDocument.AllOf(_fleet, context.Request) : [])
+        Results.Json((_key.Admits(context) ? RollupDocument.AllOf(_fleet, context.Request) : [])
             .ToDictionary(rollup => rollup.Name, rollup => rollup.State));
 
     private async Task<IResult> AddAsync(string name, HttpRequest request)
@@ -151,14 +144,6 @@ internal sealed partial class FleetFront : IAsyncDisposable
     private async Task<IResult> RemoveAsync(string name, bool? force, CancellationToken aborted) => ResultOf(
         await (force == true ? _fleet.ForceRemoveAsync(name, aborted) : _fleet.RemoveAsync(name, aborted))
             .ConfigureAwait(false));
-
-    private bool IsAllowed(HttpContext context)
-    {
-        const string Scheme = "Bearer ";
-        string shown = context.Request.Headers.Authorization.ToString();
-        return HasKey && shown.StartsWith(Scheme, StringComparison.OrdinalIgnoreCase)
-            && CryptographicOperations.FixedTimeEquals(SHA256.HashData(Encoding.UTF8.GetBytes(shown[Scheme.Length..].Trim())), _key);
-    }
 
     private Task ForwardAsync(HttpContext context, RequestDelegate next)
     {

@@ -200,7 +200,7 @@ public sealed class RollupHost : IAsyncDisposable
         }
 
         await OpenNodeAsync(builder.Services, silo, keys, found is null, cancellationToken).ConfigureAwait(false);
-        await StartHostAsync(builder, silo, cancellationToken).ConfigureAwait(false);
+        await StartHostAsync(builder, silo, keys, cancellationToken).ConfigureAwait(false);
         if (_options.OwnL1 is { } own)
         {
             await own.RunAsync(Deployment.Genesis.Timing.L1Slot, cancellationToken).ConfigureAwait(false);
@@ -344,7 +344,8 @@ public sealed class RollupHost : IAsyncDisposable
 
     private TimeSpan L1Poll => TimeSpan.FromMilliseconds(Math.Clamp(Deployment.Genesis.Timing.L1Slot.TotalMilliseconds / 4, 100, 2000));
 
-    private async Task StartHostAsync(WebApplicationBuilder builder, SiloOptions silo, CancellationToken cancellationToken)
+    private async Task StartHostAsync(
+        WebApplicationBuilder builder, SiloOptions silo, RollupKeys? keys, CancellationToken cancellationToken)
     {
         builder.WebHost.UseUrls(_options.Listen);
         builder.Logging.SetMinimumLevel(_options.LogLevel).AddFilter("Microsoft", LogLevel.Warning);
@@ -370,20 +371,7 @@ public sealed class RollupHost : IAsyncDisposable
         builder.Services.AddSingleton(Clock);
         Node.AddTo(builder, silo);
         IsGateway = silo.Role != SiloRole.Silo;
-        builder.Services.AddSingleton<IValidatorControl>(services => new GrainValidatorControl(services.GetRequiredService<RollupGrains>(), Node));
-        if (!silo.IsClustered)
-        {
-            // In a cluster each silo has the keys, and nobody could give them to the others.
-            L1Sender payer = new(L1Client, _options.Payer, Deployment.L1ChainId, Deployment.Genesis.Timing.L1Slot * 20, L1Poll, TimeProvider.System)
-            {
-                Policy = Node.L1Policy,
-                Journal = new SendJournal { Turn = _options.PayerTurn },
-            };
-            builder.Services.AddSingleton<IHostedValidators>(_ => new HostedValidators(
-                Node.Add, new ValidatorRegistry(L1Client, payer, Deployment.Genesis.Rollup), ChainId,
-                _options.DataFolder, _options.KeyPassword, Clock));
-        }
-
+        AddOperating(builder.Services, silo, keys);
         builder.Services.AddSingleton<IAttendanceSource>(services => new GrainAttendance(services.GetRequiredService<RollupGrains>()));
         builder.Configuration["Gateway:Status:DashboardFolder"] ??= FindDashboard();
         _ = IsGateway
@@ -400,6 +388,7 @@ public sealed class RollupHost : IAsyncDisposable
         }
 
         _application.MapHealth();
+        _application.Services.GetService<SiloDrain>()?.Map(_application);
         _ = IsGateway ? _application.MapGateway() : _application.MapMetrics();
         try
         {
@@ -412,6 +401,31 @@ public sealed class RollupHost : IAsyncDisposable
         }
 
         Address = new Uri(_application.Services.GetRequiredService<IServer>().Features.Get<IServerAddressesFeature>()!.Addresses.First());
+    }
+
+    private void AddOperating(IServiceCollection services, SiloOptions silo, RollupKeys? keys)
+    {
+        services.AddSingleton<IValidatorControl>(all => new GrainValidatorControl(
+            all.GetRequiredService<RollupGrains>(), Node, all.GetService<SharedValidatorStore>()));
+        TimeSpan timeout = Deployment.Genesis.Timing.L1Slot * 20;
+        L1Sender payer = new(L1Client, _options.Payer, Deployment.L1ChainId, timeout, L1Poll, TimeProvider.System)
+        {
+            Policy = Node.L1Policy,
+            Journal = new SendJournal { Turn = _options.PayerTurn },
+        };
+        OperatingServices operating = new(
+            Node,
+            new ValidatorRegistry(L1Client, payer, Deployment.Genesis.Rollup),
+            () => new FolderValidatorStore(_options.DataFolder, _options.KeyPassword),
+            Clock);
+        if (silo.IsClustered)
+        {
+            operating.AddClustered(services, keys?.Keeper, IsGateway);
+        }
+        else
+        {
+            operating.AddAlone(services);
+        }
     }
 
     /// <summary>The dashboard's files: beside the program, or where the repository builds them.</summary>

@@ -9,10 +9,12 @@ namespace Cloud.Silo.Operating;
 /// <summary>The validators of this process, through their grains.</summary>
 /// <param name="grains">The grains.</param>
 /// <param name="node">Has the keys.</param>
-internal sealed class GrainValidatorControl(RollupGrains grains, RollupNode node) : IValidatorControl
+/// <param name="shared">The hosted validators of the cluster; null where the process is alone.</param>
+internal sealed class GrainValidatorControl(RollupGrains grains, RollupNode node, SharedValidatorStore? shared)
+    : IValidatorControl
 {
     /// <inheritdoc/>
-    public ImmutableArray<Address> Validators => node.Validators;
+    public ImmutableArray<Address> Validators => [.. node.Validators.Union(shared?.Validators ?? [])];
 
     /// <inheritdoc/>
     public Task<byte[]> ExportAsync(Address validator, CancellationToken cancellationToken = default) => grains.Validator(validator).ExportHistory().WaitAsync(cancellationToken);

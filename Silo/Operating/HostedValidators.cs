@@ -8,28 +8,24 @@ using Cloud.Settlement.L1;
 
 namespace Cloud.Silo.Operating;
 
-/// <summary>Validators that a process hosts: their keys go into its data folder, their stakes are paid by its payer, and what each owner costs is written down.</summary>
+/// <summary>Validators that a process hosts: their keys go into its store, their stakes are paid by its payer, and what each owner costs is written down.</summary>
 /// <param name="host">Makes the node sign with a key.</param>
 /// <param name="registry">L1.</param>
 /// <param name="chainId">Chain id of the L2.</param>
-/// <param name="folder">The data folder.</param>
-/// <param name="password">What seals the keys; null for keys that lie open.</param>
+/// <param name="store">Keeps the keys and the payments.</param>
 /// <param name="time">The clock.</param>
 internal sealed class HostedValidators(
     Action<IL1Signer> host,
     ValidatorRegistry registry,
     ulong chainId,
-    string folder,
-    string? password,
+    IValidatorStore store,
     TimeProvider time) : IHostedValidators, IDisposable
 {
-    private readonly PaymentBook _book = new(Path.Combine(folder, RollupBackup.PaymentsFile));
-
     // The payer sends one transaction after the other, and a limit is checked against what was paid before.
     private readonly SemaphoreSlim _turn = new(1, 1);
 
     /// <inheritdoc/>
-    public ImmutableArray<ValidatorPayment> Payments => _book.All;
+    public ImmutableArray<ValidatorPayment> Payments => store.Book.All;
 
     /// <summary>The key that pays stakes and gas.</summary>
     public Address Payer => registry.Payer;
@@ -53,26 +49,26 @@ internal sealed class HostedValidators(
 
             // A client that hangs up must not end the wait: the stake would leave without a record.
             ValidatorOutcome? outcome = await registry
-                .RegisterAsync(validator, chainId, registration.Withdrawer, Keep, CancellationToken.None)
+                .RegisterKeptAsync(validator, chainId, registration.Withdrawer, KeepAsync, CancellationToken.None)
                 .ConfigureAwait(false);
             ImmutableArray<string> sponsors = [.. registration.Sponsors.Select(static sponsor => sponsor.Id)];
             if (ChargeOf(outcome, stake) is var (transaction, paid))
             {
                 host(validator);
-                _book.Add(new ValidatorPayment(
+                await store.AddAsync(new ValidatorPayment(
                     time.GetUtcNow(), registration.Owner, validator.Address, "register", transaction, paid, default)
                 {
                     Sponsors = sponsors,
-                });
+                }).ConfigureAwait(false);
             }
             else if (GasOf(outcome, registration.Owner, validator.Address, "register") is { } reverted)
             {
-                _book.Add(reverted with { Sponsors = sponsors });
+                await store.AddAsync(reverted with { Sponsors = sponsors }).ConfigureAwait(false);
             }
 
             return outcome is null ? tooDear! : new HostedOutcome.Asked(outcome);
 
-            bool Keep(UInt256 required)
+            async Task<bool> KeepAsync(UInt256 required)
             {
                 stake = required;
                 ImmutableArray<(string, UInt256)> limits = registration.Limit is { } own
@@ -80,7 +76,7 @@ internal sealed class HostedValidators(
                     : registration.Sponsors;
                 foreach ((string key, UInt256 limit) in limits)
                 {
-                    if (_book.CostOf(key) is var cost && cost + stake > limit)
+                    if (store.Book.CostOf(key) is var cost && cost + stake > limit)
                     {
                         tooDear = new HostedOutcome.TooDear(cost, stake, limit);
                         return false;
@@ -88,7 +84,7 @@ internal sealed class HostedValidators(
                 }
 
                 // Where it is there already, an earlier attempt ended before L1 had it.
-                _ = RollupKeys.AddValidator(Path.Combine(folder, RollupKeys.FileName), secret, password);
+                await store.KeepAsync(secret).ConfigureAwait(false);
                 return true;
             }
         },
@@ -135,7 +131,7 @@ internal sealed class HostedValidators(
         ValidatorOutcome outcome = await exit(validator, CancellationToken.None).ConfigureAwait(false);
         if (GasOf(outcome, owner, validator, "exit") is { } payment)
         {
-            _book.Add(payment);
+            await store.AddAsync(payment).ConfigureAwait(false);
         }
 
         return new HostedOutcome.Asked(outcome);
@@ -156,7 +152,7 @@ internal sealed class HostedValidators(
         if (GasOf(outcome, owner, validator, "withdraw") is { } payment)
         {
             bool isBack = comesBack && outcome is ValidatorOutcome.Done;
-            _book.Add(payment with { ReturnedWei = isBack ? before.Stake : default });
+            await store.AddAsync(payment with { ReturnedWei = isBack ? before.Stake : default }).ConfigureAwait(false);
         }
 
         return new HostedOutcome.Asked(outcome);
@@ -183,6 +179,7 @@ internal sealed class HostedValidators(
         await _turn.WaitAsync(cancellationToken).ConfigureAwait(false);
         try
         {
+            await store.RefreshAsync().ConfigureAwait(false);
             return await Task.Run(change, cancellationToken).ConfigureAwait(false);
         }
         finally

@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using System.Text;
 using System.Text.Json;
 using Cloud.Gateway.Operators;
 using Cloud.Protocol.Primitives;
@@ -11,6 +12,7 @@ internal sealed class PaymentBook
 {
     private readonly string _file;
     private ImmutableArray<ValidatorPayment> _payments;
+    private byte[] _written = [];
 
     /// <summary>Opens the book.</summary>
     /// <param name="file">The file, which may not exist yet.</param>
@@ -20,7 +22,7 @@ internal sealed class PaymentBook
         _file = file;
         try
         {
-            _payments = File.Exists(file) ? [.. (JsonSerializer.Deserialize<Line[]>(DurableFile.Read(file)) ?? []).Select(static line => line.Read())] : [];
+            _payments = File.Exists(file) ? Decode(Encoding.UTF8.GetBytes(DurableFile.Read(file))) : [];
         }
         catch (Exception exception) when (exception is JsonException or FormatException)
         {
@@ -60,12 +62,23 @@ internal sealed class PaymentBook
     }
 
     /// <summary>Adds a payment, which is durable when this returns.</summary>
-    internal void Add(ValidatorPayment payment)
+    internal void Add(ValidatorPayment payment) => Replace(Encode(_payments.Add(payment)));
+
+    /// <summary>Replaces all payments by those that <see cref="Encode"/> has given.</summary>
+    internal void Replace(byte[] encoded)
     {
-        ImmutableArray<ValidatorPayment> payments = _payments.Add(payment);
-        DurableFile.Write(_file, JsonSerializer.SerializeToUtf8Bytes(payments.Select(Line.Of).ToArray()), isPrivate: true);
-        _payments = payments;
+        if (!encoded.AsSpan().SequenceEqual(_written))
+        {
+            DurableFile.Write(_file, encoded, isPrivate: true);
+            (_payments, _written) = (Decode(encoded), encoded);
+        }
     }
+
+    internal static byte[] Encode(ImmutableArray<ValidatorPayment> payments) =>
+        JsonSerializer.SerializeToUtf8Bytes(payments.Select(Line.Of).ToArray());
+
+    internal static ImmutableArray<ValidatorPayment> Decode(byte[] encoded) =>
+        [.. (JsonSerializer.Deserialize<Line[]>(encoded) ?? []).Select(static line => line.Read())];
 
     private sealed record Line(DateTimeOffset At, string Owner, string Validator, string Action, string Transaction, string PaidWei, string ReturnedWei)
     {

@@ -39,7 +39,8 @@ public sealed class HostedValidatorsTests : IAsyncLifetime
             Plan, keys, TimeProvider.System.GetUtcNow().AddHours(1), (_, _) => SkipAsync(3600), null, Cancel);
         RollupDeployment deployment = Assert.IsType<ProvisioningOutcome.Deployed>(outcome).Deployment;
         (_rollup, _validators) = (deployment.Genesis.Rollup, [.. deployment.Genesis.Validators]);
-        _hosted = new HostedValidators(static _ => { }, Registry(), Plan.ChainId, _folder, null, TimeProvider.System);
+        FolderValidatorStore store = new(_folder, null);
+        _hosted = new HostedValidators(static _ => { }, Registry(), Plan.ChainId, store, TimeProvider.System);
         Assert.IsType<ValidatorOutcome.Done>(Of(await _hosted.RegisterAsync(Registration, Cancel)));
         await _l1.AskAsync("evm_setAutomine", [false], Cancel);
     }

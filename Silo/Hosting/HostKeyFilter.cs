@@ -1,0 +1,27 @@
+using System.Security.Cryptography;
+using System.Text;
+using Microsoft.AspNetCore.Http;
+
+namespace Cloud.Silo.Hosting;
+
+/// <summary>Admits only the host's key, where a process has no gateway that knows others.</summary>
+/// <param name="key">The key; empty to admit nobody.</param>
+internal sealed class HostKeyFilter(string key) : IEndpointFilter
+{
+    private const string Scheme = "Bearer ";
+    private const string Refusal = "Send the operator's key of this process: Authorization: Bearer KEY.";
+
+    public ValueTask<object?> InvokeAsync(EndpointFilterInvocationContext context, EndpointFilterDelegate next) =>
+        Admits(context.HttpContext)
+            ? next(context)
+            : new(Results.Problem(Refusal, statusCode: StatusCodes.Status401Unauthorized));
+
+    internal bool Admits(HttpContext context)
+    {
+        string shown = context.Request.Headers.Authorization.ToString();
+        return key.Length > 0 && shown.StartsWith(Scheme, StringComparison.OrdinalIgnoreCase)
+            && CryptographicOperations.FixedTimeEquals(HashOf(shown[Scheme.Length..].Trim()), HashOf(key));
+    }
+
+    private static byte[] HashOf(string text) => SHA256.HashData(Encoding.UTF8.GetBytes(text));
+}

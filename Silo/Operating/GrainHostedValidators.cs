@@ -1,0 +1,95 @@
+using System.Collections.Immutable;
+using Cloud.Gateway.Operators;
+using Cloud.Grains.Interfaces;
+using Cloud.Grains.Interfaces.Validators;
+using Cloud.Protocol.Primitives;
+using Cloud.Settlement.Contracts;
+using Cloud.Settlement.Deployment;
+using Cloud.Settlement.L1;
+
+namespace Cloud.Silo.Operating;
+
+/// <summary>Hosted validators at a gateway of a cluster: a silo keeps the keys and pays.</summary>
+internal sealed class GrainHostedValidators(RollupGrains grains, SharedValidatorStore store, IL1Client l1)
+    : IHostedValidators
+{
+    public ImmutableArray<ValidatorPayment> Payments => store.Book.All;
+
+    public Task<L1Result<RegisteredValidator>> FindAsync(
+        Address validator, CancellationToken cancellationToken = default) =>
+        RegisteredValidator.ReadAsync(l1, grains.Rollup, validator, cancellationToken);
+
+    public Task<HostedOutcome> RegisterAsync(
+        HostedRegistration registration, CancellationToken cancellationToken = default) =>
+        SendAsync(new StakingOrder
+        {
+            Action = StakingAction.Register,
+            Owner = registration.Owner,
+            LimitWei = registration.Limit?.ToString(),
+            Sponsors = [.. registration.Sponsors.Select(sponsor => (sponsor.Id, sponsor.Limit.ToString()))],
+            Keystore = registration.Keystore,
+            Password = registration.Password,
+            Withdrawer = registration.Withdrawer,
+        });
+
+    public Task<HostedOutcome> ExitAsync(
+        Address validator, string owner, CancellationToken cancellationToken = default) =>
+        SendAsync(new StakingOrder { Action = StakingAction.Exit, Validator = validator, Owner = owner });
+
+    public Task<HostedOutcome> ForceExitAsync(
+        Address validator, string owner, CancellationToken cancellationToken = default) =>
+        SendAsync(new StakingOrder { Action = StakingAction.ForceExit, Validator = validator, Owner = owner });
+
+    public Task<HostedOutcome> WithdrawAsync(
+        Address validator, string owner, CancellationToken cancellationToken = default) =>
+        SendAsync(new StakingOrder { Action = StakingAction.Withdraw, Validator = validator, Owner = owner });
+
+    public Task<HostedOutcome> ForceWithdrawAsync(
+        Address validator, string owner, CancellationToken cancellationToken = default) =>
+        SendAsync(new StakingOrder { Action = StakingAction.ForceWithdraw, Validator = validator, Owner = owner });
+
+    private static HostedOutcome OutcomeOf(StakingReply reply) => reply switch
+    {
+        StakingReply.KeyRefused refused => new HostedOutcome.KeyRefused(refused.Why),
+        StakingReply.TooDear dear =>
+            new HostedOutcome.TooDear(UInt256.Parse(dear.Cost), UInt256.Parse(dear.Stake), UInt256.Parse(dear.Limit)),
+        _ => new HostedOutcome.Asked(reply switch
+        {
+            StakingReply.Done done => new ValidatorOutcome.Done(Of(done.Validator), Of(done.Transaction, true)),
+            StakingReply.Refused refused =>
+                new ValidatorOutcome.Refused((ValidatorRefusal)refused.Why, Of(refused.Validator), refused.Payer),
+            StakingReply.Unknown unknown => new ValidatorOutcome.Unknown(new L1Failure.Unavailable(unknown.Why)),
+            StakingReply.Reverted reverted =>
+                new ValidatorOutcome.NotDone(new SenderOutcome.Reverted(Of(reverted.Transaction, false))),
+            StakingReply.NotMined slow =>
+                new ValidatorOutcome.NotDone(new SenderOutcome.NotMined(slow.Hash, slow.After)),
+            StakingReply.NotSent unsent => new ValidatorOutcome.NotDone(new SenderOutcome.NotSent(unsent.Why)),
+            _ => throw new InvalidOperationException($"Unknown reply {reply}."),
+        }),
+    };
+
+    private static RegisteredValidator Of(StakingReply.Registration found) => new(
+        found.Address, found.Withdrawer, UInt256.Parse(found.Stake), (RegistrationStatus)found.Status,
+        found.WithdrawableAt);
+
+    private static L1Receipt Of(StakingReply.Receipt mined, bool succeeded) => new(
+        mined.Hash, succeeded, mined.Block, mined.BlockHash, mined.GasUsed, UInt256.Parse(mined.GasPrice), 0, null, []);
+
+    private async Task<HostedOutcome> SendAsync(StakingOrder order)
+    {
+        try
+        {
+            StakingReply reply = await grains.Factory.GetGrain<IStakingGrain>(GrainKeys.Of(grains.Rollup))
+                .Execute(order).ConfigureAwait(false);
+            await store.RefreshAsync().ConfigureAwait(false);
+            return OutcomeOf(reply);
+        }
+        catch (Exception exception)
+        {
+            // A silo or the database has failed, which takes many forms. An order is never sent again.
+            return OutcomeOf(new StakingReply.Unknown(
+                $"The cluster failed, and the transaction may have been sent: {exception.Message} "
+                + "Read the validators and their payments before you try again."));
+        }
+    }
+}

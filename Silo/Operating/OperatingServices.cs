@@ -1,0 +1,71 @@
+using Cloud.Gateway.Health;
+using Cloud.Gateway.Operators;
+using Cloud.Gateway.Status;
+using Cloud.Grains.Validators;
+using Cloud.Settlement.Deployment;
+using Cloud.Settlement.Keys;
+using Cloud.Silo.Rollups;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Hosting;
+using Microsoft.Extensions.Logging;
+using Orleans.Storage;
+
+namespace Cloud.Silo.Operating;
+
+/// <summary>Chooses what stands behind the operator API: this process alone, or its cluster.</summary>
+/// <param name="node">The rollup.</param>
+/// <param name="registry">L1, with this process's payer.</param>
+/// <param name="folder">The hosted validators of its data folder.</param>
+/// <param name="time">The clock.</param>
+internal sealed class OperatingServices(
+    RollupNode node, ValidatorRegistry registry, Func<FolderValidatorStore> folder, TimeProvider time)
+{
+    internal void AddAlone(IServiceCollection services) =>
+        services.AddSingleton<IHostedValidators>(_ => Hosted(folder()));
+
+    /// <summary>Call it after the silo is added: its polls need the silo's storage.</summary>
+    /// <param name="services">The host's services.</param>
+    /// <param name="keeper">The keeper's key; null in a process that is only a gateway.</param>
+    /// <param name="isGateway">Whether the process serves users.</param>
+    internal void AddClustered(IServiceCollection services, IL1Signer? keeper, bool isGateway)
+    {
+        services.AddSingleton(all => new SharedValidatorStore(
+            folder(),
+            all.GetRequiredKeyedService<IGrainStorage>(SiloBuilderExtensions.StateStorage),
+            node,
+            keeper is null ? null : new ValidatorKeyCipher(keeper),
+            all.GetRequiredService<IHostApplicationLifetime>(),
+            all.GetRequiredService<ILogger<SharedValidatorStore>>()));
+        AddPoll<SharedValidatorStore>(services, "hosted validators", static (store, _) => store.RefreshAsync());
+        if (keeper is not null)
+        {
+            services.AddSingleton(all => Hosted(all.GetRequiredService<SharedValidatorStore>()));
+            services.AddSingleton<IStakingDesk, StakingDesk>();
+        }
+
+        if (isGateway)
+        {
+            services.AddSingleton<IHostedValidators, GrainHostedValidators>();
+            services.AddSingleton<GrainPublisherSource>();
+            services.AddSingleton<IPublisherSource>(all => all.GetRequiredService<GrainPublisherSource>());
+            AddPoll<GrainPublisherSource>(services, "publisher", static (source, token) => source.RefreshAsync(token));
+        }
+        else
+        {
+            services.AddSingleton<IHostedValidators>(all => all.GetRequiredService<HostedValidators>());
+            services.AddSingleton<SiloDrain>();
+            services.AddHealthChecks().AddCheck<SiloDrain>("drain", tags: [HealthEndpoints.ReadyTag]);
+        }
+    }
+
+    private HostedValidators Hosted(IValidatorStore store) =>
+        new(node.Add, registry, node.Replica.Genesis.Chain.ChainId, store, time);
+
+    private void AddPoll<T>(IServiceCollection services, string name, Func<T, CancellationToken, Task> read)
+        where T : notnull => services.AddSingleton<IHostedService>(all => new ClusterPoll(
+        name,
+        token => read(all.GetRequiredService<T>(), token),
+        node.Replica.Genesis.Timing.L1Slot,
+        time,
+        all.GetRequiredService<ILogger<ClusterPoll>>()));
+}

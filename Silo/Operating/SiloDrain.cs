@@ -1,0 +1,63 @@
+using Cloud.Grains.Publishing;
+using Cloud.Settlement.Publishing;
+using Cloud.Silo.Hosting;
+using Microsoft.AspNetCore.Builder;
+using Microsoft.AspNetCore.Http;
+using Microsoft.AspNetCore.Routing;
+using Microsoft.Extensions.Configuration;
+using Microsoft.Extensions.Diagnostics.HealthChecks;
+using Microsoft.Extensions.Logging;
+
+namespace Cloud.Silo.Operating;
+
+/// <summary>The routes <c>drain</c> and <c>state</c> of a silo without a gateway, for the host's key alone.</summary>
+/// <remarks>A silo hands its grains over when it stops, so a drain only takes it out of readiness.</remarks>
+internal sealed partial class SiloDrain(
+    IConfiguration configuration, PublisherPresence presence, PublicationQueue queue, ILogger<SiloDrain> logger)
+    : IHealthCheck
+{
+    private volatile bool _isDraining;
+
+    public Task<HealthCheckResult> CheckHealthAsync(
+        HealthCheckContext context, CancellationToken cancellationToken = default) =>
+        Task.FromResult(
+            _isDraining ? HealthCheckResult.Unhealthy("The silo is draining.") : HealthCheckResult.Healthy());
+
+    internal void Map(IEndpointRouteBuilder application)
+    {
+        string key = configuration["Gateway:Keys:OperatorKey"] ?? "";
+        RouteGroupBuilder routes = application.MapGroup("/operator/v1").AddEndpointFilter(new HostKeyFilter(key));
+        routes.MapPost("/drain", Drain);
+        routes.MapGet("/state", ReadStateAsync);
+    }
+
+    private IResult Drain()
+    {
+        _isDraining = true;
+        LogDraining();
+        return Results.Json(new { isDraining = true });
+    }
+
+    private async Task<IResult> ReadStateAsync(CancellationToken aborted)
+    {
+        List<string> reasons = _isDraining ? [] : ["The silo is not draining: POST /operator/v1/drain first."];
+        PublicationLedger ledger =
+            presence.IsHere ? await queue.ReadAsync(aborted).ConfigureAwait(false) : PublicationLedger.Empty;
+        HashSet<Protocol.Primitives.Hash256> mined =
+        [
+            .. from lane in ledger.Lanes
+            from item in lane.Items
+            where item.Inclusion is not null
+            select item.Job.Checkpoint,
+        ];
+        if (ledger.Queue.Count(queued => !mined.Contains(queued.Job.Checkpoint)) is > 0 and var waiting)
+        {
+            reasons.Add($"{waiting} checkpoints are on their way to L1.");
+        }
+
+        return Results.Json(new { isDraining = _isDraining, canShutdown = reasons.Count == 0, reasons });
+    }
+
+    [LoggerMessage(1, LogLevel.Warning, "The silo is draining, as the host's key has asked")]
+    private partial void LogDraining();
+}
