@@ -31,7 +31,7 @@ internal sealed class DeploymentRun(
     /// <summary>Stores the record durably; null to keep it in memory.</summary>
     internal Action<DeploymentRecord>? Store { get; init; }
 
-    /// <summary>Waits until L1 has a block of a time.</summary>
+    /// <summary>Waits until L1 has a block of a time. Throws <see cref="TimeoutException"/> if L1 stalls.</summary>
     internal required Func<DateTimeOffset, CancellationToken, Task> Reach { get; init; }
 
     internal Action<string>? Progress { get; init; }
@@ -120,7 +120,8 @@ internal sealed class DeploymentRun(
     {
         L1Sender sender = SenderOf(step);
         Hash256[] hashes = await sender.Journal
-            .FindHashesAsync(sender.Address, RequestOf(step) with { Name = step.Name }).ConfigureAwait(false);
+            .FindHashesAsync(sender.Address, RequestOf(step) with { Name = step.Name }, cancellationToken)
+            .ConfigureAwait(false);
         if (hashes.Length == 0)
         {
             return new(
@@ -247,8 +248,15 @@ internal sealed class DeploymentRun(
                 $"validators have registered after genesis, and join when epoch {epoch} begins at {start:u}");
         }
 
-        await Reach(start, cancellationToken).ConfigureAwait(false);
-        return null;
+        try
+        {
+            await Reach(start, cancellationToken).ConfigureAwait(false);
+            return null;
+        }
+        catch (TimeoutException stalled)
+        {
+            return new SenderOutcome.NotSent(stalled.Message);
+        }
     }
 
     private async Task<bool> IsDrawnAsync(CancellationToken cancellationToken) =>
@@ -275,11 +283,17 @@ internal sealed class DeploymentRun(
             $"The step '{step.Name}' reverted in transaction {reverted.Receipt.TransactionHash}.",
             $"Check that L1 has the opcodes and precompiles of Prague, {Resume}")
         {
-            HasReverted = true,
+            IsCostlyToRepeat = true,
         },
         SenderOutcome.NotMined waiting => new(
             $"The step '{step.Name}' was not mined within {waiting.After.TotalSeconds:0} s.",
             $"Check that L1 makes blocks, {Resume}"),
+        SenderOutcome.NotSent { IsNonceTaken: true } lost => new(
+            $"The step '{step.Name}' has no receipt at {client.Endpoint}. {lost.Message}",
+            $"Check that the endpoint is in sync and serves receipts, {Resume}")
+        {
+            IsCostlyToRepeat = true,
+        },
         SenderOutcome.NotSent refused => new(
             $"The step '{step.Name}' was not sent: {refused.Message}",
             $"Check that {SenderOf(step).Address} has ETH on L1 and that L1 can be reached, {Resume}"),

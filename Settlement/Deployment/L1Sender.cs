@@ -94,8 +94,8 @@ public sealed class L1Sender
     public async Task<SenderOutcome> SendAsync(L1Request request, CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(request);
-        SenderOutcome outcome =
-            await Journal.InTurnAsync(() => SendInTurnAsync(request, cancellationToken)).ConfigureAwait(false);
+        SenderOutcome outcome = await Journal
+            .InTurnAsync(() => SendInTurnAsync(request, cancellationToken), cancellationToken).ConfigureAwait(false);
         return outcome is SenderOutcome.NotSent { IsWrongKind: true } && Fallback is { } other
             ? await other.SendAsync(request, cancellationToken).ConfigureAwait(false)
             : outcome;
@@ -127,7 +127,21 @@ public sealed class L1Sender
 
             return pending <= mined ? null : new SenderOutcome.NotSent(
                 $"The earlier transaction of {Address} with nonce {mined} is not mined yet. Try again when it is.");
-        });
+        }, cancellationToken);
+
+    /// <summary>Replaces what a journal has pending by an empty transfer. For a sender that owns its key.</summary>
+    /// <param name="abandoned">A journal with the same turn, whose requests nobody repeats.</param>
+    /// <param name="cancellationToken">Ends the wait.</param>
+    /// <returns>What became of the transfer; null where none was needed.</returns>
+    internal Task<SenderOutcome?> ReplaceAsync(SendJournal abandoned, CancellationToken cancellationToken) =>
+        Journal.InTurnAsync<SenderOutcome?>(
+            async () =>
+                !(await _client.GetNonceAsync(Address, BlockTag.Latest, cancellationToken).ConfigureAwait(false))
+                    .TryGet(out ulong next, out L1Failure? failure) ? SendRefusals.Of(failure, Address)
+                : abandoned.HasSigned(Address, next)
+                    ? await RunAsync(new L1Request(Address, default), cancellationToken).ConfigureAwait(false)
+                    : null,
+            cancellationToken);
 
     private async Task<SenderOutcome> SendInTurnAsync(L1Request request, CancellationToken cancellationToken) =>
         await FinishOtherAsync(request, cancellationToken).ConfigureAwait(false)
@@ -143,13 +157,20 @@ public sealed class L1Sender
             }
             else if (await RunAsync(earlier, cancellationToken).ConfigureAwait(false) is SenderOutcome.NotMined slow)
             {
-                return new SenderOutcome.NotSent(
-                    $"The earlier transaction {slow.Hash} of {Address} is not mined yet. Try again when it is.");
+                return Behind(slow);
             }
         }
 
-        return null;
+        // A request that has a nonce already may be the very one that the other sender's waits for.
+        return Journal.Turn.TimedOut is { Journal.Unfinished: { } left } other && other.Journal != Journal
+            && Journal.Find(Address, SendJournal.IdOf(request)) is null
+            && await other.RunAsync(left, cancellationToken).ConfigureAwait(false) is SenderOutcome.NotMined stuck
+                ? Behind(stuck)
+                : null;
     }
+
+    private SenderOutcome.NotSent Behind(SenderOutcome.NotMined slow) =>
+        new($"The earlier transaction {slow.Hash} of {Address} is not mined yet. Try again when it is.");
 
     private async Task<SenderOutcome> RunAsync(L1Request request, CancellationToken cancellationToken)
     {
@@ -175,6 +196,7 @@ public sealed class L1Sender
             {
                 string cause = $"Transaction {pending.NewestHash} of {Address} was not mined within {_timeout}.";
                 Alarms?.Raise(AlarmKind.L1TransactionStuck, cause, Address.ToString());
+                Journal.Turn.TimedOut = request.Name.Length == 0 ? this : Journal.Turn.TimedOut;
                 return new SenderOutcome.NotMined(pending.NewestHash, _timeout);
             }
 

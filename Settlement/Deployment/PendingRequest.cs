@@ -15,6 +15,9 @@ internal sealed class PendingRequest(
     PublishingPolicy policy,
     bool ownsKey) : ILaneOwner
 {
+    /// <summary>As <see cref="LaneItem.LostAt"/>: the loss of the nonce was reported to the caller.</summary>
+    private const ulong Reported = 0;
+
     private readonly Hash256 _id = SendJournal.IdOf(request);
     private Hash256? _steppedAt;
     private ulong? _takenNonce;
@@ -76,7 +79,7 @@ internal sealed class PendingRequest(
         }
 
         LaneStep step = await manager.StepAsync(this, view, policy, cancellationToken).ConfigureAwait(false);
-        _steppedAt = step.Failure is null ? head.Hash : null;
+        _steppedAt = step.Failure is null && (isNew || Item is not null) ? head.Hash : null;
         if (_takenNonce is { } nonce)
         {
             return SendRefusals.NonceTaken(manager.Address, nonce);
@@ -106,9 +109,18 @@ internal sealed class PendingRequest(
     /// <inheritdoc/>
     public Task<bool> StoreAsync(LaneDecision decision)
     {
-        _takenNonce ??= decision.Actions.OfType<LaneAction.Report>().Select(report => report.Outcome)
+        ulong? taken = decision.Actions.OfType<LaneAction.Report>().Select(report => report.Outcome)
             .OfType<PublicationOutcome.NonceTaken>().FirstOrDefault()?.Nonce;
-        journal.Store(manager.Address, _id, decision.State.Items.SingleOrDefault());
+        LaneItem? next = decision.State.Items.SingleOrDefault();
+        if (taken is not null && request.Name.Length > 0 && Item is { } lost)
+        {
+            // The endpoint may only lack the receipt. So the hashes stay, and the request is signed anew only if its
+            // caller repeats it and there is still no receipt.
+            (next, taken) = lost.LostAt == Reported ? (next, null) : (lost with { LostAt = Reported }, taken);
+        }
+
+        _takenNonce ??= taken;
+        journal.Store(manager.Address, _id, next);
         return Task.FromResult(true);
     }
 

@@ -18,7 +18,7 @@ public abstract record ProvisioningOutcome
     /// <param name="Remedy">What to do.</param>
     public sealed record Failed(string What, string Remedy) : ProvisioningOutcome
     {
-        /// <summary>Whether a step was mined and reverted. Each attempt that ends so costs gas.</summary>
-        public bool HasReverted { get; init; }
+        /// <summary>Whether repeating it may cost ETH: a step reverted, or may be mined without a receipt.</summary>
+        public bool IsCostlyToRepeat { get; init; }
     }
 }

@@ -156,6 +156,25 @@ public sealed class RollupProvisioner
         return outcome;
     }
 
+    /// <summary>
+    /// Gives up a folder's deployment. A step that is pending would block the payer's later transactions, so an empty
+    /// transfer takes its nonce.
+    /// </summary>
+    /// <param name="dataFolder">The folder, in which no deployment runs.</param>
+    /// <param name="cancellationToken">Ends the wait.</param>
+    /// <returns>What became of the transfer; null where no step was pending.</returns>
+    /// <exception cref="Storage.StorageException">The journal cannot be read.</exception>
+    public Task<SenderOutcome?> AbandonAsync(string dataFolder, CancellationToken cancellationToken = default)
+    {
+        SendJournal steps = SendJournal.Open(Path.Combine(dataFolder, DeploymentRecord.JournalFileName), Turn);
+        L1Sender sender = new(_client, _payer, _l1ChainId, MineLimit, _poll, _time)
+        {
+            Journal = new SendJournal { Turn = steps.Turn },
+            OwnsKey = true,
+        };
+        return sender.ReplaceAsync(steps, cancellationToken);
+    }
+
     /// <summary>The genesis without what depends on the validators' keys.</summary>
     private static GenesisConfig GenesisOf(RollupPlan plan, Address rollup, DateTimeOffset start) =>
         plan.Capacity.ApplyTo(new GenesisConfig
@@ -220,9 +239,26 @@ public sealed class RollupProvisioner
 
     private async Task ReachAsync(DateTimeOffset genesis, CancellationToken cancellationToken)
     {
-        while (!(await _client.GetBlockAsync(BlockTag.Latest, cancellationToken).ConfigureAwait(false)).TryGet(out L1Block? head, out _)
-            || head is null || head.Timestamp < (ulong)genesis.ToUnixTimeSeconds())
+        (ulong newest, long seenAt) = (0, _time.GetTimestamp());
+        while (true)
         {
+            _ = (await _client.GetBlockAsync(BlockTag.Latest, cancellationToken).ConfigureAwait(false))
+                .TryGet(out L1Block? head, out L1Failure? failure);
+            if (head?.Timestamp >= (ulong)genesis.ToUnixTimeSeconds())
+            {
+                return;
+            }
+
+            if (head?.Timestamp > newest)
+            {
+                (newest, seenAt) = (head.Timestamp, _time.GetTimestamp());
+            }
+            else if (_time.GetElapsedTime(seenAt) > MineLimit)
+            {
+                throw new TimeoutException(
+                    $"L1 has shown no new block for {MineLimit.TotalSeconds:0} s. {failure?.Message}".TrimEnd());
+            }
+
             await Task.Delay(_poll, _time, cancellationToken).ConfigureAwait(false);
         }
     }

@@ -66,13 +66,21 @@ public sealed class SendJournal
     }
 
     /// <summary>Runs after all that were begun before it.</summary>
-    internal Task<T> InTurnAsync<T>(Func<Task<T>> work) => Turn.RunAsync(work);
+    internal Task<T> InTurnAsync<T>(Func<Task<T>> work, CancellationToken cancellationToken) =>
+        Turn.RunAsync(work, cancellationToken);
 
     internal LaneItem? Find(Address key, Hash256 id) => _items.GetValueOrDefault((key, id));
 
     /// <summary>The transactions that were signed for a request, oldest first. It takes a turn of its own.</summary>
-    internal Task<Hash256[]> FindHashesAsync(Address key, L1Request request) => InTurnAsync(() => Task.FromResult(
-        (Find(key, IdOf(request))?.Attempts ?? []).Select(attempt => attempt.Hash).OfType<Hash256>().ToArray()));
+    internal Task<Hash256[]> FindHashesAsync(Address key, L1Request request, CancellationToken cancellationToken) =>
+        InTurnAsync(
+            () => Task.FromResult<Hash256[]>(
+                [.. (Find(key, IdOf(request))?.Attempts ?? []).Select(attempt => attempt.Hash).OfType<Hash256>()]),
+            cancellationToken);
+
+    /// <summary>Whether a transaction with a nonce was signed.</summary>
+    internal bool HasSigned(Address key, ulong nonce) =>
+        _items.Any(entry => entry.Key.Key == key && entry.Value.Nonce == nonce && entry.Value.MayBeSent);
 
     /// <summary>Stores a request's transactions; null forgets them.</summary>
     internal void Store(Address key, Hash256 id, LaneItem? item)

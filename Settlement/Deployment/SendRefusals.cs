@@ -83,7 +83,10 @@ internal static class SendRefusals
         + "Try again when nothing else sends with this key.");
 
     public static SenderOutcome.NotSent NonceTaken(Address key, ulong nonce) =>
-        new($"Another transaction of {key} has used nonce {nonce}. Try again when nothing else sends with this key.");
+        new($"Another transaction of {key} has used nonce {nonce}. Try again when nothing else sends with this key.")
+        {
+            IsNonceTaken = true,
+        };
 
     private static bool Says(string reason, string words) => reason.Contains(words, StringComparison.OrdinalIgnoreCase);
 }

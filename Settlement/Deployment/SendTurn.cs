@@ -5,18 +5,27 @@ public sealed class SendTurn
 {
     private Task _last = Task.CompletedTask;
 
+    /// <summary>The last sender that left a request pending which nobody repeats. Used during a turn only.</summary>
+    internal L1Sender? TimedOut { get; set; }
+
     /// <summary>Runs after all that were begun before it.</summary>
-    internal async Task<T> RunAsync<T>(Func<Task<T>> work)
+    /// <param name="work">What to run.</param>
+    /// <param name="cancellationToken">Ends the wait for the turn.</param>
+    internal async Task<T> RunAsync<T>(Func<Task<T>> work, CancellationToken cancellationToken)
     {
         TaskCompletionSource done = new(TaskCreationOptions.RunContinuationsAsynchronously);
+        Task before = Interlocked.Exchange(ref _last, done.Task);
         try
         {
-            await Interlocked.Exchange(ref _last, done.Task).ConfigureAwait(false);
+            await before.WaitAsync(cancellationToken).ConfigureAwait(false);
             return await work().ConfigureAwait(false);
         }
         finally
         {
-            done.SetResult();
+            // One that gives up must not let the next one pass those before it.
+            _ = before.ContinueWith(
+                _ => done.SetResult(), CancellationToken.None, TaskContinuationOptions.ExecuteSynchronously,
+                TaskScheduler.Default);
         }
     }
 }

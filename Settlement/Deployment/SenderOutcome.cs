@@ -32,5 +32,8 @@ public abstract record SenderOutcome
 
         /// <summary>Whether the mempool holds the other kind of transaction of this key: with blobs, or without.</summary>
         internal bool IsWrongKind { get; init; }
+
+        /// <summary>Whether its nonce is used, and the endpoint has no receipt of any of its transactions.</summary>
+        internal bool IsNonceTaken { get; init; }
     }
 }

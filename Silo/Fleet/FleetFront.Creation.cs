@@ -32,7 +32,8 @@ internal sealed partial class FleetFront
             return ResultOf(new FleetChange.Invalid("body", FaultOf(error)));
         }
 
-        FleetChange change = await _fleet.CreateAsync(body ?? new CreationRequest(), aborted).ConfigureAwait(false);
+        FleetChange change = RefuseOwnName(body?.Name, request)
+            ?? await _fleet.CreateAsync(body ?? new CreationRequest(), aborted).ConfigureAwait(false);
         if (change is not FleetChange.Done { Name: var name })
         {
             return ResultOf(change);
@@ -63,6 +64,12 @@ internal sealed partial class FleetFront
         return Results.Json(
             document, statusCode: document.Key is null ? StatusCodes.Status202Accepted : StatusCodes.Status201Created);
     }
+
+    /// <summary>At cloud.example.org, a rollup named cloud would get every request.</summary>
+    private static FleetChange.Refused? RefuseOwnName(string? name, HttpRequest request) =>
+        name is not null && request.Host.Host.StartsWith($"{name}.", StringComparison.OrdinalIgnoreCase)
+            ? new($"The host name {request.Host.Host} would lead to this rollup.", "Choose another name.")
+            : null;
 
     private static string FaultOf(JsonException error)
     {

@@ -19,6 +19,7 @@ internal sealed class RollupCreation(string folder, CreationRecord record, Fleet
     private static readonly TimeSpan Poll = TimeSpan.FromMilliseconds(250);
 
     private readonly CancellationTokenSource _stopped = new();
+    private readonly CancellationTokenSource _cancelled = new();
     private readonly TaskCompletionSource _ended = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly Retries _retries = new(TimeSpan.FromSeconds(1), TimeSpan.FromMinutes(1), TimeProvider.System);
     private volatile CreationProgress _progress = new(0, 0, "accepted");
@@ -45,11 +46,12 @@ internal sealed class RollupCreation(string folder, CreationRecord record, Fleet
     /// <summary>Starts it in the background.</summary>
     /// <param name="earlier">The creations before it. It sends nothing until they have ended.</param>
     /// <param name="adopt">Makes the deployed folder a rollup of the fleet.</param>
-    internal void Start(IReadOnlyList<RollupCreation> earlier, Func<RollupCreation, CancellationToken, Task> adopt)
-    {
-        CancellationToken stopped = _stopped.Token;
-        _ = Task.Run(() => LiveAsync(earlier, adopt, stopped), CancellationToken.None);
-    }
+    internal void Start(IReadOnlyList<RollupCreation> earlier, Func<RollupCreation, CancellationToken, Task> adopt) =>
+        _ = Task.Run(() => LiveAsync(earlier, adopt), CancellationToken.None);
+
+    /// <summary>Abandons it. It is not adopted after this call.</summary>
+    /// <returns>Completes when its pending transaction, if any, is replaced or has failed to be.</returns>
+    internal Task CancelAsync() => Task.WhenAll(_cancelled.CancelAsync(), _ended.Task);
 
     /// <summary>Stops it. Its folder stays, and a transaction that was sent may still be mined.</summary>
     public async ValueTask DisposeAsync()
@@ -57,12 +59,15 @@ internal sealed class RollupCreation(string folder, CreationRecord record, Fleet
         await _stopped.CancelAsync().ConfigureAwait(false);
         await _ended.Task.ConfigureAwait(false);
         _stopped.Dispose();
+        _cancelled.Dispose();
     }
 
     private async Task LiveAsync(
-        IReadOnlyList<RollupCreation> earlier, Func<RollupCreation, CancellationToken, Task> adopt,
-        CancellationToken stopped)
+        IReadOnlyList<RollupCreation> earlier, Func<RollupCreation, CancellationToken, Task> adopt)
     {
+        using CancellationTokenSource either =
+            CancellationTokenSource.CreateLinkedTokenSource(_stopped.Token, _cancelled.Token);
+        CancellationToken stopped = either.Token;
         try
         {
             // Some steps of two deployments are equal. After a crash, one could take the other's contract for its own.
@@ -74,22 +79,57 @@ internal sealed class RollupCreation(string folder, CreationRecord record, Fleet
 
             while (await AttemptAsync(adopt, stopped).ConfigureAwait(false) is { } failed)
             {
-                // Attempts that revert cost gas, for which the budget has no room.
-                string next = failed.HasReverted ? "It is retried at the host's next start" : "It is retried";
+                string next = failed.IsCostlyToRepeat
+                    ? "Another attempt may cost ETH, so check L1 and restart the host to retry"
+                    : "It is retried";
                 _failure = $"{failed.What} {next}; cloud rollup cancel {Name} abandons it.";
                 options.Progress?.Invoke($"{Name}: {_failure}");
-                await Task.Delay(failed.HasReverted ? Timeout.InfiniteTimeSpan : _retries.Failed(), stopped)
+                await Task.Delay(failed.IsCostlyToRepeat ? Timeout.InfiniteTimeSpan : _retries.Failed(), stopped)
                     .ConfigureAwait(false);
             }
         }
         catch (OperationCanceledException) when (stopped.IsCancellationRequested)
         {
             options.Progress?.Invoke($"{Name}: the creation has stopped at: {_progress.Text}");
+            if (_cancelled.IsCancellationRequested)
+            {
+                await AbandonAsync(_stopped.Token).ConfigureAwait(false);
+            }
         }
         finally
         {
             _ended.SetResult();
         }
+    }
+
+    private async Task AbandonAsync(CancellationToken stopped)
+    {
+        Report("cancelling");
+        try
+        {
+            RollupProvisioner provisioner = await ConnectAsync(stopped).ConfigureAwait(false);
+            if (await provisioner.AbandonAsync(folder, stopped).ConfigureAwait(false)
+                is { } outcome and not SenderOutcome.Mined)
+            {
+                Report($"its pending transaction was not replaced: {outcome}");
+            }
+        }
+        catch (Exception exception)
+        {
+            // It is cancelled all the same.
+            Report($"its pending transaction was not replaced: {exception.Message}");
+        }
+    }
+
+    private async Task<RollupProvisioner> ConnectAsync(CancellationToken stopped)
+    {
+        ulong l1ChainId = await new L1Check(l1).ChainIdAsync(stopped).ConfigureAwait(false);
+        return new RollupProvisioner(l1, l1ChainId, options.Rollup.Payer, Poll, TimeProvider.System)
+        {
+            FeeCap = UInt256.Parse(record.FeeCapWei),
+            Turn = options.Rollup.PayerTurn,
+            Stepped = OnStep,
+        };
     }
 
     /// <summary>Null where the rollup is deployed and adopted.</summary>
@@ -128,13 +168,7 @@ internal sealed class RollupCreation(string folder, CreationRecord record, Fleet
         }
 
         RollupKeys keys = RollupKeys.LoadOrCreate(keysFile, plan.CommitteeSize, host.KeyPassword);
-        ulong l1ChainId = await new L1Check(l1).ChainIdAsync(stopped).ConfigureAwait(false);
-        RollupProvisioner provisioner = new(l1, l1ChainId, host.Payer, Poll, TimeProvider.System)
-        {
-            FeeCap = UInt256.Parse(record.FeeCapWei),
-            Turn = host.PayerTurn,
-            Stepped = OnStep,
-        };
+        RollupProvisioner provisioner = await ConnectAsync(stopped).ConfigureAwait(false);
         return await provisioner.DeployIntoAsync(folder, plan, keys, Report, stopped).ConfigureAwait(false);
     }
 

@@ -67,19 +67,28 @@ public sealed partial class RollupFleet
     internal async Task<FleetChange> CancelAsync(string name, CancellationToken cancellationToken)
     {
         await _changes.WaitAsync(cancellationToken).ConfigureAwait(false);
+        RollupCreation? creation = FindCreation(name);
+        Task ended = creation?.CancelAsync() ?? Task.CompletedTask;
+        _changes.Release();
+        if (creation is null)
+        {
+            return Find(name) is null
+                ? new FleetChange.Unknown(name)
+                : new FleetChange.Refused($"The rollup {name} is already created.", "Use cloud rollup remove.");
+        }
+
+        // This may take L1 blocks. Other changes need not wait, and a client that hangs up must not end it.
+        await ended.ConfigureAwait(false);
+        await _changes.WaitAsync(CancellationToken.None).ConfigureAwait(false);
         try
         {
-            if (FindCreation(name) is not { } creation)
+            if (_creations.Contains(creation))
             {
-                return Find(name) is null
-                    ? new FleetChange.Unknown(name)
-                    : new FleetChange.Refused($"The rollup {name} is already created.", "Use cloud rollup remove.");
+                SetAside(name, creation.Folder);
+                _creations = _creations.Remove(creation);
+                DurableFolder.Flush(Path.GetDirectoryName(creation.Folder)!);
             }
 
-            await creation.DisposeAsync().ConfigureAwait(false);
-            _creations = _creations.Remove(creation);
-            SetAside(name, creation.Folder);
-            DurableFolder.Flush(Path.GetDirectoryName(creation.Folder)!);
             return new FleetChange.Done(name);
         }
         finally

@@ -79,9 +79,11 @@ public sealed class CreationRefusalTests : IAsyncLifetime
             Assert.Contains(cause, problem.GetProperty("detail").GetString(), StringComparison.Ordinal);
         }
 
+        using HostApi named = new(_fleet.Address, "cloud.example.org");
+        await RefusedAsync("would lead to this rollup", named.BeginAsync(new { name = "cloud" }));
         (HttpStatusCode keyless, _) = await api.SendAsync(HttpMethod.Post, HostApi.Rollups, new { name = "a" }, null);
         Assert.Equal(HttpStatusCode.Unauthorized, keyless);
-        Assert.Equal(0UL, (await _l1.Client.GetNonceAsync(LocalL1.Rich.Address, BlockTag.Pending, _token)).Require());
+        Assert.Equal(0UL, await NonceAsync(BlockTag.Pending));
         Assert.Empty(Directory.GetDirectories(_folder));
         Assert.Equal(0, (await api.GetAsync(HostApi.Rollups)).GetArrayLength());
 
@@ -115,6 +117,32 @@ public sealed class CreationRefusalTests : IAsyncLifetime
         string kept = Assert.Single(Directory.GetDirectories(Path.Combine(_folder, RollupFleet.RemovedFolder)));
         Assert.True(File.Exists(Path.Combine(kept, "keys.json")));
     }
+
+    [Fact]
+    public async Task Cancelling_replaces_a_pending_step_so_that_the_payer_is_free()
+    {
+        using HostApi api = new(_fleet.Address);
+        await _l1.AskAsync("evm_setAutomine", [false], _token);
+        await api.BeginAsync(new { name = "bakery", committee = 1 });
+        await HostApi.UntilAsync(async () => await NonceAsync(BlockTag.Pending) == 1);
+
+        // The step's fee cap is below the base fee of all further blocks.
+        Task<(HttpStatusCode Status, JsonElement Body)> cancel = null!;
+        await HostApi.UntilAsync(async () =>
+        {
+            await _l1.AskAsync("anvil_setNextBlockBaseFeePerGas", [((UInt256)100_000_000_000UL).ToQuantity()], _token);
+            await _l1.AskAsync("evm_mine", [], _token);
+            return (cancel ??= api.SendAsync(HttpMethod.Post, $"{Bakery}/cancel")).IsCompleted;
+        });
+
+        Assert.Equal(HttpStatusCode.OK, (await cancel).Status);
+        Assert.Equal((1UL, 1UL), (await NonceAsync(BlockTag.Latest), await NonceAsync(BlockTag.Pending)));
+        UInt256 left = (await _l1.Client.GetBalanceAsync(LocalL1.Rich.Address, BlockTag.Latest, _token)).Require();
+        Assert.True(left > UInt256.Parse("24900000000000000000"), $"{left} wei");
+    }
+
+    private async Task<ulong> NonceAsync(BlockTag block) =>
+        (await _l1.Client.GetNonceAsync(LocalL1.Rich.Address, block, _token)).Require();
 
     private static async Task<bool> SaysAsync(HostApi api, string name, string text) =>
         (await api.GetAsync($"{HostApi.Rollups}/{name}")).GetProperty("progress").GetProperty("text").GetString()!

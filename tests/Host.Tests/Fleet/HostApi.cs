@@ -11,7 +11,9 @@ using Microsoft.Extensions.Configuration;
 namespace Cloud.Host.Tests.Fleet;
 
 /// <summary>A client of a process that hosts several rollups.</summary>
-internal sealed class HostApi(Uri address) : IDisposable
+/// <param name="address">Where it listens.</param>
+/// <param name="hostName">The header Host, as a proxy would pass it on; null for that of the address.</param>
+internal sealed class HostApi(Uri address, string? hostName = null) : IDisposable
 {
     public const string Key = "the key of the host of all these rollups";
     public const string Rollups = "operator/v1/rollups";
@@ -71,6 +73,7 @@ internal sealed class HostApi(Uri address) : IDisposable
         HttpMethod method, string path, object? body = null, string? key = Key)
     {
         using HttpRequestMessage request = new(method, path);
+        request.Headers.Host = hostName;
         request.Headers.Authorization = key is null ? null : new("Bearer", key);
 
         // A server that refuses a long body closes the connection while the client still writes.

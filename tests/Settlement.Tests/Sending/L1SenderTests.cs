@@ -175,6 +175,62 @@ public sealed class L1SenderTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task A_named_step_whose_receipt_comes_late_is_not_paid_again()
+    {
+        using TemporaryFolder folder = new();
+        string file = Path.Combine(folder.Path, "journal");
+        L1Request step = Payment with { Name = "step" };
+        _l1.HidesReceipts = true;
+        SenderOutcome lost = await Sender(journal: file).SendAsync(step, Cancel);
+        Assert.True(Assert.IsType<SenderOutcome.NotSent>(lost).IsNonceTaken);
+
+        _l1.HidesReceipts = false;
+        Assert.IsType<SenderOutcome.Mined>(await Sender(journal: file).SendAsync(step, Cancel));
+        await AssertPaidAsync(times: 1);
+    }
+
+    [Fact]
+    public async Task A_named_step_whose_nonce_another_transaction_took_is_sent_when_it_is_repeated()
+    {
+        _l1.Spike(afterBlocks: 1, blocks: 100);
+        L1Request step = Payment with { Name = "step" };
+        SendJournal journal = new();
+        Assert.IsType<SenderOutcome.NotMined>(await SenderOf(journal, 50 * Gwei).SendAsync(step, Cancel));
+        Assert.IsType<SenderOutcome.Mined>(await Sender(ownsKey: true).SendAsync(Payment, Cancel));
+
+        Assert.IsType<SenderOutcome.NotSent>(await SenderOf(journal).SendAsync(step, Cancel));
+        Assert.IsType<SenderOutcome.Mined>(await SenderOf(journal).SendAsync(step, Cancel));
+        await AssertPaidAsync(times: 2);
+    }
+
+    [Fact]
+    public async Task Senders_that_share_a_turn_finish_what_another_left_pending_before_they_send()
+    {
+        _l1.Spike(afterBlocks: 1, blocks: 35);
+        SendJournal first = new();
+        L1Sender second = SenderOf(new SendJournal { Turn = first.Turn });
+        Assert.IsType<SenderOutcome.NotMined>(await SenderOf(first, 50 * Gwei).SendAsync(Payment, Cancel));
+
+        Assert.IsType<SenderOutcome.NotSent>(await second.SendAsync(Payment, Cancel));
+        Assert.IsType<SenderOutcome.Mined>(await second.SendAsync(Payment, Cancel));
+        await AssertPaidAsync(times: 2);
+    }
+
+    [Fact]
+    public async Task A_sender_that_gives_up_waiting_for_its_turn_lets_nobody_pass()
+    {
+        SendTurn turn = new();
+        TaskCompletionSource<int> held = new();
+        Task<int> first = turn.RunAsync(() => held.Task, Cancel);
+        Task<int> gone = turn.RunAsync(() => Task.FromResult(2), new CancellationToken(canceled: true));
+        Task<bool> third = turn.RunAsync(() => Task.FromResult(held.Task.IsCompleted), Cancel);
+
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => gone);
+        held.SetResult(1);
+        Assert.Equal((1, true), (await first, await third));
+    }
+
+    [Fact]
     public void A_damaged_journal_is_refused_with_the_remedy()
     {
         using TemporaryFolder folder = new();
@@ -233,6 +289,9 @@ public sealed class L1SenderTests : IAsyncLifetime
             Journal = journal is null ? new SendJournal() : SendJournal.Open(journal),
         };
 
+    private L1Sender SenderOf(SendJournal journal, ulong? ceiling = null) =>
+        new(new L1Client(_l1), Key, Anvil.ChainId, Block * 12, Block, _time) { FeeCap = ceiling, Journal = journal };
+
     /// <summary>Mines what may still wait at any price, and counts.</summary>
     private async Task AssertPaidAsync(ulong times)
     {
@@ -258,6 +317,9 @@ public sealed class L1SenderTests : IAsyncLifetime
         /// <summary>What the next broadcasts are answered with, although the node takes them.</summary>
         public Queue<L1Failure> AnswersToSends { get; } = [];
 
+        /// <summary>Whether the node's index of receipts lags.</summary>
+        public bool HidesReceipts { get; set; }
+
         public void Spike(int afterBlocks, int blocks) => _spike = (afterBlocks, afterBlocks + blocks);
 
         public async Task<L1Result<JsonElement>> CallAsync(
@@ -270,6 +332,11 @@ public sealed class L1SenderTests : IAsyncLifetime
                 await anvil.AskAsync("anvil_setNextBlockBaseFeePerGas", fee.ToQuantity());
                 await proxy.ReinjectAsync(cancellationToken);
                 await anvil.AskAsync("evm_mine");
+            }
+
+            if (HidesReceipts && method == "eth_getTransactionReceipt")
+            {
+                return new L1Result<JsonElement>.Ok(JsonElement.Parse("null"));
             }
 
             // A fixed tip keeps the bids the same in every version of anvil.
