@@ -18,6 +18,7 @@ using Cloud.Gateway.Webhooks;
 using Cloud.Gateway.WebSockets;
 using Cloud.Replica.Node;
 using Cloud.Replica.Work;
+using Cloud.Tenants;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.ResponseCompression;
 using Microsoft.AspNetCore.Routing;
@@ -163,9 +164,10 @@ public static class GatewayExtensions
         services.AddSingleton(provider => new ClientLimiter(provider.GetRequiredService<TimeProvider>()));
         services.AddSingleton<RateGate>();
         services.AddSingleton<ConnectionLimiter>();
-        services.AddSingleton(KeyOptions.OpenStore);
-        services.AddSingleton(KeyOptions.OpenUsage);
-        services.AddHostedService<UsageService>();
+        services.TryAddSingleton<ITenantStore>(new MemoryTenantStore(TimeProvider.System));
+        services.AddSingleton<KeyCache>();
+        services.AddSingleton<UsageBook>();
+        services.AddHostedService<TenantSync>();
         services.AddSingleton<ClientResolver>();
         services.AddSingleton<DrainState>();
         services.AddSingleton<WebSocketDoor>();
@@ -197,10 +199,12 @@ public static class GatewayExtensions
         services.AddSingleton(provider => new WithdrawalBook(provider.GetRequiredService<ReplicaNode>(), provider));
         services.AddSingleton<EventEndpoints>();
         services.AddSingleton<StatusEndpoints>();
+
+        // It stops after the pump, and so stores the last events. Receivers check its timestamps by the real time.
+        services.AddHostedService(
+            static provider => ActivatorUtilities.CreateInstance<WebhookService>(provider, TimeProvider.System));
         services.AddHostedService<StatusPump>();
         services.AddSingleton<AuditLog>();
-        services.AddSingleton<WebhookService>();
-        services.AddHostedService(provider => provider.GetRequiredService<WebhookService>());
         services.AddSingleton<OperatorEndpoints>();
         services.AddHealthChecks()
             .AddCheck<ReplicaHealthCheck>("replica", tags: [HealthEndpoints.ReadyTag])

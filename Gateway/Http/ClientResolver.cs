@@ -1,5 +1,7 @@
 using System.Net;
+using Cloud.Gateway.Keys;
 using Cloud.Gateway.Limits;
+using Cloud.Tenants;
 using Microsoft.AspNetCore.Http;
 
 namespace Cloud.Gateway.Http;
@@ -7,7 +9,7 @@ namespace Cloud.Gateway.Http;
 /// <summary>Tells who sent an HTTP request.</summary>
 /// <param name="options">Which proxies to believe.</param>
 /// <param name="keys">The API keys.</param>
-internal sealed class ClientResolver(LimitOptions options, Keys.ApiKeyStore keys)
+internal sealed class ClientResolver(LimitOptions options, KeyCache keys)
 {
     private const string ForwardedFor = "X-Forwarded-For";
     private const string KeyHeader = "X-Api-Key";
@@ -19,7 +21,7 @@ internal sealed class ClientResolver(LimitOptions options, Keys.ApiKeyStore keys
     /// <param name="key">The key that it shows; null for none.</param>
     /// <param name="client">The client.</param>
     /// <returns>False where it shows a key that does not exist or is not valid now.</returns>
-    public bool TryResolve(HttpContext context, out Keys.ApiKey? key, out ClientId client)
+    public bool TryResolve(HttpContext context, out ApiKey? key, out ClientId client)
     {
         key = null;
         string? shown = ShownKey(context);
@@ -37,6 +39,25 @@ internal sealed class ClientResolver(LimitOptions options, Keys.ApiKeyStore keys
 
         client = ClientId.Of(client.Address, key.Id, key.Rate, key.Quota) with { ApiKey = key };
         return true;
+    }
+
+    /// <summary>Finds the client of a request, or says why it is not served.</summary>
+    /// <param name="context">The request.</param>
+    /// <param name="needsKey">Whether a client without a key is refused.</param>
+    /// <param name="client">The client.</param>
+    /// <returns>The HTTP status and the reason; null where it is served.</returns>
+    public (int Status, string Reason)? Refuse(HttpContext context, bool needsKey, out ClientId client)
+    {
+        if (!TryResolve(context, out ApiKey? key, out client))
+        {
+            return keys.IsLoaded
+                ? (StatusCodes.Status401Unauthorized, "invalid API key")
+                : (StatusCodes.Status503ServiceUnavailable, "the API keys are not loaded yet: ask again");
+        }
+
+        return needsKey && key is null
+            ? (StatusCodes.Status401Unauthorized, "an API key is required: send it as X-Api-Key or after the path")
+            : null;
     }
 
     private static string? ShownKey(HttpContext context)

@@ -2,6 +2,7 @@ using System.Buffers;
 using System.Globalization;
 using System.IO.Pipelines;
 using Cloud.Gateway.JsonRpc;
+using Cloud.Gateway.Keys;
 using Cloud.Gateway.Limits;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.Features;
@@ -9,7 +10,8 @@ using Microsoft.AspNetCore.Http.Features;
 namespace Cloud.Gateway.Http;
 
 /// <summary>JSON-RPC over HTTP: one POST, one request or batch.</summary>
-internal sealed class RpcHttpEndpoint(JsonRpcServer server, RpcOptions options, ClientResolver clients, PositionHeaders positions)
+internal sealed class RpcHttpEndpoint(
+    JsonRpcServer server, RpcOptions options, ClientResolver clients, PositionHeaders positions, KeyOptions keys)
 {
     private const string Json = "application/json";
 
@@ -23,9 +25,10 @@ internal sealed class RpcHttpEndpoint(JsonRpcServer server, RpcOptions options, 
     public async Task HandleAsync(HttpContext context)
     {
         HttpResponse response = context.Response;
-        if (!clients.TryResolve(context, out _, out ClientId client))
+        if (clients.Refuse(context, keys.RequireForRpc, out ClientId client) is var (refusal, reason))
         {
-            await WriteErrorAsync(response, StatusCodes.Status401Unauthorized, new RpcError(RpcErrorCode.Unauthorized, "invalid API key")).ConfigureAwait(false);
+            await WriteErrorAsync(response, refusal, new RpcError(RpcErrorCode.Unauthorized, reason))
+                .ConfigureAwait(false);
             return;
         }
 

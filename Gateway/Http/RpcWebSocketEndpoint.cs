@@ -1,5 +1,6 @@
 using System.Net.WebSockets;
 using Cloud.Gateway.JsonRpc;
+using Cloud.Gateway.Keys;
 using Cloud.Gateway.Limits;
 using Cloud.Gateway.Metrics;
 using Cloud.Gateway.WebSockets;
@@ -9,7 +10,8 @@ namespace Cloud.Gateway.Http;
 
 /// <summary>JSON-RPC over a WebSocket: each message is a request or a batch; several may run at once; subscriptions push on the same connection.</summary>
 internal sealed class RpcWebSocketEndpoint(
-    JsonRpcServer server, RpcOptions options, PushOptions push, PingSweep pings, WebSocketDoor door, GatewayMetrics metrics, TimeProvider time, DrainState drain)
+    JsonRpcServer server, RpcOptions options, PushOptions push, PingSweep pings, WebSocketDoor door, GatewayMetrics metrics, TimeProvider time, DrainState drain,
+    KeyOptions keys)
 {
     private const string Kind = "rpc";
 
@@ -17,7 +19,8 @@ internal sealed class RpcWebSocketEndpoint(
     /// <param name="context">The upgrade request.</param>
     public async Task HandleAsync(HttpContext context)
     {
-        if (await door.EnterAsync(context, needsUpgrade: true).ConfigureAwait(false) is not var (client, place))
+        if (await door.EnterAsync(context, needsUpgrade: true, keys.RequireForRpc).ConfigureAwait(false)
+            is not var (client, place))
         {
             return;
         }

@@ -1,18 +1,22 @@
+using Cloud.Gateway.Keys;
 using Cloud.Gateway.Limits;
 using Microsoft.AspNetCore.Http;
 
 namespace Cloud.Gateway.Http;
 
 /// <summary>Decides whether a connection that stays open may be opened, before it is.</summary>
-internal sealed class WebSocketDoor(ClientResolver clients, ConnectionLimiter connections, RateGate rates, DrainState drain)
+internal sealed class WebSocketDoor(
+    ClientResolver clients, ConnectionLimiter connections, RateGate rates, DrainState drain, KeyCache keys)
 {
     private const double Cost = 10;
 
     /// <summary>Takes a place, or answers why there is none.</summary>
     /// <param name="context">The request.</param>
     /// <param name="needsUpgrade">Whether it must be a WebSocket upgrade.</param>
+    /// <param name="needsKey">Whether a client without a key is refused.</param>
     /// <returns>The client and its place, to be disposed when the connection closes; null where the request has been answered.</returns>
-    public async ValueTask<(ClientId Client, IDisposable Place)?> EnterAsync(HttpContext context, bool needsUpgrade)
+    public async ValueTask<(ClientId Client, IDisposable Place)?> EnterAsync(
+        HttpContext context, bool needsUpgrade, bool needsKey = false)
     {
         if (needsUpgrade && !context.WebSockets.IsWebSocketRequest)
         {
@@ -27,9 +31,9 @@ internal sealed class WebSocketDoor(ClientResolver clients, ConnectionLimiter co
             return null;
         }
 
-        if (!clients.TryResolve(context, out _, out ClientId client))
+        if (clients.Refuse(context, needsKey, out ClientId client) is var (status, reason))
         {
-            await RefuseAsync(context, StatusCodes.Status401Unauthorized, "Invalid API key").ConfigureAwait(false);
+            await RefuseAsync(context, status, char.ToUpperInvariant(reason[0]) + reason[1..]).ConfigureAwait(false);
             return null;
         }
 
@@ -42,7 +46,7 @@ internal sealed class WebSocketDoor(ClientResolver clients, ConnectionLimiter co
 
         if (connections.TryOpen(in client, out string? refusal) is { } place)
         {
-            return (client, place);
+            return (client, client.ApiKey is { } key ? new KeyedPlace(place, context, keys.RevocationOf(key)) : place);
         }
 
         await RefuseAsync(context, StatusCodes.Status429TooManyRequests, refusal!).ConfigureAwait(false);
@@ -53,5 +57,17 @@ internal sealed class WebSocketDoor(ClientResolver clients, ConnectionLimiter co
     {
         context.Response.StatusCode = status;
         return context.Response.WriteAsJsonAsync(new ErrorBody(message), HttpJson.Default.ErrorBody, cancellationToken: context.RequestAborted);
+    }
+
+    /// <summary>The place of a connection that ends when its key is deleted or expires.</summary>
+    private sealed class KeyedPlace(IDisposable place, HttpContext context, CancellationToken revoked) : IDisposable
+    {
+        private readonly CancellationTokenRegistration _revocation = revoked.Register(context.Abort);
+
+        public void Dispose()
+        {
+            _revocation.Dispose();
+            place.Dispose();
+        }
     }
 }

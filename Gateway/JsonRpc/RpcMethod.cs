@@ -1,4 +1,5 @@
 using Cloud.Gateway.Keys;
+using Cloud.Tenants;
 
 namespace Cloud.Gateway.JsonRpc;
 

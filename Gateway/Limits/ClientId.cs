@@ -1,5 +1,5 @@
 using System.Net;
-using Cloud.Gateway.Keys;
+using Cloud.Tenants;
 
 namespace Cloud.Gateway.Limits;
 

@@ -1,6 +1,7 @@
 using System.Globalization;
 using System.Net;
 using Cloud.Gateway.Keys;
+using Cloud.Tenants;
 
 namespace Cloud.Gateway.Limits;
 
@@ -53,10 +54,14 @@ internal sealed class RateGate(LimitOptions options, ClientLimiter limiter, Usag
             return null;
         }
 
-        return new RateRefusal(
-            quota.ResetsAt - time.GetUtcNow(),
-            string.Create(
-                CultureInfo.InvariantCulture,
-                $"quota exceeded: the key {quota.Maker ?? key} has {quota.Units} units a {(quota.Period == QuotaPeriod.Day ? "day" : "month")}; it resets at {quota.ResetsAt:yyyy-MM-dd'T'HH:mm:ss'Z'}"));
+        string period = quota.Period == QuotaPeriod.Day ? "day" : "month";
+        string bound = FormattableString.Invariant($"the key {quota.Maker ?? key} has {quota.Units} units a {period}");
+        return quota.ResetsAt is { } reset
+            ? new RateRefusal(
+                reset - time.GetUtcNow(),
+                FormattableString.Invariant($"quota exceeded: {bound}; it resets at {reset:yyyy-MM-dd'T'HH:mm:ss'Z'}"))
+            : new RateRefusal(
+                TimeSpan.FromSeconds(1),
+                $"rate limit exceeded: {bound}, and a gateway serves at most 2 % of that at once; ask again in 1 s");
     }
 }

@@ -55,7 +55,8 @@ internal static class MetricsExport
 
     /// <summary>Maps the metrics in Prometheus' text format on <c>/metrics</c>.</summary>
     /// <param name="application">The host.</param>
-    public static void Map(WebApplication application) => application.MapPrometheusScrapingEndpoint("/metrics");
+    public static void Map(WebApplication application) =>
+        MetricsGuard.Add(application, application.MapPrometheusScrapingEndpoint("/metrics"));
 
     /// <summary>A process can host several rollups, and collection sees the instruments of all: each host keeps its own.</summary>
     private static MetricStreamConfiguration? ViewOf(Instrument instrument, IMeterFactory own) =>

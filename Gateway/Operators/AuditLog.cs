@@ -1,61 +1,22 @@
-using System.Collections.Immutable;
 using System.Text;
 using System.Text.Json;
 using Cloud.Gateway.Keys;
 using Cloud.Gateway.Status;
+using Cloud.Tenants;
+using Microsoft.Extensions.Logging;
 
 namespace Cloud.Gateway.Operators;
 
-/// <summary>What operators did: a line of JSON each in a file that is only ever added to, and the newest in memory. Safe for several threads.</summary>
-internal sealed class AuditLog(KeyOptions options)
+/// <summary>Records operators' actions in the store, which keeps the newest, and in a file if one is named.</summary>
+internal sealed partial class AuditLog(KeyOptions options, ITenantStore store, ILogger<AuditLog> logger)
 {
-    private const int Remembered = 1000;
-
-    /// <summary>How much of the file's end is read at the start: room for that many entries.</summary>
+    /// <summary>How much of the file's end is imported: room for all entries that the store keeps.</summary>
     private const int TailLength = 1 << 20;
 
     private readonly Lock _gate = new();
-    private readonly Queue<AuditEntry> _entries = new(ReadTail(options.AuditFile).TakeLast(Remembered));
 
-    /// <summary>Notes an action; durable when it returns, where there is a file.</summary>
-    /// <param name="entry">The action.</param>
-    public void Add(AuditEntry entry)
-    {
-        lock (_gate)
-        {
-            if (options.AuditFile.Length > 0)
-            {
-                FileStreamOptions stream = new() { Mode = FileMode.Append, Access = FileAccess.Write, Share = FileShare.Read };
-                if (!OperatingSystem.IsWindows())
-                {
-                    stream.UnixCreateMode = UnixFileMode.UserRead | UnixFileMode.UserWrite;
-                }
-
-                using FileStream file = new(options.AuditFile, stream);
-                file.Write([.. StatusJson.Write(entry), (byte)'\n']);
-                file.Flush(flushToDisk: true);
-            }
-
-            _entries.Enqueue(entry);
-            if (_entries.Count > Remembered)
-            {
-                _entries.Dequeue();
-            }
-        }
-    }
-
-    /// <summary>The newest entries.</summary>
-    /// <param name="limit">How many.</param>
-    /// <returns>Newest first.</returns>
-    public ImmutableArray<AuditEntry> Newest(int limit)
-    {
-        lock (_gate)
-        {
-            return [.. _entries.Reverse().Take(limit)];
-        }
-    }
-
-    private static IEnumerable<AuditEntry> ReadTail(string path)
+    /// <summary>The entries at the end of an audit file, oldest first.</summary>
+    public static IEnumerable<AuditEntry> ReadTail(string path)
     {
         if (!File.Exists(path))
         {
@@ -74,6 +35,30 @@ internal sealed class AuditLog(KeyOptions options)
         }
     }
 
+    /// <summary>Records an action. That has happened, so a failure is logged and its answer still goes out.</summary>
+    public async Task AddAsync(AuditEntry entry)
+    {
+        // The file has milliseconds, and an import knows an entry by its value.
+        entry = entry with { At = DateTimeOffset.FromUnixTimeMilliseconds(entry.At.ToUnixTimeMilliseconds()) };
+        try
+        {
+            await store.ExecuteAsync(new AppendAudit(entry), CancellationToken.None);
+        }
+        catch (TenantStoreException exception)
+        {
+            LogUnstored(entry.Action, entry.Key, entry.Status, exception.Message);
+        }
+
+        if (options.AuditFile.Length > 0)
+        {
+            Append(entry);
+        }
+    }
+
+    /// <summary>The newest entries of all gateways, newest first.</summary>
+    public async Task<AuditEntry[]> ReadAsync(int limit, CancellationToken token) =>
+        [.. (await store.ReadAsync(TenantAudit.Part, token)).As<TenantAudit>().Entries.Reverse().Take(limit)];
+
     private static AuditEntry? TryRead(string line)
     {
         try
@@ -86,4 +71,23 @@ internal sealed class AuditLog(KeyOptions options)
             return null;
         }
     }
+
+    private void Append(AuditEntry entry)
+    {
+        FileStreamOptions stream = new() { Mode = FileMode.Append, Access = FileAccess.Write, Share = FileShare.Read };
+        if (!OperatingSystem.IsWindows())
+        {
+            stream.UnixCreateMode = UnixFileMode.UserRead | UnixFileMode.UserWrite;
+        }
+
+        lock (_gate)
+        {
+            using FileStream file = new(options.AuditFile, stream);
+            file.Write([.. StatusJson.Write(entry), (byte)'\n']);
+            file.Flush(flushToDisk: true);
+        }
+    }
+
+    [LoggerMessage(LogLevel.Error, "The audit log lacks {Action} by the key {Key} with status {Status}: {Reason}")]
+    private partial void LogUnstored(string action, string key, int status, string reason);
 }

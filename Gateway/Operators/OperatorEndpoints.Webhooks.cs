@@ -5,6 +5,7 @@ using Cloud.Gateway.Keys;
 using Cloud.Gateway.Status;
 using Cloud.Gateway.Status.Documents;
 using Cloud.Gateway.Webhooks;
+using Cloud.Tenants;
 using Microsoft.AspNetCore.Http;
 
 namespace Cloud.Gateway.Operators;
@@ -12,19 +13,37 @@ namespace Cloud.Gateway.Operators;
 /// <summary>Web-hooks: operators manage all of them, a key with the scope webhooks those that it has made.</summary>
 internal sealed partial class OperatorEndpoints
 {
-    private const string SecretPrefix = "whsec_";
     private const int SecretBytes = 32;
+    private const ApiScope Readers = ApiScope.OperatorRead | ApiScope.Operator;
 
     private static ApiKey KeyOf(HttpContext context) => context.Features.Get<ApiKey>()!;
 
-    private static bool CanSee(ApiKey key, WebhookState hook, ApiScope scopes) => (key.Scopes & scopes) != 0 || hook.Owner == key.Id;
+    private static ProblemDocument NoWebhook(HttpContext context) =>
+        Problems.NotFound($"There is no web-hook {context.Request.RouteValues["id"]}.");
 
-    private Task<object> ListWebhooksAsync(HttpContext context)
+    private static ProblemDocument TooMany(string kind, string title, int limit, string detail) =>
+        new($"/problems/too-many-{kind}", title, StatusCodes.Status429TooManyRequests, detail, Limit: limit);
+
+    /// <summary>The hooks that a request may see; another key's hook is as good as none.</summary>
+    private IEnumerable<StoredWebhook> WebhooksFor(HttpContext context, ApiScope seeAll) =>
+        WebhookRules.AllOf(webhookOptions, keys.Present.Config)
+            .Where(hook => (KeyOf(context).Scopes & seeAll) != 0 || hook.Owner == KeyOf(context).Id);
+
+    private StoredWebhook? FindWebhook(HttpContext context, ApiScope seeAll) =>
+        WebhooksFor(context, seeAll).FirstOrDefault(hook => hook.Id == context.Request.RouteValues["id"] as string);
+
+    private async Task<WebhookQueue> ReadQueueAsync(HttpContext context) =>
+        (await store.ReadAsync(WebhookQueue.Part, context.RequestAborted)).As<WebhookQueue>();
+
+    private async Task<object> ListWebhooksAsync(HttpContext context)
     {
-        ApiKey key = KeyOf(context);
-        return Task.FromResult<object>(
-            webhooks.Deliveries.Select(delivery => delivery.State).Where(state => CanSee(key, state, ApiScope.OperatorRead | ApiScope.Operator)).ToImmutableArray());
+        WebhookQueue queue = await ReadQueueAsync(context);
+        return WebhooksFor(context, Readers).Select(hook => WebhookState.Of(hook, queue)).ToImmutableArray();
     }
+
+    private async Task<object> ListDeliveriesAsync(HttpContext context) => FindWebhook(context, Readers) is { } hook
+        ? (await ReadQueueAsync(context)).Hooks.GetValueOrDefault(hook.Instance())?.Deliveries ?? []
+        : NoWebhook(context);
 
     private async Task<object> CreateWebhookAsync(HttpContext context)
     {
@@ -35,48 +54,63 @@ internal sealed partial class OperatorEndpoints
             return refusal;
         }
 
-        string? made = request.Secret is null ? SecretPrefix + Convert.ToHexStringLower(RandomNumberGenerator.GetBytes(SecretBytes)) : null;
-        StoredWebhook hook = new(request.Id ?? "", request.Url ?? "", request.Secret ?? made!, request.Types ?? [], KeyOf(context).Id, time.GetUtcNow());
-        if (WebhookRules.FaultsOf(hook.Id, hook.Url, hook.Secret, hook.Types, webhookOptions.AllowPrivateAddresses) is [var (part, rule), ..])
+        // Hex digits are also Base64, as Standard Webhooks expects it after this prefix.
+        string? made = request.Secret is not null ? null
+            : WebhookSignature.SecretPrefix + Convert.ToHexStringLower(RandomNumberGenerator.GetBytes(SecretBytes));
+        ApiKey owner = KeyOf(context);
+        ImmutableArray<string> types = [.. (request.Types ?? []).Distinct()];
+        StoredWebhook hook =
+            new(request.Id ?? "", request.Url ?? "", request.Secret ?? made!, types, owner.Id, time.GetUtcNow());
+        if (WebhookRules.FaultsOf(hook.Id, hook.Url, hook.Secret, types, webhookOptions.AllowPrivateAddresses)
+            is [var (part, rule), ..])
         {
             return Problems.Invalid(JsonNamingPolicy.CamelCase.ConvertName(part), $"{part} {rule}.");
         }
 
-        return webhooks.TryAdd(hook) switch
+        context.Request.RouteValues["id"] = hook.Id;
+        (int most, int perKey) = (WebhookRules.MaxHooks, webhookOptions.MaxHooksPerKey);
+        TenantRefusal? refused = webhookOptions.Hooks.Any(configured => configured.Id == hook.Id)
+            ? TenantRefusal.NameTaken
+            : await ChangeConfigAsync(new AddWebhook(hook, owner, most - webhookOptions.Hooks.Count, perKey));
+        return refused switch
         {
-            WebhookAdding.Added added => new { added.State.Id, added.State.Url, added.State.Types, added.State.Owner, Secret = made },
-            WebhookAdding.TooMany full => new ProblemDocument(
-                "/problems/too-many-webhooks",
-                "Too many web-hooks",
-                StatusCodes.Status429TooManyRequests,
-                full.IsOfOwner ? $"The key {hook.Owner} has made {full.Limit} web-hooks, which is its limit." : $"There are {full.Limit} web-hooks, which is the limit.",
-                Limit: full.Limit),
+            null => new { hook.Id, hook.Url, hook.Types, hook.Owner, Secret = made },
+            TenantRefusal.TooMany => Full(most, $"There are {most} web-hooks, which is the limit."),
+            TenantRefusal.TooManyOfOwner =>
+                Full(perKey, $"The key {owner.Id} has made {perKey} web-hooks, which is its limit."),
+            TenantRefusal.Revoked => Problems.Unauthorized($"The key {owner.Id} was deleted."),
             _ => Problems.Invalid("id", $"There is a web-hook {hook.Id} already."),
         };
+
+        static ProblemDocument Full(int limit, string detail) =>
+            TooMany("webhooks", "Too many web-hooks", limit, detail);
     }
 
-    private Task<object> RemoveWebhookAsync(HttpContext context) => Task.FromResult<object>(FindWebhook(context, out WebhookDelivery? found) is { } refusal ? refusal
-        : found!.State.Owner is null ? Problems.Invalid("id", $"The web-hook {found.State.Id} comes from the configuration; remove it there.")
-        : webhooks.Remove(found.State.Id) ? new { found.State.Id, Removed = true }
-        : Problems.NotFound($"There is no web-hook {found.State.Id}."));
-
-    private Task<object> EnableWebhookAsync(HttpContext context)
+    private async Task<object> RemoveWebhookAsync(HttpContext context)
     {
-        if (FindWebhook(context, out WebhookDelivery? found) is { } refusal)
+        await RefreshConfigAsync(context);
+        if (FindWebhook(context, ApiScope.Operator) is not { } hook)
         {
-            return Task.FromResult<object>(refusal);
+            return NoWebhook(context);
         }
 
-        found!.Enable();
-        return Task.FromResult<object>(found.State);
+        if (hook.Owner is null)
+        {
+            return Problems.Invalid("id", $"The web-hook {hook.Id} comes from the configuration; remove it there.");
+        }
+
+        await ChangeConfigAsync(new RemoveWebhook(hook.Instance()));
+        return new { hook.Id, Removed = true };
     }
 
-    /// <summary>Finds the hook that a request names; another key's hook is as good as none.</summary>
-    private ProblemDocument? FindWebhook(HttpContext context, out WebhookDelivery? found)
+    private async Task<object> EnableWebhookAsync(HttpContext context)
     {
-        string id = context.Request.RouteValues["id"] as string ?? "";
-        ApiKey key = KeyOf(context);
-        found = webhooks.Deliveries.FirstOrDefault(delivery => delivery.State.Id == id && CanSee(key, delivery.State, ApiScope.Operator));
-        return found is null ? Problems.NotFound($"There is no web-hook {id}.") : null;
+        if (FindWebhook(context, ApiScope.Operator) is not { } hook)
+        {
+            return NoWebhook(context);
+        }
+
+        TenantReply reply = await store.ExecuteAsync(new EnableWebhook(hook.Instance()), CancellationToken.None);
+        return WebhookState.Of(hook, reply.Record.As<WebhookQueue>());
     }
 }

@@ -9,6 +9,7 @@ using Cloud.Gateway.Status.Documents;
 using Cloud.Gateway.Webhooks;
 using Cloud.Protocol.Inputs;
 using Cloud.Storage;
+using Cloud.Tenants;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Routing;
@@ -18,7 +19,8 @@ namespace Cloud.Gateway.Operators;
 
 /// <summary>What operators do: keys, drain and safe shutdown, validators and their signing ledgers, audit. Nothing of it answers without a key that allows it, and every change is noted.</summary>
 internal sealed partial class OperatorEndpoints(
-    ApiKeyStore keys,
+    ITenantStore store,
+    KeyCache keys,
     UsageBook usage,
     ConnectionLimiter connections,
     ClientResolver clients,
@@ -26,7 +28,6 @@ internal sealed partial class OperatorEndpoints(
     DrainState drain,
     StatusBook book,
     SettlementBook settlement,
-    WebhookService webhooks,
     WebhookOptions webhookOptions,
     LimitOptions limits,
     TimeProvider time,
@@ -67,13 +68,21 @@ internal sealed partial class OperatorEndpoints(
         application.MapPost($"{Root}/keys", Guarded(ApiScope.Operator, "create-key", CreateKeyAsync));
         application.MapDelete($"{Root}/keys/{{id}}", Guarded(ApiScope.Operator, "remove-key", RemoveKeyAsync));
         MapValidators(application);
-        application.MapGet($"{Root}/usage", Guarded(ApiScope.OperatorRead, null, _ => Task.FromResult<object>(Usage())));
+        application.MapGet($"{Root}/openapi.json", static () => Results.Stream(
+            typeof(OperatorEndpoints).Assembly.GetManifestResourceStream("operator.openapi.json")!,
+            "application/json"));
+        application.MapGet($"{Root}/me", Guarded(ApiScope.None, null, MeAsync));
+        application.MapGet($"{Root}/usage", Guarded(ApiScope.OperatorRead, null, UsageAsync));
+        application.MapGet($"{Root}/usage/months", Guarded(ApiScope.OperatorRead, null, MonthsAsync));
+        application.MapGet(
+            $"{Root}/webhooks/{{id}}/deliveries",
+            Guarded(ApiScope.OperatorRead | ApiScope.Webhooks, null, ListDeliveriesAsync));
         application.MapGet($"{Root}/webhooks", Guarded(ApiScope.OperatorRead | ApiScope.Webhooks, null, ListWebhooksAsync));
         application.MapPost($"{Root}/webhooks", Guarded(ApiScope.Operator | ApiScope.Webhooks, "create-webhook", CreateWebhookAsync));
         application.MapDelete($"{Root}/webhooks/{{id}}", Guarded(ApiScope.Operator | ApiScope.Webhooks, "remove-webhook", RemoveWebhookAsync));
         application.MapPost($"{Root}/webhooks/{{id}}/enable", Guarded(ApiScope.Operator | ApiScope.Webhooks, "enable-webhook", EnableWebhookAsync));
         application.MapPost($"{Root}/drain", Guarded(ApiScope.Host, "drain", DrainAsync));
-        application.MapGet($"{Root}/audit", Guarded(ApiScope.OperatorRead, null, _ => Task.FromResult<object>(audit.Newest(MaxAudit))));
+        application.MapGet($"{Root}/audit", Guarded(ApiScope.OperatorRead, null, AuditAsync));
     }
 
     private RequestDelegate Guarded(ApiScope scope, string? action, Func<HttpContext, Task<object>> answer) => async context =>
@@ -81,14 +90,15 @@ internal sealed partial class OperatorEndpoints(
         if (!clients.TryResolve(context, out ApiKey? key, out ClientId client) || key is null)
         {
             context.Response.Headers.WWWAuthenticate = "Bearer";
-            await Problems.WriteAsync(context, Problems.Unauthorized("Send an operator's key: Authorization: Bearer KEY.")).ConfigureAwait(false);
+            await Problems.WriteAsync(context, keys.IsLoaded
+                ? Problems.Unauthorized("Send an operator's key: Authorization: Bearer KEY.")
+                : Problems.NotReady("The API keys are not loaded yet.")).ConfigureAwait(false);
             return;
         }
 
-        string subject = context.Request.RouteValues["id"] as string ?? context.Request.RouteValues["address"] as string ?? "";
-
         // Any of the scopes will do, and who may change things may look at them.
-        bool isAllowed = (key.Scopes & scope) != 0 || (scope.HasFlag(ApiScope.OperatorRead) && key.Scopes.HasFlag(ApiScope.Operator));
+        bool isAllowed = scope == ApiScope.None || (key.Scopes & scope) != 0
+            || (scope.HasFlag(ApiScope.OperatorRead) && key.Scopes.HasFlag(ApiScope.Operator));
         context.Features.Set(key);
         object document;
         try
@@ -99,11 +109,18 @@ internal sealed partial class OperatorEndpoints(
         {
             document = Problems.NotReady($"It could not be stored, and nothing was changed: {exception.Message}");
         }
+        catch (TenantStoreException exception)
+        {
+            document = Problems.NotReady($"{exception.Message} A change may have been made: check, then repeat it.");
+        }
 
         int status = document is ProblemDocument problem ? problem.Status : StatusCodes.Status200OK;
         if (action is not null)
         {
-            audit.Add(new AuditEntry(time.GetUtcNow(), key.Id, client.Address.ToString(), action, subject, status));
+            RouteValueDictionary route = context.Request.RouteValues;
+            string named = route["id"] as string ?? route["address"] as string ?? "";
+            string subject = named[..Math.Min(named.Length, ResourceName.MaxLength)];
+            await audit.AddAsync(new(time.GetUtcNow(), key.Id, client.Address.ToString(), action, subject, status));
         }
 
         if (document is ProblemDocument refusal)
@@ -113,7 +130,7 @@ internal sealed partial class OperatorEndpoints(
         }
 
         byte[] body = document as byte[] ?? StatusJson.Write(document);
-        context.Response.ContentType = "application/json";
+        context.Response.ContentType ??= "application/json";
         context.Response.ContentLength = body.Length;
         context.Response.Headers.CacheControl = "no-store";
         await context.Response.Body.WriteAsync(body, context.RequestAborted).ConfigureAwait(false);
@@ -124,6 +141,7 @@ internal sealed partial class OperatorEndpoints(
     private static object KeyDocument(ApiKey key) => new
     {
         key.Id,
+        Role = KeyRole.Of(key),
         Scopes = Scopes.Where(pair => key.Scopes.HasFlag(pair.Value)).Select(pair => pair.Key).ToImmutableArray(),
         key.Rate?.PerSecond,
         key.Rate?.Burst,
@@ -134,28 +152,20 @@ internal sealed partial class OperatorEndpoints(
         CountsFor = (key.Makers ?? []).Select(maker => maker.Id).ToImmutableArray(),
     };
 
-    private ImmutableArray<object> Usage()
-    {
-        DateTimeOffset now = time.GetUtcNow();
-        Dictionary<string, KeyUsage> used = usage.All.ToDictionary(one => one.Id, StringComparer.Ordinal);
-        return
-        [
-            .. keys.All.Select(key => (Key: key, Usage: used.GetValueOrDefault(key.Id))).Select(one => (object)new
-            {
-                one.Key.Id,
-                Day = Counts(one.Usage?.Today, one.Key.Quota?.PerDay, QuotaPeriod.Day),
-                Month = Counts(one.Usage?.Month, one.Key.Quota?.PerMonth, QuotaPeriod.Month),
-                Total = one.Usage?.Total ?? UsageCounts.None,
-                Connections = connections.CountOf(one.Key.Id),
-                one.Usage?.LastUsedAt,
-            }),
-        ];
+    private async Task<object> AuditAsync(HttpContext context) =>
+        await audit.ReadAsync(MaxAudit, context.RequestAborted);
 
-        object Counts(UsageCounts? counts, long? quota, QuotaPeriod period) => new
-        {
-            (counts ?? UsageCounts.None).Units, (counts ?? UsageCounts.None).Requests, (counts ?? UsageCounts.None).Refused, Quota = quota, ResetsAt = UsageBook.ResetOf(period, now),
-        };
+    /// <summary>Changes keys or web-hooks. This gateway has the result before it answers.</summary>
+    private async Task<TenantRefusal?> ChangeConfigAsync(ITenantCommand<TenantConfig> command)
+    {
+        TenantReply reply = await store.ExecuteAsync(command, CancellationToken.None);
+        keys.Update(reply.Record);
+        return reply.Refusal;
     }
+
+    /// <summary>What another gateway has made a moment ago can be deleted here.</summary>
+    private async Task RefreshConfigAsync(HttpContext context) =>
+        keys.Update(await store.ReadAsync(TenantConfig.Part, context.RequestAborted));
 
     /// <summary>What is wrong with a request's body. A misspelled field would otherwise be a key without its quota.</summary>
     private static string FaultOf<TRequest>(JsonException exception)
@@ -204,7 +214,7 @@ internal sealed partial class OperatorEndpoints(
             reasons.Add($"{inFlight} checkpoints are on their way to L1.");
         }
 
-        int streams = book.Log.Streams - webhooks.Deliveries.Count(delivery => delivery.IsReading);
+        int streams = book.Log.Streams;
         if (streams > 0)
         {
             reasons.Add($"{streams} event streams are open.");
@@ -227,7 +237,13 @@ internal sealed partial class OperatorEndpoints(
             return Problems.Invalid("id", $"An id has {ResourceName.Rule}.") with { Limit = ResourceName.MaxLength };
         }
 
-        ApiScope scopes = ApiScope.None;
+        context.Request.RouteValues["id"] = id;
+        if (request.Role is not null && (request.Scopes is not null || KeyRole.ScopesOf(request.Role) is null))
+        {
+            return Problems.Invalid("role", $"Roles are {KeyRole.Names}. A key has a role or scopes, not both.");
+        }
+
+        ApiScope scopes = KeyRole.ScopesOf(request.Role ?? "") ?? ApiScope.None;
         foreach (string name in request.Scopes ?? [])
         {
             if (name is null || !Scopes.TryGetValue(name, out ApiScope scope))
@@ -260,56 +276,51 @@ internal sealed partial class OperatorEndpoints(
             ? new(perSecond, request.Burst ?? Math.Min(mostBurst, Math.Max(LeastBurst, perSecond * BurstSeconds)))
             : null;
         KeyQuota quota = new(request.PerDay, request.PerMonth);
-        ApiKey wanted = new(id, "", scopes, rate, request.ExpiresAt, quota, request.MaxEther);
-        return KeyGrant.Of(maker, wanted, usualRate) switch
+        string secret = KeyCache.NewSecret();
+        ApiKey wanted = new(id, KeyCache.HashOf(secret), scopes, rate, request.ExpiresAt, quota, request.MaxEther);
+        KeyGrant grant = KeyGrant.Of(maker, wanted, usualRate);
+        if (grant is KeyGrant.Refused refused)
         {
-            KeyGrant.Refused refused =>
-                Problems.Forbidden($"The key {maker.Id} cannot make a key with {refused.Excess}.") with
-                {
-                    Parameter = refused.Parameter,
-                },
-            KeyGrant.Granted granted when keys.TryCreate(granted.Key) is { } secret => new { Id = id, Secret = secret },
+            return Problems.Forbidden($"The key {maker.Id} cannot make a key with {refused.Excess}.") with
+            {
+                Parameter = refused.Parameter,
+            };
+        }
+
+        const int Most = TenantConfig.MaxKeys;
+        return await ChangeConfigAsync(new AddKey(((KeyGrant.Granted)grant).Key, maker)) switch
+        {
+            null => new { Id = id, Secret = secret },
+            TenantRefusal.TooMany =>
+                TooMany("keys", "Too many keys", Most, $"There are {Most} keys, which is the limit."),
+            TenantRefusal.Revoked => Problems.Unauthorized($"The key {maker.Id} was deleted."),
             _ => Problems.Invalid("id", $"There is a key {id} already."),
         };
     }
 
-    private Task<object> RemoveKeyAsync(HttpContext context)
+    private async Task<object> RemoveKeyAsync(HttpContext context)
     {
         string id = context.Request.RouteValues["id"] as string ?? "";
-        return Task.FromResult<object>(
-            TryRemoveKey(KeyOf(context), id) is { } refusal ? refusal : new { Id = id, Removed = true });
-    }
-
-    private ProblemDocument? TryRemoveKey(ApiKey remover, string id)
-    {
+        await RefreshConfigAsync(context);
         if (keys.All.FirstOrDefault(known => known.Id == id) is not { } key)
         {
             return Problems.NotFound($"There is no key {id}.");
         }
 
-        if (id == ApiKeyStore.ConfiguredId)
+        if (id == ApiKey.ConfiguredId)
         {
             return Problems.Forbidden($"The key {id} is the host's. It changes with Gateway:Keys:OperatorKey alone.");
         }
 
-        if (!remover.Allows(key.Scopes))
+        if (!KeyOf(context).Allows(key.Scopes))
         {
             return Problems.Forbidden($"The key {id} has the scope host; only such a key can delete it.");
         }
 
-        keys.Remove(key);
-
-        // A maker's usage stays as long as a key counts for it.
-        IReadOnlyList<ApiKey> left = keys.All;
-        foreach (string name in (key.Makers ?? []).Select(maker => maker.Id).Append(id))
-        {
-            if (!left.Any(known => known.Id == name || known.IsMadeBy(name)))
-            {
-                usage.Remove(name);
-            }
-        }
-
-        return null;
+        await ChangeConfigAsync(new RemoveKey(key.Hash));
+        await store.ExecuteAsync(new RetainUsage([.. keys.Present.Accounts]), CancellationToken.None);
+        await usage.SyncAsync(CancellationToken.None);
+        return new { Id = id, Removed = true };
     }
 
     private Task<object> DrainAsync(HttpContext context)

@@ -14,6 +14,7 @@ internal sealed class EventLog
     private readonly Ring<TransactionStep> _transactions;
     private readonly Ring<LoggedEvent> _others;
     private readonly List<EventStream> _streams = [];
+    private readonly HashSet<EventStream> _own = [];
     private readonly StatusOptions _options;
     private readonly string _name;
     private long _sequence;
@@ -40,7 +41,7 @@ internal sealed class EventLog
         {
             lock (_gate)
             {
-                return _streams.Count;
+                return _streams.Count - _own.Count;
             }
         }
     }
@@ -101,12 +102,13 @@ internal sealed class EventLog
     /// <summary>Begins a stream.</summary>
     /// <param name="filter">What the reader wants.</param>
     /// <param name="after">Id of the last event that it has; null for only those to come.</param>
+    /// <param name="isOwn">Whether the gateway itself reads: then no limit and no drain ends the stream.</param>
     /// <returns>The stream; null where there are as many as may be.</returns>
-    public EventStream? Open(EventFilter filter, string? after)
+    public EventStream? Open(EventFilter filter, string? after, bool isOwn = false)
     {
         lock (_gate)
         {
-            if (_streams.Count >= _options.MaxStreams || _isClosed)
+            if (!isOwn && (Streams >= _options.MaxStreams || _isClosed))
             {
                 return null;
             }
@@ -124,6 +126,11 @@ internal sealed class EventLog
             }
 
             _streams.Add(stream);
+            if (isOwn)
+            {
+                _own.Add(stream);
+            }
+
             return stream;
         }
     }
@@ -135,7 +142,7 @@ internal sealed class EventLog
         lock (_gate)
         {
             _isClosed = true;
-            foreach (EventStream stream in _streams)
+            foreach (EventStream stream in _streams.Except(_own))
             {
                 stream.Finish(reason);
             }
@@ -147,6 +154,7 @@ internal sealed class EventLog
         lock (_gate)
         {
             _streams.Remove(stream);
+            _own.Remove(stream);
         }
     }
 

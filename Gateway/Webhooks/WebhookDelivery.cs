@@ -1,176 +1,164 @@
-using System.Buffers;
-using System.Collections.Frozen;
-using System.Globalization;
-using System.Net;
-using System.Net.Http.Headers;
+using System.Collections.Immutable;
 using System.Text;
 using Cloud.Gateway.Status;
+using Cloud.Gateway.Status.Documents;
+using Cloud.Tenants;
 using Microsoft.Extensions.Logging;
 
 namespace Cloud.Gateway.Webhooks;
 
-/// <summary>Posts the events of one web-hook, one after the other. What waits is bounded by the event log; a hook that falls behind it is told by the event <c>reset</c>, as every reader is.</summary>
-internal sealed partial class WebhookDelivery(
-    EventLog log, WebhookEntry hook, string? owner, WebhookOptions options, HttpClient client, TimeProvider time, ILogger<WebhookDelivery> logger)
+/// <summary>Posts the queued events of one webhook in order, while this gateway holds the lease.</summary>
+/// <param name="hook">The webhook.</param>
+/// <param name="start">Where it stands in the queue.</param>
+/// <param name="shared">What all deliveries share.</param>
+internal sealed partial class WebhookDelivery(StoredWebhook hook, WebhookProgress start, WebhookDelivery.Context shared)
+    : IAsyncDisposable
 {
-    private readonly EventFilter _filter = new(hook.Types.Count > 0 ? hook.Types.ToFrozenSet(StringComparer.Ordinal) : null, null);
+    private readonly CancellationTokenSource _stop = new();
+    private readonly Pulse _offered = new();
+    private volatile WebhookProgress _progress = start;
+    private volatile Offering? _offering;
+    private Task? _running;
 
-    // Taken before the gateway runs, so that the events of its start do not depend on which service starts first.
-    private readonly string _firstAfter = log.LastId;
-    private WebhookState _state = new(hook.Id, hook.Url, [.. hook.Types], owner, 0, 0, null, null);
-    private TaskCompletionSource _enabled = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    /// <summary>How far it has come. The service stores it.</summary>
+    public WebhookProgress Progress => _progress;
 
-    /// <summary>How it does.</summary>
-    public WebhookState State => Volatile.Read(ref _state);
-
-    /// <summary>Whether an event stream is open for it.</summary>
-    public bool IsReading { get; private set; }
-
-    /// <summary>Lets a disabled hook go on, with what the log still has.</summary>
-    public void Enable()
+    /// <summary>Gives it the newest queue, and starts it.</summary>
+    /// <param name="queue">The queue.</param>
+    /// <param name="renewedAt">Timestamp from before the lease was last renewed.</param>
+    public void Offer(WebhookQueue queue, long renewedAt)
     {
-        Set(state => state with { Disabled = null });
-        Volatile.Read(ref _enabled).TrySetResult();
+        _offering = new Offering(queue, renewedAt);
+        _offered.Fire();
+        _running ??= Task.Run(() => RunAsync(_stop.Token));
     }
 
-    /// <summary>Delivers until it is cancelled or the log closes.</summary>
-    /// <param name="cancellationToken">Ends it.</param>
-    public async Task RunAsync(CancellationToken cancellationToken)
+    /// <summary>Stops it. An attempt in flight is made again by the next holder.</summary>
+    public async ValueTask DisposeAsync()
     {
-        string? after = _firstAfter;
-        int failures = 0;
-        while (!cancellationToken.IsCancellationRequested)
-        {
-            using EventStream? stream = log.Open(_filter, after);
-            if (stream is null)
-            {
-                return;
-            }
+        await _stop.CancelAsync();
+        await (_running ?? Task.CompletedTask);
+        _stop.Dispose();
+    }
 
-            IsReading = true;
+    [LoggerMessage(
+        LogLevel.Warning,
+        "The web-hook {Hook} is disabled: {Reason}. POST /operator/v1/webhooks/{Hook}/enable resumes it.")]
+    private static partial void LogDisabled(ILogger logger, string hook, string reason);
+
+    [LoggerMessage(LogLevel.Warning, "The events of the web-hook {Hook} could not be posted; retrying.")]
+    private static partial void LogFailure(ILogger logger, string hook, Exception exception);
+
+    private async Task RunAsync(CancellationToken token)
+    {
+        while (_progress.Disabled is null && !token.IsCancellationRequested)
+        {
             try
             {
-                await foreach (LoggedEvent logged in stream.Reader.ReadAllAsync(cancellationToken).ConfigureAwait(false))
+                foreach (QueuedEvent queued in await NextAsync(token))
                 {
-                    if (logged.Sequence is null && logged.Name != EventNames.Reset)
+                    if (queued.Number > _progress.Position && _progress.Disabled is null)
                     {
-                        continue;
-                    }
-
-                    string id = logged.Sequence is { } sequence ? log.IdOf(sequence) : $"{log.LastId}-{EventNames.Reset}";
-                    failures = await DeliverAsync(id, logged, cancellationToken).ConfigureAwait(false) ? 0 : failures + 1;
-                    after = logged.Sequence is null ? log.LastId : id;
-                    if (State.Disabled is null && failures >= options.MaxFailures)
-                    {
-                        Disable(string.Create(CultureInfo.InvariantCulture, $"{failures} events in a row could not be delivered"));
-                    }
-
-                    if (State.Disabled is not null)
-                    {
-                        break;
+                        await DeliverAsync(queued, token);
                     }
                 }
             }
-            finally
+            catch (OperationCanceledException) when (token.IsCancellationRequested)
             {
-                IsReading = false;
+                // The gateway stops or has lost the lease, or the webhook is deleted.
             }
-
-            if (State.Disabled is not null)
+            catch (Exception exception)
             {
-                await Volatile.Read(ref _enabled).Task.WaitAsync(cancellationToken).ConfigureAwait(false);
-                failures = 0;
-            }
-            else if (stream.End is not "slow-reader")
-            {
-                return;
+                // One webhook must not stop the others.
+                LogFailure(shared.Logger, hook.Id, exception);
+                await Task.Delay(WebhookLease.Duration, shared.Time, token)
+                    .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             }
         }
     }
 
-    private void Disable(string reason)
+    /// <summary>The events from its position on, or <c>reset</c> in the place of those that are gone.</summary>
+    private async Task<ImmutableArray<QueuedEvent>> NextAsync(CancellationToken token)
     {
-        Volatile.Write(ref _enabled, new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously));
-        Set(state => state with { Disabled = reason });
-        LogDisabled(hook.Id, reason);
-    }
-
-    private void Set(Func<WebhookState, WebhookState> change)
-    {
-        WebhookState before;
-        do
+        long next = _progress.Position + 1;
+        WebhookQueue queue = await WaitAsync(next, token);
+        PageRange? page = queue.Pages.FirstOrDefault(range => range.Last >= next);
+        ImmutableArray<QueuedEvent> events = page is null
+            ? queue.Open
+            : (await shared.Store.ReadAsync(EventPage.PartOf(page.Index), token)).As<EventPage>().Events;
+        if (events.Any(queued => queued.Number == next))
         {
-            before = State;
+            return events;
         }
-        while (!ReferenceEquals(Interlocked.CompareExchange(ref _state, change(before), before), before));
+
+        long lost = page is null ? (events is [var first, ..] ? first.Number - 1 : queue.Last)
+            : page.First > next ? page.First - 1
+            : page.Last;
+        string id = queue.Lease.IdOf(lost);
+        byte[] reset = StatusJson.Write(new ResetDocument("too-old", id, queue.Lease.IdOf(queue.Last)));
+        return [new QueuedEvent(lost, $"{id}-{EventNames.Reset}", EventNames.Reset, Encoding.UTF8.GetString(reset))];
     }
 
-    /// <summary>Posts an event until the receiver takes it or the attempts are used up.</summary>
-    private async Task<bool> DeliverAsync(string id, LoggedEvent logged, CancellationToken cancellationToken)
+    /// <summary>Waits until the queue has an event, and the lease is surely still this gateway's.</summary>
+    private async Task<WebhookQueue> WaitAsync(long number, CancellationToken token)
     {
-        byte[] body = BodyOf(id, logged);
+        while (true)
+        {
+            Task offered = _offered.Next;
+            (WebhookQueue queue, long renewedAt) = _offering!;
+            if (queue.Last >= number && shared.Time.GetElapsedTime(renewedAt) < WebhookLease.Duration)
+            {
+                return queue;
+            }
+
+            await offered.WaitAsync(token);
+        }
+    }
+
+    private async Task DeliverAsync(QueuedEvent queued, CancellationToken token)
+    {
+        if (!WebhookRules.Wants(hook, queued.Name))
+        {
+            Move(_progress with { Position = queued.Number });
+            return;
+        }
+
+        WebhookOptions options = shared.Options;
         TimeSpan delay = options.FirstDelay;
-        for (int attempt = 1; ; attempt++)
+        for (int attempt = 1; _progress.Position < queued.Number; attempt++)
         {
-            string? failure = await TryPostAsync(id, body, cancellationToken).ConfigureAwait(false);
-            if (failure is null)
+            if (attempt > 1)
             {
-                Set(state => state with { Delivered = state.Delivered + 1 });
-                return true;
+                // Half of it at random, so that hooks that failed together do not come back together.
+                await Task.Delay(delay * (0.5 + (Random.Shared.NextDouble() / 2)), shared.Time, token);
+                delay = delay * 2 > options.LongestDelay ? options.LongestDelay : delay * 2;
             }
 
-            Set(state => state with { LastFailure = failure });
-            if (State.Disabled is not null || attempt >= options.MaxAttempts)
-            {
-                Set(state => state with { Failed = state.Failed + 1 });
-                return false;
-            }
+            await WaitAsync(queued.Number, token);
+            DeliveryRecord made = await shared.Poster.PostAsync(hook, queued, attempt, token);
+            Move(_progress.After(queued.Number, made, options.MaxAttempts, options.MaxFailures));
+        }
 
-            // Half of it at random, so that hooks that failed together do not come back together.
-            await Task.Delay(delay * (0.5 + (Random.Shared.NextDouble() / 2)), time, cancellationToken).ConfigureAwait(false);
-            delay = delay * 2 > options.LongestDelay ? options.LongestDelay : delay * 2;
+        if (_progress.Disabled is { } reason)
+        {
+            LogDisabled(shared.Logger, hook.Id, reason);
         }
     }
 
-    private async Task<string?> TryPostAsync(string id, byte[] body, CancellationToken cancellationToken)
+    private void Move(WebhookProgress progress)
     {
-        DateTimeOffset now = time.GetUtcNow();
-        using HttpRequestMessage request = new(HttpMethod.Post, hook.Url) { Content = new ByteArrayContent(body) };
-        request.Content.Headers.ContentType = new MediaTypeHeaderValue("application/json");
-        request.Headers.Add(WebhookSignature.IdHeader, id);
-        request.Headers.Add(WebhookSignature.TimeHeader, now.ToUnixTimeSeconds().ToString(CultureInfo.InvariantCulture));
-        request.Headers.Add(WebhookSignature.Header, WebhookSignature.Sign(hook.Secret, id, now, body));
-        using CancellationTokenSource deadline = new(options.Timeout, time);
-        using CancellationTokenSource either = CancellationTokenSource.CreateLinkedTokenSource(deadline.Token, cancellationToken);
-        try
-        {
-            using HttpResponseMessage response = await client.SendAsync(request, HttpCompletionOption.ResponseHeadersRead, either.Token).ConfigureAwait(false);
-            if (response.StatusCode == HttpStatusCode.Gone)
-            {
-                Disable("the receiver answered 410 Gone");
-            }
-
-            return response.IsSuccessStatusCode ? null : string.Create(CultureInfo.InvariantCulture, $"status {(int)response.StatusCode}");
-        }
-        catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested)
-        {
-            return string.Create(CultureInfo.InvariantCulture, $"no answer within {options.Timeout.TotalSeconds} s");
-        }
-        catch (HttpRequestException exception)
-        {
-            return exception.Message;
-        }
+        _progress = progress;
+        shared.Moved.Fire();
     }
 
-    private static byte[] BodyOf(string id, LoggedEvent logged)
-    {
-        ArrayBufferWriter<byte> buffer = new(logged.Data.Length + 96);
-        buffer.Write(Encoding.ASCII.GetBytes($"{{\"id\":\"{id}\",\"event\":\"{logged.Name}\",\"data\":"));
-        buffer.Write(logged.Data);
-        buffer.Write("}"u8);
-        return buffer.WrittenSpan.ToArray();
-    }
+    /// <summary>What all deliveries share. They fire <paramref name="Moved"/> when they have progress.</summary>
+    internal sealed record Context(
+        ITenantStore Store,
+        WebhookPoster Poster,
+        WebhookOptions Options,
+        Pulse Moved,
+        TimeProvider Time,
+        ILogger Logger);
 
-    [LoggerMessage(Level = LogLevel.Warning, Message = "The web-hook {Hook} is disabled: {Reason}. POST /operator/v1/webhooks/{Hook}/enable resumes it.")]
-    private partial void LogDisabled(string hook, string reason);
+    private sealed record Offering(WebhookQueue Queue, long RenewedAt);
 }

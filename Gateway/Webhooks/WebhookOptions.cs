@@ -9,7 +9,7 @@ public sealed class WebhookOptions
     /// <summary>The hooks of the configuration, at most 64 together with those that requests make.</summary>
     public IList<WebhookEntry> Hooks { get; } = [];
 
-    /// <summary>File with the hooks that requests have made, readable by this process only since it holds their secrets; empty keeps them in memory only.</summary>
+    /// <summary>An earlier release's file of hooks. Each hook in it is imported once; it is not written.</summary>
     public string File { get; set; } = "";
 
     /// <summary>Most hooks that requests with one API key can make, from 1.</summary>

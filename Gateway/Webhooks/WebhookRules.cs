@@ -2,6 +2,7 @@ using System.Collections.Immutable;
 using System.Net;
 using Cloud.Gateway.Keys;
 using Cloud.Gateway.Status;
+using Cloud.Tenants;
 
 namespace Cloud.Gateway.Webhooks;
 
@@ -14,6 +15,15 @@ internal static class WebhookRules
     private const int MaxUrlLength = 2048;
     private const int LeastSecret = 32;
     private const int MostSecret = 256;
+
+    /// <summary>The hooks of the configuration, then those that requests have made.</summary>
+    public static IEnumerable<StoredWebhook> AllOf(WebhookOptions options, TenantConfig config) => options.Hooks
+        .Select(static hook => new StoredWebhook(hook.Id, hook.Url, hook.Secret, [.. hook.Types], null, default))
+        .Concat(config.Hooks);
+
+    /// <summary>Whether a hook gets the events of a name. Every hook is told of a gap.</summary>
+    public static bool Wants(StoredWebhook hook, string name) =>
+        name == EventNames.Reset || (hook.Types.IsEmpty ? name != EventNames.Transaction : hook.Types.Contains(name));
 
     /// <summary>Checks a hook.</summary>
     /// <param name="id">Its name.</param>

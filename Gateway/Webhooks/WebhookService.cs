@@ -1,208 +1,291 @@
+using System.Collections.Frozen;
 using System.Collections.Immutable;
-using System.Text.Json;
+using Cloud.Gateway.Keys;
 using Cloud.Gateway.Status;
-using Cloud.Storage;
+using Cloud.Tenants;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 
 namespace Cloud.Gateway.Webhooks;
 
-/// <summary>All web-hooks, those of the configuration and those that requests have made. Each delivers at its own pace: one that does not answer keeps no other waiting. Safe for several threads.</summary>
-internal sealed class WebhookService : BackgroundService
+/// <summary>Competes for the webhook lease. Its holder queues its events and delivers for the whole cluster.</summary>
+/// <remarks>Each webhook has its own pace: one that does not answer keeps no other waiting.</remarks>
+internal sealed partial class WebhookService : BackgroundService
 {
-    private readonly Lock _gate = new();
-    private readonly EventLog _log;
-    private readonly WebhookOptions _options;
-    private readonly TimeProvider _time;
-    private readonly ILogger<WebhookDelivery> _logger;
-    private readonly HttpClient _client;
-    private ImmutableArray<Entry> _entries = [];
-    private CancellationToken? _stopping;
+    // A step is at most two writes of the queue, so this bounds the load on the store.
+    private static readonly TimeSpan LeastPause = TimeSpan.FromMilliseconds(200);
+    private static readonly TimeSpan LongestPause = WebhookLease.Duration / 4;
 
-    /// <summary>Makes the deliveries.</summary>
-    /// <param name="log">The events.</param>
-    /// <param name="options">The hooks.</param>
-    /// <param name="time">The clock.</param>
-    /// <param name="logger">For hooks that are disabled.</param>
-    /// <exception cref="InvalidDataException">The file of hooks is not what this class writes.</exception>
-    /// <exception cref="StorageException">The file cannot be read.</exception>
-    public WebhookService(EventLog log, WebhookOptions options, TimeProvider time, ILogger<WebhookDelivery> logger)
+    private readonly string _gateway = Guid.NewGuid().ToString("N");
+    private readonly Dictionary<string, (WebhookDelivery Delivery, WebhookProgress Stored)> _deliveries = [];
+    private readonly WebhookDelivery.Context _shared;
+    private readonly EventTap _tap;
+    private readonly KeyCache _keys;
+    private readonly ILogger _logger;
+    private EventBacklog _backlog = new();
+    private (AppendEvents Batch, ImmutableArray<EventBacklog.Seen> Events)? _unanswered;
+    private long? _term;
+    private bool _queueHasHooks = true;
+
+    public WebhookService(
+        EventLog log,
+        WebhookOptions options,
+        KeyCache keys,
+        ITenantStore store,
+        TimeProvider time,
+        ILogger<WebhookDelivery> logger)
     {
-        _log = log;
-        _options = options;
-        _time = time;
-        _logger = logger;
-        _client = new HttpClient(new SocketsHttpHandler
-        {
-            // A redirection could lead where the address itself may not.
-            AllowAutoRedirect = false,
-            UseProxy = false,
-            UseCookies = false,
-            PooledConnectionIdleTimeout = TimeSpan.FromSeconds(30),
-            ConnectCallback = options.AllowPrivateAddresses ? null : PublicAddresses.ConnectAsync,
-        })
-        {
-            Timeout = Timeout.InfiniteTimeSpan,
-        };
-        _entries = [.. options.Hooks.Select(hook => Make(hook, null)), .. Load(options.File).Select(hook => Make(hook.ToEntry(), hook))];
+        (_tap, _keys, _logger) = (new EventTap(log), keys, logger);
+        _shared = new(store, new WebhookPoster(options, time), options, new Pulse(), time, logger);
+
+        // Before the gateway runs, so that the events of its start do not depend on which service starts first.
+        keys.Changed += OnHooksChanged;
+        OnHooksChanged();
     }
 
-    /// <summary>One for each hook.</summary>
-    public ImmutableArray<WebhookDelivery> Deliveries => [.. Present.Select(entry => entry.Delivery)];
-
-    private ImmutableArray<Entry> Present
+    /// <summary>Stores the last events and positions, and hands the lease on.</summary>
+    public override async Task StopAsync(CancellationToken cancellationToken)
     {
-        get
+        await base.StopAsync(cancellationToken);
+        foreach ((WebhookDelivery delivery, _) in _deliveries.Values)
         {
-            lock (_gate)
-            {
-                return _entries;
-            }
-        }
-    }
-
-    /// <summary>Makes a hook.</summary>
-    /// <param name="hook">The hook, which keeps to <see cref="WebhookRules"/>.</param>
-    /// <returns>What it comes to.</returns>
-    /// <exception cref="StorageException">It cannot be stored, and is not made.</exception>
-    public WebhookAdding TryAdd(StoredWebhook hook)
-    {
-        lock (_gate)
-        {
-            if (_entries.Any(known => known.Delivery.State.Id == hook.Id))
-            {
-                return new WebhookAdding.NameTaken();
-            }
-
-            if (_entries.Length >= WebhookRules.MaxHooks)
-            {
-                return new WebhookAdding.TooMany(WebhookRules.MaxHooks, IsOfOwner: false);
-            }
-
-            if (_entries.Count(known => known.Stored?.Owner == hook.Owner) >= _options.MaxHooksPerKey)
-            {
-                return new WebhookAdding.TooMany(_options.MaxHooksPerKey, IsOfOwner: true);
-            }
-
-            Entry entry = Make(hook.ToEntry(), hook);
-            ImmutableArray<Entry> entries = _entries.Add(entry);
-            Save(entries);
-            _entries = entries;
-            Start(entry);
-            return new WebhookAdding.Added(entry.Delivery.State);
-        }
-    }
-
-    /// <summary>Takes away a hook that a request has made.</summary>
-    /// <param name="id">Its name.</param>
-    /// <returns>False where there is none, or where it comes from the configuration.</returns>
-    /// <exception cref="StorageException">That cannot be stored, and the hook stays.</exception>
-    public bool Remove(string id)
-    {
-        Entry? entry;
-        lock (_gate)
-        {
-            entry = _entries.FirstOrDefault(known => known.Stored is not null && known.Delivery.State.Id == id);
-            if (entry is null)
-            {
-                return false;
-            }
-
-            ImmutableArray<Entry> entries = _entries.Remove(entry);
-            Save(entries);
-            _entries = entries;
+            await delivery.DisposeAsync();
         }
 
-        entry.Stop.Cancel();
-        return true;
+        try
+        {
+            if (_term is not null || _queueHasHooks)
+            {
+                await StepAsync(isLast: true, CancellationToken.None);
+            }
+        }
+        catch (TenantStoreException exception)
+        {
+            LogUnstored(_logger, exception.Message);
+        }
+        finally
+        {
+            (_term, _queueHasHooks) = (null, false);
+            _deliveries.Clear();
+        }
     }
 
     /// <inheritdoc/>
     public override void Dispose()
     {
         base.Dispose();
-        foreach (Entry entry in Present)
-        {
-            entry.Stop.Dispose();
-        }
-
-        _client.Dispose();
+        _keys.Changed -= OnHooksChanged;
+        _tap.Dispose();
+        _shared.Poster.Dispose();
     }
 
     /// <inheritdoc/>
     protected override async Task ExecuteAsync(CancellationToken stoppingToken)
     {
-        lock (_gate)
+        while (!stoppingToken.IsCancellationRequested)
         {
-            _stopping = stoppingToken;
-            foreach (Entry entry in _entries)
+            Task moved = _shared.Moved.Next;
+            try
             {
-                Start(entry);
+                await StepAsync(isLast: false, stoppingToken);
+            }
+            catch (TenantStoreException exception)
+            {
+                // The events wait in the backlog. An outage that lasts raises the alarm of the keys.
+                LogRetry(_logger, exception.Message);
+            }
+            catch (OperationCanceledException) when (stoppingToken.IsCancellationRequested)
+            {
+                return;
+            }
+            catch (Exception exception)
+            {
+                // An event that cannot be written is lost, but must not stop the chain's process.
+                LogDefect(_logger, exception);
+            }
+
+            await Task.Delay(LeastPause, _shared.Time, stoppingToken)
+                .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            Task? ready = _tap.Ready;
+            if (_term is null || _backlog.IsEmpty)
+            {
+                Task woken = ready is null || _term is null ? moved : Task.WhenAny(moved, ready);
+                TimeSpan pause = ready is null && !_queueHasHooks ? Timeout.InfiniteTimeSpan : LongestPause;
+                await woken.WaitAsync(pause, _shared.Time, stoppingToken)
+                    .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            }
+        }
+    }
+
+    [LoggerMessage(LogLevel.Information, "The webhook queue did not respond; retrying: {Reason}")]
+    private static partial void LogRetry(ILogger logger, string reason);
+
+    [LoggerMessage(LogLevel.Warning, "The last webhook events and positions were not stored: {Reason}")]
+    private static partial void LogUnstored(ILogger logger, string reason);
+
+    [LoggerMessage(LogLevel.Error, "Events for webhooks could not be queued.")]
+    private static partial void LogDefect(ILogger logger, Exception exception);
+
+    private void OnHooksChanged()
+    {
+        StoredWebhook[] hooks = [.. WebhookRules.AllOf(_shared.Options, _keys.Present.Config)];
+        _tap.Want(EventNames.All.Where(name => hooks.Any(hook => WebhookRules.Wants(hook, name))).ToFrozenSet());
+        _shared.Moved.Fire();
+    }
+
+    private async Task StepAsync(bool isLast, CancellationToken token)
+    {
+        // The events come before the webhooks: one that is newer than an event then has its position before it.
+        DateTimeOffset now = _shared.Time.GetUtcNow();
+        _tap.Take().ForEach(logged => _backlog.Add(logged, now));
+        KeyCache.Copy known = _keys.Present;
+        if (!_keys.IsLoaded)
+        {
+            return;
+        }
+
+        Dictionary<string, StoredWebhook> hooks =
+            WebhookRules.AllOf(_shared.Options, known.Config).ToDictionary(hook => hook.Instance());
+        if (hooks.Count == 0 && !await ForgetAllAsync(token))
+        {
+            return;
+        }
+
+        long renewedAt = _shared.Time.GetTimestamp();
+        DateTimeOffset? through = _term is null || _unanswered is not null ? null : _backlog.Through(now);
+        LeadWebhooks lead = new(_gateway, [.. hooks.Keys], known.Version, [], through, Resigns: false);
+        TenantRecord record = await LeadAsync(lead, token);
+        WebhookQueue queue = record.As<WebhookQueue>();
+        _queueHasHooks = !queue.Hooks.IsEmpty;
+        await ChangeTermAsync(queue, now, isLast);
+        if (_term is null)
+        {
+            _backlog.Follow(queue);
+            return;
+        }
+
+        do
+        {
+            record = await PublishAsync(record, now, token);
+        }
+        while (isLast && !_backlog.IsEmpty && record.As<WebhookQueue>().Lease.Term == _term);
+
+        if (isLast || hooks.Count == 0)
+        {
+            await LeadAsync(lead with { Through = null, Resigns = true }, token);
+        }
+
+        if (!isLast)
+        {
+            await DeliverAsync(hooks, record.As<WebhookQueue>(), renewedAt);
+        }
+    }
+
+    /// <summary>Without webhooks nothing is written, unless the queue has the positions of deleted ones.</summary>
+    private async Task<bool> ForgetAllAsync(CancellationToken token)
+    {
+        (_backlog, _unanswered) = (new EventBacklog(), null);
+        _queueHasHooks = _queueHasHooks
+            && !(await _shared.Store.ReadAsync(WebhookQueue.Part, token)).As<WebhookQueue>().Hooks.IsEmpty;
+        return _queueHasHooks;
+    }
+
+    private async Task<TenantRecord> LeadAsync(LeadWebhooks lead, CancellationToken token)
+    {
+        ImmutableDictionary<string, WebhookProgress> moved = _deliveries
+            .Where(one => !ReferenceEquals(one.Value.Delivery.Progress, one.Value.Stored))
+            .ToImmutableDictionary(one => one.Key, one => one.Value.Delivery.Progress);
+        TenantReply reply = await _shared.Store.ExecuteAsync(lead with { Progress = moved }, token);
+        foreach ((string hook, WebhookProgress progress) in moved)
+        {
+            _deliveries[hook] = (_deliveries[hook].Delivery, progress);
+        }
+
+        return reply.Record;
+    }
+
+    private async Task ChangeTermAsync(WebhookQueue queue, DateTimeOffset now, bool areStopped)
+    {
+        long? term = queue.Lease.Holder == _gateway ? queue.Lease.Term : null;
+        if (term == _term)
+        {
+            return;
+        }
+
+        foreach ((WebhookDelivery delivery, _) in _deliveries.Values.Where(_ => !areStopped))
+        {
+            await delivery.DisposeAsync();
+        }
+
+        _deliveries.Clear();
+        _backlog.Return(_unanswered?.Events ?? []);
+        (_term, _unanswered) = (term, null);
+        if (term is not null)
+        {
+            _backlog.TakeOver(queue, now);
+        }
+    }
+
+    /// <summary>Queues the next batch, and moves a backlog of undelivered events into pages.</summary>
+    private async Task<TenantRecord> PublishAsync(TenantRecord record, DateTimeOffset now, CancellationToken token)
+    {
+        ITenantStore store = _shared.Store;
+        WebhookQueue queue = record.As<WebhookQueue>();
+        if (_unanswered is null && _backlog.Take() is [_, ..] taken)
+        {
+            ImmutableArray<SourceEvent> events = [.. taken.Select(seen => seen.ToSource())];
+            _unanswered =
+                (new AppendEvents(queue.Lease.Term, queue.Lease.Batch + 1, events, _backlog.Through(now)), taken);
+        }
+
+        if (_unanswered is var (batch, _))
+        {
+            record = await store.PublishAsync(batch, record.Version, token);
+            queue = record.As<WebhookQueue>();
+            if (queue.Lease.Term != batch.Term)
+            {
+                return record;
+            }
+
+            _unanswered = null;
+        }
+
+        List<PageRange> stored = [];
+        foreach (EventPage page in queue.FullPages())
+        {
+            await store.ExecuteAsync(new PutPage(page), token);
+            stored.Add(new PageRange(page.Index, page.Events[0].Number, page.Events[^1].Number));
+        }
+
+        return stored.Count == 0
+            ? record
+            : (await store.ExecuteAsync(new SealPages(queue.Lease.Term, [.. stored]), token)).Record;
+    }
+
+    /// <summary>Runs one delivery for each webhook, anew where an operator has enabled it again.</summary>
+    private async Task DeliverAsync(Dictionary<string, StoredWebhook> hooks, WebhookQueue queue, long renewedAt)
+    {
+        foreach ((string hook, (WebhookDelivery delivery, _)) in _deliveries.ToArray())
+        {
+            if (!hooks.ContainsKey(hook)
+                || queue.Hooks.GetValueOrDefault(hook)?.Generation != delivery.Progress.Generation)
+            {
+                _deliveries.Remove(hook);
+                await delivery.DisposeAsync();
             }
         }
 
-        await Task.Delay(Timeout.InfiniteTimeSpan, _time, stoppingToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-
-        // Receivers see the gap by the ids.
-        await Task.WhenAll(Present.Select(entry => entry.Running)).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-    }
-
-    private static StoredWebhook[] Load(string file)
-    {
-        if (file.Length == 0 || !File.Exists(file))
+        foreach ((string hook, WebhookProgress stored) in queue.Hooks.Where(one => hooks.ContainsKey(one.Key)))
         {
-            return [];
+            if (!_deliveries.TryGetValue(hook, out (WebhookDelivery Delivery, WebhookProgress Stored) running))
+            {
+                _deliveries[hook] = running = (new WebhookDelivery(hooks[hook], stored, _shared), stored);
+            }
+
+            if (queue.Lease.Term == _term)
+            {
+                running.Delivery.Offer(queue, renewedAt);
+            }
         }
-
-        try
-        {
-            return JsonSerializer.Deserialize(DurableFile.Read(file), WebhooksJson.Default.StoredWebhookArray) ?? [];
-        }
-        catch (JsonException exception)
-        {
-            throw new InvalidDataException($"{file} holds no web-hooks: {exception.Message}", exception);
-        }
-    }
-
-    private Entry Make(WebhookEntry hook, StoredWebhook? stored) => new(new WebhookDelivery(_log, hook, stored?.Owner, _options, _client, _time, _logger), stored);
-
-    private void Start(Entry entry)
-    {
-        if (_stopping is { } stopping)
-        {
-            entry.Running = RunAsync(entry, stopping);
-        }
-    }
-
-    private static async Task RunAsync(Entry entry, CancellationToken stopping)
-    {
-        using CancellationTokenSource either = CancellationTokenSource.CreateLinkedTokenSource(stopping, entry.Stop.Token);
-        try
-        {
-            await entry.Delivery.RunAsync(either.Token).ConfigureAwait(false);
-        }
-        catch (OperationCanceledException) when (either.IsCancellationRequested)
-        {
-            // The gateway stops, or the hook is taken away.
-        }
-    }
-
-    private void Save(ImmutableArray<Entry> entries)
-    {
-        if (_options.File.Length > 0)
-        {
-            DurableFile.Write(_options.File, JsonSerializer.SerializeToUtf8Bytes([.. entries.Select(entry => entry.Stored).OfType<StoredWebhook>()], WebhooksJson.Default.StoredWebhookArray), isPrivate: true);
-        }
-    }
-
-    private sealed class Entry(WebhookDelivery delivery, StoredWebhook? stored)
-    {
-        public WebhookDelivery Delivery => delivery;
-
-        public StoredWebhook? Stored => stored;
-
-        public CancellationTokenSource Stop { get; } = new();
-
-        public Task Running { get; set; } = Task.CompletedTask;
     }
 }

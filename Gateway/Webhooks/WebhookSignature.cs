@@ -1,3 +1,4 @@
+using System.Buffers.Text;
 using System.Globalization;
 using System.Security.Cryptography;
 using System.Text;
@@ -16,6 +17,9 @@ public static class WebhookSignature
     /// <summary>Header with the signature: <c>v1=</c> and 64 hex digits.</summary>
     public const string Header = "Preconf-Webhook-Signature";
 
+    /// <summary>Marks a secret whose rest is the key of Standard Webhooks, in Base64.</summary>
+    internal const string SecretPrefix = "whsec_";
+
     private const string Version = "v1=";
 
     /// <summary>Signs a message.</summary>
@@ -27,10 +31,7 @@ public static class WebhookSignature
     public static string Sign(string secret, string id, DateTimeOffset at, ReadOnlySpan<byte> body)
     {
         ArgumentNullException.ThrowIfNull(secret);
-        using IncrementalHash hash = IncrementalHash.CreateHMAC(HashAlgorithmName.SHA256, Encoding.UTF8.GetBytes(secret));
-        hash.AppendData(Encoding.UTF8.GetBytes(string.Create(CultureInfo.InvariantCulture, $"{id}.{at.ToUnixTimeSeconds()}.")));
-        hash.AppendData(body);
-        return Version + Convert.ToHexStringLower(hash.GetHashAndReset());
+        return Version + Convert.ToHexStringLower(Mac(Encoding.UTF8.GetBytes(secret), id, at, body));
     }
 
     /// <summary>Checks a message as a receiver does.</summary>
@@ -47,4 +48,22 @@ public static class WebhookSignature
         && seconds <= DateTimeOffset.MaxValue.ToUnixTimeSeconds()
         && (now - DateTimeOffset.FromUnixTimeSeconds(seconds)).Duration() <= tolerance
         && CryptographicOperations.FixedTimeEquals(Encoding.UTF8.GetBytes(Sign(secret, id, DateTimeOffset.FromUnixTimeSeconds(seconds), body)), Encoding.UTF8.GetBytes(signature));
+
+    /// <summary>The header <c>webhook-signature</c> of Standard Webhooks. Any other secret is its own key.</summary>
+    internal static string SignStandard(string secret, string id, DateTimeOffset at, ReadOnlySpan<byte> body)
+    {
+        bool isEncoded = secret.StartsWith(SecretPrefix, StringComparison.Ordinal)
+            && Base64.IsValid(secret.AsSpan(SecretPrefix.Length));
+        byte[] key =
+            isEncoded ? Convert.FromBase64String(secret[SecretPrefix.Length..]) : Encoding.UTF8.GetBytes(secret);
+        return $"v1,{Convert.ToBase64String(Mac(key, id, at, body))}";
+    }
+
+    private static byte[] Mac(byte[] key, string id, DateTimeOffset at, ReadOnlySpan<byte> body)
+    {
+        using IncrementalHash hash = IncrementalHash.CreateHMAC(HashAlgorithmName.SHA256, key);
+        hash.AppendData(Encoding.UTF8.GetBytes(FormattableString.Invariant($"{id}.{at.ToUnixTimeSeconds()}.")));
+        hash.AppendData(body);
+        return hash.GetHashAndReset();
+    }
 }

@@ -14,8 +14,12 @@ public static class RollupBackup
     /// <summary>Name of the file of a data folder with what hosted validators have cost, where there are such.</summary>
     public const string PaymentsFile = "validators.json";
 
+    /// <summary>Name of the node's copy of its API keys, usage, webhooks and audit, where there is one.</summary>
+    public const string TenantsFile = "tenants.json";
+
     private const string SignFromFile = "sign-from.json";
     private static readonly string[] Files = [RollupKeys.FileName, .. RollupDeployment.FileNames];
+    private static readonly string[] Optional = [PaymentsFile, TenantsFile];
 
     /// <summary>Copies a rollup. The process that runs it may go on.</summary>
     /// <param name="dataFolder">Its data folder.</param>
@@ -42,7 +46,7 @@ public static class RollupBackup
         using (GZipStream zip = new(packed, CompressionLevel.SmallestSize, leaveOpen: true))
         using (TarWriter tar = new(zip))
         {
-            foreach (string name in Files.Concat(File.Exists(Path.Combine(dataFolder, PaymentsFile)) ? [PaymentsFile] : []))
+            foreach (string name in Files.Concat(Optional.Where(name => File.Exists(Path.Combine(dataFolder, name)))))
             {
                 byte[] content = Encoding.UTF8.GetBytes(DurableFile.Read(Path.Combine(dataFolder, name)));
                 tar.WriteEntry(new PaxTarEntry(TarEntryType.RegularFile, name) { DataStream = new MemoryStream(content), Mode = UnixFileMode.UserRead | UnixFileMode.UserWrite });
@@ -58,7 +62,19 @@ public static class RollupBackup
     /// <param name="now">The time. Whoever runs the rollup elsewhere has stopped before it.</param>
     /// <returns>The rollup, and the first slot in which it signs.</returns>
     /// <exception cref="StorageException">The file is no backup, or the folder holds a rollup.</exception>
-    public static (RollupDeployment Deployment, ulong SignFrom) Restore(string file, string dataFolder, DateTimeOffset now)
+    public static (RollupDeployment Deployment, ulong SignFrom) Restore(
+        string file, string dataFolder, DateTimeOffset now) =>
+        Restore(file, dataFolder, now, []);
+
+    /// <summary>The same, with further files that the archive may have beside the backup's.</summary>
+    /// <param name="file">The backup.</param>
+    /// <param name="dataFolder">A folder that holds no rollup.</param>
+    /// <param name="now">The time. Whoever runs the rollup elsewhere has stopped before it.</param>
+    /// <param name="further">Names of those files.</param>
+    /// <returns>The rollup, and the first slot in which it signs.</returns>
+    /// <exception cref="StorageException">The file is no backup, or the folder holds a rollup.</exception>
+    public static (RollupDeployment Deployment, ulong SignFrom) Restore(
+        string file, string dataFolder, DateTimeOffset now, IEnumerable<string> further)
     {
         ArgumentNullException.ThrowIfNull(file);
         using DirectoryLock folder = DirectoryLock.Take(dataFolder);
@@ -67,13 +83,13 @@ public static class RollupBackup
             throw new StorageException(StorageFault.AccessDenied, Path.Combine(dataFolder, found), "The folder holds a rollup.", "Name another folder with --data.");
         }
 
-        Dictionary<string, byte[]> entries = BackupArchive.Read(file, Files, PaymentsFile);
+        Dictionary<string, byte[]> entries = BackupArchive.Read(file, Files, [.. Optional, .. further]);
 
         // A file without a slot is refused at the start: a restore that is interrupted leaves no keys that sign.
         DurableFile.Write(Path.Combine(dataFolder, SignFromFile), "{}"u8.ToArray());
         foreach ((string name, byte[] content) in entries)
         {
-            DurableFile.Write(Path.Combine(dataFolder, name), content, isPrivate: name is RollupKeys.FileName or PaymentsFile);
+            DurableFile.Write(Path.Combine(dataFolder, name), content, !RollupDeployment.FileNames.Contains(name));
         }
 
         RollupDeployment deployment = RollupDeployment.Load(dataFolder)!;

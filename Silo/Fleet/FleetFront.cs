@@ -53,9 +53,12 @@ internal sealed partial class FleetFront : IAsyncDisposable
         _application.UseRoutingWithHead();
         _application.MapGet("/health/live", static () => Results.Text("Healthy"));
         _application.MapGet("/health/ready", ReadReady);
+        _application.MapGet("/operator/v1/openapi.json", static () => Results.Stream(
+            typeof(FleetFront).Assembly.GetManifestResourceStream("fleet.openapi.json")!, "application/json"));
         RouteGroupBuilder host = _application.MapGroup("/operator/v1");
         RouteGroupBuilder operators = host.MapGroup("/rollups");
         host.AddEndpointFilter(_key);
+        host.MapGet("/usage", (HttpRequest request) => FleetUsage.ExportAsync(_fleet.All, request));
         host.MapGet("/payer", ReadPayerAsync);
         operators.MapGet("/", (HttpRequest request) => Results.Json(RollupDocument.AllOf(_fleet, request)));
         operators.MapGet("/{name}", Read);
@@ -68,6 +71,8 @@ internal sealed partial class FleetFront : IAsyncDisposable
     }
 
     internal Uri Address { get; private set; } = null!;
+
+    internal IServiceProvider Services => _application.Services;
 
     internal static async Task<FleetFront> StartAsync(RollupFleet fleet, FleetOptions options, CancellationToken cancellationToken)
     {

@@ -5,6 +5,7 @@ using Cloud.Settlement.Work;
 using Cloud.Silo.Hosting;
 using Cloud.Silo.Rollups;
 using Cloud.Storage;
+using Cloud.Tenants;
 using Microsoft.Extensions.DependencyInjection;
 
 namespace Cloud.Silo.Fleet;
@@ -28,6 +29,9 @@ internal sealed class HostedRollup(string name, RollupHostOptions options, Semap
 
     /// <summary>Its node, also after that has stopped; null before its first start.</summary>
     internal ReplicaNode? Replica { get; private set; }
+
+    /// <summary>Its keys, usage and webhooks; null before its first start.</summary>
+    internal ITenantStore? Tenants { get; private set; }
 
     internal string Folder => options.DataFolder;
 
@@ -173,6 +177,7 @@ internal sealed class HostedRollup(string name, RollupHostOptions options, Semap
         {
             _retries.Succeeded();
             Replica = host.Replica;
+            Tenants = host.Services.GetRequiredService<ITenantStore>();
             _state = new HostedState.Running(
                 host.Address, host.Deployment.Genesis.Rollup, host.ChainId, host.Services.GetService<AdmissionGate>());
             options.Progress?.Invoke($"runs, chain id {host.ChainId}");

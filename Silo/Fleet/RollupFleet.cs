@@ -2,7 +2,6 @@ using System.Collections.Concurrent;
 using System.Globalization;
 using Cloud.Protocol.Crypto;
 using Cloud.Protocol.Primitives;
-using Cloud.Settlement.Deployment;
 using Cloud.Settlement.JsonRpc;
 using Cloud.Settlement.L1;
 using Cloud.Settlement.Work;
@@ -46,6 +45,9 @@ public sealed partial class RollupFleet : IAsyncDisposable
 
     /// <summary>The names of the rollups.</summary>
     public IReadOnlyCollection<string> Names => [.. _rollups.Keys.Order(StringComparer.Ordinal)];
+
+    /// <summary>The services of its own web server.</summary>
+    internal IServiceProvider Services => _front!.Services;
 
     internal IEnumerable<HostedRollup> All => _rollups.Values.OrderBy(rollup => rollup.Name, StringComparer.Ordinal);
 
@@ -121,8 +123,7 @@ public sealed partial class RollupFleet : IAsyncDisposable
             Directory.CreateDirectory(coming);
             string file = Path.Combine(coming, "backup.tar.gz");
             DurableFile.Write(file, backup.Span, isPrivate: true);
-            (RollupDeployment deployment, _) = RollupBackup.Restore(file, coming, TimeProvider.System.GetUtcNow());
-            RollupHandover.Unpack(file, coming);
+            RollupDeployment deployment = RollupHandover.Unpack(file, coming, TimeProvider.System.GetUtcNow());
             File.Delete(file);
             if (FindOther(deployment.Genesis.Rollup) is { } other)
             {
@@ -283,6 +284,9 @@ public sealed partial class RollupFleet : IAsyncDisposable
             ["Gateway:Keys:UsageFile"] = Path.Combine(folder, RollupHandover.UsageFile),
             ["Gateway:Keys:AuditFile"] = Path.Combine(folder, RollupHandover.AuditFile),
             ["Gateway:Webhooks:File"] = Path.Combine(folder, RollupHandover.WebhooksFile),
+
+            // One customer's metrics are not for the others.
+            ["Gateway:Keys:RequireForMetrics"] = configured["Gateway:Keys:RequireForMetrics"] ?? "true",
 
             // Most of what a quiet rollup costs are checkpoints in which nothing is.
             ["Silo:LongestRest"] = configured["Silo:LongestRest"] ?? "01:00:00",

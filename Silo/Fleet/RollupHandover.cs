@@ -2,13 +2,15 @@ using System.Formats.Tar;
 using System.IO.Compression;
 using System.Text;
 using Cloud.Settlement.Deployment;
+using Cloud.Silo.Rollups;
+using Cloud.Silo.Tenants;
 using Cloud.Storage;
 
 namespace Cloud.Silo.Fleet;
 
 /// <summary>
-/// What a rollup takes along when it leaves a fleet: its backup, and in the same archive its API keys, usage,
-/// web-hooks, audit log and mempool. <c>cloud restore</c> reads the backup's part alone.
+/// What a rollup takes along when it leaves a fleet: its backup, and in the same archive its audit file, its mempool,
+/// and the files of an earlier release that it may not have imported yet. <c>cloud restore</c> reads the backup alone.
 /// </summary>
 internal static class RollupHandover
 {
@@ -20,7 +22,8 @@ internal static class RollupHandover
     /// <summary>Most bytes of the archive.</summary>
     public const int MaxLength = 32 << 20;
 
-    private const int MaxEntryLength = 64 << 20;
+    // A restore unpacks at most 64 MiB, the headers of the entries included.
+    private const int MaxContentLength = 63 << 20;
 
     // The audit log only grows. Its older lines stay in the removed folder.
     private const int MaxAuditLength = 4 << 20;
@@ -37,8 +40,10 @@ internal static class RollupHandover
         {
             using GZipStream backup = new(new MemoryStream(RollupBackup.Read(folder)), CompressionMode.Decompress);
             using TarReader entries = new(backup);
+            long length = 0;
             while (entries.GetNextEntry(copyData: true) is { } entry)
             {
+                length += entry.Length;
                 tar.WriteEntry(entry);
             }
 
@@ -48,9 +53,9 @@ internal static class RollupHandover
                 {
                     tar.WriteEntry(new PaxTarEntry(TarEntryType.RegularFile, name)
                     {
-                        DataStream = content.Length <= MaxEntryLength
+                        DataStream = (length += content.Length) <= MaxContentLength
                             ? new MemoryStream(content)
-                            : throw TooLong(name, MaxEntryLength),
+                            : throw TooLong(name, MaxContentLength),
                         Mode = UnixFileMode.UserRead | UnixFileMode.UserWrite,
                     });
                 }
@@ -60,27 +65,14 @@ internal static class RollupHandover
         return packed.Length <= MaxLength ? packed.ToArray() : throw TooLong(HandedOverPool.FileName, MaxLength);
     }
 
-    /// <summary>Writes into a folder what an archive has beside the backup.</summary>
-    /// <param name="file">An archive that <see cref="RollupBackup.Restore"/> has read.</param>
-    /// <param name="folder">The data folder.</param>
-    /// <exception cref="StorageException">An entry is too long or damaged.</exception>
-    public static void Unpack(string file, string folder)
+    /// <summary>Makes a data folder of an archive, and checks what the rollup will read at its start.</summary>
+    /// <exception cref="StorageException">The file is no backup, or an entry is damaged.</exception>
+    public static RollupDeployment Unpack(string file, string folder, DateTimeOffset now)
     {
-        using GZipStream zip = new(File.OpenRead(file), CompressionMode.Decompress);
-        using TarReader tar = new(zip);
-        while (tar.GetNextEntry(copyData: false) is { } entry)
-        {
-            if (Files.Contains(entry.Name) && entry.DataStream is { } data)
-            {
-                byte[] content = entry.Length <= MaxEntryLength
-                    ? new byte[entry.Length]
-                    : throw TooLong(entry.Name, MaxEntryLength);
-                data.ReadExactly(content);
-                DurableFile.Write(Path.Combine(folder, entry.Name), content, isPrivate: true);
-            }
-        }
-
+        (RollupDeployment deployment, _) = RollupBackup.Restore(file, folder, now, Files);
         _ = HandedOverPool.Load(folder);
+        _ = TenantBackup.Load(Path.Combine(folder, RollupBackup.TenantsFile));
+        return deployment;
     }
 
     private static byte[]? ContentOf(string name, string folder, HandedOverPool pool)

@@ -8,7 +8,7 @@ public sealed partial class LayoutTests
     /// <summary>A project may use only projects that stand before it. The program is last: where no L1 is named, it starts one of <c>DevNet</c>, which production start-up in <c>Silo</c> does not know.</summary>
     private static readonly string[] Order =
     [
-        "Protocol", "Storage", "Execution", "Settlement", "Traffic", "Replica", "Consensus",
+        "Protocol", "Storage", "Execution", "Settlement", "Traffic", "Replica", "Consensus", "Tenants",
         "Grains.Interfaces", "Grains", "Gateway", "Cli", "EpochProver", "Silo", "DevNet", "Testing", "Host",
     ];
 
@@ -24,6 +24,8 @@ public sealed partial class LayoutTests
         ("Silo/Pipeline/ReplicaOpener.cs", "Cloud.Grains.Feed"),
         ("Silo/Pipeline/SiloNode.cs", "Cloud.Grains.Feed"),
         ("Silo/Pipeline/SiloReexecution.cs", "Cloud.Grains.Faults"),
+        ("Tenants/ApiScope.cs", "Cloud.Gateway.Keys"),
+        ("Tenants/RateLimit.cs", "Cloud.Gateway.Limits"),
         ("Traffic/LatencyHistogram.cs", "Cloud.Testing.Load"),
         ("Traffic/LoadPercentiles.cs", "Cloud.Testing.Load"),
         ("Replica/ForkChoice", "Cloud.Replica.Chain"),

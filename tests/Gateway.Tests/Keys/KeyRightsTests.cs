@@ -2,7 +2,10 @@ using System.Net;
 using System.Net.Http.Headers;
 using System.Text;
 using System.Text.Json;
+using Cloud.Gateway.Keys;
 using Cloud.Gateway.Tests.Status;
+using Cloud.Tenants;
+using Microsoft.Extensions.DependencyInjection;
 
 namespace Cloud.Gateway.Tests.Keys;
 
@@ -13,6 +16,7 @@ public sealed class KeyRightsTests : IDisposable
     private const string ValidatorPath = "validators/0x0000000000000000000000000000000000000001";
 
     private readonly string _folder = Directory.CreateTempSubdirectory("keys-").FullName;
+    private readonly MemoryTenantStore _store = new(TimeProvider.System);
 
     private static CancellationToken Token => TestContext.Current.CancellationToken;
 
@@ -29,26 +33,29 @@ public sealed class KeyRightsTests : IDisposable
             wallet = await MakeAsync(before, Host, """{"id":"wallet","scopes":["operator"]}""");
         }
 
-        string stored = await File.ReadAllTextAsync(KeysFile, Token);
-        Assert.DoesNotContain("configured-operator", stored, StringComparison.Ordinal);
         await using (StatusChain rotated = await StartAsync($"{Host}-2"))
         {
             Assert.Equal(HttpStatusCode.Unauthorized, (await SendAsync(rotated, "GET keys", Host)).Status);
             Assert.Equal(HttpStatusCode.OK, (await SendAsync(rotated, "GET keys", wallet)).Status);
         }
 
-        await File.WriteAllTextAsync(KeysFile, stored.Replace("wallet", "configured-operator"), Token);
-        await using StatusChain upgraded = await StartAsync();
-        Assert.Equal(HttpStatusCode.Unauthorized, (await SendAsync(upgraded, "GET keys", wallet)).Status);
+        string saved = $$"""
+            [{"id":"configured-operator","hash":"{{KeyCache.HashOf(Host)}}","scopes":"Operator",
+              "rate":null,"expiresAt":null}]
+            """;
+        await File.WriteAllTextAsync(KeysFile, saved, Token);
+        await using StatusChain upgraded = await StartAsync($"{Host}-2");
+        Assert.Equal(HttpStatusCode.Unauthorized, (await SendAsync(upgraded, "GET keys", Host)).Status);
     }
 
     [Fact]
-    public async Task The_key_and_the_web_hook_in_files_of_93745d0_are_still_there()
+    public async Task The_key_and_the_web_hook_in_files_of_93745d0_are_imported_once()
     {
         string archive = Path.Combine(Tools.Root ?? "", "../shared/data/stored-93745d0/folder.tar.xz");
         Assert.SkipUnless(File.Exists(archive), "the stored data of 93745d0 is not beside the repository");
         string[] unpack = ["-xf", archive, "-C", _folder, "--strip-components=1", "--wildcards", "*/api-keys.json"];
-        using (var tar = System.Diagnostics.Process.Start("tar", [.. unpack, "*/webhooks.json"]))
+        using (var tar = System.Diagnostics.Process.Start(
+            "tar", [.. unpack, "*/webhooks.json", "*/audit.jsonl"]))
         {
             await tar.WaitForExitAsync(Token);
         }
@@ -59,6 +66,15 @@ public sealed class KeyRightsTests : IDisposable
         Assert.Equal(["configured-operator", "wallet"], keys.EnumerateArray().Select(key => Text(key, "id")));
         Assert.Equal(100_000, keys[1].GetProperty("perDay").GetInt64());
         Assert.Equal("books", Text((await SendAsync(chain, "GET webhooks", Host)).Answer[0], "id"));
+        JsonElement audit = (await SendAsync(chain, "GET audit", Host)).Answer;
+        Assert.Equal(["create-webhook", "create-key"], audit.EnumerateArray().Select(entry => Text(entry, "action")));
+
+        await SendAsync(chain, "DELETE keys/wallet", Host);
+        await SendAsync(chain, "DELETE webhooks/books", Host);
+        await using StatusChain again = await StartAsync();
+        Assert.Equal(1, (await SendAsync(again, "GET keys", Host)).Answer.GetArrayLength());
+        Assert.Equal(0, (await SendAsync(again, "GET webhooks", Host)).Answer.GetArrayLength());
+        Assert.Equal(4, (await SendAsync(again, "GET audit", Host)).Answer.GetArrayLength());
     }
 
     [Fact]
@@ -198,6 +214,8 @@ public sealed class KeyRightsTests : IDisposable
     private Task<StatusChain> StartAsync(string operatorKey = Host) => StatusChain.StartAsync(builder =>
     {
         builder.Configuration["Gateway:Keys:OperatorKey"] = operatorKey;
+        builder.Services.AddSingleton<ITenantStore>(_store);
+        builder.Configuration["Gateway:Keys:AuditFile"] = Path.Combine(_folder, "audit.jsonl");
         builder.Configuration["Gateway:Keys:File"] = KeysFile;
         builder.Configuration["Gateway:Webhooks:File"] = Path.Combine(_folder, "webhooks.json");
     });

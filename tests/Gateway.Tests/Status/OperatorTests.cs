@@ -3,6 +3,8 @@ using System.Net.Http.Headers;
 using System.Text;
 using System.Text.Json;
 using System.Text.RegularExpressions;
+using Cloud.Tenants;
+using Microsoft.Extensions.DependencyInjection;
 
 namespace Cloud.Gateway.Tests.Status;
 
@@ -73,44 +75,34 @@ public sealed class OperatorTests
     [Fact]
     public async Task A_web_hook_is_made_listed_and_deleted_by_the_key_that_may_and_its_secret_is_told_once_and_kept_over_a_restart()
     {
-        string file = Path.GetTempFileName();
-        File.Delete(file);
-        try
+        MemoryTenantStore store = new(TimeProvider.System);
+        await using (StatusChain chain = await StartAsync(store: store))
         {
-            await using (StatusChain chain = await StartAsync(webhooks: file))
-            {
-                string owner = (await SendAsync(chain, "POST", "keys", Key, """{"id":"shop","scopes":["webhooks"]}""")).Answer.GetProperty("secret").GetString()!;
-                string other = (await SendAsync(chain, "POST", "keys", Key, """{"id":"bank","scopes":["webhooks"]}""")).Answer.GetProperty("secret").GetString()!;
-                (HttpStatusCode status, JsonElement made) = await SendAsync(chain, "POST", "webhooks", owner, """{"id":"orders","url":"https://example.org/events","types":["tip"]}""");
-                Assert.Equal(HttpStatusCode.OK, status);
-                string secret = made.GetProperty("secret").GetString()!;
-                Assert.True(secret.Length >= 32);
-                JsonElement listed = (await SendAsync(chain, "GET", "webhooks", owner)).Answer;
-                Assert.Equal(["orders"], listed.EnumerateArray().Select(hook => hook.GetProperty("id").GetString()!));
-                Assert.Equal("shop", listed[0].GetProperty("owner").GetString());
-                Assert.DoesNotContain(secret, listed.ToString(), StringComparison.Ordinal);
-                Assert.DoesNotContain(secret, (await SendAsync(chain, "GET", "audit", Key)).Answer.ToString(), StringComparison.Ordinal);
+            string owner = (await SendAsync(chain, "POST", "keys", Key, """{"id":"shop","scopes":["webhooks"]}""")).Answer.GetProperty("secret").GetString()!;
+            string other = (await SendAsync(chain, "POST", "keys", Key, """{"id":"bank","scopes":["webhooks"]}""")).Answer.GetProperty("secret").GetString()!;
+            (HttpStatusCode status, JsonElement made) = await SendAsync(chain, "POST", "webhooks", owner, """{"id":"orders","url":"https://localhost/events","types":["tip"]}""");
+            Assert.Equal(HttpStatusCode.OK, status);
+            string secret = made.GetProperty("secret").GetString()!;
+            Assert.True(secret.Length >= 32);
+            JsonElement listed = (await SendAsync(chain, "GET", "webhooks", owner)).Answer;
+            Assert.Equal(["orders"], listed.EnumerateArray().Select(hook => hook.GetProperty("id").GetString()!));
+            Assert.Equal("shop", listed[0].GetProperty("owner").GetString());
+            Assert.DoesNotContain(secret, listed.ToString(), StringComparison.Ordinal);
+            Assert.DoesNotContain(secret, (await SendAsync(chain, "GET", "audit", Key)).Answer.ToString(), StringComparison.Ordinal);
 
-                // Another tenant's hook is as good as none.
-                Assert.Equal(0, (await SendAsync(chain, "GET", "webhooks", other)).Answer.GetArrayLength());
-                Assert.Equal(HttpStatusCode.NotFound, (await SendAsync(chain, "DELETE", "webhooks/orders", other)).Status);
-                Assert.Equal(HttpStatusCode.NotFound, (await SendAsync(chain, "POST", "webhooks/orders/enable", other)).Status);
-                Assert.Equal(HttpStatusCode.BadRequest, (await SendAsync(chain, "POST", "webhooks", other, """{"id":"orders","url":"https://example.org/"}""")).Status);
-                Assert.Contains(secret, await File.ReadAllTextAsync(file, Token), StringComparison.Ordinal);
-                Assert.True(OperatingSystem.IsWindows() || File.GetUnixFileMode(file) == (UnixFileMode.UserRead | UnixFileMode.UserWrite));
-            }
+            // Another tenant's hook is as good as none.
+            Assert.Equal(0, (await SendAsync(chain, "GET", "webhooks", other)).Answer.GetArrayLength());
+            Assert.Equal(HttpStatusCode.NotFound, (await SendAsync(chain, "DELETE", "webhooks/orders", other)).Status);
+            Assert.Equal(HttpStatusCode.NotFound, (await SendAsync(chain, "POST", "webhooks/orders/enable", other)).Status);
+            Assert.Equal(HttpStatusCode.BadRequest, (await SendAsync(chain, "POST", "webhooks", other, """{"id":"orders","url":"https://localhost/"}""")).Status);
+        }
 
-            await using StatusChain again = await StartAsync(webhooks: file);
-            Assert.Equal(1, (await SendAsync(again, "GET", "webhooks", Key)).Answer.GetArrayLength());
-            Assert.Equal(HttpStatusCode.OK, (await SendAsync(again, "POST", "webhooks/orders/enable", Key)).Status);
-            Assert.Equal(HttpStatusCode.OK, (await SendAsync(again, "DELETE", "webhooks/orders", Key)).Status);
-            Assert.Equal(HttpStatusCode.NotFound, (await SendAsync(again, "DELETE", "webhooks/orders", Key)).Status);
-            Assert.Equal("[]", await File.ReadAllTextAsync(file, Token));
-        }
-        finally
-        {
-            File.Delete(file);
-        }
+        await using StatusChain again = await StartAsync(store: store);
+        Assert.Equal(1, (await SendAsync(again, "GET", "webhooks", Key)).Answer.GetArrayLength());
+        Assert.Equal(HttpStatusCode.OK, (await SendAsync(again, "POST", "webhooks/orders/enable", Key)).Status);
+        Assert.Equal(HttpStatusCode.OK, (await SendAsync(again, "DELETE", "webhooks/orders", Key)).Status);
+        Assert.Equal(HttpStatusCode.NotFound, (await SendAsync(again, "DELETE", "webhooks/orders", Key)).Status);
+        Assert.Equal(0, (await SendAsync(again, "GET", "webhooks", Key)).Answer.GetArrayLength());
     }
 
     [Theory]
@@ -143,10 +135,10 @@ public sealed class OperatorTests
         await using StatusChain chain = await StartAsync();
         for (int i = 0; i < 16; i++)
         {
-            Assert.Equal(HttpStatusCode.OK, (await SendAsync(chain, "POST", "webhooks", Key, $$"""{"id":"hook-{{i}}","url":"https://example.org/"}""")).Status);
+            Assert.Equal(HttpStatusCode.OK, (await SendAsync(chain, "POST", "webhooks", Key, $$"""{"id":"hook-{{i}}","url":"https://localhost/"}""")).Status);
         }
 
-        (HttpStatusCode status, JsonElement problem) = await SendAsync(chain, "POST", "webhooks", Key, """{"id":"one-more","url":"https://example.org/"}""");
+        (HttpStatusCode status, JsonElement problem) = await SendAsync(chain, "POST", "webhooks", Key, """{"id":"one-more","url":"https://localhost/"}""");
         Assert.Equal(HttpStatusCode.TooManyRequests, status);
         Assert.Equal(16, problem.GetProperty("limit").GetInt32());
     }
@@ -154,43 +146,32 @@ public sealed class OperatorTests
     [Fact]
     public async Task Usage_of_a_key_is_counted_and_its_quota_refuses_with_the_limit_and_the_time_of_its_reset_and_holds_over_a_restart()
     {
-        string file = Path.GetTempFileName();
-        string keys = Path.GetTempFileName();
-        File.Delete(file);
-        File.Delete(keys);
-        try
+        MemoryTenantStore store = new(TimeProvider.System);
+        string secret;
+        await using (StatusChain chain = await StartAsync(store: store))
         {
-            string secret;
-            await using (StatusChain chain = await StartAsync(usage: file, keys: keys))
+            secret = (await SendAsync(chain, "POST", "keys", Key, """{"id":"wallet","scopes":["rpc"],"perDay":3}""")).Answer.GetProperty("secret").GetString()!;
+            Assert.Equal(HttpStatusCode.BadRequest, (await SendAsync(chain, "POST", "keys", Key, """{"id":"none","perMonth":0}""")).Status);
+            for (int i = 0; i < 3; i++)
             {
-                secret = (await SendAsync(chain, "POST", "keys", Key, """{"id":"wallet","scopes":["rpc"],"perDay":3}""")).Answer.GetProperty("secret").GetString()!;
-                Assert.Equal(HttpStatusCode.BadRequest, (await SendAsync(chain, "POST", "keys", Key, """{"id":"none","perMonth":0}""")).Status);
-                for (int i = 0; i < 3; i++)
-                {
-                    Assert.Equal(HttpStatusCode.OK, (await AskAsync(chain, secret)).Status);
-                }
-
-                (HttpStatusCode status, string answer, TimeSpan? retryAfter) = await AskAsync(chain, secret);
-                Assert.Equal(HttpStatusCode.TooManyRequests, status);
-                Assert.Contains("quota exceeded: the key wallet has 3 units a day; it resets at ", answer, StringComparison.Ordinal);
-                Assert.Contains("T00:00:00Z", answer, StringComparison.Ordinal);
-                Assert.InRange(retryAfter!.Value, TimeSpan.FromSeconds(1), TimeSpan.FromDays(1));
-                JsonElement usage = (await SendAsync(chain, "GET", "usage", Key)).Answer.EnumerateArray().Single(one => one.GetProperty("id").GetString() == "wallet");
-                Assert.Equal(3, usage.GetProperty("day").GetProperty("units").GetDouble());
-                Assert.Equal(3, usage.GetProperty("day").GetProperty("quota").GetInt64());
-                Assert.Equal(1, usage.GetProperty("day").GetProperty("refused").GetInt64());
-                Assert.Equal(3, usage.GetProperty("total").GetProperty("requests").GetInt64());
-                Assert.DoesNotContain(secret, usage.ToString(), StringComparison.Ordinal);
+                Assert.Equal(HttpStatusCode.OK, (await AskAsync(chain, secret)).Status);
             }
 
-            await using StatusChain again = await StartAsync(usage: file, keys: keys);
-            Assert.Equal(HttpStatusCode.TooManyRequests, (await AskAsync(again, secret)).Status);
+            (HttpStatusCode status, string answer, TimeSpan? retryAfter) = await AskAsync(chain, secret);
+            Assert.Equal(HttpStatusCode.TooManyRequests, status);
+            Assert.Contains("quota exceeded: the key wallet has 3 units a day; it resets at ", answer, StringComparison.Ordinal);
+            Assert.Contains("T00:00:00Z", answer, StringComparison.Ordinal);
+            Assert.InRange(retryAfter!.Value, TimeSpan.FromSeconds(1), TimeSpan.FromDays(1));
+            JsonElement usage = (await SendAsync(chain, "GET", "usage", Key)).Answer.EnumerateArray().Single(one => one.GetProperty("id").GetString() == "wallet");
+            Assert.Equal(3, usage.GetProperty("day").GetProperty("units").GetDouble());
+            Assert.Equal(3, usage.GetProperty("day").GetProperty("quota").GetInt64());
+            Assert.Equal(1, usage.GetProperty("day").GetProperty("refused").GetInt64());
+            Assert.Equal(3, usage.GetProperty("total").GetProperty("requests").GetInt64());
+            Assert.DoesNotContain(secret, usage.ToString(), StringComparison.Ordinal);
         }
-        finally
-        {
-            File.Delete(file);
-            File.Delete(keys);
-        }
+
+        await using StatusChain again = await StartAsync(store: store);
+        Assert.Equal(HttpStatusCode.TooManyRequests, (await AskAsync(again, secret)).Status);
     }
 
     [Fact]
@@ -237,13 +218,11 @@ public sealed class OperatorTests
         Assert.Contains("preconf_rung_duration_seconds_count{rung=\"preconfirmed\"} ", text, StringComparison.Ordinal);
     }
 
-    private static Task<StatusChain> StartAsync(string audit = "", string webhooks = "", string usage = "", string keys = "") => StatusChain.StartAsync(configure: builder =>
+    private static Task<StatusChain> StartAsync(string audit = "", ITenantStore? store = null) => StatusChain.StartAsync(configure: builder =>
     {
         builder.Configuration["Gateway:Keys:OperatorKey"] = Key;
         builder.Configuration["Gateway:Keys:AuditFile"] = audit;
-        builder.Configuration["Gateway:Keys:UsageFile"] = usage;
-        builder.Configuration["Gateway:Keys:File"] = keys;
-        builder.Configuration["Gateway:Webhooks:File"] = webhooks;
+        builder.Services.AddSingleton(store ?? new MemoryTenantStore(TimeProvider.System));
     });
 
     private static async Task<(HttpStatusCode Status, string Answer, TimeSpan? RetryAfter)> AskAsync(StatusChain chain, string key)

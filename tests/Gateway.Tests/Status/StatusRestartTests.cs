@@ -7,11 +7,14 @@ using Cloud.Gateway.Operators;
 using Cloud.Gateway.Status;
 using Cloud.Gateway.Status.Documents;
 using Cloud.Gateway.Tests.Support;
+using Cloud.Gateway.Webhooks;
 using Cloud.Protocol.Crypto;
 using Cloud.Protocol.Messages;
 using Cloud.Protocol.Primitives;
 using Cloud.Replica.Chain;
+using Cloud.Tenants;
 using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Cloud.Gateway.Tests.Status;
 
@@ -184,14 +187,21 @@ public sealed class StatusRestartTests : IDisposable
     }
 
     [Fact]
-    public void The_audit_log_has_its_entries_again_after_a_restart()
+    public async Task The_audit_log_has_the_entries_of_its_file_once_after_a_restart()
     {
+        CancellationToken token = TestContext.Current.CancellationToken;
         KeyOptions options = new() { AuditFile = Path.Combine(_folder, "audit") };
         AuditEntry entry = new(DateTimeOffset.UnixEpoch, "operator", "127.0.0.1", "drain", "", 200);
-        new AuditLog(options).Add(entry);
-        File.AppendAllText(options.AuditFile, "{\"at\":\"20");
+        await Open(new MemoryTenantStore(TimeProvider.System)).AddAsync(entry);
+        await File.AppendAllTextAsync(options.AuditFile, "{\"at\":\"20", token);
 
-        Assert.Equal(entry, Assert.Single(new AuditLog(options).Newest(10)));
+        MemoryTenantStore store = new(TimeProvider.System);
+        ITenantCommand import = Assert.Single(TenantFiles.Read(options, new WebhookOptions()));
+        await store.ExecuteAsync(import, token);
+        await store.ExecuteAsync(import, token);
+        Assert.Equal(entry, Assert.Single(await Open(store).ReadAsync(10, token)));
+
+        AuditLog Open(ITenantStore tenants) => new(options, tenants, NullLogger<AuditLog>.Instance);
     }
 
     private static async Task<Hash256> BreakAsync(StatusChain chain)

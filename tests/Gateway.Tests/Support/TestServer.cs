@@ -6,6 +6,7 @@ using Cloud.Gateway.JsonRpc;
 using Cloud.Gateway.Keys;
 using Cloud.Gateway.Limits;
 using Cloud.Gateway.Metrics;
+using Cloud.Tenants;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
 
@@ -22,10 +23,11 @@ internal sealed class TestServer : IDisposable
         Options = options ?? new RpcOptions();
         TimeProvider clock = time ?? TimeProvider.System;
         Metrics = new GatewayMetrics(_services.GetRequiredService<IMeterFactory>());
+        UsageBook usage = new(new MemoryTenantStore(clock), new KeyCache(new KeyOptions(), clock), clock);
         Server = new JsonRpcServer(
             new RpcMethodTable([.. new NodeMethods(31337).All(), .. methods ?? []]),
             Options,
-            new RateGate(limits ?? new LimitOptions(), new ClientLimiter(clock), new UsageBook(null, clock), clock),
+            new RateGate(limits ?? new LimitOptions(), new ClientLimiter(clock), usage, clock),
             Metrics,
             clock,
             _defects);

@@ -1,8 +1,10 @@
 using System.Collections.Concurrent;
 using System.Net;
 using System.Text.Json;
+using Cloud.Gateway.Keys;
 using Cloud.Gateway.Status;
 using Cloud.Gateway.Webhooks;
+using Cloud.Tenants;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Hosting.Server;
 using Microsoft.AspNetCore.Hosting.Server.Features;
@@ -13,7 +15,7 @@ using Microsoft.Extensions.Logging.Abstractions;
 namespace Cloud.Gateway.Tests.Webhooks;
 
 /// <summary>Web-hooks, posted to a real HTTP server.</summary>
-public sealed class WebhookTests
+public sealed partial class WebhookTests
 {
     private const string Secret = "a-secret-of-at-least-32-characters";
 
@@ -55,11 +57,11 @@ public sealed class WebhookTests
         await using Hook hook = Hook.Start(log, receiver.Address);
         log.Add(EventNames.Tip, new { number = 1 });
         log.Add(EventNames.Tip, new { number = 2 });
-        await UntilAsync(() => hook.Delivery.State.Delivered == 2);
+        await UntilAsync(() => hook.State.Delivered == 2);
         Assert.Equal([1, 1, 1, 1, 2], receiver.Messages.Select(message => message.Body.GetProperty("data").GetProperty("number").GetInt32()));
         Assert.Single(receiver.Messages.Take(4).Select(message => message.Id).Distinct());
-        Assert.Equal("status 503", hook.Delivery.State.LastFailure);
-        Assert.Equal(0, hook.Delivery.State.Failed);
+        Assert.Equal("status 503", hook.State.LastFailure);
+        Assert.Equal(0, hook.State.Failed);
     }
 
     [Fact]
@@ -74,15 +76,15 @@ public sealed class WebhookTests
             log.Add(EventNames.Tip, new { number });
         }
 
-        await UntilAsync(() => hook.Delivery.State.Disabled is not null);
-        Assert.Contains("2 events in a row", hook.Delivery.State.Disabled, StringComparison.Ordinal);
-        Assert.Equal(2, hook.Delivery.State.Failed);
+        await UntilAsync(() => hook.State.Disabled is not null);
+        Assert.Contains("2 events in a row", hook.State.Disabled, StringComparison.Ordinal);
+        Assert.Equal(2, hook.State.Failed);
         Assert.Equal(2 * Hook.Attempts, receiver.Messages.Count);
         Volatile.Write(ref isUp, true);
-        hook.Delivery.Enable();
-        await UntilAsync(() => hook.Delivery.State.Delivered == 1);
+        await hook.EnableAsync();
+        await UntilAsync(() => hook.State.Delivered == 1);
         Assert.Equal(3, receiver.Messages.Last().Body.GetProperty("data").GetProperty("number").GetInt32());
-        Assert.Null(hook.Delivery.State.Disabled);
+        Assert.Null(hook.State.Disabled);
     }
 
     [Fact]
@@ -95,11 +97,11 @@ public sealed class WebhookTests
         await using Hook first = Hook.Start(log, gone.Address);
         await using Hook second = Hook.Start(log, redirecting.Address);
         log.Add(EventNames.Tip, new { number = 1 });
-        await UntilAsync(() => first.Delivery.State.Disabled is not null && second.Delivery.State.Failed == 1);
-        Assert.Contains("410", first.Delivery.State.Disabled, StringComparison.Ordinal);
+        await UntilAsync(() => first.State.Disabled is not null && second.State.Failed == 1);
+        Assert.Contains("410", first.State.Disabled, StringComparison.Ordinal);
         Assert.Single(gone.Messages);
         Assert.Empty(target.Messages);
-        Assert.Equal("status 307", second.Delivery.State.LastFailure);
+        Assert.Equal("status 307", second.State.LastFailure);
     }
 
     [Fact]
@@ -110,10 +112,10 @@ public sealed class WebhookTests
         await using Hook hook = Hook.Start(log, receiver.Address, allowPrivate: false);
         await using Hook named = Hook.Start(log, new UriBuilder(receiver.Address) { Host = "localhost" }.Uri, allowPrivate: false);
         log.Add(EventNames.Tip, new { number = 1 });
-        await UntilAsync(() => hook.Delivery.State.Failed == 1 && named.Delivery.State.Failed == 1);
+        await UntilAsync(() => hook.State.Failed == 1 && named.State.Failed == 1);
         Assert.Empty(receiver.Messages);
-        Assert.Contains("no public address", hook.Delivery.State.LastFailure, StringComparison.Ordinal);
-        Assert.Contains("no public address", named.Delivery.State.LastFailure, StringComparison.Ordinal);
+        Assert.Contains("no public address", hook.State.LastFailure, StringComparison.Ordinal);
+        Assert.Contains("no public address", named.State.LastFailure, StringComparison.Ordinal);
     }
 
     [Theory]
@@ -161,6 +163,8 @@ public sealed class WebhookTests
 
     private sealed record Message(string Id, string Time, string Signature, byte[] Raw)
     {
+        public Dictionary<string, string> Headers { get; init; } = [];
+
         public JsonElement Body { get; } = JsonDocument.Parse(Raw).RootElement.Clone();
     }
 
@@ -169,14 +173,28 @@ public sealed class WebhookTests
         public const int Attempts = 4;
 
         private readonly WebhookService _service;
+        private readonly ITenantStore _store;
+        private readonly StoredWebhook _hook;
 
-        private Hook(WebhookService service) => _service = service;
+        private Hook(WebhookService service, ITenantStore store, StoredWebhook hook) =>
+            (_service, _store, _hook) = (service, store, hook);
 
-        public WebhookDelivery Delivery => _service.Deliveries[0];
+        // A store in memory answers at once.
+        public WebhookQueue Queue => _store.ReadAsync(WebhookQueue.Part, Token).Result.As<WebhookQueue>();
 
-        public static Hook Start(EventLog log, Uri address, string[]? types = null, bool allowPrivate = true)
+        public WebhookState State => WebhookState.Of(_hook, Queue);
+
+        public Task EnableAsync() => _store.ExecuteAsync(new EnableWebhook(_hook.Instance()), Token);
+
+        public static Hook Start(
+            EventLog log,
+            Uri address,
+            string[]? types = null,
+            bool allowPrivate = true,
+            ITenantStore? store = null,
+            string secret = Secret)
         {
-            WebhookEntry entry = new() { Id = "hook", Url = address.ToString(), Secret = Secret };
+            WebhookEntry entry = new() { Id = "hook", Url = address.ToString(), Secret = secret };
             foreach (string type in types ?? [])
             {
                 entry.Types.Add(type);
@@ -188,11 +206,13 @@ public sealed class WebhookTests
                 Timeout = TimeSpan.FromSeconds(60),
             };
             options.Hooks.Add(entry);
-            WebhookService service = new(log, options, TimeProvider.System, NullLogger<WebhookDelivery>.Instance);
-            int before = log.Streams;
+            store ??= new MemoryTenantStore(TimeProvider.System);
+            KeyCache keys = new(new KeyOptions(), TimeProvider.System);
+            keys.Update(TenantRecord.None);
+            WebhookService service =
+                new(log, options, keys, store, TimeProvider.System, NullLogger<WebhookDelivery>.Instance);
             _ = service.StartAsync(Token);
-            SpinWait.SpinUntil(() => log.Streams > before);
-            return new Hook(service);
+            return new Hook(service, store, WebhookRules.AllOf(options, TenantConfig.Empty).Single());
         }
 
         public async ValueTask DisposeAsync()
@@ -225,7 +245,10 @@ public sealed class WebhookTests
                 using MemoryStream body = new();
                 await context.Request.Body.CopyToAsync(body, context.RequestAborted);
                 int number = receiver._messages.Count;
-                receiver._messages.Enqueue(new Message(Header(WebhookSignature.IdHeader), Header(WebhookSignature.TimeHeader), Header(WebhookSignature.Header), body.ToArray()));
+                receiver._messages.Enqueue(new Message(Header(WebhookSignature.IdHeader), Header(WebhookSignature.TimeHeader), Header(WebhookSignature.Header), body.ToArray())
+                {
+                    Headers = context.Request.Headers.ToDictionary(one => one.Key, one => one.Value.ToString()),
+                });
                 context.Response.StatusCode = status(number);
                 if (location is not null)
                 {

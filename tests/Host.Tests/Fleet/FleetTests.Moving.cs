@@ -1,7 +1,6 @@
 using System.Net;
 using System.Net.Http.Json;
 using System.Text.Json;
-using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Transactions;
 using Cloud.Silo.Fleet;
 using Cloud.Testing;
@@ -30,16 +29,18 @@ public sealed partial class FleetTests
     }
 
     /// <summary>
-    /// Moves the bakery while a transaction is preconfirmed and another waits behind a gap. Both survive, and so do
+    /// Moves the bakery under load, while a transaction waits behind a gap. All transactions survive, and so do
     /// its keys, its usage and its own web-hooks. Part of another test, since a deployment takes long.
     /// </summary>
     private async Task MoveBakeryAsync(RollupFleet from, RollupFleet to)
     {
         string key = (await OperateAsync(from, "bakery", "keys", new { id = "wallet", scopes = (string[])["rpc"] }))
             .GetProperty("secret").GetString()!;
+        await OnlyTheHostCallsTheFleetAsync(from, key);
+        await using HookReceiver receiver = await HookReceiver.StartAsync();
         foreach (string rollup in (string[])["bakery", "brewery"])
         {
-            object hook = new { id = rollup, url = new Uri(to.Address, "hook"), types = (string[])["evidence"] };
+            object hook = new { id = rollup, url = receiver.UrlOf(rollup), types = (string[])["transaction"] };
             await OperateAsync(from, rollup, "webhooks", hook);
         }
 
@@ -50,6 +51,7 @@ public sealed partial class FleetTests
         await UntilAsync(() => HasAsync(from, "eth_getTransactionReceipt", promised));
         JsonElement receipt = await CallAsync(from, "", "eth_getTransactionReceipt", promised.Hash.ToString());
 
+        Task<Dictionary<Transaction, string?>> load = LoadUntilRefusedAsync(from);
         (int code, _, string errors) = await Command.RunAsync(
             _folder,
             new Dictionary<string, string?> { ["PRECONF_API_KEY"] = OperatorKey },
@@ -67,16 +69,20 @@ public sealed partial class FleetTests
         await UntilAsync(() => HasAsync(to, "eth_getTransactionByHash", behindGap));
         JsonElement after = await CallAsync(to, key, "eth_getTransactionReceipt", promised.Hash.ToString());
         Assert.Equal(receipt.GetProperty("blockNumber").GetString(), after.GetProperty("blockNumber").GetString());
+        await PromisesAndHooksHoldAsync(to, key, await load, receiver);
+        await TheHostExportsUsageAndCostsAsync(to);
+        AnArchiveThatWasPackedAgainKeepsItsKeys(to);
     }
 
-    private static Transaction Transfer(ulong nonce) => User.Sign(new TransactionFields
+    private static Transaction Transfer(ulong nonce, TestAccount? from = null) => (from ?? User).Sign(new()
     {
         ChainId = 701,
         Nonce = nonce,
         MaxPriorityFeePerGas = 1_000_000,
         MaxFeePerGas = 10_000_000_000,
         GasLimit = 21_000,
-        To = Address.Parse(new string('a', 40)),
+        To = Loader.Address,
+        Value = from is null ? 400_000_000_000_000_000UL : 0,
     });
 
     private async Task<bool> HasAsync(RollupFleet fleet, string method, Transaction transaction) =>

@@ -1,7 +1,8 @@
+using Cloud.Gateway.Keys;
 using Cloud.Gateway.Limits;
 using static System.FormattableString;
 
-namespace Cloud.Gateway.Keys;
+namespace Cloud.Tenants;
 
 /// <summary>What a key gets that another key makes: never more than its maker has.</summary>
 internal abstract record KeyGrant

@@ -1,4 +1,4 @@
-namespace Cloud.Gateway.Operators;
+namespace Cloud.Tenants;
 
 /// <summary>What somebody with a key did.</summary>
 /// <param name="At">When.</param>
@@ -7,4 +7,6 @@ namespace Cloud.Gateway.Operators;
 /// <param name="Action">What, such as <c>drain</c>.</param>
 /// <param name="Subject">To what; empty for the gateway itself.</param>
 /// <param name="Status">HTTP status of the answer.</param>
-internal sealed record AuditEntry(DateTimeOffset At, string Key, string Address, string Action, string Subject, int Status);
+[GenerateSerializer, Immutable, Alias("AuditEntry")]
+internal sealed record AuditEntry(
+    DateTimeOffset At, string Key, string Address, string Action, string Subject, int Status);

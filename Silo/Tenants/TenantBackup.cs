@@ -1,0 +1,125 @@
+using System.Text.Json;
+using Cloud.Settlement.Alarms;
+using Cloud.Storage;
+using Cloud.Tenants;
+using Microsoft.Extensions.Hosting;
+
+namespace Cloud.Silo.Tenants;
+
+/// <summary>Keeps a copy of the tenants' state in the data folder, where a backup or a move finds it.</summary>
+/// <remarks>At the start it first restores each part that is newer in the file than in the grains.</remarks>
+internal sealed class TenantBackup(ITenantStore store, string file, AlarmRegistry alarms) : BackgroundService
+{
+    // Keys and webhooks are copied when they change, and the rest at this pace.
+    private static readonly TimeSpan Interval = TimeSpan.FromMinutes(1);
+
+    // Shorter than the timeout of a grain call.
+    private static readonly TimeSpan WatchTimeout = TimeSpan.FromSeconds(15);
+    private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(500);
+
+    private static readonly AlarmKind Stale = new(
+        "tenants-not-copied",
+        AlarmSeverity.Degraded,
+        "Check the disk, the silos and the database. A backup that is taken now has older API keys and usage.");
+
+    private TenantArchive? _unrestored = Load(file);
+    private TenantArchive? _written;
+
+    private static TimeProvider Time => TimeProvider.System;
+
+    /// <summary>Reads the file; null where there is none.</summary>
+    /// <exception cref="StorageException">It is damaged.</exception>
+    public static TenantArchive? Load(string file)
+    {
+        try
+        {
+            return File.Exists(file) ? TenantArchive.Parse(DurableFile.Read(file)) : null;
+        }
+        catch (JsonException exception)
+        {
+            throw new StorageException(
+                StorageFault.CorruptFile,
+                file,
+                "The file does not hold API keys, usage and webhooks.",
+                "Take it from a backup. If this folder has run before, you can delete it: the node writes it again.",
+                exception);
+        }
+    }
+
+    /// <inheritdoc/>
+    public override async Task StartAsync(CancellationToken cancellationToken)
+    {
+        // A gateway may start before any silo, so a failure here is tried again in the background.
+        await TryAsync(() => RestoreAsync(cancellationToken));
+        await base.StartAsync(cancellationToken);
+    }
+
+    /// <summary>The gateway has stopped by now, so this copy is complete, with the undelivered events.</summary>
+    public override async Task StopAsync(CancellationToken cancellationToken)
+    {
+        await base.StopAsync(cancellationToken);
+        Report(await TryAsync(() => CopyAsync(withBacklog: true, CancellationToken.None)));
+    }
+
+    /// <inheritdoc/>
+    protected override async Task ExecuteAsync(CancellationToken stoppingToken)
+    {
+        long copiedAt = Time.GetTimestamp();
+        try
+        {
+            while (true)
+            {
+                IOException? failure = await TryAsync(async () =>
+                {
+                    long known = _written?.Config.Version ?? -1;
+                    if (await store.WatchAsync(TenantConfig.Part, known, WatchTimeout, stoppingToken) is not null
+                        || Time.GetElapsedTime(copiedAt) >= Interval)
+                    {
+                        await CopyAsync(withBacklog: false, stoppingToken);
+                        copiedAt = Time.GetTimestamp();
+                    }
+                });
+                Report(Time.GetElapsedTime(copiedAt) >= Interval ? failure : null);
+                await Task.Delay(Pause, Time, stoppingToken);
+            }
+        }
+        catch (OperationCanceledException) when (stoppingToken.IsCancellationRequested)
+        {
+            // StopAsync copies once more.
+        }
+    }
+
+    private static async Task<IOException?> TryAsync(Func<Task> step)
+    {
+        try
+        {
+            await step();
+            return null;
+        }
+        catch (IOException exception)
+        {
+            return exception;
+        }
+    }
+
+    private void Report(IOException? failure) =>
+        alarms.Update(Stale, failure is null ? null : $"{Path.GetFileName(file)} is out of date: {failure.Message}");
+
+    private async Task RestoreAsync(CancellationToken token)
+    {
+        await (_unrestored?.RestoreAsync(store, token) ?? Task.CompletedTask);
+        _unrestored = null;
+    }
+
+    private async Task CopyAsync(bool withBacklog, CancellationToken token)
+    {
+        await RestoreAsync(token);
+        TenantArchive archive = await TenantArchive.ReadAsync(store, withBacklog, token);
+        if (archive.Changes() != (_written?.Changes() ?? 0) || !archive.Pages.IsEmpty)
+        {
+            DurableFile.Write(file, JsonSerializer.SerializeToUtf8Bytes(archive, TenantArchive.Json), isPrivate: true);
+        }
+
+        _written = archive;
+    }
+}

@@ -1,0 +1,23 @@
+using Cloud.Grains.Interfaces;
+using Cloud.Grains.Interfaces.Feed;
+using Cloud.Settlement.Deployment;
+using Cloud.Tenants;
+using Microsoft.Extensions.DependencyInjection;
+using Orleans.Streams;
+
+namespace Cloud.Silo.Tenants;
+
+/// <summary>Puts the tenants' state of a rollup into its grains.</summary>
+internal static class TenantServices
+{
+    /// <summary>Call it after the silo is added and before the gateway: services stop in reverse order.</summary>
+    public static void AddTenants(this IServiceCollection services, string folder, bool isClustered, PayingL1Client l1)
+    {
+        services.AddSingleton<ITenantStore>(all => new GrainTenantStore(
+            all.GetRequiredService<RollupGrains>(),
+            isClustered ? () => all.GetRequiredKeyedService<IStreamProvider>(FeedStreams.Provider) : null));
+        string file = Path.Combine(folder, RollupBackup.TenantsFile);
+        services.AddHostedService(all => ActivatorUtilities.CreateInstance<TenantBackup>(all, file));
+        services.AddHostedService(all => ActivatorUtilities.CreateInstance<L1Costs>(all, l1.Receipts));
+    }
+}

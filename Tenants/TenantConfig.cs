@@ -1,0 +1,116 @@
+using System.Collections.Immutable;
+
+namespace Cloud.Tenants;
+
+/// <summary>The API keys and webhooks of a rollup. Every gateway holds a copy.</summary>
+/// <param name="Keys">The keys, without the configured one.</param>
+/// <param name="Hooks">The webhooks that requests have created.</param>
+/// <param name="Imported">Marks of the keys and webhooks that came from files, deleted ones included.</param>
+[GenerateSerializer, Immutable, Alias("TenantConfig")]
+internal sealed record TenantConfig(
+    ImmutableArray<ApiKey> Keys, ImmutableArray<StoredWebhook> Hooks, ImmutableArray<string> Imported)
+    : ITenantState<TenantConfig>
+{
+    /// <summary>Most API keys. A key takes about 150 bytes here, and 130 in the usage.</summary>
+    public const int MaxKeys = 2000;
+
+    /// <inheritdoc/>
+    public static string Part => "config";
+
+    /// <inheritdoc/>
+    public static TenantConfig Empty { get; } = new([], [], []);
+
+    /// <summary>Whether a key has a name.</summary>
+    public bool HasKey(string id) => id == ApiKey.ConfiguredId || Keys.Any(key => key.Id == id);
+
+    /// <summary>Whether a key that a gateway's copy still had is deleted.</summary>
+    public bool IsRevoked(ApiKey key) => key.Id != ApiKey.ConfiguredId && !Keys.Any(known => known.Hash == key.Hash);
+
+    /// <summary>The names that have usage. That of a deleted key stays as long as another key counts for it.</summary>
+    public ImmutableHashSet<string> Accounts() =>
+    [
+        ApiKey.ConfiguredId,
+        .. Keys.Select(static key => key.Id),
+        .. Keys.SelectMany(static key => key.Makers ?? []).Select(static maker => maker.Id),
+    ];
+}
+
+/// <summary>Adds a key that <see cref="KeyGrant"/> has granted to its maker.</summary>
+[GenerateSerializer, Immutable, Alias("AddKey")]
+internal sealed record AddKey(ApiKey Key, ApiKey Maker) : ITenantCommand<TenantConfig>
+{
+    /// <inheritdoc/>
+    public TenantChange<TenantConfig> Apply(TenantConfig state, DateTimeOffset now) =>
+        state.IsRevoked(Maker) ? new(state, TenantRefusal.Revoked)
+        : state.HasKey(Key.Id) ? new(state, TenantRefusal.NameTaken)
+        : state.Keys.Length >= TenantConfig.MaxKeys ? new(state, TenantRefusal.TooMany)
+        : new(state with { Keys = state.Keys.Add(Key) });
+}
+
+/// <summary>Deletes the key with a hash.</summary>
+[GenerateSerializer, Immutable, Alias("RemoveKey")]
+internal sealed record RemoveKey(string Hash) : ITenantCommand<TenantConfig>
+{
+    /// <inheritdoc/>
+    public TenantChange<TenantConfig> Apply(TenantConfig state, DateTimeOffset now) =>
+        new(state with { Keys = state.Keys.RemoveAll(key => key.Hash == Hash) });
+}
+
+/// <summary>Adds a webhook, if the rollup and the owner have fewer than they may have.</summary>
+[GenerateSerializer, Immutable, Alias("AddWebhook")]
+internal sealed record AddWebhook(StoredWebhook Hook, ApiKey Owner, int Most, int MostOfOwner)
+    : ITenantCommand<TenantConfig>
+{
+    /// <inheritdoc/>
+    public TenantChange<TenantConfig> Apply(TenantConfig state, DateTimeOffset now) =>
+        state.IsRevoked(Owner) ? new(state, TenantRefusal.Revoked)
+        : state.Hooks.Any(hook => hook.Id == Hook.Id) ? new(state, TenantRefusal.NameTaken)
+        : state.Hooks.Length >= Most ? new(state, TenantRefusal.TooMany)
+        : state.Hooks.Count(hook => hook.Owner == Owner.Id) >= MostOfOwner ? new(state, TenantRefusal.TooManyOfOwner)
+        : new(state with { Hooks = state.Hooks.Add(Hook) });
+}
+
+/// <summary>Deletes the webhook with a <see cref="StoredWebhook.Instance"/>.</summary>
+[GenerateSerializer, Immutable, Alias("RemoveWebhook")]
+internal sealed record RemoveWebhook(string Instance) : ITenantCommand<TenantConfig>
+{
+    /// <inheritdoc/>
+    public TenantChange<TenantConfig> Apply(TenantConfig state, DateTimeOffset now) =>
+        new(state with { Hooks = state.Hooks.RemoveAll(hook => hook.Instance() == Instance) });
+}
+
+/// <summary>Adds what the files of an earlier release hold. Each entry is added once: a deleted one stays so.</summary>
+[GenerateSerializer, Immutable, Alias("ImportConfig")]
+internal sealed record ImportConfig(ImmutableArray<ApiKey> Keys, ImmutableArray<StoredWebhook> Hooks)
+    : ITenantCommand<TenantConfig>
+{
+    // With a suffix a name still has at most 64 characters.
+    private const int MaxStem = 58;
+
+    /// <inheritdoc/>
+    public TenantChange<TenantConfig> Apply(TenantConfig state, DateTimeOffset now)
+    {
+        HashSet<string> seen = [.. state.Imported];
+
+        // Earlier releases saved the configured key, which then outlived its replacement.
+        foreach (ApiKey key in Keys.Where(key => key.Id != ApiKey.ConfiguredId && seen.Add(key.Hash)))
+        {
+            ApiKey named = key with { Id = FreeName(key.Id, state.HasKey) };
+            state = state with { Keys = state.Keys.Add(named), Imported = state.Imported.Add(key.Hash) };
+        }
+
+        foreach (StoredWebhook hook in Hooks.Where(hook => seen.Add(hook.Instance())))
+        {
+            StoredWebhook named = hook with { Id = FreeName(hook.Id, id => state.Hooks.Any(known => known.Id == id)) };
+            state = state with { Hooks = state.Hooks.Add(named), Imported = state.Imported.Add(hook.Instance()) };
+        }
+
+        return new(state);
+    }
+
+    /// <summary>Each gateway of a cluster had its own files, so two different entries can have one name.</summary>
+    private static string FreeName(string name, Func<string, bool> isTaken) => !isTaken(name) ? name
+        : Enumerable.Range(2, short.MaxValue)
+            .Select(number => FormattableString.Invariant($"{name[..Math.Min(name.Length, MaxStem)]}-{number}"))
+            .First(other => !isTaken(other));
+}

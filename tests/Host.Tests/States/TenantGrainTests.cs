@@ -1,0 +1,79 @@
+using System.Text.Json;
+using Cloud.Gateway.Keys;
+using Cloud.Gateway.Limits;
+using Cloud.Grains.Interfaces;
+using Cloud.Grains.Interfaces.Feed;
+using Cloud.Silo;
+using Cloud.Silo.Tenants;
+using Cloud.Tenants;
+using Cloud.Testing;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Hosting;
+using Orleans.Streams;
+
+namespace Cloud.Host.Tests.States;
+
+/// <summary>The tenants' state in a real silo, on disk.</summary>
+[Trait("Category", "EndToEnd")]
+public sealed class TenantGrainTests : IDisposable
+{
+    private readonly string _folder = Directory.CreateTempSubdirectory("tenants-").FullName;
+
+    private static CancellationToken Token => TestContext.Current.CancellationToken;
+
+    public void Dispose() => Directory.Delete(_folder, recursive: true);
+
+    [Fact]
+    public async Task Changes_are_pushed_events_come_by_stream_and_all_survives_a_restart_apart_for_each_rollup()
+    {
+        DateTimeOffset at = DateTimeOffset.UnixEpoch;
+        KeyMaker[] makers = [new("admin", new RateLimit(1, 100), new KeyQuota(5, null), 1.5m)];
+        ApiKey key = new("app", "hash", ApiScope.Rpc, new RateLimit(2, 200), at, new KeyQuota(1, 2), 0.1m, makers);
+        StoredWebhook hook = new("books", "https://hooks.invalid/", "secret", ["tip"], "app", at);
+        string before;
+        using (IHost host = await StartAsync())
+        {
+            GrainTenantStore store = StoreOf(host, 1);
+            Task<TenantRecord?> pushed = store.WatchAsync(TenantConfig.Part, 0, TimeSpan.FromSeconds(25), Token);
+            await store.ExecuteAsync(new ImportConfig([key], [hook]), Token);
+            Assert.Equal(1, (await pushed)!.Version);
+            await store.ExecuteAsync(new BookL1Cost("0x01", at, 7), Token);
+            await store.ExecuteAsync(new AppendAudit(new(at, "app", "::1", "drain", "", 403)), Token);
+            await store.ExecuteAsync(new LeadWebhooks("one", [hook.Instance()], 1, [], null, false), Token);
+
+            StreamId stream = StreamId.Create("webhook-events", $"{TestAccount.Of(1).Address}/{WebhookQueue.Part}");
+            await host.Services.GetRequiredKeyedService<IStreamProvider>(FeedStreams.Provider)
+                .GetStream<AppendEvents>(stream).OnNextAsync(new(1, 1, [new("tip", "{}", 5)], at));
+            Assert.NotNull(await store.WatchAsync(WebhookQueue.Part, 1, TimeSpan.FromSeconds(25), Token));
+            TenantRecord queue = await store.PublishAsync(new(1, 2, [new("tip", "{}", 7)], at), 2, Token);
+            Assert.Equal([1, 2], queue.As<WebhookQueue>().Open.Select(queued => queued.Number));
+            before = await DescribeAsync(store);
+            await host.StopAsync(Token);
+        }
+
+        using IHost again = await StartAsync();
+        Assert.Equal(before, await DescribeAsync(StoreOf(again, 1)));
+        GrainTenantStore other = StoreOf(again, 2);
+        Assert.Equal(0, (await TenantArchive.ReadAsync(other, true, Token)).Changes());
+
+        // A backup fills an empty store, and brings no deleted key back to one that has moved on.
+        await TenantArchive.Parse(before).RestoreAsync(other, Token);
+        Assert.Equal(before, await DescribeAsync(other));
+        await other.ExecuteAsync(new RemoveKey(key.Hash), Token);
+        await TenantArchive.Parse(before).RestoreAsync(other, Token);
+        Assert.Empty((await TenantArchive.ReadAsync(other, true, Token)).Config.State.Keys);
+        await again.StopAsync(Token);
+    }
+
+    private static async Task<string> DescribeAsync(ITenantStore store) =>
+        JsonSerializer.Serialize(await TenantArchive.ReadAsync(store, true, Token), TenantArchive.Json);
+
+    private static GrainTenantStore StoreOf(IHost host, int rollup) => new(
+        new RollupGrains(host.Services.GetRequiredService<IGrainFactory>(), TestAccount.Of(rollup).Address),
+        () => host.Services.GetRequiredKeyedService<IStreamProvider>(FeedStreams.Provider));
+
+    private Task<IHost> StartAsync() => new HostBuilder()
+        .UseOrleans(silo => silo.AddPreconfCloud(new SiloOptions { DataFolder = _folder })
+            .AddMemoryGrainStorage("PubSubStore").AddMemoryStreams(FeedStreams.Provider))
+        .StartAsync(Token);
+}
