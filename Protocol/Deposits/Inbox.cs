@@ -4,52 +4,86 @@ using Cloud.Protocol.Primitives;
 namespace Cloud.Protocol.Deposits;
 
 /// <summary>The messages from L1 as of some L1 block, in order. Immutable: a reorganisation goes back to an older value.</summary>
+/// <remarks>It can lack its oldest messages, see <see cref="Forgotten"/>.</remarks>
 public sealed class Inbox
 {
     /// <summary>An inbox without messages.</summary>
-    public static readonly Inbox Empty = new([], ImmutableDictionary<Hash256, ulong>.Empty);
+    public static readonly Inbox Empty = After(0, default);
 
     private readonly ImmutableList<(InboxMessage Message, Hash256 InHash)> _messages;
     private readonly ImmutableDictionary<Hash256, ulong> _counts;
+    private readonly Hash256 _forgottenHash;
 
-    private Inbox(ImmutableList<(InboxMessage Message, Hash256 InHash)> messages, ImmutableDictionary<Hash256, ulong> counts)
+    private Inbox(
+        ulong forgotten,
+        Hash256 forgottenHash,
+        ImmutableList<(InboxMessage Message, Hash256 InHash)> messages,
+        ImmutableDictionary<Hash256, ulong> counts)
     {
+        Forgotten = forgotten;
+        _forgottenHash = forgottenHash;
         _messages = messages;
         _counts = counts;
     }
 
     /// <summary>Number of messages.</summary>
-    public ulong Count => (ulong)_messages.Count;
+    public ulong Count => Forgotten + (ulong)_messages.Count;
+
+    /// <summary>How many of the first messages are counted, and known only by the running hash after them.</summary>
+    public ulong Forgotten { get; }
 
     /// <summary>The running hash after the last message; zero without messages.</summary>
     public Hash256 InHash => HashAt(Count);
 
     /// <summary>The running hash after the first messages.</summary>
-    /// <param name="count">How many, at most <see cref="Count"/>.</param>
+    /// <param name="count">How many, from <see cref="Forgotten"/> to <see cref="Count"/>.</param>
     /// <returns>The commitment to them; zero for none.</returns>
     public Hash256 HashAt(ulong count)
     {
         ArgumentOutOfRangeException.ThrowIfGreaterThan(count, Count);
-        return count == 0 ? default : _messages[(int)(count - 1)].InHash;
+        ArgumentOutOfRangeException.ThrowIfLessThan(count, Forgotten);
+        return count == Forgotten ? _forgottenHash : _messages[(int)(count - Forgotten - 1)].InHash;
     }
 
     /// <summary>A message.</summary>
-    /// <param name="index">Its place, from 1 to <see cref="Count"/>.</param>
+    /// <param name="index">Its place, above <see cref="Forgotten"/> and at most <see cref="Count"/>.</param>
     /// <returns>The message.</returns>
     public InboxMessage this[ulong index]
     {
         get
         {
-            ArgumentOutOfRangeException.ThrowIfZero(index);
+            ArgumentOutOfRangeException.ThrowIfLessThanOrEqual(index, Forgotten);
             ArgumentOutOfRangeException.ThrowIfGreaterThan(index, Count);
-            return _messages[(int)(index - 1)].Message;
+            return _messages[(int)(index - Forgotten - 1)].Message;
         }
+    }
+
+    /// <summary>An inbox that has forgotten all of its messages.</summary>
+    /// <param name="count">How many there are.</param>
+    /// <param name="inHash">The running hash after them; zero for none.</param>
+    /// <returns>The inbox.</returns>
+    public static Inbox After(ulong count, in Hash256 inHash) =>
+        new(count, inHash, [], ImmutableDictionary<Hash256, ulong>.Empty.Add(inHash, count));
+
+    /// <summary>Forgets the first messages.</summary>
+    /// <param name="count">How many, counted from message 1; at most <see cref="Count"/>.</param>
+    /// <returns>The inbox without them.</returns>
+    public Inbox Forget(ulong count)
+    {
+        if (count <= Forgotten)
+        {
+            return this;
+        }
+
+        int more = (int)(count - Forgotten);
+        IEnumerable<Hash256> hashes = _messages.Take(more - 1).Select(static old => old.InHash).Append(_forgottenHash);
+        return new Inbox(count, HashAt(count), _messages.RemoveRange(0, more), _counts.RemoveRange(hashes));
     }
 
     /// <summary>How many messages a running hash commits to.</summary>
     /// <param name="inHash">The running hash; zero for none.</param>
-    /// <returns>The number; null where the hash is not known here, or not yet.</returns>
-    public ulong? CountAt(in Hash256 inHash) => inHash.IsZero ? 0 : _counts.TryGetValue(inHash, out ulong count) ? count : null;
+    /// <returns>The number; null where the hash is not known here: not yet, or no longer.</returns>
+    public ulong? CountAt(in Hash256 inHash) => _counts.TryGetValue(inHash, out ulong count) ? count : null;
 
     /// <summary>Adds a message.</summary>
     /// <param name="message">The next one.</param>
@@ -64,21 +98,23 @@ public sealed class Inbox
         }
 
         Hash256 inHash = message.HashAfter(InHash);
-        return new Inbox(_messages.Add((message, inHash)), _counts.SetItem(inHash, message.Index));
+        return new Inbox(
+            Forgotten, _forgottenHash, _messages.Add((message, inHash)), _counts.SetItem(inHash, message.Index));
     }
 
     /// <summary>The transactions of a range of messages.</summary>
-    /// <param name="after">How many messages were consumed before.</param>
+    /// <param name="after">How many messages were consumed before; at least <see cref="Forgotten"/>.</param>
     /// <param name="through">How many are consumed with them; from <paramref name="after"/> to <see cref="Count"/>.</param>
     /// <returns>One transaction for each message, in order.</returns>
     public ImmutableArray<Transactions.Transaction> Transactions(ulong after, ulong through)
     {
         ArgumentOutOfRangeException.ThrowIfGreaterThan(through, Count);
         ArgumentOutOfRangeException.ThrowIfGreaterThan(after, through);
+        ArgumentOutOfRangeException.ThrowIfLessThan(after, Forgotten);
         ImmutableArray<Transactions.Transaction>.Builder deposits = ImmutableArray.CreateBuilder<Transactions.Transaction>((int)(through - after));
         for (ulong index = after + 1; index <= through; index++)
         {
-            (InboxMessage message, Hash256 inHash) = _messages[(int)(index - 1)];
+            (InboxMessage message, Hash256 inHash) = _messages[(int)(index - Forgotten - 1)];
             deposits.Add(message.ToTransaction(inHash));
         }
 

@@ -32,8 +32,9 @@ public static class RebuiltRollup
     {
         ArgumentNullException.ThrowIfNull(deployment);
         GenesisConfig genesis = deployment.Genesis;
+        WatcherOptions watching = WatcherOptionsOf(deployment, genesisHash);
         return new Follower(
-            new RollupWatcher(client, WatcherOptionsOf(deployment, genesisHash)),
+            new RollupWatcher(client, watching with { FirstBlock = FollowerOrigin.FirstL1BlockOf(world) }),
             ReaderOf(genesis, client, blobs),
             world,
             RulesOf(genesis),
@@ -83,6 +84,19 @@ public static class RebuiltRollup
             GenesisHash = genesisHash,
             DeploymentBlock = deployment.DeploymentBlock,
         };
+    }
+
+    /// <summary>The settings of a node's watcher. After a snapshot, it reads L1 only from there on.</summary>
+    /// <param name="deployment">The rollup.</param>
+    /// <param name="replica">The replica's chain.</param>
+    /// <param name="followed">The follower's state.</param>
+    /// <returns>The settings.</returns>
+    public static WatcherOptions WatcherOptionsOf(
+        RollupDeployment deployment, DiskChainStorage replica, WorldState followed)
+    {
+        ArgumentNullException.ThrowIfNull(replica);
+        ulong first = Math.Min(FollowerOrigin.FirstL1BlockOf(replica.World), FollowerOrigin.FirstL1BlockOf(followed));
+        return WatcherOptionsOf(deployment) with { FirstBlock = first };
     }
 
     /// <summary>Opens a follower's state; a new one begins with block 0.</summary>

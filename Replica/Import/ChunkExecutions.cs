@@ -130,6 +130,10 @@ internal sealed class ChunkExecutions(
         }
 
         DepositOutcome outcome = journal.IsReplaying ? L1Inbox.Nothing : inbox.Expect(tree.InHashOf(parent), header.Index, header.InHash);
+
+        // The inbox forgets what proven checkpoints have consumed. Their proof vouches for their deposits.
+        bool isChecked = journal.IsReplaying || (outcome is DepositOutcome.Unknown && IsProven(work));
+        outcome = isChecked ? L1Inbox.Nothing : outcome;
         if (outcome is DepositOutcome.Unknown)
         {
             return Wait(work, ChunkWorkState.Deposits);
@@ -169,9 +173,9 @@ internal sealed class ChunkExecutions(
             return new ChunkStep.Pull(missing);
         }
 
-        if (journal.IsReplaying)
+        if (isChecked)
         {
-            // It was checked before it was journaled.
+            // It was checked before it was journaled or proven.
             deposits = L1Inbox.Leading([.. header.Transactions.Select(hash => work.Bodies[hash])]);
         }
 
@@ -287,6 +291,10 @@ internal sealed class ChunkExecutions(
 
         return taken;
     }
+
+    private bool IsProven(ChunkWork work) => work.IsFromL1 && tree.Tips.Landed.Any(landed =>
+        landed is { Skipped: null, ProvenIn: not null }
+        && (landed.Header.Slot, landed.Header.InHash) == (work.Header.Slot, work.Header.InHash));
 
     private static ChunkStep.Wait Wait(ChunkWork work, ChunkWorkState state)
     {

@@ -83,7 +83,7 @@ public sealed class Follower
         TimeProvider time)
         : this(new WatchReader(watcher, null), new(watcher), reader, world, rules, verifier, options, time)
     {
-        if (_bookmarks!.Find(world) is { } bookmark)
+        if ((_bookmarks!.Find(world) ?? _bookmarks.FindOrigin(world)) is { } bookmark)
         {
             _watcher = new WatchReader(watcher, bookmark.After);
             _chain.Clear();
@@ -133,13 +133,21 @@ public sealed class Follower
     public FollowerProgress Progress => new(
         _watcher.Position?.Number ?? 0, _watcher.Behind, Tip.Posted.Number, _queue.Count, Tip.LastBlock.Number, Tip.LastBlock.StateRoot, _chunks, _transactions);
 
+    /// <summary>Whether to read no further in L1's history for now, which would queue each checkpoint of it.</summary>
+    /// <remarks>
+    /// No later event removes a proven checkpoint. A node's own follower reads on: its keeper needs the newest view.
+    /// </remarks>
+    private bool HasBacklog => _bookmarks is null && View is null && _queue.Count > _options.MaxPerStep
+        && _queue[_options.MaxPerStep - 1].Posted.Number <= _queue[^1].State.Proven.Number;
+
     /// <summary>Reads what is new on L1 and follows some checkpoints.</summary>
     /// <param name="cancellationToken">Ends it between two transactions; nothing is half-done.</param>
     /// <returns>What was found out, in order; none where there is nothing new.</returns>
     public async Task<ImmutableArray<FollowerEvent>> StepAsync(CancellationToken cancellationToken = default)
     {
         List<FollowerEvent> events = [];
-        if ((await _watcher.PollAsync(cancellationToken).ConfigureAwait(false)).TryGet(out ImmutableArray<WatchStep> steps, out _))
+        if (!HasBacklog && (await _watcher.PollAsync(cancellationToken).ConfigureAwait(false))
+            .TryGet(out ImmutableArray<WatchStep> steps, out _))
         {
             foreach (WatchStep step in steps)
             {

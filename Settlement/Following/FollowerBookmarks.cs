@@ -39,13 +39,22 @@ internal sealed class FollowerBookmarks(StoredWatcher watcher)
 
         (ImmutableArray<FollowedCheckpoint> chain, ImmutableArray<Hash256> hashes) = RecordFields.Decode(
             value, static reader => (reader.ReadList(ReadFollowed), reader.ReadList(RecordFields.ReadHash)));
-        return log.FindBlock(chain[^1].Posted.Block.Hash) is { Header: var block }
-            ? new Bookmark(
-                chain.SetItem(chain.Length - 1, chain[^1] with { State = world.Flattened }),
-                hashes,
-                new L1BlockRef(block.Number - 1, block.ParentHash))
+        return FindParent(log, chain[^1].Posted) is { } after
+            ? new Bookmark(chain.SetItem(chain.Length - 1, chain[^1] with { State = world.Flattened }), hashes, after)
             : null;
     });
+
+    /// <summary>Finds the bookmark that a state from a snapshot implies; null unless the log has its block.</summary>
+    public Bookmark? FindOrigin(WorldState world) =>
+        FollowerOrigin.Of(world) is { Checkpoint: var origin, Hashes: var hashes }
+        && origin.BlockHash == world.FlattenedHash
+            ? watcher.Find(log => FindParent(log, origin.Posted) is { } after
+                ? new Bookmark([origin with { State = world.Flattened }], hashes, after)
+                : null)
+            : null;
+
+    private static L1BlockRef? FindParent(WatchLog log, PostedCheckpoint posted) =>
+        log.FindBlock(posted.Block.Hash) is { Header: var block } ? new(block.Number - 1, block.ParentHash) : null;
 
     private static FollowedCheckpoint ReadFollowed(BinaryReader reader)
     {

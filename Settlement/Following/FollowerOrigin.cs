@@ -29,6 +29,15 @@ public sealed record FollowerOrigin(FollowedCheckpoint Checkpoint, ImmutableArra
         }));
     }
 
+    /// <summary>The first L1 block whose events are needed to continue a state.</summary>
+    /// <param name="world">The state.</param>
+    /// <returns>The block of its origin's checkpoint; 0 for a state that began with block 0.</returns>
+    public static ulong FirstL1BlockOf(WorldState world)
+    {
+        ArgumentNullException.ThrowIfNull(world);
+        return Of(world)?.Checkpoint.Posted.Block.Number ?? 0;
+    }
+
     /// <summary>Reads a state's origin; null for a state that began with block 0.</summary>
     internal static FollowerOrigin? Of(WorldState world) => world.ReadOrigin() is not { } stored ? null
         : RecordFields.Decode(stored, static reader =>

@@ -17,6 +17,9 @@ public sealed record RollupState
     /// <summary>Calls that are remembered; of a chain that works there is none.</summary>
     private const int CallsKept = 64;
 
+    /// <summary>Messages that stay in the inbox after a proven checkpoint has consumed them.</summary>
+    private const ulong ProvenMessagesKept = 256;
+
     private RollupState(ImmutableList<PostedCheckpoint> checkpoints) => Checkpoints = checkpoints;
 
     /// <summary>Checkpoints from the proven one to the pending one, by number; the first is the proven one or genesis.</summary>
@@ -25,7 +28,7 @@ public sealed record RollupState
     /// <summary>Committees by epoch.</summary>
     public ImmutableSortedDictionary<ulong, Committee> Committees { get; private init; } = ImmutableSortedDictionary<ulong, Committee>.Empty;
 
-    /// <summary>The messages from L1.</summary>
+    /// <summary>The messages from L1. Those that proven checkpoints have consumed are forgotten over time.</summary>
     public Inbox Inbox { get; private init; } = Inbox.Empty;
 
     /// <summary>Validators that paid for two contradictory signatures, oldest first.</summary>
@@ -149,6 +152,12 @@ public sealed record RollupState
             _ => (this, null),
         };
     }
+
+    /// <summary>Forgets old messages. No checkpoint that can still be posted or removed consumes them.</summary>
+    internal RollupState ForgetProvenMessages() =>
+        Math.Min(Proven.Record.DepositCount, Inbox.Count) is var proven && proven > Inbox.Forgotten + ProvenMessagesKept
+            ? this with { Inbox = Inbox.Forget(proven - ProvenMessagesKept) }
+            : this;
 
     /// <summary>The contract tells the fault first and then what it cost.</summary>
     private RollupState Charge(RollupEvent.ValidatorSlashed slashed, in Hash256 transaction) =>

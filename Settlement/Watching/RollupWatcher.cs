@@ -80,6 +80,9 @@ public sealed class RollupWatcher : IWatchSteps
     internal WatchPlace? Place =>
         _baseBlock is { } deepest ? new WatchPlace(Position!.Value, deepest, Finalized) : null;
 
+    /// <summary>Where it began to read, if that is after the deployment; null else, and after a restart.</summary>
+    internal LogPoint? Origin { get; private set; }
+
     /// <summary>Reads what is new. While history is read each call takes one range of blocks.</summary>
     /// <param name="cancellationToken">Ends the wait.</param>
     /// <returns>The steps since the last call, in order, none where nothing is new; or why L1 gave no answer, with nothing changed.</returns>
@@ -102,13 +105,13 @@ public sealed class RollupWatcher : IWatchSteps
         return failure is not null && steps.Count == 0 ? new L1Result<ImmutableArray<WatchStep>>.Failed(failure) : new L1Result<ImmutableArray<WatchStep>>.Ok([.. steps]);
     }
 
-    /// <summary>Why L1 cannot be read from the deployment on; null if it can.</summary>
+    /// <summary>Why L1 cannot be read from the first needed block on; null if it can.</summary>
     internal static async Task<L1Failure?> ProbeHistoryAsync(
         IL1Client client, WatcherOptions options, CancellationToken cancellationToken) =>
-        (await client.GetBlockAsync(BlockTag.Of(options.DeploymentBlock), cancellationToken).ConfigureAwait(false))
+        (await client.GetBlockAsync(BlockTag.Of(options.StartBlock), cancellationToken).ConfigureAwait(false))
             .TryGet(out L1Block? block, out L1Failure? failure) && block is null
             ? new L1Failure.Unavailable(
-                $"L1 lacks block {options.DeploymentBlock}. Add an endpoint with full history to --l1.")
+                $"L1 lacks block {options.StartBlock}. Add an endpoint with full history to --l1.")
             : failure;
 
     /// <summary>Who contradicts himself is not asked for a while. Where an answer contradicts what was read before, either may be the lie: when it stays, everything is read again, from somebody else.</summary>
@@ -138,6 +141,18 @@ public sealed class RollupWatcher : IWatchSteps
         if (!latest.TryGet(out L1Block? head, out L1Failure? failure) || head is null)
         {
             return failure ?? new L1Failure.Lie(_client.Endpoint, "it has no newest block");
+        }
+
+        if (_baseBlock is null && _options.StartBlock > _options.DeploymentBlock)
+        {
+            if (!(await new OriginSearch(_client, _options).FindAsync(head, cancellationToken).ConfigureAwait(false))
+                .TryGet(out (L1BlockRef Block, RollupState State) origin, out failure))
+            {
+                return failure;
+            }
+
+            (_baseBlock, _base, _next, _isUncertain) = (origin.Block, origin.State, _options.StartBlock, true);
+            Origin = new LogPoint(_next, _base, 0);
         }
 
         // What lies deep enough is read in ranges; the rest has a parent hash for each block.
@@ -438,6 +453,7 @@ public sealed class RollupWatcher : IWatchSteps
         _tracker = null;
         _base = RollupState.Genesis(_options.GenesisHash);
         _baseBlock = null;
+        Origin = null;
         _finalityAskedAt = null;
         _next = _options.DeploymentBlock;
     }

@@ -25,7 +25,8 @@ public sealed class StoredWatcher : IDisposable
         // A commit that a power failure takes back is read from L1 again.
         SyncMode = LmdbSyncMode.Consistent,
         Remedy = "Stop the process and move the folder watcher out of the data folder. The next start reads it from "
-            + "L1 again, which needs an endpoint with all blocks since the deployment (--l1).",
+            + "L1 again, which needs an endpoint with all blocks since the deployment, or since the node's "
+            + "snapshot (--l1).",
     };
 
     private readonly IL1Client _l1;
@@ -53,7 +54,7 @@ public sealed class StoredWatcher : IDisposable
 
     internal WatcherOptions Options { get; }
 
-    internal PostedCheckpoint Genesis => _log.Start.State.Proven;
+    internal PostedCheckpoint Genesis => _log.Genesis.State.Proven;
 
     /// <summary>L1 as of the stored place; null unless that is L1's newest block.</summary>
     internal WatcherView? View { get; private set; }
@@ -244,6 +245,11 @@ public sealed class StoredWatcher : IDisposable
             }
             else if (watcher.Place is { } place && (place != log.Place || !steps.IsEmpty))
             {
+                if (log.Place is null && watcher.Origin is { } origin)
+                {
+                    log.Begin(origin);
+                }
+
                 log.Append(steps, transactions, place);
             }
 

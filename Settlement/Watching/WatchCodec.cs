@@ -126,7 +126,7 @@ internal static class WatchCodec
         static reader =>
             new L1TransactionData(reader.ReadHash(), reader.ReadData(), reader.ReadList(RecordFields.ReadHash)));
 
-    /// <summary>Of the inbox it writes only length and hash: each message is a record of its own.</summary>
+    /// <summary>Of the inbox it writes only the two ends: each message is a record of its own.</summary>
     internal static byte[] Encode(LogPoint point) => RecordFields.Encode(writer =>
     {
         RollupState state = point.State;
@@ -159,30 +159,45 @@ internal static class WatchCodec
             fields.WriteList(call.Paid, RecordFields.WriteAddress);
         });
         writer.Write(point.Ordinal);
+        writer.Write(state.Inbox.Forgotten);
+        writer.WriteHash(state.Inbox.HashAt(state.Inbox.Forgotten));
     });
 
-    internal static LogPoint DecodePoint(byte[] value, Func<ulong, Hash256, Inbox> loadInbox) =>
-        RecordFields.Decode(value, reader => new LogPoint(
-            reader.ReadUInt64(),
-            RollupState.Restore(
-                loadInbox(reader.ReadUInt64(), reader.ReadHash()),
-                reader.ReadList(ReadPosted),
-                reader.ReadList(ReadCommittee),
-                reader.ReadList(static fields => new Punishment(
-                    fields.ReadAddress(),
-                    fields.ReadByte(),
-                    fields.ReadUInt64(),
-                    fields.ReadRef(),
-                    fields.ReadHash(),
-                    fields.ReadUInt256(),
-                    fields.ReadAddress())),
-                reader.ReadList(static fields => new CalledCheckpoint(
-                    fields.ReadHash(),
-                    fields.ReadUInt64(),
-                    fields.ReadUInt64(),
-                    fields.ReadUInt64(),
-                    [.. fields.ReadList(RecordFields.ReadAddress)]))),
-            reader.ReadUInt64()));
+    /// <param name="value">The record.</param>
+    /// <param name="fillInbox">Adds messages to an inbox, up to a count that has a running hash.</param>
+    internal static LogPoint DecodePoint(byte[] value, Func<Inbox, ulong, Hash256, Inbox> fillInbox) =>
+        RecordFields.Decode(value, reader =>
+        {
+            (ulong next, ulong count, Hash256 inHash) = (reader.ReadUInt64(), reader.ReadUInt64(), reader.ReadHash());
+            ImmutableArray<PostedCheckpoint> checkpoints = reader.ReadList(ReadPosted);
+            ImmutableArray<Committee> committees = reader.ReadList(ReadCommittee);
+            ImmutableArray<Punishment> punishments = reader.ReadList(ReadPunishment);
+            ImmutableArray<CalledCheckpoint> calls = reader.ReadList(ReadCall);
+            ulong ordinal = reader.ReadUInt64();
+
+            // A record that ends here is of an inbox that had forgotten nothing.
+            Inbox forgotten = reader.BaseStream.Position == value.Length
+                ? Inbox.Empty
+                : Inbox.After(reader.ReadUInt64(), reader.ReadHash());
+            Inbox inbox = fillInbox(forgotten, count, inHash);
+            return new LogPoint(next, RollupState.Restore(inbox, checkpoints, committees, punishments, calls), ordinal);
+        });
+
+    private static Punishment ReadPunishment(BinaryReader reader) => new(
+        reader.ReadAddress(),
+        reader.ReadByte(),
+        reader.ReadUInt64(),
+        reader.ReadRef(),
+        reader.ReadHash(),
+        reader.ReadUInt256(),
+        reader.ReadAddress());
+
+    private static CalledCheckpoint ReadCall(BinaryReader reader) => new(
+        reader.ReadHash(),
+        reader.ReadUInt64(),
+        reader.ReadUInt64(),
+        reader.ReadUInt64(),
+        [.. reader.ReadList(RecordFields.ReadAddress)]);
 
     private static Committee ReadCommittee(BinaryReader reader) => ((CommitteeResult.Formed)Committee.Of(
         reader.ReadUInt64(), reader.ReadList(RecordFields.ReadAddress), reader.ReadHash())).Committee;

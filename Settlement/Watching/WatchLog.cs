@@ -31,15 +31,23 @@ internal sealed class WatchLog(RecordStore store, WatcherOptions options)
     /// <summary>The most records that one read loads.</summary>
     private const int Page = 1024;
 
+    private static readonly byte[] OriginKey = RecordKey.Of(Heads, 1);
+
     private ulong _ordinal;
 
     /// <summary>How far L1 was read; null while nothing is stored.</summary>
     public WatchPlace? Place { get; private set; }
 
-    /// <summary>The point before the first block.</summary>
-    public LogPoint Start { get; } = new(0, RollupState.Genesis(options.GenesisHash), 0);
+    /// <summary>The point before the deployment.</summary>
+    public LogPoint Genesis { get; } = new(0, RollupState.Genesis(options.GenesisHash), 0);
 
-    /// <summary>Reads the stored place. Records of another rollup are deleted.</summary>
+    /// <summary>The point at which the log begins; null if it has everything since the deployment.</summary>
+    public LogPoint? Origin { get; private set; }
+
+    /// <summary>The point before the first block.</summary>
+    public LogPoint Start => Origin ?? Genesis;
+
+    /// <summary>Reads the stored place. A log of another rollup, or one that begins too late, is emptied.</summary>
     public void Load()
     {
         (Place, _ordinal) = store.Find(RecordKey.Of(Heads, 0)) is not { } head ? default
@@ -50,7 +58,10 @@ internal sealed class WatchLog(RecordStore store, WatcherOptions options)
                     : (new WatchPlace(
                         reader.ReadRef(), reader.ReadRef(), reader.ReadBoolean() ? reader.ReadRef() : null),
                         reader.ReadUInt64()));
-        if (Place is null)
+        Origin = Place is not null && store.Find(OriginKey) is { } origin
+            ? WatchCodec.DecodePoint(origin, FillInbox)
+            : null;
+        if (Place is null || Origin?.Next > options.FirstBlock)
         {
             Clear();
         }
@@ -59,7 +70,15 @@ internal sealed class WatchLog(RecordStore store, WatcherOptions options)
     public void Clear()
     {
         store.Write([], clearsFirst: true);
-        (Place, _ordinal) = (null, 0);
+        (Place, Origin, _ordinal) = (null, null, 0);
+    }
+
+    /// <summary>Lets an empty log begin after the deployment. It counts once steps are appended.</summary>
+    public void Begin(LogPoint origin)
+    {
+        Inbox inbox = origin.State.Inbox;
+        store.Write([(OriginKey, WatchCodec.Encode(origin)), .. MessagesOf(inbox, inbox.Forgotten)]);
+        Origin = origin;
     }
 
     /// <summary>Stores the steps of one poll in one commit. A reorganisation is the first of them.</summary>
@@ -101,7 +120,7 @@ internal sealed class WatchLog(RecordStore store, WatcherOptions options)
     public LogPoint Restore(ulong height)
     {
         LogPoint point = store.ReadBelow(Snapshots, height + 1, 1) is [var snapshot]
-            ? WatchCodec.DecodePoint(snapshot.Value, LoadInbox)
+            ? WatchCodec.DecodePoint(snapshot.Value, FillInbox)
             : Start;
         while (point.Next <= height)
         {
@@ -220,6 +239,14 @@ internal sealed class WatchLog(RecordStore store, WatcherOptions options)
     private static (byte[] Key, byte[]? Value) ChangeOf(L1TransactionData transaction) =>
         (RecordKey.Of(Transactions, transaction.Hash), WatchCodec.Encode(transaction));
 
+    private static IEnumerable<(byte[] Key, byte[]? Value)> MessagesOf(Inbox inbox, ulong after)
+    {
+        for (ulong index = after + 1; index <= inbox.Count; index++)
+        {
+            yield return (RecordKey.Of(Messages, index), WatchCodec.Encode(inbox[index]));
+        }
+    }
+
     private void Add(WatchedBlock block, ulong ordinal, WatchPlace place, Changes changes)
     {
         L1Block header = block.Header;
@@ -246,11 +273,7 @@ internal sealed class WatchLog(RecordStore store, WatcherOptions options)
 
         changes.AddRange(block.Events.Select(static found => found.Event).OfType<RollupEvent.EpochProven>()
             .Select(proof => (RecordKey.Of(ProofHeights, proof.To), (byte[]?)height)));
-        for (ulong index = block.Before.Inbox.Count + 1; index <= block.After.Inbox.Count; index++)
-        {
-            changes.Add((RecordKey.Of(Messages, index), WatchCodec.Encode(block.After.Inbox[index])));
-        }
-
+        changes.AddRange(MessagesOf(block.After.Inbox, block.Before.Inbox.Count));
         if (ordinal % options.SnapshotInterval == 0)
         {
             LogPoint point = new(header.Number + 1, block.After, ordinal);
@@ -277,9 +300,8 @@ internal sealed class WatchLog(RecordStore store, WatcherOptions options)
 
     private LoggedBlock? FindIndexed(byte[] key) => store.Find(key) is { } height ? FindBlock(HeightIn(height)) : null;
 
-    private Inbox LoadInbox(ulong count, Hash256 inHash)
+    private Inbox FillInbox(Inbox inbox, ulong count, Hash256 inHash)
     {
-        Inbox inbox = Inbox.Empty;
         while (inbox.Count < count && store.Find(RecordKey.Of(Messages, inbox.Count + 1)) is { } message)
         {
             inbox = inbox.Add(WatchCodec.DecodeMessage(message));

@@ -12,6 +12,7 @@ internal sealed class WatchReader(StoredWatcher watcher, L1BlockRef? after) : IW
 {
     private int _generation = watcher.Generation;
     private LogPoint? _point;
+    private LogPoint? _start;
     private L1BlockRef? _finalized;
 
     public PostedCheckpoint Genesis => watcher.Genesis;
@@ -43,10 +44,14 @@ internal sealed class WatchReader(StoredWatcher watcher, L1BlockRef? after) : IW
     {
         List<WatchStep> steps = [];
         (L1BlockRef? position, LogPoint? point, L1BlockRef? finalized) = (Position, _point, _finalized);
+
+        // A repaired log can begin at another block, and then counts its blocks differently.
+        point = ReferenceEquals(_start, log.Start) ? point : null;
         if (_generation != watcher.Generation)
         {
             (position, point, finalized) = (null, null, null);
-            steps.Add(new WatchStep.Reorged(new L1BlockRef(watcher.Options.DeploymentBlock, default), log.Start.State));
+            L1BlockRef deployment = new(watcher.Options.DeploymentBlock, default);
+            steps.Add(new WatchStep.Reorged(deployment, log.Genesis.State));
         }
 
         if (position is { } known && log.FindAncestor(known) is { } ancestor)
@@ -76,6 +81,7 @@ internal sealed class WatchReader(StoredWatcher watcher, L1BlockRef? after) : IW
         }
 
         (Position, _point, _finalized, _generation) = (position, point, finalized, watcher.Generation);
+        _start = log.Start;
         Behind = watcher.Behind + unread;
         View = watcher.View is { } view && view.Head.Hash == position?.Hash ? view : null;
         return steps;

@@ -15,7 +15,8 @@ public sealed record WatchedBlock(L1Block Header, ImmutableArray<(RollupEvent Ev
     internal static (WatchedBlock Block, string? Fault) Of(
         L1Block header, ImmutableArray<L1Log> logs, RollupState before)
     {
-        RollupState state = before;
+        // Before the events, so that the state after the block has the messages of each checkpoint posted in it.
+        RollupState state = before.ForgetProvenMessages();
         ImmutableArray<(RollupEvent Event, L1Log Log)> events = [.. logs.Select(log => (RollupEvent.Read(log), log))];
         foreach ((RollupEvent read, L1Log log) in events)
         {

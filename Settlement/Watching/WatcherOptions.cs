@@ -14,6 +14,12 @@ public sealed record WatcherOptions
     /// <summary>Height of the block in which the contract was deployed, or of one before it.</summary>
     public ulong DeploymentBlock { get; init; }
 
+    /// <summary>
+    /// Height of the first block whose events the readers need, such as that of a snapshot's checkpoint. The contract's
+    /// state before it is found in the events just below. Null for whatever is stored, or else for the deployment.
+    /// </summary>
+    public ulong? FirstBlock { get; init; }
+
     /// <summary>Most blocks in one question for events, from 1. Fewer are asked for where a node takes no more; that is found out.</summary>
     public ulong LogRange { get; init; } = 10_000;
 
@@ -22,6 +28,9 @@ public sealed record WatcherOptions
 
     /// <summary>Blocks with events between two stored snapshots of the contract's state, from 1.</summary>
     internal ulong SnapshotInterval { get; init; } = 256;
+
+    /// <summary>Height of the block at which a watcher begins that has read nothing.</summary>
+    internal ulong StartBlock => Math.Max(DeploymentBlock, FirstBlock ?? 0);
 
     /// <summary>Checks the values.</summary>
     /// <returns>A sentence for each that breaks its rule; none where all are good.</returns>

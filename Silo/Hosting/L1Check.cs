@@ -1,3 +1,4 @@
+using Cloud.Replica.Chains;
 using Cloud.Settlement.BlobStores;
 using Cloud.Settlement.JsonRpc;
 using Cloud.Settlement.L1;
@@ -24,6 +25,9 @@ internal sealed class L1Check(IL1Client client)
             ? DateTimeOffset.FromUnixTimeSeconds((long)head.Timestamp)
             : throw new RollupStartException($"L1 gives no newest block: {failure?.Message}", "Wait until the L1 node is in sync, then start again.");
 
+    /// <summary>Whether the node can start from a snapshot, which needs no L1 block as old as the deployment.</summary>
+    internal bool HasSnapshots { get; init; }
+
     /// <summary>Whether it is the L1 of a data folder's rollup.</summary>
     internal async Task HasAsync(RollupDeployment deployment, string dataFolder, Uri address, CancellationToken cancellationToken)
     {
@@ -39,7 +43,10 @@ internal sealed class L1Check(IL1Client client)
         BlockTag first = BlockTag.Of(deployment.DeploymentBlock);
         _ = (await client.GetBlockAsync(first, cancellationToken).ConfigureAwait(false))
             .TryGet(out L1Block? block, out L1Failure? failure);
-        if (block is null && Directory.Exists(Path.Combine(dataFolder, StoredWatcher.FolderName))
+        bool startsLater = HasSnapshots
+            || Directory.Exists(Path.Combine(dataFolder, StoredWatcher.FolderName))
+            || Directory.Exists(Path.Combine(dataFolder, ReplicaFolder.FollowerName));
+        if (block is null && startsLater
             && await HasContractAsync(deployment, cancellationToken).ConfigureAwait(false))
         {
             // L1 has expired the block. The watcher checks that L1's chain continues the stored one.

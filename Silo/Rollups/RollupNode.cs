@@ -316,7 +316,7 @@ public sealed class RollupNode : IAsyncDisposable
             _blobs,
             new RollupL1Options
             {
-                Watcher = RebuiltRollup.WatcherOptionsOf(_deployment),
+                Watcher = RebuiltRollup.WatcherOptionsOf(_deployment, Replica.Disk!, _followed),
                 Folder = Path.Combine(_options.DataFolder, StoredWatcher.FolderName),
                 Context = _deployment.Genesis.Context,
                 Clock = _clock,

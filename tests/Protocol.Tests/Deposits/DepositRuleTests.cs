@@ -64,6 +64,21 @@ public sealed class DepositRuleTests
         Assert.Equal(Hash256.Zero, inbox.HashAt(0));
     }
 
+    [Fact]
+    public void An_inbox_that_forgets_keeps_its_places_and_hashes_and_knows_no_older_one()
+    {
+        Inbox whole = Fill(30_000, 30_000, 30_000, 30_000);
+        Inbox rest = whole.Forget(1).Forget(2).Forget(1);
+
+        Assert.Equal((2UL, 4UL, whole.InHash, whole[3]), (rest.Forgotten, rest.Count, rest.InHash, rest[3]));
+        Assert.Equal(
+            [null, null, 2, 3, 4], Enumerable.Range(0, 5).Select(count => rest.CountAt(whole.HashAt((ulong)count))));
+        Assert.Equal(whole.Transactions(2, 4).Select(one => one.Hash), rest.Transactions(2, 4).Select(one => one.Hash));
+        Assert.Equal(whole.InHash, Inbox.After(3, whole.HashAt(3)).Add(whole[4]).InHash);
+        Assert.IsType<DepositOutcome.Unknown>(DepositRule.Expect(rest, default, 0, whole.HashAt(3), Limits));
+        Assert.Throws<ArgumentOutOfRangeException>(() => rest[2]);
+    }
+
     private static Inbox Fill(params ulong[] gas)
     {
         Inbox inbox = Inbox.Empty;

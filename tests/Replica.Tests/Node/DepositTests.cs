@@ -275,6 +275,29 @@ public sealed class DepositTests
         Assert.Equal(inbox.InHash, next.Header.InHash);
     });
 
+    [Fact]
+    public void A_checkpoint_whose_messages_are_forgotten_is_executed_once_it_is_proven() =>
+        VirtualRun.Run(_time, async () =>
+        {
+            Inbox inbox = With(With(Inbox.Empty, 5), 7);
+            TestNode proposer = await TestNode.OpenAsync(_rollup, _time);
+            await BuryAsync(proposer, 100, inbox);
+            await proposer.BuildAsync(1, 0, isLast: true);
+            TestNode late = await TestNode.OpenAsync(_rollup, _time, source: new PullingSource(proposer));
+            Inbox rest = inbox.Forget(2);
+
+            RollupChange.CheckpointLanded landed = new(1, proposer.Checkpoint(1), AttestationVerdict.Valid);
+            await late.Node.L1MovedAsync(Block(100, rest, landed));
+            await Task.Delay(TimeSpan.FromSeconds(1), _time);
+            Assert.Equal(0UL, late.Node.View.Latest.Number);
+
+            await late.Node.L1MovedAsync(Block(101, rest, new RollupChange.EpochProven(1)));
+            await ShowAsync(late, 102, rest);
+            await Task.Delay(TimeSpan.FromSeconds(1), _time);
+            Assert.Equal(proposer.Node.View.Latest.Id, late.Node.View.Tips.Proven);
+            Assert.Equal((UInt256)12, BalanceAt(late));
+        });
+
     private static Inbox With(Inbox inbox, ulong value) =>
         inbox.Add(new InboxMessage(inbox.Count + 1, Newcomer, Newcomer, value, 21_000, default));
 

@@ -11,6 +11,7 @@ using Cloud.Settlement.Blobs;
 using Cloud.Settlement.BlobStores;
 using Cloud.Settlement.Contracts;
 using Cloud.Settlement.Following;
+using Cloud.Settlement.L1Events;
 using Cloud.Settlement.Tests.Support;
 using Cloud.Settlement.Transactions;
 using Cloud.Settlement.Watching;
@@ -244,6 +245,33 @@ public sealed class FollowerTests(ITestOutputHelper output) : IAsyncLifetime
         Assert.Equal((2UL, _chain.HeadHash), (follower.Tip.Posted.Number, follower.Tip.BlockHash));
     }
 
+    [Fact]
+    public async Task It_reads_no_further_in_history_while_a_step_of_proven_checkpoints_waits()
+    {
+        await PostAsync(1, 1, transfers: 1);
+        await _rollup.SendAsync(RollupCalls.SubmitProof(1, _rollup.Tip, null, await _rollup.ProofAsync(1)));
+        foreach (ulong slot in (ulong[])[2, 3])
+        {
+            await PostAsync(slot, 1, transfers: 1);
+            await _anvil.AskAsync("anvil_mine", 10);
+        }
+
+        using BeaconBlobSource beacon =
+            new(new BeaconOptions { Endpoint = _anvil.Address, BlockId = BeaconBlockId.Number }, TimeProvider.System);
+        FileBlobStore store = new(Path.Combine(_folder, "blobs"));
+        SwitchedBlobs blobs = new() { Source = new BlobArchive(store, null) };
+        Follower follower = Open(blobs, maxPerStep: 1).Follower;
+        for (int step = 0; step < 30; step++)
+        {
+            await follower.StepAsync(Cancel);
+        }
+
+        Assert.Equal(2, follower.Progress.Waiting);
+        blobs.Source = beacon;
+        await FollowAsync(follower);
+        Assert.Equal((3UL, _chain.HeadHash), (follower.Tip.Posted.Number, follower.Tip.BlockHash));
+    }
+
     private async Task<CheckpointData> BuildAsync(ulong slot, int chunks, int transfers, ulong deposits)
     {
         Hash256 inHash = new((await _rollup.QueryAsync("inHashOf", deposits)).Span);
@@ -284,7 +312,8 @@ public sealed class FollowerTests(ITestOutputHelper output) : IAsyncLifetime
 
     private WatcherOptions Options() => new() { Rollup = _rollup.Address, GenesisHash = _rollup.Parameters.GenesisHash, LogRange = 5, ReorgDepth = 10 };
 
-    private (Follower Follower, IDisposable Owned) Open(IBlobSource? blobs = null, TimeProvider? time = null, int maxChunks = int.MaxValue)
+    private (Follower Follower, IDisposable Owned) Open(
+        IBlobSource? blobs = null, TimeProvider? time = null, int maxChunks = int.MaxValue, int maxPerStep = 32)
     {
         time ??= TimeProvider.System;
         WorldState world = TestChain.NewWorld(_folder);
@@ -295,6 +324,7 @@ public sealed class FollowerTests(ITestOutputHelper output) : IAsyncLifetime
             Genesis = TestChain.Genesis,
             Transactions = new TransactionRules { ChainId = TestRollup.L2ChainId, AllowDeposits = true },
             MaxChunks = maxChunks,
+            MaxPerStep = maxPerStep,
         };
         Follower follower = new(
             new RollupWatcher(_anvil.Client, Options()), reader, world, _chain.Rules, new ChunkVerifier(new SenderCache(), time, 1), options, time);
@@ -318,6 +348,18 @@ public sealed class FollowerTests(ITestOutputHelper output) : IAsyncLifetime
         }
 
         throw new InvalidOperationException($"Never caught up: {follower.Progress}.");
+    }
+
+    private sealed class SwitchedBlobs : IBlobSource
+    {
+        public required IBlobSource Source { get; set; }
+
+        public Task<BlobReading> ReadAsync(
+            L1BlockRef block,
+            ulong timestamp,
+            ImmutableArray<Hash256> versionedHashes,
+            CancellationToken cancellationToken = default) =>
+            Source.ReadAsync(block, timestamp, versionedHashes, cancellationToken);
     }
 
     private sealed class ShiftedTime(TimeSpan by) : TimeProvider

@@ -1,0 +1,195 @@
+using System.Collections.Immutable;
+using Cloud.Protocol.Deposits;
+using Cloud.Protocol.Primitives;
+using Cloud.Settlement.Contracts;
+using Cloud.Settlement.L1;
+using Cloud.Settlement.L1Events;
+
+namespace Cloud.Settlement.Watching;
+
+/// <summary>Finds the contract's state before a block from the newest events below it. For one search.</summary>
+/// <remarks>
+/// It goes back to the checkpoint that was proven then, to its committee, and to the first message that it had not
+/// consumed. Older committees and messages, punishments and calls are left out. The watcher compares the result with
+/// the contract, as it does with all that it reads in ranges.
+/// </remarks>
+/// <param name="client">L1. It needs no old state, and no block below those events.</param>
+/// <param name="options">The rollup, and the block.</param>
+internal sealed class OriginSearch(IL1Client client, WatcherOptions options)
+{
+    // L1 blocks of one query for logs: few, so that little is asked for below the last event that is needed.
+    private const ulong Range = 256;
+
+    // The last one that was posted under each number.
+    private readonly Dictionary<ulong, (RollupEvent.CheckpointProposed Event, L1Log Log)> _checkpoints = [];
+
+    // Committees and messages, newest first.
+    private readonly List<(RollupEvent Event, L1Log Log)> _others = [];
+    private ulong? _pending;
+    private ulong? _proven;
+    private ulong? _oldestEpoch;
+    private ulong _messagesBelow;
+    private ulong _epochSlots;
+
+    private ulong Last => options.StartBlock - 1;
+
+    private CheckpointRecord? Proven =>
+        _proven is { } number && _checkpoints.TryGetValue(number, out var found) ? found.Event.Record : null;
+
+    private bool HasAll =>
+        Proven is { } proven && _oldestEpoch <= proven.Slot / _epochSlots && _messagesBelow <= proven.DepositCount;
+
+    /// <summary>Finds the block below <see cref="WatcherOptions.StartBlock"/>, and the state after it.</summary>
+    /// <param name="head">L1's newest block.</param>
+    /// <param name="token">Ends the wait.</param>
+    internal async Task<L1Result<(L1BlockRef Block, RollupState State)>> FindAsync(
+        L1Block head, CancellationToken token)
+    {
+        if (!(await ReadBlockAsync(Last, token).ConfigureAwait(false)).TryGet(out L1Block? last, out L1Failure? failure)
+            || !(await CallAsync("epochSlots", null, head, token).ConfigureAwait(false))
+                .TryGet(out Hash256 epochSlots, out failure)
+            || !(await CountMessagesAsync(head, token).ConfigureAwait(false)).TryGet(out _messagesBelow, out failure))
+        {
+            return new L1Result<(L1BlockRef, RollupState)>.Failed(failure);
+        }
+
+        _epochSlots = Math.Max(1, NumberIn(epochSlots));
+        for (ulong end = Last + 1; end > options.DeploymentBlock && !HasAll;)
+        {
+            ulong from = Math.Max(options.DeploymentBlock, end - Math.Min(end, Math.Min(Range, options.LogRange)));
+            if (!(await client.GetLogsAsync(new LogFilter(options.Rollup, from, end - 1), token).ConfigureAwait(false))
+                .TryGet(out ImmutableArray<L1Log> logs, out failure))
+            {
+                return new L1Result<(L1BlockRef, RollupState)>.Failed(failure);
+            }
+
+            for (int i = logs.Length - 1; i >= 0; i--)
+            {
+                Add(logs[i]);
+            }
+
+            end = from;
+        }
+
+        return (await BuildAsync(last, head, token).ConfigureAwait(false)).Map(state =>
+            new L1Result<(L1BlockRef, RollupState)>.Ok((new L1BlockRef(last.Number, last.Hash), state)));
+    }
+
+    private static ulong NumberIn(Hash256 word) => new AbiReader(word.ToArray()).UInt64();
+
+    /// <summary>Takes the next older event.</summary>
+    private void Add(L1Log log)
+    {
+        RollupEvent read = RollupEvent.Read(log);
+        switch (read)
+        {
+            case RollupEvent.CheckpointProposed posted:
+                _pending ??= posted.Number;
+                _checkpoints.TryAdd(posted.Number, (posted, log));
+                break;
+            case RollupEvent.CheckpointInvalidated invalidated:
+                _pending ??= invalidated.Number - 1;
+                break;
+            case RollupEvent.ChainPruned pruned:
+                _pending ??= pruned.ProvenNumber;
+                break;
+            case RollupEvent.EpochProven proof:
+                _proven ??= proof.To;
+                break;
+            case RollupEvent.CommitteeDrawn drawn:
+                _oldestEpoch = drawn.Epoch;
+                _others.Add((read, log));
+                break;
+            case RollupEvent.DepositQueued queued:
+                _messagesBelow = queued.Index - 1;
+                _others.Add((read, log));
+                break;
+            default:
+                break;
+        }
+    }
+
+    private async Task<L1Result<RollupState>> BuildAsync(L1Block last, L1Block head, CancellationToken token)
+    {
+        L1Failure? failure;
+        List<PostedCheckpoint> checkpoints = _proven is null ? [RollupState.Genesis(options.GenesisHash).Proven] : [];
+        for (ulong number = _proven ?? 1; number <= Math.Max(_proven ?? 0, _pending ?? 0); number++)
+        {
+            if (!_checkpoints.TryGetValue(number, out (RollupEvent.CheckpointProposed Event, L1Log Log) found))
+            {
+                return Lie($"the event of checkpoint {number} is missing");
+            }
+
+            if (!(await ReadBlockAsync(found.Log.BlockNumber, token).ConfigureAwait(false))
+                .TryGet(out L1Block? block, out failure))
+            {
+                return new L1Result<RollupState>.Failed(failure);
+            }
+
+            checkpoints.AddRange(PostedCheckpoint.In(block, [found.Log]));
+        }
+
+        if (!(await CallAsync("inHashOf", _messagesBelow, head, token).ConfigureAwait(false))
+            .TryGet(out Hash256 inHash, out failure))
+        {
+            return new L1Result<RollupState>.Failed(failure);
+        }
+
+        RollupState state = RollupState.Restore(Inbox.After(_messagesBelow, inHash), checkpoints, [], [], []);
+        foreach ((RollupEvent read, L1Log log) in Enumerable.Reverse(_others))
+        {
+            (state, string? fault) = state.Apply(last, log, read);
+            if (fault is not null)
+            {
+                return Lie(fault);
+            }
+        }
+
+        return state.Inbox.Forgotten > state.Proven.Record.DepositCount
+            ? Lie($"the event of message {state.Inbox.Forgotten} is missing")
+            : new L1Result<RollupState>.Ok(state);
+    }
+
+    /// <summary>How many messages were queued below the block. Few nodes could answer a call at that block.</summary>
+    private async Task<L1Result<ulong>> CountMessagesAsync(L1Block head, CancellationToken token)
+    {
+        for (ulong from = Last + 1; from <= head.Number; from += options.LogRange)
+        {
+            LogFilter range = new(options.Rollup, from, Math.Min(head.Number, from + options.LogRange - 1));
+            if (!(await client.GetLogsAsync(range, token).ConfigureAwait(false))
+                .TryGet(out ImmutableArray<L1Log> logs, out L1Failure? failure))
+            {
+                return new L1Result<ulong>.Failed(failure);
+            }
+
+            if (logs.Select(RollupEvent.Read).OfType<RollupEvent.DepositQueued>().FirstOrDefault() is { } next)
+            {
+                return new L1Result<ulong>.Ok(next.Index - 1);
+            }
+        }
+
+        return (await CallAsync("depositCount", null, head, token).ConfigureAwait(false))
+            .Map(static count => new L1Result<ulong>.Ok(NumberIn(count)));
+    }
+
+    private async Task<L1Result<Hash256>> CallAsync(
+        string function, ulong? argument, L1Block at, CancellationToken token)
+    {
+        L1Call call = new(options.Rollup, RollupCalls.Query(function, argument));
+        return (await client.CallAsync(call, BlockTag.Of(at.Number), token).ConfigureAwait(false)).Map<Hash256>(
+            outcome => outcome is CallOutcome.Returned { Data: { Length: Hash256.Length } word }
+                ? new L1Result<Hash256>.Ok(new Hash256(word.Span))
+                : new L1Result<Hash256>.Failed(
+                    new L1Failure.Lie(client.Endpoint, $"the rollup's contract does not answer {function}")));
+    }
+
+    private async Task<L1Result<L1Block>> ReadBlockAsync(ulong number, CancellationToken token) =>
+        (await client.GetBlockAsync(BlockTag.Of(number), token).ConfigureAwait(false)).Map<L1Block>(
+            block => block is not null
+                ? new L1Result<L1Block>.Ok(block)
+                : new L1Result<L1Block>.Failed(new L1Failure.Unavailable(
+                    $"L1 lacks block {number}. Start from a newer snapshot, or add an endpoint that has it to --l1.")));
+
+    private L1Result<RollupState>.Failed Lie(string what) =>
+        new(new L1Failure.Lie(client.Endpoint, $"below block {options.StartBlock} {what}"));
+}

@@ -1,0 +1,80 @@
+using System.Collections.Immutable;
+using Cloud.Protocol.Deposits;
+using Cloud.Protocol.Primitives;
+using Cloud.Settlement.Contracts;
+using Cloud.Settlement.L1;
+using Cloud.Settlement.L1Events;
+using Cloud.Settlement.Tests.Support;
+using Cloud.Settlement.Watching;
+using Cloud.Storage.Lmdb;
+using Cloud.Storage.Records;
+
+namespace Cloud.Settlement.Tests.Watching;
+
+public sealed class WatchLogTests
+{
+    private const ulong PerBlock = 50;
+    private const ulong Kept = 256;
+
+    private static readonly Address Rollup = Address.Parse(new string('1', 40));
+
+    [Fact]
+    public void A_restart_loads_no_more_deposits_for_an_older_chain_and_every_block_has_those_of_its_checkpoint()
+    {
+        using TemporaryFolder folder = new();
+        using RecordStore store = RecordStore.Open(
+            folder.Path,
+            new LmdbOptions { Format = "test", MapSize = 1 << 24, SyncMode = LmdbSyncMode.None, Remedy = "None." });
+        WatcherOptions options = new() { Rollup = Rollup, GenesisHash = default, SnapshotInterval = 8 };
+        WatchLog log = new(store, options);
+        log.Load();
+        (RollupState state, Inbox whole) = (log.Start.State, Inbox.Empty);
+        for (ulong number = 1; number <= 43; number++)
+        {
+            L1Block header = new(number, Word(number), Word(number - 1), number, default, 0, 0, 0);
+            (WatchedBlock block, string? fault) = WatchedBlock.Of(header, LogsOf(header, ref whole), state);
+            Assert.Null(fault);
+            L1BlockRef id = new(number, header.Hash);
+            log.Append([new WatchStep.Added(block)], [], new WatchPlace(id, id, null));
+            state = block.After;
+            Assert.Equal((number - 1) * PerBlock, state.Inbox.CountAt(whole.HashAt((number - 1) * PerBlock)));
+        }
+
+        WatchLog reopened = new(store, options);
+        reopened.Load();
+        foreach (ulong height in (ulong[])[11, 43])
+        {
+            Inbox inbox = reopened.Restore(height).State.Inbox;
+            Assert.Equal((height * PerBlock, Kept + PerBlock), (inbox.Count, inbox.Count - inbox.Forgotten));
+            Assert.Equal(whole.HashAt(inbox.Count), inbox.InHash);
+        }
+
+        // A reader that is behind gets the old ones.
+        Assert.Equal(whole[1], reopened.Restore(1).State.Inbox[1]);
+    }
+
+    private static Hash256 Word(ulong number) => new(new AbiTuple().Add(number).Encode());
+
+    /// <summary>Deposits, a checkpoint that consumes them, and its proof.</summary>
+    private static ImmutableArray<L1Log> LogsOf(L1Block block, ref Inbox inbox)
+    {
+        List<L1Log> logs = [];
+        while (inbox.Count < block.Number * PerBlock)
+        {
+            inbox = inbox.Add(new InboxMessage(inbox.Count + 1, default, default, 1, 21_000, default));
+            AbiTuple data = new AbiTuple().Add(1UL).Add(21_000UL).AddBytes([]).Add(inbox.InHash);
+            Add("DepositQueued", [Word(inbox.Count), default, default], data);
+        }
+
+        Hash256 number = Word(block.Number);
+        Add("CheckpointProposed", [number, number], new AbiTuple().Add(number).Add(number).Add(inbox.Count));
+        Add("EpochProven", [number, number], new AbiTuple().Add(number));
+        return [.. logs];
+
+        void Add(string name, Hash256[] keys, AbiTuple data)
+        {
+            ImmutableArray<Hash256> topics = [ContractArtifact.Rollup.Topic(name), .. keys];
+            logs.Add(new L1Log(Rollup, topics, data.Encode(), block.Number, block.Hash, default, 0));
+        }
+    }
+}
