@@ -13,6 +13,7 @@ using Cloud.Settlement.Rollups;
 using Cloud.Settlement.Watching;
 using Cloud.Silo.Operating;
 using Cloud.Silo.Rollups;
+using Cloud.Silo.Runtime;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 
@@ -156,6 +157,11 @@ internal sealed partial class NodeWatch(
             "preconf.validators.failing", () => _duties.Failing, "{validator}", "Validators that miss every duty");
         meter.CreateObservableGauge(
             "preconf.publisher.runway", Runway, "{checkpoint}", "Checkpoints that the publisher can still pay for");
+        meter.CreateObservableGauge(
+            "preconf.heap",
+            static () => CollectedHeap.UsedIn(GC.GetGCMemoryInfo()),
+            "By",
+            "Managed heap of the process after the last collection");
 
         // The label tells the replicas of one rollup from those of another.
         KeyValuePair<string, object?> rollup = new("rollup", Replica.Genesis.Rollup.ToString());
