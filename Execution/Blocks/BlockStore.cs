@@ -127,36 +127,13 @@ public sealed class BlockStore : IDisposable
     /// <param name="receipts">Its receipts, one for each transaction.</param>
     /// <exception cref="ArgumentException">The block is not a child of the newest one, or the receipts are not as many as the transactions.</exception>
     /// <exception cref="StorageException">Nothing was written.</exception>
-    public void Append(Block block, IReadOnlyList<Receipt> receipts)
+    public void Append(Block block, IReadOnlyList<Receipt> receipts) => _environment.Write(Appending(block, receipts));
+
+    /// <summary>Appends several blocks in one commit.</summary>
+    internal void Append(IEnumerable<(Block Block, IReadOnlyList<Receipt> Receipts)> blocks)
     {
-        if (receipts.Count != block.Transactions.Length)
-        {
-            throw new ArgumentException($"Block {block.Header.Number} has {block.Transactions.Length} transactions and {receipts.Count} receipts.", nameof(receipts));
-        }
-
-        byte[] body = block.Encode();
-        byte[] encodedReceipts = Encode(receipts);
-        Bloom bloom = Bloom.Of(receipts);
-        _environment.Write(transaction =>
-        {
-            Span<byte> number = stackalloc byte[NumberLength];
-            if (HeadOf(transaction) is { } head)
-            {
-                Hash256 parent = HashOf(transaction, head);
-                if (block.Header.Number != head + 1 || block.Header.ParentHash != parent)
-                {
-                    throw new ArgumentException($"Block {block.Header.Number} is no child of block {head}, {parent}.", nameof(block));
-                }
-            }
-
-            BinaryPrimitives.WriteUInt64BigEndian(number, block.Header.Number);
-            transaction.Append(_blocks, number, body);
-            transaction.Append(_receipts, number, encodedReceipts);
-            transaction.Append(_blooms, number, bloom.Span);
-            Hash256 hash = block.Hash;
-            transaction.Put(_numbers, Hash256.AsSpan(in hash), number);
-            _transactions.Add(transaction, block.Header.Number, block.Transactions);
-        });
+        List<Action<LmdbWriteTransaction>> writes = [.. blocks.Select(next => Appending(next.Block, next.Receipts))];
+        _environment.Write(transaction => writes.ForEach(write => write(transaction)));
     }
 
     /// <summary>Keeps headers of blocks below the first one, for <see cref="TryGetHeader"/>.</summary>
@@ -369,6 +346,43 @@ public sealed class BlockStore : IDisposable
         byte[] key = new byte[NumberLength];
         BinaryPrimitives.WriteUInt64BigEndian(key, number);
         return key;
+    }
+
+    /// <summary>Encodes a block, and returns the write that appends it.</summary>
+    private Action<LmdbWriteTransaction> Appending(Block block, IReadOnlyList<Receipt> receipts)
+    {
+        if (receipts.Count != block.Transactions.Length)
+        {
+            throw new ArgumentException(
+                $"Block {block.Header.Number} has {block.Transactions.Length} transactions and {receipts.Count} "
+                    + "receipts.",
+                nameof(receipts));
+        }
+
+        byte[] body = block.Encode();
+        byte[] encodedReceipts = Encode(receipts);
+        Bloom bloom = Bloom.Of(receipts);
+        return transaction =>
+        {
+            Span<byte> number = stackalloc byte[NumberLength];
+            if (HeadOf(transaction) is { } head)
+            {
+                Hash256 parent = HashOf(transaction, head);
+                if (block.Header.Number != head + 1 || block.Header.ParentHash != parent)
+                {
+                    throw new ArgumentException(
+                        $"Block {block.Header.Number} is no child of block {head}, {parent}.", nameof(block));
+                }
+            }
+
+            BinaryPrimitives.WriteUInt64BigEndian(number, block.Header.Number);
+            transaction.Append(_blocks, number, body);
+            transaction.Append(_receipts, number, encodedReceipts);
+            transaction.Append(_blooms, number, bloom.Span);
+            Hash256 hash = block.Hash;
+            transaction.Put(_numbers, Hash256.AsSpan(in hash), number);
+            _transactions.Add(transaction, block.Header.Number, block.Transactions);
+        };
     }
 
     private string? FindFault(Block block)

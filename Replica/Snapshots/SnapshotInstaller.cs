@@ -7,6 +7,7 @@ using Cloud.Replica.Chains;
 using Cloud.Replica.Node;
 using Cloud.Settlement.Following;
 using Cloud.Settlement.L1;
+using Cloud.Settlement.Watching;
 using Cloud.Silo.Rollups;
 using Cloud.Storage;
 using Cloud.Storage.Journals;
@@ -46,6 +47,26 @@ public sealed class SnapshotInstaller(SnapshotStore store, RollupDeployment depl
     public Task<SnapshotManifest> InstallStateAsync(string folder, CancellationToken cancellationToken = default) =>
         InstallAsync(folder, null, cancellationToken);
 
+    /// <summary>Writes the journal of a replica whose stored blocks end with a proven checkpoint.</summary>
+    internal static async Task WriteJournalAsync(string replica, PostedCheckpoint posted, CheckpointHeader header)
+    {
+        ChainStart start = new(
+            new BlockId(header.FirstBlock + header.Chunks - 1, header.BlockHash),
+            header.Slot,
+            posted.Number,
+            posted.Block,
+            CheckpointHash: header.Hash,
+            InHash: header.InHash);
+        NodeRecord first =
+            new NodeRecord.Rebase(DateTimeOffset.FromUnixTimeSeconds((long)posted.Timestamp), start, 0, []);
+        Journal journal =
+            Journal.Open(ReplicaFolder.JournalOf(replica), new JournalOptions { Format = NodeRecord.Format }, out _);
+        await using (journal.ConfigureAwait(false))
+        {
+            _ = await journal.AppendAsync(NodeRecordCodec.Encode(first, static _ => 0)).ConfigureAwait(false);
+        }
+    }
+
     private static async Task WriteReplicaAsync(
         string replica, string state, ProvenCheckpoints.Proven proven, SnapshotBlocks blocks)
     {
@@ -64,22 +85,7 @@ public sealed class SnapshotInstaller(SnapshotStore store, RollupDeployment depl
             stored.Append(blocks.Block, blocks.Receipts);
         }
 
-        CheckpointHeader header = proven.Header;
-        ChainStart start = new(
-            new BlockId(proven.LastBlock, header.BlockHash),
-            header.Slot,
-            proven.Posted.Number,
-            proven.Posted.Block,
-            CheckpointHash: header.Hash,
-            InHash: header.InHash);
-        NodeRecord first = new NodeRecord.Rebase(
-            DateTimeOffset.FromUnixTimeSeconds((long)proven.Posted.Timestamp), start, 0, []);
-        Journal journal =
-            Journal.Open(ReplicaFolder.JournalOf(replica), new JournalOptions { Format = NodeRecord.Format }, out _);
-        await using (journal.ConfigureAwait(false))
-        {
-            _ = await journal.AppendAsync(NodeRecordCodec.Encode(first, static _ => 0)).ConfigureAwait(false);
-        }
+        await WriteJournalAsync(replica, proven.Posted, proven.Header).ConfigureAwait(false);
     }
 
     private static void MoveIfMissing(string draft, string folder)

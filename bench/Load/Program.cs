@@ -2,6 +2,7 @@ using System.CommandLine;
 using Cloud.Bench;
 using Cloud.Cli.CommandLine;
 using Cloud.Load;
+using Cloud.Load.Age;
 using Cloud.Protocol.Batches;
 using Cloud.Silo.Runtime;
 using Microsoft.Extensions.Configuration;
@@ -144,7 +145,11 @@ command.Add(load);
 command.Add(kills);
 command.Add(silos);
 command.Add(rollups);
+command.Add(AgeCommand.Create());
 command.Add(child);
 IConfiguration variables = new ConfigurationBuilder().AddEnvironmentVariables().Build();
-using RuntimeTuning? tuning = RuntimeTuning.Start(variables, TimeProvider.System);
+
+// The age drill runs no node in this process, and forced collections would slow down the making of its chain.
+using RuntimeTuning? tuning =
+    args is [AgeCommand.Name, ..] ? null : RuntimeTuning.Start(variables, TimeProvider.System);
 return await ScriptCommand.RunAsync(command, args);

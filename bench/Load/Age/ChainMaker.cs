@@ -1,0 +1,106 @@
+using System.Diagnostics;
+using Cloud.Protocol.Blocks;
+using Cloud.Protocol.Messages;
+using Cloud.Protocol.Primitives;
+using Cloud.Replica.Chains;
+using Cloud.Replica.Snapshots;
+using Cloud.Settlement.Deployment;
+using Cloud.Settlement.Following;
+using Cloud.Settlement.L1;
+using Cloud.Settlement.Watching;
+using Cloud.Silo.Rollups;
+using Cloud.Testing.L1;
+using static System.FormattableString;
+
+namespace Cloud.Load.Age;
+
+/// <summary>Makes the data folder of a node that has run a rollup from a time in the past until minutes ago.</summary>
+internal static class ChainMaker
+{
+    private static readonly TimeSpan ReportInterval = TimeSpan.FromSeconds(30);
+
+    /// <summary>Ten blocks to a checkpoint, and a withdrawal delay that a run can wait for.</summary>
+    internal static RollupPlan Plan { get; } = new()
+    {
+        Slot = TimeSpan.FromSeconds(10),
+        Chunk = TimeSpan.FromSeconds(1),
+        WithdrawalDelay = TimeSpan.FromSeconds(2),
+        Accounts = ChainTraffic.Accounts,
+    };
+
+    internal static async Task MakeAsync(MadeChain chain, ChainSize size, CancellationToken token)
+    {
+        RollupDeployment deployment = await DeployAsync(chain, size, token);
+        string replica = Path.Combine(chain.Data, ReplicaFolder.Name);
+        List<CheckpointHeader> checkpoints = [];
+        (BlockHeader Head, Hash256[] Hashes, Hash256 Withdrawal) end;
+        using (BlockMaker maker = new(replica, size, deployment.Genesis))
+        {
+            for (long reported = Stopwatch.GetTimestamp(); checkpoints.Count < size.Checkpoints;)
+            {
+                token.ThrowIfCancellationRequested();
+                checkpoints.Add(maker.MakeCheckpoint(checkpoints.LastOrDefault()));
+                if (Stopwatch.GetElapsedTime(reported) > ReportInterval)
+                {
+                    reported = Stopwatch.GetTimestamp();
+                    Console.WriteLine(Invariant($"  block {maker.Head.Number} of {size.Blocks}"));
+                }
+            }
+
+            end = (maker.Head, maker.Finish(), maker.Withdrawal);
+        }
+
+        L1History history = new(deployment.Genesis, size, [.. checkpoints]);
+        deployment = deployment with
+        {
+            DeploymentBlock = L1History.DeploymentBlock,
+            DeploymentHash = history.HashOf(L1History.DeploymentBlock),
+        };
+        deployment.Save(chain.Data);
+        MadeChain.Copy(ReplicaFolder.StateOf(replica), Path.Combine(chain.Data, ReplicaFolder.FollowerName));
+
+        // With the least depth, the watcher reads up to the block before the newest in ranges.
+        using StoredWatcher watcher = StoredWatcher.Open(
+            Path.Combine(chain.Data, StoredWatcher.FolderName),
+            new L1Client(history),
+            RebuiltRollup.WatcherOptionsOf(deployment) with { ReorgDepth = 2 });
+        while (watcher.Find(static log => log.Place)?.Position.Number != history.End - 1)
+        {
+            await watcher.PollAsync(token);
+            if (watcher.Problem is { } problem)
+            {
+                throw new InvalidOperationException($"The watcher rejects the made history: {problem.Message}");
+            }
+        }
+
+        PostedCheckpoint last = watcher.FindCheckpoint((ulong)size.Checkpoints)!.Posted;
+        new FollowerBookmarks(watcher).Add([new(last, checkpoints[^1], end.Head, end.Hashes[^1], null)], end.Hashes);
+        await SnapshotInstaller.WriteJournalAsync(replica, last, checkpoints[^1]);
+        chain.Save(size, checkpoints, end.Withdrawal);
+    }
+
+    /// <summary>Deploys the real contracts on an anvil whose clock is before the chain's genesis.</summary>
+    private static async Task<RollupDeployment> DeployAsync(MadeChain chain, ChainSize size, CancellationToken token)
+    {
+        TimeSpan age = (Plan.Slot * (size.Checkpoints + 2)) + AgedL1.Pause;
+        long genesis = (TimeProvider.System.GetUtcNow() - age).ToUnixTimeSeconds();
+        await using AnvilProcess anvil =
+            await AnvilProcess.StartAsync(["--timestamp", Invariant($"{genesis - 3600}")], token);
+        Directory.CreateDirectory(chain.Data);
+        RollupKeys keys = RollupKeys.LoadOrCreate(Path.Combine(chain.Data, RollupKeys.FileName), Plan.CommitteeSize);
+        RollupProvisioner provisioner = new(
+            anvil.Client, AnvilProcess.ChainId, LocalL1.Rich, TimeSpan.FromMilliseconds(5), TimeProvider.System);
+        ProvisioningOutcome outcome = await provisioner.DeployAsync(
+            Plan,
+            keys,
+            DateTimeOffset.FromUnixTimeSeconds(genesis),
+            (_, cancel) => anvil.AskAsync("evm_mine", [genesis], cancel),
+            null,
+            token);
+        await using FileStream state = File.Create(chain.DeployedL1);
+        await anvil.CopyStateAsync(state, token);
+        return outcome is ProvisioningOutcome.Failed failed
+            ? throw new InvalidOperationException($"The rollup was not deployed: {failed.What}")
+            : ((ProvisioningOutcome.Deployed)outcome).Deployment;
+    }
+}

@@ -1,0 +1,145 @@
+using System.Diagnostics;
+using System.Globalization;
+using System.Net;
+using System.Net.Http.Json;
+using System.Net.Sockets;
+using System.Text.Json;
+using System.Text.Json.Nodes;
+using Cloud.Settlement.JsonRpc;
+using Cloud.Testing;
+
+namespace Cloud.Load.Age;
+
+/// <summary>The program <c>preconf-cloud</c> on a data folder, seen through its public routes.</summary>
+internal sealed class NodeProcess : IAsyncDisposable
+{
+    private static readonly TimeSpan Poll = TimeSpan.FromMilliseconds(25);
+    private static readonly TimeSpan Patience = TimeSpan.FromMinutes(10);
+    private static readonly TimeSpan StopLimit = TimeSpan.FromSeconds(30);
+
+    private readonly Process _process;
+    private readonly HttpClient _http;
+    private readonly string _log;
+
+    /// <param name="data">The data folder. The log is a file beside it.</param>
+    /// <param name="l1">L1's address.</param>
+    /// <param name="blobs">The store of blobs.</param>
+    /// <param name="snapshots">The store of snapshots; empty for none.</param>
+    internal NodeProcess(string data, string l1, string blobs, string snapshots = "")
+    {
+        using (TcpListener free = new(IPAddress.Loopback, 0))
+        {
+            free.Start();
+            Address = $"http://{free.LocalEndpoint}";
+        }
+
+        _log = $"{data}.log";
+        _http = new HttpClient { BaseAddress = new Uri(Address) };
+        Rpc = new HttpJsonRpc(new Uri($"{Address}/rpc"), TimeSpan.FromMinutes(1), 64 << 20, TimeProvider.System);
+        ProcessStartInfo start = StartOf(
+            "preconf-cloud", _log, ["--data", data, "--l1", l1, "--blobs", blobs, "--listen", Address]);
+        start.Environment["PRECONF_L1_KEY"] = TestAccount.Of(0).PrivateKey;
+        start.Environment["Silo__Snapshots"] = snapshots;
+        _process = Process.Start(start)!;
+    }
+
+    internal string Address { get; }
+
+    internal HttpJsonRpc Rpc { get; }
+
+    /// <summary>Shuts it down gracefully.</summary>
+    public async ValueTask DisposeAsync()
+    {
+        if (!_process.HasExited)
+        {
+            string id = _process.Id.ToString(CultureInfo.InvariantCulture);
+            using Process signal = Process.Start("/bin/sh", ["-c", "kill -TERM \"$1\"", "sh", id]);
+            await signal.WaitForExitAsync();
+            if (!_process.WaitForExit(StopLimit))
+            {
+                _process.Kill();
+                await _process.WaitForExitAsync();
+            }
+        }
+
+        _process.Dispose();
+        _http.Dispose();
+        Rpc.Dispose();
+    }
+
+    /// <summary>Runs a command of <c>cloud</c> with the key of the made chain's user.</summary>
+    internal static async Task RunCloudAsync(string log, string[] words, CancellationToken token)
+    {
+        ProcessStartInfo start = StartOf("cloud", log, words);
+        start.Environment["PRECONF_L1_KEY"] = ChainTraffic.User.PrivateKey;
+        using Process cloud = Process.Start(start)!;
+        try
+        {
+            await cloud.WaitForExitAsync(token).WaitAsync(Patience, TimeProvider.System, token);
+        }
+        finally
+        {
+            cloud.Kill();
+        }
+
+        if (cloud.ExitCode != 0)
+        {
+            throw new InvalidOperationException($"cloud {words[0]} failed; see {log}");
+        }
+    }
+
+    /// <summary>Waits until its health check says ready, and its replica has followed L1 up to a block.</summary>
+    internal Task ReadyAsync(ulong l1Block, CancellationToken token) => UntilAsync(
+        "ready",
+        async () =>
+        {
+            using HttpResponseMessage health = await _http.GetAsync(new Uri("/health/ready", UriKind.Relative), token);
+            return health.IsSuccessStatusCode && await ReadTipAsync("l1Head", token) >= l1Block;
+        },
+        token);
+
+    /// <summary>The height of a tip of the Status API; null while there is none.</summary>
+    internal async Task<ulong?> ReadTipAsync(string name, CancellationToken token) =>
+        (ulong?)(await _http.GetFromJsonAsync<JsonNode>("/api/v1/tips", token))?[name]?["number"];
+
+    /// <summary>Bytes in the managed heap after the last collection.</summary>
+    internal async Task<double> ReadHeapAsync(CancellationToken token) => double.Parse(
+        (await _http.GetStringAsync(new Uri("/metrics", UriKind.Relative), token)).Split('\n')
+            .Single(static line => line.StartsWith("preconf_heap_bytes", StringComparison.Ordinal)).Split(' ')[1],
+        CultureInfo.InvariantCulture);
+
+    internal async Task<JsonElement> AskAsync(string method, JsonArray parameters, CancellationToken token) =>
+        (await Rpc.CallAsync(method, parameters, token)).Require();
+
+    internal async Task UntilAsync(string state, Func<Task<bool>> holds, CancellationToken token)
+    {
+        for (long begin = Stopwatch.GetTimestamp(); !await HoldsAsync(); await Task.Delay(Poll, token))
+        {
+            if (_process.HasExited || Stopwatch.GetElapsedTime(begin) > Patience)
+            {
+                throw new InvalidOperationException($"the node is not {state}; see {_log}");
+            }
+        }
+
+        async Task<bool> HoldsAsync()
+        {
+            try
+            {
+                return await holds();
+            }
+            catch (HttpRequestException)
+            {
+                // It does not listen yet.
+                return false;
+            }
+        }
+    }
+
+    private static ProcessStartInfo StartOf(string program, string log, string[] arguments)
+    {
+        string file = Path.Combine(AppContext.BaseDirectory, $"{program}.dll");
+        ProcessStartInfo start = new("/bin/sh", ["-c", "exec dotnet \"$@\" >>\"$LOG\" 2>&1", "sh", file, .. arguments]);
+        start.Environment["LOG"] = log;
+        return start;
+    }
+}
