@@ -187,7 +187,7 @@ public sealed class RollupHost : IAsyncDisposable
 
         // Seconds that the first checkpoint has not got, while the start waits for L1. Where it fails, the first use says why.
         _ = Task.Run(Kzg.EnsureLoaded, cancellationToken);
-        L1Check l1 = await OpenL1Async(found, cancellationToken).ConfigureAwait(false);
+        L1Check l1 = await OpenL1Async(found, silo, cancellationToken).ConfigureAwait(false);
         RollupKeys? keys = silo.Role == SiloRole.Gateway ? null
             : elsewhere.Open(Path.Combine(_options.DataFolder, RollupKeys.FileName), _options.Plan.CommitteeSize, _options.KeyPassword);
         if (keys is not null && !HasOwnL1 && string.IsNullOrEmpty(_options.KeyPassword))
@@ -252,7 +252,8 @@ public sealed class RollupHost : IAsyncDisposable
     }
 
     /// <summary>Reaches L1, or starts the process's own, and checks that the rollup can be on it.</summary>
-    private async Task<L1Check> OpenL1Async(RollupDeployment? deployment, CancellationToken cancellationToken)
+    private async Task<L1Check> OpenL1Async(
+        RollupDeployment? deployment, SiloOptions silo, CancellationToken cancellationToken)
     {
         if (_options.OwnL1 is { } own)
         {
@@ -274,7 +275,7 @@ public sealed class RollupHost : IAsyncDisposable
             L1Client = new L1Client(rpc);
         }
 
-        L1Check check = new(L1Client);
+        L1Check check = new(L1Client) { HasSnapshots = silo.Snapshots is not "" };
         await check.AgreesWithAsync(fallbacks, cancellationToken).ConfigureAwait(false);
         if (deployment is not null)
         {

@@ -97,6 +97,7 @@ internal sealed class AgeRun(ChainSize size, string kept, string scratch, TimeSp
         if (chain.Size == wanted)
         {
             Console.WriteLine($"the {name} chain is in {folder}: {wanted}");
+            AddressIndexMaker.Fill(chain, token);
             return chain;
         }
 
@@ -109,6 +110,7 @@ internal sealed class AgeRun(ChainSize size, string kept, string scratch, TimeSp
         Console.WriteLine($"making the {name} chain: {wanted}");
         long begin = Stopwatch.GetTimestamp();
         await ChainMaker.MakeAsync(chain, wanted, token);
+        AddressIndexMaker.Fill(chain, token);
         Console.WriteLine(
             Invariant($"  made in {Stopwatch.GetElapsedTime(begin).TotalSeconds:F0} s, {chain.Length >> 20} MiB"));
         return chain;

@@ -214,6 +214,9 @@ internal sealed class ChainDrill(MadeChain chain, string folder, AnvilProcess an
                 ["fromBlock"] = L1History.Quantity((ulong)first),
                 ["toBlock"] = L1History.Quantity((ulong)(first + blocks - 1)),
             };
+
+            // The new chain has only one such range, so its pages are always in memory. The old one's must be too.
+            _ = await node.AskAsync("eth_getLogs", [filter.DeepClone()], token);
             times.Add(await TimeAsync(node, "eth_getLogs", filter, logs => logs.GetArrayLength() == expected, token));
         }
 
