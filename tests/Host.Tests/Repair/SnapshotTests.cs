@@ -48,6 +48,7 @@ public sealed class SnapshotTests(StoppedChain chain) : IDisposable
         // The same machine with the same L1 and slashing protection, and the chain of the restored folder.
         Directory.Delete(Path.Combine(folder, "replica"), recursive: true);
         Directory.Delete(Path.Combine(folder, "follower"), recursive: true);
+        Directory.Delete(Path.Combine(folder, "watcher"), recursive: true);
         Directory.Move(Path.Combine(restored, "replica"), Path.Combine(folder, "replica"));
         List<string> said = await StoppedChain.RunAsync(
             folder,
