@@ -47,7 +47,12 @@ internal sealed partial class FleetFront : IAsyncDisposable
         builder.Services.AddHttpForwarder();
         _application = builder.Build();
         _forwarder = _application.Services.GetRequiredService<IHttpForwarder>();
-        _application.Use(next => context => ForwardAsync(context, next));
+        _application.Use(next => async context =>
+        {
+            // Before that, a name would seem free, and a creation cancelled.
+            await fleet.Loaded.WaitAsync(context.RequestAborted).ConfigureAwait(false);
+            await ForwardAsync(context, next).ConfigureAwait(false);
+        });
         string? dashboard = fleet.ReadSettings()["Gateway:Status:DashboardFolder"];
         DashboardFiles.MapConsole(_application, dashboard ?? RollupHost.FindDashboard());
         _application.UseRoutingWithHead();
@@ -129,6 +134,11 @@ internal sealed partial class FleetFront : IAsyncDisposable
 
     private async Task<IResult> AddAsync(string name, HttpRequest request)
     {
+        if (RefuseOwnName(name, request) is { } own)
+        {
+            return ResultOf(own);
+        }
+
         if (request.ContentLength is not { } length)
         {
             return Results.Problem("The request has no Content-Length.", statusCode: StatusCodes.Status411LengthRequired);

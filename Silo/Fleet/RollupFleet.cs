@@ -27,6 +27,7 @@ public sealed partial class RollupFleet : IAsyncDisposable
     private readonly ConcurrentDictionary<string, HostedRollup> _rollups = new(StringComparer.Ordinal);
     private readonly SemaphoreSlim _changes = new(1);
     private readonly SemaphoreSlim _starts = new(Environment.ProcessorCount);
+    private readonly TaskCompletionSource _loaded = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly FleetOptions _options;
     private readonly DirectoryLock _folder;
     private readonly FailoverJsonRpc _l1;
@@ -49,6 +50,9 @@ public sealed partial class RollupFleet : IAsyncDisposable
     /// <summary>The services of its own web server.</summary>
     internal IServiceProvider Services => _front!.Services;
 
+    /// <summary>Completes when the rollups and creations of the folder are known.</summary>
+    internal Task Loaded => _loaded.Task;
+
     internal IEnumerable<HostedRollup> All => _rollups.Values.OrderBy(rollup => rollup.Name, StringComparer.Ordinal);
 
     /// <summary>Starts every rollup that the folder holds. It does not wait until they run: one that cannot start keeps nobody waiting.</summary>
@@ -63,8 +67,6 @@ public sealed partial class RollupFleet : IAsyncDisposable
         RollupFleet fleet = new(options, DirectoryLock.Take(options.Folder));
         try
         {
-            // A request must find every name and chain id that is taken.
-            await fleet._changes.WaitAsync(cancellationToken).ConfigureAwait(false);
             fleet._front = await FleetFront.StartAsync(fleet, options, cancellationToken).ConfigureAwait(false);
         }
         catch
@@ -89,7 +91,7 @@ public sealed partial class RollupFleet : IAsyncDisposable
         }
 
         fleet.ResumeCreations();
-        fleet._changes.Release();
+        fleet._loaded.SetResult();
         return fleet;
     }
 

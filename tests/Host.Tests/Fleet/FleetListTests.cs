@@ -4,6 +4,7 @@ using System.Text.Json;
 using Cloud.Execution.Processing;
 using Cloud.Replica.Genesis;
 using Cloud.Settlement.Deployment;
+using Cloud.Silo;
 using Cloud.Silo.Fleet;
 using Cloud.Silo.Rollups;
 using Cloud.Testing;
@@ -67,6 +68,34 @@ public sealed class FleetListTests : IAsyncLifetime
         ConcurrentQueue<string> log = [];
         await using RollupFleet restarted = await HostApi.StartAsync(Hosted, _l1.Address, log.Enqueue);
         Assert.Single(log, line => line.Contains(Warning, StringComparison.Ordinal));
+    }
+
+    [Fact]
+    public async Task A_request_during_the_start_finds_the_rollups_of_the_folder()
+    {
+        Store(Path.Combine(Hosted, "bakery"), 1, 7357);
+        Store(Path.Combine(Hosted, "brewery"), 2, 7357);
+        string damaged = Directory.CreateDirectory(Path.Combine(Hosted, RollupFleet.CreatingFolder, "dairy")).FullName;
+        File.WriteAllText(Path.Combine(damaged, CreationRecord.FileName), "{");
+        int port = SiloPorts.FindFree();
+        using HostApi api = new(new Uri($"http://127.0.0.1:{port}"));
+        Task<JsonElement>? early = null;
+        bool wasAnswered = false;
+
+        // The damaged record is reported while the host listens, and still reads its folder.
+        await using RollupFleet fleet = await HostApi.StartAsync(Hosted, _l1.Address, OnProgress, port);
+
+        Assert.False(wasAnswered);
+        Assert.Equal(2, (await early!).GetArrayLength());
+
+        void OnProgress(string line)
+        {
+            if (line.Contains("The record of the creation is damaged", StringComparison.Ordinal))
+            {
+                early = api.GetAsync(HostApi.Rollups);
+                wasAnswered = SpinWait.SpinUntil(() => early.IsCompleted, TimeSpan.FromSeconds(1));
+            }
+        }
     }
 
     private static string Store(string folder, int contract, ulong chainId)

@@ -25,12 +25,12 @@ internal sealed class HostApi(Uri address, string? hostName = null) : IDisposabl
     private static CancellationToken Token => TestContext.Current.CancellationToken;
 
     /// <summary>Starts a host in this process. Like the program's, its own plan funds well-known accounts.</summary>
-    public static Task<RollupFleet> StartAsync(string folder, Uri l1, Action<string>? progress = null) =>
+    public static Task<RollupFleet> StartAsync(string folder, Uri l1, Action<string>? progress = null, int port = 0) =>
         RollupFleet.StartAsync(
             new FleetOptions
             {
                 Folder = folder,
-                Listen = "http://127.0.0.1:0",
+                Listen = $"http://127.0.0.1:{port}",
                 OperatorKey = Key,
                 Progress = progress,
                 Rollup = new RollupHostOptions
