@@ -24,5 +24,10 @@ export default defineConfig(({ mode }) => ({
   server: { host: '127.0.0.1', proxy: mode === 'scenario' ? {} : { '/api': gateway, '/rpc': { target: gateway, ws: true }, '/health': gateway } },
   // The gateway puts a rollup's path before the page's addresses only.
   experimental: { renderBuiltUrl: (_, { hostType }) => ({ relative: hostType !== 'html' }) },
-  build: { target: 'es2022', assetsInlineLimit: 0, modulePreload: { polyfill: false } },
+  build: {
+    target: 'es2022',
+    assetsInlineLimit: 0,
+    modulePreload: { polyfill: false },
+    rolldownOptions: { input: { index: 'index.html', console: 'console.html' } },
+  },
 }));

@@ -71,7 +71,7 @@ build_dashboard() {
   local folder="$root/dashboard"
   [ -f "$folder/package.json" ] || return 0
   if [ -f "$folder/dist/index.html" ] \
-    && [ -z "$(find "$folder/src" "$folder/public" "$folder/index.html" "$folder/vite.config.ts" "$folder/package-lock.json" "$root/Gateway/Status/status.openapi.json" -newer "$folder/dist/index.html" -type f ! -name schema.ts -print -quit)" ]; then
+    && [ -z "$(find "$folder/src" "$folder/public" "$folder"/*.html "$folder/vite.config.ts" "$folder/package-lock.json" "$root/Gateway/Status/status.openapi.json" -newer "$folder/dist/index.html" -type f ! -name schema.ts -print -quit)" ]; then
     return 0
   fi
   say "building the dashboard"

@@ -1,0 +1,67 @@
+import { ApiError, read, type Outcome } from '../api/client.js';
+import { rooted } from '../root.js';
+
+export interface Rollup {
+  name: string;
+  state: 'creating' | 'starting' | 'running' | 'failed';
+  rollup: string | null;
+  chainId: number | null;
+  reason: string | null;
+  progress: { step: number; steps: number; text: string } | null;
+  urls: Record<string, string>;
+  warnings: string[];
+}
+
+export interface Secret {
+  id: string;
+  secret: string;
+}
+
+/** A host or one of its rollups. The key stays in this object, and is sent in a header only. */
+export class Api {
+  readonly #key: string;
+
+  constructor(key: string, readonly base = rooted('')) {
+    this.#key = key;
+  }
+
+  /** The same key at one rollup of a host. A node with a single rollup has the empty name. */
+  of(name: string): Api {
+    return new Api(this.#key, name === '' ? this.base : `${this.base}/${encodeURIComponent(name)}`);
+  }
+
+  get<T>(path: string): Promise<T> {
+    return read((signal) => this.#fetch<T>('GET', path, undefined, signal));
+  }
+
+  /** Null where this key may not read it, or this process does not have it. */
+  async find<T>(path: string): Promise<T | null> {
+    try {
+      return await this.get<T>(path);
+    } catch (error) {
+      if (error instanceof ApiError && [401, 403, 404].includes(error.status)) {
+        return null;
+      }
+      throw error;
+    }
+  }
+
+  /** Without a time limit: a change may wait for blocks of L1. */
+  send<T>(method: 'POST' | 'DELETE', path: string, body?: object): Promise<T> {
+    const outcome = this.#fetch<T>(method, path, body, null);
+    return outcome.then((answer) => read(() => Promise.resolve(answer)));
+  }
+
+  async #fetch<T>(method: string, path: string, body: unknown, signal: AbortSignal | null): Promise<Outcome<T>> {
+    const response = await fetch(`${this.base}/${path}`, {
+      method,
+      signal,
+      cache: 'no-store',
+      headers: { authorization: `Bearer ${this.#key}`, 'content-type': 'application/json' },
+      body: body === undefined ? null : JSON.stringify(body),
+    });
+    const isJson = response.headers.get('content-type')?.includes('json') === true;
+    const answer: unknown = isJson ? await response.json() : await response.text();
+    return response.ok ? { data: answer as T, response } : { error: answer, response };
+  }
+}

@@ -1,0 +1,72 @@
+import { html, nothing } from 'lit-html';
+import { count, none } from '../format.js';
+import { plain } from '../text.js';
+import { panel, type View } from '../view/parts.js';
+import type { Secret } from './api.js';
+import type { Context, Page } from './page.js';
+import { button, field, form, list, secretOnce, type Values } from './parts.js';
+
+interface Key {
+  id: string;
+  scopes: string[];
+  perSecond: number | null;
+  perDay: number | null;
+  perMonth: number | null;
+  maxEther: number | null;
+  expiresAt: string | null;
+}
+
+const uses = {
+  rpc: 'Application: JSON-RPC',
+  'rpc debug': 'Application: JSON-RPC and traces',
+  'operator-read': 'Observer: reads this console',
+  operator: 'Administrator: manages this rollup',
+};
+
+const fields: View[] = [
+  field('id', 'Name of the key', '', true),
+  html`<label>Use<select name="scopes">
+    ${Object.entries(uses).map(([scopes, label]) => html`<option value=${scopes}>${label}</option>`)}</select></label>`,
+  field('perSecond', 'Units per second', 'Optional.'),
+  field('perDay', 'Units per day', 'Optional.'),
+  field('perMonth', 'Units per month', 'Optional.'),
+  field('maxEther', 'Most ETH for validators', "What the key may spend of the host's ETH; 0 by default."),
+];
+
+export function keysPage(context: Context): Page {
+  const { api } = context;
+  return {
+    async load() {
+      const keys = await api.get<Key[]>('operator/v1/keys');
+      const columns = ['Name', 'Scopes', 'Per second', 'Per day', 'Per month', 'Most ETH', 'Expires', ''];
+      return html`${panel('API keys', list('API keys', columns, keys.map(row), 'There is no key.'))}
+        ${panel('New key', form(context, fields, 'Create key', create))}`;
+    },
+  };
+
+  function row({ id, scopes, perSecond, perDay, perMonth, maxEther, expiresAt }: Key): View[] {
+    const revoke = async () => {
+      await api.send('DELETE', `operator/v1/keys/${encodeURIComponent(id)}`);
+      return `The key ${plain(id)} is revoked.`;
+    };
+    return [
+      plain(id),
+      scopes.includes('host') ? 'host' : scopes.join(', '),
+      count(perSecond),
+      count(perDay),
+      count(perMonth),
+      maxEther === null ? 'no limit' : String(maxEther),
+      expiresAt?.slice(0, 10) ?? none,
+      id === 'configured-operator' ? nothing : button(context, 'Revoke', revoke, `Revoke the key ${plain(id)}?`),
+    ];
+  }
+
+  async function create(of: Values): Promise<View> {
+    const { id, secret } = await api.send<Secret>('POST', 'operator/v1/keys', {
+      ...Object.fromEntries(['id', 'perSecond', 'perDay', 'perMonth'].map((name) => [name, of(name)])),
+      scopes: of('scopes')?.split(' '),
+      maxEther: of('maxEther') ?? 0,
+    });
+    return secretOnce(`The key ${id}`, secret);
+  }
+}

@@ -1,0 +1,60 @@
+import { html, nothing } from 'lit-html';
+import { plain } from '../text.js';
+import { table, type View } from '../view/parts.js';
+import type { Context } from './page.js';
+
+/** The trimmed text of a form's field; undefined where it is empty, so that JSON leaves it out. */
+export type Values = (name: string) => string | undefined;
+
+export function field(name: string, label: string, hint = '', isRequired = false): View {
+  return html`<label>${label}<input name=${name} ?required=${isRequired} autocomplete="off" autocapitalize="off"
+    spellcheck="false" />${hint === '' ? nothing : html`<span class="note">${hint}</span>`}</label>`;
+}
+
+/** A form that is emptied when its change has succeeded. */
+export function form(context: Context, fields: View[], action: string, submit: (of: Values) => Promise<View>): View {
+  const onSubmit = (event: SubmitEvent) => {
+    event.preventDefault();
+    const element = event.target as HTMLFormElement;
+    const data = new FormData(element);
+    context.act(async () => {
+      const result = await submit((name) => (data.get(name) as string | null)?.trim() || undefined);
+      element.reset();
+      return result;
+    });
+  };
+  return html`<form class="fields" @submit=${onSubmit}>${fields}
+    <div class="whole"><button class="button primary" ?disabled=${context.isBusy()}>${action}</button></div></form>`;
+}
+
+/** A button for a change; with a question, it asks first. */
+export function button(context: Context, label: string, change: () => Promise<View>, question?: string): View {
+  const onClick = () => {
+    if (question === undefined || confirm(question)) {
+      context.act(change);
+    }
+  };
+  return html`<button type="button" class="button" ?disabled=${context.isBusy()} @click=${onClick}>${label}</button>`;
+}
+
+export function copyable(text: string, label: string): View {
+  return html`<span class="copyable"><code>${text}</code><button class="copy" type="button"
+    aria-label=${`Copy ${label}`} @click=${() => void navigator.clipboard?.writeText(text)}></button></span>`;
+}
+
+export function secretOnce(what: string, secret: string): View {
+  return html`<p>${what} is shown only once. Store it now.</p><p data-secret>${copyable(secret, 'the secret')}</p>`;
+}
+
+export function notice(tone: 'bad' | 'warn', text: string): View {
+  return html`<p class=${`notice ${tone}`}>${plain(text, 1000)}</p>`;
+}
+
+/** A table whose cells carry their column's name, for a phone. A column is of `[name, class]`. */
+export function list(label: string, columns: (string | [string, string])[], rows: View[][], empty: string): View {
+  const head = columns.map((one) => (typeof one === 'string' ? [one, ''] : one))
+    .map(([text = '', className = '']) => ({ text, className }));
+  const cell = (content: View, i: number) =>
+    html`<td class=${head[i]!.className} data-label=${head[i]!.text}><div>${content}</div></td>`;
+  return table(label, head, rows.map((cells) => html`<tr>${cells.map(cell)}</tr>`), empty);
+}

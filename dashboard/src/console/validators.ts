@@ -1,0 +1,62 @@
+import { html, nothing } from 'lit-html';
+import { isAddress } from 'viem/utils';
+import type { HostedValidator, OwnerRecord } from '../api/operator.js';
+import { ether, none, short } from '../format.js';
+import { plain } from '../text.js';
+import { panel, type View } from '../view/parts.js';
+import type { Context, Page } from './page.js';
+import { button, copyable, field, form, list, type Values } from './parts.js';
+
+/** Each validator is a call to L1, where a status changes once in an epoch. */
+const statusLifeMs = 30_000;
+
+export function validatorsPage(context: Context): Page {
+  const { api } = context;
+  const known = new Map<string, { at: number; validator: HostedValidator }>();
+  const fields: View[] = [field('withdrawer', 'Withdrawer', 'Starts the exit, gets the stake. The payer by default.')];
+  return {
+    async load() {
+      const rows: View[][] = [];
+      for (const address of await api.get<string[]>('operator/v1/validators')) {
+        if (Date.now() - (known.get(address)?.at ?? 0) > statusLifeMs) {
+          remember(await api.get<HostedValidator>(`operator/v1/validators/${address}`));
+        }
+        rows.push(row(known.get(address)!.validator));
+      }
+      const owners = await api.get<OwnerRecord[]>('operator/v1/validators/payments');
+      const costs = owners.map(({ owner, paidWei, returnedWei, maxEther }) =>
+        [plain(owner), ether(paidWei), ether(returnedWei), maxEther === null ? 'no limit' : `${maxEther} ETH`]);
+      const columns = ['Validator', 'Status', 'Stake', 'Withdrawer', ''];
+      return html`${panel('Validators', list('Validators', columns, rows, 'This key has no validator.'))}
+        ${panel('New validator', form(context, fields, 'Register and pay the stake', register))}
+        ${panel('Costs', list('Costs', ['Key', 'Paid', 'Returned', 'Limit'], costs, 'No key has added a validator.'))}`;
+    },
+  };
+
+  function remember(validator: HostedValidator): View {
+    known.set(validator.validator, { at: Date.now(), validator });
+    return `${validator.validator}: ${validator.text}.`;
+  }
+
+  function row({ validator, status, text, stakeWei, withdrawer, withdrawableAt }: HostedValidator): View[] {
+    const change = (action: string) => () =>
+      api.send<HostedValidator>('POST', `operator/v1/validators/${validator}/${action}`).then(remember);
+    const isOut = withdrawableAt !== null && Date.parse(withdrawableAt) <= Date.now();
+    return [
+      copyable(validator, "the validator's address"),
+      html`<span title=${text}>${status}</span>`,
+      ether(stakeWei),
+      status === 'none' ? none : html`<code title=${withdrawer}>${short(withdrawer)}</code>`,
+      status === 'active' ? button(context, 'Exit', change('exit'), `Start the exit of ${validator}?`)
+        : isOut ? button(context, 'Withdraw stake', change('withdraw')) : nothing,
+    ];
+  }
+
+  async function register(of: Values): Promise<View> {
+    const withdrawer = of('withdrawer');
+    if (withdrawer !== undefined && !isAddress(withdrawer)) {
+      throw new Error('The withdrawer is no address, or its checksum is wrong. Copy it again.');
+    }
+    return remember(await api.send<HostedValidator>('POST', 'operator/v1/validators', { withdrawer }));
+  }
+}

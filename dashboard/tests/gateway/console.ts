@@ -1,0 +1,170 @@
+import assert from 'node:assert/strict';
+import { once } from 'node:events';
+import { mkdir } from 'node:fs/promises';
+import { createServer } from 'node:http';
+import type { AddressInfo } from 'node:net';
+import { setTimeout } from 'node:timers/promises';
+import { launch } from '../browser/browser.js';
+
+/**
+ * Uses the console of an empty host as the host and then as its customer: `console.ts URL FOLDER`, with the host's key
+ * in PRECONF_API_KEY. Screenshots go to FOLDER. Exit code 0 where all works and no page complains.
+ */
+const [url, folder] = process.argv.slice(2);
+const hostKey = process.env['PRECONF_API_KEY'];
+assert.ok(url !== undefined && folder !== undefined && hostKey !== undefined, 'Give URL, FOLDER and the key.');
+await mkdir(folder, { recursive: true });
+
+const markup = '<img/src=x/onerror=alert(1)>';
+const complaints: string[] = [];
+const addresses: string[] = [];
+const receiver = createServer((request, response) => request.resume().on('end', () => response.end()));
+await once(receiver.listen(0, '127.0.0.1'), 'listening');
+const browser = await launch();
+const context = await browser.newContext({ viewport: { width: 1280, height: 900 }, reducedMotion: 'reduce' });
+const page = await context.newPage();
+page.setDefaultTimeout(150_000);
+page.on('request', (request) => addresses.push(request.url()));
+page.on('pageerror', (error) => complaints.push(error.message));
+page.on('dialog', (dialog) => void (dialog.type() === 'confirm' ? dialog.accept() : complaints.push(dialog.message())));
+page.on('console', (message) => {
+  // The browser itself notes each refusal.
+  if (message.type() === 'error' && !/status of (4\d\d|503)/.test(message.text())) {
+    complaints.push(message.text());
+  }
+});
+
+const sees = (text: string | RegExp) => page.getByText(text).first().waitFor();
+const press = (name: string) => page.getByRole('button', { name, exact: true }).first().click();
+const follow = (name: string) => page.getByRole('link', { name, exact: true }).click();
+const secret = async () => (await page.locator('[data-secret] code').textContent())!;
+
+async function submit(action: string, values: Record<string, string>): Promise<void> {
+  for (const [name, value] of Object.entries(values)) {
+    await page.locator(`[name=${name}]`).fill(value);
+  }
+  await press(action);
+}
+
+/** Takes a screenshot for a desktop and for a phone, where nothing may stick out. */
+async function picture(name: string): Promise<void> {
+  await page.screenshot({ path: `${folder}/${name}.png`, fullPage: true });
+  await page.setViewportSize({ width: 360, height: 740 });
+  await page.screenshot({ path: `${folder}/${name}-phone.png`, fullPage: true });
+  const tooWide = await page.evaluate(() => [document.documentElement, ...document.querySelectorAll('.scroll')]
+    .filter((element) => element.scrollWidth > element.clientWidth).length);
+  assert.equal(tooWide, 0, `The page ${name} is wider than a phone.`);
+  await page.setViewportSize({ width: 1280, height: 900 });
+}
+
+/** Calls JSON-RPC until it answers with a status: a change of keys may take a moment to reach a gateway. */
+async function callUntil(status: number, key: string): Promise<void> {
+  const headers = { authorization: `Bearer ${key}`, 'content-type': 'application/json' };
+  const body = JSON.stringify({ jsonrpc: '2.0', id: 1, method: 'eth_chainId', params: [] });
+  for (let left = 100; (await fetch(`${url}dairy/rpc`, { method: 'POST', headers, body })).status !== status; left--) {
+    assert.ok(left > 0, `JSON-RPC did not answer ${status}.`);
+    await setTimeout(300);
+  }
+}
+
+async function createRollup(): Promise<string> {
+  await page.goto(url!);
+  await submit('Sign in', { key: 'no key of this host' });
+  await sees("This is not the host's key");
+  await picture('sign-in');
+  await submit('Sign in', { key: hostKey! });
+  await sees('This host has no rollup yet.');
+  await follow('Create a rollup');
+  await submit('Create and pay', { name: 'dairy', committee: '1', alloc: `{"${markup}": {}}` });
+  await sees(`alloc holds '${markup}'`);
+  await submit('Create and pay', { alloc: '', budgetEther: '1' });
+  await sees('The budget of 1 ETH is too small');
+  await picture('create');
+  await submit('Create and pay', { budgetEther: '5' });
+  await sees(/\(step \d+ of \d+\)/);
+  await picture('progress');
+  await sees('dairy runs');
+  await sees(`${url}dairy/rpc`);
+  await picture('created');
+  const key = await secret();
+  await follow('Preconf Cloud console');
+  await sees('Balance on L1');
+  await picture('rollups');
+  return key;
+}
+
+async function addValidatorAsHost(): Promise<void> {
+  await follow('dairy');
+  await follow('Validators');
+  await press('Register and pay the stake');
+  await page.getByRole('region', { name: 'Costs' }).getByText('configured-operator').first().waitFor();
+  await page.locator('td[data-label=Validator]').nth(1).waitFor();
+  await picture('validators');
+}
+
+async function manageAsCustomer(key: string): Promise<string> {
+  await press('Sign out');
+  await submit('Sign in', { key, rollup: 'dairy' });
+  await press('Register and pay the stake');
+  await sees('(maxEther)');
+
+  await follow('Webhooks');
+  const hook = `http://127.0.0.1:${(receiver.address() as AddressInfo).port}/?${markup}`;
+  await submit('Create webhook', { id: 'ledger', url: hook });
+  await sees(markup);
+
+  await follow('API keys');
+  await submit('Create key', { id: 'wallet', perDay: '1000' });
+  const wallet = await secret();
+  await callUntil(200, wallet);
+  await picture('keys');
+  await follow('Usage');
+  await sees(/[1-9]\d* of 1,000/);
+  await page.locator('td[data-label=Month]').first().waitFor();
+  await picture('usage');
+  await follow('API keys');
+  await page.getByRole('row', { name: 'wallet' }).getByRole('button', { name: 'Revoke' }).click();
+  await sees('The key wallet is revoked.');
+  await callUntil(401, wallet);
+
+  // With no ETH the publisher raises an alarm, which is also an event for the webhook.
+  await follow('Overview');
+  const publisher = await page.getByRole('row', { name: 'publisher' }).locator('code').textContent();
+  await page.getByRole('row', { name: /keeper [\d.]+\sETH/ }).waitFor();
+  const body = JSON.stringify({ jsonrpc: '2.0', id: 1, method: 'anvil_setBalance', params: [publisher, '0x0'] });
+  await fetch(process.env['PRECONF_L1']!, { method: 'POST', headers: { 'content-type': 'application/json' }, body });
+  await page.locator('td[data-label=Cause]').first().waitFor();
+  await picture('overview');
+
+  await follow('Webhooks');
+  await page.locator('td[data-label=Result]').getByText('delivered').first().waitFor();
+  await picture('webhooks');
+  await press('Delete');
+  await sees('There is no webhook.');
+  return wallet;
+}
+
+try {
+  const admin = await createRollup();
+  await addValidatorAsHost();
+  const keys = [hostKey, admin, await manageAsCustomer(admin)];
+  const stored = await page.evaluate(() => JSON.stringify([{ ...localStorage }, { ...sessionStorage }]));
+  const lasting = JSON.stringify([addresses, page.url(), stored, await context.storageState({ indexedDB: true })]);
+  assert.deepEqual(keys.filter((key) => lasting.includes(key) || lasting.includes(encodeURIComponent(key))), []);
+  await page.reload();
+  await sees('It is kept in this tab');
+
+  // Under its own host name a rollup is served like the only one of a node.
+  await page.goto(`http://dairy.localhost:${new URL(url).port}/console.html`);
+  await submit('Sign in', { key: admin });
+  await follow('API keys');
+  await page.getByRole('row', { name: 'admin' }).first().waitFor();
+  assert.deepEqual(complaints, []);
+} catch (error) {
+  await page.screenshot({ path: `${folder}/failure.png`, fullPage: true });
+  throw error;
+} finally {
+  await browser.close();
+  receiver.closeAllConnections();
+  receiver.close();
+}

@@ -1,0 +1,38 @@
+using Cloud.Gateway.Tests.Status;
+using Cloud.Silo.Fleet;
+using Cloud.Testing.L1;
+
+namespace Cloud.Host.Tests.Fleet;
+
+[Trait("Category", "EndToEnd")]
+public sealed class ConsoleTests : IDisposable
+{
+    private readonly string _folder = Directory.CreateTempSubdirectory("console-").FullName;
+
+    public void Dispose() => Directory.Delete(_folder, recursive: true);
+
+    [Fact]
+    public async Task In_a_browser_a_host_creates_a_rollup_and_its_customer_manages_it()
+    {
+        CancellationToken token = TestContext.Current.CancellationToken;
+        string dashboard = Path.Combine(Tools.Root ?? "", "dashboard");
+        Assert.SkipUnless(File.Exists(Path.Combine(dashboard, "dist", "console.html")), "the dashboard is not built");
+        Assert.SkipUnless(
+            File.Exists("/usr/bin/chromium") || Environment.GetEnvironmentVariable("CHROMIUM") is not null,
+            "Chromium is not installed");
+        await using LocalL1 l1 =
+            await LocalL1.StartAsync(Path.Combine(_folder, "l1"), DateTimeOffset.UtcNow, cancellationToken: token);
+        await l1.RunAsync(TimeSpan.FromSeconds(1), token);
+        await using RollupFleet fleet = await HostApi.StartAsync(Path.Combine(_folder, "rollups"), l1.Address);
+
+        (int code, string output, string errors) = await Command.RunAsync(
+            TimeSpan.FromMinutes(8),
+            dashboard,
+            new Dictionary<string, string?> { ["PRECONF_API_KEY"] = HostApi.Key, ["PRECONF_L1"] = $"{l1.Address}" },
+            "node", "--import", "tsx", "tests/gateway/console.ts", $"{fleet.Address}",
+            "../artifacts/dashboard/console");
+
+        Assert.True(code == 0, errors + output);
+        Assert.Equal(["dairy"], fleet.Names);
+    }
+}
