@@ -1,6 +1,7 @@
 using System.Text;
 using System.Text.Json;
 using Cloud.Gateway.Keys;
+using Cloud.Gateway.Limits;
 using Cloud.Gateway.Status;
 using Cloud.Tenants;
 using Microsoft.Extensions.Logging;
@@ -8,11 +9,16 @@ using Microsoft.Extensions.Logging;
 namespace Cloud.Gateway.Operators;
 
 /// <summary>Records operators' actions in the store, which keeps the newest, and in a file if one is named.</summary>
-internal sealed partial class AuditLog(KeyOptions options, ITenantStore store, ILogger<AuditLog> logger)
+internal sealed partial class AuditLog(
+    KeyOptions options, ITenantStore store, TimeProvider time, ILogger<AuditLog> logger)
 {
     /// <summary>How much of the file's end is imported: room for all entries that the store keeps.</summary>
     private const int TailLength = 1 << 20;
 
+    // Any key can cause refusals, and each entry is a write to the storage that the validators wait for.
+    private static readonly RateLimit RefusalsOfKey = new(PerSecond: 0.2, Burst: 30);
+
+    private readonly ClientLimiter _refusals = new(time);
     private readonly Lock _gate = new();
 
     /// <summary>The entries at the end of an audit file, oldest first.</summary>
@@ -38,6 +44,11 @@ internal sealed partial class AuditLog(KeyOptions options, ITenantStore store, I
     /// <summary>Records an action. That has happened, so a failure is logged and its answer still goes out.</summary>
     public async Task AddAsync(AuditEntry entry)
     {
+        if (entry.Status >= 400 && !_refusals.TryTake(entry.Key, in RefusalsOfKey, 1, out _))
+        {
+            return;
+        }
+
         // The file has milliseconds, and an import knows an entry by its value.
         entry = entry with { At = DateTimeOffset.FromUnixTimeMilliseconds(entry.At.ToUnixTimeMilliseconds()) };
         try

@@ -1,5 +1,8 @@
 using Cloud.Gateway.Keys;
+using Cloud.Gateway.Operators;
+using Cloud.Gateway.Tests.Support;
 using Cloud.Tenants;
+using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Cloud.Gateway.Tests.Keys;
 
@@ -29,6 +32,20 @@ public sealed class TenantBoundsTests
         TenantAudit audit = TenantAudit.Of([action, .. Enumerable.Repeat(action with { Status = 403 }, 5000)]);
         Assert.Equal((action, 1 + TenantAudit.MaxRefused), (audit.Entries[0], audit.Entries.Length));
         Assert.Equal(TenantAudit.MaxAccepted, TenantAudit.Of(Enumerable.Repeat(action, 5000)).Entries.Length);
+    }
+
+    [Fact]
+    public async Task A_key_that_is_refused_again_and_again_causes_few_writes()
+    {
+        ManualTime time = new();
+        AuditLog log = new(new KeyOptions(), new MemoryTenantStore(time), time, NullLogger<AuditLog>.Instance);
+        foreach (int status in Enumerable.Repeat(403, 1000).Append(200))
+        {
+            await log.AddAsync(new AuditEntry(Start, "app", "::1", "drain", "", status));
+        }
+
+        AuditEntry[] entries = await log.ReadAsync(2000, TestContext.Current.CancellationToken);
+        Assert.Equal((31, 200), (entries.Length, entries[0].Status));
     }
 
     [Fact]

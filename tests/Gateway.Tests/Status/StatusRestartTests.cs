@@ -201,7 +201,8 @@ public sealed class StatusRestartTests : IDisposable
         await store.ExecuteAsync(import, token);
         Assert.Equal(entry, Assert.Single(await Open(store).ReadAsync(10, token)));
 
-        AuditLog Open(ITenantStore tenants) => new(options, tenants, NullLogger<AuditLog>.Instance);
+        AuditLog Open(ITenantStore tenants) =>
+            new(options, tenants, TimeProvider.System, NullLogger<AuditLog>.Instance);
     }
 
     private static async Task<Hash256> BreakAsync(StatusChain chain)
