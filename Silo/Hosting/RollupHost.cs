@@ -23,7 +23,6 @@ using Cloud.Silo.Health;
 using Cloud.Silo.Operating;
 using Cloud.Silo.Repair;
 using Cloud.Silo.Rollups;
-using Cloud.Silo.Tenants;
 using Cloud.Storage;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Hosting;
@@ -47,7 +46,6 @@ public sealed class RollupHost : IAsyncDisposable
     private readonly RollupHostOptions _options;
     private WebApplication _application = null!;
     private NodeRepair _repair = null!;
-    private PayingL1Client _paying = null!;
     private bool _isHosted;
 
     private RollupHost(RollupHostOptions options) => _options = options;
@@ -224,7 +222,6 @@ public sealed class RollupHost : IAsyncDisposable
         string folder = _options.DataFolder;
         Action<string> say = _options.Progress ?? (static _ => { });
         NodeSnapshots? snapshots = silo.Snapshots is "" ? null : new(silo, Deployment, L1Client, Clock);
-        _paying = new PayingL1Client(L1Client);
         NodeRepair repair = _repair = new(folder, Clock, say);
         Own(repair.Dispose);
         Node = await repair.OpenAsync(async () =>
@@ -237,7 +234,7 @@ public sealed class RollupHost : IAsyncDisposable
             // The host opens it later, when damage could no longer be repaired within this start.
             string watcher = Path.Combine(folder, StoredWatcher.FolderName);
             StoredWatcher.Open(watcher, L1Client, RebuiltRollup.WatcherOptionsOf(Deployment)).Dispose();
-            return await RollupNode.OpenAsync(Deployment, keys, _paying, NodeOptionsOf(silo), Clock)
+            return await RollupNode.OpenAsync(Deployment, keys, L1Client, NodeOptionsOf(silo), Clock)
                 .ConfigureAwait(false);
         }).ConfigureAwait(false);
         Own(() => Node.DisposeAsync());
@@ -374,10 +371,6 @@ public sealed class RollupHost : IAsyncDisposable
         builder.Services.AddSingleton(Options.Create(silo));
         builder.Services.AddSingleton(Clock);
         Node.AddTo(builder, silo);
-
-        // The gateway also reads receipts that others have paid for.
-        builder.Services.AddSingleton(L1Client);
-        builder.Services.AddTenants(_options.DataFolder, silo.IsClustered, _paying);
         IsGateway = silo.Role != SiloRole.Silo;
         AddOperating(builder.Services, silo, keys);
         builder.Services.AddSingleton<IAttendanceSource>(services => new GrainAttendance(services.GetRequiredService<RollupGrains>()));

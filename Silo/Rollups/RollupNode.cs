@@ -34,6 +34,7 @@ using Cloud.Silo.Clustering;
 using Cloud.Silo.Health;
 using Cloud.Silo.Publishing;
 using Cloud.Silo.States.Version1;
+using Cloud.Silo.Tenants;
 using Cloud.Silo.Transports;
 using Cloud.Storage;
 using Microsoft.Extensions.DependencyInjection;
@@ -57,6 +58,7 @@ public sealed class RollupNode : IAsyncDisposable
     private readonly RollupKeys? _keys;
     private readonly SiloValidatorKeys _validators;
     private readonly IL1Client _client;
+    private readonly PayingL1Client _paying;
     private readonly RollupNodeOptions _options;
     private readonly TimeProvider _time;
     private readonly RollupSettings _settings;
@@ -81,6 +83,7 @@ public sealed class RollupNode : IAsyncDisposable
         _keys = keys;
         _validators = new SiloValidatorKeys(keys, deployment.Genesis.Batches?.BlsKeys ?? []);
         _client = client;
+        _paying = new PayingL1Client(client);
         _options = options;
         _time = time;
         Replica = replica;
@@ -111,7 +114,7 @@ public sealed class RollupNode : IAsyncDisposable
             MaxInFlight = genesis.SlotLimits.Blobs > BlobSidecar.MaxBlobs ? 12 : new PublishingPolicy().MaxInFlight,
         };
         _publisher = keys is null || publications is null ? null : new Publisher(
-            client,
+            _paying,
             [keys.Publisher],
             publications,
             new PublisherOptions
@@ -265,6 +268,7 @@ public sealed class RollupNode : IAsyncDisposable
                 static services => services.GetRequiredService<RollupL1>(),
                 ChooseTransport(silo));
         });
+        services.AddTenants(_options.DataFolder, silo.IsClustered, _paying);
         services.AddHostedService(OpenWatch);
         if (_options.DoesL1Duties && _keys is not null)
         {
@@ -346,7 +350,7 @@ public sealed class RollupNode : IAsyncDisposable
     {
         GenesisConfig genesis = _deployment.Genesis;
         RollupKeys keys = _keys!;
-        NodeSenders senders = new(keys, _client, _deployment.L1ChainId, L1Policy, _options.L1Poll, _time, Alarms);
+        NodeSenders senders = new(keys, _paying, _deployment.L1ChainId, L1Policy, _options.L1Poll, _time, Alarms);
         UInt256 feeCap = (UInt256)silo.EvidenceMaxGwei * 1_000_000_000UL;
         StoredWatcher watcher = services.GetRequiredService<RollupL1>().Watcher;
         Follower follower = RebuiltRollup.Follow(_deployment, watcher, _blobs, _followed, Replica.Senders, _time);
