@@ -53,11 +53,13 @@ export class Api {
   }
 
   async #fetch<T>(method: string, path: string, body: unknown, signal: AbortSignal | null): Promise<Outcome<T>> {
+    // The status API is open, and would count the console's polls as the key's usage.
+    const key = path.startsWith('api/') ? {} : { authorization: `Bearer ${this.#key}` };
     const response = await fetch(`${this.base}/${path}`, {
       method,
       signal,
       cache: 'no-store',
-      headers: { authorization: `Bearer ${this.#key}`, 'content-type': 'application/json' },
+      headers: { ...key, 'content-type': 'application/json' },
       body: body === undefined ? null : JSON.stringify(body),
     });
     const isJson = response.headers.get('content-type')?.includes('json') === true;
