@@ -1,6 +1,7 @@
 using Cloud.Execution.Blocks;
 using Cloud.Gateway.Addresses;
 using Cloud.Protocol.Blocks;
+using Cloud.Protocol.Crypto;
 using Cloud.Protocol.Transactions;
 using Cloud.Replica.Chains;
 using Cloud.Replica.Views;
@@ -24,7 +25,12 @@ internal static class AddressIndexMaker
         {
             token.ThrowIfCancellationRequested();
             BlockView[] blocks = [.. numbers.Select(number => Read(store, (ulong)number))];
-            Transaction.RecoverSenders([.. blocks.SelectMany(static block => block.Transactions)]);
+            foreach (Transaction[] batch in blocks.SelectMany(static block => block.Transactions)
+                .Where(static transaction => transaction.KnownSender is null).Chunk(Secp256k1Batch.MaxCount))
+            {
+                Transaction.RecoverSenders(batch);
+            }
+
             index.Add(blocks, new IndexedRange(0, blocks[^1].Number, blocks[^1].Hash), 0);
         }
     }
