@@ -91,6 +91,9 @@ public sealed partial class ChainTips
     public IEnumerable<LockCertificate> Unpublished =>
         _locks.Values.Where(held => held.Checkpoint.FirstBlock > Tips.Checkpointed.Number && LastBlockOf(held.Checkpoint) <= Tips.Locked.Number);
 
+    /// <summary>The locked checkpoint that comes next, while its blocks are not here; null for none.</summary>
+    internal CheckpointHeader? MissingLocked => _lacking;
+
     /// <summary>Slot of the newest checkpoint on L1; null for none.</summary>
     public ulong? CheckpointedSlot => _checkpointedSlot;
 

@@ -3,6 +3,7 @@ using System.Diagnostics.CodeAnalysis;
 using Cloud.Execution.Building;
 using Cloud.Execution.Evm;
 using Cloud.Protocol.Blocks;
+using Cloud.Protocol.Messages;
 using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Time;
 using Cloud.Protocol.Transactions;
@@ -139,6 +140,9 @@ internal sealed class BlockTree
         Abandoned = Abandoned.WithoutSlotsBefore(slot - Math.Min(slot, lockable)).With(block);
         return Tips.FindParent(block.Hash) is null && _executed.Remove(block.Hash);
     }
+
+    /// <summary>Keeps a chunk from a journal, with its transactions, in case that a lock asks for it.</summary>
+    internal void KeepAbandoned(ChunkProposal chunk) => Abandoned = Abandoned.With(chunk);
 
     /// <summary>Forgets the transactions of a chunk that will not be sealed as it was shown.</summary>
     internal void Forget(PendingBlock block)

@@ -37,6 +37,7 @@ internal sealed class CurrentView(IChainStorage storage, BlockTree tree, Pending
                 IsDegraded)
             {
                 Locks = [.. tree.Tips.Unpublished],
+                MissingLocked = tree.Tips.MissingLocked,
                 Abandoned = tree.Abandoned,
                 CheckpointedSlot = tree.Tips.CheckpointedSlot,
                 SettledSlot = tree.Tips.Restart.Slot,

@@ -40,6 +40,9 @@ internal abstract record NodeRecord(DateTimeOffset At)
 
     internal sealed record Executed(DateTimeOffset At, ChunkProposal Proposal) : NodeRecord(At);
 
+    /// <summary>A chunk outside of the chain that a late lock can bring back. A replay does not execute it.</summary>
+    internal sealed record Abandoned(DateTimeOffset At, ChunkProposal Proposal) : NodeRecord(At);
+
     internal sealed record Certified(DateTimeOffset At, ChunkCertificate Certificate) : NodeRecord(At);
 
     internal sealed record CheckpointProposed(DateTimeOffset At, CheckpointProposal Proposal) : NodeRecord(At);

@@ -69,12 +69,10 @@ internal static class NodeRecordCodec
                 Write(writer, shown.Payload.Diff.Transactions, distanceTo);
                 break;
             case Executed { Proposal: var proposal }:
-                writer.Write(proposal.WithoutBodies().Encode());
-                if (proposal.Bodies is { } bodies)
-                {
-                    Write(writer, bodies, distanceTo);
-                }
-
+                Write(writer, proposal, distanceTo);
+                break;
+            case Abandoned { Proposal: var proposal }:
+                Write(writer, proposal, distanceTo);
                 break;
             case Certified certified:
                 writer.Write(certified.Certificate.Encode());
@@ -139,9 +137,7 @@ internal static class NodeRecordCodec
             4 => Message<Flashblock>(ref fields) is { } flashblock && Complete(flashblock.Payload, ref fields, submittedBefore) is { } whole
                 ? new Shown(at, flashblock with { Payload = whole })
                 : null,
-            5 => fields.TryReadString(out ReadOnlySpan<byte> proposal) && ChunkProposal.DecodeStored(proposal) is { } chunk && Complete(chunk, ref fields, submittedBefore) is { } whole
-                ? new Executed(at, whole)
-                : null,
+            5 => ReadChunk(ref fields, submittedBefore) is { } chunk ? new Executed(at, chunk) : null,
             6 => Message<ChunkCertificate>(ref fields) is { } certificate ? new Certified(at, certificate) : null,
             7 => Message<CheckpointProposal>(ref fields) is { } checkpoint ? new CheckpointProposed(at, checkpoint) : null,
             8 => L1UpdateCodec.Read(ref fields) is { } update ? new L1Moved(at, update) : null,
@@ -160,6 +156,7 @@ internal static class NodeRecordCodec
             18 => fields.TryReadString(out ReadOnlySpan<byte> copied) && Decode(copied, static _ => null) is { } record ? new Copy(record) : null,
             BaseAbandonedKind => new BaseAbandoned(at),
             20 => fields.TryReadHash256(out Hash256 lost) ? new PromiseLost(at, lost) : null,
+            21 => ReadChunk(ref fields, submittedBefore) is { } chunk ? new Abandoned(at, chunk) : null,
             _ => null,
         };
     }
@@ -186,6 +183,7 @@ internal static class NodeRecordCodec
         Copy => 18,
         BaseAbandoned => BaseAbandonedKind,
         PromiseLost => 20,
+        Abandoned => 21,
         _ => throw new ArgumentOutOfRangeException(nameof(record)),
     };
 
@@ -198,6 +196,20 @@ internal static class NodeRecordCodec
 
     private static ChunkProposal? Complete(ChunkProposal chunk, ref RlpReader fields, Func<long, Bytes?> submittedBefore) =>
         fields.IsAtEnd ? chunk : ReadTransactions(ref fields, submittedBefore) is { } bodies ? new ChunkProposal(chunk.Context, chunk.Header, chunk.Signature, bodies) : null;
+
+    private static ChunkProposal? ReadChunk(ref RlpReader fields, Func<long, Bytes?> submittedBefore) =>
+        fields.TryReadString(out ReadOnlySpan<byte> proposal) && ChunkProposal.DecodeStored(proposal) is { } chunk
+            ? Complete(chunk, ref fields, submittedBefore)
+            : null;
+
+    private static void Write(RlpWriter writer, ChunkProposal proposal, Func<Bytes, long> distanceTo)
+    {
+        writer.Write(proposal.WithoutBodies().Encode());
+        if (proposal.Bodies is { } bodies)
+        {
+            Write(writer, bodies, distanceTo);
+        }
+    }
 
     private static void Write(RlpWriter writer, ImmutableArray<Bytes> transactions, Func<Bytes, long> distanceTo)
     {

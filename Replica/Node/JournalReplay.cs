@@ -108,6 +108,10 @@ internal sealed class JournalReplay(
             case NodeRecord.Executed executed:
                 Handle(executed.Proposal, at);
                 break;
+            case NodeRecord.Abandoned abandoned:
+                journal.Record(record);
+                tree.KeepAbandoned(abandoned.Proposal);
+                break;
             case NodeRecord.Certified certified:
                 driver.HandleCertificate(certified.Certificate, at);
                 break;

@@ -79,6 +79,18 @@ public sealed partial class ReplicaNode
     /// <returns>The last block of the locked checkpoints that continue L1's chain; 0 for none.</returns>
     private ulong RestoreLocks(List<NodeRecord> salvaged, DateTimeOffset now)
     {
+        // The journal may have lost a lock and kept its chunks. The slot's tally then brings the lock.
+        foreach (NodeRecord record in salvaged)
+        {
+            if (((record as NodeRecord.Executed)?.Proposal ?? (record as NodeRecord.Abandoned)?.Proposal) is { } chunk
+                && !(chunk.Header.Slot <= _tree.Tips.CheckpointedSlot))
+            {
+                _journal.Record(new NodeRecord.Abandoned(now, chunk));
+                _tree.KeepAbandoned(chunk);
+                _view.Change();
+            }
+        }
+
         Hash256 tip = _driver.FindL1Tip().Checkpoint ?? default;
         ulong last = 0;
         foreach (NodeRecord.Locked locked in salvaged.OfType<NodeRecord.Locked>())

@@ -1,4 +1,5 @@
 using Cloud.Protocol.Flashblocks;
+using Cloud.Protocol.Messages;
 using Cloud.Protocol.Primitives;
 using Cloud.Replica.Batches;
 using Cloud.Replica.Chain;
@@ -19,19 +20,13 @@ internal sealed class JournalCompaction(
     int compactAfter,
     bool holdsLocks)
 {
-    // How many times longer the journal may get for the sake of abandoned chunks. A busy chain can always have some.
-    private const long Patience = 8;
-
     internal void CompactIfLong(DateTimeOffset now)
     {
         ChainStart start = tree.Tips.Restart;
 
-        // Compaction drops abandoned chunks, which a late lock needs until L1 has passed their slot.
-        long limit = compactAfter * (holdsLocks && tree.Abandoned.HasAfter(tree.Tips.CheckpointedSlot) ? Patience : 1);
-
         // A busy chain needs more than compactAfter records by itself, and each compaction reads all of them.
         if (journal.IsReplaying
-            || journal.Length - journal.Kept <= Math.Max(limit, journal.Kept / 2)
+            || journal.Length - journal.Kept <= Math.Max(compactAfter, journal.Kept / 2)
             || start.Block != tree.Chain[0].Id)
         {
             return;
@@ -43,12 +38,21 @@ internal sealed class JournalCompaction(
             return;
         }
 
-        turns.Afterwards(journal.Compact(start, NeededAbove(start), now));
+        // A late lock needs these chunks. Their old records go, since a replay would put them back into the chain.
+        HashSet<NodeRecord> abandoned = new(ReferenceEqualityComparer.Instance);
+        foreach (ChunkProposal chunk in holdsLocks ? tree.Abandoned.After(start.Slot) : [])
+        {
+            NodeRecord.Abandoned record = new(now, chunk);
+            abandoned.Add(record);
+            journal.Record(record);
+        }
+
+        turns.Afterwards(journal.Compact(start, NeededAbove(start, abandoned), now));
         tree.Rebase(start);
     }
 
     /// <summary>Selects the records that the new base does not cover. Call it from the newest to the oldest.</summary>
-    private Func<NodeRecord, bool> NeededAbove(ChainStart start)
+    private Func<NodeRecord, bool> NeededAbove(ChainStart start, HashSet<NodeRecord> abandoned)
     {
         // Flashblocks of an abandoned chunk would open it again.
         HashSet<(ulong Slot, uint Chunk)> chunks = [.. pending.Positions];
@@ -79,6 +83,7 @@ internal sealed class JournalCompaction(
                 && block.ComputeHash() is var hash
                 && tree.Tips.FindParent(hash) is not null
                 && executed.Add(hash),
+            NodeRecord.Abandoned => abandoned.Contains(record),
             NodeRecord.Certified certified => certified.Certificate.Slot > (start.Slot ?? 0),
             NodeRecord.BatchStored stored => batches?.Find(stored.Batch.Header.Hash).Batch is not null,
             NodeRecord.BatchCertified certified => batches?.Find(certified.Certificate.Header.Hash).Batch is not null,

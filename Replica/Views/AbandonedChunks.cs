@@ -9,8 +9,7 @@ namespace Cloud.Replica.Views;
 /// <remarks>
 /// The replica abandons a slot that misses its time on L1, and the committee may lock that slot afterwards. Its members
 /// then sign nothing that skips the slot, so the chain stops unless somebody still has the chunks. Replaying the
-/// journal abandons the same chunks again, so they are here after a restart too. Its compaction waits for them, up to
-/// a bound.
+/// journal abandons the same chunks again, so they are here after a restart too. A compaction writes them anew.
 /// </remarks>
 internal sealed class AbandonedChunks
 {
@@ -22,15 +21,20 @@ internal sealed class AbandonedChunks
 
     internal ChunkProposal? Find(in Hash256 blockHash) => _chunks.GetValueOrDefault(blockHash);
 
-    /// <summary>Whether it has a chunk of a slot after the given one; null stands for before the first slot.</summary>
-    internal bool HasAfter(ulong? slot) => _chunks.Values.Any(chunk => !(chunk.Header.Slot <= slot));
+    /// <summary>The chunks of the slots after one, by block number; null stands for before the first slot.</summary>
+    internal IEnumerable<ChunkProposal> After(ulong? slot) => _chunks.Values
+        .Where(chunk => !(chunk.Header.Slot <= slot))
+        .OrderBy(static chunk => (chunk.Header.Block.Number, chunk.Header.Slot));
+
+    /// <summary>Adds a chunk that has its transactions.</summary>
+    internal AbandonedChunks With(ChunkProposal chunk) =>
+        new(_chunks.SetItem(chunk.Header.Block.ComputeHash(), chunk));
 
     internal AbandonedChunks With(ExecutedBlock block)
     {
         ChunkProposal chunk = block.Proposal!;
-        ChunkProposal whole = new(
-            chunk.Context, chunk.Header, chunk.Signature, [.. block.Transactions.Select(static body => body.Raw)]);
-        return new(_chunks.SetItem(block.Hash, whole));
+        return With(new ChunkProposal(
+            chunk.Context, chunk.Header, chunk.Signature, [.. block.Transactions.Select(static body => body.Raw)]));
     }
 
     internal AbandonedChunks WithoutSlotsBefore(ulong slot) => _chunks.IsEmpty

@@ -42,6 +42,9 @@ public sealed class ReplicaView
     /// <summary>Locks on checkpoints of the chain that are not on L1, in order: what it takes to publish each, whoever does it.</summary>
     public ImmutableArray<LockCertificate> Locks { get; internal init; } = [];
 
+    /// <summary>The locked checkpoint that comes next, while its blocks are not here; null for none.</summary>
+    public CheckpointHeader? MissingLocked { get; internal init; }
+
     /// <summary>Slot of the newest checkpoint on L1; null for none.</summary>
     public ulong? CheckpointedSlot { get; internal init; }
 

@@ -175,6 +175,33 @@ public sealed class RecoveryTests : IDisposable
     });
 
     [Fact]
+    public void A_journal_that_was_set_aside_supplies_the_chunks_of_a_lock_that_it_has_lost() =>
+        VirtualRun.Run(_time, async () =>
+    {
+        ReplicaOptions options = Options with { Chain = new ChainOptions { Late = new LateInclusion(32, 30) } };
+        TestNode first = await TestNode.OpenAsync(_rollup, _time, options: options);
+        await first.SubmitAsync(_rollup.Send(_rollup.Accounts[0], 0));
+        ChunkProposal chunk = await first.BuildAsync(1, 0, isLast: true);
+        CheckpointHeader checkpoint = first.Checkpoint(1);
+        await first.Node.DisposeAsync();
+        string aside = Path.Combine(_folder.Path, "aside");
+        Assert.True(Task.Run(() => WriteAsync(first.Journal, aside)).Wait(TimeSpan.FromMinutes(1)));
+
+        TestNode second = await TestNode.OpenAsync(_rollup, _time, options: options);
+        await using ReplicaNode node = second.Node;
+        await node.BeginSyncAsync(PromiseFile);
+        await node.L1MovedAsync(NodeRollup.L1(100, 12));
+        await node.LockArrivedAsync(
+            new LockCertificate(_rollup.Genesis.Context, checkpoint, _rollup.Certify(chunk.Header).Signers));
+        Assert.Equal(checkpoint, node.View.MissingLocked);
+        Assert.Null(node.View.FindChunks(checkpoint));
+        await node.SyncAsync(100, [aside], TimeSpan.Zero);
+
+        // The feed's source looks here first for a locked checkpoint.
+        Assert.Single(Assert.Single(node.View.FindChunks(checkpoint)!.Value).Bodies!.Value);
+    });
+
+    [Fact]
     public void A_flipped_bit_in_the_transaction_index_is_reported_and_gives_no_answer() =>
         VirtualRun.Run(_time, async () =>
     {

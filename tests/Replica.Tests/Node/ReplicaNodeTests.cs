@@ -2,6 +2,7 @@ using Cloud.Execution.Building;
 using Cloud.Execution.Pool;
 using Cloud.Protocol.Attesting;
 using Cloud.Protocol.Flashblocks;
+using Cloud.Protocol.Locks;
 using Cloud.Protocol.Messages;
 using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Transactions;
@@ -758,6 +759,34 @@ public sealed class ReplicaNodeTests
         Assert.Empty(restarted.Node.View.PendingBlocks);
         Assert.IsType<TransactionStatus.Pending>(restarted.StatusOf(lost));
         Assert.True(restarted.Node.Pool.TryGet(lost, out _));
+    });
+
+    [Fact]
+    public void A_compacted_journal_keeps_an_abandoned_chunk_for_a_late_lock() => VirtualRun.Run(_time, async () =>
+    {
+        ChainOptions chain = new() { SettleDepth = 2, Late = new LateInclusion(32, 30) };
+        ReplicaOptions options = new() { CompactAfter = 64, Chain = chain };
+        TestNode node = await TestNode.OpenAsync(_rollup, _time, options: options);
+        for (uint index = 0; index < 6; index++)
+        {
+            await node.BuildAsync(1, index, isLast: index == 5);
+        }
+
+        CheckpointHeader first = node.Checkpoint(1);
+        Hash256 lost = await node.SubmitAsync(_rollup.Send(_rollup.Accounts[0], 0));
+        await node.BuildAsync(2, 0, isLast: true);
+        CheckpointHeader second = node.Checkpoint(2, first.Hash);
+        await node.Node.L1MovedAsync(
+            NodeRollup.L1(100, 26, "", new RollupChange.CheckpointLanded(1, first, AttestationVerdict.Valid)));
+        await Task.Delay(_rollup.Timetable.Deadlines(2).Orphaned + TimeSpan.FromSeconds(1) - _time.GetUtcNow(), _time);
+        await node.Node.L1MovedAsync(NodeRollup.L1(101, 28));
+        await node.Node.L1MovedAsync(NodeRollup.L1(102, 30));
+        Assert.True(node.Journal.FirstSequence > 0, "the journal was not compacted");
+
+        TestNode restarted = await node.RestartAsync(options);
+        Assert.Equal(6UL, restarted.Node.View.Latest.Number);
+        Assert.IsType<TransactionStatus.Pending>(restarted.StatusOf(lost));
+        Assert.Single(Assert.Single(restarted.Node.View.FindChunks(second)!.Value).Bodies!.Value);
     });
 
     [Fact]
