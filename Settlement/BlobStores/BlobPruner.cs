@@ -26,7 +26,12 @@ public sealed class BlobPruner(FileBlobStore local, IBlobStore archive)
 
         foreach (Hash256 name in local.FindStoredBefore(before))
         {
-            if (await TryArchiveAsync(name, cancellationToken).ConfigureAwait(false))
+            if (IsProbe(name))
+            {
+                // A process was killed while it compared the stores.
+                local.Delete(name);
+            }
+            else if (await TryArchiveAsync(name, cancellationToken).ConfigureAwait(false))
             {
                 local.Delete(name);
                 deleted++;
@@ -39,6 +44,9 @@ public sealed class BlobPruner(FileBlobStore local, IBlobStore archive)
 
         return (deleted, unarchived);
     }
+
+    /// <summary>A blob's name is a versioned hash, whose first byte is 1.</summary>
+    private static bool IsProbe(Hash256 name) => name.ToArray() is [0, 0, ..];
 
     /// <summary>The archive can be the local folder under another name. Then a local blob is the only copy.</summary>
     private async Task<bool> IsSameStoreAsync(CancellationToken cancellationToken)

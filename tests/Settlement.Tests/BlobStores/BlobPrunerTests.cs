@@ -68,6 +68,19 @@ public sealed class BlobPrunerTests : IDisposable
         Assert.Equal(blob, await _local.GetAsync(name, Kzg.BlobLength, Cancel));
     }
 
+    [Fact]
+    public async Task The_probe_that_a_killed_process_left_is_deleted_and_is_no_unarchived_blob()
+    {
+        Hash256 probe = new([0, 0, .. Enumerable.Repeat((byte)7, Hash256.Length - 2)]);
+        await _local.PutAsync(probe, Bytes.Empty, Cancel);
+
+        (int deleted, IReadOnlyList<Hash256> kept) =
+            await new BlobPruner(_local, _archive).PruneAsync(DateTimeOffset.MaxValue, Cancel);
+
+        Assert.Equal((0, 0), (deleted, kept.Count));
+        Assert.Null(await _local.GetAsync(probe, Kzg.BlobLength, Cancel));
+    }
+
     private static byte[] BlobOf(byte content)
     {
         byte[] blob = new byte[Kzg.BlobLength];
