@@ -64,6 +64,14 @@ public sealed class SlashingProtection(
         SignedDuty? existing = _signed.TryGetValue(duty, out Hash256? root) ? new SignedDuty(duty, root)
             : IsPassed(duty) ? new SignedDuty(duty, findFlashblock(duty))
             : null;
+
+        // A key that sits out stays bound by its lock. Its vote must be able to complete that lock, and is not new.
+        if (existing?.SigningRoot == digest && duty == Duty.CheckpointAttestation(duty.Slot, AttestationKind.Locked)
+            && Promised.Locked == duty.Slot)
+        {
+            return new ProtectionOutcome.Repeated();
+        }
+
         switch (SigningRules.Decide(duty, digest, Watermarks.Of(duty.Kind), existing))
         {
             case SigningDecision.Sign

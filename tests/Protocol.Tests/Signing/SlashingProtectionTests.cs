@@ -31,6 +31,19 @@ public sealed class SlashingProtectionTests
     }
 
     [Fact]
+    public void A_key_that_sits_out_repeats_the_vote_for_its_lock_and_nothing_else()
+    {
+        Duty vote = Duty.CheckpointAttestation(3, AttestationKind.Locked);
+        _key.Load(default, [new(vote, One), new(Duty.CheckpointProposal(3), One)], signFrom: 6);
+
+        Assert.IsType<ProtectionOutcome.Repeated>(_key.Decide(vote, One));
+        Assert.IsType<ProtectionOutcome.Refused>(_key.Decide(vote, Two));
+        Assert.IsType<ProtectionOutcome.Refused>(_key.Decide(Duty.CheckpointProposal(3), One));
+        Assert.IsType<ProtectionOutcome.Refused>(
+            _key.Decide(Duty.CheckpointAttestation(4, AttestationKind.Locked), One));
+    }
+
+    [Fact]
     public void Loading_drops_a_record_that_was_not_stored()
     {
         _key.Decide(Duty.CheckpointProposal(3), One);
