@@ -1,4 +1,5 @@
 using Cloud.Storage.Lmdb;
+using Cloud.Storage.Records;
 
 namespace Cloud.Gateway.Status;
 
@@ -17,7 +18,9 @@ public sealed record StatusFolder(string Path)
     {
         using LmdbSalvage old = new(damaged);
         using StatusArchive archive = new(Path);
-        archive.Import(old.ReadAll());
+
+        // The record of a block can have been replaced, so the committed ones come last.
+        archive.Import(old.ReadAll().Concat(old.ReadCommitted(RecordStore.DatabaseName)));
         IncidentStore.Reindex(archive, now);
     }
 }

@@ -106,7 +106,7 @@ public sealed class RepairLog
                 foreach (string name in entry.Folders.Intersect(SalvagedFolders.Names))
                 {
                     // The clock may have been set back since the validators stopped.
-                    SalvagedFolders.Replace(_dataFolder, name, target, now > entry.At ? now : entry.At);
+                    SalvagedFolders.Replace(_dataFolder, name, target, now > entry.At ? now : entry.At, say);
                 }
 
                 DurableFolder.Flush(target);

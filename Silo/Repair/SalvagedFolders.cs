@@ -1,8 +1,11 @@
 using System.Collections.Immutable;
 using Cloud.Gateway.Status;
+using Cloud.Protocol.Time;
 using Cloud.Settlement.Deployment;
+using Cloud.Silo.Rollups;
 using Cloud.Silo.States;
 using Cloud.Storage;
+using static System.FormattableString;
 
 namespace Cloud.Silo.Repair;
 
@@ -16,13 +19,22 @@ internal static class SalvagedFolders
     /// <param name="name">One of <see cref="Names"/>.</param>
     /// <param name="target">The folder that takes the damaged one.</param>
     /// <param name="now">The present. The node's validators have signed nothing since.</param>
-    internal static void Replace(string dataFolder, string name, string target, DateTimeOffset now)
+    /// <param name="say">Told what was kept of the grain states.</param>
+    internal static void Replace(string dataFolder, string name, string target, DateTimeOffset now, Action<string> say)
     {
         (string folder, string damaged) = (Path.Combine(dataFolder, name), Path.Combine(target, name));
+        ulong signFrom = 0;
         if (name == LocalProviders.Folder)
         {
+            // The clock may have been set back since a key signed.
+            ulong? newest = GrainSalvage.FindNewestSignedSlot(Directory.Exists(damaged) ? damaged : folder);
+            ConsensusTiming timing = RollupDeployment.Load(dataFolder)!.Genesis.Timing;
+            DateTimeOffset signed = newest is { } slot
+                ? ConsensusTimetable.Create(timing).OrThrow().FrameStart(slot)
+                : now;
+
             // On disk before the move, so that no crash leaves keys with neither their past nor this limit.
-            _ = RollupBackup.SitOut(dataFolder, now);
+            signFrom = RollupBackup.SitOut(dataFolder, signed > now ? signed : now);
         }
 
         if (Directory.Exists(folder) && !Directory.Exists(damaged))
@@ -43,7 +55,9 @@ internal static class SalvagedFolders
 
         if (name == LocalProviders.Folder)
         {
-            GrainSalvage.Copy(damaged, draft);
+            (int kept, bool isComplete) = GrainSalvage.Copy(damaged, draft);
+            string lost = isComplete ? "damaged records" : "all except intact states of the committee";
+            say(Invariant($"kept {kept} grain states, and lost {lost}; the validators sign from slot {signFrom} on"));
         }
         else
         {

@@ -39,6 +39,12 @@ internal static class GrainRecord
         return bytes.Length <= LmdbDatabase.MaxKeyLength ? bytes : [DigestPrefix, .. SHA256.HashData(bytes)];
     }
 
+    /// <summary>The state's name in a key; null where the key is a digest, or is not that of a state.</summary>
+    internal static string? StateNameOf(byte[] key) =>
+        key.Length > 4 && BinaryPrimitives.ReadUInt16BigEndian(key) is var length && 4 + length <= key.Length
+            ? Encoding.UTF8.GetString(key, 4, length)
+            : null;
+
     internal static byte[] Of<T>(Serializer serializer, T state, Guid etag)
     {
         byte[] body = serializer.SerializeToArray(state);

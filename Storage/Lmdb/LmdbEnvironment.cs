@@ -286,7 +286,11 @@ public sealed unsafe class LmdbEnvironment : IDisposable
         {
             LmdbNative.MapFull => new StorageException(
                 StorageFault.MapFull, _file, $"The map of {MapSize} bytes is full.", $"It may grow to {_options.MaxMapSize} bytes; raise that limit, or delete data."),
-            LmdbNative.Corrupted or LmdbNative.PageNotFound or LmdbNative.Invalid or LmdbNative.Panic => Corrupt(text),
+            LmdbNative.Corrupted or LmdbNative.PageNotFound or LmdbNative.Invalid => Corrupt(text),
+
+            // After a failed write of a meta page, LMDB answers so until the file is opened again. The file is intact.
+            LmdbNative.Panic => new StorageException(
+                StorageFault.InputOutput, _file, "An earlier write has failed.", "Check the disk, and restart."),
             LmdbNative.Incompatible => Corrupt(text),
             LmdbNative.VersionMismatch => new StorageException(
                 StorageFault.VersionMismatch, _file, "The file was written by another version of LMDB.", "Open it with that version, or restore from a backup."),

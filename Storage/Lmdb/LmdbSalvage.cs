@@ -9,6 +9,7 @@ namespace Cloud.Storage.Lmdb;
 /// <remarks>It does not use LMDB, which trusts its pages. A missing file has no records.</remarks>
 public sealed class LmdbSalvage : IDisposable
 {
+    private readonly string _path;
     private readonly SafeFileHandle? _file;
     private readonly long _length;
     private readonly int _pageSize;
@@ -18,8 +19,8 @@ public sealed class LmdbSalvage : IDisposable
     /// <exception cref="IOException">The file exists, and cannot be opened.</exception>
     public LmdbSalvage(string directory)
     {
-        string path = Path.Combine(directory, LmdbEnvironment.DataFileName);
-        _file = File.Exists(path) ? File.OpenHandle(path) : null;
+        _path = Path.Combine(directory, LmdbEnvironment.DataFileName);
+        _file = File.Exists(_path) ? File.OpenHandle(_path) : null;
         _length = _file is null ? 0 : RandomAccess.GetLength(_file);
         uint stored = Read(0, MetaLength) is { } meta ? U32(meta, FreeTreeAt) : 0;
         _pageSize = stored is >= 512 and <= 1 << 16 && BitOperations.IsPow2(stored)
@@ -29,9 +30,13 @@ public sealed class LmdbSalvage : IDisposable
 
     private ulong Pages => (ulong)(_length / _pageSize);
 
+    /// <summary>Checks whether the damage is in records only.</summary>
+    /// <returns>False if a damaged page may lead <see cref="ReadCommitted"/> to replaced or deleted records.</returns>
+    public bool HasIntactPages() => _file is not null && FindDamage(_path, long.MaxValue) is null;
+
     /// <summary>Reads a database as of the last commit. A damaged page hides all records below it.</summary>
     /// <param name="database">The database's name.</param>
-    /// <returns>The intact records. Damage in a meta page can give those of the commit before.</returns>
+    /// <returns>The intact records. They are current if <see cref="HasIntactPages"/>.</returns>
     public IEnumerable<(byte[] Key, byte[] Value)> ReadCommitted(string database)
     {
         byte[] name = Encoding.UTF8.GetBytes(database);

@@ -6,6 +6,9 @@ namespace Cloud.Storage.Records;
 /// <remarks>The checksum covers the key too, so a record is never returned under another key.</remarks>
 public sealed class RecordStore : IDisposable
 {
+    /// <summary>The name of its LMDB database.</summary>
+    public const string DatabaseName = "records";
+
     private readonly LmdbEnvironment _environment;
     private readonly LmdbDatabase _records;
     private readonly string _remedy;
@@ -13,7 +16,7 @@ public sealed class RecordStore : IDisposable
     private RecordStore(LmdbEnvironment environment, string remedy)
     {
         _environment = environment;
-        _records = environment.OpenDatabase("records");
+        _records = environment.OpenDatabase(DatabaseName);
         _remedy = remedy;
     }
 

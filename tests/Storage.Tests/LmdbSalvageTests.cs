@@ -41,6 +41,8 @@ public sealed class LmdbSalvageTests : IDisposable
 
         Assert.Equal(Enumerable.Range(0, Records).Except([Deleted, 9]), committed);
         Assert.Equal(Enumerable.Range(0, Records).Except([9]), all);
+        using LmdbSalvage salvage = new(_folder.Path);
+        Assert.True(salvage.HasIntactPages());
     }
 
     [Fact]
