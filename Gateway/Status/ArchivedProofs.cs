@@ -39,14 +39,10 @@ internal sealed class ArchivedProofs(StatusArchive? archive, SettlementBook sett
             select (new BlockId(chunk.Number, chunk.BlockHash!.Value),
                 new StoredChunk(header.Hash, chunk.Producer, chunk.IsLast, chunk.Signature))]);
 
-    /// <summary>Stores a checkpointed transaction's checkpoint from its blobs, if the archive lacks it.</summary>
-    public async Task FetchAsync(Hash256 transaction, CancellationToken cancellationToken)
+    /// <summary>Stores a block's checkpoint from its blobs, if L1 has it and the archive lacks it.</summary>
+    public async Task FetchAsync(BlockView block, CancellationToken cancellationToken)
     {
-        ReplicaView view = node.View;
-        if (!IsAvailable
-            || view.FindTransaction(in transaction)?.Block is not { IsPending: false } block
-            || block.Number > view.Tips.Checkpointed.Number
-            || Has(block))
+        if (!IsAvailable || block.Number > node.View.Tips.Checkpointed.Number || Has(block))
         {
             return;
         }

@@ -41,9 +41,25 @@ internal sealed partial class StatusBook
         }
     }
 
-    /// <inheritdoc cref="ArchivedProofs.FetchAsync"/>
-    public Task FetchProofAsync(Hash256 transaction, CancellationToken cancellationToken) =>
-        _archivedProofs.FetchAsync(transaction, cancellationToken);
+    /// <summary>Reads what the proof of a checkpointed transaction needs from blobs, unless it is here.</summary>
+    public Task FetchProofAsync(Hash256 transaction, CancellationToken cancellationToken)
+    {
+        if (_node.View.FindTransaction(in transaction)?.Block is not { IsPending: false } block)
+        {
+            return Task.CompletedTask;
+        }
+
+        lock (_gate)
+        {
+            // The node's event is on its way, and will store the chunk with its signature.
+            if (block.Number > _progress.Checkpointed && _slots.At(block.Number) is { Signature.R.IsZero: false })
+            {
+                return Task.CompletedTask;
+            }
+        }
+
+        return _archivedProofs.FetchAsync(block, cancellationToken);
+    }
 
     /// <inheritdoc cref="TransactionDocuments.Proof"/>
     public TransactionProof? Proof(in Hash256 hash, TransactionState? rung, out bool isKnown)

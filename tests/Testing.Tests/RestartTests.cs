@@ -54,10 +54,12 @@ public sealed class RestartTests : IDisposable
             await ProofAsync(second, old);
         }
 
-        // Blobs carry no signatures, so only what the gateway has stored can prove the transaction now.
+        // Blobs carry no signatures, so only what the gateway has stored has the proposer's now.
         Directory.Delete(Path.Combine(_folder, "replica"), recursive: true);
         await using PreconfCloud third = await PreconfCloud.StartAsync(options, Cancel);
-        ProofVerdict verdict = new ProofVerifier().Verify(await ProofAsync(third, old));
+        TransactionProof proof = await ProofAsync(third, old);
+        Assert.IsType<ProofRung.Proposed>(proof.Rungs[0]);
+        ProofVerdict verdict = new ProofVerifier().Verify(proof);
         Assert.True(verdict.IsValid, string.Join(" ", verdict.Rungs));
         Assert.Equal("checkpointed", verdict.Proven);
 
