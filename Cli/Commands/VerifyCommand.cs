@@ -118,6 +118,11 @@ internal static class VerifyCommand
             terminal.Console.MarkupLineInterpolated($"[yellow]check[/]  committee     the rollup contract has the commitment {committee} for the epoch");
         }
 
+        if (verdict.Committee is null && trust.CommitteeCommitment is not null)
+        {
+            terminal.Console.MarkupLine("[yellow]note[/]   committee     not checked: the proof shows none");
+        }
+
         foreach (RungVerdict rung in verdict.Rungs)
         {
             if (rung.ToConfirm is { } anchor)

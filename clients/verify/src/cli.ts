@@ -29,6 +29,9 @@ try {
     for (const rung of verdict.rungs) {
       console.log(`${rung.fault === null ? 'right' : 'WRONG'}  ${rung.status.padEnd(13)} ${rung.fault === null ? '' : `${rung.fault}: `}${rung.detail}`);
     }
+    if (verdict.committee === null && trust.committee !== undefined) {
+      console.log('note   committee     not checked: the proof shows none');
+    }
     if (verdict.committee !== null && trust.committee === undefined) {
       console.log(`check  committee     the rollup contract has the commitment ${verdict.committee} for the epoch`);
     }
