@@ -6,5 +6,6 @@ namespace Cloud.Silo.Health;
 /// <param name="IsBlockDue">False while the chain idles, as it may.</param>
 /// <param name="HasCommittee">Whether L1 shows a committee for the slot; null while L1 has not been read.</param>
 /// <param name="ProofAge">Time since the end of the oldest epoch that is not proven; zero if there is none.</param>
+/// <param name="MissingLocked">The slot of a locked checkpoint whose blocks the node lacks; null for none.</param>
 internal readonly record struct ChainObservation(
-    ulong Slot, ulong Attested, bool IsBlockDue, bool? HasCommittee, TimeSpan ProofAge);
+    ulong Slot, ulong Attested, bool IsBlockDue, bool? HasCommittee, TimeSpan ProofAge, ulong? MissingLocked = null);

@@ -17,6 +17,7 @@ internal sealed class ChainRules(RollupClock clock, AlarmRegistry alarms)
 
     private readonly Streak _withoutCommittee = new();
     private readonly Streak _stalled = new();
+    private readonly Streak _withoutLocked = new();
     private readonly Streak _unproven = new();
     private ulong _attested;
 
@@ -56,6 +57,12 @@ internal sealed class ChainRules(RollupClock clock, AlarmRegistry alarms)
             NodeAlarms.ChainStalled,
             stalled > StalledSlots
                 ? Invariant($"No block was attested for {stalled - 1} slots; the newest is block {chain.Attested}.")
+                : null);
+
+        alarms.Update(
+            NodeAlarms.LockedBlockMissing,
+            _withoutLocked.Observe(chain.Slot, chain.MissingLocked is not null) > GraceSlots
+                ? Invariant($"The checkpoint of slot {chain.MissingLocked} is locked, and this node lacks its blocks.")
                 : null);
 
         bool isOverdue = _unproven.Observe(chain.Slot, chain.ProofAge > ProofDue) > GraceSlots;

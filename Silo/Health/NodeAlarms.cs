@@ -16,6 +16,12 @@ internal static class NodeAlarms
         AlarmSeverity.NotReady,
         "Look at the other alarms and at the log. Check L1, the validators' signers and the storage.");
 
+    public static AlarmKind LockedBlockMissing { get; } = new(
+        "locked-block-missing",
+        AlarmSeverity.Degraded,
+        "Start a silo that has the blocks. If none has, the chain waits until the lock expires with the proof window. "
+        + "To give the locked blocks up, make a new data folder with cloud backup and cloud restore.");
+
     public static AlarmKind DutiesMissed { get; } = new(
         "duties-missed",
         AlarmSeverity.Degraded,

@@ -92,8 +92,8 @@ internal sealed partial class NodeWatch(
         {
             ReplicaView view = Replica.View;
             bool? hasCommittee = l1.View?.State.Committees.ContainsKey(clock.EpochOf(slot));
-            _rules.Observe(
-                new ChainObservation(slot, view.Tips.Attested.Number, IsBlockDue(view), hasCommittee, ProofAge));
+            _rules.Observe(new ChainObservation(
+                slot, view.Tips.Attested.Number, IsBlockDue(view), hasCommittee, ProofAge, view.MissingLocked?.Slot));
         }
 
         return Task.CompletedTask;

@@ -37,6 +37,20 @@ public sealed class AlarmRulesTests
     }
 
     [Fact]
+    public void A_locked_block_that_is_missing_for_a_whole_slot_raises_an_alarm_until_it_is_back()
+    {
+        ChainObservation missing = new(10, 0, false, true, default, MissingLocked: 9);
+        _rules.Observe(missing);
+        _rules.Observe(missing with { Slot = 11 });
+        Assert.Empty(Active);
+        _rules.Observe(missing with { Slot = 12 });
+        Assert.Equal(["locked-block-missing"], Active);
+        Assert.Contains("slot 9", _alarms.Active[0].Cause, StringComparison.Ordinal);
+        _rules.Observe(missing with { Slot = 12, MissingLocked = null });
+        Assert.Empty(Active);
+    }
+
+    [Fact]
     public void An_idle_chain_a_clock_that_stands_still_and_one_that_jumps_raise_nothing()
     {
         Observe(0, 100, isBlockDue: false);
