@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using System.Net;
 using System.Net.Http.Json;
 using System.Text.Json;
@@ -26,6 +27,7 @@ public sealed partial class FleetTests : IAsyncLifetime, IDisposable
     private readonly string _folder = Directory.CreateTempSubdirectory("fleet-").FullName;
     private readonly HttpClient _http = new() { Timeout = TimeSpan.FromMinutes(1) };
     private readonly CancellationToken _token = TestContext.Current.CancellationToken;
+    private readonly ConcurrentQueue<string> _said = [];
     private LocalL1 _l1 = null!;
 
     public async ValueTask InitializeAsync()
@@ -46,12 +48,14 @@ public sealed partial class FleetTests : IAsyncLifetime, IDisposable
     [Fact]
     public async Task Rollups_come_and_go_while_others_run_and_know_nothing_of_each_other()
     {
-        byte[] bakery = await DeployAsync("bakery", 701, new GenesisAccount(User.Address, 1_000_000_000_000_000_000UL));
+        byte[] bakery = await DeployAsync(
+            "bakery", 701, [.. new[] { User, EarlyUser }.Select(user => new GenesisAccount(user.Address, Ether))]);
         byte[] brewery = await DeployAsync("brewery", 702);
         await using RollupFleet fleet = await StartAsync(WebhookSettings);
         Assert.Equal(HttpStatusCode.Unauthorized, (await _http.GetAsync(new Uri(fleet.Address, "operator/v1/rollups"), _token)).StatusCode);
         Assert.Equal(HttpStatusCode.Created, (await AskAsync(fleet, HttpMethod.Put, "bakery", bakery)).StatusCode);
         Assert.Equal(HttpStatusCode.Created, (await AskAsync(fleet, HttpMethod.Put, "brewery", brewery)).StatusCode);
+        await SendEarlyTransactionAsync(fleet);
 
         // Under a name that is taken, under another one, under none that can be; and what is no backup.
         Assert.Contains("There is a rollup bakery already", await RefusalOf(AskAsync(fleet, HttpMethod.Put, "bakery", brewery)), StringComparison.Ordinal);
@@ -76,8 +80,11 @@ public sealed partial class FleetTests : IAsyncLifetime, IDisposable
         Assert.Equal(HttpStatusCode.Unauthorized, await StatusOf(fleet, "brewery/operator/v1/keys", secret));
         Assert.Equal(HttpStatusCode.Unauthorized, await StatusOf(fleet, "operator/v1/rollups", secret));
 
-        await using RollupFleet target = await StartInAsync("target", WebhookSettings);
+        await using RollupFleet target =
+            await StartInAsync("target", [.. WebhookSettings, new("Silo:Snapshots", Snapshots)]);
+        await SnapshotBakeryAsync(fleet);
         await MoveBakeryAsync(fleet, target);
+        Assert.Single(_said, line => line.StartsWith("bakery: starting from the snapshot", StringComparison.Ordinal));
         HttpResponseMessage removed = await AskAsync(target, HttpMethod.Delete, "bakery");
         Assert.Equal("application/gzip", removed.Content.Headers.ContentType!.MediaType);
         Assert.Equal(HttpStatusCode.NotFound, await StatusOf(fleet, "bakery/api/v1/overview", null));
@@ -153,6 +160,7 @@ public sealed partial class FleetTests : IAsyncLifetime, IDisposable
             Folder = Path.Combine(_folder, folder),
             Listen = "http://127.0.0.1:0",
             OperatorKey = OperatorKey,
+            Progress = _said.Enqueue,
             Rollup = new RollupHostOptions
             {
                 DataFolder = "",
