@@ -68,8 +68,8 @@ public sealed record PipelineOptions
     public TimeSpan ChunkStagger { get; init; }
 
     /// <summary>
-    /// Whether other silos go on where this one dies: <c>AddSlotPipeline</c> then chooses the clustered transport, and
-    /// refuses <see cref="IsAlone"/>. A <c>RollupNode</c> chooses by its storage instead.
+    /// Whether other silos go on where this one dies: <c>AddSlotPipeline</c> then chooses the clustered transport, also
+    /// with <see cref="IsAlone"/>. A <c>RollupNode</c> chooses by its storage instead.
     /// </summary>
     public bool HasOtherSilos { get; init; }
 

@@ -30,22 +30,15 @@ internal sealed class TransportChoice
         AddSpreadingCluster);
 
     /// <summary>The transport that the mode flags of the options ask for. Only this method reads them.</summary>
-    /// <exception cref="ArgumentException">The flags contradict each other.</exception>
     internal static TransportChoice Of(PipelineOptions options) => options switch
     {
-        { IsAlone: true, HasOtherSilos: true } => throw Contradicts(nameof(PipelineOptions.HasOtherSilos)),
-        { IsAlone: true, SpreadsValidators: true } => throw Contradicts(nameof(PipelineOptions.SpreadsValidators)),
-        { IsAlone: true } => Local(options),
+        { IsAlone: true, HasOtherSilos: false } => Local(options),
         { SpreadsValidators: true } => new(options, AddSpreadingCluster),
         _ => new(options, AddCluster),
     };
 
     /// <summary>Adds the <see cref="ITransport"/> and the <see cref="PipelineOptions"/>.</summary>
     internal void AddTo(IServiceCollection services) => _add(services.AddSingleton(_options));
-
-    private static ArgumentException Contradicts(string flag) => new(
-        $"PipelineOptions.{nameof(PipelineOptions.IsAlone)} contradicts {flag}, which needs other silos. "
-        + "Set only one of them.");
 
     private static void AddCluster(IServiceCollection services)
     {

@@ -26,6 +26,7 @@ public sealed class TransportScenarios
 
     [Theory]
     [InlineData(true, false, false, typeof(LocalTransport))]
+    [InlineData(true, true, false, typeof(ClusteredTransport))]
     [InlineData(false, false, false, typeof(ClusteredTransport))]
     [InlineData(false, true, true, typeof(ClusteredTransport))]
     public void The_released_flags_choose_the_transport(bool isAlone, bool hasOthers, bool spreads, Type expected) =>
@@ -47,16 +48,6 @@ public sealed class TransportScenarios
                     SpreadsValidators = spreads,
                 },
             });
-
-    [Theory]
-    [InlineData(true, false, "HasOtherSilos")]
-    [InlineData(false, true, "SpreadsValidators")]
-    public void Flags_that_contradict_each_other_are_refused_by_name(bool hasOthers, bool spreads, string name)
-    {
-        PipelineOptions options = new() { IsAlone = true, HasOtherSilos = hasOthers, SpreadsValidators = spreads };
-        ArgumentException refusal = Assert.Throws<ArgumentException>(() => TransportChoice.Of(options));
-        Assert.Contains($"IsAlone contradicts {name}", refusal.Message, StringComparison.Ordinal);
-    }
 
     [Fact]
     public void One_process_sends_no_gossip_and_keeps_flashblocks_only_in_its_journal() => PipelineTest.Run(
