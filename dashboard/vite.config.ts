@@ -28,6 +28,8 @@ export default defineConfig(({ mode }) => ({
     target: 'es2022',
     assetsInlineLimit: 0,
     modulePreload: { polyfill: false },
-    rolldownOptions: { input: { index: 'index.html', console: 'console.html' } },
+    // The console is built second and by itself, so that the dashboard stays one script.
+    emptyOutDir: mode !== 'console',
+    rolldownOptions: { input: mode === 'console' ? 'console.html' : 'index.html' },
   },
 }));
