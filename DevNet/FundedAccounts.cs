@@ -45,8 +45,8 @@ public static class FundedAccounts
         TestAccount[] others = [.. accounts.Where(account => !funded.Contains(account.Address))];
         if (others.Length > 0 && rollup.HasOwnL1)
         {
-            HashSet<Address> deposited = await DepositedAsync(rollup, cancellationToken).ConfigureAwait(false);
-            foreach (TestAccount account in others.Where(account => deposited.Contains(account.Address)))
+            Inbox inbox = await ReadInboxAsync(rollup, cancellationToken).ConfigureAwait(false);
+            foreach (TestAccount account in Deposited(inbox, others, account => HasMoney(rollup, account)))
             {
                 if (!HasMoney(rollup, account))
                 {
@@ -65,9 +65,23 @@ public static class FundedAccounts
         return [.. accounts.Where(account => funded.Contains(account.Address))];
     }
 
+    /// <summary>The accounts that got a deposit. For deposits that the inbox has forgotten, the state tells.</summary>
+    internal static IEnumerable<TestAccount> Deposited(
+        Inbox inbox, IEnumerable<TestAccount> accounts, Func<TestAccount, bool> hasMoney)
+    {
+        HashSet<Address> deposited = [];
+        for (ulong index = inbox.Forgotten + 1; index <= inbox.Count; index++)
+        {
+            deposited.Add(inbox[index].To);
+        }
+
+        return accounts.Where(
+            account => deposited.Contains(account.Address) || (inbox.Forgotten > 0 && hasMoney(account)));
+    }
+
     private static IEnumerable<TestAccount> AllOf(int count) => Enumerable.Range(0, count).Select(TestAccount.Of);
 
-    private static async Task<HashSet<Address>> DepositedAsync(RollupHost rollup, CancellationToken cancellationToken)
+    private static async Task<Inbox> ReadInboxAsync(RollupHost rollup, CancellationToken cancellationToken)
     {
         RollupL1 l1 = rollup.Services.GetRequiredService<RollupL1>();
         while (l1.View is null)
@@ -75,14 +89,7 @@ public static class FundedAccounts
             await Task.Delay(Poll, TimeProvider.System, cancellationToken).ConfigureAwait(false);
         }
 
-        Inbox inbox = l1.View.State.Inbox;
-        HashSet<Address> deposited = [];
-        for (ulong index = 1; index <= inbox.Count; index++)
-        {
-            deposited.Add(inbox[index].To);
-        }
-
-        return deposited;
+        return l1.View.State.Inbox;
     }
 
     private static bool HasMoney(RollupHost rollup, TestAccount account) =>
