@@ -19,6 +19,19 @@ internal sealed class StoredL1Client(IL1Client l1, StoredWatcher watcher) : IL1C
     public async Task<L1Result<ImmutableArray<L1Log>>> GetLogsAsync(
         LogFilter filter, CancellationToken cancellationToken = default)
     {
+        if (filter.Contract == watcher.Options.Rollup && watcher.Find(static log => log.Origin) is { Next: var first }
+            && filter.From < first)
+        {
+            // The log begins at a snapshot, and only L1 has what lies below.
+            LogFilter below = filter with { To = Math.Min(filter.To, first - 1) };
+            L1Result<ImmutableArray<L1Log>> older =
+                await l1.GetLogsAsync(below, cancellationToken).ConfigureAwait(false);
+            return filter.To < first || !older.TryGet(out ImmutableArray<L1Log> found, out _)
+                ? older
+                : (await GetLogsAsync(filter with { From = first }, cancellationToken).ConfigureAwait(false))
+                    .Map(rest => new L1Result<ImmutableArray<L1Log>>.Ok([.. found, .. rest]));
+        }
+
         ulong next = filter.From;
         List<L1Log>? stored = watcher.Find<List<L1Log>>(log =>
         {

@@ -52,6 +52,9 @@ public sealed class StoredWatcher : IDisposable
     /// <summary>L1, with the contract's logs and the posting transactions answered from disk.</summary>
     public IL1Client Client { get; }
 
+    /// <summary>Whether it has stored L1's events from the deployment on.</summary>
+    public bool HasDeployment => Find(static log => log.Origin is null ? log.Place : null) is not null;
+
     internal WatcherOptions Options { get; }
 
     internal PostedCheckpoint Genesis => _log.Genesis.State.Proven;
@@ -149,6 +152,7 @@ public sealed class StoredWatcher : IDisposable
         try
         {
             L1Failure? damage = await RepairAsync(cancellationToken).ConfigureAwait(false);
+            L1Failure? gap = await ExtendBackAsync(cancellationToken).ConfigureAwait(false);
 
             // If the poll throws, the watcher is ahead of the disk. The next poll then resumes from the disk.
             RollupWatcher? watcher = _watcher ?? (damage is null ? Find(Resume) : null);
@@ -158,7 +162,8 @@ public sealed class StoredWatcher : IDisposable
                 _watcher = watcher;
             }
 
-            Problem = damage ?? (_watcher is null ? new L1Failure.Unavailable(_damage!.Message) : _watcher.Problem);
+            Problem = damage ?? (_watcher is null ? new L1Failure.Unavailable(_damage!.Message) : _watcher.Problem)
+                ?? gap;
         }
         finally
         {
@@ -225,6 +230,30 @@ public sealed class StoredWatcher : IDisposable
         }
 
         return new L1Failure.Unavailable($"{damage.File}: {damage.Rule} The folder is read from L1 again.");
+    }
+
+    /// <summary>Empties a log that begins too late, but only if L1 can fill it again from an earlier block.</summary>
+    private async Task<L1Failure?> ExtendBackAsync(CancellationToken cancellationToken)
+    {
+        if (Find(static log => log.BeginsTooLate ? log.Origin : null) is not { } origin)
+        {
+            return null;
+        }
+
+        if (await RollupWatcher.ProbeHistoryAsync(_l1, Options, cancellationToken).ConfigureAwait(false) is { } failure)
+        {
+            return new L1Failure.Unavailable(
+                $"The node needs L1's events from block {Options.StartBlock} on, and has them from block "
+                + $"{origin.Next} on. {failure.Message} Or move replica and follower away, and start from a snapshot.");
+        }
+
+        lock (_gate)
+        {
+            _log.Clear();
+            (_watcher, View) = (null, null);
+        }
+
+        return null;
     }
 
     private async Task<bool> TryAdvanceAsync(RollupWatcher watcher, CancellationToken cancellationToken)

@@ -47,7 +47,10 @@ internal sealed class WatchLog(RecordStore store, WatcherOptions options)
     /// <summary>The point before the first block.</summary>
     public LogPoint Start => Origin ?? Genesis;
 
-    /// <summary>Reads the stored place. A log of another rollup, or one that begins too late, is emptied.</summary>
+    /// <summary>Whether a reader needs blocks from before <see cref="Origin"/>.</summary>
+    public bool BeginsTooLate => Origin?.Next > options.FirstBlock;
+
+    /// <summary>Reads the stored place. Records of another rollup are deleted.</summary>
     public void Load()
     {
         (Place, _ordinal) = store.Find(RecordKey.Of(Heads, 0)) is not { } head ? default
@@ -61,7 +64,7 @@ internal sealed class WatchLog(RecordStore store, WatcherOptions options)
         Origin = Place is not null && store.Find(OriginKey) is { } origin
             ? WatchCodec.DecodePoint(origin, FillInbox)
             : null;
-        if (Place is null || Origin?.Next > options.FirstBlock)
+        if (Place is null)
         {
             Clear();
         }

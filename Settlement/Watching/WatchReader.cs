@@ -42,6 +42,13 @@ internal sealed class WatchReader(StoredWatcher watcher, L1BlockRef? after) : IW
     /// <summary>Changes the cursor only after the last read, since each read can find damage.</summary>
     private List<WatchStep> Read(WatchLog log)
     {
+        if (log.BeginsTooLate && !(Position?.Number + 1 >= log.Origin!.Next))
+        {
+            // The watcher reads the earlier blocks once L1 has them, and reports it until then.
+            Behind = log.Origin!.Next - (Position?.Number ?? 0);
+            return [];
+        }
+
         List<WatchStep> steps = [];
         (L1BlockRef? position, LogPoint? point, L1BlockRef? finalized) = (Position, _point, _finalized);
 

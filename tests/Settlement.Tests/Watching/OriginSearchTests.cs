@@ -44,8 +44,26 @@ public sealed class OriginSearchTests
             AssertSame(await WatchAsync($"{index}", blocks[index].Posted, blocks[index].Posted));
         }
 
-        // A restart reads no old block. A reader that needs more than is stored has it read again.
+        // Events below the stored ones come from L1, such as those of blobs that were posted ahead.
+        LogFilter across = new(rollup.Address, blocks[4].Posted, blocks[5].Posted);
+        using (StoredWatcher late = Open("5", null))
+        {
+            Assert.False(late.HasDeployment);
+            Assert.Equal(
+                (await anvil.Client.GetLogsAsync(across, Cancel)).Require().Select(static log => log.TransactionHash),
+                (await late.Client.GetLogsAsync(across, Cancel)).Require().Select(static log => log.TransactionHash));
+        }
+
+        // A reader that needs expired blocks waits with the remedy, and what is stored stays.
         rpc.Oldest = (await anvil.HeadAsync()).Number;
+        using (StoredWatcher late = Open("5", 0))
+        {
+            WatchReader reader = new(late, null);
+            Assert.Empty((await reader.PollAsync(Cancel)).Require());
+            Assert.Contains("start from a snapshot", reader.Problem!.Message, StringComparison.Ordinal);
+        }
+
+        // A restart reads no old block. A reader that needs more than is stored has it read again.
         AssertSame(await WatchAsync("5", blocks[5].Posted, blocks[5].Posted));
         AssertSame(await WatchAsync("5", null, blocks[5].Posted));
         rpc.Oldest = 0;
@@ -61,10 +79,12 @@ public sealed class OriginSearchTests
                 epoch => Assert.Equal(whole.Committees[epoch].Commitment(), state.Committees[epoch].Commitment()));
         }
 
+        StoredWatcher Open(string name, ulong? first) =>
+            StoredWatcher.Open(Path.Combine(folder.Path, name), new L1Client(rpc), options with { FirstBlock = first });
+
         async Task<RollupState> WatchAsync(string name, ulong? first, ulong stored)
         {
-            using StoredWatcher watcher = StoredWatcher.Open(
-                Path.Combine(folder.Path, name), new L1Client(rpc), options with { FirstBlock = first });
+            using StoredWatcher watcher = Open(name, first);
             WatchReader reader = new(watcher, null);
             List<WatchStep> steps = [];
             for (int poll = 0; reader.View is null; poll++)
