@@ -4,6 +4,7 @@ using Cloud.Replica.Snapshots;
 using Cloud.Settlement.Alarms;
 using Cloud.Settlement.BlobStores;
 using Cloud.Settlement.L1;
+using Cloud.Settlement.Watching;
 using Cloud.Silo.Hosting;
 using Cloud.Silo.Rollups;
 using Microsoft.Extensions.Hosting;
@@ -27,7 +28,9 @@ internal sealed class NodeSnapshots(
     private readonly SnapshotStore _store = new(NamedFolder.OrContainer(silo.Snapshots), deployment.Genesis.Rollup);
 
     /// <summary>Fills the folders that the node lacks. Without a good snapshot it executes L1's history.</summary>
-    /// <exception cref="RollupStartException">The store, L1 or the disk fails: the next start may succeed.</exception>
+    /// <exception cref="RollupStartException">
+    /// The store, L1 or the disk fails, or there is neither a snapshot nor that history: the next start may succeed.
+    /// </exception>
     internal async Task InstallAsync(string dataFolder, Action<string> say, CancellationToken cancellationToken)
     {
         if (Directory.Exists(Path.Combine(dataFolder, ReplicaFolder.Name))
@@ -44,9 +47,21 @@ internal sealed class NodeSnapshots(
         }
         catch (SnapshotException unusable)
         {
-            say(unusable.IsTransient
-                ? throw new RollupStartException(unusable.What, unusable.Remedy, unusable)
-                : $"{unusable.What} The node executes the chain from block 0.");
+            if (unusable.IsTransient)
+            {
+                throw new RollupStartException(unusable.What, unusable.Remedy, unusable);
+            }
+
+            // Folders that begin at block 0 would keep every later start from trying a snapshot.
+            if (!await HasHistoryAsync(dataFolder, cancellationToken).ConfigureAwait(false))
+            {
+                throw new RollupStartException(
+                    $"{unusable.What} L1 lacks the block of the deployment, so the node cannot begin at block 0.",
+                    "Name a store with a good snapshot in Silo:Snapshots, or add an L1 with full history to --l1.",
+                    unusable);
+            }
+
+            say($"{unusable.What} The node executes the chain from block 0.");
         }
     }
 
@@ -56,6 +71,21 @@ internal sealed class NodeSnapshots(
     /// <param name="alarms">The node's alarms.</param>
     internal IHostedService Schedule(DiskChainStorage storage, Func<bool> isDuty, AlarmRegistry alarms) =>
         new Service(stoppingToken => RepeatAsync(storage, isDuty, alarms, stoppingToken));
+
+    private async Task<bool> HasHistoryAsync(string dataFolder, CancellationToken token)
+    {
+        if (await client.GetBlockAsync(BlockTag.Of(deployment.DeploymentBlock), token).ConfigureAwait(false)
+            is L1Result<L1Block?>.Ok { Value: not null })
+        {
+            return true;
+        }
+
+        string folder = Path.Combine(dataFolder, StoredWatcher.FolderName);
+        using StoredWatcher? watcher = Directory.Exists(folder)
+            ? StoredWatcher.Open(folder, client, RebuiltRollup.WatcherOptionsOf(deployment))
+            : null;
+        return watcher is { HasDeployment: true };
+    }
 
     private async Task RepeatAsync(
         DiskChainStorage storage, Func<bool> isDuty, AlarmRegistry alarms, CancellationToken stoppingToken)

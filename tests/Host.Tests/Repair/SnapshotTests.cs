@@ -7,6 +7,9 @@ using Cloud.Replica.Snapshots;
 using Cloud.Replica.Statuses;
 using Cloud.Settlement.BlobStores;
 using Cloud.Settlement.Following;
+using Cloud.Silo;
+using Cloud.Silo.Hosting;
+using Cloud.Silo.Repair;
 using Cloud.Silo.Rollups;
 using Cloud.Storage;
 using Cloud.Testing.L1;
@@ -108,6 +111,18 @@ public sealed class SnapshotTests(StoppedChain chain) : IDisposable
             await Assert.ThrowsAsync<SnapshotException>(() => WriterOf(full).CreateAsync(folder, Token));
         Assert.StartsWith("Free disk space", refusal.Remedy, StringComparison.Ordinal);
         Assert.Empty(Directory.GetFiles(Path.Combine(folder, "full"), "*", SearchOption.AllDirectories));
+
+        // Without a snapshot a node begins at block 0, unless L1 lacks the deployment and no watcher has stored it.
+        RollupDeployment expired = deployment with { DeploymentBlock = int.MaxValue };
+        SiloOptions mistyped = new() { Snapshots = Directory.CreateDirectory(Path.Combine(folder, "none")).FullName };
+        string empty = Directory.CreateDirectory(Path.Combine(folder, "empty")).FullName;
+        List<string> said = [];
+        await new NodeSnapshots(mistyped, deployment, l1.Client, TimeProvider.System)
+            .InstallAsync(empty, said.Add, Token);
+        Assert.EndsWith("from block 0.", Assert.Single(said), StringComparison.Ordinal);
+        await Assert.ThrowsAsync<RollupStartException>(() =>
+            new NodeSnapshots(mistyped, expired, l1.Client, TimeProvider.System).InstallAsync(empty, said.Add, Token));
+        Assert.Empty(Directory.GetFileSystemEntries(empty));
 
         // An archive without any blob: a follower is at the snapshot, and asks for the next checkpoint's.
         await new SnapshotInstaller(snapshots, deployment, l1.Client).InstallStateAsync(target, Token);
