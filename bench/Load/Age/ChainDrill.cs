@@ -47,6 +47,7 @@ internal sealed class ChainDrill(MadeChain chain, string folder, AnvilProcess an
             await node.ReadyAsync(await ReadL1HeadAsync(token), token);
             await PreconfirmAsync(node, token);
             _ = await LoadAsync(node, WarmUp, token);
+            long loadedFrom = Stopwatch.GetTimestamp();
             Task<LoadSender> load = LoadAsync(node, duration, token);
             List<double> heaps = [];
             do
@@ -55,6 +56,7 @@ internal sealed class ChainDrill(MadeChain chain, string folder, AnvilProcess an
             }
             while (await Task.WhenAny(load, Task.Delay(TimeSpan.FromSeconds(1), token)) != load);
             LatencyHistogram shown = (await load).Shown;
+            TimeSpan loaded = Stopwatch.GetElapsedTime(loadedFrom);
             figures = new AgeFigures(
                 0,
                 0,
@@ -63,7 +65,7 @@ internal sealed class ChainDrill(MadeChain chain, string folder, AnvilProcess an
                 await ReadReceiptsAsync(node, token),
                 await ReadLogsAsync(node, logBlocks, token))
             {
-                Tps = Math.Round(shown.Count / duration.TotalSeconds),
+                Tps = Math.Round(shown.Count / loaded.TotalSeconds),
             };
             await node.UntilAsync(
                 "posting checkpoints",
