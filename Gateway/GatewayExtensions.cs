@@ -201,8 +201,10 @@ public static class GatewayExtensions
         services.AddSingleton<StatusEndpoints>();
 
         // It stops after the pump, and so stores the last events. Receivers check its timestamps by the real time.
-        services.AddHostedService(
-            static provider => ActivatorUtilities.CreateInstance<WebhookService>(provider, TimeProvider.System));
+        services.AddHostedService(static provider => ActivatorUtilities.CreateInstance<WebhookService>(
+            provider,
+            TimeProvider.System,
+            new Func<bool>(ActivatorUtilities.CreateInstance<ReplicaCurrency>(provider).IsCurrent)));
         services.AddHostedService<StatusPump>();
         services.AddSingleton<AuditLog>();
         services.AddSingleton<OperatorEndpoints>();

@@ -25,8 +25,10 @@ internal interface ITenantCommand<T> : ITenantCommand
     {
         T state = record.As<T>();
         TenantChange<T> change = Apply(state, now);
+        long version = change.IsVolatile ? record.Version
+            : Math.Max(record.Version + 1, change.IsDated ? now.ToUnixTimeMilliseconds() : 0);
         return ReferenceEquals(change.State, state)
             ? new TenantReply(record, change.Refusal)
-            : new TenantReply(new TenantRecord(record.Version + (change.IsVolatile ? 0 : 1), change.State), null);
+            : new TenantReply(new TenantRecord(version, change.State), null);
     }
 }

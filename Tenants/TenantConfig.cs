@@ -44,7 +44,7 @@ internal sealed record AddKey(ApiKey Key, ApiKey Maker) : ITenantCommand<TenantC
         state.IsRevoked(Maker) ? new(state, TenantRefusal.Revoked)
         : state.HasKey(Key.Id) ? new(state, TenantRefusal.NameTaken)
         : state.Keys.Length >= TenantConfig.MaxKeys ? new(state, TenantRefusal.TooMany)
-        : new(state with { Keys = state.Keys.Add(Key) });
+        : new(state with { Keys = state.Keys.Add(Key) }, IsDated: true);
 }
 
 /// <summary>Deletes the key with a hash.</summary>
@@ -53,7 +53,7 @@ internal sealed record RemoveKey(string Hash) : ITenantCommand<TenantConfig>
 {
     /// <inheritdoc/>
     public TenantChange<TenantConfig> Apply(TenantConfig state, DateTimeOffset now) =>
-        new(state with { Keys = state.Keys.RemoveAll(key => key.Hash == Hash) });
+        new(state with { Keys = state.Keys.RemoveAll(key => key.Hash == Hash) }, IsDated: true);
 }
 
 /// <summary>Adds a webhook, if the rollup and the owner have fewer than they may have.</summary>
@@ -67,7 +67,7 @@ internal sealed record AddWebhook(StoredWebhook Hook, ApiKey Owner, int Most, in
         : state.Hooks.Any(hook => hook.Id == Hook.Id) ? new(state, TenantRefusal.NameTaken)
         : state.Hooks.Length >= Most ? new(state, TenantRefusal.TooMany)
         : state.Hooks.Count(hook => hook.Owner == Owner.Id) >= MostOfOwner ? new(state, TenantRefusal.TooManyOfOwner)
-        : new(state with { Hooks = state.Hooks.Add(Hook) });
+        : new(state with { Hooks = state.Hooks.Add(Hook) }, IsDated: true);
 }
 
 /// <summary>Deletes the webhook with a <see cref="StoredWebhook.Instance"/>.</summary>
@@ -76,7 +76,7 @@ internal sealed record RemoveWebhook(string Instance) : ITenantCommand<TenantCon
 {
     /// <inheritdoc/>
     public TenantChange<TenantConfig> Apply(TenantConfig state, DateTimeOffset now) =>
-        new(state with { Hooks = state.Hooks.RemoveAll(hook => hook.Instance() == Instance) });
+        new(state with { Hooks = state.Hooks.RemoveAll(hook => hook.Instance() == Instance) }, IsDated: true);
 }
 
 /// <summary>Adds what the files of an earlier release hold. Each entry is added once: a deleted one stays so.</summary>

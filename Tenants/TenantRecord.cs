@@ -1,7 +1,7 @@
 namespace Cloud.Tenants;
 
 /// <summary>A part of the tenants' state as it is stored.</summary>
-/// <param name="Version">Counts its durable changes. It moves with the rollup, so the higher one is the newer.</param>
+/// <param name="Version">Rises with each durable change. It moves with the rollup: the higher one is newer.</param>
 /// <param name="State">Null before the first change.</param>
 [GenerateSerializer, Immutable, Alias("TenantRecord")]
 internal sealed record TenantRecord(long Version, ITenantState? State)

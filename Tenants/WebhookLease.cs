@@ -6,8 +6,10 @@ namespace Cloud.Tenants;
 /// <param name="Since">When the term began, in ms since 1970.</param>
 /// <param name="Until">When another gateway may take over.</param>
 /// <param name="Batch">Number of the last batch of this term that is in the queue.</param>
+/// <param name="IsBehind">Whether the holder lags behind the chain. Any gateway that does not may take over.</param>
 [GenerateSerializer, Immutable, Alias("WebhookLease")]
-internal sealed record WebhookLease(string Holder, long Term, long Since, DateTimeOffset Until, long Batch)
+internal sealed record WebhookLease(
+    string Holder, long Term, long Since, DateTimeOffset Until, long Batch, bool IsBehind = false)
 {
     /// <summary>How long a lease lasts without a renewal.</summary>
     public static readonly TimeSpan Duration = TimeSpan.FromSeconds(4);

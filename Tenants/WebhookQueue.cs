@@ -67,6 +67,7 @@ internal sealed record WebhookQueue(
 /// <param name="Progress">How far it has delivered, for the webhooks that have moved.</param>
 /// <param name="Through">It has sent all events that it saw before this time; null where it cannot say.</param>
 /// <param name="Resigns">Whether the lease ends now.</param>
+/// <param name="IsBehind">Whether it lags behind the chain. It then leads only if no other gateway does.</param>
 [GenerateSerializer, Immutable, Alias("LeadWebhooks")]
 internal sealed record LeadWebhooks(
     string Gateway,
@@ -74,7 +75,8 @@ internal sealed record LeadWebhooks(
     long ConfigVersion,
     ImmutableDictionary<string, WebhookProgress> Progress,
     DateTimeOffset? Through,
-    bool Resigns) : ITenantCommand<WebhookQueue>
+    bool Resigns,
+    bool IsBehind = false) : ITenantCommand<WebhookQueue>
 {
     /// <inheritdoc/>
     public TenantChange<WebhookQueue> Apply(WebhookQueue state, DateTimeOffset now)
@@ -83,7 +85,8 @@ internal sealed record LeadWebhooks(
         bool isHolder = lease.Holder == Gateway;
 
         // A lease that ends too far ahead comes from another clock.
-        bool isFree = lease.Until <= now || lease.Until > now + (2 * WebhookLease.Duration);
+        bool isFree = lease.Until > now + (2 * WebhookLease.Duration)
+            || (IsBehind ? lease.Until <= now - WebhookLease.Duration : lease.Until <= now || lease.IsBehind);
         if (!isHolder && (Resigns || !isFree))
         {
             return new(state);
@@ -104,7 +107,7 @@ internal sealed record LeadWebhooks(
         lease = isHolder ? lease : new(Gateway, lease.Term + 1, now.ToUnixTimeMilliseconds(), now, 0);
         WebhookQueue next = state with
         {
-            Lease = lease with { Until = Resigns ? default : now + WebhookLease.Duration },
+            Lease = lease with { Until = Resigns ? now : now + WebhookLease.Duration, IsBehind = IsBehind },
             Through = hooks.IsEmpty ? null : isHolder ? Through ?? state.Through : state.Through,
             Hooks = hooks,
             ConfigVersion = Math.Max(ConfigVersion, state.ConfigVersion),
@@ -117,7 +120,7 @@ internal sealed record LeadWebhooks(
 
 /// <summary>Numbers a batch of events. It counts once, only from the holder, and only after the one before.</summary>
 [GenerateSerializer, Immutable, Alias("AppendEvents")]
-internal sealed record AppendEvents(long Term, long Batch, ImmutableArray<SourceEvent> Events, DateTimeOffset Through)
+internal sealed record AppendEvents(long Term, long Batch, ImmutableArray<SourceEvent> Events, DateTimeOffset? Through)
     : ITenantCommand<WebhookQueue>
 {
     /// <summary>Whether a queue has it, or can never take it.</summary>
@@ -135,7 +138,7 @@ internal sealed record AppendEvents(long Term, long Batch, ImmutableArray<Source
         return new(state with
         {
             Lease = state.Lease with { Batch = Batch },
-            Through = Through,
+            Through = Through ?? state.Through,
             Recent = [.. state.Recent.Concat(identities).TakeLast(WebhookQueue.MaxRecent)],
             Last = state.Last + Events.Length,
             Open = state.Open.AddRange(Events.Select((one, i) =>

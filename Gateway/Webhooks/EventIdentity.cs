@@ -15,8 +15,8 @@ internal readonly record struct EventIdentity(string Subject, long Hash, bool Su
     private static readonly Dictionary<string, (string Subject, string State, bool Supersedes)> Fields = new()
     {
         [EventNames.Transaction] =
-            ("hash", "state dropped broken.code rung.detail.slot rung.detail.chunk rung.detail.flashblock", false),
-        [EventNames.Flashblock] = ("slot chunk index", "hash", false),
+            ("hash", "state dropped broken.code rung.detail.slot rung.detail.chunk rung.detail.flashblock", true),
+        [EventNames.Flashblock] = ("", "slot chunk index hash", true),
         [EventNames.FlashblockWithdrawn] = ("slot chunk", "flashblocks", false),
         [EventNames.Chunk] = ("slot index", "state", true),
         [EventNames.Slot] = ("slot", "phase result checkpoint reorged", true),

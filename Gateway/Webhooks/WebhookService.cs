@@ -22,6 +22,7 @@ internal sealed partial class WebhookService : BackgroundService
     private readonly EventTap _tap;
     private readonly KeyCache _keys;
     private readonly ILogger _logger;
+    private readonly Func<bool> _isCurrent;
     private EventBacklog _backlog = new();
     private (AppendEvents Batch, ImmutableArray<EventBacklog.Seen> Events)? _unanswered;
     private long? _term;
@@ -33,9 +34,10 @@ internal sealed partial class WebhookService : BackgroundService
         KeyCache keys,
         ITenantStore store,
         TimeProvider time,
-        ILogger<WebhookDelivery> logger)
+        ILogger<WebhookDelivery> logger,
+        Func<bool> isCurrent)
     {
-        (_tap, _keys, _logger) = (new EventTap(log), keys, logger);
+        (_tap, _keys, _logger, _isCurrent) = (new EventTap(log), keys, logger, isCurrent);
         _shared = new(store, new WebhookPoster(options, time), options, new Pulse(), time, logger);
 
         // Before the gateway runs, so that the events of its start do not depend on which service starts first.
@@ -152,8 +154,11 @@ internal sealed partial class WebhookService : BackgroundService
         }
 
         long renewedAt = _shared.Time.GetTimestamp();
-        DateTimeOffset? through = _term is null || _unanswered is not null ? null : _backlog.Through(now);
-        LeadWebhooks lead = new(_gateway, [.. hooks.Keys], known.Version, [], through, Resigns: false);
+
+        // A gateway that lags cannot say that the queue is complete: the others keep their events for it.
+        bool isBehind = _shared.Store.IsShared && !_isCurrent();
+        DateTimeOffset? through = isBehind || _term is null || _unanswered is not null ? null : _backlog.Through(now);
+        LeadWebhooks lead = new(_gateway, [.. hooks.Keys], known.Version, [], through, Resigns: false, isBehind);
         TenantRecord record = await LeadAsync(lead, token);
         WebhookQueue queue = record.As<WebhookQueue>();
         _queueHasHooks = !queue.Hooks.IsEmpty;
@@ -166,7 +171,7 @@ internal sealed partial class WebhookService : BackgroundService
 
         do
         {
-            record = await PublishAsync(record, now, token);
+            record = await PublishAsync(record, isBehind ? null : now, token);
         }
         while (isLast && !_backlog.IsEmpty && record.As<WebhookQueue>().Lease.Term == _term);
 
@@ -227,15 +232,15 @@ internal sealed partial class WebhookService : BackgroundService
     }
 
     /// <summary>Queues the next batch, and moves a backlog of undelivered events into pages.</summary>
-    private async Task<TenantRecord> PublishAsync(TenantRecord record, DateTimeOffset now, CancellationToken token)
+    private async Task<TenantRecord> PublishAsync(TenantRecord record, DateTimeOffset? now, CancellationToken token)
     {
         ITenantStore store = _shared.Store;
         WebhookQueue queue = record.As<WebhookQueue>();
         if (_unanswered is null && _backlog.Take() is [_, ..] taken)
         {
             ImmutableArray<SourceEvent> events = [.. taken.Select(seen => seen.ToSource())];
-            _unanswered =
-                (new AppendEvents(queue.Lease.Term, queue.Lease.Batch + 1, events, _backlog.Through(now)), taken);
+            DateTimeOffset? through = now is { } at ? _backlog.Through(at) : null;
+            _unanswered = (new AppendEvents(queue.Lease.Term, queue.Lease.Batch + 1, events, through), taken);
         }
 
         if (_unanswered is var (batch, _))

@@ -2,6 +2,7 @@ using Cloud.Grains.Interfaces.Tenants;
 using Cloud.Grains.State;
 using Cloud.Tenants;
 using Microsoft.Extensions.Hosting;
+using Orleans.Serialization;
 using Orleans.Streams;
 using Orleans.Streams.Core;
 
@@ -12,6 +13,7 @@ namespace Cloud.Grains.Tenants;
 [ImplicitStreamSubscription(ITenantGrain.EventStream)]
 internal sealed class TenantGrain(
     [PersistentState("tenant", GrainStates.Storage)] IPersistentState<TenantGrainState> stored,
+    Serializer serializer,
     IHostApplicationLifetime lifetime) : Grain, ITenantGrain, IStreamSubscriptionObserver
 {
     private readonly Pulse _changed = new();
@@ -20,7 +22,7 @@ internal sealed class TenantGrain(
 
     public override Task OnActivateAsync(CancellationToken cancellationToken)
     {
-        _record = stored.State.Record ?? TenantRecord.None;
+        _record = Stored();
         return Task.CompletedTask;
     }
 
@@ -32,14 +34,14 @@ internal sealed class TenantGrain(
         if (_isStale)
         {
             await stored.ReadStateAsync();
-            Show(stored.State.Record ?? TenantRecord.None);
+            Show(Stored());
         }
 
         TenantReply reply = command.ApplyTo(_record, TimeProvider.System.GetUtcNow());
         if (reply.Record.Version != _record.Version)
         {
             // After a failed write nobody knows what is stored, so no watcher is answered until it is read again.
-            stored.State.Record = reply.Record;
+            stored.State.Record = serializer.SerializeToArray(reply.Record);
             try
             {
                 await stored.WriteStateAsync();
@@ -70,6 +72,9 @@ internal sealed class TenantGrain(
             : _record.Version == known ? null
             : _record;
     }
+
+    private TenantRecord Stored() =>
+        stored.State.Record is { } bytes ? serializer.Deserialize<TenantRecord>(bytes)! : TenantRecord.None;
 
     private void Show(TenantRecord record)
     {

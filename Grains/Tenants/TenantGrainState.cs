@@ -1,5 +1,3 @@
-using Cloud.Tenants;
-
 namespace Cloud.Grains.Tenants;
 
 /// <summary>A part of the tenants' state as it is stored.</summary>
@@ -7,7 +5,7 @@ namespace Cloud.Grains.Tenants;
 [Alias("TenantGrainState")]
 internal sealed class TenantGrainState
 {
-    /// <summary>Null before the first change.</summary>
+    /// <summary>Its record by Orleans' serializer, which Azure's JSON cannot replace; null before a change.</summary>
     [Id(0)]
-    public TenantRecord? Record { get; set; }
+    public byte[]? Record { get; set; }
 }

@@ -4,6 +4,7 @@ using Cloud.Replica.Views;
 using Cloud.Settlement.Work;
 using Cloud.Silo.Hosting;
 using Cloud.Silo.Rollups;
+using Cloud.Silo.Tenants;
 using Cloud.Storage;
 using Cloud.Tenants;
 using Microsoft.Extensions.DependencyInjection;
@@ -32,6 +33,9 @@ internal sealed class HostedRollup(string name, RollupHostOptions options, Semap
 
     /// <summary>Its keys, usage and webhooks; null before its first start.</summary>
     internal ITenantStore? Tenants { get; private set; }
+
+    /// <summary>What copies them into its folder; null before its first start.</summary>
+    internal TenantBackup? TenantBackup { get; private set; }
 
     internal string Folder => options.DataFolder;
 
@@ -178,6 +182,7 @@ internal sealed class HostedRollup(string name, RollupHostOptions options, Semap
             _retries.Succeeded();
             Replica = host.Replica;
             Tenants = host.Services.GetRequiredService<ITenantStore>();
+            TenantBackup = host.Services.GetRequiredService<TenantBackup>();
             _state = new HostedState.Running(
                 host.Address, host.Deployment.Genesis.Rollup, host.ChainId, host.Services.GetService<AdmissionGate>());
             options.Progress?.Invoke($"runs, chain id {host.ChainId}");

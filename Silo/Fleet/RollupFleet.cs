@@ -216,6 +216,14 @@ public sealed partial class RollupFleet : IAsyncDisposable
                 return new FleetChange.Refused($"The rollup {name} built more blocks while stopping; it was not removed.", "Try again.");
             }
 
+            if (isDrained && rollup.TenantBackup is { IsFinal: false })
+            {
+                Host(name, rollup.Folder);
+                return new FleetChange.Refused(
+                    $"The API keys and usage of the rollup {name} could not be saved; it was not removed.",
+                    "Check the disk and the database, and try again. --force takes their last copy.");
+            }
+
             byte[] backup;
             try
             {

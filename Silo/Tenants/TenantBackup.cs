@@ -25,6 +25,9 @@ internal sealed class TenantBackup(ITenantStore store, string file, AlarmRegistr
     private TenantArchive? _unrestored = Load(file);
     private TenantArchive? _written;
 
+    /// <summary>Whether it has stopped, and the file has the state of that moment.</summary>
+    public bool IsFinal { get; private set; }
+
     private static TimeProvider Time => TimeProvider.System;
 
     /// <summary>Reads the file; null where there is none.</summary>
@@ -58,7 +61,9 @@ internal sealed class TenantBackup(ITenantStore store, string file, AlarmRegistr
     public override async Task StopAsync(CancellationToken cancellationToken)
     {
         await base.StopAsync(cancellationToken);
-        Report(await TryAsync(() => CopyAsync(withBacklog: true, CancellationToken.None)));
+        IOException? failure = await TryAsync(() => CopyAsync(withBacklog: true, CancellationToken.None));
+        IsFinal = failure is null;
+        Report(failure);
     }
 
     /// <inheritdoc/>
@@ -115,6 +120,13 @@ internal sealed class TenantBackup(ITenantStore store, string file, AlarmRegistr
     {
         await RestoreAsync(token);
         TenantArchive archive = await TenantArchive.ReadAsync(store, withBacklog, token);
+        if (archive.Config.Version < _written?.Config.Version)
+        {
+            // The database has lost changes, as in a failover. A deleted key must not come back.
+            await store.ExecuteAsync(_written.Config.Restore(), token);
+            archive = archive with { Config = _written.Config };
+        }
+
         if (archive.Changes() != (_written?.Changes() ?? 0) || !archive.Pages.IsEmpty)
         {
             DurableFile.Write(file, JsonSerializer.SerializeToUtf8Bytes(archive, TenantArchive.Json), isPrivate: true);

@@ -17,7 +17,8 @@ internal static class TenantServices
             all.GetRequiredService<RollupGrains>(),
             isClustered ? () => all.GetRequiredKeyedService<IStreamProvider>(FeedStreams.Provider) : null));
         string file = Path.Combine(folder, RollupBackup.TenantsFile);
-        services.AddHostedService(all => ActivatorUtilities.CreateInstance<TenantBackup>(all, file));
+        services.AddSingleton(all => ActivatorUtilities.CreateInstance<TenantBackup>(all, file));
+        services.AddHostedService(static all => all.GetRequiredService<TenantBackup>());
         services.AddHostedService(all => ActivatorUtilities.CreateInstance<L1Costs>(all, l1.Receipts));
     }
 }

@@ -64,5 +64,30 @@ public sealed class TenantBoundsTests
         Assert.Equal(["key1", "key1-2"], import.Apply(TenantConfig.Empty, Start).State.Keys.Select(key => key.Id));
     }
 
+    [Fact]
+    public void Of_two_histories_of_keys_the_one_that_was_changed_last_is_restored()
+    {
+        ApiKey host = Key(0) with { Id = ApiKey.ConfiguredId };
+        TenantRecord backup = Apply(TenantRecord.None, new AddKey(Key(1), host), 0);
+        TenantRecord longer = Apply(Apply(backup, new AddKey(Key(2), host), 1), new AddKey(Key(3), host), 2);
+        TenantRecord later = Apply(backup, new RemoveKey(Key(1).Hash), 3);
+        Assert.Empty(Apply(longer, new RestorePart(TenantConfig.Part, later), 4).As<TenantConfig>().Keys);
+
+        static TenantRecord Apply(TenantRecord record, ITenantCommand command, int hours) =>
+            command.ApplyTo(record, Start.AddHours(hours)).Record;
+    }
+
+    [Fact]
+    public void A_gateway_that_lags_gets_the_webhook_lease_last_and_loses_it_to_any_other()
+    {
+        WebhookQueue queue = Lead(WebhookQueue.Empty, "dead", false, 0);
+        Assert.Equal("dead", Lead(queue, "late", true, 5).Lease.Holder);
+        queue = Lead(queue, "late", true, 8);
+        Assert.Equal(("late", "sound"), (queue.Lease.Holder, Lead(queue, "sound", false, 8).Lease.Holder));
+
+        static WebhookQueue Lead(WebhookQueue queue, string gateway, bool isBehind, int seconds) =>
+            new LeadWebhooks(gateway, [], 0, [], null, false, isBehind).Apply(queue, Start.AddSeconds(seconds)).State;
+    }
+
     private static ApiKey Key(int number) => new($"key{number}", $"hash{number}", ApiScope.Rpc, null, null);
 }

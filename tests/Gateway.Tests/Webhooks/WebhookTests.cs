@@ -210,7 +210,7 @@ public sealed partial class WebhookTests
             KeyCache keys = new(new KeyOptions(), TimeProvider.System);
             keys.Update(TenantRecord.None);
             WebhookService service =
-                new(log, options, keys, store, TimeProvider.System, NullLogger<WebhookDelivery>.Instance);
+                new(log, options, keys, store, TimeProvider.System, NullLogger<WebhookDelivery>.Instance, () => true);
             _ = service.StartAsync(Token);
             return new Hook(service, store, WebhookRules.AllOf(options, TenantConfig.Empty).Single());
         }

@@ -1,6 +1,9 @@
+using Cloud.Grains.Interfaces;
 using Cloud.Grains.Signing;
 using Cloud.Grains.State;
 using Cloud.Silo;
+using Cloud.Silo.Tenants;
+using Cloud.Tenants;
 using Cloud.Testing.BlobStores;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
@@ -31,8 +34,18 @@ public sealed class AzureClusterTests
         await StorageOf(two).ReadStateAsync(GrainStates.Ledger, grain, read);
         Assert.Equal(written.State!.Watermarks, read.State!.Watermarks);
         await Assert.ThrowsAsync<InconsistentStateException>(() => StorageOf(two).WriteStateAsync(GrainStates.Ledger, grain, new GrainState<LedgerState>(new LedgerState())));
+
+        // The tenants' state is read again by a silo that has never had it in memory.
+        await TenantsOf(one).ExecuteAsync(new BookL1Cost("0x01", DateTimeOffset.UnixEpoch, 7), token);
         await two.StopAsync(token);
         await one.StopAsync(token);
+        using IHost later = await StartAsync(connection, token);
+        TenantArchive kept = await TenantArchive.ReadAsync(TenantsOf(later), withBacklog: false, token);
+        Assert.Equal(7, kept.Usage.State.Months.Single().L1CostWei);
+        await later.StopAsync(token);
+
+        static GrainTenantStore TenantsOf(IHost host) =>
+            new(new RollupGrains(host.Services.GetRequiredService<IGrainFactory>(), default), null);
     }
 
     private static async Task<IHost> StartAsync(string connection, CancellationToken cancellationToken)

@@ -3,6 +3,7 @@ using Cloud.Gateway.Keys;
 using Cloud.Gateway.Limits;
 using Cloud.Grains.Interfaces;
 using Cloud.Grains.Interfaces.Feed;
+using Cloud.Settlement.Alarms;
 using Cloud.Silo;
 using Cloud.Silo.Tenants;
 using Cloud.Tenants;
@@ -65,6 +66,25 @@ public sealed class TenantGrainTests : IDisposable
         await again.StopAsync(Token);
     }
 
+    [Fact]
+    public async Task A_key_stays_deleted_when_the_database_loses_that_change()
+    {
+        ApiKey key = new("app", "hash", ApiScope.Rpc, null, null);
+        string file = Path.Combine(_folder, "tenants.json");
+        MemoryTenantStore store = new(TimeProvider.System);
+        TenantRecord older = (await store.ExecuteAsync(new ImportConfig([key], []), Token)).Record;
+        await store.ExecuteAsync(new RemoveKey(key.Hash), Token);
+        using TenantBackup backup = new(store, file, new AlarmRegistry(TimeProvider.System));
+        await backup.StartAsync(Token);
+        await Fleet.HostApi.UntilAsync(() => Task.FromResult(File.Exists(file)));
+        await store.ExecuteAsync(new RollBack(older), Token);
+        await backup.StopAsync(Token);
+
+        Assert.True(backup.IsFinal);
+        Assert.Empty(TenantBackup.Load(file)!.Config.State.Keys);
+        Assert.Empty((await TenantArchive.ReadAsync(store, false, Token)).Config.State.Keys);
+    }
+
     private static async Task<string> DescribeAsync(ITenantStore store) =>
         JsonSerializer.Serialize(await TenantArchive.ReadAsync(store, true, Token), TenantArchive.Json);
 
@@ -76,4 +96,11 @@ public sealed class TenantGrainTests : IDisposable
         .UseOrleans(silo => silo.AddPreconfCloud(new SiloOptions { DataFolder = _folder })
             .AddMemoryGrainStorage("PubSubStore").AddMemoryStreams(FeedStreams.Provider))
         .StartAsync(Token);
+
+    private sealed record RollBack(TenantRecord To) : ITenantCommand
+    {
+        public string Part => TenantConfig.Part;
+
+        public TenantReply ApplyTo(TenantRecord record, DateTimeOffset now) => new(To, null);
+    }
 }
