@@ -146,6 +146,7 @@ command.Add(kills);
 command.Add(silos);
 command.Add(rollups);
 command.Add(AgeCommand.Create());
+command.Add(TenantsCommand.Create(program, database, port, log));
 command.Add(child);
 IConfiguration variables = new ConfigurationBuilder().AddEnvironmentVariables().Build();
 
