@@ -6,7 +6,8 @@ public sealed class KeyOptions
     /// <summary>The configuration section.</summary>
     public const string Section = "Gateway:Keys";
 
-    internal const int LeastSecret = 32;
+    /// <summary>Fewest characters of <see cref="OperatorKey"/>.</summary>
+    public const int LeastSecret = 32;
 
     /// <summary>An earlier release's file of keys. Each key in it is imported once; it is not written.</summary>
     public string File { get; set; } = "";

@@ -40,4 +40,8 @@ public sealed class StakingOrder
     /// <summary>The withdrawer of a new validator; null for the payer.</summary>
     [Id(7)]
     public Address? Withdrawer { get; init; }
+
+    /// <summary>The order is rejected if it has not had its turn by then; null for no limit.</summary>
+    [Id(8)]
+    public DateTimeOffset? Deadline { get; init; }
 }

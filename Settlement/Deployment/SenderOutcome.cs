@@ -34,6 +34,6 @@ public abstract record SenderOutcome
         internal bool IsWrongKind { get; init; }
 
         /// <summary>Whether its nonce is used, and the endpoint has no receipt of any of its transactions.</summary>
-        internal bool IsNonceTaken { get; init; }
+        public bool IsNonceTaken { get; internal init; }
     }
 }

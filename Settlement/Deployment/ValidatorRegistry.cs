@@ -21,6 +21,12 @@ public sealed class ValidatorRegistry(IL1Client client, L1Sender payer, Address 
     /// <returns>The validator, or why nothing is known.</returns>
     public Task<L1Result<RegisteredValidator>> FindAsync(Address validator, CancellationToken cancellationToken = default) => RegisteredValidator.ReadAsync(client, rollup, validator, cancellationToken);
 
+    /// <summary>Reads the payer's balance.</summary>
+    /// <param name="cancellationToken">Ends the wait.</param>
+    /// <returns>Wei, or why nothing is known.</returns>
+    public Task<L1Result<UInt256>> GetPayerBalanceAsync(CancellationToken cancellationToken = default) =>
+        client.GetBalanceAsync(Payer, BlockTag.Latest, cancellationToken);
+
     /// <summary>What the contract wants as the stake of a new validator.</summary>
     /// <param name="cancellationToken">Ends the wait.</param>
     /// <returns>Wei, or why nothing is known.</returns>

@@ -1,15 +1,18 @@
 using System.Security.Cryptography;
 using System.Text;
+using Cloud.Gateway.Keys;
 using Microsoft.AspNetCore.Http;
 
 namespace Cloud.Silo.Hosting;
 
 /// <summary>Admits only the host's key, where a process has no gateway that knows others.</summary>
-/// <param name="key">The key; empty to admit nobody.</param>
+/// <param name="key">The key; one that is shorter than <see cref="KeyOptions.LeastSecret"/> admits nobody.</param>
 internal sealed class HostKeyFilter(string key) : IEndpointFilter
 {
     private const string Scheme = "Bearer ";
-    private const string Refusal = "Send the operator's key of this process: Authorization: Bearer KEY.";
+
+    private static readonly string Refusal = "Send the operator's key of this process: Authorization: Bearer KEY. "
+        + $"Gateway:Keys:OperatorKey must have at least {KeyOptions.LeastSecret} characters.";
 
     public ValueTask<object?> InvokeAsync(EndpointFilterInvocationContext context, EndpointFilterDelegate next) =>
         Admits(context.HttpContext)
@@ -19,7 +22,7 @@ internal sealed class HostKeyFilter(string key) : IEndpointFilter
     internal bool Admits(HttpContext context)
     {
         string shown = context.Request.Headers.Authorization.ToString();
-        return key.Length > 0 && shown.StartsWith(Scheme, StringComparison.OrdinalIgnoreCase)
+        return key.Length >= KeyOptions.LeastSecret && shown.StartsWith(Scheme, StringComparison.OrdinalIgnoreCase)
             && CryptographicOperations.FixedTimeEquals(HashOf(shown[Scheme.Length..].Trim()), HashOf(key));
     }
 

@@ -418,10 +418,14 @@ public sealed class RollupHost : IAsyncDisposable
             Node,
             new ValidatorRegistry(L1Client, payer, Deployment.Genesis.Rollup),
             () => new FolderValidatorStore(_options.DataFolder, _options.KeyPassword),
+            Deployment.Genesis.Timing.Slot * Deployment.Genesis.Committee.SlotsPerEpoch * Deployment.ProofWindow,
             Clock);
         if (silo.IsClustered)
         {
-            operating.AddClustered(services, keys?.Keeper, IsGateway);
+            // The deployment does not name its keeper, but the prover is from the same key file.
+            ValidatorKeyCipher? cipher =
+                keys is null ? null : new ValidatorKeyCipher(keys.Keeper, keys.Prover.Address == Deployment.Prover);
+            operating.AddClustered(services, cipher, IsGateway);
         }
         else
         {

@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using Cloud.Gateway.Operators;
 using Cloud.Settlement.Deployment;
 
@@ -8,19 +9,32 @@ namespace Cloud.Silo.Operating;
 /// <param name="password">Encrypts its keys; null for unencrypted ones.</param>
 internal sealed class FolderValidatorStore(string folder, string? password) : IValidatorStore
 {
+    private readonly string _keys = Path.Combine(folder, RollupKeys.FileName);
+
     public PaymentBook Book { get; } = new(Path.Combine(folder, RollupBackup.PaymentsFile));
 
     public Task RefreshAsync() => Task.CompletedTask;
 
-    public Task KeepAsync(byte[] secret)
+    public Task<HostedOutcome?> ReserveAsync(byte[] secret, StakeReservation reservation)
     {
-        _ = RollupKeys.AddValidator(Path.Combine(folder, RollupKeys.FileName), secret, password);
+        if (reservation.Reserve(Book.All) is { } reserved)
+        {
+            Keep(secret);
+            Book.Replace(PaymentBook.Encode(reserved));
+        }
+
+        return Task.FromResult<HostedOutcome?>(reservation.Refusal);
+    }
+
+    public Task BookAsync(Func<ImmutableArray<ValidatorPayment>, ImmutableArray<ValidatorPayment>> change)
+    {
+        Book.Replace(PaymentBook.Encode(change(Book.All)));
         return Task.CompletedTask;
     }
 
-    public Task AddAsync(ValidatorPayment payment)
-    {
-        Book.Add(payment);
-        return Task.CompletedTask;
-    }
+    /// <summary>Stores a validator's private key, unless it is there.</summary>
+    internal void Keep(byte[] secret) => _ = RollupKeys.AddValidator(_keys, secret, password);
+
+    /// <summary>The private keys of the folder's validators, hosted or not.</summary>
+    internal ImmutableArray<byte[]> ReadKeys() => RollupKeys.LoadOrCreate(_keys, 0, password).Validators;
 }

@@ -10,9 +10,12 @@ using Cloud.Settlement.L1;
 namespace Cloud.Silo.Operating;
 
 /// <summary>Hosted validators at a gateway of a cluster: a silo keeps the keys and pays.</summary>
-internal sealed class GrainHostedValidators(RollupGrains grains, SharedValidatorStore store, IL1Client l1)
-    : IHostedValidators
+internal sealed class GrainHostedValidators(
+    RollupGrains grains, SharedValidatorStore store, IL1Client l1, TimeProvider time) : IHostedValidators
 {
+    /// <summary>Leaves 10 of the 15 minutes that <see cref="IStakingGrain.Execute"/> may take to L1.</summary>
+    private static readonly TimeSpan LongestWait = TimeSpan.FromMinutes(5);
+
     public ImmutableArray<ValidatorPayment> Payments => store.Book.All;
 
     public Task<L1Result<RegisteredValidator>> FindAsync(
@@ -30,23 +33,24 @@ internal sealed class GrainHostedValidators(RollupGrains grains, SharedValidator
             Keystore = registration.Keystore,
             Password = registration.Password,
             Withdrawer = registration.Withdrawer,
+            Deadline = time.GetUtcNow() + LongestWait,
         });
 
     public Task<HostedOutcome> ExitAsync(
         Address validator, string owner, CancellationToken cancellationToken = default) =>
-        SendAsync(new StakingOrder { Action = StakingAction.Exit, Validator = validator, Owner = owner });
+        SendAsync(OrderOf(StakingAction.Exit, validator, owner));
 
     public Task<HostedOutcome> ForceExitAsync(
         Address validator, string owner, CancellationToken cancellationToken = default) =>
-        SendAsync(new StakingOrder { Action = StakingAction.ForceExit, Validator = validator, Owner = owner });
+        SendAsync(OrderOf(StakingAction.ForceExit, validator, owner));
 
     public Task<HostedOutcome> WithdrawAsync(
         Address validator, string owner, CancellationToken cancellationToken = default) =>
-        SendAsync(new StakingOrder { Action = StakingAction.Withdraw, Validator = validator, Owner = owner });
+        SendAsync(OrderOf(StakingAction.Withdraw, validator, owner));
 
     public Task<HostedOutcome> ForceWithdrawAsync(
         Address validator, string owner, CancellationToken cancellationToken = default) =>
-        SendAsync(new StakingOrder { Action = StakingAction.ForceWithdraw, Validator = validator, Owner = owner });
+        SendAsync(OrderOf(StakingAction.ForceWithdraw, validator, owner));
 
     private static HostedOutcome OutcomeOf(StakingReply reply) => reply switch
     {
@@ -74,6 +78,9 @@ internal sealed class GrainHostedValidators(RollupGrains grains, SharedValidator
 
     private static L1Receipt Of(StakingReply.Receipt mined, bool succeeded) => new(
         mined.Hash, succeeded, mined.Block, mined.BlockHash, mined.GasUsed, UInt256.Parse(mined.GasPrice), 0, null, []);
+
+    private StakingOrder OrderOf(StakingAction action, Address validator, string owner) =>
+        new() { Action = action, Validator = validator, Owner = owner, Deadline = time.GetUtcNow() + LongestWait };
 
     private async Task<HostedOutcome> SendAsync(StakingOrder order)
     {

@@ -21,7 +21,7 @@ internal sealed class HostedValidators(
     IValidatorStore store,
     TimeProvider time) : IHostedValidators, IDisposable
 {
-    // The payer sends one transaction after the other, and a limit is checked against what was paid before.
+    // The payer sends one transaction after the other.
     private readonly SemaphoreSlim _turn = new(1, 1);
 
     /// <inheritdoc/>
@@ -29,6 +29,12 @@ internal sealed class HostedValidators(
 
     /// <summary>The key that pays stakes and gas.</summary>
     public Address Payer => registry.Payer;
+
+    /// <summary>
+    /// How long a repeated registration replaces its pending charge. At most the contract's exit delay: after that,
+    /// the first stake may have been mined and withdrawn to its owner.
+    /// </summary>
+    internal TimeSpan RepeatWindow { get; init; }
 
     /// <inheritdoc/>
     public Task<L1Result<RegisteredValidator>> FindAsync(Address validator, CancellationToken cancellationToken = default) => registry.FindAsync(validator, cancellationToken);
@@ -44,48 +50,24 @@ internal sealed class HostedValidators(
             }
 
             IL1Signer validator = ((KeyResult.Loaded)LocalSigner.Create(secret)).Signer;
-            HostedOutcome.TooDear? tooDear = null;
-            UInt256 stake = default;
+            HostedOutcome? refusal = null;
+            StakeReservation? reservation = null;
 
-            // A client that hangs up must not end the wait: the stake would leave without a record.
+            // A client that hangs up must not end the wait: the charge would never be settled.
             ValidatorOutcome? outcome = await registry
-                .RegisterKeptAsync(validator, chainId, registration.Withdrawer, KeepAsync, CancellationToken.None)
+                .RegisterKeptAsync(validator, chainId, registration.Withdrawer, ReserveAsync, CancellationToken.None)
                 .ConfigureAwait(false);
-            ImmutableArray<string> sponsors = [.. registration.Sponsors.Select(static sponsor => sponsor.Id)];
-            if (ChargeOf(outcome, stake) is var (transaction, paid))
-            {
-                host(validator);
-                await store.AddAsync(new ValidatorPayment(
-                    time.GetUtcNow(), registration.Owner, validator.Address, "register", transaction, paid, default)
-                {
-                    Sponsors = sponsors,
-                }).ConfigureAwait(false);
-            }
-            else if (GasOf(outcome, registration.Owner, validator.Address, "register") is { } reverted)
-            {
-                await store.AddAsync(reverted with { Sponsors = sponsors }).ConfigureAwait(false);
-            }
+            return outcome is null ? refusal! : new HostedOutcome.Asked(reservation is null
+                ? outcome
+                : await SettleAsync(registration, validator, reservation, outcome).ConfigureAwait(false));
 
-            return outcome is null ? tooDear! : new HostedOutcome.Asked(outcome);
-
-            async Task<bool> KeepAsync(UInt256 required)
+            async Task<bool> ReserveAsync(UInt256 stake)
             {
-                stake = required;
-                ImmutableArray<(string, UInt256)> limits = registration.Limit is { } own
-                    ? [(registration.Owner, own), .. registration.Sponsors]
-                    : registration.Sponsors;
-                foreach ((string key, UInt256 limit) in limits)
-                {
-                    if (store.Book.CostOf(key) is var cost && cost + stake > limit)
-                    {
-                        tooDear = new HostedOutcome.TooDear(cost, stake, limit);
-                        return false;
-                    }
-                }
-
-                // Where it is there already, an earlier attempt ended before L1 had it.
-                await store.KeepAsync(secret).ConfigureAwait(false);
-                return true;
+                refusal = await CheckFundsAsync(stake).ConfigureAwait(false);
+                cancellationToken.ThrowIfCancellationRequested();
+                reservation = new(registration, validator.Address, stake, time.GetUtcNow(), RepeatWindow);
+                refusal ??= await store.ReserveAsync(secret, reservation).ConfigureAwait(false);
+                return refusal is null;
             }
         },
         cancellationToken);
@@ -112,18 +94,52 @@ internal sealed class HostedValidators(
 
     public void Dispose() => _turn.Dispose();
 
-    /// <summary>What a registration costs. One whose fate is unknown is charged, since it may be mined.</summary>
-    /// <param name="outcome">What became of it.</param>
-    /// <param name="stake">The stake; zero if it did not come to sending.</param>
-    private static (Hash256 Transaction, UInt256 Paid)? ChargeOf(ValidatorOutcome? outcome, UInt256 stake) =>
-        outcome switch
+    /// <summary>A stored key stays for good, so none is stored for a stake that the payer lacks.</summary>
+    private async Task<HostedOutcome?> CheckFundsAsync(UInt256 stake)
+    {
+        if (!(await registry.GetPayerBalanceAsync().ConfigureAwait(false))
+            .TryGet(out UInt256 balance, out L1Failure? failure))
+        {
+            return new HostedOutcome.Asked(new ValidatorOutcome.Unknown(failure));
+        }
+
+        return balance > stake ? null : new HostedOutcome.Asked(new ValidatorOutcome.NotDone(new SenderOutcome.NotSent(
+            $"{Payer} has insufficient funds: {balance} wei, and needs a stake of {stake} and gas. Send ETH to it.")));
+    }
+
+    /// <summary>Corrects the charge. A registration whose fate is unknown keeps it, since it may be mined.</summary>
+    /// <returns>What the owner is told.</returns>
+    private async Task<ValidatorOutcome> SettleAsync(
+        HostedRegistration registration, IL1Signer validator, StakeReservation reservation, ValidatorOutcome outcome)
+    {
+        if (outcome is ValidatorOutcome.NotDone { Outcome: SenderOutcome.NotSent { IsNonceTaken: true } })
+        {
+            outcome = new ValidatorOutcome.Unknown(new L1Failure.Unavailable(
+                $"L1 has used the nonce of the registration of {validator.Address} but shows no receipt, so its stake "
+                + "is charged. Read that validator before you try again."));
+        }
+
+        if (outcome is ValidatorOutcome.NotDone { Outcome: SenderOutcome.NotSent or SenderOutcome.Reverted })
+        {
+            ValidatorPayment? gas = GasOf(outcome, registration.Owner, validator.Address, "register");
+            ImmutableArray<string> sponsors = [.. registration.Sponsors.Select(static sponsor => sponsor.Id)];
+            await store.BookAsync(all => reservation.Release(
+                gas is null ? all : PaymentBook.With(all, gas with { Sponsors = sponsors }))).ConfigureAwait(false);
+            return outcome;
+        }
+
+        host(validator);
+        await store.BookAsync(all => outcome switch
         {
             ValidatorOutcome.Done { Receipt: var receipt } =>
-                (receipt.TransactionHash, stake + (receipt.EffectiveGasPrice * receipt.GasUsed)),
-            ValidatorOutcome.NotDone { Outcome: SenderOutcome.NotMined slow } => (slow.Hash, stake),
-            ValidatorOutcome.Unknown when !stake.IsZero => (Hash256.Zero, stake),
-            _ => null,
-        };
+                reservation.Confirm(all, receipt.TransactionHash, receipt.EffectiveGasPrice * receipt.GasUsed),
+            ValidatorOutcome.NotDone { Outcome: SenderOutcome.NotMined slow } => reservation.Hold(all, slow.Hash),
+            _ => all,
+        }).ConfigureAwait(false);
+        return outcome;
+    }
+
+    private Task AddAsync(ValidatorPayment payment) => store.BookAsync(all => PaymentBook.With(all, payment));
 
     private async Task<HostedOutcome> BookExitAsync(
         Func<Address, CancellationToken, Task<ValidatorOutcome>> exit, Address validator, string owner)
@@ -131,7 +147,7 @@ internal sealed class HostedValidators(
         ValidatorOutcome outcome = await exit(validator, CancellationToken.None).ConfigureAwait(false);
         if (GasOf(outcome, owner, validator, "exit") is { } payment)
         {
-            await store.AddAsync(payment).ConfigureAwait(false);
+            await AddAsync(payment).ConfigureAwait(false);
         }
 
         return new HostedOutcome.Asked(outcome);
@@ -152,7 +168,7 @@ internal sealed class HostedValidators(
         if (GasOf(outcome, owner, validator, "withdraw") is { } payment)
         {
             bool isBack = comesBack && outcome is ValidatorOutcome.Done;
-            await store.AddAsync(payment with { ReturnedWei = isBack ? before.Stake : default }).ConfigureAwait(false);
+            await AddAsync(payment with { ReturnedWei = isBack ? before.Stake : default }).ConfigureAwait(false);
         }
 
         return new HostedOutcome.Asked(outcome);

@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using Cloud.Gateway.Operators;
 
 namespace Cloud.Silo.Operating;
@@ -11,8 +12,10 @@ internal interface IValidatorStore
     /// <summary>Reads what other processes have changed.</summary>
     Task RefreshAsync();
 
-    /// <summary>Stores a validator's private key, unless it is there.</summary>
-    Task KeepAsync(byte[] secret);
+    /// <summary>Checks the limits, charges a stake and stores its private key, with no other change between.</summary>
+    /// <returns>Null if it did; otherwise why nothing was stored.</returns>
+    Task<HostedOutcome?> ReserveAsync(byte[] secret, StakeReservation reservation);
 
-    Task AddAsync(ValidatorPayment payment);
+    /// <summary>Changes the payments. Applying the change twice must do no harm.</summary>
+    Task BookAsync(Func<ImmutableArray<ValidatorPayment>, ImmutableArray<ValidatorPayment>> change);
 }

@@ -3,7 +3,6 @@ using Cloud.Gateway.Operators;
 using Cloud.Gateway.Status;
 using Cloud.Grains.Validators;
 using Cloud.Settlement.Deployment;
-using Cloud.Settlement.Keys;
 using Cloud.Silo.Rollups;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
@@ -16,28 +15,30 @@ namespace Cloud.Silo.Operating;
 /// <param name="node">The rollup.</param>
 /// <param name="registry">L1, with this process's payer.</param>
 /// <param name="folder">The hosted validators of its data folder.</param>
+/// <param name="proofWindow">How long an epoch may be proven. No stake is withdrawn sooner.</param>
 /// <param name="time">The clock.</param>
 internal sealed class OperatingServices(
-    RollupNode node, ValidatorRegistry registry, Func<FolderValidatorStore> folder, TimeProvider time)
+    RollupNode node, ValidatorRegistry registry, Func<FolderValidatorStore> folder, TimeSpan proofWindow,
+    TimeProvider time)
 {
     internal void AddAlone(IServiceCollection services) =>
         services.AddSingleton<IHostedValidators>(_ => Hosted(folder()));
 
     /// <summary>Call it after the silo is added: its polls need the silo's storage.</summary>
     /// <param name="services">The host's services.</param>
-    /// <param name="keeper">The keeper's key; null in a process that is only a gateway.</param>
+    /// <param name="cipher">Encrypts hosted keys; null in a process that is only a gateway.</param>
     /// <param name="isGateway">Whether the process serves users.</param>
-    internal void AddClustered(IServiceCollection services, IL1Signer? keeper, bool isGateway)
+    internal void AddClustered(IServiceCollection services, ValidatorKeyCipher? cipher, bool isGateway)
     {
         services.AddSingleton(all => new SharedValidatorStore(
             folder(),
             all.GetRequiredKeyedService<IGrainStorage>(SiloBuilderExtensions.StateStorage),
             node,
-            keeper is null ? null : new ValidatorKeyCipher(keeper),
+            cipher,
             all.GetRequiredService<IHostApplicationLifetime>(),
             all.GetRequiredService<ILogger<SharedValidatorStore>>()));
         AddPoll<SharedValidatorStore>(services, "hosted validators", static (store, _) => store.RefreshAsync());
-        if (keeper is not null)
+        if (cipher is not null)
         {
             services.AddSingleton(all => Hosted(all.GetRequiredService<SharedValidatorStore>()));
             services.AddSingleton<IStakingDesk, StakingDesk>();
@@ -59,7 +60,7 @@ internal sealed class OperatingServices(
     }
 
     private HostedValidators Hosted(IValidatorStore store) =>
-        new(node.Add, registry, node.Replica.Genesis.Chain.ChainId, store, time);
+        new(node.Add, registry, node.Replica.Genesis.Chain.ChainId, store, time) { RepeatWindow = proofWindow };
 
     private void AddPoll<T>(IServiceCollection services, string name, Func<T, CancellationToken, Task> read)
         where T : notnull => services.AddSingleton<IHostedService>(all => new ClusterPoll(

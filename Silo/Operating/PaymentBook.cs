@@ -34,11 +34,11 @@ internal sealed class PaymentBook
     internal ImmutableArray<ValidatorPayment> All => _payments;
 
     /// <summary>What the validators of a key, and of the keys that it has made, cost at present, in wei.</summary>
-    internal UInt256 CostOf(string key)
+    internal static UInt256 CostOf(ImmutableArray<ValidatorPayment> payments, string key)
     {
         HashSet<Address> staked = [];
         UInt256 cost = default;
-        foreach (ValidatorPayment payment in _payments)
+        foreach (ValidatorPayment payment in payments)
         {
             bool counts = payment.Owner == key || payment.Sponsors.Contains(key);
             if (payment.Action == "register")
@@ -61,8 +61,14 @@ internal sealed class PaymentBook
         return cost;
     }
 
-    /// <summary>Adds a payment, which is durable when this returns.</summary>
-    internal void Add(ValidatorPayment payment) => Replace(Encode(_payments.Add(payment)));
+    /// <summary>Whether both are versions of one entry.</summary>
+    internal static bool IsSame(ValidatorPayment one, ValidatorPayment other) =>
+        (one.At, one.Validator, one.Action) == (other.At, other.Validator, other.Action);
+
+    /// <summary>Adds a payment, unless it is there: a write whose answer was lost may have succeeded.</summary>
+    internal static ImmutableArray<ValidatorPayment> With(
+        ImmutableArray<ValidatorPayment> payments, ValidatorPayment payment) =>
+        payments.Any(other => IsSame(other, payment)) ? payments : payments.Add(payment);
 
     /// <summary>Replaces all payments by those that <see cref="Encode"/> has given.</summary>
     internal void Replace(byte[] encoded)
@@ -84,15 +90,19 @@ internal sealed class PaymentBook
     {
         public ImmutableArray<string> Sponsors { get; init; } = [];
 
+        public bool IsPending { get; init; }
+
         internal static Line Of(ValidatorPayment payment) =>
             new(payment.At, payment.Owner, payment.Validator.ToString(), payment.Action, payment.Transaction.ToString(), payment.PaidWei.ToString(), payment.ReturnedWei.ToString())
             {
                 Sponsors = payment.Sponsors,
+                IsPending = payment.IsPending,
             };
 
         internal ValidatorPayment Read() => new(At, Owner, Address.Parse(Validator), Action, Hash256.Parse(Transaction), UInt256.Parse(PaidWei), UInt256.Parse(ReturnedWei))
         {
             Sponsors = Sponsors,
+            IsPending = IsPending,
         };
     }
 }

@@ -1,3 +1,5 @@
+using System.Collections.Immutable;
+using Cloud.Gateway.Operators;
 using Cloud.Protocol.Primitives;
 
 namespace Cloud.Silo.Operating;
@@ -14,6 +16,12 @@ internal sealed class SharedValidatorState
     /// <summary>The payments as <see cref="PaymentBook"/> encodes them; empty before the first.</summary>
     [Id(1)]
     public byte[] Payments { get; set; } = [];
+
+    /// <summary>Address of the keeper whose key encrypts <see cref="Keys"/>; null before a silo has started.</summary>
+    [Id(2)]
+    public string? Keeper { get; set; }
+
+    internal ImmutableArray<ValidatorPayment> GetPayments() => Payments.Length > 0 ? PaymentBook.Decode(Payments) : [];
 
     internal IEnumerable<Address> GetValidators() => Keys.Keys.Select(address => Address.Parse(address));
 }

@@ -3,6 +3,7 @@ using System.Data.Common;
 using Azure;
 using Cloud.Gateway.Operators;
 using Cloud.Protocol.Primitives;
+using Cloud.Settlement.Deployment;
 using Cloud.Settlement.Keys;
 using Cloud.Silo.Rollups;
 using Microsoft.Extensions.Hosting;
@@ -12,7 +13,7 @@ using Orleans.Storage;
 namespace Cloud.Silo.Operating;
 
 /// <summary>Hosted validators in a cluster's grain storage. Each process copies them into its data folder.</summary>
-/// <remarks>A silo's backup therefore has them, and a restored folder brings its payments along.</remarks>
+/// <remarks>A silo's backup therefore has them, and a restored folder brings its validators along.</remarks>
 /// <param name="local">The data folder.</param>
 /// <param name="storage">The cluster's storage.</param>
 /// <param name="node">Signs with the keys.</param>
@@ -32,6 +33,7 @@ internal sealed partial class SharedValidatorStore(
 
     private readonly GrainId _id = GrainId.Create(State, node.Replica.Genesis.Rollup.ToString());
     private readonly SemaphoreSlim _copying = new(1, 1);
+    private bool _hasJoined;
 
     public PaymentBook Book => local.Book;
 
@@ -43,11 +45,18 @@ internal sealed partial class SharedValidatorStore(
         await _copying.WaitAsync().ConfigureAwait(false);
         try
         {
+            if (cipher is not null && !_hasJoined)
+            {
+                await JoinAsync(cipher).ConfigureAwait(false);
+                _hasJoined = true;
+            }
+
             SharedValidatorState state = (await ReadAsync().ConfigureAwait(false)).State!;
-            foreach (Address validator in cipher is null ? [] : state.GetValidators().Except(node.Validators))
+            bool canDecrypt = cipher is not null && cipher.FindFault(state) is null;
+            foreach (Address validator in canDecrypt ? state.GetValidators().Except(node.Validators) : [])
             {
                 byte[] secret = await cipher!.DecryptAsync(state.Keys[validator.ToString()]).ConfigureAwait(false);
-                await local.KeepAsync(secret).ConfigureAwait(false);
+                local.Keep(secret);
                 node.Add(SignerOf(secret));
             }
 
@@ -64,38 +73,48 @@ internal sealed partial class SharedValidatorStore(
         }
     }
 
-    public async Task KeepAsync(byte[] secret)
+    public async Task<HostedOutcome?> ReserveAsync(byte[] secret, StakeReservation reservation)
     {
         byte[] box = await cipher!.EncryptAsync(secret).ConfigureAwait(false);
-        await UpdateAsync(state => state.Keys[SignerOf(secret).Address.ToString()] = box).ConfigureAwait(false);
+        string? fault = null;
+        await UpdateAsync(state =>
+        {
+            fault = cipher.FindFault(state);
+            if (fault is not null || reservation.Reserve(state.GetPayments()) is not { } reserved)
+            {
+                return false;
+            }
+
+            state.Keys[SignerOf(secret).Address.ToString()] = box;
+            state.Payments = PaymentBook.Encode(reserved);
+            return true;
+        }).ConfigureAwait(false);
         await RefreshAsync().ConfigureAwait(false);
+        return fault is null
+            ? reservation.Refusal
+            : new HostedOutcome.Asked(new ValidatorOutcome.NotDone(new SenderOutcome.NotSent(fault)));
     }
 
     /// <summary>The ETH has left, so this waits for a database that is down.</summary>
-    public async Task AddAsync(ValidatorPayment payment)
+    public async Task BookAsync(Func<ImmutableArray<ValidatorPayment>, ImmutableArray<ValidatorPayment>> change)
     {
         while (true)
         {
             try
             {
-                await UpdateAsync(Append).ConfigureAwait(false);
+                await UpdateAsync(state =>
+                {
+                    state.Payments = PaymentBook.Encode(change(state.GetPayments()));
+                    return true;
+                }).ConfigureAwait(false);
                 return;
             }
             catch (Exception exception) when (exception is DbException or RequestFailedException or TimeoutException
                 or AggregateException or IOException)
             {
-                LogNotBooked(payment.Transaction, exception.Message);
+                LogNotBooked(exception.Message);
                 await Task.Delay(RetryDelay, lifetime.ApplicationStopping).ConfigureAwait(false);
             }
-        }
-
-        void Append(SharedValidatorState state)
-        {
-            // A write whose answer was lost may have succeeded.
-            ImmutableArray<ValidatorPayment> all =
-                state.Payments.Length > 0 ? PaymentBook.Decode(state.Payments) : Book.All;
-            bool isBooked = all.Any(other => other.At == payment.At && other.Validator == payment.Validator);
-            state.Payments = PaymentBook.Encode(isBooked ? all : all.Add(payment));
         }
     }
 
@@ -103,12 +122,57 @@ internal sealed partial class SharedValidatorStore(
 
     private static IL1Signer SignerOf(byte[] secret) => ((KeyResult.Loaded)LocalSigner.Create(secret)).Signer;
 
-    private async Task UpdateAsync(Action<SharedValidatorState> change)
+    /// <summary>Names the keeper, and uploads the hosted validators that only the data folder has.</summary>
+    private async Task JoinAsync(ValidatorKeyCipher own)
+    {
+        HashSet<Address> hosted =
+            [.. Book.All.Where(static paid => paid.Action == "register").Select(static paid => paid.Validator)];
+        hosted.ExceptWith((await ReadAsync().ConfigureAwait(false)).State!.GetValidators());
+        Dictionary<string, byte[]> boxes = [];
+        foreach (byte[] secret in hosted.Count == 0 ? [] : local.ReadKeys())
+        {
+            if (SignerOf(secret).Address is var validator && hosted.Contains(validator))
+            {
+                boxes[validator.ToString()] = await own.EncryptAsync(secret).ConfigureAwait(false);
+            }
+        }
+
+        string? fault = null;
+        await UpdateAsync(state =>
+        {
+            (string? keeper, int keys) = (state.Keeper, state.Keys.Count);
+            own.Claim(state);
+            fault = own.FindFault(state);
+
+            // Of a validator in the shared storage the folder has only an old copy, perhaps with a released charge.
+            ImmutableArray<ValidatorPayment> shared = state.GetPayments();
+            ImmutableArray<ValidatorPayment> all = Book.All
+                .Where(paid => !state.Keys.ContainsKey(paid.Validator.ToString())).Aggregate(shared, PaymentBook.With);
+            state.Payments = all.Length > shared.Length ? PaymentBook.Encode(all) : state.Payments;
+            foreach ((string validator, byte[] box) in boxes.Where(_ => fault is null))
+            {
+                state.Keys.TryAdd(validator, box);
+            }
+
+            return state.Keeper != keeper || state.Keys.Count > keys || all.Length > shared.Length;
+        }).ConfigureAwait(false);
+        if (fault is not null)
+        {
+            LogWrongKeeper(fault);
+        }
+    }
+
+    /// <summary>Writes the state if the change returns true.</summary>
+    private async Task UpdateAsync(Func<SharedValidatorState, bool> change)
     {
         while (true)
         {
             GrainState<SharedValidatorState> found = await ReadAsync().ConfigureAwait(false);
-            change(found.State!);
+            if (!change(found.State!))
+            {
+                return;
+            }
+
             try
             {
                 await storage.WriteStateAsync(State, _id, found).ConfigureAwait(false);
@@ -130,6 +194,9 @@ internal sealed partial class SharedValidatorStore(
         return found;
     }
 
-    [LoggerMessage(1, LogLevel.Warning, "Recording the payment {Transaction} failed; retrying: {Reason}")]
-    private partial void LogNotBooked(Hash256 transaction, string reason);
+    [LoggerMessage(1, LogLevel.Warning, "Recording a validator's payment failed; retrying: {Reason}")]
+    private partial void LogNotBooked(string reason);
+
+    [LoggerMessage(2, LogLevel.Error, "This silo cannot host validators: {Reason}")]
+    private partial void LogWrongKeeper(string reason);
 }

@@ -9,17 +9,38 @@ using Cloud.Settlement.L1;
 namespace Cloud.Silo.Operating;
 
 /// <summary>The silo's end of <see cref="GrainHostedValidators"/>.</summary>
-internal sealed class StakingDesk(HostedValidators hosted) : IStakingDesk
+internal sealed class StakingDesk(HostedValidators hosted, TimeProvider time) : IStakingDesk
 {
-    public async Task<StakingReply> ExecuteAsync(StakingOrder order) => ReplyOf(await (order.Action switch
+    public async Task<StakingReply> ExecuteAsync(StakingOrder order)
     {
-        StakingAction.Register => hosted.RegisterAsync(RegistrationOf(order)),
-        StakingAction.Exit => hosted.ExitAsync(order.Validator, order.Owner),
-        StakingAction.ForceExit => hosted.ForceExitAsync(order.Validator, order.Owner),
-        StakingAction.Withdraw => hosted.WithdrawAsync(order.Validator, order.Owner),
-        StakingAction.ForceWithdraw => hosted.ForceWithdrawAsync(order.Validator, order.Owner),
+        StakingReply late = new StakingReply.NotSent("The order waited too long for earlier ones. Try again.");
+        TimeSpan? left = order.Deadline - time.GetUtcNow();
+        if (left <= TimeSpan.Zero)
+        {
+            return late;
+        }
+
+        using CancellationTokenSource deadline = new(left ?? Timeout.InfiniteTimeSpan, time);
+        try
+        {
+            return ReplyOf(await RunAsync(order, deadline.Token).ConfigureAwait(false));
+        }
+        catch (OperationCanceledException exception) when (exception.CancellationToken == deadline.Token)
+        {
+            // The token is heeded only before anything is charged or sent.
+            return late;
+        }
+    }
+
+    private Task<HostedOutcome> RunAsync(StakingOrder order, CancellationToken token) => order.Action switch
+    {
+        StakingAction.Register => hosted.RegisterAsync(RegistrationOf(order), token),
+        StakingAction.Exit => hosted.ExitAsync(order.Validator, order.Owner, token),
+        StakingAction.ForceExit => hosted.ForceExitAsync(order.Validator, order.Owner, token),
+        StakingAction.Withdraw => hosted.WithdrawAsync(order.Validator, order.Owner, token),
+        StakingAction.ForceWithdraw => hosted.ForceWithdrawAsync(order.Validator, order.Owner, token),
         _ => throw new InvalidOperationException($"Unknown action {order.Action}."),
-    }).ConfigureAwait(false));
+    };
 
     private static HostedRegistration RegistrationOf(StakingOrder order) => new(
         order.Owner,

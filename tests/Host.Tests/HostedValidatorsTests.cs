@@ -1,6 +1,9 @@
+using System.Collections.Immutable;
 using Cloud.Gateway.Operators;
+using Cloud.Grains.Interfaces.Validators;
 using Cloud.Protocol.Primitives;
 using Cloud.Settlement.Deployment;
+using Cloud.Settlement.Keys;
 using Cloud.Settlement.L1;
 using Cloud.Silo.Operating;
 using Cloud.Silo.Rollups;
@@ -15,6 +18,7 @@ public sealed class HostedValidatorsTests : IAsyncLifetime
     private const string Owner = "acme";
 
     private static readonly TimeSpan Poll = TimeSpan.FromMilliseconds(5);
+    private static readonly TimeSpan Window = TimeSpan.FromMinutes(15);
 
     // Blocks of a minute put genesis far enough ahead for a slow machine.
     private static readonly RollupPlan Plan =
@@ -39,8 +43,7 @@ public sealed class HostedValidatorsTests : IAsyncLifetime
             Plan, keys, TimeProvider.System.GetUtcNow().AddHours(1), (_, _) => SkipAsync(3600), null, Cancel);
         RollupDeployment deployment = Assert.IsType<ProvisioningOutcome.Deployed>(outcome).Deployment;
         (_rollup, _validators) = (deployment.Genesis.Rollup, [.. deployment.Genesis.Validators]);
-        FolderValidatorStore store = new(_folder, null);
-        _hosted = new HostedValidators(static _ => { }, Registry(), Plan.ChainId, store, TimeProvider.System);
+        _hosted = Open(Registry());
         Assert.IsType<ValidatorOutcome.Done>(Of(await _hosted.RegisterAsync(Registration, Cancel)));
         await _l1.AskAsync("evm_setAutomine", [false], Cancel);
     }
@@ -97,6 +100,93 @@ public sealed class HostedValidatorsTests : IAsyncLifetime
         await _l1.AskAsync("evm_setAutomine", [false], Cancel);
         await RevertAsync(_hosted.WithdrawAsync(_validators[0], Owner, Cancel));
     }
+
+    [Fact]
+    public async Task A_stake_is_charged_before_it_is_sent_and_a_late_order_pays_nothing()
+    {
+        UInt256 stake = (await Registry().GetStakeAsync(Cancel)).Require();
+        HostedRegistration limited = new("limited", stake + (stake / 2UL), null, null, null);
+        Task<HostedOutcome> first = _hosted.RegisterAsync(limited, Cancel);
+        await UntilSentAsync(first);
+
+        // A process that starts now finds what a kill would leave.
+        using HostedValidators restarted = Open(Registry());
+        ValidatorPayment charge = restarted.Payments[^1];
+        Assert.Equal(("limited", stake, true), (charge.Owner, charge.PaidWei, charge.IsPending));
+        Assert.IsType<HostedOutcome.TooDear>(await restarted.RegisterAsync(limited, Cancel));
+
+        StakingDesk desk = new(_hosted, TimeProvider.System);
+        foreach (int milliseconds in (int[])[-1, 50])
+        {
+            DateTimeOffset deadline = TimeProvider.System.GetUtcNow().AddMilliseconds(milliseconds);
+            StakingOrder order = new() { Action = StakingAction.Register, Owner = Owner, Deadline = deadline };
+            Assert.IsType<StakingReply.NotSent>(await desk.ExecuteAsync(order));
+        }
+
+        await _l1.AskAsync("evm_mine", [], Cancel);
+        L1Receipt receipt = Assert.IsType<ValidatorOutcome.Done>(Of(await first)).Receipt;
+        ValidatorPayment paid = Assert.Single(_hosted.Payments.Skip(1));
+        Assert.Equal((stake + (receipt.EffectiveGasPrice * receipt.GasUsed), false), (paid.PaidWei, paid.IsPending));
+    }
+
+    [Fact]
+    public async Task A_registration_whose_nonce_is_used_without_a_receipt_stays_charged()
+    {
+        Task<HostedOutcome> change = _hosted.RegisterAsync(Registration, Cancel);
+        await UntilSentAsync(change);
+        Address payer = LocalL1.Rich.Address;
+        ulong nonce = (await _l1.Client.GetNonceAsync(payer, BlockTag.Latest, Cancel)).Require();
+        await _l1.AskAsync("anvil_dropAllTransactions", [], Cancel);
+        await _l1.AskAsync("anvil_setNonce", [payer.ToString(), $"0x{nonce + 1:x}"], Cancel);
+        while (!change.IsCompleted)
+        {
+            await _l1.AskAsync("evm_mine", [], Cancel);
+            await Task.Delay(Poll, TimeProvider.System, Cancel);
+        }
+
+        string told = Assert.IsType<ValidatorOutcome.Unknown>(Of(await change)).Failure.Message;
+        Assert.Contains("its stake is charged", told, StringComparison.Ordinal);
+        Assert.True(Assert.Single(_hosted.Payments.Skip(1)).IsPending);
+    }
+
+    [Fact]
+    public async Task A_repeated_keystore_is_charged_once_and_an_empty_payer_stores_no_key()
+    {
+        UInt256 stake = (await Registry().GetStakeAsync(Cancel)).Require();
+        string keystore = KeystoreFile.Encrypt(RollupKeys.CreateKey(), "secret");
+        HostedRegistration brought = new("limited", stake, keystore, "secret", null);
+        using HostedValidators hasty = Open(Registry(TimeSpan.Zero));
+        for (int attempt = 0; attempt < 2; attempt++)
+        {
+            ValidatorOutcome slow = Of(await hasty.RegisterAsync(brought, Cancel));
+            Assert.IsType<SenderOutcome.NotMined>(Assert.IsType<ValidatorOutcome.NotDone>(slow).Outcome);
+        }
+
+        Assert.Equal(stake, PaymentBook.CostOf(hasty.Payments, "limited"));
+
+        FolderValidatorStore folder = new(_folder, null);
+        int keys = folder.ReadKeys().Length;
+        await _l1.AskAsync("anvil_dropAllTransactions", [], Cancel);
+        await _l1.AskAsync("anvil_setBalance", [LocalL1.Rich.Address.ToString(), "0x0"], Cancel);
+        using HostedValidators poor = Open(Registry());
+        ValidatorOutcome unpaid = Of(await poor.RegisterAsync(Registration, Cancel));
+        Assert.IsType<SenderOutcome.NotSent>(Assert.IsType<ValidatorOutcome.NotDone>(unpaid).Outcome);
+        Assert.Equal(keys, folder.ReadKeys().Length);
+
+        // A repeat that fails leaves the first charge, and a repeat after the window is another stake.
+        ValidatorPayment pending = hasty.Payments[^1];
+        StakeReservation soon = new(brought, pending.Validator, stake, pending.At.AddMinutes(1), Window);
+        ImmutableArray<ValidatorPayment> reserved = Assert.NotNull(soon.Reserve([pending]));
+        Assert.Same(pending, Assert.Single(soon.Release(reserved)));
+        StakeReservation late = new(brought, pending.Validator, stake, pending.At + Window, Window);
+        Assert.Null(late.Reserve([pending]));
+    }
+
+    private HostedValidators Open(ValidatorRegistry registry) =>
+        new(static _ => { }, registry, Plan.ChainId, new FolderValidatorStore(_folder, null), TimeProvider.System)
+        {
+            RepeatWindow = Window,
+        };
 
     private static ValidatorOutcome Of(HostedOutcome outcome) => Assert.IsType<HostedOutcome.Asked>(outcome).Outcome;
 

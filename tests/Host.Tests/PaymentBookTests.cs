@@ -18,11 +18,14 @@ public sealed class PaymentBookTests : IDisposable
     {
         string file = Path.Combine(_folder, "validators.json");
         ValidatorPayment stake = new(default, "child", Brought, "register", default, 101UL, default);
-        new PaymentBook(file).Add(stake with { Sponsors = ["admin"] });
+        new PaymentBook(file).Replace(PaymentBook.Encode([stake with { Sponsors = ["admin"] }]));
         PaymentBook book = new(file);
-        book.Add(new ValidatorPayment(default, "admin", OfGenesis, "withdraw", default, 1UL, 100UL));
-        Assert.Equal<UInt256>([101UL, 102UL], [book.CostOf("child"), book.CostOf("admin")]);
-        book.Add(new ValidatorPayment(default, "child", Brought, "withdraw", default, 1UL, 100UL));
-        Assert.Equal<UInt256>([2UL, 3UL], [book.CostOf("child"), book.CostOf("admin")]);
+        Add(new ValidatorPayment(default, "admin", OfGenesis, "withdraw", default, 1UL, 100UL));
+        Assert.Equal<UInt256>([101UL, 102UL], [CostOf("child"), CostOf("admin")]);
+        Add(new ValidatorPayment(default, "child", Brought, "withdraw", default, 1UL, 100UL));
+        Assert.Equal<UInt256>([2UL, 3UL], [CostOf("child"), CostOf("admin")]);
+
+        void Add(ValidatorPayment payment) => book.Replace(PaymentBook.Encode(book.All.Add(payment)));
+        UInt256 CostOf(string key) => PaymentBook.CostOf(book.All, key);
     }
 }

@@ -1,17 +1,22 @@
 using System.Net;
 using System.Text.Json;
 using Cloud.Cli.Clustering;
+using Cloud.Gateway.Operators;
 using Cloud.Grains.Interfaces;
 using Cloud.Host.Tests.Fleet;
 using Cloud.Protocol.Primitives;
 using Cloud.Settlement.Deployment;
+using Cloud.Settlement.Keys;
 using Cloud.Settlement.L1;
 using Cloud.Silo;
 using Cloud.Silo.Hosting;
+using Cloud.Silo.Operating;
 using Cloud.Silo.Rollups;
 using Cloud.Testing;
 using Cloud.Testing.L1;
+using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.DependencyInjection;
+using Orleans.Storage;
 
 namespace Cloud.Host.Tests.Clustering;
 
@@ -19,12 +24,25 @@ namespace Cloud.Host.Tests.Clustering;
 [Trait("Category", "EndToEnd")]
 public sealed class ClusterOperationTests : IDisposable
 {
+    private const string Validators = "operator/v1/validators";
+
     private static readonly RollupPlan Plan = PreconfCloudOptions.Quick with { CommitteeSize = 1, ProofWindow = 30 };
 
     private readonly string _folder = Directory.CreateTempSubdirectory("cluster-operation-").FullName;
     private readonly CancellationToken _token = TestContext.Current.CancellationToken;
 
     public void Dispose() => Directory.Delete(_folder, recursive: true);
+
+    [Theory]
+    [InlineData(31, false)]
+    [InlineData(32, true)]
+    public void A_short_key_opens_no_route_of_a_silo(int length, bool opens)
+    {
+        string key = new('k', length);
+        DefaultHttpContext context = new();
+        context.Request.Headers.Authorization = $"Bearer {key}";
+        Assert.Equal(opens, new HostKeyFilter(key).Admits(context));
+    }
 
     [Fact]
     public async Task A_cluster_shows_its_publisher_hosts_validators_and_its_silos_answer_drain_and_doctor()
@@ -35,18 +53,24 @@ public sealed class ClusterOperationTests : IDisposable
         await using LocalL1 l1 = await LocalL1.StartAsync(
             Path.Combine(_folder, "l1"), DateTimeOffset.UtcNow.AddMinutes(-1), cancellationToken: _token);
         RollupKeys keys = await DeployAsync(l1);
+        byte[] secret = RollupKeys.CreateKey();
+        Address restored = Assert.IsType<KeyResult.Loaded>(LocalSigner.Create(secret)).Signer.Address;
         await using RollupHost first = await StartAsync("first", SiloRole.Silo);
         await using RollupHost gateway = await StartAsync("gateway", SiloRole.Gateway);
         using HostApi api = new(gateway.Address);
 
         await DoctorChecksThePublishersBalanceAsync(l1, gateway, keys.Publisher.Address);
         Address validator = await RegisterWithinALimitAsync(api, l1);
+        Assert.Equal(HttpStatusCode.OK, (await api.SendAsync(HttpMethod.Get, $"{Validators}/{restored}")).Status);
+        Assert.Equal("earlier", (await api.GetAsync($"{Validators}/payments"))[0].GetProperty("owner").GetString());
+        await TwoActivationsShareALimitAndAnotherKeeperPaysNothingAsync(first, l1);
 
         // This silo was not there when the key came. It signs with it, and its backup has it.
         await using RollupHost second = await StartAsync("second", SiloRole.Silo);
         await HostApi.UntilAsync(() => Task.FromResult(second.Node.Validators.Contains(validator)));
         RollupKeys stored = RollupKeys.LoadOrCreate(Path.Combine(_folder, "second", RollupKeys.FileName), 0);
         Assert.Contains(validator, stored.Signers.Select(signer => signer.Address));
+        Assert.Contains(restored, stored.Signers.Select(signer => signer.Address));
         Assert.False(File.Exists(Path.Combine(_folder, "gateway", RollupKeys.FileName)));
 
         await DrainAsync(first);
@@ -68,6 +92,14 @@ public sealed class ClusterOperationTests : IDisposable
             foreach (string file in RollupDeployment.FileNames.Concat(role == SiloRole.Silo ? ["keys.json"] : []))
             {
                 File.Copy(Path.Combine(_folder, file), Path.Combine(folder, file));
+            }
+
+            if (name == "first")
+            {
+                // The folder comes from a process that hosted a validator alone.
+                FolderValidatorStore alone = new(folder, null);
+                alone.Keep(secret);
+                await alone.BookAsync(all => all.Add(new(default, "earlier", restored, "register", default, 1UL, 0UL)));
             }
 
             Dictionary<string, string?> settings = new()
@@ -110,7 +142,6 @@ public sealed class ClusterOperationTests : IDisposable
 
     private async Task<Address> RegisterWithinALimitAsync(HostApi api, LocalL1 l1)
     {
-        const string Validators = "operator/v1/validators";
         object owner = new { id = "acme", scopes = (string[])["validators"], maxEther = 1.5 };
         string key = $"{(await api.SendAsync(HttpMethod.Post, "operator/v1/keys", owner)).Body.GetProperty("secret")}";
         ulong before = await NonceAsync();
@@ -126,11 +157,43 @@ public sealed class ClusterOperationTests : IDisposable
         Assert.Equal(before + 1, await NonceAsync());
         string validator = $"{answers.Single(one => one.Status == HttpStatusCode.OK).Body.GetProperty("validator")}";
         Assert.Equal(validator, Assert.Single((await api.GetAsync(Validators, key)).EnumerateArray()).GetString());
-        Assert.Equal("acme", (await api.GetAsync($"{Validators}/payments"))[0].GetProperty("owner").GetString());
+        Assert.Equal("acme", (await api.GetAsync($"{Validators}/payments"))[1].GetProperty("owner").GetString());
         return Address.Parse(validator);
 
         async Task<ulong> NonceAsync() =>
             (await l1.Client.GetNonceAsync(LocalL1.Rich.Address, BlockTag.Pending, _token)).Require();
+    }
+
+    private async Task TwoActivationsShareALimitAndAnotherKeeperPaysNothingAsync(RollupHost silo, LocalL1 l1)
+    {
+        TimeSpan poll = TimeSpan.FromMilliseconds(20);
+        L1Sender payer =
+            new(l1.Client, LocalL1.Rich, AnvilProcess.ChainId, TimeSpan.FromMinutes(1), poll, TimeProvider.System);
+        ValidatorRegistry registry = new(l1.Client, payer, silo.Deployment.Genesis.Rollup);
+        SharedValidatorStore shared = silo.Services.GetRequiredService<SharedValidatorStore>();
+        HostedOutcome[] outcomes = await Task.WhenAll(RegisterAsync(shared, "twice"), RegisterAsync(shared, "twice"));
+        Assert.Single(outcomes, outcome => outcome is HostedOutcome.TooDear);
+        Assert.Single(outcomes, outcome => outcome is HostedOutcome.Asked { Outcome: ValidatorOutcome.Done });
+
+        string folder = Directory.CreateDirectory(Path.Combine(_folder, "stranger")).FullName;
+        IL1Signer keeper = RollupKeys.LoadOrCreate(Path.Combine(folder, RollupKeys.FileName), 0).Keeper;
+        using SharedValidatorStore stranger = ActivatorUtilities.CreateInstance<SharedValidatorStore>(
+            silo.Services,
+            new FolderValidatorStore(folder, null),
+            silo.Services.GetRequiredKeyedService<IGrainStorage>(Silo.SiloBuilderExtensions.StateStorage),
+            silo.Node,
+            new ValidatorKeyCipher(keeper, isOfDeployment: false));
+        ValidatorOutcome refused = Assert.IsType<HostedOutcome.Asked>(await RegisterAsync(stranger, "other")).Outcome;
+        SenderOutcome unsent = Assert.IsType<ValidatorOutcome.NotDone>(refused).Outcome;
+        Assert.Contains("keys.json", Assert.IsType<SenderOutcome.NotSent>(unsent).Message, StringComparison.Ordinal);
+        Assert.DoesNotContain(stranger.Book.All, payment => payment.Owner == "other");
+
+        async Task<HostedOutcome> RegisterAsync(SharedValidatorStore store, string owner)
+        {
+            using HostedValidators hosted = new(silo.Node.Add, registry, Plan.ChainId, store, TimeProvider.System);
+            UInt256 limit = 1_500_000_000_000_000_000UL;
+            return await hosted.RegisterAsync(new HostedRegistration(owner, limit, null, null, null), _token);
+        }
     }
 
     private async Task DrainAsync(RollupHost silo)
