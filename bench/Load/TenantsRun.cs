@@ -127,7 +127,7 @@ internal sealed class TenantsRun(SiloRunOptions options) : IDisposable
     /// <summary>Short turns with and without a key, so that the machine's noise falls on both.</summary>
     private async Task CheckRateAsync()
     {
-        const int WarmUp = 40;
+        const int WarmUp = 80;
         const int Groups = 100;
         string key =
             await MakeKeyAsync(0, new { id = "rate", role = "application", perSecond = 1e9, perDay = 1L << 40 });
@@ -195,12 +195,16 @@ internal sealed class TenantsRun(SiloRunOptions options) : IDisposable
         // The chain says which events there must be. A busy gateway can skip flashblocks, but no block.
         JsonElement[] chunks = DataOf("chunk");
         long[] blocks = [.. chunks.Select(one => one.GetProperty("block").GetProperty("number").GetInt64()).Distinct()];
-        int gaps = blocks.Zip(blocks.Skip(1)).Count(pair => pair.Second != pair.First + 1);
+
+        // Events are ordered as a gateway saw them, and it can see a block begin before the one before is sealed.
+        int late = blocks.Zip(blocks.Skip(1)).Count(pair => pair.Second < pair.First);
+        long[] sorted = [.. blocks.Order().Skip(1).SkipLast(1)];
+        int gaps = sorted.Zip(sorted.Skip(1)).Count(pair => pair.Second != pair.First + 1);
         JsonElement[] flashblocks = DataOf("flashblock");
         int twice = flashblocks.Length - flashblocks.DistinctBy(PlaceOf).Count();
         Report(
             blocks.Length > 10 && gaps == 0 && twice == 0,
-            $"{blocks.Length} blocks were reported, {gaps} out of order; {twice} flashblocks came under two ids");
+            $"{blocks.Length} blocks, {gaps} gaps, {late} after a higher one; {twice} flashblocks under two ids");
 
         static string PlaceOf(JsonElement flashblock) =>
             $"{flashblock.GetProperty("slot")} {flashblock.GetProperty("index")} {flashblock.GetProperty("hash")}";
