@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using System.Data.Common;
 using System.Globalization;
+using Cloud.Storage;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Logging.Abstractions;
@@ -12,7 +13,8 @@ using Orleans.Runtime.Messaging;
 namespace Cloud.Silo.Hosting;
 
 /// <summary>
-/// The console's log of a process that is one of a cluster, or runs several rollups: with times, so that the logs of several can be laid side by side, and with the rollup on every line.
+/// The console's log: with times, and with the rollup on every line where a process runs several.
+/// Only a defect has a stack trace.
 /// A database that fails is one line and no stack trace, and each event about it comes at most once in ten seconds, since every membership and storage call of Orleans logs it several times.
 /// </summary>
 /// <param name="time">The clock.</param>
@@ -41,7 +43,7 @@ internal sealed class HostLogFormatter(TimeProvider time, IOptions<HostLogOption
         }
 
         string message = logEntry.Formatter(logEntry.State, logEntry.Exception);
-        DbException? fault = DatabaseFaultOf(logEntry.Exception);
+        DbException? fault = CauseOf<DbException>(logEntry.Exception);
         bool isTrace = fault is null && message.Contains(Driver, StringComparison.Ordinal);
         if ((fault is not null || isTrace) && !IsDue((logEntry.Category, logEntry.EventId.Id)))
         {
@@ -61,9 +63,14 @@ internal sealed class HostLogFormatter(TimeProvider time, IOptions<HostLogOption
         Say(textWriter, isTrace ? FirstLineOf(message) : message);
         if (logEntry.Exception is { } exception)
         {
-            Say(textWriter, fault is not null ? $"The database: {fault.Message}" : IsUnreachable(exception) ? $"{exception.GetType().Name}: {FirstLineOf(exception.Message)}" : exception.ToString());
+            Say(textWriter, fault is not null ? $"The database: {fault.Message}" : Describe(exception));
         }
     }
+
+    private static string Describe(Exception exception) =>
+        CauseOf<StorageException>(exception) is { } storage ? storage.Message
+        : IsUnreachable(exception) ? $"{exception.GetType().Name}: {FirstLineOf(exception.Message)}"
+        : exception.ToString();
 
     /// <summary>Until its first check Orleans' watchdog counts from the machine's start, and warns of a deadlock that is older than the silo.</summary>
     private bool IsFalseAlarm<TState>(in LogEntry<TState> entry) =>
@@ -96,7 +103,11 @@ internal sealed class HostLogFormatter(TimeProvider time, IOptions<HostLogOption
     /// <summary>Whether it says that another silo is not there. Its stack trace says nothing more, and takes up to 0.2 s to make, just while this silo takes the other's work over.</summary>
     private static bool IsUnreachable(Exception exception) =>
         exception is OrleansMessageRejectionException or ClientNotAvailableException or ConnectionFailedException or SocketConnectionException or ConnectionResetException or ConnectionAbortedException
-            or TimeoutException;
+            or TimeoutException or SiloUnavailableException
+
+        // Orleans has no type of its own for a grain that finds no silo, as when the last one stops.
+        || (exception is OrleansException
+            && exception.Message.StartsWith("No active nodes", StringComparison.Ordinal));
 
     private static string FirstLineOf(string message)
     {
@@ -106,11 +117,12 @@ internal sealed class HostLogFormatter(TimeProvider time, IOptions<HostLogOption
 
     private void Say(TextWriter writer, string text) => writer.WriteLine(_rollup + Indent + text.ReplaceLineEndings(Environment.NewLine + _rollup + Indent));
 
-    private static DbException? DatabaseFaultOf(Exception? exception)
+    private static T? CauseOf<T>(Exception? exception)
+        where T : Exception
     {
         for (Exception? at = exception; at is not null; at = at.InnerException)
         {
-            if (at is DbException fault)
+            if (at is T fault)
             {
                 return fault;
             }

@@ -356,12 +356,8 @@ public sealed class RollupHost : IAsyncDisposable
 
         // Orleans would tell each attempt to reach a dead silo twice; whoever called hears of the last one.
         builder.Logging.AddFilter("Polly", LogLevel.None);
-        if (silo.IsClustered || _options.Name.Length > 0)
-        {
-            builder.Logging.AddConsole(static console => console.FormatterName = HostLogFormatter.FormatterName)
-                .AddConsoleFormatter<HostLogFormatter, HostLogOptions>(log => log.Rollup = _options.Name);
-        }
-
+        builder.Logging.AddConsole(static console => console.FormatterName ??= HostLogFormatter.FormatterName)
+            .AddConsoleFormatter<HostLogFormatter, HostLogOptions>(log => log.Rollup = _options.Name);
         if (!silo.IsClustered && _options.LogLevel >= LogLevel.Warning)
         {
             // Alone, a silo warns of what nobody can do anything about: the kind of collector, and jumps of a clock that stood still while the process did not run.

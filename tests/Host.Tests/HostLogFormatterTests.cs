@@ -1,5 +1,6 @@
 using System.Data.Common;
 using Cloud.Silo.Hosting;
+using Cloud.Storage;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Logging.Abstractions;
 using Microsoft.Extensions.Options;
@@ -24,6 +25,26 @@ public sealed class HostLogFormatterTests
         Assert.Equal("2026-12-23T01:02:03.450Z fail: Orleans.Storage[8]", Written(8, "Error reading grain state", fault)[0]);
         _clock.Now = TimeSpan.FromSeconds(10);
         Assert.Equal(lines, Written(7, "Error reading grain state", fault));
+    }
+
+    [Fact]
+    public void A_damaged_file_is_told_with_its_remedy_and_without_a_stack_trace()
+    {
+        StorageException damage = Assert.Throws<StorageException>(void () =>
+            throw new StorageException(StorageFault.CorruptFile, "data.mdb", "It is damaged.", "Restart."));
+        Assert.Equal(
+            ["      Following L1 failed", "      data.mdb: It is damaged. Restart."],
+            Written(1, "Following L1 failed", new InvalidOperationException("Wrapped.", damage))[1..]);
+    }
+
+    [Fact]
+    public void A_silo_that_stops_is_told_without_a_stack_trace()
+    {
+        Exception stopping = Assert.Throws<SiloUnavailableException>(void () =>
+            throw new SiloUnavailableException("It is shutting down."));
+        Assert.Equal(
+            ["      Not sent", "      SiloUnavailableException: It is shutting down."],
+            Written(1, "Not sent", stopping)[1..]);
     }
 
     [Fact]
