@@ -184,7 +184,7 @@ public sealed partial class WebhookTests
 
         public WebhookState State => WebhookState.Of(_hook, Queue);
 
-        public Task EnableAsync() => _store.ExecuteAsync(new EnableWebhook(_hook.Instance()), Token);
+        public Task<TenantReply> EnableAsync() => _store.ExecuteAsync(new EnableWebhook(_hook.Instance()), Token);
 
         public static Hook Start(
             EventLog log,
