@@ -18,6 +18,7 @@ using Cloud.Protocol.Time;
 using Cloud.Protocol.Validation;
 using Cloud.Replica.Views;
 using Cloud.Replica.Work;
+using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
 using Orleans.Concurrency;
 using Orleans.Placement;
@@ -248,6 +249,12 @@ internal sealed class SlotGrain(
         while (slot > 0 && Now < Rollup.Timetable.Consensus.InclusionEnd(slot))
         {
             slot--;
+        }
+
+        // A slot's own tally outlives those of its chunks, until its checkpoint is settled.
+        if (ServiceProvider.GetService<LocalReplica>()?.Node.View.SettledSlot is { } settled)
+        {
+            Duties.Start(DutyKind.Cleanup, settled, () => Grains.Slot(settled).Expire());
         }
 
         // Once when its time on L1 is over, and once when nobody may post it late any more.

@@ -168,7 +168,11 @@ public sealed class TransportScenarios
             Assert.True(pipeline.Replica(0).View.SettledSlot >= 2);
             Assert.Null((await pipeline.Grains.Slot(2).View())?.Certificate);
         },
-        Local with { Replica = Local.Replica with { Chain = Local.Replica.Chain with { SettleDepth = 28 } } });
+        Local with
+        {
+            Replica = Local.Replica with { Chain = Local.Replica.Chain with { SettleDepth = 28 } },
+            L1 = Local.L1 with { FinalityDepth = 28 },
+        });
 
     [Fact]
     public void The_journal_keeps_an_abandoned_slot_while_it_can_still_be_locked() => PipelineTest.Run(
