@@ -14,6 +14,9 @@ using Microsoft.Extensions.Logging;
 namespace Cloud.Gateway.Tests.Fuzz;
 
 /// <summary>Anything may come in: no 5xx, no exception, no leak. <c>GATEWAY_FUZZ_REQUESTS</c> says how many requests, <c>GATEWAY_FUZZ_SEED</c> which ones.</summary>
+/// <remarks>It weighs the heap of the whole process, so no other test may run beside it.</remarks>
+[CollectionDefinition(nameof(FuzzTests), DisableParallelization = true)]
+[Collection(nameof(FuzzTests))]
 public sealed class FuzzTests
 {
     private const int Workers = 4;
