@@ -2,6 +2,7 @@ using System.Net;
 using Cloud.Gateway.Keys;
 using Cloud.Gateway.Limits;
 using Cloud.Tenants;
+using Microsoft.AspNetCore.Connections.Features;
 using Microsoft.AspNetCore.Http;
 
 namespace Cloud.Gateway.Http;
@@ -24,14 +25,13 @@ internal sealed class ClientResolver(LimitOptions options, KeyCache keys)
     public bool TryResolve(HttpContext context, out ApiKey? key, out ClientId client)
     {
         key = null;
-        string? shown = ShownKey(context);
         client = ClientId.Of(AddressOf(context));
-        if (shown is null)
+        if (ShownKey(context) is not var (text, isBearer))
         {
             return true;
         }
 
-        key = keys.Find(shown);
+        key = Find(context, text, isBearer);
         if (key is null)
         {
             return false;
@@ -60,20 +60,40 @@ internal sealed class ClientResolver(LimitOptions options, KeyCache keys)
             : null;
     }
 
-    private static string? ShownKey(HttpContext context)
+    private static (string Text, bool IsBearer)? ShownKey(HttpContext context)
     {
         if (context.Request.RouteValues.TryGetValue(KeyRouteValue, out object? route) && route is string { Length: > 0 } inPath)
         {
-            return inPath;
+            return (inPath, false);
         }
 
         if (context.Request.Headers.TryGetValue(KeyHeader, out Microsoft.Extensions.Primitives.StringValues header) && header.ToString() is { Length: > 0 } value)
         {
-            return value;
+            return (value, false);
         }
 
         string authorization = context.Request.Headers.Authorization.ToString();
-        return authorization.StartsWith(Bearer, StringComparison.OrdinalIgnoreCase) ? authorization[Bearer.Length..].Trim() : null;
+        return authorization.StartsWith(Bearer, StringComparison.OrdinalIgnoreCase) ? (authorization, true) : null;
+    }
+
+    /// <summary>Hashes a header once for each connection. Whether the key is still valid is asked each time.</summary>
+    /// <remarks>Kestrel gives a header that a connection repeats the same string, so no secrets are compared.</remarks>
+    private ApiKey? Find(HttpContext context, string text, bool isBearer)
+    {
+        IDictionary<object, object?>? state = context.Features.Get<IPersistentStateFeature>()?.State;
+        if (state is not null && state.TryGetValue(this, out object? kept)
+            && kept is LastKey last && ReferenceEquals(last.Text, text))
+        {
+            return keys.FindValid(last.Hash);
+        }
+
+        ApiKey? key = keys.Find(isBearer ? text[Bearer.Length..].Trim() : text);
+        if (state is not null && key is not null)
+        {
+            state[this] = new LastKey(text, key.Hash);
+        }
+
+        return key;
     }
 
     private IPAddress? AddressOf(HttpContext context)
@@ -91,4 +111,6 @@ internal sealed class ClientResolver(LimitOptions options, KeyCache keys)
 
         return context.Connection.RemoteIpAddress;
     }
+
+    private sealed record LastKey(string Text, string Hash);
 }

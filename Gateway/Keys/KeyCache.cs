@@ -103,7 +103,8 @@ internal sealed class KeyCache
         ended.ForEach(static revocation => revocation.Cancel());
     }
 
-    private ApiKey? FindValid(string hash) =>
+    /// <summary>Finds a key by the hash of its secret; null where there is none or it has expired.</summary>
+    public ApiKey? FindValid(string hash) =>
         !_copy.ByHash.TryGetValue(hash, out ApiKey? key) || (key.ExpiresAt is { } end && end <= _time.GetUtcNow())
             ? null
             : key;
