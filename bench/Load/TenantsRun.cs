@@ -194,17 +194,18 @@ internal sealed class TenantsRun(SiloRunOptions options) : IDisposable
 
         // The chain says which events there must be. A busy gateway can skip flashblocks, but no block.
         JsonElement[] chunks = DataOf("chunk");
-        long[] blocks = [.. chunks.Select(one => one.GetProperty("block").GetProperty("number").GetInt64()).Distinct()];
 
-        // Events are ordered as a gateway saw them, and it can see a block begin before the one before is sealed.
-        int late = blocks.Zip(blocks.Skip(1)).Count(pair => pair.Second < pair.First);
-        long[] sorted = [.. blocks.Order().Skip(1).SkipLast(1)];
-        int gaps = sorted.Zip(sorted.Skip(1)).Count(pair => pair.Second != pair.First + 1);
+        // Blocks that began before the webhook existed first show with a later state, so they say nothing of order.
+        long first = NumberOf(chunks.First(one => one.GetProperty("state").ValueEquals("building")));
+        long[] blocks = [.. chunks.Select(NumberOf).Where(number => number >= first).Distinct()];
+        int gaps = blocks.Zip(blocks.Skip(1)).Count(pair => pair.Second != pair.First + 1);
         JsonElement[] flashblocks = DataOf("flashblock");
         int twice = flashblocks.Length - flashblocks.DistinctBy(PlaceOf).Count();
         Report(
             blocks.Length > 10 && gaps == 0 && twice == 0,
-            $"{blocks.Length} blocks, {gaps} gaps, {late} after a higher one; {twice} flashblocks under two ids");
+            $"{blocks.Length} blocks, {gaps} missing or out of order; {twice} flashblocks under two ids");
+
+        static long NumberOf(JsonElement chunk) => chunk.GetProperty("block").GetProperty("number").GetInt64();
 
         static string PlaceOf(JsonElement flashblock) =>
             $"{flashblock.GetProperty("slot")} {flashblock.GetProperty("index")} {flashblock.GetProperty("hash")}";
@@ -267,7 +268,12 @@ internal sealed class TenantsRun(SiloRunOptions options) : IDisposable
     {
         string[] parts = route.Split(' ');
         using HttpRequestMessage request = new(new(parts[0]), $"http://127.0.0.1:{options.Port + process}{parts[1]}");
-        request.Headers.Authorization = key is null ? null : new("Bearer", key);
+        if (key is not null)
+        {
+            // The client shares the cores with the gateway, so it does no more for a key than it must.
+            request.Headers.TryAddWithoutValidation("Authorization", $"Bearer {key}");
+        }
+
         request.Content = body is null ? null : new StringContent(body, Encoding.UTF8, "application/json");
         using HttpResponseMessage response = await _http.SendAsync(request, _token);
         return (response.StatusCode, await response.Content.ReadAsStringAsync(_token));
