@@ -356,7 +356,8 @@ public sealed class RollupHost : IAsyncDisposable
 
         // Orleans would tell each attempt to reach a dead silo twice; whoever called hears of the last one.
         builder.Logging.AddFilter("Polly", LogLevel.None);
-        builder.Logging.AddConsole(static console => console.FormatterName ??= HostLogFormatter.FormatterName)
+        string format = builder.Configuration["Logging:Console:FormatterName"] ?? HostLogFormatter.FormatterName;
+        builder.Logging.AddConsole(console => console.FormatterName = format)
             .AddConsoleFormatter<HostLogFormatter, HostLogOptions>(log => log.Rollup = _options.Name);
         if (!silo.IsClustered && _options.LogLevel >= LogLevel.Warning)
         {

@@ -11,6 +11,9 @@ using Cloud.Silo;
 using Cloud.Silo.Hosting;
 using Cloud.Silo.Repair;
 using Cloud.Silo.Rollups;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Logging.Console;
+using Microsoft.Extensions.Options;
 
 namespace Cloud.Host.Tests.Repair;
 
@@ -248,5 +251,10 @@ public sealed class RepairTests(StoppedChain chain, ITestOutputHelper output)
             () => host.Replica.View.FindTransaction(probe) is { Block.IsPending: false }, host);
         chain.AssertRoot(host);
         await chain.AssertServedAsync(host);
+
+        // The default format would log a damaged file with its stack trace.
+        Assert.Equal(
+            HostLogFormatter.FormatterName,
+            host.Services.GetRequiredService<IOptions<ConsoleLoggerOptions>>().Value.FormatterName);
     }
 }
