@@ -4,9 +4,10 @@
 
 usage() {
   cat <<'TEXT'
-Usage: ./test.sh [unit|conformance|sim|e2e|all] [--filter CLASS_OR_METHOD] [--no-build]
+Usage: ./test.sh [unit|lint|conformance|sim|e2e|all] [--filter CLASS_OR_METHOD] [--no-build]
 
-  unit          the fast tests of every library, linters and type checkers; it starts no anvil
+  unit          the fast tests of every library, type checkers, and linters except ESLint; it starts no anvil
+  lint          all linters and type checkers
   conformance   test vectors; VECTORS_DIR names their folder (default ../shared/vectors), absent ones are skipped;
                 EXECUTION_APIS_DIR a checkout of ethereum/execution-apis
   sim           the deterministic simulator
@@ -21,7 +22,7 @@ TEXT
 group=all filter='' build=yes
 while [ $# -gt 0 ]; do
   case $1 in
-    unit|conformance|sim|e2e|all) group=$1 ;;
+    unit|lint|conformance|sim|e2e|all) group=$1 ;;
     --filter) [ $# -ge 2 ] || fail "--filter needs a value" "see ./test.sh --help"; filter=$2; shift ;;
     --no-build) build=no ;;
     -h|--help) usage; exit 0 ;;
@@ -43,12 +44,13 @@ for project in "$root"/tests/*.Tests; do
   ! is_wanted "$(basename "$project")" || projects+=("$(basename "$project")")
 done
 [ ${#projects[@]} -gt 0 ] || fail "no test matched" "see ./test.sh --help for the groups and the filter"
+[ "$group" != lint ] || projects=()
 
 if [ $build = yes ]; then
   install_all
   if [ -z "$filter" ]; then
     case $group in e2e|all) install_test_tools ;; esac
-    case $group in unit|all) install_linters ;; esac
+    case $group in unit|lint|all) install_linters ;; esac
     build_solution
   else
     for name in "${projects[@]}"; do build "$name" "$root/tests/$name"; done
@@ -65,7 +67,7 @@ case $group in
   conformance) traits=(-trait Category=Conformance) ;;
   sim) traits=(-trait Category=Simulation) ;;
   e2e) traits=(-trait Category=EndToEnd) ;;
-  all) traits=() ;;
+  lint|all) traits=() ;;
 esac
 [ -z "$filter" ] || traits+=(-method "$filter")
 
@@ -186,9 +188,11 @@ run_checks() {
 
 # A filter chooses among the tests of .NET only.
 checks=() node_units=() last_release=93745d0
-if [ -z "$filter" ] && [[ $group =~ ^(unit|all)$ ]]; then
-  checks=(eslint tsc-dashboard tsc-verify shellcheck solhint solhint-bench)
-  node_units=(dashboard verify infra)
+if [ -z "$filter" ] && [[ $group =~ ^(unit|lint|all)$ ]]; then
+  # ESLint checks the types once more, and is the slowest of all.
+  [ "$group" = unit ] || checks=(eslint)
+  checks+=(tsc-dashboard tsc-verify shellcheck solhint solhint-bench)
+  [ "$group" = lint ] || node_units=(dashboard verify infra)
   if git -C "$root" cat-file -e $last_release 2>/dev/null; then
     checks+=(line-width)
   else
