@@ -71,6 +71,28 @@ public static class RebuiltRollup
             time);
     }
 
+    /// <summary>Makes a follower from block 0 that takes L1's events from a watcher's disk.</summary>
+    /// <param name="deployment">The rollup.</param>
+    /// <param name="watcher">Has the events since the deployment, or is reading them.</param>
+    /// <param name="blobs">Where blobs are read.</param>
+    /// <param name="world">Where the state is kept, from <see cref="OpenWorld"/>.</param>
+    /// <param name="time">The clock.</param>
+    /// <returns>The follower.</returns>
+    public static Follower FollowHistory(
+        RollupDeployment deployment, StoredWatcher watcher, IBlobSource blobs, WorldState world, TimeProvider time)
+    {
+        ArgumentNullException.ThrowIfNull(deployment);
+        ArgumentNullException.ThrowIfNull(watcher);
+        return Follower.OfHistory(
+            watcher,
+            ReaderOf(deployment.Genesis, watcher.Client, blobs),
+            world,
+            RulesOf(deployment.Genesis),
+            new ChunkVerifier(new SenderCache(), time, 1),
+            OptionsOf(deployment),
+            time);
+    }
+
     /// <summary>The settings of a rollup's watcher.</summary>
     /// <param name="deployment">The rollup.</param>
     /// <param name="genesisHash">What the first checkpoint names as its parent.</param>

@@ -140,6 +140,28 @@ public sealed class Follower
     private bool HasBacklog => _bookmarks is null && View is null && _queue.Count > _options.MaxPerStep
         && _queue[_options.MaxPerStep - 1].Posted.Number <= _queue[^1].State.Proven.Number;
 
+    /// <summary>Makes a follower of a watcher's final blocks, beside the one whose place the watcher stores.</summary>
+    /// <param name="watcher">Has the events since the deployment, or is reading them.</param>
+    /// <param name="reader">Reads checkpoints.</param>
+    /// <param name="world">The state; used by nobody else.</param>
+    /// <param name="rules">What blocks must look like.</param>
+    /// <param name="verifier">Executes.</param>
+    /// <param name="options">The rollup.</param>
+    /// <param name="time">The clock.</param>
+    /// <returns>The follower, which has read nothing yet.</returns>
+    public static Follower OfHistory(
+        StoredWatcher watcher,
+        CheckpointReader reader,
+        WorldState world,
+        IBlockRules rules,
+        ChunkVerifier verifier,
+        FollowerOptions options,
+        TimeProvider time)
+    {
+        ArgumentNullException.ThrowIfNull(watcher);
+        return new Follower(new HistoryReader(watcher), null, reader, world, rules, verifier, options, time);
+    }
+
     /// <summary>Reads what is new on L1 and follows some checkpoints.</summary>
     /// <param name="cancellationToken">Ends it between two transactions; nothing is half-done.</param>
     /// <returns>What was found out, in order; none where there is nothing new.</returns>

@@ -19,10 +19,10 @@ internal sealed class StoredL1Client(IL1Client l1, StoredWatcher watcher) : IL1C
     public async Task<L1Result<ImmutableArray<L1Log>>> GetLogsAsync(
         LogFilter filter, CancellationToken cancellationToken = default)
     {
-        if (filter.Contract == watcher.Options.Rollup && watcher.Find(static log => log.Origin) is { Next: var first }
+        if (filter.Contract == watcher.Options.Rollup && watcher.Find(static log => log.Gap) is { Below: var first }
             && filter.From < first)
         {
-            // The log begins at a snapshot, and only L1 has what lies below.
+            // The log began at a snapshot, and only L1 has what it has not filled in yet.
             LogFilter below = filter with { To = Math.Min(filter.To, first - 1) };
             L1Result<ImmutableArray<L1Log>> older =
                 await l1.GetLogsAsync(below, cancellationToken).ConfigureAwait(false);

@@ -121,6 +121,12 @@ public sealed class StoredWatcher : IDisposable
         await next.WaitAsync(cancellationToken).ConfigureAwait(false);
     }
 
+    /// <summary>Stores the next range of the events before a snapshot, going back to the deployment.</summary>
+    /// <param name="cancellationToken">Ends the wait.</param>
+    /// <returns>Whether there was such a range; or why it cannot be read. One caller at a time.</returns>
+    public Task<L1Result<bool>> ReadEarlierAsync(CancellationToken cancellationToken) =>
+        new EarlierEvents(_l1, this).ReadAsync(cancellationToken);
+
     /// <summary>Finds a checkpoint of any age on disk.</summary>
     /// <param name="number">Its number.</param>
     /// <returns>The one that was posted last under that number; null for none.</returns>
@@ -198,6 +204,13 @@ public sealed class StoredWatcher : IDisposable
         return log;
     });
 
+    /// <summary>Has the events before a snapshot read again, since one of them is missing.</summary>
+    internal void ForgetEarlier() => _ = Find(static log =>
+    {
+        log.ReopenGap();
+        return log;
+    });
+
     private RollupWatcher Resume(WatchLog log)
     {
         if (log.Place is not { } place)
@@ -263,8 +276,10 @@ public sealed class StoredWatcher : IDisposable
         WatcherView? view = watcher.View;
 
         // L1 may expire these blocks before a reader has asked for their transactions.
+        IEnumerable<PostedCheckpoint> posted = steps.OfType<WatchStep.Added>().SelectMany(static added =>
+            PostedCheckpoint.In(added.Block.Header, added.Block.Events.Select(static found => found.Log)));
         List<L1TransactionData> transactions = view is null ? []
-            : await FetchTransactionsAsync(steps, cancellationToken).ConfigureAwait(false);
+            : await FetchTransactionsAsync(posted, cancellationToken).ConfigureAwait(false);
         return Find(log =>
         {
             if (steps is [.., WatchStep.Reorged { Ancestor.Hash.IsZero: true }])
@@ -289,12 +304,11 @@ public sealed class StoredWatcher : IDisposable
     }
 
     /// <summary>A transaction that cannot be had now is left to the readers, which report why.</summary>
-    private async Task<List<L1TransactionData>> FetchTransactionsAsync(
-        ImmutableArray<WatchStep> steps, CancellationToken cancellationToken)
+    internal async Task<List<L1TransactionData>> FetchTransactionsAsync(
+        IEnumerable<PostedCheckpoint> checkpoints, CancellationToken cancellationToken)
     {
         List<L1TransactionData> transactions = [];
-        foreach (PostedCheckpoint posted in steps.OfType<WatchStep.Added>().SelectMany(static added =>
-            PostedCheckpoint.In(added.Block.Header, added.Block.Events.Select(static found => found.Log))))
+        foreach (PostedCheckpoint posted in checkpoints)
         {
             L1BlockRef block = posted.Block;
             if (await _l1.GetTransactionAsync(posted.Transaction, block.Hash, cancellationToken).ConfigureAwait(false)

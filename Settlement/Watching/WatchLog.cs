@@ -32,6 +32,7 @@ internal sealed class WatchLog(RecordStore store, WatcherOptions options)
     private const int Page = 1024;
 
     private static readonly byte[] OriginKey = RecordKey.Of(Heads, 1);
+    private static readonly byte[] GapKey = RecordKey.Of(Heads, 2);
 
     private ulong _ordinal;
 
@@ -43,6 +44,10 @@ internal sealed class WatchLog(RecordStore store, WatcherOptions options)
 
     /// <summary>The point at which the log begins; null if it has everything since the deployment.</summary>
     public LogPoint? Origin { get; private set; }
+
+    /// <summary>What is still to be read below <see cref="Origin"/>; null for nothing.</summary>
+    /// <remarks>The blocks below the origin have no ordinals and no snapshots, so no reader can start there.</remarks>
+    public LogGap? Gap { get; private set; }
 
     /// <summary>The point before the first block.</summary>
     public LogPoint Start => Origin ?? Genesis;
@@ -64,6 +69,9 @@ internal sealed class WatchLog(RecordStore store, WatcherOptions options)
         Origin = Place is not null && store.Find(OriginKey) is { } origin
             ? WatchCodec.DecodePoint(origin, FillInbox)
             : null;
+        SetGap(Origin is not null && store.Find(GapKey) is { } gap
+            ? RecordFields.Decode(gap, static reader => new LogGap(reader.ReadUInt64(), reader.ReadUInt64()))
+            : null);
         if (Place is null)
         {
             Clear();
@@ -73,7 +81,7 @@ internal sealed class WatchLog(RecordStore store, WatcherOptions options)
     public void Clear()
     {
         store.Write([], clearsFirst: true);
-        (Place, Origin, _ordinal) = (null, null, 0);
+        (Place, Origin, Gap, _ordinal) = (null, null, null, 0);
     }
 
     /// <summary>Lets an empty log begin after the deployment. It counts once steps are appended.</summary>
@@ -82,6 +90,41 @@ internal sealed class WatchLog(RecordStore store, WatcherOptions options)
         Inbox inbox = origin.State.Inbox;
         store.Write([(OriginKey, WatchCodec.Encode(origin)), .. MessagesOf(inbox, inbox.Forgotten)]);
         Origin = origin;
+        SetGap(null);
+    }
+
+    /// <summary>Stores the top of the <see cref="Gap"/> in one commit.</summary>
+    /// <param name="blocks">Its blocks with logs.</param>
+    /// <param name="stayed">The checkpoints in them that the contract had not removed at the origin.</param>
+    /// <param name="transactions">The transactions that posted checkpoints.</param>
+    /// <param name="rest">What is left of the gap.</param>
+    public void Prepend(
+        List<LoggedBlock> blocks, List<PostedCheckpoint> stayed, List<L1TransactionData> transactions, LogGap rest)
+    {
+        Changes changes = [.. transactions.Select(ChangeOf)];
+        foreach (LoggedBlock block in blocks)
+        {
+            changes.Add((RecordKey.Of(Blocks, block.Header.Number), WatchCodec.Encode(block)));
+            changes.AddRange(IndexesOf(block));
+        }
+
+        // A number may have been posted again after the origin.
+        changes.AddRange(stayed.Where(posted => !(FindCheckpoint(posted.Number)?.Block.Number >= Start.Next))
+            .Select(IndexOf));
+        changes.Add((GapKey, RecordFields.Encode(writer =>
+        {
+            writer.Write(rest.Below);
+            writer.Write(rest.Checkpoint);
+        })));
+        store.Write(changes);
+        SetGap(rest);
+    }
+
+    /// <summary>Has everything below the origin read again. What is stored is replaced then.</summary>
+    public void ReopenGap()
+    {
+        store.Write([(GapKey, null)]);
+        SetGap(null);
     }
 
     /// <summary>Stores the steps of one poll in one commit. A reorganisation is the first of them.</summary>
@@ -224,8 +267,8 @@ internal sealed class WatchLog(RecordStore store, WatcherOptions options)
         return null;
     }
 
-    public IEnumerable<LoggedBlock> ReadBlocks(ulong first, ulong last) =>
-        store.Read(Blocks, first, last, int.MaxValue).Select(static found => WatchCodec.DecodeBlock(found.Value));
+    public IEnumerable<LoggedBlock> ReadBlocks(ulong first, ulong last, int limit = int.MaxValue) =>
+        store.Read(Blocks, first, last, limit).Select(static found => WatchCodec.DecodeBlock(found.Value));
 
     public L1TransactionData? FindTransaction(Hash256 hash) =>
         store.Find(RecordKey.Of(Transactions, hash)) is { } value ? WatchCodec.DecodeTransaction(value) : null;
@@ -241,6 +284,18 @@ internal sealed class WatchLog(RecordStore store, WatcherOptions options)
 
     private static (byte[] Key, byte[]? Value) ChangeOf(L1TransactionData transaction) =>
         (RecordKey.Of(Transactions, transaction.Hash), WatchCodec.Encode(transaction));
+
+    private static byte[] EncodeHeight(ulong height) => RecordFields.Encode(writer => writer.Write(height));
+
+    private static (byte[] Key, byte[]? Value) IndexOf(PostedCheckpoint posted) =>
+        (RecordKey.Of(CheckpointHeights, posted.Number), EncodeHeight(posted.Block.Number));
+
+    /// <summary>The entries that lead to a block from its hash, and from its proofs.</summary>
+    private static IEnumerable<(byte[] Key, byte[]? Value)> IndexesOf(LoggedBlock block) =>
+        block.Logs.Select(RollupEvent.Read).OfType<RollupEvent.EpochProven>()
+            .Select(static proof => RecordKey.Of(ProofHeights, proof.To))
+            .Append(RecordKey.Of(BlockHeights, block.Header.Hash))
+            .Select(key => (key, (byte[]?)EncodeHeight(block.Header.Number)));
 
     private static IEnumerable<(byte[] Key, byte[]? Value)> MessagesOf(Inbox inbox, ulong after)
     {
@@ -267,15 +322,8 @@ internal sealed class WatchLog(RecordStore store, WatcherOptions options)
         }
 
         // A reorganisation leaves these indexes as they are. Readers check what they lead to.
-        byte[] height = RecordFields.Encode(writer => writer.Write(header.Number));
-        changes.Add((RecordKey.Of(BlockHeights, header.Hash), height));
-        foreach (PostedCheckpoint posted in PostedCheckpoint.In(header, logged.Logs))
-        {
-            changes.Add((RecordKey.Of(CheckpointHeights, posted.Number), height));
-        }
-
-        changes.AddRange(block.Events.Select(static found => found.Event).OfType<RollupEvent.EpochProven>()
-            .Select(proof => (RecordKey.Of(ProofHeights, proof.To), (byte[]?)height)));
+        changes.AddRange(IndexesOf(logged));
+        changes.AddRange(PostedCheckpoint.In(header, logged.Logs).Select(IndexOf));
         changes.AddRange(MessagesOf(block.After.Inbox, block.Before.Inbox.Count));
         if (ordinal % options.SnapshotInterval == 0)
         {
@@ -300,6 +348,11 @@ internal sealed class WatchLog(RecordStore store, WatcherOptions options)
 
         return withLogs;
     }
+
+    /// <param name="stored">The stored gap; null if nothing below the origin was read.</param>
+    private void SetGap(LogGap? stored) => Gap = Origin is null || stored?.Below == 0
+        ? null
+        : stored ?? new LogGap(Origin.Next, Origin.State.Pending.Number);
 
     private LoggedBlock? FindIndexed(byte[] key) => store.Find(key) is { } height ? FindBlock(HeightIn(height)) : null;
 

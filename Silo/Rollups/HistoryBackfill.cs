@@ -1,5 +1,4 @@
 using System.Collections.Immutable;
-using Cloud.Execution.Pool;
 using Cloud.Execution.State;
 using Cloud.Protocol.Blocks;
 using Cloud.Replica.Chains;
@@ -8,16 +7,17 @@ using Cloud.Settlement.Alarms;
 using Cloud.Settlement.BlobStores;
 using Cloud.Settlement.Following;
 using Cloud.Settlement.L1;
+using Cloud.Settlement.Watching;
 using Cloud.Storage;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 
 namespace Cloud.Silo.Rollups;
 
-/// <summary>Restores the blocks that a snapshot or an earlier release left out, from L1 and blobs.</summary>
+/// <summary>Restores the events of L1 and the blocks that a snapshot or an earlier release left out.</summary>
 /// <remarks>Receipts are in no blob, so it executes the chain from block 0 on a state of its own.</remarks>
 /// <param name="deployment">The rollup.</param>
-/// <param name="client">L1.</param>
+/// <param name="watcher">Gets the events, which proofs and the execution of old blocks need.</param>
 /// <param name="blobs">Where blobs are read.</param>
 /// <param name="storage">Gets the blocks.</param>
 /// <param name="folder">Holds the state until all blocks are restored, so that a restart resumes.</param>
@@ -26,7 +26,7 @@ namespace Cloud.Silo.Rollups;
 /// <param name="logger">The log.</param>
 internal sealed partial class HistoryBackfill(
     RollupDeployment deployment,
-    IL1Client client,
+    StoredWatcher watcher,
     IBlobSource blobs,
     DiskChainStorage storage,
     string folder,
@@ -35,23 +35,28 @@ internal sealed partial class HistoryBackfill(
     ILogger<HistoryBackfill> logger) : BackgroundService
 {
     private static readonly TimeSpan RetryInterval = TimeSpan.FromSeconds(5);
-    private static readonly TimeSpan FailureInterval = TimeSpan.FromMinutes(1);
+    private static readonly TimeSpan CheckInterval = TimeSpan.FromMinutes(1);
     private static readonly TimeSpan ReportInterval = TimeSpan.FromMinutes(1);
 
     private static readonly AlarmKind Incomplete = new(
         "history-incomplete",
         AlarmSeverity.Degraded,
-        "Name a store that has all blobs with --blobs, and an L1 endpoint with the rollup's whole history with --l1.");
+        "Name a store that has all blobs with --blobs, and an L1 endpoint with the rollup's whole history with --l1. "
+        + "Without such an endpoint, copy the folder watcher from a stopped node that has the history.");
 
     /// <inheritdoc/>
     protected override async Task ExecuteAsync(CancellationToken stoppingToken)
     {
         bool isDamaged = false;
         using IDisposable watch = StorageDamage.Watch(folder, _ => isDamaged = true);
-        while (storage.MissingBlocks > 0 || Directory.Exists(folder))
+
+        // It never ends: a watcher that repairs its log begins at the snapshot again.
+        while (true)
         {
             try
             {
+                await watcher.WaitForPollAsync(stoppingToken).ConfigureAwait(false);
+                await ReadEventsAsync(stoppingToken).ConfigureAwait(false);
                 if (isDamaged)
                 {
                     isDamaged = false;
@@ -74,7 +79,22 @@ internal sealed partial class HistoryBackfill(
             {
                 // Old blocks are no reason to stop the chain.
                 alarms.Raise(Incomplete, $"Restoring old blocks failed: {exception.Message}", exception: exception);
-                await Task.Delay(FailureInterval, time, stoppingToken).ConfigureAwait(false);
+            }
+
+            await Task.Delay(CheckInterval, time, stoppingToken).ConfigureAwait(false);
+        }
+    }
+
+    private async Task ReadEventsAsync(CancellationToken cancellationToken)
+    {
+        for (bool hasMore = true; hasMore;)
+        {
+            if (!(await watcher.ReadEarlierAsync(cancellationToken).ConfigureAwait(false))
+                .TryGet(out hasMore, out L1Failure? failure))
+            {
+                alarms.Raise(Incomplete, $"Reading L1's events before the snapshot failed: {failure.Message}");
+                await Task.Delay(CheckInterval, time, cancellationToken).ConfigureAwait(false);
+                hasMore = true;
             }
         }
     }
@@ -85,7 +105,7 @@ internal sealed partial class HistoryBackfill(
         LogStarted(missing);
         using WorldState world = RebuiltRollup.OpenWorld(folder, deployment.Genesis);
         storage.Restore(new Block(GenesisBlock.HeaderOf(deployment.Genesis, deployment.GenesisStateRoot), []), []);
-        Follower follower = RebuiltRollup.Follow(deployment, client, blobs, world, new SenderCache(), time);
+        Follower follower = RebuiltRollup.FollowHistory(deployment, watcher, blobs, world, time);
         follower.Executed += chunk => storage.Restore(new Block(chunk.Header, chunk.Transactions), chunk.Receipts);
         long reportedAt = time.GetTimestamp();
         while (storage.MissingBlocks > 0)
@@ -112,6 +132,7 @@ internal sealed partial class HistoryBackfill(
             if (follower.Progress == before)
             {
                 await Task.Delay(RetryInterval, time, cancellationToken).ConfigureAwait(false);
+                await ReadEventsAsync(cancellationToken).ConfigureAwait(false);
             }
         }
 

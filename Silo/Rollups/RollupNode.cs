@@ -232,7 +232,7 @@ public sealed class RollupNode : IAsyncDisposable
         services.AddHostedService<RollupL1Service>();
         services.AddHostedService(services => new HistoryBackfill(
             _deployment,
-            _client,
+            services.GetRequiredService<RollupL1>().Watcher,
             _blobs,
             Replica.Disk!,
             Path.Combine(Replica.Options.DataFolder, "backfill"),

@@ -38,6 +38,9 @@ public sealed class SnapshotTests(StoppedChain chain) : IDisposable
         };
         await StoppedChain.RunAsync(folder, async host =>
         {
+            // The first transaction is then in a checkpoint before the snapshot's.
+            ulong later = host.Replica.View.FindTransaction(chain.Unproven)!.Block.Number;
+            await StoppedChain.UntilAsync(() => host.Replica.View.Tips.Finalized.Number >= later, host);
             string l1 = host.L1Address.ToString();
             await CloudAsync(folder, "snapshot", "create", store, "--data", folder, "--l1", l1);
             await CloudAsync(folder, "backup", backup, "--data", folder);
@@ -52,6 +55,7 @@ public sealed class SnapshotTests(StoppedChain chain) : IDisposable
         Directory.Delete(Path.Combine(folder, "replica"), recursive: true);
         Directory.Delete(Path.Combine(folder, "follower"), recursive: true);
         Directory.Delete(Path.Combine(folder, "watcher"), recursive: true);
+        Directory.Delete(Path.Combine(folder, "status"), recursive: true);
         Directory.Move(Path.Combine(restored, "replica"), Path.Combine(folder, "replica"));
         List<string> said = await StoppedChain.RunAsync(
             folder,
@@ -61,6 +65,7 @@ public sealed class SnapshotTests(StoppedChain chain) : IDisposable
                 ulong first = (await snapshots.ListAsync(Token))[0].Checkpoint;
                 await StoppedChain.UntilAsync(() => host.Replica.View.Oldest == 0, host);
                 Assert.NotNull(host.Replica.View.FindTransaction(chain.First));
+                await chain.AssertServedAsync(host);
                 await StoppedChain.ProbeAsync(
                     host, static status => status is TransactionStatus.Proven or TransactionStatus.Finalized);
                 while ((await snapshots.ListAsync(Token))[0].Checkpoint == first)

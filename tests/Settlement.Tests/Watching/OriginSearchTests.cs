@@ -16,7 +16,7 @@ public sealed class OriginSearchTests
     [Fact]
     public async Task A_watcher_that_begins_late_needs_no_old_block_and_sees_what_one_from_the_deployment_sees()
     {
-        await using Anvil anvil = await Anvil.StartAsync();
+        await using Anvil anvil = await Anvil.StartAsync("--slots-in-an-epoch", "2");
         using TemporaryFolder folder = new();
         TestRollup rollup = await TestRollup.StartAsync(anvil);
         List<(ulong SetUp, ulong Posted)> blocks = [];
@@ -68,6 +68,55 @@ public sealed class OriginSearchTests
         AssertSame(await WatchAsync("5", null, blocks[5].Posted));
         rpc.Oldest = 0;
         AssertSame(await WatchAsync("5", 0, 0));
+
+        // The events before the snapshot are filled in as far as L1 has them, and a restart resumes there.
+        rpc.Oldest = blocks[2].Posted;
+        using (StoredWatcher late = Open("4", blocks[4].Posted))
+        {
+            Assert.Null(late.FindCheckpoint(3));
+            Assert.IsType<L1Result<bool>.Failed>(await FillAsync(late));
+            Assert.Equal(blocks[2].Posted, late.FindCheckpoint(3)!.Posted.Block.Number);
+            Assert.Null(late.FindCheckpoint(2));
+            Assert.Empty((await new HistoryReader(late).PollAsync(Cancel)).Require());
+        }
+
+        rpc.Oldest = 0;
+        using (StoredWatcher late = Open("4", blocks[4].Posted))
+        {
+            Assert.Equal(new LogGap(blocks[2].Posted, 2), late.Find(static log => log.Gap));
+            Assert.False((await FillAsync(late)).Require());
+        }
+
+        // From then on L1 may forget them.
+        await anvil.AskAsync("anvil_mine", 6);
+        AssertSame(await WatchAsync("4", blocks[4].Posted, blocks[4].Posted));
+        rpc.Oldest = (await anvil.HeadAsync()).Number;
+        using (StoredWatcher late = Open("4", blocks[4].Posted))
+        using (StoredWatcher early = Open("whole", null))
+        {
+            Assert.False((await late.ReadEarlierAsync(Cancel)).Require());
+            for (ulong number = 1; number <= 4; number++)
+            {
+                (CheckpointTrace expected, CheckpointTrace found) =
+                    (early.FindCheckpoint(number)!, late.FindCheckpoint(number)!);
+                Assert.Equal((expected.Posted, expected.ProvenIn), (found.Posted, found.ProvenIn));
+                Assert.Equal(found.Posted.Record.BlobsHash, CheckpointRecord.HashOfBlobs(found.Blobs.AsSpan()));
+            }
+
+            AssertSame((await new HistoryReader(late).PollAsync(Cancel)).Require()
+                .OfType<WatchStep.Added>().Last().Block.After);
+        }
+
+        static async Task<L1Result<bool>> FillAsync(StoredWatcher watcher)
+        {
+            L1Result<bool> result;
+            do
+            {
+                result = await watcher.ReadEarlierAsync(Cancel);
+            }
+            while (result is L1Result<bool>.Ok { Value: true });
+            return result;
+        }
 
         void AssertSame(RollupState state)
         {
