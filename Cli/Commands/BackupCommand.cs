@@ -1,6 +1,6 @@
 using System.CommandLine;
 using Cloud.Cli.CommandLine;
-using Cloud.Settlement.Deployment;
+using Cloud.Gateway.Status;
 using Cloud.Settlement.JsonRpc;
 using Cloud.Settlement.L1;
 using Cloud.Silo.Rollups;
@@ -17,11 +17,15 @@ internal static class BackupCommand
     {
         Argument<FileInfo> file = new("file") { Description = "The backup, such as rollup.tar.gz" };
         Option<DirectoryInfo> data = Data();
-        Command backup = new("backup", "Backs up what cannot be rebuilt from L1: the rollup's keys and deployment. Encrypted keys stay encrypted. One backup is enough, and the rollup can keep running.") { file, data };
+        const string Description = "Backs up what cannot be rebuilt from L1: the rollup's keys, deployment and "
+            + "incidents. Encrypted keys stay encrypted. One backup is enough for the keys, and the rollup can keep "
+            + "running.";
+        Command backup = new("backup", Description) { file, data };
         backup.SetAction(arguments => Run(terminal, () =>
         {
             FileInfo target = arguments.GetRequiredValue(file);
-            RollupBackup.Create(arguments.GetRequiredValue(data).FullName, target.FullName);
+            byte[] content = IncidentBackup.Read(arguments.GetRequiredValue(data).FullName, terminal.Warn);
+            DurableFile.Write(target.FullName, content, isPrivate: true);
             terminal.Console.WriteLine($"{target.FullName} holds the rollup's keys: keep it where only you can read it");
         }));
         return backup;
@@ -65,7 +69,8 @@ internal static class BackupCommand
 
             void Restore()
             {
-                (restored, ulong signFrom) = RollupBackup.Restore(arguments.GetRequiredValue(file).FullName, folder, terminal.Time.GetUtcNow());
+                (restored, ulong signFrom) = IncidentBackup.Restore(
+                    arguments.GetRequiredValue(file).FullName, folder, terminal.Time.GetUtcNow(), []);
                 terminal.Console.WriteLine($"{folder} holds the rollup {restored.Genesis.Rollup}; its validators sign from slot {signFrom} on");
             }
         });

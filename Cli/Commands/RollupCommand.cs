@@ -1,7 +1,7 @@
 using System.CommandLine;
 using System.Globalization;
 using System.Text.Json;
-using Cloud.Settlement.Deployment;
+using Cloud.Gateway.Status;
 using Cloud.Storage;
 using Spectre.Console;
 
@@ -72,7 +72,8 @@ internal static partial class RollupCommand
             try
             {
                 content = arguments.GetValue(backup) is { } file ? await File.ReadAllBytesAsync(file.FullName, cancellationToken).ConfigureAwait(false)
-                    : RollupBackup.Read((arguments.GetValue(data) ?? new DirectoryInfo("data")).FullName);
+                    : IncidentBackup.Read(
+                        (arguments.GetValue(data) ?? new DirectoryInfo("data")).FullName, terminal.Warn);
             }
             catch (StorageException exception)
             {

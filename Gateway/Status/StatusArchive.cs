@@ -63,6 +63,21 @@ internal sealed class StatusArchive : IDisposable
     /// <summary>How far earlier processes had come.</summary>
     public StatusProgress Before { get; }
 
+    /// <summary>Reads the progress, then the incidents of each kind from the newest on, beside their writer.</summary>
+    public static IEnumerable<(byte[] Key, byte[] Value)> ReadIncidents(string folder)
+    {
+        using RecordStore store = RecordStore.Open(folder, Options with { IsReadOnly = true });
+
+        // The progress comes first, so that it claims no incident that is stored during this read.
+        foreach (byte table in (byte[])[Progress, Evidence, Reorgs, Broken])
+        {
+            foreach ((ulong number, byte[] value) in ReadBelow(store, table, ulong.MaxValue))
+            {
+                yield return (RecordKey.Of(table, number), value);
+            }
+        }
+    }
+
     /// <summary>Records how far this process has come.</summary>
     public void Advance(StatusProgress progress)
     {
@@ -86,7 +101,7 @@ internal sealed class StatusArchive : IDisposable
         }
     }
 
-    /// <summary>Stores the records of a damaged archive, without its indexes: these may be out of date.</summary>
+    /// <summary>Stores the records of another archive, without its indexes: these may be out of date.</summary>
     public void Import(IEnumerable<(byte[] Key, byte[] Value)> records)
     {
         foreach ((byte[] Key, byte[] Value)[] some in records.Chunk(RecordsPerImport))
@@ -121,15 +136,7 @@ internal sealed class StatusArchive : IDisposable
     public IEnumerable<(ulong Number, byte[] Value)> ReadBelow(byte table, ulong bound)
     {
         Flush();
-        while (_store.ReadBelow(table, bound, Page) is [.., var last] page)
-        {
-            foreach ((ulong Number, byte[] Value) record in page)
-            {
-                yield return record;
-            }
-
-            bound = last.Number;
-        }
+        return ReadBelow(_store, table, bound);
     }
 
     /// <summary>The highest number in a table; 0 for an empty one.</summary>
@@ -158,6 +165,19 @@ internal sealed class StatusArchive : IDisposable
                     Commit();
                 }
             }
+        }
+    }
+
+    private static IEnumerable<(ulong Number, byte[] Value)> ReadBelow(RecordStore store, byte table, ulong bound)
+    {
+        while (store.ReadBelow(table, bound, Page) is [.., var last] page)
+        {
+            foreach ((ulong Number, byte[] Value) record in page)
+            {
+                yield return record;
+            }
+
+            bound = last.Number;
         }
     }
 

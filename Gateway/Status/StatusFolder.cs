@@ -1,3 +1,6 @@
+using System.Text.Json;
+using Cloud.Protocol.Crypto;
+using Cloud.Protocol.Primitives;
 using Cloud.Storage.Lmdb;
 using Cloud.Storage.Records;
 
@@ -22,5 +25,62 @@ public sealed record StatusFolder(string Path)
         // The record of a block can have been replaced, so the committed ones come last.
         archive.Import(old.ReadAll().Concat(old.ReadCommitted(RecordStore.DatabaseName)));
         IncidentStore.Reindex(archive, now);
+    }
+
+    /// <summary>Encodes the incidents, and how far events were emitted. A hash follows the records.</summary>
+    /// <param name="limit">The most bytes of records. The oldest broken promises are left out first.</param>
+    internal (byte[] Content, bool IsComplete) Export(int limit)
+    {
+        bool isComplete = true;
+        byte[] records = RecordFields.Encode(writer =>
+        {
+            foreach ((byte[] key, byte[] value) in StatusArchive.ReadIncidents(Path))
+            {
+                if (writer.BaseStream.Length + key.Length + value.Length > limit)
+                {
+                    isComplete = false;
+                    break;
+                }
+
+                writer.WriteData(key);
+                writer.WriteData(value);
+            }
+        });
+        return ([.. records, .. Keccak256.Hash(records).ToArray()], isComplete);
+    }
+
+    /// <summary>Fills this new folder, and rules out the ids that were given after the export.</summary>
+    /// <param name="content">What <see cref="Export"/> has given; empty for a backup without incidents.</param>
+    /// <param name="now">The present.</param>
+    /// <exception cref="InvalidDataException">The content is damaged.</exception>
+    internal void Import(byte[] content, DateTimeOffset now)
+    {
+        byte[] records = content[..Math.Max(0, content.Length - Hash256.Length)];
+        if (content.Length > 0 && !content.AsSpan(records.Length).SequenceEqual(Keccak256.Hash(records).ToArray()))
+        {
+            throw new InvalidDataException("The incidents do not match their checksum.");
+        }
+
+        using StatusArchive archive = new(Path);
+        try
+        {
+            archive.Import(RecordFields.Decode(records, ReadRecords));
+            IncidentStore.Reindex(archive, now);
+        }
+        catch (Exception malformed) when (malformed is EndOfStreamException or FormatException or JsonException)
+        {
+            throw new InvalidDataException("The incidents are of another release.", malformed);
+        }
+    }
+
+    private static List<(byte[] Key, byte[] Value)> ReadRecords(BinaryReader reader)
+    {
+        List<(byte[] Key, byte[] Value)> records = [];
+        while (reader.BaseStream.Position < reader.BaseStream.Length)
+        {
+            records.Add((reader.ReadData(), reader.ReadData()));
+        }
+
+        return records;
     }
 }

@@ -228,7 +228,8 @@ public sealed partial class RollupFleet : IAsyncDisposable
             try
             {
                 HandedOverPool pool = isDrained ? HandedOverPool.Of(rollup.Replica, rollup.Folder) : new(0, []);
-                backup = RollupHandover.Pack(rollup.Folder, pool);
+                backup = RollupHandover.Pack(
+                    rollup.Folder, pool, warning => _options.Progress?.Invoke($"{name}: warning: {warning}"));
             }
             catch (StorageException exception)
             {

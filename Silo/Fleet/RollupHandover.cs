@@ -1,6 +1,7 @@
 using System.Formats.Tar;
 using System.IO.Compression;
 using System.Text;
+using Cloud.Gateway.Status;
 using Cloud.Settlement.Deployment;
 using Cloud.Silo.Rollups;
 using Cloud.Silo.Tenants;
@@ -32,13 +33,14 @@ internal static class RollupHandover
 
     /// <summary>Packs a rollup that has stopped.</summary>
     /// <exception cref="StorageException">The folder holds no rollup, or too much.</exception>
-    public static byte[] Pack(string folder, HandedOverPool pool)
+    public static byte[] Pack(string folder, HandedOverPool pool, Action<string> warn)
     {
         using MemoryStream packed = new();
         using (GZipStream zip = new(packed, CompressionLevel.Optimal, leaveOpen: true))
         using (TarWriter tar = new(zip))
         {
-            using GZipStream backup = new(new MemoryStream(RollupBackup.Read(folder)), CompressionMode.Decompress);
+            using GZipStream backup = new(
+                new MemoryStream(IncidentBackup.Read(folder, warn)), CompressionMode.Decompress);
             using TarReader entries = new(backup);
             long length = 0;
             while (entries.GetNextEntry(copyData: true) is { } entry)
@@ -69,7 +71,7 @@ internal static class RollupHandover
     /// <exception cref="StorageException">The file is no backup, or an entry is damaged.</exception>
     public static RollupDeployment Unpack(string file, string folder, DateTimeOffset now)
     {
-        (RollupDeployment deployment, _) = RollupBackup.Restore(file, folder, now, Files);
+        (RollupDeployment deployment, _) = IncidentBackup.Restore(file, folder, now, Files);
         _ = HandedOverPool.Load(folder);
         _ = TenantBackup.Load(Path.Combine(folder, RollupBackup.TenantsFile));
         return deployment;

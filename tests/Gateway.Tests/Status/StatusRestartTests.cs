@@ -95,6 +95,43 @@ public sealed class StatusRestartTests : IDisposable
     }
 
     [Fact]
+    public async Task An_imported_folder_has_the_incidents_under_their_ids_and_gives_no_id_again()
+    {
+        StatusFolder old = new(Path.Combine(_folder, "old"));
+        (StatusFolder copy, StatusFolder cut) = (new($"{old.Path}-copy"), new($"{old.Path}-cut"));
+        Hash256 hash;
+        string broken;
+        string reorgs;
+        await using (StatusChain chain = await StatusChain.StartAsync(builder => builder.Services.AddSingleton(old)))
+        {
+            hash = await BreakAsync(chain);
+            (broken, reorgs) = ($"{await chain.GetAsync(Broken)}", $"{await chain.GetAsync(Reorgs)}");
+        }
+
+        DateTimeOffset now = DateTimeOffset.UnixEpoch.AddDays(1);
+        (byte[] content, bool isComplete) = old.Export(1 << 20);
+        Assert.True(isComplete);
+        Assert.Throws<InvalidDataException>(() => copy.Import(content[..^1], now));
+        copy.Import(content, now);
+        using (StatusArchive before = new(old.Path))
+        using (StatusArchive after = new(copy.Path))
+        {
+            Assert.Equal(before.Before, after.Before);
+            Assert.Equal(86_400_000_000UL, after.LastOf(StatusArchive.SpentIds));
+            Assert.Single(new IncidentStore(new StatusOptions(), after).BrokenOf(hash));
+        }
+
+        await using StatusChain moved = await StatusChain.StartAsync(builder => builder.Services.AddSingleton(copy));
+        Assert.Equal((broken, reorgs), ($"{await moved.GetAsync(Broken)}", $"{await moved.GetAsync(Reorgs)}"));
+
+        // Beyond the limit the broken promises go first.
+        (content, isComplete) = old.Export(content.Length - 64);
+        cut.Import(content, now);
+        using StatusArchive rest = new(cut.Path);
+        Assert.Equal((false, 0UL), (isComplete, rest.LastOf(StatusArchive.Broken)));
+    }
+
+    [Fact]
     public void A_salvaged_folder_has_the_intact_incidents_and_gives_no_id_again()
     {
         string damaged = Path.Combine(_folder, "damaged");

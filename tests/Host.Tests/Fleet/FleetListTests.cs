@@ -2,11 +2,15 @@ using System.Collections.Concurrent;
 using System.Net;
 using System.Text.Json;
 using Cloud.Execution.Processing;
+using Cloud.Gateway.Status;
+using Cloud.Host.Tests.Repair;
 using Cloud.Replica.Genesis;
 using Cloud.Settlement.Deployment;
 using Cloud.Silo;
 using Cloud.Silo.Fleet;
 using Cloud.Silo.Rollups;
+using Cloud.Storage.Lmdb;
+using Cloud.Storage.Records;
 using Cloud.Testing;
 using Cloud.Testing.L1;
 
@@ -95,6 +99,48 @@ public sealed class FleetListTests : IAsyncLifetime
                 early = api.GetAsync(HostApi.Rollups);
                 wasAnswered = SpinWait.SpinUntil(() => early.IsCompleted, TimeSpan.FromSeconds(1));
             }
+        }
+    }
+
+    [Fact]
+    public async Task Incidents_come_along_in_a_backup_and_in_a_move()
+    {
+        CancellationToken token = TestContext.Current.CancellationToken;
+        (string original, string backup) = (Store(Path.Combine(_folder, "old"), 1, 7357), Path.Combine(_folder, "b"));
+        (string restored, string moved) = (Path.Combine(Hosted, "bakery"), Path.Combine(Hosted, "moved"));
+
+        // Table 2 has the reorganisations.
+        (byte[] key, byte[] reorg) = (RecordKey.Of(2, 7), """{"id":"r7"}"""u8.ToArray());
+        using (RecordStore running = OpenStatus(original))
+        {
+            running.Write([(key, reorg)]);
+            Assert.Equal(0, (await RepairTests.CloudAsync(_folder, "backup", backup, "--data", original)).Code);
+        }
+
+        Assert.Equal(0, (await RepairTests.CloudAsync(_folder, "restore", backup, "--data", restored)).Code);
+        Assert.Equal(reorg, ReorgIn(restored));
+
+        await using (RollupFleet fleet = await HostApi.StartAsync(Hosted, _l1.Address))
+        {
+            byte[] archive = Assert.IsType<FleetChange.Removed>(await fleet.ForceRemoveAsync("bakery", token)).Backup;
+            Assert.IsType<FleetChange.Done>(await fleet.AddAsync("moved", archive, token));
+        }
+
+        Assert.Equal(reorg, ReorgIn(moved));
+
+        // Damage there does not keep anybody from saving the keys.
+        File.WriteAllText(Path.Combine(original, StatusFolder.Name, "data.mdb"), "damaged");
+        (int code, _, string errors) = await RepairTests.CloudAsync(_folder, "backup", backup, "--data", original);
+        Assert.Equal(0, code);
+        Assert.Contains("incidents are left out", errors, StringComparison.Ordinal);
+
+        static RecordStore OpenStatus(string folder) => RecordStore.Open(
+            Path.Combine(folder, StatusFolder.Name), new LmdbOptions { Format = "preconf-cloud status 1" });
+
+        byte[]? ReorgIn(string folder)
+        {
+            using RecordStore status = OpenStatus(folder);
+            return status.Find(key);
         }
     }
 
