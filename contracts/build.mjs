@@ -1,32 +1,61 @@
-// Compiles src/*.sol and writes artifacts/*.json; with --check, compares with what is there instead. With --sizes, prints the sizes of the code.
+// Compiles src/*.sol and writes artifacts/*.json. A contract whose sources are unchanged keeps its code.
+// With --check, compiles all and compares with what is there instead. With --sizes, prints the sizes of the code.
 import { createHash } from 'node:crypto';
 import { mkdirSync, readdirSync, readFileSync, writeFileSync, existsSync, rmSync } from 'node:fs';
-import { dirname, join } from 'node:path';
+import { dirname, join, posix } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import solc from 'solc';
 
 const here = dirname(fileURLToPath(import.meta.url));
-const modules = ['ValidatorModule', 'InboxModule', 'ProofModule', 'EvidenceModule'];
-const deployable = ['Rollup', ...modules, 'RollupFactory', 'AttestationJudge', 'FaultJudge',
+const modules = ['ValidatorModule', 'InboxModule', 'ProofModule', 'EvidenceModule', 'GovernanceModule'];
+const deployable = ['Rollup', ...modules, 'RollupFactory', 'RollupCreator', 'UpgradeableProxy', 'Governor',
+  'AttestationJudge', 'FaultJudge',
   'PublicationFund', 'AttestedVerifier', 'Portal', 'MessagePasser', 'L1StandardBridge', 'L2StandardBridge', 'BridgedToken'];
 // Under Amsterdam a byte of code costs 1,530 gas, and no transaction of a deployment may need more than 30 million.
 const maxCodeBytes = 16_384;
-const outputs = ['abi', 'storageLayout', 'evm.methodIdentifiers', 'evm.bytecode.object', 'evm.deployedBytecode.object'];
+const folder = join(here, 'artifacts');
+const isCheck = process.argv.includes('--check');
+const sources = {};
+
+// A file and all that it imports, by the compiler's names for them. Names of libraries begin with @.
+function closureOf(file, found = new Set()) {
+  if (!found.has(file)) {
+    found.add(file);
+    sources[file] ??= { content: readFileSync(join(here, file.startsWith('@') ? 'node_modules' : 'src', file), 'utf8') };
+    for (const [, path] of sources[file].content.matchAll(/^import .*"(.+)";$/gm)) {
+      closureOf(path.startsWith('.') ? posix.join(posix.dirname(file), path) : path, found);
+    }
+  }
+
+  return found;
+}
+
+// What an artifact is built from: a reader can tell without a compiler whether it is stale.
+const digestsOf = (name) => Object.fromEntries([...closureOf(`${name}.sol`)].sort()
+  .map((file) => [file, createHash('sha256').update(sources[file].content).digest('hex')]));
+
+// The artifact that is there, if it was built from the same sources by the same compiler.
+function freshArtifact(name) {
+  const path = join(folder, `${name}.json`);
+  const digests = JSON.stringify(digestsOf(name));
+  const old = !isCheck && existsSync(path) ? JSON.parse(readFileSync(path, 'utf8')) : undefined;
+  return old?.compiler === solc.version() && JSON.stringify(old.sources) === digests ? old : undefined;
+}
+
+const fresh = new Map(deployable.map((name) => [name, freshArtifact(name)]));
+const outputsOf = (name) => ['abi', 'storageLayout', 'evm.methodIdentifiers',
+  ...(fresh.get(name) ? [] : ['evm.bytecode.object', 'evm.deployedBytecode.object'])];
 const settings = {
   optimizer: { enabled: true, runs: 100_000 },
   viaIR: true,
   evmVersion: 'cancun',
   metadata: { bytecodeHash: 'none', appendCBOR: false },
-  outputSelection: Object.fromEntries(deployable.map((name) => [`${name}.sol`, { [name]: outputs }])),
+  outputSelection: Object.fromEntries(deployable.map((name) => [`${name}.sol`, { [name]: outputsOf(name) }])),
 };
 
-const sources = {};
-for (const file of readdirSync(join(here, 'src')).filter((name) => name.endsWith('.sol')).sort()) {
-  sources[file] = { content: readFileSync(join(here, 'src', file), 'utf8') };
-}
-
 const output = JSON.parse(solc.compile(JSON.stringify({ language: 'Solidity', sources, settings })));
-const problems = output.errors ?? [];
+const problems = (output.errors ?? [])
+  .filter(({ severity, sourceLocation }) => severity === 'error' || !sourceLocation?.file.startsWith('@'));
 for (const problem of problems) {
   console.error(problem.formattedMessage);
 }
@@ -73,8 +102,6 @@ for (const name of ['Rollup', ...modules]) {
   }
 }
 
-// What the artifacts were built from: a reader can tell without a compiler whether they are stale.
-const digests = Object.fromEntries(Object.entries(sources).map(([file, { content }]) => [file, createHash('sha256').update(content).digest('hex')]));
 const wanted = new Map();
 for (const name of deployable) {
   const contract = compiled(name);
@@ -83,13 +110,13 @@ for (const name of deployable) {
     compiler: solc.version(),
     evmVersion: settings.evmVersion,
     optimizer: { ...settings.optimizer, viaIR: settings.viaIR },
-    sources: digests,
+    sources: digestsOf(name),
     abi: name === 'Rollup' ? rollupAbi() : contract.abi,
     storageLayout: layoutOf(name),
-    bytecode: `0x${contract.evm.bytecode.object}`,
-    deployedBytecode: `0x${contract.evm.deployedBytecode.object}`,
+    bytecode: fresh.get(name)?.bytecode ?? `0x${contract.evm.bytecode.object}`,
+    deployedBytecode: fresh.get(name)?.deployedBytecode ?? `0x${contract.evm.deployedBytecode.object}`,
   };
-  const size = contract.evm.deployedBytecode.object.length / 2;
+  const size = artifact.deployedBytecode.length / 2 - 1;
   if (size > maxCodeBytes) {
     fail(`${name} has ${size} bytes of code, and the limit is ${maxCodeBytes}; move functions to another contract`);
   }
@@ -101,9 +128,8 @@ for (const name of deployable) {
   wanted.set(`${name}.json`, `${JSON.stringify(artifact, null, 2)}\n`);
 }
 
-const folder = join(here, 'artifacts');
 const present = existsSync(folder) ? readdirSync(folder) : [];
-if (process.argv.includes('--check')) {
+if (isCheck) {
   const stale = [...wanted.keys()].filter((name) => !present.includes(name) || readFileSync(join(folder, name), 'utf8') !== wanted.get(name));
   const extra = present.filter((name) => !wanted.has(name));
   if (stale.length + extra.length > 0) {

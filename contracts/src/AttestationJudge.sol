@@ -6,25 +6,28 @@ import {BlobOpening} from "./BlobOpening.sol";
 import {IPart} from "./IPart.sol";
 import {Signatures} from "./Signatures.sol";
 
-/// Finds what is wrong with a checkpoint's attestations. It changes nothing.
+/// Checks a committee's signatures, and finds what is wrong with a checkpoint's attestations. It changes nothing.
 contract AttestationJudge is IPart, Attestations {
     // Field element 0 of the first blob: a zero byte, the format's version, the attestations' kind, 12 bytes of the frame, the bitmap of signers (16 bytes).
     uint256 private constant FORMAT_VERSION = 1;
     uint256 private constant ATTESTATION_KIND = 2;
-    uint256 private constant LOCKED_KIND = 3;
     uint256 private constant USABLE_BYTES = 31;
     uint256 private constant SIGNATURE_BYTES = 64;
 
     bytes32 private constant ATTESTATION_TYPE = keccak256("CheckpointAttestation(uint64 slot,uint8 kind,bytes32 payloadHash)");
+    bytes32 private constant LOCKED_DATA_TYPE =
+        keccak256("LockedData(uint64 slot,bytes32 payloadHash,bytes32 blobsHash)");
 
     /// @inheritdoc IPart
     bytes32 public immutable partId;
     bytes32 private immutable _domain;
+    bytes32 private immutable _lockedDataDomain;
 
     /// @param chainId Of the L2.
     constructor(uint256 chainId, address rollup) {
         partId = keccak256(abi.encode("AttestationJudge", chainId, rollup));
         _domain = Signatures.domain("CheckpointAttestation", chainId, rollup);
+        _lockedDataDomain = Signatures.domain("LockedData", chainId, rollup);
     }
 
     /// Which fault the openings show; reverts where they show none.
@@ -62,22 +65,41 @@ contract AttestationJudge is IPart, Attestations {
             vs := mload(add(at, 32))
         }
 
-        if (Signatures.recover(_digest(a.checkpoint.slot, ATTESTATION_KIND, a.checkpoint.payloadHash), r, vs) == a.committee[member]) revert AttestationIsGood(member);
+        if (Signatures.recover(_digest(a.checkpoint.slot, a.checkpoint.payloadHash), r, vs) == a.committee[member]) revert AttestationIsGood(member);
         return Fault.BadAttestation;
     }
 
-    /// Refuses anything but a quorum's good votes.
-    function checkLock(Lock calldata lock, uint256 slot, bytes32 payloadHash) external view {
-        bytes32 digest = _digest(slot, LOCKED_KIND, payloadHash);
-        uint256 quorum = lock.committee.length * 2 / 3 + 1;
+    /// Refuses anything but a quorum's votes to lock a checkpoint in these blobs.
+    function checkLock(Lock calldata lock, uint256 slot, bytes32 payloadHash, bytes32 blobsHash) external view {
+        _checkQuorum(lockedDataDigest(slot, payloadHash, blobsHash), lock.committee, lock.signers, lock.signatures);
+    }
+
+    /// Refuses anything but a quorum's attestations of a checkpoint.
+    function checkCertificate(Certificate calldata c, uint256 slot, bytes32 payloadHash) external view {
+        _checkQuorum(_digest(slot, payloadHash), c.committee, c.signers, c.signatures);
+    }
+
+    /// What a member signs with its lock vote: that it holds these blobs, and that they are the checkpoint's data.
+    function lockedDataDigest(uint256 slot, bytes32 payloadHash, bytes32 blobsHash) public view returns (bytes32) {
+        bytes32 structHash = keccak256(abi.encode(LOCKED_DATA_TYPE, slot, payloadHash, blobsHash));
+        return Signatures.digest(_lockedDataDomain, structHash);
+    }
+
+    function _checkQuorum(
+        bytes32 digest,
+        address[] calldata committee,
+        uint256 signers,
+        bytes calldata signatures
+    ) private pure {
+        uint256 quorum = (committee.length * 2) / 3 + 1;
         uint256 votes;
-        for (uint256 member; member < lock.committee.length; ++member) {
-            if (lock.signers >> member & 1 == 0) continue;
+        for (uint256 member; member < committee.length; ++member) {
+            if ((signers >> member) & 1 == 0) continue;
             uint256 start = votes++ * SIGNATURE_BYTES;
-            if (
-                start + SIGNATURE_BYTES > lock.signatures.length
-                    || Signatures.recover(digest, bytes32(lock.signatures[start:start + 32]), bytes32(lock.signatures[start + 32:start + 64])) != lock.committee[member]
-            ) revert BadVote(member);
+            if (start + SIGNATURE_BYTES > signatures.length) revert BadVote(member);
+            bytes32 r = bytes32(signatures[start:start + 32]);
+            bytes32 vs = bytes32(signatures[start + 32:start + 64]);
+            if (Signatures.recover(digest, r, vs) != committee[member]) revert BadVote(member);
         }
 
         if (votes < quorum) revert TooFewVotes(votes, quorum);
@@ -90,8 +112,8 @@ contract AttestationJudge is IPart, Attestations {
     }
 
     /// What a member signs of a checkpoint.
-    function _digest(uint256 slot, uint256 kind, bytes32 payloadHash) private view returns (bytes32) {
-        return Signatures.digest(_domain, keccak256(abi.encode(ATTESTATION_TYPE, slot, kind, payloadHash)));
+    function _digest(uint256 slot, bytes32 payloadHash) private view returns (bytes32) {
+        return Signatures.digest(_domain, keccak256(abi.encode(ATTESTATION_TYPE, slot, ATTESTATION_KIND, payloadHash)));
     }
 
     function _popCount(uint256 bits) private pure returns (uint256 count) {

@@ -27,7 +27,19 @@ abstract contract Attestations {
         Opening[] openings;
     }
 
-    /// A quorum's votes to lock a checkpoint.
+    /// A quorum's attestations of a checkpoint, as its first blob has them.
+    struct Certificate {
+        /// Of the epoch's committee.
+        bytes32 seed;
+        /// All members in the order drawn.
+        address[] committee;
+        /// Who signed, by place.
+        uint256 signers;
+        /// 64 bytes each (EIP-2098), in that order.
+        bytes signatures;
+    }
+
+    /// A quorum's votes to lock a checkpoint. Each is a signature of LockedData, which names the blobs too.
     struct Lock {
         /// All members in the order drawn.
         address[] committee;

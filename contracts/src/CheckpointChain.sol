@@ -42,14 +42,14 @@ abstract contract CheckpointChain is CommitteeChecks, InboxChecks, Attestations 
             ((tips_ >> 120) << 120);
     }
 
-    /// Refuses what no quorum has locked, and what cannot be proven any more.
-    function _checkLock(Header memory h, bytes calldata tail, Lock calldata lock) internal view {
+    /// Refuses what no quorum has locked in these blobs, and what cannot be proven any more.
+    function _checkLock(Header memory h, bytes32 blobsHash, bytes calldata tail, Lock calldata lock) internal view {
         uint256 current = _currentSlot();
         uint256 epoch = _epochOf(h.slot);
         if (h.slot > current) revert SlotNotOpen(h.slot, current);
         if (_epochOf(current) > epoch + _proofWindow) revert SlotClosed(h.slot, current);
         _checkCommittee(epoch, bytes32(_word(tail, 8)), lock.committee);
-        _attestationJudge.checkLock(lock, h.slot, h.hash);
+        _attestationJudge.checkLock(lock, h.slot, h.hash, blobsHash);
     }
 
     /// Refuses what does not extend the tip, and gives the number of what does.

@@ -6,17 +6,20 @@ import {Faults} from "./Faults.sol";
 import {Links} from "./Links.sol";
 import {Module} from "./Module.sol";
 import {Parameters} from "./Parameters.sol";
+import {Signatures} from "./Signatures.sol";
 import {Stakes} from "./Stakes.sol";
+import {Term} from "./Term.sol";
 
 /// Takes stake for faults: contradictory signatures, bad attestations, and a locked checkpoint that is withheld. The
 /// two judges say what signatures prove.
-/// Nobody can know of a lock that was kept from him. So the time to post a checkpoint counts from when somebody shows
-/// its lock here, and the proposers of the slots after that pay together: each of them could have posted it.
+/// Every charge rests on something that the validator signed. Doing nothing never costs stake, since L1 cannot tell it
+/// from an outage or a fee spike.
 contract EvidenceModule is Module, Stakes, CheckpointChain, Faults {
     error UnknownValidator(address signer);
     error AlreadyPunished(address validator, uint256 slot);
     error AlreadyCalled(bytes32 payloadHash);
-    error NotWithheld(bytes32 payloadHash, uint256 slot);
+    error NotWithheld(bytes32 payloadHash);
+    error DataNotSigned(address proposer);
     error StillTime(uint256 currentSlot, uint256 lastSlot);
     error BlobHashesMismatch();
 
@@ -30,6 +33,7 @@ contract EvidenceModule is Module, Stakes, CheckpointChain, Faults {
     event CheckpointCalled(bytes32 indexed payloadHash, uint64 indexed slot, uint64 firstSlot, uint64 lastSlot);
     event WithholdingProven(address indexed validator, bytes32 indexed payloadHash, uint64 indexed slot);
 
+    uint256 private constant FALSE_CLAIM_FAULT = 253;
     uint256 private constant WITHHOLDING_FAULT = 254;
     uint256 private constant PUBLICATION_FAULT = 255;
 
@@ -52,7 +56,7 @@ contract EvidenceModule is Module, Stakes, CheckpointChain, Faults {
     }
 
     /// Removes a checkpoint whose attestations are bad, and all that follow it; its proposer, who signed the blobs,
-    /// pays.
+    /// pays. Nobody pays for one that came with its lock: its publisher could not choose the blobs.
     function invalidate(Accusation calldata a) external onlyThroughRollup {
         uint256 tips_ = _tips;
         uint256 number = a.number;
@@ -68,70 +72,82 @@ contract EvidenceModule is Module, Stakes, CheckpointChain, Faults {
         Fault fault = _attestationJudge.judge(a);
         _removeFrom(number, tips_, a.parent);
         address proposer = _latePublishers[_ring[number & (_ringSize - 1)]];
-        if (proposer == address(0)) proposer = a.committee[_proposerIndex(epoch, slot, a.seed, a.committee.length)];
+        uint256 penalty;
+        if (proposer == address(0)) {
+            proposer = a.committee[_proposerIndex(epoch, slot, a.seed, a.committee.length)];
+            if (!_drawnLate[epoch]) penalty = _terms[Term.PublicationPenalty];
+        }
+
         emit CheckpointInvalidated(number, a.checkpoint.payloadHash, fault, proposer);
-        if (_publicationPenalty != 0 && _isRegistered(proposer) && _punish(proposer, PUBLICATION_FAULT, slot)) {
-            _slash(proposer, _publicationPenalty);
+        if (penalty != 0 && _isRegistered(proposer) && _punish(proposer, PUBLICATION_FAULT, slot)) {
+            _slash(proposer, penalty, true);
         }
     }
 
-    /// Calls for a locked checkpoint that did not come in its window: the proposers of the next slots have to post it,
-    /// or pay.
+    /// Calls for a locked checkpoint that did not come in its window. For callWindow slots the next place is reserved
+    /// for it.
+    /// @param blobsHash Of the blobs that the lock names.
     /// @param data As for propose, without a path.
     function callForCheckpoint(
         bytes32 parentBlobsHash,
+        bytes32 blobsHash,
         bytes calldata data,
         Lock calldata lock
     ) external onlyThroughRollup {
         (Header memory h, uint256 headerLength) = _readHeader(data);
         bytes calldata tail = data[headerLength:];
-        _checkLock(h, tail, lock);
+        _checkLock(h, blobsHash, tail, lock);
         uint256 current = _currentSlot();
         if (current < h.slot + _inclusionWindow) revert StillTime(current, h.slot + _inclusionWindow - 1);
-        // Also the last of those who have to post it must be able to.
-        if (_epochOf(current + _callWindow) > _epochOf(h.slot) + _proofWindow) revert SlotClosed(h.slot, current);
-        _checkNext(_prunedTips(), h, parentBlobsHash, _word(tail, 0) >> 192);
-        _call(h.hash, h.slot);
+        uint256 last = current + _callWindow;
+        // It must be possible to post it throughout the window.
+        if (_epochOf(last) > _epochOf(h.slot) + _proofWindow) revert SlotClosed(h.slot, current);
+        _tips = _prunedTips();
+        _checkNext(_tips, h, parentBlobsHash, _word(tail, 0) >> 192);
+        if (_calls[h.hash].lastSlot != 0) revert AlreadyCalled(h.hash);
+        _calls[h.hash] = Call(h.parent, blobsHash, uint40(h.slot), uint40(last), address(0));
+        _called = h.hash;
+        emit CheckpointCalled(h.hash, uint64(h.slot), uint64(current + 1), uint64(last));
     }
 
-    /// Slashes a proposer that could have posted a checkpoint which somebody has called for. It pays once, also where
-    /// it had several slots.
-    /// @param slot Of the proposer, one of those in which the checkpoint had to come.
-    /// @param seed Of that slot's committee.
-    /// @param members Of the same.
-    /// @param path The proposer's path in the committee's tree.
-    function slashWithholding(
-        bytes32 payloadHash,
-        address proposer,
-        uint256 slot,
-        bytes32 seed,
-        uint256 members,
-        bytes calldata path
-    ) external onlyThroughRollup {
-        uint256 first = _calls[payloadHash];
-        uint256 last = first + _callWindow - 1;
-        if (first == 0 || slot < first || slot > last) revert NotWithheld(payloadHash, slot);
-        uint256 current = _currentSlot();
-        if (current <= last) revert StillTime(current, last);
-        _checkProposer(proposer, slot, seed, members, path);
-        emit WithholdingProven(proposer, payloadHash, uint64(slot));
-        _charge(proposer, WITHHOLDING_FAULT, first, _withholdingPenalty);
+    /// Slashes the proposer that put its own checkpoint in the place of a called one whose data it had. It stays a
+    /// validator.
+    /// @param r Of that proposer's signature of LockedData for the called checkpoint.
+    /// @param vs Of the same signature.
+    function slashWithholding(bytes32 payloadHash, bytes32 r, bytes32 vs) external onlyThroughRollup {
+        Call storage call = _calls[payloadHash];
+        address proposer = call.passedBy;
+        if (proposer == address(0)) revert NotWithheld(payloadHash);
+        bytes32 digest = _attestationJudge.lockedDataDigest(call.slot, payloadHash, call.blobsHash);
+        if (Signatures.recover(digest, r, vs) != proposer) revert DataNotSigned(proposer);
+        emit WithholdingProven(proposer, payloadHash, call.slot);
+        _charge(proposer, WITHHOLDING_FAULT, call.slot, _terms[Term.WithholdingPenalty]);
+    }
+
+    /// The call for a checkpoint; zeros where there is none, or where the checkpoint has come.
+    function callOf(bytes32 payloadHash) external view returns (Call memory) {
+        return _calls[payloadHash];
+    }
+
+    /// The payload hash of the called checkpoint that the next place is reserved for; zero for none.
+    function calledCheckpoint() external view returns (bytes32) {
+        return _called;
     }
 
     function equivocationPenalty() external view returns (uint256) {
-        return _equivocationPenalty;
+        return _terms[Term.EquivocationPenalty];
     }
 
     function publicationPenalty() external view returns (uint256) {
-        return _publicationPenalty;
+        return _terms[Term.PublicationPenalty];
     }
 
     function withholdingPenalty() external view returns (uint256) {
-        return _withholdingPenalty;
+        return _terms[Term.WithholdingPenalty];
     }
 
     function reporterReward() external view returns (uint256) {
-        return _reporterReward;
+        return _terms[Term.ReporterReward];
     }
 
     function callWindow() external view returns (uint256) {
@@ -143,14 +159,17 @@ contract EvidenceModule is Module, Stakes, CheckpointChain, Faults {
         if (!isProven) _revertWith(answer);
         Verdict memory v = abi.decode(answer, (Verdict));
         emit EquivocationProven(v.validator, v.kind, v.slot, v.first, v.second);
-        _charge(v.validator, v.kind, v.slot, _equivocationPenalty);
+        // One false claim denies many votes, and an entry of every slot repeats it.
+        if (v.kind == FALSE_ENTRY && !_punish(v.validator, FALSE_CLAIM_FAULT, uint256(v.second)))
+            revert AlreadyPunished(v.validator, v.slot);
+        _charge(v.validator, v.kind, v.slot, _terms[Term.EquivocationPenalty]);
     }
 
     /// Takes stake for a fault; refuses who has none, and the same fault again.
     function _charge(address validator, uint256 fault, uint256 slot, uint256 penalty) private {
         if (!_isRegistered(validator)) revert UnknownValidator(validator);
         if (!_punish(validator, fault, slot)) revert AlreadyPunished(validator, slot);
-        _slash(validator, penalty);
+        _slash(validator, penalty, fault != WITHHOLDING_FAULT);
     }
 
     /// Remembers a fault; false where it is known already.
@@ -159,12 +178,5 @@ contract EvidenceModule is Module, Stakes, CheckpointChain, Faults {
         if (_punished[key]) return false;
         _punished[key] = true;
         return true;
-    }
-
-    function _call(bytes32 payloadHash, uint256 slot) private {
-        if (_calls[payloadHash] != 0) revert AlreadyCalled(payloadHash);
-        uint256 first = _currentSlot() + 1;
-        _calls[payloadHash] = first;
-        emit CheckpointCalled(payloadHash, uint64(slot), uint64(first), uint64(first + _callWindow - 1));
     }
 }

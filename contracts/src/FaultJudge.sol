@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 pragma solidity 0.8.37;
 
-import {Checkpoint} from "./Checkpoint.sol";
 import {Faults} from "./Faults.sol";
 import {IPart} from "./IPart.sol";
 import {IRollup} from "./IRollup.sol";
@@ -16,9 +15,6 @@ contract FaultJudge is IPart, Faults {
     uint8 private constant CHUNK_ATTESTATION = 4;
     uint8 private constant CHECKPOINT_ATTESTATION = 5;
     uint8 private constant CHECKPOINT_PUBLICATION = 9;
-    /// No kinds of messages: promises broken by two of them.
-    uint8 private constant BROKEN_LOCK = 100;
-    uint8 private constant FALSE_ENTRY = 101;
 
     uint8 private constant LOCKED = 3;
 
@@ -49,60 +45,38 @@ contract FaultJudge is IPart, Faults {
         return Verdict(signer, position.kind, position.slot, first.payloadHash, second.payloadHash);
     }
 
-    /// A vote to lock a checkpoint, and the same key's signature on a later one that passes it by. It is a fault only where the locked checkpoint was posted in its window and is proven:
-    /// then no member had a reason to give it up.
-    /// @param number Of the locked checkpoint.
-    /// @param kind What the signature on the later one says: also a vote to lock that one will do.
-    /// @param later Header of the later checkpoint, in RLP.
-    /// @param below Header of the one that it stands on.
-    function slashBrokenLock(
-        uint256 number, Checkpoint calldata locked, SignedMessage calldata vote, SignedMessage calldata other, uint8 kind, bytes calldata later, bytes calldata below
-    ) external view returns (Verdict memory) {
-        bytes32 kept = keccak256(abi.encode(locked));
-        if (IRollup(msg.sender).provenHash(number) != kept || IRollup(msg.sender).latePublishers(kept) != address(0)) revert NotPostedInTime(number);
-        (uint256 slot, bytes32 parent) = _read(later);
-        (uint256 former,) = _read(below);
-        if (
-            vote.payloadHash != locked.payloadHash || other.payloadHash != keccak256(later) || parent != keccak256(below) || parent == locked.payloadHash
-                || slot <= locked.slot || former > locked.slot
-        ) revert NotPassedBy(locked.payloadHash);
-        Position memory p = Position(CHECKPOINT_ATTESTATION, locked.slot, address(0), 0, 0, LOCKED);
-        address signer = _signer(p, vote);
-        (p.slot, p.attestationKind) = (uint64(slot), kind);
-        _checkSame(signer, _signer(p, other));
-        return Verdict(signer, BROKEN_LOCK, locked.slot, vote.payloadHash, other.payloadHash);
-    }
-
-    /// A vote to lock a checkpoint, and the same key's entry of a later slot that denies it. In which order they were signed does not matter.
+    /// A vote to lock a checkpoint, and the same key's entry of a later slot that denies it. In which order they were
+    /// signed does not matter. It is a fault only where the chain has passed the checkpoint by: to deny a vote for one
+    /// that is on L1 frees nobody from a lock, and is what a key does that has lost its records.
     /// @param slot Of the checkpoint.
     /// @param entered The later slot.
-    /// @param unlockedFrom What the entry says: the first slot above all whose checkpoints the signer has attested or locked.
-    function slashFalseEntry(uint64 slot, SignedMessage calldata vote, uint64 entered, uint64 unlockedFrom, bytes32 r, bytes32 vs)
-        external
-        view
-        returns (Verdict memory)
-    {
+    /// @param unlockedFrom What the entry says: the first slot above all whose checkpoints the signer has attested or
+    /// locked.
+    /// @param gap The proven checkpoints around the slot.
+    function slashFalseEntry(
+        uint64 slot,
+        SignedMessage calldata vote,
+        uint64 entered,
+        uint64 unlockedFrom,
+        bytes32 r,
+        bytes32 vs,
+        Gap calldata gap
+    ) external view returns (Verdict memory) {
         if (slot >= entered || slot < unlockedFrom) revert EntryIsTrue(slot);
+        if (!_isPassedBy(slot, gap)) revert NotPassedBy(vote.payloadHash);
         address signer = _signer(Position(CHECKPOINT_ATTESTATION, slot, address(0), 0, 0, LOCKED), vote);
         bytes32 entry = _digestOf("SlotEntry", keccak256(abi.encode(SLOT_ENTRY_TYPE, entered, unlockedFrom)));
         _checkSame(signer, _recover(entry, r, vs));
         return Verdict(signer, FALSE_ENTRY, slot, vote.payloadHash, bytes32(uint256(unlockedFrom)));
     }
 
-    /// Slot and parent of a header whose hash somebody has signed, so that it is well-formed; what is read of other bytes is compared with hashes.
-    function _read(bytes calldata header) private pure returns (uint256 slot, bytes32 parent) {
-        assembly ("memory-safe") {
-            let at := add(header.offset, add(2, eq(byte(0, calldataload(header.offset)), 0xf9)))
-            let word := calldataload(at)
-            slot := byte(0, word)
-            at := add(at, 2)
-            if gt(slot, 0x7f) {
-                let size := sub(slot, 0x80)
-                slot := shr(sub(256, shl(3, size)), shl(8, word))
-                at := add(at, size)
-            }
-            parent := calldataload(at)
-        }
+    function _isPassedBy(uint256 slot, Gap calldata gap) private view returns (bool) {
+        // Checkpoint 0 has the slot 0 without taking it.
+        return
+            (gap.below.slot < slot || gap.number == 0) &&
+            slot < gap.above.slot &&
+            IRollup(msg.sender).provenHash(gap.number) == keccak256(abi.encode(gap.below)) &&
+            IRollup(msg.sender).provenHash(gap.number + 1) == keccak256(abi.encode(gap.above));
     }
 
     function _checkSame(address signer, address other) private pure {

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 pragma solidity 0.8.37;
 
+import {Checkpoint} from "./Checkpoint.sol";
+
 /// What evidence of a fault consists of, and how it is refused.
 abstract contract Faults {
     /// What two messages must have in common. Fields that the kind lacks are zero.
@@ -34,11 +36,21 @@ abstract contract Faults {
         bytes32 second;
     }
 
+    /// Two proven checkpoints in a row. The chain has none for the slots between them.
+    struct Gap {
+        /// Of the lower one.
+        uint256 number;
+        Checkpoint below;
+        Checkpoint above;
+    }
+
     error SamePayload(bytes32 payloadHash);
     error DifferentSigners(address first, address second);
     error BadPosition();
     error UnknownKind(uint8 kind);
-    error NotPostedInTime(uint256 number);
     error NotPassedBy(bytes32 payloadHash);
     error EntryIsTrue(uint64 slot);
+
+    /// The kind of a verdict on a false entry. It is no kind of message.
+    uint8 internal constant FALSE_ENTRY = 101;
 }

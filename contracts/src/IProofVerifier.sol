@@ -7,4 +7,10 @@ interface IProofVerifier {
     /// @param proof Bytes whose meaning is the verifier's own.
     /// @return Whether the proof shows the statement. Must not revert for bad proofs.
     function verify(bytes32 statement, bytes calldata proof) external view returns (bool);
+
+    /// Whether all who could veto the statement have endorsed it, so that the short challenge period will do.
+    function isUnanimous(bytes32 statement, bytes calldata proof) external view returns (bool);
+
+    /// Whether an account may veto a proof.
+    function mayVeto(address account) external view returns (bool);
 }

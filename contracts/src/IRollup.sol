@@ -18,6 +18,9 @@ interface IRollup {
     /// Whether the chain has ended, and with which checkpoint.
     function ended() external view returns (bool isEnded, uint256 number);
 
+    /// Reverts unless the state of a checkpoint may pay now: its challenge period is over, and no veto or pause stands.
+    function releasePayouts(uint256 number) external;
+
     /// Commitment to the first messages of the inbox; zero for none.
     function inHashOf(uint256 count) external view returns (bytes32);
 

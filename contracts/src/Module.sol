@@ -7,13 +7,12 @@ import {Parameters} from "./Parameters.sol";
 import {RollupConfig} from "./RollupConfig.sol";
 import {RollupStorage} from "./RollupStorage.sol";
 
-/// Code that the core runs by delegatecall, on the core's storage and with the core's ether.
+/// Code that the core runs by delegatecall, on the rollup's storage and with the rollup's ether.
 abstract contract Module is IPart, RollupStorage, RollupConfig {
     error OnlyThroughRollup();
 
     /// @inheritdoc IPart
     bytes32 public immutable partId;
-    address private immutable _rollup;
 
     /// Every function that writes has this guard. Without it a direct call would leave its ether in the module, and
     /// emit events that look like the rollup's.
@@ -24,7 +23,6 @@ abstract contract Module is IPart, RollupStorage, RollupConfig {
 
     constructor(string memory name, Parameters memory p, Links memory links) RollupConfig(p, links) {
         partId = keccak256(abi.encode(name, p, links));
-        _rollup = links.rollup;
     }
 
     function _checkThroughRollup() private view {

@@ -3,9 +3,10 @@ pragma solidity 0.8.37;
 
 import {IProofVerifier} from "./IProofVerifier.sol";
 
-/// What a deployment fixes for ever. There is no owner and no setter: another value means another deployment.
+/// What a rollup is deployed with. A field that has a Term is only that term's first value. Verifier, owner and
+/// guardian can change too. All other fields are compiled into the code, and change only with it.
 struct Parameters {
-    /// Identity of checkpoint 0: the payload hash of the chain's genesis.
+    /// Identity of checkpoint 0: the hash of the L2's block 0.
     bytes32 genesisHash;
     /// Chain id of the L2, which the committee's signatures are bound to together with the rollup's address.
     uint64 chainId;
@@ -15,7 +16,7 @@ struct Parameters {
     uint32 slotDuration;
     /// Slots in an epoch, from 1.
     uint32 epochSlots;
-    /// Members of a committee, 1 to 128. With fewer validators none is drawn and the chain waits.
+    /// Most members of a committee, 1 to 128. With fewer validators all of them are members.
     uint32 committeeSize;
     /// A set-up in epoch e draws the committee of epoch e + committeeLag; 1 to 8.
     uint32 committeeLag;
@@ -29,26 +30,51 @@ struct Parameters {
     uint32 ringSize;
     /// Wei that a validator deposits.
     uint96 stake;
-    /// Part of the stake that an equivocation costs, in basis points.
+    /// Part of the deposit that an equivocation costs, in basis points.
     uint16 equivocationPenalty;
-    /// Part of the stake that a publication with bad attestations costs its proposer, in basis points.
+    /// Part of the deposit that a publication with bad attestations costs its proposer, in basis points.
     uint16 publicationPenalty;
-    /// Part of a penalty that goes to who proved the fault, in basis points, at most half; the rest is locked for ever.
+    /// Part of a penalty that goes to who proved the fault, in basis points, at most half. The rest is locked for ever.
     uint16 reporterReward;
-    /// Seconds between a validator's removal from the set and the release of its stake: at least the time in which it can still be a member.
+    /// Seconds between a validator's removal from the set and the release of its stake: at least the time in which it
+    /// can still be a member.
     uint64 exitDelay;
-    /// Judges epoch proofs.
+    /// Judges epoch proofs, and says who may veto one.
     IProofVerifier verifier;
-    /// Slots after its own in which a message to L2 may be left behind, from 1: room for L1's reorganisations and for the slots that are being built.
+    /// Slots after its own in which a message to L2 may be left behind, from 1: room for L1's reorganisations and for
+    /// the slots that are being built.
     uint32 forcedAfter;
     /// Seconds from a withdrawal's proof to its payment.
     uint64 withdrawalDelay;
-    /// Seconds without a proof after which anyone may end the chain, so that its users get their money without it: at least the time in which a proof can come.
+    /// Seconds without a proof, or under a veto, after which anyone may end the chain, so that its users get their
+    /// money without it: at least the time in which a proof can come, and at least the challenge period.
     uint64 closeDelay;
     /// Chunks of a slot, from 1.
     uint32 maxChunks;
-    /// Slots in which a locked checkpoint has to be posted after somebody has called for it: from 1 to those of proofWindow epochs.
+    /// Slots for which a call reserves the next place for a locked checkpoint: from 1 to those of proofWindow epochs.
     uint32 callWindow;
-    /// Part of the stake that each of their proposers pays where it was not, in basis points; 0 for nothing.
+    /// Part of the deposit that a proposer pays who has a called checkpoint's data and passes it by, in basis points.
     uint16 withholdingPenalty;
+    /// Fewest members of a committee, 1 to committeeSize. With fewer validators none is drawn and the chain waits.
+    uint32 minCommittee;
+    /// Whether anybody may register a validator.
+    bool openRegistration;
+    /// The first account on the allow-list, beside the owner: the deployer.
+    address registrar;
+    /// Seconds in which a validator that was reported absent can answer, from 1.
+    uint64 absenceWindow;
+    /// Seconds from a proof to the first payout under it. Until then a verifier can veto it.
+    uint64 challengePeriod;
+    /// The same once all verifiers have signed the proof; at most challengePeriod.
+    uint64 shortChallengePeriod;
+    /// Schedules changes; zero for nobody.
+    address owner;
+    /// Seconds from the scheduling of a change to its execution: more than a forced withdrawal and a pause take.
+    uint64 governanceDelay;
+    /// Pauses payouts; zero for nobody.
+    address guardian;
+    /// Seconds that a pause lasts, at most 14 days.
+    uint64 maxPause;
+    /// Wei that block 0 gives to accounts, as the deployer declares it. The portal does not hold them.
+    uint256 unbackedEther;
 }

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 pragma solidity 0.8.37;
 
+import {ERC1967Utils} from "@openzeppelin/contracts/proxy/ERC1967/ERC1967Utils.sol";
 import {Aliasing} from "./Aliasing.sol";
 import {Checkpoint} from "./Checkpoint.sol";
 import {IRollup} from "./IRollup.sol";
@@ -76,6 +77,8 @@ contract Portal is ProvenStates {
     mapping(bytes32 => bool) public finalizedWithdrawals;
     /// Balances and deposits that were paid out after the end of the chain, by the hash of what they are.
     mapping(bytes32 => bool) private _paid;
+    /// The number of each output's checkpoint, by the output's index.
+    mapping(uint256 => uint256) private _checkpoints;
 
     /// @param rollup_ The core, which is deployed later.
     /// @param delay Seconds from a withdrawal's proof to its payment.
@@ -86,6 +89,12 @@ contract Portal is ProvenStates {
     /// Takes deposits.
     receive() external payable {
         if (msg.sender != address(rollup)) revert OnlyRollup();
+    }
+
+    /// Replaces the code behind the portal's proxy. The rollup does so for its governance.
+    function upgradeTo(address code, bytes calldata firstCall) external {
+        if (msg.sender != address(rollup)) revert OnlyRollup();
+        ERC1967Utils.upgradeToAndCall(code, firstCall);
     }
 
     /// Makes the withdrawals up to a proven checkpoint provable, by anyone.
@@ -100,6 +109,7 @@ contract Portal is ProvenStates {
         bytes32 storageRoot = StateProof.account(stateRoot, MESSAGE_PASSER, accountProof).storageRoot;
         bytes32 outputRoot = keccak256(abi.encode(bytes32(0), stateRoot, storageRoot, blockHash));
         _outputs.push(Output(outputRoot, uint128(block.timestamp), uint128(l2BlockNumber)));
+        _checkpoints[count] = number;
         emit OutputProposed(outputRoot, count, l2BlockNumber, block.timestamp);
     }
 
@@ -146,6 +156,7 @@ contract Portal is ProvenStates {
     /// After the end of the chain: pays the caller's balance in its last state.
     function claimBalance(address to, Checkpoint calldata last, bytes calldata header, bytes[] calldata accountProof) external {
         _checkEnded(last);
+        rollup.releasePayouts(0);
         address owner = Aliasing.callerOnL2();
         _payOnce(keccak256(abi.encode(owner)));
         (bytes32 stateRoot,,) = _read(last, header);
@@ -160,6 +171,7 @@ contract Portal is ProvenStates {
         external
     {
         _checkEnded(last);
+        rollup.releasePayouts(0);
         if (index <= last.depositCount) revert MessageConsumed(index);
         bytes32 message = keccak256(abi.encode(index, Aliasing.callerOnL2(), target, value, gasLimit, keccak256(data)));
         bytes32 inHash = rollup.inHashOf(index);
@@ -209,6 +221,7 @@ contract Portal is ProvenStates {
         if (provenAt == 0) revert WithdrawalNotProven(id);
         if (block.timestamp < provenAt + FINALIZATION_PERIOD_SECONDS) revert NotReady(id, provenAt + FINALIZATION_PERIOD_SECONDS);
         if (finalizedWithdrawals[id]) revert AlreadyPaid(id);
+        rollup.releasePayouts(_checkpoints[provenWithdrawals[id].l2OutputIndex]);
         finalizedWithdrawals[id] = true;
     }
 

@@ -1,23 +1,33 @@
 // SPDX-License-Identifier: Apache-2.0
 pragma solidity 0.8.37;
 
+import {Challenges} from "./Challenges.sol";
 import {Checkpoint} from "./Checkpoint.sol";
-import {CheckpointChain} from "./CheckpointChain.sol";
 import {IProofVerifier} from "./IProofVerifier.sol";
 import {Links} from "./Links.sol";
 import {Module} from "./Module.sol";
 import {Parameters} from "./Parameters.sol";
+import {Term} from "./Term.sol";
 
-/// Proofs of epochs, what happens without them, and the state of the chain as others read it.
-contract ProofModule is Module, CheckpointChain {
+/// Proofs of epochs, their challenge, what happens without them, and the state of the chain as others read it.
+contract ProofModule is Module, Challenges {
     error ChainAlive(uint256 provenAt, uint256 closable);
     error NothingToPrune();
     error EpochMismatch(uint256 slot);
     error ProofWindowClosed(uint256 epoch);
     error ProofRefused(bytes32 statement);
+    error AlreadyConfirmed(uint256 number);
+    error NotAVerifier(address account);
+    error AlreadyVetoed(uint256 number);
+    error ChallengePeriodOver(uint256 number);
+    error InChallengePeriod(uint256 number, uint256 payableAt);
+    error RootVetoed(uint256 number);
+    error PayoutsPaused(uint256 until);
 
     event ChainEnded(uint256 number);
     event EpochProven(uint256 indexed from, uint256 indexed to, bytes32 payloadHash);
+    event ProofConfirmed(uint256 indexed to, uint256 payableAt);
+    event ProofVetoed(address indexed verifier, uint256 indexed from);
 
     bytes32 private constant WARM = bytes32(uint256(1));
 
@@ -27,11 +37,13 @@ contract ProofModule is Module, CheckpointChain {
     /// @param to Number of the last one.
     /// @param last That checkpoint.
     /// @param next The one after it; not looked at where there is none.
+    /// @param certificate Of the last one. Its header names its parent's, so the quorum vouches for all of them.
     function submitProof(
         uint256 to,
         Checkpoint calldata last,
         Checkpoint calldata next,
-        bytes calldata proof
+        bytes calldata proof,
+        Certificate calldata certificate
     ) external onlyThroughRollup {
         uint256 tips_ = _tips;
         uint256 pending = tips_ & FIELD_MASK;
@@ -47,25 +59,76 @@ contract ProofModule is Module, CheckpointChain {
             oldest = next.slot;
         }
 
-        bytes32 statement = proofStatement(to);
-        if (!_verifier.verify(statement, proof)) revert ProofRefused(statement);
+        _checkCommittee(epoch, certificate.seed, certificate.committee);
+        _attestationJudge.checkCertificate(certificate, last.slot, last.payloadHash);
+        _recordProof(to, proof);
         _tips = (tips_ & ((1 << 120) - 1)) | (to << 120) | (oldest << 160);
         _proven = uint256(last.slot) | (uint256(last.depositCount) << 40) | (block.timestamp << 80);
         emit EpochProven(proven + 1, to, last.payloadHash);
     }
 
-    /// Ends the chain for ever at its last proven checkpoint, by anyone, when no proof has come for long: its users get
-    /// their money from the portal.
+    /// Shortens the challenge period of a proof that all verifiers have endorsed by now, by anyone.
+    /// @param number Of a checkpoint that the proof covers.
+    function confirmProof(uint256 number, bytes calldata proof) external onlyThroughRollup {
+        Proof storage known = _proofs[_proofOf(number)];
+        bytes32 statement = known.statement;
+        if (statement == 0) revert AlreadyConfirmed(number);
+        if (!_verifier.isUnanimous(statement, proof)) revert ProofRefused(statement);
+        uint256 shortened = block.timestamp + _terms[Term.ShortChallengePeriod];
+        if (shortened < known.payableAt) known.payableAt = uint64(shortened);
+        known.statement = 0;
+        emit ProofConfirmed(known.to, known.payableAt);
+    }
+
+    /// Stops the payouts under a proof and all later ones, by a verifier, in the proof's challenge period. A verifier
+    /// has one veto, which it can move to an earlier proof.
+    /// @param number Of a checkpoint that the proof covers.
+    function veto(uint256 number) external onlyThroughRollup {
+        _checkOpen();
+        if (_overruled[msg.sender] || !_verifier.mayVeto(msg.sender)) revert NotAVerifier(msg.sender);
+        uint256 index = _proofOf(number);
+        // A chain that ended below a proof that has paid would pay that money again.
+        if (block.timestamp >= _proofs[index].payableAt || index < _proofsPaid) revert ChallengePeriodOver(number);
+        uint256 place = _vetoOf(msg.sender);
+        if (place == _vetoes.length) _vetoes.push();
+        else if (_vetoes[place].proof <= index) revert AlreadyVetoed(number);
+        _vetoes[place] = Veto(msg.sender, uint40(index), uint40(block.timestamp));
+        emit ProofVetoed(msg.sender, _firstOf(index));
+    }
+
+    /// Takes the caller's own veto back.
+    function liftVeto() external onlyThroughRollup {
+        _checkOpen();
+        _liftVeto(msg.sender);
+    }
+
+    /// Reverts unless the state of a checkpoint may pay now. Whoever pays calls it first, and from then on neither
+    /// this proof nor an earlier one can be vetoed.
+    function releasePayouts(uint256 number) external onlyThroughRollup {
+        if (block.timestamp < _pausedUntil) revert PayoutsPaused(_pausedUntil);
+        if (number == 0) return;
+        uint256 index = _proofOf(number);
+        (uint256 count, ) = _unvetoed();
+        if (index >= count) revert RootVetoed(number);
+        if (block.timestamp < _proofs[index].payableAt) revert InChallengePeriod(number, _proofs[index].payableAt);
+        if (index >= _proofsPaid) _proofsPaid = index + 1;
+    }
+
+    /// Ends the chain for ever, by anyone, when no proof has come for long or a veto has stood for as long. Its last
+    /// state is that of the last proof below every veto, and its users get their money from the portal.
     function close() external onlyThroughRollup {
         uint256 tips_ = _tips;
         uint256 proven = (tips_ >> 120) & FIELD_MASK;
         if (tips_ >= CLOSED) revert ChainClosed(proven);
         uint256 provenAt = _proven >> 80;
         if (provenAt == 0) provenAt = _genesisTime;
+        (, uint256 vetoedAt) = _unvetoed();
+        if (vetoedAt != 0) provenAt = vetoedAt;
         if (block.timestamp < provenAt + _closeDelay) revert ChainAlive(provenAt, provenAt + _closeDelay);
         if (tips_ & FIELD_MASK != proven) emit ChainPruned(proven, tips_ & FIELD_MASK);
         _tips = _backTo(proven) | CLOSED;
-        emit ChainEnded(proven);
+        (uint256 number, ) = _lastPaying();
+        emit ChainEnded(number);
     }
 
     /// Drops the unproven checkpoints when the window for their proof has passed. The next propose does so by itself.
@@ -130,8 +193,13 @@ contract ProofModule is Module, CheckpointChain {
     }
 
     /// The hash kept for a checkpoint that is proven; zero for others, and for those whose place in the ring may have
-    /// been used again since.
+    /// been used again since. A chain that has ended keeps its last one, and has none above it.
     function provenHash(uint256 number) external view returns (bytes32) {
+        if (_tips >= CLOSED) {
+            (uint256 last, bytes32 hash) = _lastPaying();
+            if (number >= last) return number == last ? hash : bytes32(0);
+        }
+
         uint256 proven = (_tips >> 120) & FIELD_MASK;
         return
             number > proven || number + _ringSize <= proven + _epochSlots * (_proofWindow + 2)
@@ -141,7 +209,32 @@ contract ProofModule is Module, CheckpointChain {
 
     /// Whether the chain has ended, and with which checkpoint.
     function ended() external view returns (bool isEnded, uint256 number) {
-        return (_tips >= CLOSED, (_tips >> 120) & FIELD_MASK);
+        (number, ) = _lastPaying();
+        return (_tips >= CLOSED, number);
+    }
+
+    /// The proof that covers a checkpoint.
+    /// @return from Number of its first checkpoint.
+    /// @return proof The proof, with the end of its challenge period.
+    /// @return isVetoed Whether a veto stands against it or an earlier one.
+    function proofOf(uint256 number) external view returns (uint256 from, Proof memory proof, bool isVetoed) {
+        uint256 index = _proofOf(number);
+        (uint256 count, ) = _unvetoed();
+        return (_firstOf(index), _proofs[index], index >= count);
+    }
+
+    /// The vetoes that stand: who cast each, the first checkpoint that it stops, and when it was cast.
+    function vetoes()
+        external
+        view
+        returns (address[] memory verifiers, uint256[] memory numbers, uint256[] memory times)
+    {
+        uint256 count = _vetoes.length;
+        (verifiers, numbers, times) = (new address[](count), new uint256[](count), new uint256[](count));
+        for (uint256 i; i < count; ++i) {
+            Veto storage v = _vetoes[i];
+            (verifiers[i], numbers[i], times[i]) = (v.verifier, _firstOf(v.proof), v.castAt);
+        }
     }
 
     /// Who signed the blobs of a checkpoint that was posted with its lock, by the hash in the ring; zero for others.
@@ -196,5 +289,29 @@ contract ProofModule is Module, CheckpointChain {
 
     function verifier() external view returns (IProofVerifier) {
         return _verifier;
+    }
+
+    /// Asks the verifier, and begins the challenge period.
+    function _recordProof(uint256 to, bytes calldata proof) private {
+        bytes32 statement = proofStatement(to);
+        if (!_verifier.verify(statement, proof)) revert ProofRefused(statement);
+        bool isUnanimous = _verifier.isUnanimous(statement, proof);
+        Proof storage known = _proofs.push();
+        known.to = uint40(to);
+        uint256 period = _terms[isUnanimous ? Term.ShortChallengePeriod : Term.ChallengePeriod];
+        known.payableAt = uint64(block.timestamp + period);
+        known.checkpoint = _ring[to & (_ringSize - 1)];
+        if (!isUnanimous) known.statement = statement;
+    }
+
+    /// The number of a proof's first checkpoint.
+    function _firstOf(uint256 index) private view returns (uint256) {
+        return index == 0 ? 1 : uint256(_proofs[index - 1].to) + 1;
+    }
+
+    /// The newest proven checkpoint below every veto, and the hash that is kept for it.
+    function _lastPaying() private view returns (uint256 number, bytes32 hash) {
+        (uint256 count, ) = _unvetoed();
+        return count == 0 ? (0, _hash(_genesisHash, 0, 0, 0)) : (_proofs[count - 1].to, _proofs[count - 1].checkpoint);
     }
 }

@@ -4,19 +4,20 @@ pragma solidity 0.8.37;
 import {Checkpoint} from "./Checkpoint.sol";
 import {CheckpointChain} from "./CheckpointChain.sol";
 import {Links} from "./Links.sol";
+import {Modules} from "./Modules.sol";
 import {Parameters} from "./Parameters.sol";
 import {Router} from "./Router.sol";
 import {Signatures} from "./Signatures.sol";
-import {Stakes} from "./Stakes.sol";
 
-/// The core: the one address of a rollup for calls, events and stakes. It posts checkpoints itself, since that happens
-/// in every slot, and leaves all else to its modules.
+/// The core: the code behind the one address of a rollup for calls, events and stakes. It posts checkpoints itself,
+/// since that happens in every slot, and leaves all else to its modules.
 /// Committee attestations are in the first blob: anyone may show that they are bad as long as the checkpoint is not
 /// proven.
-contract Rollup is Stakes, CheckpointChain, Router {
+contract Rollup is CheckpointChain, Router {
     error NoBlobs();
     error NotBetter(uint256 number);
     error BlobsNotPosted(bytes32 blobsHash);
+    error PlaceReserved(bytes32 payloadHash, uint256 lastSlot);
 
     event CheckpointProposed(
         uint256 indexed number,
@@ -36,12 +37,7 @@ contract Rollup is Stakes, CheckpointChain, Router {
     bytes32 private immutable _publicationDomain;
 
     constructor(Parameters memory p, Links memory links, Modules memory modules) Router(p, links, modules) {
-        _publicationDomain = Signatures.domain("CheckpointPublication", p.chainId, address(this));
-        _market = MIN_PRICE << 128;
-        _ring[0] = _hash(p.genesisHash, 0, 0, 0);
-        // Without a pending checkpoint this field means nothing: it only spares the first propose the price of a new
-        // storage slot.
-        _tips = 1 << 160;
+        _publicationDomain = Signatures.domain("CheckpointPublication", p.chainId, links.rollup);
     }
 
     /// Posts the checkpoint whose data the transaction's blobs hold. Anyone may send it: the slot's proposer has signed
@@ -57,8 +53,8 @@ contract Rollup is Stakes, CheckpointChain, Router {
         bytes calldata tail = data[headerLength:];
         bytes32 blobsHash = _blobsHash();
         _checkSlot(h.slot);
-        _checkPublisher(h, blobsHash, r, vs, tail);
-        _append(h, parentBlobsHash, blobsHash, _word(tail, 0) >> 192);
+        address proposer = _checkPublisher(h, blobsHash, r, vs, tail);
+        _append(h, parentBlobsHash, blobsHash, _word(tail, 0) >> 192, proposer);
     }
 
     /// Posts blobs of a checkpoint that has more than one transaction has room for; proposeWith names them in the same
@@ -72,10 +68,8 @@ contract Rollup is Stakes, CheckpointChain, Router {
     /// Posts a checkpoint like propose, with more blobs or later.
     /// @param parts Versioned hashes of blobs that were posted before, those of a transaction in one item; they stand
     /// behind the transaction's own.
-    /// @param lock Empty for a slot that is open. With a quorum's votes to lock the checkpoint it may come as long as
-    /// it can be proven, and anybody may have signed header and blobs.
-    /// A validator that has answers for them with its stake. What others have signed may be posted again by one that
-    /// does, since nothing else protects the chain from damaged blobs.
+    /// @param lock Empty for a slot that is open. With a quorum's votes to lock the checkpoint in these very blobs it
+    /// may come as long as it can be proven, and anybody may have signed the publication.
     function proposeWith(
         bytes32 parentBlobsHash,
         bytes32 r,
@@ -87,19 +81,19 @@ contract Rollup is Stakes, CheckpointChain, Router {
         (Header memory h, uint256 headerLength) = _readHeader(data);
         bytes calldata tail = data[headerLength:];
         bytes32 blobsHash = _blobsHashWith(parts, h.slot);
+        address proposer;
         if (lock.committee.length == 0) {
             _checkSlot(h.slot);
-            _checkPublisher(h, blobsHash, r, vs, tail);
+            proposer = _checkPublisher(h, blobsHash, r, vs, tail);
         } else {
-            _checkLock(h, tail, lock);
+            _checkLock(h, blobsHash, tail, lock);
             address publisher = _publisher(h, blobsHash, r, vs);
             if (publisher == address(0)) revert Signatures.BadSignature();
-            if (lock.records.length != 0) _replace(h, publisher, lock);
+            if (lock.records.length != 0) _replace(h, blobsHash, lock);
             _latePublishers[_hash(h.hash, blobsHash, h.slot, _word(tail, 0) >> 192)] = publisher;
-            delete _calls[h.hash];
         }
 
-        _append(h, parentBlobsHash, blobsHash, _word(tail, 0) >> 192);
+        _append(h, parentBlobsHash, blobsHash, _word(tail, 0) >> 192, proposer);
     }
 
     /// Several calls in one transaction, such as an invalidation and the checkpoint that replaces the bad one.
@@ -112,9 +106,17 @@ contract Rollup is Stakes, CheckpointChain, Router {
     }
 
     /// Puts a checkpoint on top of the chain.
-    function _append(Header memory h, bytes32 parentBlobsHash, bytes32 blobsHash, uint256 deposits) private {
+    /// @param proposer Who published it in its window; zero for a checkpoint that comes with its lock.
+    function _append(
+        Header memory h,
+        bytes32 parentBlobsHash,
+        bytes32 blobsHash,
+        uint256 deposits,
+        address proposer
+    ) private {
         uint256 tips_ = _prunedTips();
         uint256 number = _checkNext(tips_, h, parentBlobsHash, deposits);
+        if (_called != 0) _endCall(h, proposer);
         uint256 proven = (tips_ >> 120) & FIELD_MASK;
         uint256 oldest = number == proven + 1 ? h.slot : tips_ >> 160;
         _ring[number & (_ringSize - 1)] = _hash(h.hash, blobsHash, h.slot, deposits);
@@ -122,9 +124,24 @@ contract Rollup is Stakes, CheckpointChain, Router {
         emit CheckpointProposed(number, h.hash, blobsHash, uint64(h.slot), uint64(deposits));
     }
 
-    /// Takes the pending tip away for a locked checkpoint of its slot: one with more chunks, or the same one from a
-    /// validator where the tip is from somebody who answers for nothing.
-    function _replace(Header memory h, address publisher, Lock calldata lock) private {
+    /// Ends the reservation of the next place. While the called checkpoint could still be posted, only a proposer of a
+    /// slot after the call's window can take the place, and answers for that.
+    function _endCall(Header memory h, address proposer) private {
+        bytes32 called = _called;
+        Call storage call = _calls[called];
+        if (h.hash != called && h.parent == call.parent && _currentEpoch() <= _epochOf(call.slot) + _proofWindow) {
+            if (proposer == address(0) || h.slot <= call.lastSlot) revert PlaceReserved(called, call.lastSlot);
+            call.passedBy = proposer;
+        } else {
+            delete _calls[called];
+        }
+
+        _called = 0;
+    }
+
+    /// Takes the pending tip away for a locked checkpoint of its slot: one with more chunks, or the same one where the
+    /// proposer published other blobs than the quorum locked.
+    function _replace(Header memory h, bytes32 blobsHash, Lock calldata lock) private {
         uint256 tips_ = _tips;
         uint256 number = tips_ & FIELD_MASK;
         if (number == (tips_ >> 120) & FIELD_MASK) revert NotPending(number, number, number);
@@ -132,9 +149,8 @@ contract Rollup is Stakes, CheckpointChain, Router {
         _checkCheckpoint(number, tip);
         _checkCheckpoint(number - 1, lock.records[1]);
         (Header memory old, ) = _readHeader(lock.replaced);
-        address former = _latePublishers[_ring[number & (_ringSize - 1)]];
         bool isBetter = h.hash == tip.payloadHash
-            ? former != address(0) && !_isRegistered(former) && _isRegistered(publisher)
+            ? blobsHash != tip.blobsHash && _latePublishers[_ring[number & (_ringSize - 1)]] == address(0)
             : h.chunks > old.chunks;
         if (old.hash != tip.payloadHash || old.slot != h.slot || !isBetter) revert NotBetter(number);
         _removeFrom(number, tips_, lock.records[1]);
@@ -147,8 +163,9 @@ contract Rollup is Stakes, CheckpointChain, Router {
         bytes32 r,
         bytes32 vs,
         bytes calldata tail
-    ) private view {
-        _checkProposer(_publisher(h, blobsHash, r, vs), h.slot, bytes32(_word(tail, 8)), uint8(tail[40]), tail[41:]);
+    ) private view returns (address proposer) {
+        proposer = _publisher(h, blobsHash, r, vs);
+        _checkProposer(proposer, h.slot, bytes32(_word(tail, 8)), uint8(tail[40]), tail[41:]);
     }
 
     /// Who signed that this checkpoint is in these blobs.

@@ -2,13 +2,12 @@
 pragma solidity 0.8.37;
 
 import {AttestationJudge} from "./AttestationJudge.sol";
-import {IProofVerifier} from "./IProofVerifier.sol";
 import {Links} from "./Links.sol";
 import {Parameters} from "./Parameters.sol";
 import {Portal} from "./Portal.sol";
 
-/// The parameters as immutables, which cost no storage read. Parameters.sol describes them. The core and each module
-/// have their own copy, and the core's constructor checks that the copies are equal.
+/// The fixed parameters as immutables, which cost no storage read. Parameters.sol describes them. The core and each
+/// module have their own copy, and the core's constructor checks that the copies are equal.
 abstract contract RollupConfig {
     error BadParameter(string name);
 
@@ -16,86 +15,93 @@ abstract contract RollupConfig {
     uint256 internal constant MAX_COMMITTEE = 128;
     /// The least price of L2 gas that is bought on L1.
     uint256 internal constant MIN_PRICE = 1 gwei;
+    uint256 private constant LONGEST_PAUSE = 14 days;
 
     uint256 internal immutable _genesisTime;
     uint256 internal immutable _slotDuration;
     uint256 internal immutable _epochSlots;
     uint256 internal immutable _committeeSize;
     uint256 internal immutable _committeeLag;
-    uint256 internal immutable _requiredStake;
-    uint256 internal immutable _churnLimit;
-    uint256 internal immutable _reporterReward;
     uint256 internal immutable _exitDelay;
     uint256 internal immutable _forcedAfter;
-    uint256 internal immutable _equivocationPenalty;
     uint256 internal immutable _callWindow;
-    uint256 internal immutable _withholdingPenalty;
     uint256 internal immutable _inclusionWindow;
     uint256 internal immutable _proofWindow;
     uint256 internal immutable _ringSize;
-    uint256 internal immutable _publicationPenalty;
-    IProofVerifier internal immutable _verifier;
     bytes32 internal immutable _genesisHash;
     uint256 internal immutable _closeDelay;
     uint256 internal immutable _maxChunks;
-    uint256 internal immutable _chainId;
+    address internal immutable _rollup;
     Portal internal immutable _portal;
     AttestationJudge internal immutable _attestationJudge;
     address internal immutable _faultJudge;
+    address internal immutable _governor;
 
     constructor(Parameters memory p, Links memory links) {
-        _checkParameters(p);
+        _checkFixed(p);
+        _checkTerms(p);
         _genesisTime = p.genesisTime;
         _slotDuration = p.slotDuration;
         _epochSlots = p.epochSlots;
         _committeeSize = p.committeeSize;
         _committeeLag = p.committeeLag;
-        _requiredStake = p.stake;
-        _churnLimit = p.churnLimit;
-        _reporterReward = p.reporterReward;
         _exitDelay = p.exitDelay;
         _forcedAfter = p.forcedAfter;
-        _equivocationPenalty = p.equivocationPenalty;
         _callWindow = p.callWindow;
-        _withholdingPenalty = p.withholdingPenalty;
         _inclusionWindow = p.inclusionWindow;
         _proofWindow = p.proofWindow;
         _ringSize = p.ringSize;
-        _publicationPenalty = p.publicationPenalty;
-        _verifier = p.verifier;
         _genesisHash = p.genesisHash;
         _closeDelay = p.closeDelay;
         _maxChunks = p.maxChunks;
-        _chainId = p.chainId;
+        _rollup = links.rollup;
         _portal = Portal(payable(links.portal));
         _attestationJudge = AttestationJudge(links.attestationJudge);
         _faultJudge = links.faultJudge;
+        _governor = links.governor;
     }
 
-    function _checkParameters(Parameters memory p) private view {
+    /// The rules for the values that governance can change. They hold at the deployment and after each change.
+    function _checkTerms(Parameters memory p) internal pure {
+        if (p.stake == 0) revert BadParameter("stake");
+        if (p.minCommittee == 0 || p.minCommittee > p.committeeSize) revert BadParameter("minCommittee");
+        if (p.churnLimit == 0) revert BadParameter("churnLimit");
+        if (p.absenceWindow == 0) revert BadParameter("absenceWindow");
+        if (p.equivocationPenalty > BASIS_POINTS) revert BadParameter("equivocationPenalty");
+        if (p.publicationPenalty > BASIS_POINTS) revert BadParameter("publicationPenalty");
+        if (p.withholdingPenalty > BASIS_POINTS) revert BadParameter("withholdingPenalty");
+        if (p.reporterReward > BASIS_POINTS / 2) revert BadParameter("reporterReward");
+        if (p.challengePeriod > p.closeDelay) revert BadParameter("challengePeriod");
+        if (p.shortChallengePeriod > p.challengePeriod) revert BadParameter("shortChallengePeriod");
+        if (p.governanceDelay <= _exitTime(p) + p.maxPause) revert BadParameter("governanceDelay");
+    }
+
+    /// Seconds from a forced withdrawal's message on L1 to its payment: the message becomes mandatory, its checkpoint
+    /// is posted, its epoch ends and is proven in the next one, and both delays pass.
+    function _exitTime(Parameters memory p) internal pure returns (uint256) {
+        uint256 slots = uint256(p.forcedAfter) + 2 + p.inclusionWindow + 2 * uint256(p.epochSlots);
+        return slots * p.slotDuration + p.challengePeriod + p.withdrawalDelay;
+    }
+
+    function _checkFixed(Parameters memory p) private view {
         if (p.slotDuration == 0) revert BadParameter("slotDuration");
         if (p.epochSlots == 0) revert BadParameter("epochSlots");
-        if (p.stake == 0) revert BadParameter("stake");
-        if (p.churnLimit == 0) revert BadParameter("churnLimit");
-        if (p.reporterReward > BASIS_POINTS / 2) revert BadParameter("reporterReward");
         uint256 duties = (uint256(p.committeeLag) + p.proofWindow + 2) * p.epochSlots * p.slotDuration;
         if (p.exitDelay < duties) revert BadParameter("exitDelay");
         if (p.committeeSize == 0 || p.committeeSize > MAX_COMMITTEE) revert BadParameter("committeeSize");
         if (p.committeeLag == 0 || p.committeeLag > 8) revert BadParameter("committeeLag");
-        if (p.equivocationPenalty > BASIS_POINTS) revert BadParameter("equivocationPenalty");
         if (p.callWindow == 0) revert BadParameter("callWindow");
-        if (p.withholdingPenalty > BASIS_POINTS) revert BadParameter("withholdingPenalty");
         if (p.forcedAfter == 0) revert BadParameter("forcedAfter");
         if (p.inclusionWindow == 0) revert BadParameter("inclusionWindow");
         if (p.proofWindow == 0) revert BadParameter("proofWindow");
         uint256 size = p.ringSize;
         if (size & (size - 1) != 0 || size <= uint256(p.epochSlots) * (uint256(p.proofWindow) + 2))
             revert BadParameter("ringSize");
-        if (p.publicationPenalty > BASIS_POINTS) revert BadParameter("publicationPenalty");
         if (p.closeDelay < (uint256(p.proofWindow) + 1) * p.epochSlots * p.slotDuration)
             revert BadParameter("closeDelay");
         if (p.callWindow > uint256(p.proofWindow) * p.epochSlots) revert BadParameter("callWindow");
         if (p.maxChunks == 0) revert BadParameter("maxChunks");
+        if (p.maxPause > LONGEST_PAUSE) revert BadParameter("maxPause");
         if (address(p.verifier).code.length == 0) revert BadParameter("verifier");
     }
 }

@@ -1,8 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 pragma solidity 0.8.37;
 
-/// All storage of a rollup. The core and its modules run on the same storage, so no other contract among them may
-/// declare a state variable. build.mjs refuses a layout that differs from the core's.
+import {IProofVerifier} from "./IProofVerifier.sol";
+import {Term} from "./Term.sol";
+
+/// All storage of a rollup. The core and its modules run on the proxy's storage, so no other contract among them may
+/// declare a state variable. build.mjs refuses a layout that differs from the core's. New code for a deployed rollup
+/// may only append variables.
 // solhint-disable-next-line max-states-count
 abstract contract RollupStorage {
     enum Status {
@@ -21,6 +25,12 @@ abstract contract RollupStorage {
         /// into it.
         uint64 withdrawableAt;
         Status status;
+        /// Wei that it registered with. Penalties are parts of it, whatever later validators deposit.
+        uint96 deposit;
+        /// When it was last reported absent or answered, in seconds since 1970.
+        uint40 rollCallAt;
+        /// Whether it has yet to answer that report.
+        bool isMissing;
     }
 
     struct Change {
@@ -29,20 +39,69 @@ abstract contract RollupStorage {
         bool join;
     }
 
+    /// A call for a locked checkpoint.
+    struct Call {
+        /// Payload hash of the checkpoint's parent.
+        bytes32 parent;
+        bytes32 blobsHash;
+        uint40 slot;
+        /// Up to this slot no other checkpoint can take its place.
+        uint40 lastSlot;
+        /// The proposer whose checkpoint took the place afterwards; zero while none has.
+        address passedBy;
+    }
+
+    /// An accepted proof. It covers the checkpoints after those of the proof before it.
+    struct Proof {
+        /// Number of its last checkpoint.
+        uint40 to;
+        /// The end of its challenge period, in seconds since 1970.
+        uint64 payableAt;
+        /// The ring's hash of its last checkpoint. A chain can end there long after the ring has forgotten it.
+        bytes32 checkpoint;
+        /// What the provers signed; zero once all of them have.
+        bytes32 statement;
+    }
+
+    struct Veto {
+        address verifier;
+        /// Index of the first proof that pays nothing.
+        uint40 proof;
+        /// In seconds since 1970.
+        uint40 castAt;
+    }
+
+    /// From a time on, blocks of the L2 follow the rules of a name.
+    struct Fork {
+        bytes32 name;
+        /// In seconds since 1970.
+        uint64 time;
+    }
+
+    mapping(Term => uint256) internal _terms;
+
     mapping(address => Validator) internal _validators;
     address[] internal _set;
     Change[] internal _changes;
     uint256 internal _appliedChanges;
+    /// Validators in the set that have not begun to exit.
+    uint256 internal _activeCount;
+    /// The allow-list: payers that may register any validator, and validators that anybody may pay for.
+    mapping(address => bool) internal _admitted;
 
     /// The commitment to each epoch's committee; zero where there is none.
     mapping(uint256 => bytes32) internal _committees;
     uint256 internal _epochsSetUp;
+    /// Epochs whose committee was drawn at short notice, at the start or after a pause. A reorganisation can draw it
+    /// anew after a proposer has signed good attestations, so bad ones cost no stake there.
+    mapping(uint256 => bool) internal _drawnLate;
 
     /// Faults that were paid for, by keccak256(abi.encode(validator, fault, slot)).
     mapping(bytes32 => bool) internal _punished;
-    /// One more than the slot in which somebody has called for a checkpoint, by its payload hash; zero where it is
-    /// here.
-    mapping(bytes32 => uint256) internal _calls;
+    /// By the payload hash of the checkpoint.
+    mapping(bytes32 => Call) internal _calls;
+    /// The called checkpoint that the next place is reserved for; zero for none.
+    bytes32 internal _called;
 
     /// Messages queued since genesis.
     uint256 internal _depositCount;
@@ -66,4 +125,20 @@ abstract contract RollupStorage {
     mapping(bytes32 => uint256) internal _parts;
     /// Who signed the blobs of a checkpoint that was posted with its lock, by the hash in the ring.
     mapping(bytes32 => address) internal _latePublishers;
+
+    IProofVerifier internal _verifier;
+    Proof[] internal _proofs;
+    /// The number of proofs up to the newest one that has paid. None of them can be vetoed.
+    uint256 internal _proofsPaid;
+    /// The vetoes that stand, at most one for each verifier.
+    Veto[] internal _vetoes;
+    /// Verifiers that governance has overruled. They cannot veto again.
+    mapping(address => bool) internal _overruled;
+    /// When a veto was last lifted, in seconds since 1970.
+    uint256 internal _vetoLiftedAt;
+
+    address internal _guardian;
+    /// The end of the last pause, in seconds since 1970; zero before the first one.
+    uint64 internal _pausedUntil;
+    Fork[] internal _forks;
 }

@@ -2,52 +2,48 @@
 pragma solidity 0.8.37;
 
 import {EvidenceModule} from "./EvidenceModule.sol";
+import {GovernanceModule} from "./GovernanceModule.sol";
 import {IPart} from "./IPart.sol";
+import {IRouter} from "./IRouter.sol";
 import {InboxModule} from "./InboxModule.sol";
 import {Links} from "./Links.sol";
+import {Modules} from "./Modules.sol";
 import {Parameters} from "./Parameters.sol";
 import {ProofModule} from "./ProofModule.sol";
 import {RollupConfig} from "./RollupConfig.sol";
 import {ValidatorModule} from "./ValidatorModule.sol";
 
-/// Sends each call that the core does not answer to the module that has the function. The modules are fixed for ever.
-abstract contract Router is RollupConfig {
-    struct Modules {
-        address validatorModule;
-        address inboxModule;
-        address proofModule;
-        address evidenceModule;
-    }
-
+/// Sends each call that the core does not answer to the module that has the function. A core's modules are fixed.
+abstract contract Router is IRouter, RollupConfig {
     error WrongPart(string name);
 
     address private immutable _validatorModule;
     address private immutable _inboxModule;
     address private immutable _proofModule;
     address private immutable _evidenceModule;
+    address private immutable _governanceModule;
 
     /// The checks catch a deployment that mixes parts up. They cannot show that a part has the published code: compare
     /// the code at the addresses that `parts` gives.
     constructor(Parameters memory p, Links memory links, Modules memory modules) RollupConfig(p, links) {
-        if (links.rollup != address(this)) revert WrongPart("Rollup");
         if (
-            _ask(links.portal, abi.encodeCall(_portal.rollup, ())) != bytes32(uint256(uint160(address(this)))) ||
+            _ask(links.portal, abi.encodeCall(_portal.rollup, ())) != bytes32(uint256(uint160(links.rollup))) ||
             _portal.FINALIZATION_PERIOD_SECONDS() != p.withdrawalDelay
         ) revert WrongPart("Portal");
-        _checkPart(
-            links.attestationJudge,
-            "AttestationJudge",
-            abi.encode("AttestationJudge", p.chainId, address(this))
-        );
+        if (_ask(links.governor, abi.encodeWithSignature("getMinDelay()")) != bytes32(uint256(p.governanceDelay)))
+            revert WrongPart("Governor");
+        _checkPart(links.attestationJudge, "AttestationJudge", abi.encode("AttestationJudge", p.chainId, links.rollup));
         _checkPart(links.faultJudge, "FaultJudge", abi.encode("FaultJudge", p.chainId));
         _checkPart(modules.validatorModule, "ValidatorModule", abi.encode("ValidatorModule", p, links));
         _checkPart(modules.inboxModule, "InboxModule", abi.encode("InboxModule", p, links));
         _checkPart(modules.proofModule, "ProofModule", abi.encode("ProofModule", p, links));
         _checkPart(modules.evidenceModule, "EvidenceModule", abi.encode("EvidenceModule", p, links));
+        _checkPart(modules.governanceModule, "GovernanceModule", abi.encode("GovernanceModule", p, links));
         _validatorModule = modules.validatorModule;
         _inboxModule = modules.inboxModule;
         _proofModule = modules.proofModule;
         _evidenceModule = modules.evidenceModule;
+        _governanceModule = modules.governanceModule;
     }
 
     /// Ether without a call would belong to nobody.
@@ -72,10 +68,10 @@ abstract contract Router is RollupConfig {
         }
     }
 
-    /// The contracts that this rollup consists of.
+    /// @inheritdoc IRouter
     function parts() external view returns (Links memory links, Modules memory modules) {
-        links = Links(address(this), address(_portal), address(_attestationJudge), _faultJudge);
-        modules = Modules(_validatorModule, _inboxModule, _proofModule, _evidenceModule);
+        links = Links(_rollup, address(_portal), address(_attestationJudge), _faultJudge, _governor);
+        modules = Modules(_validatorModule, _inboxModule, _proofModule, _evidenceModule, _governanceModule);
     }
 
     /// Zero for a selector that no module has.
@@ -94,6 +90,12 @@ abstract contract Router is RollupConfig {
         ) return _inboxModule;
         if (
             selector == ProofModule.submitProof.selector ||
+            selector == ProofModule.confirmProof.selector ||
+            selector == ProofModule.veto.selector ||
+            selector == ProofModule.liftVeto.selector ||
+            selector == ProofModule.releasePayouts.selector ||
+            selector == ProofModule.proofOf.selector ||
+            selector == ProofModule.vetoes.selector ||
             selector == ProofModule.close.selector ||
             selector == ProofModule.prune.selector ||
             selector == ProofModule.warmRing.selector ||
@@ -119,6 +121,11 @@ abstract contract Router is RollupConfig {
         if (
             selector == ValidatorModule.register.selector ||
             selector == ValidatorModule.requestExit.selector ||
+            selector == ValidatorModule.rollCall.selector ||
+            selector == ValidatorModule.removeAbsent.selector ||
+            selector == ValidatorModule.absence.selector ||
+            selector == ValidatorModule.mayRegister.selector ||
+            selector == ValidatorModule.activeCount.selector ||
             selector == ValidatorModule.withdrawStake.selector ||
             selector == ValidatorModule.setUpEpoch.selector ||
             selector == ValidatorModule.proposerOf.selector ||
@@ -139,12 +146,32 @@ abstract contract Router is RollupConfig {
             selector == EvidenceModule.invalidate.selector ||
             selector == EvidenceModule.callForCheckpoint.selector ||
             selector == EvidenceModule.slashWithholding.selector ||
+            selector == EvidenceModule.callOf.selector ||
+            selector == EvidenceModule.calledCheckpoint.selector ||
             selector == EvidenceModule.equivocationPenalty.selector ||
             selector == EvidenceModule.publicationPenalty.selector ||
             selector == EvidenceModule.withholdingPenalty.selector ||
             selector == EvidenceModule.reporterReward.selector ||
             selector == EvidenceModule.callWindow.selector
         ) return _evidenceModule;
+        if (
+            selector == GovernanceModule.initialize.selector ||
+            selector == GovernanceModule.setTerm.selector ||
+            selector == GovernanceModule.setVerifier.selector ||
+            selector == GovernanceModule.setAdmitted.selector ||
+            selector == GovernanceModule.setGuardian.selector ||
+            selector == GovernanceModule.setFork.selector ||
+            selector == GovernanceModule.upgradeCore.selector ||
+            selector == GovernanceModule.upgradePortal.selector ||
+            selector == GovernanceModule.overrule.selector ||
+            selector == GovernanceModule.pause.selector ||
+            selector == GovernanceModule.unpause.selector ||
+            selector == GovernanceModule.term.selector ||
+            selector == GovernanceModule.governance.selector ||
+            selector == GovernanceModule.forks.selector ||
+            selector == GovernanceModule.unbackedEther.selector ||
+            selector == GovernanceModule.exitTime.selector
+        ) return _governanceModule;
         return address(0);
     }
 

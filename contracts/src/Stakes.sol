@@ -3,6 +3,7 @@ pragma solidity 0.8.37;
 
 import {Clock} from "./Clock.sol";
 import {RollupStorage} from "./RollupStorage.sol";
+import {Term} from "./Term.sol";
 
 /// Changes of the validator set, and slashing. From genesis on joins and exits wait in a queue and take effect in the
 /// first set-up of a later epoch, so that nobody changes the set knowing the randomness of the next committee.
@@ -18,7 +19,7 @@ abstract contract Stakes is RollupStorage, Clock {
     function _applyChanges(uint256 epoch) internal {
         uint256 next = _appliedChanges;
         uint256 end = _changes.length;
-        uint256 limit = next + _churnLimit;
+        uint256 limit = next + _terms[Term.ChurnLimit];
         if (end > limit) end = limit;
         uint256 first = next;
         for (; next < end; ++next) {
@@ -30,16 +31,17 @@ abstract contract Stakes is RollupStorage, Clock {
         if (next != first) _appliedChanges = next;
     }
 
-    /// Takes basis points of the required stake, or what is left, and starts the exit. Part of it goes to the caller,
-    /// the rest stays locked here.
-    function _slash(address validator, uint256 penalty) internal {
+    /// Takes basis points of the validator's deposit, or what is left. Part of it goes to the caller, the rest stays
+    /// locked here.
+    /// @param ejects Whether the validator's exit begins too.
+    function _slash(address validator, uint256 penalty, bool ejects) internal {
         Validator storage v = _validators[validator];
-        uint256 amount = (_requiredStake * penalty) / BASIS_POINTS;
+        uint256 amount = (v.deposit * penalty) / BASIS_POINTS;
         if (amount > v.stake) amount = v.stake;
-        uint256 reward = (amount * _reporterReward) / BASIS_POINTS;
+        uint256 reward = (amount * _terms[Term.ReporterReward]) / BASIS_POINTS;
         v.stake -= uint96(amount);
         emit ValidatorSlashed(validator, msg.sender, amount, reward);
-        if (v.status == Status.Queued || v.status == Status.Active) _beginExit(validator, v);
+        if (ejects && v.status != Status.Exiting) _beginExit(validator, v);
         if (reward != 0) _send(msg.sender, reward);
     }
 
@@ -48,6 +50,7 @@ abstract contract Stakes is RollupStorage, Clock {
     }
 
     function _beginExit(address validator, Validator storage v) internal {
+        if (v.status == Status.Active) --_activeCount;
         v.status = Status.Exiting;
         emit ValidatorExiting(validator);
         _change(validator, false);
@@ -71,7 +74,11 @@ abstract contract Stakes is RollupStorage, Clock {
         if (join) {
             _set.push(validator);
             v.position = uint32(_set.length);
-            if (v.status == Status.Queued) v.status = Status.Active;
+            if (v.status == Status.Queued) {
+                v.status = Status.Active;
+                ++_activeCount;
+            }
+
             emit ValidatorActivated(validator);
             return;
         }

@@ -7,6 +7,7 @@ import {Module} from "./Module.sol";
 import {Parameters} from "./Parameters.sol";
 import {Signatures} from "./Signatures.sol";
 import {Stakes} from "./Stakes.sol";
+import {Term} from "./Term.sol";
 
 /// Validators, their stake, and the committee of each epoch.
 contract ValidatorModule is Module, Stakes, CommitteeChecks {
@@ -17,31 +18,45 @@ contract ValidatorModule is Module, Stakes, CommitteeChecks {
     error NotActive(address validator);
     error NotWithdrawable(address validator, uint256 withdrawableAt);
     error EpochAlreadySetUp(uint256 epoch);
+    error NotAdmitted(address payer, address validator);
+    error StaleRollCall(uint256 epoch, uint256 currentEpoch);
+    error AlreadyReported(address validator, uint256 reportedAt);
+    error NotReported(address validator);
+    error MayStillAnswer(address validator, uint256 removableAt);
+    error AtTheFloor(uint256 minCommittee);
 
     event ValidatorRegistered(address indexed validator, address indexed withdrawer, uint256 stake);
     event StakeWithdrawn(address indexed validator, address indexed withdrawer, uint256 amount);
     event CommitteeDrawn(uint256 indexed epoch, bytes32 seed, bytes32 commitment, address[] members);
+    event AbsenceReported(address indexed validator, address indexed witness, uint256 removableAt);
+    event AbsenceAnswered(address indexed validator);
+    event AbsentValidatorRemoved(address indexed validator);
 
     bytes32 private constant REGISTRATION_TYPE = keccak256("ValidatorRegistration(address withdrawer)");
+    bytes32 private constant ROLL_CALL_TYPE = keccak256("RollCall(address validator,uint64 epoch)");
 
     bytes32 private immutable _registrationDomain;
+    bytes32 private immutable _rollCallDomain;
 
     constructor(Parameters memory p, Links memory links) Module("ValidatorModule", p, links) {
         _registrationDomain = Signatures.domain("ValidatorRegistration", p.chainId, links.rollup);
+        _rollCallDomain = Signatures.domain("RollCall", p.chainId, links.rollup);
     }
 
     /// Registers the validator whose key signed the withdrawer's address; the stake goes back to the withdrawer and to
-    /// nobody else.
+    /// nobody else. Unless registration is open, the payer or the validator must be on the allow-list.
     function register(address withdrawer, bytes32 r, bytes32 vs) external payable onlyThroughRollup {
-        if (msg.value != _requiredStake) revert WrongStake(msg.value, _requiredStake);
+        if (msg.value != _terms[Term.Stake]) revert WrongStake(msg.value, _terms[Term.Stake]);
         if (withdrawer == address(0)) revert ZeroWithdrawer();
         bytes32 structHash = keccak256(abi.encode(REGISTRATION_TYPE, withdrawer));
         address validator = Signatures.recover(Signatures.digest(_registrationDomain, structHash), r, vs);
         if (validator == address(0)) revert Signatures.BadSignature();
+        if (!mayRegister(msg.sender, validator)) revert NotAdmitted(msg.sender, validator);
         Validator storage v = _validators[validator];
         if (v.status != Status.None) revert AlreadyRegistered(validator);
         v.withdrawer = withdrawer;
         v.stake = uint96(msg.value);
+        v.deposit = uint96(msg.value);
         v.status = Status.Queued;
         emit ValidatorRegistered(validator, withdrawer, msg.value);
         _change(validator, true);
@@ -52,6 +67,44 @@ contract ValidatorModule is Module, Stakes, CommitteeChecks {
         Validator storage v = _validators[validator];
         if (msg.sender != v.withdrawer) revert NotWithdrawer(msg.sender, v.withdrawer);
         if (v.status != Status.Active) revert NotActive(validator);
+        _beginExit(validator, v);
+    }
+
+    /// Reports a validator absent, with the signature of another active validator, or answers such a report, with the
+    /// validator's own signature. Anyone may send it. After an answer nobody can report the validator for one window,
+    /// which bounds the gas that false reports cost it.
+    /// @param epoch The current one or the one before, so that an old signature shows nothing.
+    function rollCall(address validator, uint64 epoch, bytes32 r, bytes32 vs) external onlyThroughRollup {
+        uint256 current = _currentEpoch();
+        if (epoch > current || current - epoch > 1) revert StaleRollCall(epoch, current);
+        Validator storage v = _validators[validator];
+        if (v.status != Status.Active) revert NotActive(validator);
+        bytes32 structHash = keccak256(abi.encode(ROLL_CALL_TYPE, validator, epoch));
+        address signer = Signatures.recover(Signatures.digest(_rollCallDomain, structHash), r, vs);
+        if (signer == validator) {
+            if (!v.isMissing) revert NotReported(validator);
+            emit AbsenceAnswered(validator);
+        } else {
+            if (_validators[signer].status != Status.Active) revert NotActive(signer);
+            uint256 window = _terms[Term.AbsenceWindow];
+            if (v.isMissing || (v.rollCallAt != 0 && block.timestamp < v.rollCallAt + window))
+                revert AlreadyReported(validator, v.rollCallAt);
+            emit AbsenceReported(validator, signer, block.timestamp + window);
+        }
+
+        v.isMissing = signer != validator;
+        v.rollCallAt = uint40(block.timestamp);
+    }
+
+    /// Begins the exit of a validator that has not answered a report, by anyone. It keeps its whole stake.
+    function removeAbsent(address validator) external onlyThroughRollup {
+        Validator storage v = _validators[validator];
+        if (v.status != Status.Active) revert NotActive(validator);
+        if (!v.isMissing) revert NotReported(validator);
+        uint256 removableAt = v.rollCallAt + _terms[Term.AbsenceWindow];
+        if (block.timestamp < removableAt) revert MayStillAnswer(validator, removableAt);
+        if (_activeCount <= _terms[Term.MinCommittee]) revert AtTheFloor(_terms[Term.MinCommittee]);
+        emit AbsentValidatorRemoved(validator);
         _beginExit(validator, v);
     }
 
@@ -75,9 +128,11 @@ contract ValidatorModule is Module, Stakes, CommitteeChecks {
         if (_epochsSetUp > epoch) revert EpochAlreadySetUp(epoch);
         _epochsSetUp = epoch + 1;
         _applyChanges(epoch);
-        if (_set.length < _committeeSize) return;
+        if (_set.length < _terms[Term.MinCommittee]) return;
         for (uint256 drawn = epoch; drawn <= epoch + _committeeLag; ++drawn) {
-            if (_committees[drawn] == 0) _draw(drawn);
+            if (_committees[drawn] != 0) continue;
+            _draw(drawn);
+            if (drawn < epoch + 2 && drawn < epoch + _committeeLag) _drawnLate[drawn] = true;
         }
     }
 
@@ -96,6 +151,21 @@ contract ValidatorModule is Module, Stakes, CommitteeChecks {
     ) external view returns (address withdrawer, uint96 stake, uint32 position, uint64 withdrawableAt, Status status) {
         Validator storage v = _validators[validator];
         return (v.withdrawer, v.stake, v.position, v.withdrawableAt, v.status);
+    }
+
+    /// Whether a validator has yet to answer a report, and when it was last reported or answered.
+    function absence(address validator) external view returns (bool isMissing, uint256 rollCallAt) {
+        Validator storage v = _validators[validator];
+        return (v.isMissing && v.status == Status.Active, v.rollCallAt);
+    }
+
+    function mayRegister(address payer, address validator) public view returns (bool) {
+        return _terms[Term.OpenRegistration] != 0 || _admitted[payer] || _admitted[validator];
+    }
+
+    /// Validators in the set that have not begun to exit.
+    function activeCount() external view returns (uint256) {
+        return _activeCount;
     }
 
     function validatorCount() external view returns (uint256) {
@@ -117,11 +187,11 @@ contract ValidatorModule is Module, Stakes, CommitteeChecks {
     }
 
     function requiredStake() external view returns (uint256) {
-        return _requiredStake;
+        return _terms[Term.Stake];
     }
 
     function churnLimit() external view returns (uint256) {
-        return _churnLimit;
+        return _terms[Term.ChurnLimit];
     }
 
     function exitDelay() external view returns (uint256) {
@@ -139,7 +209,7 @@ contract ValidatorModule is Module, Stakes, CommitteeChecks {
     function _draw(uint256 epoch) private {
         bytes32 seed = keccak256(abi.encode(epoch, block.prevrandao));
         uint256 count = _set.length;
-        uint256 size = _committeeSize;
+        uint256 size = count < _committeeSize ? count : _committeeSize;
         address[] memory members = new address[](size);
         // Fisher-Yates, only as far as needed. Zero stands for a place that was not touched and still holds its own
         // index.

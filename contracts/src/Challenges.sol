@@ -1,0 +1,55 @@
+// SPDX-License-Identifier: Apache-2.0
+pragma solidity 0.8.37;
+
+import {CheckpointChain} from "./CheckpointChain.sol";
+
+/// Which proofs may pay. A veto takes no checkpoint back, since one key could then undo final transactions. It stops
+/// the payouts under its proof and under all later ones, which build on it.
+abstract contract Challenges is CheckpointChain {
+    error NotProven(uint256 number);
+    error NoVeto(address verifier);
+
+    event VetoLifted(address indexed verifier);
+
+    function _liftVeto(address verifier) internal {
+        uint256 place = _vetoOf(verifier);
+        if (place == _vetoes.length) revert NoVeto(verifier);
+        _vetoes[place] = _vetoes[_vetoes.length - 1];
+        _vetoes.pop();
+        _vetoLiftedAt = block.timestamp;
+        emit VetoLifted(verifier);
+    }
+
+    /// The place of a verifier's veto; the number of vetoes where it has none.
+    function _vetoOf(address verifier) internal view returns (uint256 place) {
+        while (place < _vetoes.length && _vetoes[place].verifier != verifier) ++place;
+    }
+
+    /// @return count The number of proofs below every veto.
+    /// @return since When the oldest veto of the next proof was cast, in seconds since 1970; zero without a veto.
+    function _unvetoed() internal view returns (uint256 count, uint256 since) {
+        count = _proofs.length;
+        for (uint256 i; i < _vetoes.length; ++i) {
+            Veto storage veto = _vetoes[i];
+            if (veto.proof < count || (veto.proof == count && veto.castAt < since)) {
+                (count, since) = (veto.proof, veto.castAt);
+            }
+        }
+    }
+
+    /// The index of the proof that covers a checkpoint.
+    function _proofOf(uint256 number) internal view returns (uint256 low) {
+        uint256 high = _proofs.length;
+        if (number == 0 || high == 0 || number > _proofs[high - 1].to) revert NotProven(number);
+        while (low < high) {
+            uint256 middle = (low + high) / 2;
+            if (_proofs[middle].to < number) low = middle + 1;
+            else high = middle;
+        }
+    }
+
+    /// After the end of the chain nothing about its proofs or rules changes: users claim under the state at its end.
+    function _checkOpen() internal view {
+        if (_tips >= CLOSED) revert ChainClosed((_tips >> 120) & FIELD_MASK);
+    }
+}
