@@ -109,6 +109,26 @@ internal static class OptionValues
             ? Refuse<Protocol.Primitives.Address>(result, rule)
             : address;
 
+    /// <summary>Reads the addresses of an option that can be repeated.</summary>
+    /// <param name="result">The option's texts.</param>
+    /// <returns>The addresses; null with an error where one is none.</returns>
+    public static Protocol.Primitives.Address[]? Accounts(ArgumentResult result)
+    {
+        List<Protocol.Primitives.Address> accounts = [];
+        foreach (Token token in result.Tokens)
+        {
+            if (Addresses.Read(token.Value, out Protocol.Primitives.Address account) is { } rule)
+            {
+                result.AddError($"{(result.Parent as OptionResult)?.Option.Name} is '{token.Value}'; it is {rule}.");
+                return null;
+            }
+
+            accounts.Add(account);
+        }
+
+        return [.. accounts];
+    }
+
     /// <summary>Reads the address of an account that is to get funds.</summary>
     /// <param name="result">The option's text.</param>
     /// <returns>The address; null with an error where it is none, or the zero address.</returns>

@@ -39,29 +39,15 @@ internal static class DeployCommand
         Option<TimeSpan?> batchInterval = IngestOptions.BatchInterval();
         Option<BatchScheme?> batchSignatures = IngestOptions.BatchSignatures();
         Option<int?> epochSlots = new("--epoch-slots") { Description = "Slots per epoch, 1 to 1024; one proof covers an epoch (default: 4)", CustomParser = result => OptionValues.Number(result, 1, 1024) };
-        Option<int?> proofWindow = new("--proof-window") { Description = "Proof window: how many epochs after its end an epoch can still be proven (default: 30)", CustomParser = result => OptionValues.Number(result, 1, 1_000_000) };
+        Option<int?> proofWindow = new("--proof-window") { Description = "Proof window: how many epochs after its end an epoch can still be proven (default: those of two days)", CustomParser = result => OptionValues.Number(result, 1, 1_000_000) };
         Option<TimeSpan?> withdrawalDelay = new("--withdrawal-delay") { Description = "Time from a withdrawal's proof on L1 to its payment (default: 60m)", CustomParser = OptionValues.Duration };
-        Option<TimeSpan?> closeDelay = new("--close-delay") { Description = "Time without a proof after which anyone may end the chain; at least the proof window plus one epoch (default: 30 days)", CustomParser = OptionValues.Duration };
-        Option<int?> withholding = new("--withholding-penalty") { Description = "Share of stake that a proposer loses for withholding a locked checkpoint that was called for on L1, in basis points; 0 for none (default: 1700)", CustomParser = result => OptionValues.Number(result, 0, 10_000) };
+        Option<TimeSpan?> closeDelay = new("--close-delay") { Description = "Time without a proof after which anyone may end the chain; at least the proof window plus one epoch (default: 14d)", CustomParser = OptionValues.Duration };
+        Option<int?> withholding = new("--withholding-penalty") { Description = "Share of stake that a proposer loses for passing by a locked checkpoint that was called for on L1, in basis points; 0 for none (default: 1700)", CustomParser = result => OptionValues.Number(result, 0, 10_000) };
         Option<Address[]> fund = new("--fund")
         {
-            Description = "Account that gets 10000 ETH in the L2 genesis; can be repeated",
-            CustomParser = result =>
-            {
-                List<Address> accounts = [];
-                foreach (System.CommandLine.Parsing.Token token in result.Tokens)
-                {
-                    if (Addresses.Read(token.Value, out Address account) is { } rule)
-                    {
-                        result.AddError($"--fund is '{token.Value}'; it is {rule}.");
-                        return null;
-                    }
-
-                    accounts.Add(account);
-                }
-
-                return [.. accounts];
-            },
+            Description = "For tests: an account that gets 10000 ETH in the L2 genesis, which nothing on L1 backs; "
+                + "can be repeated",
+            CustomParser = OptionValues.Accounts,
         };
         Option<L1Network?> network = new("--network")
         {
@@ -77,12 +63,14 @@ internal static class DeployCommand
         Option<bool> json = CommonOptions.Json();
         Command command = new(
             "deploy",
-            $"Deploys a rollup's contracts on an L1, registers its validators, and writes the data folder with which {Launcher.Node} --l1 URL --data FOLDER runs it. The paying key comes from --keystore or {L1Options.PayerVariable}. It needs 1 ETH of stake for each validator, 30 ETH for publisher, keeper and prover, and gas. Exit code 2: the rollup is not deployed. The same command resumes an interrupted deployment.")
+            $"Deploys a rollup's contracts on an L1, registers its validators, and writes the data folder with which {Launcher.Node} --l1 URL --data FOLDER runs it. The paying key comes from --keystore or {L1Options.PayerVariable}. It needs the stake of each validator, 30 ETH for publisher, keeper and prover, and gas. On a development chain (id 31337 or 1337) the default periods are seconds. Exit code 2: the rollup is not deployed. The same command resumes an interrupted deployment.")
         {
             l1, data, chainId, committee, profile, l1Block, slot, chunk, maxGas, maxData, maxBlobs, ingest, batchInterval, batchSignatures,
             epochSlots, proofWindow, withdrawalDelay, closeDelay, withholding, fund, network, dryRun,
             keystore, password, json,
         };
+        SafeguardOptions safeguards = new();
+        safeguards.AddTo(command);
         command.SetAction(async (arguments, cancellationToken) =>
         {
             RollupPlan plan = RollupPlan.On(arguments.GetValue(l1Block) ?? RollupPlan.EthereumSlot);
@@ -98,12 +86,13 @@ internal static class DeployCommand
                 BatchInterval = arguments.GetValue(batchInterval),
                 BatchScheme = arguments.GetValue(batchSignatures),
                 EpochSlots = (uint)(arguments.GetValue(epochSlots) ?? (int)plan.EpochSlots),
-                ProofWindow = (uint)(arguments.GetValue(proofWindow) ?? (int)plan.ProofWindow),
                 CloseDelay = arguments.GetValue(closeDelay) ?? plan.CloseDelay,
                 WithholdingPenalty = (ushort)(arguments.GetValue(withholding) ?? plan.WithholdingPenalty),
                 WithdrawalDelay = arguments.GetValue(withdrawalDelay) ?? plan.WithdrawalDelay,
                 Accounts = [.. (arguments.GetValue(fund) ?? []).Distinct().Select(static account => new GenesisAccount(account, Funds))],
             };
+            plan = arguments.GetValue(proofWindow) is { } epochs ? plan with { ProofWindow = (uint)epochs } : plan;
+            plan = safeguards.ApplyTo(plan, arguments);
             if (!Fits(terminal, plan, arguments.GetValue(network)))
             {
                 return CloudCommand.Unusable;
@@ -121,6 +110,13 @@ internal static class DeployCommand
                     .ConfigureAwait(false) is { } refused)
             {
                 return refused;
+            }
+
+            if (!plan.UnbackedEther.IsZero)
+            {
+                terminal.Warn(
+                    $"--fund creates {plan.Accounts.Length * 10_000} ETH that nothing on L1 backs, and whoever holds "
+                    + "them can withdraw other users' deposits; for real money, fund accounts with cloud deposit");
             }
 
             DirectoryInfo folder = arguments.GetRequiredValue(data);
@@ -155,7 +151,7 @@ internal static class DeployCommand
 
         if (plan.Check() is { IsEmpty: false } faults)
         {
-            terminal.Fail($"these options are incompatible: {string.Join(' ', faults)}", "change --slot, --chunk, --l1-block, --profile, --committee or --epoch-slots");
+            terminal.Fail($"these options are incompatible: {string.Join(' ', faults)}", "change --slot, --chunk, --l1-block, --profile, --committee, --epoch-slots or the option of that value");
             return false;
         }
 
@@ -269,6 +265,7 @@ internal static class DeployCommand
                 rollup = deployment.Genesis.Rollup.ToString(),
                 portal = deployment.Portal?.ToString(),
                 verifier = deployment.Verifier.ToString(),
+                governor = deployment.Governor?.ToString(),
                 deploymentBlock = deployment.DeploymentBlock,
                 deploymentHash = deployment.DeploymentHash.ToString(),
                 genesis = deployment.Genesis.Timing.Genesis,

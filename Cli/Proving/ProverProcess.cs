@@ -92,7 +92,7 @@ internal static class ProverProcess
         using StoredWatcher watcher = StoredWatcher.Open(
             Path.Combine(settings.Data.FullName, StoredWatcher.FolderName),
             client,
-            RebuiltRollup.WatcherOptionsOf(deployment, deployed.GenesisHash));
+            RebuiltRollup.WatcherOptionsOf(deployment, deployed.Version < 3 ? deployed.GenesisHash : default));
         Follower follower = RebuiltRollup.Follow(deployment, watcher, blobs, world, new SenderCache(), time);
         L1Sender? sender = settings.PayerVariable is { } variable
             ? new L1Sender(client, Loaded(LocalSigner.FromEnvironment(variable, Environment.GetEnvironmentVariable), "--payer-env"), chainId, SubmitLimit, Rest, time)
@@ -105,6 +105,7 @@ internal static class ProverProcess
             Provers = deployed.Provers,
             Threshold = deployed.Threshold,
             Clock = deployed.Clock,
+            Version = deployed.Version,
         };
         terminal.Output.WriteLine($"prover {key.Address} of {deployed.Threshold} out of {deployed.Provers.Length}, rollup {rollup} on chain {chainId}, data in {settings.Data.FullName}");
         await StepAsync(new Prover(follower, key, new FileBlobStore(settings.Shares.FullName), sender, options), settings.Until, terminal, cancellationToken).ConfigureAwait(false);

@@ -5,9 +5,10 @@ namespace Cloud.Protocol.Time;
 /// <summary>Durations as people write them.</summary>
 public static class Durations
 {
-    private static readonly (string Unit, double Seconds)[] Units = [("ms", 0.001), ("s", 1), ("m", 60), ("h", 3600)];
+    private static readonly (string Unit, double Seconds)[] Units =
+        [("ms", 0.001), ("s", 1), ("m", 60), ("h", 3600), ("d", 86_400)];
 
-    /// <summary>Reads a duration such as <c>200ms</c>, <c>12s</c>, <c>1.5m</c> or <c>2h</c>.</summary>
+    /// <summary>Reads a duration such as <c>200ms</c>, <c>12s</c>, <c>1.5m</c>, <c>2h</c> or <c>3d</c>.</summary>
     /// <param name="text">Any text.</param>
     /// <param name="duration">The duration.</param>
     /// <returns>False where the text is none, or zero.</returns>

@@ -27,23 +27,11 @@ public sealed record CheckpointLock(Committee Committee, BlobAttestations Votes,
     private const int BytesBehindHeader = 41;
 
     /// <summary>The encoding of a call without a lock.</summary>
-    internal static AbiTuple None { get; } = Encode([], default, [], [], new AbiTuple());
+    internal static AbiTuple None { get; } = AddQuorum(new AbiTuple(), [], 0, []).AddBytes([]).AddArray(new AbiTuple());
 
-    internal AbiTuple Encode()
-    {
-        byte[] signatures = new byte[Votes.Signatures.Length * CompactSignature.Length];
-        for (int i = 0; i < Votes.Signatures.Length; i++)
-        {
-            Votes.Signatures[i].CopyTo(signatures.AsSpan(i * CompactSignature.Length));
-        }
-
-        UInt256 signers = new((ulong)Votes.Signers, (ulong)(Votes.Signers >> 64), 0, 0);
-        return Replaced is { } replaced
-            ? Encode(Committee.Members, signers, signatures, [.. replaced.Header.Encode(), .. new byte[BytesBehindHeader]], new AbiTuple().Add(replaced.Tip.Encode()).Add(replaced.Below.Encode()))
-            : Encode(Committee.Members, signers, signatures, [], new AbiTuple());
-    }
-
-    private static AbiTuple Encode(IEnumerable<Address> committee, in UInt256 signers, ReadOnlySpan<byte> signatures, ReadOnlySpan<byte> header, AbiTuple records)
+    /// <summary>Appends the fields that a lock and a certificate share: members, signers and signatures.</summary>
+    internal static AbiTuple AddQuorum(
+        AbiTuple fields, IEnumerable<Address> committee, UInt128 signers, IReadOnlyList<CompactSignature> signatures)
     {
         AbiTuple members = new();
         foreach (Address member in committee)
@@ -51,6 +39,21 @@ public sealed record CheckpointLock(Committee Committee, BlobAttestations Votes,
             members.Add(member);
         }
 
-        return new AbiTuple().AddArray(members).Add(signers).AddBytes(signatures).AddBytes(header).AddArray(records);
+        byte[] packed = new byte[signatures.Count * CompactSignature.Length];
+        for (int i = 0; i < signatures.Count; i++)
+        {
+            signatures[i].CopyTo(packed.AsSpan(i * CompactSignature.Length));
+        }
+
+        return fields.AddArray(members).Add(new UInt256((ulong)signers, (ulong)(signers >> 64), 0, 0)).AddBytes(packed);
+    }
+
+    internal AbiTuple Encode()
+    {
+        AbiTuple fields = AddQuorum(new AbiTuple(), Committee.Members, Votes.Signers, Votes.Signatures);
+        return Replaced is { } replaced
+            ? fields.AddBytes([.. replaced.Header.Encode(), .. new byte[BytesBehindHeader]])
+                .AddArray(new AbiTuple().Add(replaced.Tip.Encode()).Add(replaced.Below.Encode()))
+            : fields.AddBytes([]).AddArray(new AbiTuple());
     }
 }

@@ -76,8 +76,13 @@ public sealed class ContractArtifact
     /// <summary>A token of L1 on the L2.</summary>
     public static ContractArtifact BridgedToken { get; } = Load("BridgedToken");
 
+    /// <summary>The timelock through which a rollup changes.</summary>
+    public static ContractArtifact Governor => Load("Governor");
+
     /// <summary>The rollup of version 2, which is one contract.</summary>
     internal static ContractArtifact RollupVersion2 => Load("Rollup.2");
+
+    internal static ContractArtifact RollupCreator => Load("RollupCreator");
 
     /// <summary>What a creating transaction carries in front of the constructor's arguments.</summary>
     public Bytes CreationCode { get; }
@@ -103,7 +108,13 @@ public sealed class ContractArtifact
     public ContractError? Explain(Bytes data) =>
         data.Length >= 4 && _errors.TryGetValue(Hex.Encode(data.Span[..4]), out AbiError? error) ? error.Read(data.Span[4..]) : null;
 
-    internal static ContractArtifact Of(RollupPart part) => Load(part.ToString());
+    internal static ContractArtifact Of(RollupPart part) => Load(part switch
+    {
+        RollupPart.PortalCode => "Portal",
+        RollupPart.Core => "Rollup",
+        RollupPart.Portal or RollupPart.Rollup => "UpgradeableProxy",
+        _ => part.ToString(),
+    });
 
     private static ContractArtifact Load(string name) => Loaded.GetOrAdd(name, Read);
 

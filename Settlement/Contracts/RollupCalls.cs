@@ -4,6 +4,7 @@ using Cloud.Protocol.Committees;
 using Cloud.Protocol.Locks;
 using Cloud.Protocol.Messages;
 using Cloud.Protocol.Primitives;
+using Cloud.Settlement.Blobs;
 
 namespace Cloud.Settlement.Contracts;
 
@@ -120,7 +121,7 @@ public static class RollupCalls
             .AddArray(members).AddBytes(accusation.Commitment.Span).Add(accusation.Member).AddArray(openings)));
     }
 
-    /// <summary>Proves the checkpoints after the proven one up to a number.</summary>
+    /// <summary>Proves the checkpoints after the proven one up to a number, on versions 1 and 2.</summary>
     /// <param name="to">The number.</param>
     /// <param name="last">That checkpoint.</param>
     /// <param name="next">The one after it; null where there is none.</param>
@@ -129,7 +130,27 @@ public static class RollupCalls
     public static Bytes SubmitProof(ulong to, CheckpointRecord last, CheckpointRecord? next, ReadOnlySpan<byte> proof)
     {
         ArgumentNullException.ThrowIfNull(last);
-        return Call("submitProof", new AbiTuple().Add(to).Add(last.Encode()).Add((next ?? CheckpointRecord.Genesis(default)).Encode()).AddBytes(proof));
+        return ProofOf(to, last, next, proof).EncodeCall(ContractArtifact.RollupVersion2.Selector("submitProof").Span);
+    }
+
+    /// <summary>Proves the checkpoints after the proven one up to a number, from version 3 on.</summary>
+    /// <param name="to">The number.</param>
+    /// <param name="last">That checkpoint.</param>
+    /// <param name="next">The one after it; null where there is none.</param>
+    /// <param name="proof">For the verifier.</param>
+    /// <param name="committee">The committee of the last one's epoch.</param>
+    /// <param name="attestations">Its quorum's attestations of the last one.</param>
+    /// <returns>Calldata.</returns>
+    public static Bytes SubmitProof(
+        ulong to, CheckpointRecord last, CheckpointRecord? next, ReadOnlySpan<byte> proof, Committee committee,
+        BlobAttestations attestations)
+    {
+        ArgumentNullException.ThrowIfNull(last);
+        ArgumentNullException.ThrowIfNull(committee);
+        ArgumentNullException.ThrowIfNull(attestations);
+        AbiTuple certificate = CheckpointLock.AddQuorum(
+            new AbiTuple().Add(committee.Seed), committee.Members, attestations.Signers, attestations.Signatures);
+        return Call("submitProof", ProofOf(to, last, next, proof).Add(certificate));
     }
 
     /// <summary>Slashes the signer of two contradictory messages.</summary>
@@ -266,6 +287,11 @@ public static class RollupCalls
     /// <param name="argument">The hash.</param>
     /// <returns>Calldata.</returns>
     public static Bytes Query(string function, in Hash256 argument) => Call(function, new AbiTuple().Add(argument));
+
+    private static AbiTuple ProofOf(
+        ulong to, CheckpointRecord last, CheckpointRecord? next, ReadOnlySpan<byte> proof) =>
+        new AbiTuple().Add(to).Add(last.Encode()).Add((next ?? CheckpointRecord.Genesis(default)).Encode())
+            .AddBytes(proof);
 
     private static byte[] DataOf(ReadOnlySpan<byte> header, ulong depositCount, ReadOnlySpan<byte> proposerProof)
     {

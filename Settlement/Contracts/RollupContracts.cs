@@ -6,21 +6,26 @@ using Cloud.Settlement.L1;
 namespace Cloud.Settlement.Contracts;
 
 /// <summary>The parts of a rollup that are deployed so far, and the transactions that deploy the others.</summary>
-/// <param name="Addresses">Where each deployed part is.</param>
-internal sealed record RollupContracts(ImmutableDictionary<RollupPart, Address> Addresses)
+/// <param name="L1ChainId">The L1 that they are on.</param>
+internal sealed record RollupContracts(ulong L1ChainId)
 {
-    internal static RollupContracts None { get; } = new(ImmutableDictionary<RollupPart, Address>.Empty);
-
     internal static ImmutableArray<RollupPart> Order { get; } = [.. Enum.GetValues<RollupPart>()];
 
-    /// <summary>The core's address, known once the factory is deployed: that of the factory's first creation.</summary>
+    /// <summary>Where each deployed part is.</summary>
+    internal ImmutableDictionary<RollupPart, Address> Addresses { get; init; } =
+        ImmutableDictionary<RollupPart, Address>.Empty;
+
+    /// <summary>The rollup's address, known once the factory is deployed (contracts/src/RollupFactory.sol).</summary>
     internal Address Rollup
     {
         get
         {
-            // RLP of the factory's address and the nonce 1.
-            byte[] creation = [0xd6, 0x94, .. Addresses[RollupPart.RollupFactory].ToArray(), 0x01];
-            return new Address(Keccak256.Hash(creation).ToArray().AsSpan(Hash256.Length - Address.Length));
+            Hash256 code = Keccak256.Hash(ContractArtifact.RollupCreator.CreationCode.Span);
+            byte[] saltAndCode = new AbiTuple().Add(L1ChainId).Add(code).Encode();
+            Address creator = AddressOf([0xff, .. Addresses[RollupPart.RollupFactory].ToArray(), .. saltAndCode]);
+
+            // RLP of the creator's address and the nonce 1.
+            return AddressOf([0xd6, 0x94, .. creator.ToArray(), 0x01]);
         }
     }
 
@@ -32,11 +37,18 @@ internal sealed record RollupContracts(ImmutableDictionary<RollupPart, Address> 
         {
             RollupPart.FaultJudge => new AbiTuple().Add(parameters.ChainId),
             RollupPart.RollupFactory => new AbiTuple(),
-            RollupPart.Portal => new AbiTuple().Add(Rollup).Add(parameters.WithdrawalDelay),
+            RollupPart.PortalCode => new AbiTuple().Add(Rollup).Add(parameters.WithdrawalDelay),
+
+            // The proxy insists on a first call, and the portal has nothing to initialise.
+            RollupPart.Portal => ProxyOf(RollupPart.PortalCode, ContractArtifact.Portal.Selector("rollup")),
             RollupPart.AttestationJudge => new AbiTuple().Add(parameters.ChainId).Add(Rollup),
-            RollupPart.Rollup => WithLinks(parameters)
+            RollupPart.Governor => new AbiTuple().Add(parameters.Owner).Add(parameters.GovernanceDelay),
+            RollupPart.Core => WithLinks(parameters)
                 .Add(Addresses[RollupPart.ValidatorModule]).Add(Addresses[RollupPart.InboxModule])
-                .Add(Addresses[RollupPart.ProofModule]).Add(Addresses[RollupPart.EvidenceModule]),
+                .Add(Addresses[RollupPart.ProofModule]).Add(Addresses[RollupPart.EvidenceModule])
+                .Add(Addresses[RollupPart.GovernanceModule]),
+            RollupPart.Rollup => ProxyOf(
+                RollupPart.Core, parameters.ToAbi().EncodeCall(ContractArtifact.Rollup.Selector("initialize").Span)),
             _ => WithLinks(parameters),
         };
         byte[] code = [.. ContractArtifact.Of(part).CreationCode.Span, .. arguments.Encode()];
@@ -50,11 +62,19 @@ internal sealed record RollupContracts(ImmutableDictionary<RollupPart, Address> 
     }
 
     /// <summary>Adds a part by the receipt of its <see cref="Creation"/>.</summary>
-    internal RollupContracts With(RollupPart part, L1Receipt receipt) =>
-        new(Addresses.SetItem(part, part == RollupPart.Rollup ? Rollup : receipt.ContractAddress!.Value));
+    internal RollupContracts With(RollupPart part, L1Receipt receipt) => this with
+    {
+        Addresses = Addresses.SetItem(part, part == RollupPart.Rollup ? Rollup : receipt.ContractAddress!.Value),
+    };
+
+    private static Address AddressOf(ReadOnlySpan<byte> creation) =>
+        new(Keccak256.Hash(creation).ToArray().AsSpan(Hash256.Length - Address.Length));
+
+    private AbiTuple ProxyOf(RollupPart code, Bytes firstCall) =>
+        new AbiTuple().Add(Addresses[code]).AddBytes(firstCall.Span);
 
     /// <summary>The structs Parameters and Links, whose fields all have a fixed size and so stand in a row.</summary>
     private AbiTuple WithLinks(RollupParameters parameters) => parameters.ToAbi()
-        .Add(Rollup).Add(Addresses[RollupPart.Portal])
-        .Add(Addresses[RollupPart.AttestationJudge]).Add(Addresses[RollupPart.FaultJudge]);
+        .Add(Rollup).Add(Addresses[RollupPart.Portal]).Add(Addresses[RollupPart.AttestationJudge])
+        .Add(Addresses[RollupPart.FaultJudge]).Add(Addresses[RollupPart.Governor]);
 }

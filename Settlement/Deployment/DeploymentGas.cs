@@ -1,6 +1,7 @@
 using Cloud.Settlement.Contracts;
 using Cloud.Settlement.L1;
 using Cloud.Settlement.Publishing;
+using Cloud.Silo.Rollups;
 
 namespace Cloud.Settlement.Deployment;
 
@@ -28,11 +29,13 @@ internal sealed record DeploymentGas(
     ulong Drawing,
     ulong DrawnMember)
 {
-    /// <summary>The provers' list has a length and one address.</summary>
-    private const ulong SlotsOfVerifier = 2;
+    /// <summary>
+    /// The code's address, the tips, checkpoint 0, the price, the verifier, the allow-list, the terms.
+    /// </summary>
+    private const ulong SlotsOfRollup = 16;
 
-    /// <summary>The tips, the price of deposits, and checkpoint 0.</summary>
-    private const ulong SlotsOfCore = 3;
+    /// <summary>The delay, the owner, and four roles.</summary>
+    private const ulong SlotsOfGovernor = 6;
 
     private static readonly DeploymentGas Osaka =
         new(21_000, 60_000, 219, 22_500, 107_000, 151_000, 151_000, 135_000, 7_500);
@@ -42,19 +45,26 @@ internal sealed record DeploymentGas(
 
     internal static DeploymentGas Of(L1Fork fork) => fork == L1Fork.Osaka ? Osaka : Amsterdam;
 
-    internal ulong For(DeploymentStep step, int committeeSize) => step switch
+    internal ulong For(DeploymentStep step, RollupPlan plan) => step switch
     {
         DeploymentStep.Fund => Funding,
         DeploymentStep.FundDeposits => GasLimits.Transfer,
-        DeploymentStep.Verifier => For(ContractArtifact.AttestedVerifier) + (SlotsOfVerifier * NewSlot),
-        DeploymentStep.Create { Part: RollupPart.Rollup } => For(ContractArtifact.Rollup) + (SlotsOfCore * NewSlot),
-        DeploymentStep.Create create => For(ContractArtifact.Of(create.Part)),
+        DeploymentStep.Verifier =>
+            For(ContractArtifact.AttestedVerifier) + ((1 + (ulong)plan.Safeguards.ProverCount) * NewSlot),
+        DeploymentStep.Create create => For(ContractArtifact.Of(create.Part)) + create.Part switch
+        {
+            RollupPart.RollupFactory => For(ContractArtifact.RollupCreator),
+            RollupPart.Portal => NewSlot,
+            RollupPart.Governor => SlotsOfGovernor * NewSlot,
+            RollupPart.Rollup => SlotsOfRollup * NewSlot,
+            _ => 0,
+        },
 
-        // The first one also writes the length of the set.
-        DeploymentStep.Register register => Registration + (register.Index == 0 ? NewSlot : 0),
+        // The first one also writes the length of the set, and the count of active validators.
+        DeploymentStep.Register register => Registration + (register.Index == 0 ? 2 * NewSlot : 0),
         DeploymentStep.Warm warm => (warm.To - warm.From) * NewSlot,
         DeploymentStep.Deposit deposit => deposit.Index == 0 ? FirstDeposit : Deposit,
-        DeploymentStep.Draw => Drawing + ((ulong)committeeSize * DrawnMember),
+        DeploymentStep.Draw => Drawing + (2 * NewSlot) + ((ulong)plan.CommitteeSize * DrawnMember),
         _ => throw new InvalidOperationException($"Unknown step {step}."),
     };
 

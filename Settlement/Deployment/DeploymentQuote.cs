@@ -37,6 +37,8 @@ public sealed record DeploymentQuote(L1Fork Fork, UInt256 GasPrice, ImmutableArr
                 .TryGet(out L1Block? head, out L1Failure? failure)
             || !(await client.GetPriorityFeeAsync(cancellationToken).ConfigureAwait(false))
                 .TryGet(out UInt256 tip, out failure)
+            || !(await client.GetChainIdAsync(cancellationToken).ConfigureAwait(false))
+                .TryGet(out ulong l1ChainId, out failure)
             || head is null)
         {
             return new L1Result<DeploymentQuote>.Failed(
@@ -44,12 +46,12 @@ public sealed record DeploymentQuote(L1Fork Fork, UInt256 GasPrice, ImmutableArr
         }
 
         DeploymentGas gas = DeploymentGas.Of(head.Fork);
-        ImmutableArray<DeploymentStep> steps = DeploymentStep.Of(plan);
+        ImmutableArray<DeploymentStep> steps = DeploymentStep.Of(plan.For(l1ChainId));
         int done = DeploymentRecord.Load(dataFolder)?.MinedSteps ?? 0;
         return new L1Result<DeploymentQuote>.Ok(new DeploymentQuote(
             head.Fork,
             head.BaseFeePerGas + new PublishingPolicy().TipFor(new MarketFees(head.BaseFeePerGas, tip, default)),
-            [.. steps.Skip(done).Select(step => new Line(step.Name, gas.For(step, plan.CommitteeSize), step.Value))]));
+            [.. steps.Skip(done).Select(step => new Line(step.Name, gas.For(step, plan), step.Value))]));
     }
 
     /// <summary>One transaction.</summary>

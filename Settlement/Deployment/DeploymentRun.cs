@@ -41,11 +41,11 @@ internal sealed class DeploymentRun(
 
     internal DeploymentRecord Record { get; private set; } = record;
 
-    internal RollupContracts Contracts { get; private set; } = RollupContracts.None;
+    internal RollupContracts Contracts { get; private set; } = new(record.L1ChainId);
 
     internal Address Verifier { get; private set; }
 
-    /// <summary>The receipt of the core's creation.</summary>
+    /// <summary>The receipt of the rollup's creation.</summary>
     internal L1Receipt? Creation { get; private set; }
 
     /// <summary>Whether a transaction of this deployment is or may be mined.</summary>
@@ -53,7 +53,11 @@ internal sealed class DeploymentRun(
 
     /// <summary>Before genesis is fixed, the parts read only parameters that do not depend on it.</summary>
     private RollupParameters Parameters =>
-        plan.ParametersFrom(DateTimeOffset.FromUnixTimeSeconds(Record.Genesis ?? int.MaxValue), Verifier);
+        plan.ParametersFrom(DateTimeOffset.FromUnixTimeSeconds(Record.Genesis ?? int.MaxValue), Verifier) with
+        {
+            Registrar = payer.Address,
+            Owner = plan.Safeguards.IsRenounced ? default : plan.Owner ?? payer.Address,
+        };
 
     /// <summary>What must stay the same once a contract has the parameters.</summary>
     internal static Hash256 HashOf(RollupPlan plan, RollupKeys keys, long genesis)
@@ -69,12 +73,13 @@ internal sealed class DeploymentRun(
             values.Add(to).Add(value);
         }
 
-        if (plan.Owner is { } owner)
+        foreach (Address prover in plan.Safeguards.Provers)
         {
-            values.Add(owner);
+            values.Add(prover);
         }
 
-        return Keccak256.Hash(values.Encode());
+        values.Add((ulong)plan.Safeguards.NeededProvers).Add(plan.Owner ?? default);
+        return Keccak256.Hash(values.Add(plan.Safeguards.IsRenounced ? 1UL : 0UL).Encode());
     }
 
     /// <summary>Sends what is not mined yet.</summary>
@@ -171,7 +176,9 @@ internal sealed class DeploymentRun(
     {
         DeploymentStep.Fund fund => new(fund.Receiver(keys), default, fund.Value),
         DeploymentStep.FundDeposits => new(keys.Keeper.Address, default, step.Value),
-        DeploymentStep.Verifier => RollupDeployer.VerifierRequest([keys.Prover.Address], 1),
+        DeploymentStep.Verifier => RollupDeployer.VerifierRequest(
+            plan.Safeguards.Provers.IsEmpty ? [keys.Prover.Address] : plan.Safeguards.Provers,
+            plan.Safeguards.NeededProvers),
         DeploymentStep.Create create => RollupDeployer.PartRequest(Contracts, create.Part, Parameters),
         DeploymentStep.Register register => new(Contracts.Rollup, Record.Registrations[register.Index], register.Value),
         DeploymentStep.Warm warm => new(Contracts.Rollup, RollupCalls.WarmRing(warm.From, warm.To)),

@@ -29,6 +29,7 @@ public sealed class L1Sender
     {
         ArgumentNullException.ThrowIfNull(signer);
         _client = client;
+        ChainId = chainId;
         _manager = new TransactionManager(client, signer, chainId);
         _market = new FeeMarket(client);
         _timeout = timeout;
@@ -38,6 +39,9 @@ public sealed class L1Sender
 
     /// <summary>Who pays.</summary>
     public Address Address => _manager.Address;
+
+    /// <summary>L1's chain id.</summary>
+    public ulong ChainId { get; }
 
     /// <summary>Bounds of the tip, and the ceilings of the prices.</summary>
     public PublishingPolicy Policy { get; init; } = new();

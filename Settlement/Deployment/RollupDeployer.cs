@@ -33,14 +33,15 @@ public sealed class RollupDeployer
     }
 
     /// <summary>Deploys the rollup's contracts, each by a transaction of its own.</summary>
-    /// <param name="parameters">What it fixes for ever.</param>
+    /// <param name="parameters">Its parameters.</param>
     /// <param name="cancellationToken">Ends the wait.</param>
     /// <returns>The outcome of the first that failed, or of the last, whose receipt has the rollup's address.</returns>
     public async Task<SenderOutcome> DeployAsync(
         RollupParameters parameters, CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(parameters);
-        RollupContracts contracts = RollupContracts.None;
+        parameters = parameters.Registrar == default ? parameters with { Registrar = _sender.Address } : parameters;
+        RollupContracts contracts = new(_sender.ChainId);
         L1Receipt? last = null;
         foreach (RollupPart part in RollupContracts.Order)
         {
@@ -56,7 +57,7 @@ public sealed class RollupDeployer
             contracts = contracts.With(part, last);
         }
 
-        // The factory creates the core, so L1's own receipt names no contract.
+        // The factory creates the rollup, so L1's own receipt names no contract.
         return new SenderOutcome.Mined(last! with { ContractAddress = contracts.Rollup });
     }
 

@@ -11,7 +11,7 @@ namespace Cloud.Silo.Rollups;
 /// <param name="DeploymentBlock">Height of the L1 block in which the contract was deployed; from there on it is read.</param>
 /// <param name="DeploymentHash">Hash of that block: two development chains may share a chain id, and the contract's address.</param>
 /// <param name="Verifier">The contract that judges epoch proofs.</param>
-/// <param name="Prover">The verifier's only prover.</param>
+/// <param name="Prover">The folder's own prover key, which need not be one of the verifier's.</param>
 /// <param name="ProofWindow">Epochs after its own in which an epoch may be proven.</param>
 /// <param name="GenesisStateRoot">State root of block 0.</param>
 /// <param name="Genesis">The rollup; <see cref="GenesisConfig.Rollup"/> is the contract.</param>
@@ -24,6 +24,15 @@ public sealed record RollupDeployment(ulong L1ChainId, ulong DeploymentBlock, Ha
 
     /// <summary>See <see cref="RollupPlan.Owner"/>.</summary>
     public Address? Owner { get; init; }
+
+    /// <summary>See <see cref="RollupPlan.FeeRecipient"/>.</summary>
+    public Address? FeeRecipient { get; init; }
+
+    /// <summary>The timelock through which the rollup changes; null before version 3.</summary>
+    public Address? Governor { get; init; }
+
+    /// <summary>The contract's version at the deployment.</summary>
+    public ulong Version => Governor is not null ? 3UL : Portal is not null ? 2UL : 1UL;
 
     private const string GenesisFileName = "genesis.json";
 
@@ -63,12 +72,10 @@ public sealed record RollupDeployment(ulong L1ChainId, ulong DeploymentBlock, Ha
                 Field(json, "genesisStateRoot", value => Hash256.Parse(value.GetValue<string>())),
                 genesis)
             {
-                Portal = json["portal"] is null
-                    ? null
-                    : Field(json, "portal", value => Address.Parse(value.GetValue<string>())),
-                Owner = json["owner"] is null
-                    ? null
-                    : Field(json, "owner", value => Address.Parse(value.GetValue<string>())),
+                Portal = OptionalAddress(json, "portal"),
+                Owner = OptionalAddress(json, "owner"),
+                FeeRecipient = OptionalAddress(json, "feeRecipient"),
+                Governor = OptionalAddress(json, "governor"),
             };
         }
         catch (Exception exception) when (exception is JsonException or FormatException or ArgumentException)
@@ -106,13 +113,20 @@ public sealed record RollupDeployment(ulong L1ChainId, ulong DeploymentBlock, Ha
             ["proofWindow"] = ProofWindow,
             ["genesisStateRoot"] = GenesisStateRoot.ToString(),
         };
-        if (Owner is { } owner)
+        (string, Address?)[] optional = [("owner", Owner), ("feeRecipient", FeeRecipient), ("governor", Governor)];
+        foreach ((string name, Address? address) in optional)
         {
-            json["owner"] = owner.ToString();
+            if (address is not null)
+            {
+                json[name] = address.ToString();
+            }
         }
 
         DurableFile.Write(Path.Combine(folder, File), JsonSerializer.SerializeToUtf8Bytes(json));
     }
+
+    private static Address? OptionalAddress(JsonObject json, string name) =>
+        json[name] is null ? null : Field(json, name, value => Address.Parse(value.GetValue<string>()));
 
     private static T Field<T>(JsonObject json, string name, Func<JsonNode, T> read)
     {

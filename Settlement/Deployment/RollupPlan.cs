@@ -9,9 +9,12 @@ using Cloud.Settlement.Deployment;
 
 namespace Cloud.Silo.Rollups;
 
-/// <summary>What a new rollup is made of. A deployment fixes all of it for ever.</summary>
+/// <summary>What a new rollup is made of. Only its owner can change any of it later, after a delay.</summary>
 public sealed record RollupPlan
 {
+    private readonly uint? _proofWindow;
+    private readonly uint? _callWindow;
+
     /// <summary>Chain id of the L2.</summary>
     public ulong ChainId { get; init; } = 7_357;
 
@@ -42,8 +45,14 @@ public sealed record RollupPlan
     /// <summary>Slots of an epoch. An epoch is what is proven at once.</summary>
     public uint EpochSlots { get; init; } = 4;
 
-    /// <summary>Epochs after its own in which an epoch may be proven.</summary>
-    public uint ProofWindow { get; init; } = 30;
+    /// <summary>
+    /// Epochs after its own in which an epoch may be proven; by default two days on a public L1, and otherwise 30.
+    /// </summary>
+    public uint ProofWindow
+    {
+        get => _proofWindow ?? (IsOnPublicL1 ? CountIn(TimeSpan.FromDays(2), Slot * EpochSlots) : 30);
+        init => _proofWindow = value;
+    }
 
     /// <summary>Slots after its own in which a message from L1 may be left behind; then no checkpoint passes it by.</summary>
     public uint ForcedAfter { get; init; } = 8;
@@ -51,13 +60,23 @@ public sealed record RollupPlan
     /// <summary>Time from a withdrawal's proof to its payment, whole seconds.</summary>
     public TimeSpan WithdrawalDelay { get; init; } = TimeSpan.FromHours(1);
 
-    /// <summary>Time without a proof after which anyone may end the chain, so that users get their money without it; longer where a proof may still come.</summary>
-    public TimeSpan CloseDelay { get; init; } = TimeSpan.FromDays(30);
+    /// <summary>
+    /// Time without a proof after which anyone may end the chain, so that users get their money without it; longer
+    /// where a proof may still come. The default ends before Ethereum drops the last blobs, after 18 days.
+    /// </summary>
+    public TimeSpan CloseDelay { get; init; } = TimeSpan.FromDays(14);
 
-    /// <summary>Slots in which a locked checkpoint has to be posted after somebody has called for it on L1; fewer where it cannot be proven for so long.</summary>
-    public uint CallWindow { get; init; } = 8;
+    /// <summary>
+    /// Slots for which a call on L1 reserves the next place for a locked checkpoint; fewer where it cannot be proven
+    /// for so long. By default four hours on a public L1, and otherwise 8.
+    /// </summary>
+    public uint CallWindow
+    {
+        get => _callWindow ?? (IsOnPublicL1 ? CountIn(TimeSpan.FromHours(4), Slot) : 8);
+        init => _callWindow = value;
+    }
 
-    /// <summary>What each of their proposers pays where it was not, in basis points of the stake; 0 for nothing.</summary>
+    /// <summary>What a proposer pays that passes it by, in basis points of the stake; 0 for nothing.</summary>
     public ushort WithholdingPenalty { get; init; } = 1700;
 
     /// <summary>How much it has room for.</summary>
@@ -84,10 +103,18 @@ public sealed record RollupPlan
     public bool WithPredeploys { get; init; } = true;
 
     /// <summary>
-    /// The withdrawer of the first validators, and the fee recipient of all blocks; null for the payer and the
-    /// proposers. The contracts give it no other right.
+    /// Who schedules changes, and the withdrawer of the first validators; null for the payer.
     /// </summary>
     public Address? Owner { get; init; }
+
+    /// <summary>Who gets the tips of all blocks; null for <see cref="Owner"/>, or without one the proposers.</summary>
+    public Address? FeeRecipient { get; init; }
+
+    /// <summary>Provers, guardian, periods and the rules of the validator set.</summary>
+    public RollupSafeguards Safeguards { get; init; } = new();
+
+    /// <summary>Wei that block 0 gives to accounts. No deposit on L1 backs them.</summary>
+    public UInt256 UnbackedEther => Accounts.Aggregate(UInt256.Zero, (sum, account) => sum + account.Balance);
 
     /// <summary>Wei that each of the publisher, the keeper and the prover gets on L1; 10 ETH by default.</summary>
     public UInt256 KeyFunds { get; init; } = UInt256.Parse("10000000000000000000");
@@ -107,6 +134,13 @@ public sealed record RollupPlan
     public CommitteeRules Committee => new((int)EpochSlots, CommitteeSize, CommitteeLag, CommitteeLag);
 
     private static int CommitteeLag => 2;
+
+    private bool IsOnPublicL1 { get; init; }
+
+    /// <summary>The plan with the default periods of an L1: seconds on a development chain, otherwise days.</summary>
+    /// <param name="l1ChainId">L1's chain id; 31337 and 1337 are development chains.</param>
+    /// <returns>The plan that a deployment there follows.</returns>
+    public RollupPlan For(ulong l1ChainId) => this with { IsOnPublicL1 = l1ChainId is not (31_337 or 1_337) };
 
     /// <summary>The timing values with a start.</summary>
     /// <param name="genesis">Start of slot 0, on a whole second.</param>
@@ -157,6 +191,11 @@ public sealed record RollupPlan
             faults.Add($"{nameof(WithdrawalDelay)} and {nameof(CloseDelay)} must not be negative.");
         }
 
+        if (faults.Count == 0)
+        {
+            faults.AddRange(Safeguards.Check(ParametersFrom(timing.Genesis, default)));
+        }
+
         return faults.ToImmutable();
     }
 
@@ -173,7 +212,7 @@ public sealed record RollupPlan
             ring <<= 1;
         }
 
-        return new RollupParameters
+        RollupParameters parameters = new()
         {
             ChainId = ChainId,
             GenesisTime = (ulong)genesis.ToUnixTimeSeconds(),
@@ -193,6 +232,12 @@ public sealed record RollupPlan
             MaxChunks = (uint)TimingFrom(genesis).MaxChunksPerSlot,
             CallWindow = (uint)Math.Min(CallWindow, (ulong)ProofWindow * EpochSlots),
             WithholdingPenalty = WithholdingPenalty,
+            Owner = Safeguards.IsRenounced ? default : Owner ?? default,
+            UnbackedEther = UnbackedEther,
         };
+        return Safeguards.ApplyTo(parameters, IsOnPublicL1);
     }
+
+    private static uint CountIn(TimeSpan time, TimeSpan unit) =>
+        unit > TimeSpan.Zero ? (uint)Math.Ceiling(time / unit) : 1;
 }

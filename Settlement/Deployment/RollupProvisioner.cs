@@ -66,7 +66,7 @@ public sealed class RollupProvisioner
     public static TimeSpan TimeFor(RollupPlan plan)
     {
         ArgumentNullException.ThrowIfNull(plan);
-        return plan.L1Slot * (2 * (plan.CommitteeSize + 10));
+        return plan.L1Slot * (2 * (plan.CommitteeSize + RollupContracts.Order.Length + 1));
     }
 
     /// <summary>Deploys, and keeps no record: a call after a failure begins anew.</summary>
@@ -87,6 +87,12 @@ public sealed class RollupProvisioner
     {
         ArgumentNullException.ThrowIfNull(plan);
         ArgumentNullException.ThrowIfNull(keys);
+        plan = plan.For(_l1ChainId);
+        if (RefusalOf(plan) is { } refusal)
+        {
+            return refusal;
+        }
+
         DeploymentRecord record = new(_l1ChainId, _payer.Address) { Genesis = genesis.ToUnixTimeSeconds() };
         SendJournal journal = new();
         DeploymentRun run = new(_client, Sender(_payer, journal), Sender(keys.Keeper, journal), plan, keys, record)
@@ -116,6 +122,12 @@ public sealed class RollupProvisioner
     {
         ArgumentNullException.ThrowIfNull(plan);
         ArgumentNullException.ThrowIfNull(keys);
+        plan = plan.For(_l1ChainId);
+        if (RefusalOf(plan) is { } refusal)
+        {
+            return refusal;
+        }
+
         if (DeploymentRecord.Load(dataFolder) is { } record)
         {
             ResumeCheck check = new(_client, dataFolder, record);
@@ -175,6 +187,11 @@ public sealed class RollupProvisioner
         return sender.ReplaceAsync(steps, cancellationToken);
     }
 
+    /// <summary>A plan that fits a development chain may not fit the longer default periods of this L1.</summary>
+    private static ProvisioningOutcome.Failed? RefusalOf(RollupPlan plan) => plan.Check() is { IsEmpty: false } faults
+        ? new(string.Join(' ', faults), "Correct the plan of the rollup; nothing was paid.")
+        : null;
+
     /// <summary>The genesis without what depends on the validators' keys.</summary>
     private static GenesisConfig GenesisOf(RollupPlan plan, Address rollup, DateTimeOffset start) =>
         plan.Capacity.ApplyTo(new GenesisConfig
@@ -233,7 +250,9 @@ public sealed class RollupProvisioner
             GenesisWorld.RootOf(config), config)
         {
             Portal = run.Contracts.Addresses[RollupPart.Portal],
+            Governor = run.Contracts.Addresses[RollupPart.Governor],
             Owner = plan.Owner,
+            FeeRecipient = plan.FeeRecipient,
         });
     }
 

@@ -134,17 +134,13 @@ public sealed class CheckpointReader(IL1Client client, IBlobSource blobs, Signin
     }
 
     private static CheckpointReading Read(PostedCheckpoint posted, L1TransactionData transaction, ImmutableArray<Bytes> blobs) =>
-        Decode(posted.Record, blobs).TryGet(out CheckpointData? data, out BlobRefusal? reason)
-            ? new CheckpointReading.Readable(data)
+        BlobFrame.Decode(blobs).TryGet(out BlobFrame? frame, out BlobRefusal? reason)
+        && Decode(posted.Record, frame).TryGet(out CheckpointData? data, out reason)
+            ? new CheckpointReading.Readable(data) { Attestations = frame.Attestations }
             : new CheckpointReading.Unreadable(reason, HeaderSearch.Find(transaction.Input.Span, posted.Record.PayloadHash));
 
-    private static BlobResult<CheckpointData> Decode(CheckpointRecord record, ImmutableArray<Bytes> blobs)
+    private static BlobResult<CheckpointData> Decode(CheckpointRecord record, BlobFrame frame)
     {
-        if (!BlobFrame.Decode(blobs).TryGet(out BlobFrame? frame, out BlobRefusal? reason))
-        {
-            return new BlobResult<CheckpointData>.Refused(reason);
-        }
-
         BlobResult<CheckpointData> data = CheckpointData.FromFrame(frame);
         return data.TryGet(out CheckpointData? read, out _) && (read.Header.Hash != record.PayloadHash || read.Header.Slot != record.Slot)
             ? new BlobResult<CheckpointData>.Refused(new BlobRefusal.Inconsistent("the header in the blobs is the one that was posted"))

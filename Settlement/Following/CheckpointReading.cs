@@ -14,7 +14,11 @@ public abstract record CheckpointReading
 
     /// <summary>A quorum has signed it, and its data is understood and fits its header.</summary>
     /// <param name="Data">The data.</param>
-    public sealed record Readable(CheckpointData Data) : CheckpointReading;
+    public sealed record Readable(CheckpointData Data) : CheckpointReading
+    {
+        /// <summary>The quorum's attestations from the first blob.</summary>
+        public BlobAttestations? Attestations { get; init; }
+    }
 
     /// <summary>Its committee has attested it; its chunks were not asked for.</summary>
     /// <param name="Header">What was posted.</param>

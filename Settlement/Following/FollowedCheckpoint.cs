@@ -2,6 +2,7 @@ using Cloud.Execution.State;
 using Cloud.Protocol.Blocks;
 using Cloud.Protocol.Messages;
 using Cloud.Protocol.Primitives;
+using Cloud.Settlement.Blobs;
 using Cloud.Settlement.Watching;
 
 namespace Cloud.Settlement.Following;
@@ -16,4 +17,7 @@ public sealed record FollowedCheckpoint(PostedCheckpoint Posted, CheckpointHeade
 {
     /// <summary>The inbox's running hash after it.</summary>
     public Hash256 InHash => Header?.InHash ?? default;
+
+    /// <summary>The quorum's attestations from its first blob; null where a restart resumed at it.</summary>
+    public BlobAttestations? Attestations { get; init; }
 }

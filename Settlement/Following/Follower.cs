@@ -189,7 +189,7 @@ public sealed class Follower
                 ? new FollowerEvent.Skipped(posted.Number)
                 : await _reader.ReadAsync(posted, parent, state, cancellationToken).ConfigureAwait(false) switch
                 {
-                    CheckpointReading.Readable readable => await BackgroundWork.RunAsync(() => Execute(posted, readable.Data, state, cancellationToken), cancellationToken).ConfigureAwait(false),
+                    CheckpointReading.Readable readable => await BackgroundWork.RunAsync(() => Execute(posted, readable, state, cancellationToken), cancellationToken).ConfigureAwait(false),
                     CheckpointReading.Invalid invalid => new FollowerEvent.Invalid(posted.Number, invalid.Fault, invalid.Accusation),
                     CheckpointReading.Unreadable unreadable => new FollowerEvent.Unreadable(posted.Number, unreadable.Reason),
                     CheckpointReading.Unavailable unavailable => new FollowerEvent.Waiting(unavailable.Message),
@@ -358,8 +358,10 @@ public sealed class Follower
         }
     }
 
-    private FollowerEvent Execute(PostedCheckpoint posted, CheckpointData data, RollupState state, CancellationToken cancellationToken)
+    private FollowerEvent Execute(
+        PostedCheckpoint posted, CheckpointReading.Readable read, RollupState state, CancellationToken cancellationToken)
     {
+        CheckpointData data = read.Data;
         if (data.Header.Parent != Tip.Posted.Record.PayloadHash || data.Header.FirstBlock != Tip.LastBlock.Number + 1)
         {
             return new FollowerEvent.Diverged(posted.Number, 0, $"it must build on block {Tip.LastBlock.Number}, and begins with block {data.Header.FirstBlock}");
@@ -413,7 +415,8 @@ public sealed class Follower
             _transactions += (ulong)verified.Transactions.Length;
         }
 
-        return new FollowerEvent.Followed(new FollowedCheckpoint(posted, data.Header, parent, parentHash, layer));
+        return new FollowerEvent.Followed(
+            new FollowedCheckpoint(posted, data.Header, parent, parentHash, layer) { Attestations = read.Attestations });
     }
 
     private (VerifiedChunk? Chunk, string? Reason) Verify(

@@ -78,7 +78,13 @@ public sealed class Prover
             if (_sender is not null && signatures.Count >= _options.Threshold)
             {
                 CheckpointRecord? next = view.State.At(statement.To + 1)?.Record;
-                Bytes data = RollupCalls.SubmitProof(statement.To, statement.Last, next, EpochStatement.Proof(signatures).Span);
+                Bytes proof = EpochStatement.Proof(signatures);
+                Bytes data = _options.Version < 3
+                    ? RollupCalls.SubmitProof(statement.To, statement.Last, next, proof.Span)
+                    : RollupCalls.SubmitProof(
+                        statement.To, statement.Last, next, proof.Span,
+                        view.State.Committees[_options.Clock.EpochOf(statement.Last.Slot)],
+                        _follower.Chain.First(followed => followed.Posted.Number == statement.To).Attestations!);
                 submitted = await _sender.SendAsync(new L1Request(_options.Rollup, data), cancellationToken).ConfigureAwait(false);
             }
 

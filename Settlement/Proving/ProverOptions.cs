@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using Cloud.Protocol.Primitives;
+using Cloud.Settlement.Contracts;
 using Cloud.Settlement.Rollups;
 
 namespace Cloud.Settlement.Proving;
@@ -24,4 +25,7 @@ public sealed record ProverOptions
 
     /// <summary>The contract's time.</summary>
     public required RollupClock Clock { get; init; }
+
+    /// <summary>The contract's version.</summary>
+    public ulong Version { get; init; } = RollupCalls.Version;
 }

@@ -324,7 +324,7 @@ public sealed class RollupHost : IAsyncDisposable
         Pipeline = RollupNodeOptions.DefaultPipeline with
         {
             Isolated = silo.Isolated,
-            FeeRecipient = Deployment.Owner
+            FeeRecipient = Deployment.FeeRecipient ?? Deployment.Owner
                 ?? (silo.FeeRecipient is "" ? null : Protocol.Primitives.Address.Parse(silo.FeeRecipient)),
         },
         BlockHistory = silo.BlockHistory,

@@ -367,6 +367,7 @@ public sealed class RollupNode : IAsyncDisposable
                 Provers = [_deployment.Prover],
                 Threshold = 1,
                 Clock = _clock,
+                Version = _deployment.Version,
             });
         PublisherPresence presence = services.GetRequiredService<PublisherPresence>();
         return new L1Duties(

@@ -207,7 +207,17 @@ public sealed class SettlementSubject : ISubject
             (before, last) = (last, header);
         }
 
-        await ProveAsync(anvil, sender, rollup, verifier, tip, cancellation).ConfigureAwait(false);
+        Hash256 attested = new SigningDomains(new SigningContext(ChainId, rollup))
+            .Digest(new Statement(Duty.CheckpointAttestation(tip.Slot, AttestationKind.Executed), tip.PayloadHash));
+        BlobAttestations quorum = new(
+            AttestationKind.Executed,
+            (UInt128.One << committee.Quorum) - 1,
+            [.. committee.Members.Take(committee.Quorum)
+                .Select(member => CompactSignature.From(Secp256k1.Sign(keys[member], attested)))]);
+        byte[] proof = await SignProofAsync(anvil, rollup, verifier, cancellation).ConfigureAwait(false);
+        Bytes submit = RollupCalls.SubmitProof(Slots, tip, null, proof, committee, quorum);
+        amsterdam.Add($"submitProof, committee of {CommitteeSize}", Receipt(
+            await sender.SendAsync(rollup, submit, default, 1_000_000, null, cancellation).ConfigureAwait(false)));
         await bridge.MeasureAsync(bench, anvil, sender, rollup, (Slots, tip, last), cancellation).ConfigureAwait(false);
         CheckpointHeader missing = new(Slots + 1, tip.PayloadHash, 2_000_000, 6, tip.PayloadHash, tip.PayloadHash, bridge.StateRoot, default, default, head.Timestamp, sender.Address, 30_000_000);
         SigningContext context = new(ChainId, rollup);
@@ -218,15 +228,16 @@ public sealed class SettlementSubject : ISubject
         return total / Slots;
     }
 
-    /// <summary>Proves all that was posted, as the only prover.</summary>
-    private static async Task ProveAsync(AnvilProcess anvil, L1Sender sender, Address rollup, Address verifier, CheckpointRecord tip, CancellationToken cancellation)
+    /// <summary>Signs for all that was posted, as the only prover.</summary>
+    private static async Task<byte[]> SignProofAsync(
+        AnvilProcess anvil, Address rollup, Address verifier, CancellationToken cancellation)
     {
         CallOutcome answer = (await anvil.Client.CallAsync(new L1Call(rollup, RollupCalls.Query("proofStatement", Slots)), BlockTag.Latest, cancellation).ConfigureAwait(false)).Require();
         Hash256 statement = new(((CallOutcome.Returned)answer).Data.Span);
         byte[] proof = new byte[Hash256.Length + CompactSignature.Length];
         proof[Hash256.Length - 1] = 1;
         CompactSignature.From(Secp256k1.Sign(RichKey, Keccak256.Hash(RollupDigests.EpochProof(AnvilProcess.ChainId, verifier, statement)))).CopyTo(proof.AsSpan(Hash256.Length));
-        Receipt(await sender.SendAsync(rollup, RollupCalls.SubmitProof(Slots, tip, null, proof), default, 1_000_000, cancellationToken: cancellation).ConfigureAwait(false));
+        return proof;
     }
 
     private static async Task GoToAsync(AnvilProcess anvil, ulong time, CancellationToken cancellation)

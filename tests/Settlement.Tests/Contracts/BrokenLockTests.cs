@@ -24,7 +24,7 @@ public sealed class BrokenLockTests(Anvil anvil)
         CheckpointHeader faithful = rollup.Header(3);
         byte[] key = rollup.ValidatorKeys[1];
         Assert.Equal("NotPostedInTime(number: 2)", (await rollup.RevertAsync(Slash(later, below, key))).ToString());
-        await rollup.SendAsync(RollupCalls.SubmitProof(2, rollup.Tip, null, await rollup.ProofAsync(2)));
+        await rollup.SendAsync(rollup.SubmitProof(2, rollup.Tip, null, await rollup.ProofAsync(2)));
 
         Assert.Equal("NotPassedBy", (await rollup.RevertAsync(Slash(faithful, locked, key))).Name);
         Assert.Equal("NotPassedBy", (await rollup.RevertAsync(Slash(rollup.Header(5, parent: faithful.Hash), faithful, key))).Name);

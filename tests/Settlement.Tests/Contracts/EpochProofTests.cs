@@ -16,9 +16,9 @@ public sealed class EpochProofTests(Anvil anvil)
     public async Task A_threshold_of_provers_moves_the_proven_tip_in_parts_or_by_a_whole_epoch()
     {
         TestRollup rollup = await ChainAsync(0, 1, 2, 3);
-        L1Receipt part = await rollup.SendAsync(RollupCalls.SubmitProof(2, rollup.Records[2], rollup.Records[3], await rollup.ProofAsync(2)));
+        L1Receipt part = await rollup.SendAsync(rollup.SubmitProof(2, rollup.Records[2], rollup.Records[3], await rollup.ProofAsync(2)));
         Assert.Equal(new RollupEvent.EpochProven(1, 2, rollup.Records[2].PayloadHash), RollupEvent.Read(Assert.Single(part.Logs)));
-        await rollup.SendAsync(RollupCalls.SubmitProof(4, rollup.Records[4], null, await rollup.ProofAsync(4, first: 1)));
+        await rollup.SendAsync(rollup.SubmitProof(4, rollup.Records[4], null, await rollup.ProofAsync(4, first: 1)));
         Assert.Equal(4UL, (await rollup.TipsAsync()).ProvenNumber);
         await rollup.SetUpAtAsync(4);
         await rollup.ProposeInAsync(5);
@@ -29,7 +29,7 @@ public sealed class EpochProofTests(Anvil anvil)
     public async Task All_provers_together_are_good_too()
     {
         TestRollup rollup = await ChainAsync(0);
-        await rollup.SendAsync(RollupCalls.SubmitProof(1, rollup.Tip, null, await rollup.ProofAsync(1, signers: 3)));
+        await rollup.SendAsync(rollup.SubmitProof(1, rollup.Tip, null, await rollup.ProofAsync(1, signers: 3)));
         Assert.Equal(1UL, (await rollup.TipsAsync()).ProvenNumber);
     }
 
@@ -40,7 +40,7 @@ public sealed class EpochProofTests(Anvil anvil)
         byte[] proof = await rollup.ProofAsync(1);
         Assert.Equal("NotPending(number: 3, provenNumber: 0, pendingNumber: 2)", (await ErrorAsync(rollup, 3, proof)).ToString());
         Assert.Equal("NotPending(number: 0, provenNumber: 0, pendingNumber: 2)", (await ErrorAsync(rollup, 0, proof)).ToString());
-        await rollup.SendAsync(RollupCalls.SubmitProof(1, rollup.Records[1], rollup.Records[2], proof));
+        await rollup.SendAsync(rollup.SubmitProof(1, rollup.Records[1], rollup.Records[2], proof));
         Assert.Equal("NotPending(number: 1, provenNumber: 1, pendingNumber: 2)", (await ErrorAsync(rollup, 1, proof)).ToString());
         Assert.Equal("NotPending", (await rollup.RevertAsync(RollupCalls.Query("proofStatement", 3))).Name);
     }
@@ -51,8 +51,8 @@ public sealed class EpochProofTests(Anvil anvil)
         TestRollup rollup = await ChainAsync(0, 1);
         byte[] proof = await rollup.ProofAsync(1);
         CheckpointRecord other = rollup.Records[1] with { DepositCount = 7 };
-        Assert.Equal("CheckpointMismatch(number: 1)", (await rollup.RevertAsync(RollupCalls.SubmitProof(1, other, rollup.Records[2], proof))).ToString());
-        Assert.Equal("CheckpointMismatch(number: 2)", (await rollup.RevertAsync(RollupCalls.SubmitProof(1, rollup.Records[1], rollup.Records[1], proof))).ToString());
+        Assert.Equal("CheckpointMismatch(number: 1)", (await rollup.RevertAsync(rollup.SubmitProof(1, other, rollup.Records[2], proof))).ToString());
+        Assert.Equal("CheckpointMismatch(number: 2)", (await rollup.RevertAsync(rollup.SubmitProof(1, rollup.Records[1], rollup.Records[1], proof))).ToString());
     }
 
     [Fact]
@@ -109,7 +109,7 @@ public sealed class EpochProofTests(Anvil anvil)
         rollup.Records.RemoveAt(1);
         await rollup.ProposeAsync(bad, Sidecars.With(rollup.Attest(bad)));
         Assert.Equal("ProofRefused", (await ErrorAsync(rollup, 1, proof)).Name);
-        await rollup.SendAsync(RollupCalls.SubmitProof(1, rollup.Tip, null, await rollup.ProofAsync(1)));
+        await rollup.SendAsync(rollup.SubmitProof(1, rollup.Tip, null, await rollup.ProofAsync(1)));
     }
 
     [Fact]
@@ -172,6 +172,6 @@ public sealed class EpochProofTests(Anvil anvil)
     private static Task<ContractError> ErrorAsync(TestRollup rollup, ulong to, byte[] proof)
     {
         CheckpointRecord At(ulong number) => rollup.Records[(int)Math.Min(number, rollup.TipNumber)];
-        return rollup.RevertAsync(RollupCalls.SubmitProof(to, At(to), At(to + 1), proof));
+        return rollup.RevertAsync(rollup.SubmitProof(to, At(to), At(to + 1), proof));
     }
 }

@@ -314,7 +314,7 @@ public sealed class InvalidateTests(Anvil anvil)
         CheckpointHeader header = rollup.Header(1);
         BlobSidecar sidecar = Sidecars.With(rollup.Attest(header, signers: 1));
         await rollup.ProposeAsync(header, sidecar);
-        await rollup.SendAsync(RollupCalls.SubmitProof(1, rollup.Tip, null, await rollup.ProofAsync(1)));
+        await rollup.SendAsync(rollup.SubmitProof(1, rollup.Tip, null, await rollup.ProofAsync(1)));
         ContractError error = await rollup.RevertAsync(RollupCalls.Invalidate(rollup.Accuse(1, sidecar)));
         Assert.Equal("NotPending(number: 1, provenNumber: 1, pendingNumber: 1)", error.ToString());
     }

@@ -91,7 +91,7 @@ public sealed class ModuleTests(Anvil anvil)
                 own.Addresses[part == RollupPart.InboxModule ? RollupPart.ProofModule : RollupPart.InboxModule];
             foreach (Address wrong in (Address[])[other.Contracts.Addresses[part], otherJob, Anvil.Rich])
             {
-                RollupContracts mixed = new(own.Addresses.SetItem(part, wrong));
+                RollupContracts mixed = own with { Addresses = own.Addresses.SetItem(part, wrong) };
                 Assert.Equal(
                     $"WrongPart(name: {part})", await ErrorAsync(CoreOf(mixed, parameters), RollupPart.Rollup));
             }

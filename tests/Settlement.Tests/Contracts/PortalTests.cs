@@ -278,7 +278,7 @@ public sealed class PortalTests(Anvil anvil, ITestOutputHelper output)
     }
 
     private async Task ProveAsync(ulong number) =>
-        await _rollup.SendAsync(RollupCalls.SubmitProof(number, _rollup.Records[(int)number], null, await _rollup.ProofAsync(number)));
+        await _rollup.SendAsync(_rollup.SubmitProof(number, _rollup.Records[(int)number], null, await _rollup.ProofAsync(number)));
 
     private async Task<(WithdrawalOutput Output, L1Receipt Receipt)> ProposeOutputAsync(ulong slot, PassedMessages messages)
     {

@@ -253,7 +253,7 @@ public sealed class ProposeTests(Anvil anvil)
             if (slot > 0 && slot % 4 == 0)
             {
                 await rollup.SetUpAtAsync(slot);
-                await rollup.SendAsync(RollupCalls.SubmitProof(slot, rollup.Tip, null, await rollup.ProofAsync(slot)));
+                await rollup.SendAsync(rollup.SubmitProof(slot, rollup.Tip, null, await rollup.ProofAsync(slot)));
             }
 
             await rollup.ProposeInAsync(slot);

@@ -25,7 +25,7 @@ public sealed class PruneTests(Anvil anvil)
         TestRollup rollup = await TestRollup.StartAsync(anvil);
         await rollup.ProposeInAsync(0);
         await rollup.ProposeInAsync(1);
-        await rollup.SendAsync(RollupCalls.SubmitProof(1, rollup.Records[1], rollup.Records[2], await rollup.ProofAsync(1)));
+        await rollup.SendAsync(rollup.SubmitProof(1, rollup.Records[1], rollup.Records[2], await rollup.ProofAsync(1)));
         await rollup.ProposeInAsync(3);
         await rollup.GoToSlotAsync(8);
         Assert.Equal(new RollupTips(3, 3, 0, 1, true), await rollup.TipsAsync());

@@ -27,7 +27,7 @@ public sealed class PublicationFundTests(Anvil anvil, ITestOutputHelper output)
         rollup.Remember(header, Sidecars.One);
         await rollup.ProposeAsync(rollup.Header(2), Sidecars.One);
         Assert.Equal("NotProven(number: 1)", await ErrorAsync(Claim(1)));
-        await rollup.SendAsync(RollupCalls.SubmitProof(2, rollup.Records[2], null, await rollup.ProofAsync(2)));
+        await rollup.SendAsync(rollup.SubmitProof(2, rollup.Records[2], null, await rollup.ProofAsync(2)));
         Assert.Equal("FundEmpty(balance: 0, reward: 400000)", await ErrorAsync(Claim(1)));
 
         await anvil.SendAsync(fund, default, Reward * 3);

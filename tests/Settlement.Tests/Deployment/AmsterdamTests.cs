@@ -73,8 +73,8 @@ public sealed class AmsterdamTests
         Assert.All(replayed, transaction => Assert.InRange(transaction.Limit, 1UL, 30_000_000UL));
         Assert.All(steps.Zip(replayed), pair =>
         {
-            AssertNear(DeploymentGas.Of(L1Fork.Osaka).For(pair.First, plan.CommitteeSize), pair.Second.OsakaGas);
-            AssertNear(DeploymentGas.Of(L1Fork.Amsterdam).For(pair.First, plan.CommitteeSize), pair.Second.Gas);
+            AssertNear(DeploymentGas.Of(L1Fork.Osaka).For(pair.First, plan), pair.Second.OsakaGas);
+            AssertNear(DeploymentGas.Of(L1Fork.Amsterdam).For(pair.First, plan), pair.Second.Gas);
         });
 
         static void AssertNear(ulong quoted, ulong used) => Assert.InRange((double)quoted / used, 0.9, 1.1);

@@ -249,7 +249,7 @@ public sealed class FollowerTests(ITestOutputHelper output) : IAsyncLifetime
     public async Task It_reads_no_further_in_history_while_a_step_of_proven_checkpoints_waits()
     {
         await PostAsync(1, 1, transfers: 1);
-        await _rollup.SendAsync(RollupCalls.SubmitProof(1, _rollup.Tip, null, await _rollup.ProofAsync(1)));
+        await _rollup.SendAsync(_rollup.SubmitProof(1, _rollup.Tip, null, await _rollup.ProofAsync(1)));
         foreach (ulong slot in (ulong[])[2, 3])
         {
             await PostAsync(slot, 1, transfers: 1);

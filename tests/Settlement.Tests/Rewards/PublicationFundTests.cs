@@ -31,7 +31,7 @@ public sealed class PublicationFundTests(Anvil anvil)
         await rollup.ProposeAsync(rollup.Header(2), Sidecars.One);
         Assert.Empty(await ProvenAsync(rollup));
 
-        await rollup.SendAsync(RollupCalls.SubmitProof(2, rollup.Records[2], null, await rollup.ProofAsync(2)));
+        await rollup.SendAsync(rollup.SubmitProof(2, rollup.Records[2], null, await rollup.ProofAsync(2)));
         await rollup.ProposeInAsync(3);
         ImmutableArray<ProvenCheckpoint> proven = await ProvenAsync(rollup);
         Assert.Equal([(1, rollup.Records[1]), (2, rollup.Records[2])], proven.Select(checkpoint => ((int)checkpoint.Number, checkpoint.Record)));

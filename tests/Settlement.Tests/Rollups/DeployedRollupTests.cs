@@ -31,7 +31,7 @@ public sealed class DeployedRollupTests(Anvil anvil)
         await rollup.SetUpAsync();
         await rollup.SendAsync(RollupCalls.Deposit(Anvil.Rich, 30_000, [1]), 5UL);
         await rollup.ProposeInAsync(0);
-        await rollup.SendAsync(RollupCalls.SubmitProof(1, rollup.Tip, null, await rollup.ProofAsync(1)));
+        await rollup.SendAsync(rollup.SubmitProof(1, rollup.Tip, null, await rollup.ProofAsync(1)));
         await rollup.SetUpAtAsync(4);
         await rollup.SetUpAtAsync(8);
         await rollup.SetUpAtAsync(12);
@@ -58,7 +58,7 @@ public sealed class DeployedRollupTests(Anvil anvil)
         TestRollup rollup = await TestRollup.StartAsync(anvil, version: version);
         await rollup.SendAsync(RollupCalls.Deposit(Anvil.Rich, 30_000, [1]), 5UL);
         await rollup.ProposeInAsync(0);
-        await rollup.SendAsync(RollupCalls.SubmitProof(1, rollup.Tip, null, await rollup.ProofAsync(1)));
+        await rollup.SendAsync(rollup.SubmitProof(1, rollup.Tip, null, await rollup.ProofAsync(1)));
         await rollup.ProposeInAsync(1);
 
         RollupWatcher watcher = new(anvil.Client, new WatcherOptions { Rollup = rollup.Address, GenesisHash = default });

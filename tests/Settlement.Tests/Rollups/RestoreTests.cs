@@ -114,7 +114,7 @@ public sealed class RestoreTests(ITestOutputHelper output) : IAsyncLifetime
         {
             // A proof stays inside an epoch; checkpoint n is of slot n - 1.
             int end = Math.Min(to, ((from / (int)EpochSlots) + 1) * (int)EpochSlots);
-            await rollup.SendAsync(RollupCalls.SubmitProof((ulong)end, rollup.Records[end], end + 1 < rollup.Records.Count ? rollup.Records[end + 1] : null, await rollup.ProofAsync((ulong)end)));
+            await rollup.SendAsync(rollup.SubmitProof((ulong)end, rollup.Records[end], end + 1 < rollup.Records.Count ? rollup.Records[end + 1] : null, await rollup.ProofAsync((ulong)end)));
             from = end;
         }
     }

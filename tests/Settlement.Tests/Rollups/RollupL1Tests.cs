@@ -95,7 +95,7 @@ public sealed class RollupL1Tests : IAsyncLifetime
             _rollup.Remember(posted[^1].Header, SidecarOf(posted[^1]));
         }
 
-        await _rollup.SendAsync(RollupCalls.SubmitProof(3, _rollup.Records[3], null, await _rollup.ProofAsync(3)));
+        await _rollup.SendAsync(_rollup.SubmitProof(3, _rollup.Records[3], null, await _rollup.ProofAsync(3)));
         using RollupL1 restored = new(
             _anvil.Client,
             null,

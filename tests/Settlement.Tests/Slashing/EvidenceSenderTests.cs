@@ -85,7 +85,7 @@ public sealed class EvidenceSenderTests : IAsyncLifetime
         sender.Learn(Offender, new Evidence.LockPassedBy(held, later, below, Sign(new Statement(Duty.CheckpointAttestation(3, AttestationKind.Executed), later.Hash))));
         Assert.Null(await sender.TickAsync(await ViewAsync(), Cancel));
 
-        await _rollup.SendAsync(RollupCalls.SubmitProof(2, _rollup.Tip, null, await _rollup.ProofAsync(2)));
+        await _rollup.SendAsync(_rollup.SubmitProof(2, _rollup.Tip, null, await _rollup.ProofAsync(2)));
         EvidenceStep.Punished punished = Assert.IsType<EvidenceStep.Punished>(await sender.TickAsync(await ViewAsync(), Cancel));
         Assert.Equal((Offender, Penalty), (punished.Offender, punished.Amount));
         Assert.Null(await sender.TickAsync(await ViewAsync(), Cancel));

@@ -51,7 +51,9 @@ public sealed class TestRollup
     public ulong TipNumber => (ulong)Records.Count - 1;
 
     /// <summary>Its parts; none before version 3.</summary>
-    internal RollupContracts Contracts { get; private init; } = RollupContracts.None;
+    internal RollupContracts Contracts { get; private init; } = new(Anvil.ChainId);
+
+    public int Version { get; private init; } = 3;
 
     public static byte[] Key(string name) => Keccak256.Hash(System.Text.Encoding.UTF8.GetBytes(name)).ToArray();
 
@@ -81,6 +83,9 @@ public sealed class TestRollup
             RingSize = 16,
             ExitDelay = RollupParameters.MinExitDelay(Slot, Epoch, 2, 1),
             Verifier = verifier.ContractAddress!.Value,
+            Registrar = Anvil.Rich,
+            Owner = Anvil.Rich,
+            ChallengePeriod = 0,
         };
         parameters = change?.Invoke(parameters) ?? parameters;
         TestRollup rollup;
@@ -88,7 +93,7 @@ public sealed class TestRollup
         {
             L1Receipt receipt = await anvil.SendAsync(null, ReleasedContracts.CreationData(version, parameters));
             Assert.True(receipt.Succeeded);
-            rollup = new(anvil, parameters, receipt.ContractAddress!.Value, provers);
+            rollup = new(anvil, parameters, receipt.ContractAddress!.Value, provers) { Version = version };
         }
         else
         {
@@ -107,7 +112,7 @@ public sealed class TestRollup
     /// <summary>Deploys the contracts of a rollup in their order, up to and including one.</summary>
     internal static async Task<RollupContracts> DeployPartsAsync(Anvil anvil, RollupParameters parameters, RollupPart last)
     {
-        RollupContracts contracts = RollupContracts.None;
+        RollupContracts contracts = new(Anvil.ChainId);
         foreach (RollupPart part in RollupContracts.Order.Where(part => part <= last))
         {
             (Address? to, Bytes data) = contracts.Creation(part, parameters);
@@ -215,10 +220,14 @@ public sealed class TestRollup
         30_000_000);
 
     /// <summary>The committee's attestations of a header, the first members that make a quorum.</summary>
-    public BlobAttestations Attest(CheckpointHeader header, int? signers = null)
+    public BlobAttestations Attest(CheckpointHeader header, int? signers = null) =>
+        Attest(header.Slot, header.Hash, signers);
+
+    public BlobAttestations Attest(ulong slot, Hash256 payloadHash, int? signers = null)
     {
-        Committee committee = CommitteeOf(header.Slot);
-        Hash256 digest = Domains.Digest(new Statement(Duty.CheckpointAttestation(header.Slot, AttestationKind.Executed), header.Hash));
+        Committee committee = CommitteeOf(slot);
+        Hash256 digest =
+            Domains.Digest(new Statement(Duty.CheckpointAttestation(slot, AttestationKind.Executed), payloadHash));
         int count = signers ?? committee.Quorum;
         return new BlobAttestations(
             AttestationKind.Executed,
@@ -296,6 +305,13 @@ public sealed class TestRollup
 
         return proof;
     }
+
+    /// <summary>The calldata of a proof for this rollup's version, with a quorum's attestations or so many.</summary>
+    public Bytes SubmitProof(ulong to, CheckpointRecord last, CheckpointRecord? next, byte[] proof, int? signers = null) =>
+        Version < 3
+            ? RollupCalls.SubmitProof(to, last, next, proof)
+            : RollupCalls.SubmitProof(
+                to, last, next, proof, CommitteeOf(last.Slot), Attest(last.Slot, last.PayloadHash, signers));
 
     private L1Call CallOf(Bytes data, UInt256 value, BlobSidecar? sidecar, byte[]? key) =>
         new(Address, data, Anvil.AddressOf(key ?? Anvil.RichKey), value, sidecar?.VersionedHashes ?? []);

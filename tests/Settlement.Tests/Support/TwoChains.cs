@@ -105,7 +105,7 @@ internal sealed class TwoChains : IAsyncDisposable
             Hash256.Parse(block.GetProperty("stateRoot").GetString()!), plain.InHash, plain.OutHash, plain.Timestamp, plain.FeeRecipient, plain.GasUsed);
         await Rollup.ProposeAsync(Header, Sidecars.One, Taken);
         ulong number = Rollup.TipNumber;
-        await Rollup.SendAsync(RollupCalls.SubmitProof(number, Rollup.Tip, null, await Rollup.ProofAsync(number)));
+        await Rollup.SendAsync(Rollup.SubmitProof(number, Rollup.Tip, null, await Rollup.ProofAsync(number)));
         await PortalAsync(PortalCalls.ProposeOutput(number, Rollup.Tip, Header, (await ProveAsync(Withdrawal.MessagePasser)).Account));
     }
 

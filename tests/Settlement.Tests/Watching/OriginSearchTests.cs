@@ -28,7 +28,7 @@ public sealed class OriginSearchTests
             await rollup.SendAsync(RollupCalls.Deposit(Anvil.Rich, 50_000, []), UInt256.One);
             Hash256 inHash = new((await rollup.QueryAsync("inHashOf", epoch - 1)).Span);
             L1Receipt posted = await rollup.ProposeAsync(rollup.Header(slot, inHash: inHash), Sidecars.One, epoch - 1);
-            await rollup.SendAsync(RollupCalls.SubmitProof(epoch, rollup.Tip, null, await rollup.ProofAsync(epoch)));
+            await rollup.SendAsync(rollup.SubmitProof(epoch, rollup.Tip, null, await rollup.ProofAsync(epoch)));
             blocks.Add((setUp.BlockNumber, posted.BlockNumber));
         }
 

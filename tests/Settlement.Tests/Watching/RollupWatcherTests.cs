@@ -179,7 +179,7 @@ public sealed class RollupWatcherTests(Anvil anvil)
         (TestRollup rollup, WatcherOptions options) = await StartAsync();
         await rollup.SendAsync(RollupCalls.Deposit(Anvil.Rich, 100_000, []), UInt256.One);
         await rollup.ProposeInAsync(1);
-        await rollup.SendAsync(RollupCalls.SubmitProof(1, rollup.Tip, null, await rollup.ProofAsync(1)));
+        await rollup.SendAsync(rollup.SubmitProof(1, rollup.Tip, null, await rollup.ProofAsync(1)));
         await rollup.ProposeInAsync(2);
         await anvil.AskAsync("anvil_mine", 40);
         LyingRpc liar = new(anvil.Rpc)

@@ -219,7 +219,7 @@ public sealed class StoredWatcherTests : IAsyncLifetime
     }
 
     private async Task ProveAsync() => await _rollup.SendAsync(
-        RollupCalls.SubmitProof(_rollup.TipNumber, _rollup.Tip, null, await _rollup.ProofAsync(_rollup.TipNumber)));
+        _rollup.SubmitProof(_rollup.TipNumber, _rollup.Tip, null, await _rollup.ProofAsync(_rollup.TipNumber)));
 
     private async Task WatchAsync()
     {

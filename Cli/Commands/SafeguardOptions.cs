@@ -1,0 +1,98 @@
+using System.CommandLine;
+using Cloud.Cli.CommandLine;
+using Cloud.Protocol.Primitives;
+using Cloud.Settlement.Deployment;
+using Cloud.Silo.Rollups;
+
+namespace Cloud.Cli.Commands;
+
+/// <summary>The options of <c>cloud deploy</c> that say who guards the rollup's money.</summary>
+internal sealed class SafeguardOptions
+{
+    private readonly Option<Address[]> _provers = new("--prover")
+    {
+        Description = "A prover, who can also veto a proof; can be repeated (default: a key in the data folder)",
+        CustomParser = OptionValues.Accounts,
+    };
+
+    private readonly Option<int?> _threshold =
+        Number("--threshold", "Provers that a proof needs (default: more than half)", 256);
+
+    private readonly Option<TimeSpan?> _challengePeriod = Duration(
+        "--challenge-period", "Time in which a proof can be vetoed, unless all provers have signed it (default: 3d)");
+
+    private readonly Option<Address?> _owner = Account(
+        "--owner", "Who schedules changes, and gets the first validators' stakes back (default: the payer)");
+
+    private readonly Option<bool> _renounce = new("--renounce")
+    {
+        Description = "Let nobody change the rollup, ever: a lost prover cannot be replaced",
+    };
+
+    private readonly Option<TimeSpan?> _governanceDelay = Duration(
+        "--governance-delay", "Time from the scheduling of a change to its execution (default: 10d)");
+
+    private readonly Option<Address?> _guardian = Account("--guardian", "Who can pause payouts (default: nobody)");
+
+    private readonly Option<TimeSpan?> _maxPause =
+        Duration("--max-pause", "Time that the guardian's pause lasts, at most 14d (default: 3d)");
+
+    private readonly Option<int?> _minCommittee =
+        Number("--min-committee", "Fewest members that a committee shrinks to (default: half of --committee)", 128);
+
+    private readonly Option<bool> _openRegistration = new("--open-registration")
+    {
+        Description = "Let anybody register a validator, not only the payer, the owner and whom the owner admits",
+    };
+
+    private readonly Option<TimeSpan?> _absenceWindow =
+        Duration("--absence-window", "Time in which a validator that is reported absent can answer (default: 1d)");
+
+    private readonly Option<UInt256?> _stake = new("--stake")
+    {
+        Description = "ETH that a validator deposits (default: 1)",
+        CustomParser = Ether.Read,
+    };
+
+    private readonly Option<Address?> _feeRecipient =
+        Account("--fee-recipient", "Who gets the tips (default: --owner, or without it the proposer)");
+
+    public void AddTo(Command command)
+    {
+        Option[] options =
+        [
+            _provers, _threshold, _challengePeriod, _owner, _renounce, _governanceDelay, _guardian, _maxPause,
+            _minCommittee, _openRegistration, _absenceWindow, _stake, _feeRecipient,
+        ];
+        Array.ForEach(options, command.Add);
+    }
+
+    public RollupPlan ApplyTo(RollupPlan plan, ParseResult arguments) => plan with
+    {
+        Owner = arguments.GetValue(_owner),
+        FeeRecipient = arguments.GetValue(_feeRecipient),
+        Safeguards = new RollupSafeguards
+        {
+            Provers = [.. arguments.GetValue(_provers) ?? []],
+            Threshold = arguments.GetValue(_threshold),
+            ChallengePeriod = arguments.GetValue(_challengePeriod),
+            IsRenounced = arguments.GetValue(_renounce),
+            GovernanceDelay = arguments.GetValue(_governanceDelay),
+            Guardian = arguments.GetValue(_guardian),
+            MaxPause = arguments.GetValue(_maxPause),
+            MinCommittee = arguments.GetValue(_minCommittee),
+            OpenRegistration = arguments.GetValue(_openRegistration),
+            AbsenceWindow = arguments.GetValue(_absenceWindow),
+            Stake = arguments.GetValue(_stake),
+        },
+    };
+
+    private static Option<int?> Number(string name, string description, int most) =>
+        new(name) { Description = description, CustomParser = result => OptionValues.Number(result, 1, most) };
+
+    private static Option<TimeSpan?> Duration(string name, string description) =>
+        new(name) { Description = description, CustomParser = OptionValues.Duration };
+
+    private static Option<Address?> Account(string name, string description) =>
+        new(name) { Description = description, CustomParser = OptionValues.Receiver };
+}
