@@ -10,8 +10,9 @@ contract BridgedToken {
     event Transfer(address indexed from, address indexed to, uint256 value);
     event Approval(address indexed owner, address indexed spender, uint256 value);
 
-    /// Slot 0: what L1 pays by after the end of the chain.
-    mapping(address => uint256) public balanceOf;
+    /// Slot 0: what L1 pays by after the end of the chain. The first key is always the token on L1, so that the proof
+    /// of a balance shows which token it stands for.
+    mapping(address => mapping(address => uint256)) private _balances;
     uint256 public totalSupply;
     mapping(address => mapping(address => uint256)) public allowance;
     string public name;
@@ -54,7 +55,7 @@ contract BridgedToken {
     function mint(address to, uint256 amount) external {
         if (msg.sender != bridge) revert OnlyBridge(msg.sender);
         totalSupply += amount;
-        balanceOf[to] += amount;
+        _balances[remoteToken][to] += amount;
         emit Transfer(address(0), to, amount);
     }
 
@@ -65,15 +66,19 @@ contract BridgedToken {
         emit Transfer(from, address(0), amount);
     }
 
+    function balanceOf(address account) external view returns (uint256) {
+        return _balances[remoteToken][account];
+    }
+
     function _move(address from, address to, uint256 value) private {
         _take(from, value);
-        balanceOf[to] += value;
+        _balances[remoteToken][to] += value;
         emit Transfer(from, to, value);
     }
 
     function _take(address from, uint256 value) private {
-        uint256 balance = balanceOf[from];
+        uint256 balance = _balances[remoteToken][from];
         if (balance < value) revert BalanceTooLow(from, balance, value);
-        balanceOf[from] = balance - value;
+        _balances[remoteToken][from] = balance - value;
     }
 }

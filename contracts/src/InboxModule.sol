@@ -7,16 +7,16 @@ import {Links} from "./Links.sol";
 import {Module} from "./Module.sol";
 import {Parameters} from "./Parameters.sol";
 import {Portal} from "./Portal.sol";
-import {Stakes} from "./Stakes.sol";
 
 /// Messages from L1 to L2, in one order. The hash after message n commits to messages 1 to n; before the first one it
 /// is zero.
 /// A checkpoint may leave a message behind only as long as it is young, or where the slot has no room for it.
-contract InboxModule is Module, Stakes, CheckpointChain {
+contract InboxModule is Module, CheckpointChain {
     error DepositGasOutOfRange(uint256 gasLimit, uint256 minimum, uint256 maximum);
     error DepositDataTooLong(uint256 length, uint256 maximum);
     error InboxFull(uint256 boughtGas, uint256 maximum);
     error OnlyCalls();
+    error OnlyPortal(address caller);
     error ValueTooHigh(uint256 value);
 
     event DepositQueued(
@@ -54,7 +54,7 @@ contract InboxModule is Module, Stakes, CheckpointChain {
         uint64 gasLimit,
         bytes calldata data
     ) external payable onlyThroughRollup returns (uint256 index) {
-        return _queue(to, msg.value, gasLimit, data);
+        return _queue(Aliasing.callerOnL2(), to, msg.value, gasLimit, data);
     }
 
     /// The same as the OP stack has it: what is paid here is minted to the sender, and the transaction sends a value of
@@ -68,9 +68,23 @@ contract InboxModule is Module, Stakes, CheckpointChain {
         bool isCreation,
         bytes calldata data
     ) external payable onlyThroughRollup {
-        if (isCreation) revert OnlyCalls();
-        if (value >= type(uint128).max) revert ValueTooHigh(value);
-        _queue(to, ((value + 1) << 128) | msg.value, gasLimit, data);
+        _queue(Aliasing.callerOnL2(), to, _pack(msg.value, value, isCreation), gasLimit, data);
+    }
+
+    /// The same for a caller of the portal, which has its ether already.
+    /// @param sender Who that caller is on the L2.
+    /// @param minted Wei that it has paid.
+    function depositFrom(
+        address sender,
+        uint256 minted,
+        address to,
+        uint256 value,
+        uint64 gasLimit,
+        bool isCreation,
+        bytes calldata data
+    ) external onlyThroughRollup {
+        if (msg.sender != address(_portal)) revert OnlyPortal(msg.sender);
+        _queue(sender, to, _pack(minted, value, isCreation), gasLimit, data);
     }
 
     /// Commitment to the first messages; zero for none.
@@ -95,13 +109,18 @@ contract InboxModule is Module, Stakes, CheckpointChain {
 
     /// @param value Wei that come from L1 in the low half, in the high half one more than the transaction sends; zero
     /// there where it sends what comes.
-    function _queue(address to, uint256 value, uint64 gasLimit, bytes calldata data) private returns (uint256 index) {
+    function _queue(
+        address sender,
+        address to,
+        uint256 value,
+        uint64 gasLimit,
+        bytes calldata data
+    ) private returns (uint256 index) {
         uint256 gasBefore = gasleft();
         if (data.length > MAX_DEPOSIT_DATA) revert DepositDataTooLong(data.length, MAX_DEPOSIT_DATA);
         uint256 minimum = BASE_GAS + GAS_PER_BYTE * data.length;
         if (gasLimit < minimum || gasLimit > MAX_DEPOSIT_GAS)
             revert DepositGasOutOfRange(gasLimit, minimum, MAX_DEPOSIT_GAS);
-        address sender = Aliasing.callerOnL2();
         bytes32 previous = _hashes[_depositCount];
         uint256 place = _places[_depositCount];
         _places[_depositCount] = place | (block.timestamp < _genesisTime ? 1 : _currentSlot() + 1);
@@ -110,18 +129,26 @@ contract InboxModule is Module, Stakes, CheckpointChain {
         bytes32 inHash = keccak256(abi.encodePacked(previous, message));
         _hashes[index] = inHash;
         _places[index] = ((uint256(inHash) >> 80) << 80) | ((((place >> 32) & GAS_MASK) + gasLimit) << 32);
+        _keep(sender, to, value, gasLimit, data);
         emit DepositQueued(index, sender, to, value, gasLimit, data, inHash);
-        _keep(msg.value);
         uint256 cost = _buy(gasLimit);
         // solhint-disable-next-line no-empty-blocks
         while (gasBefore - gasleft() < cost) {}
     }
 
-    /// Puts the money of a deposit where withdrawals are paid from.
-    function _keep(uint256 value) private {
+    /// Puts the money of a deposit where withdrawals are paid from. The portal emits the OP stack's event for it.
+    function _keep(address sender, address to, uint256 value, uint64 gasLimit, bytes calldata data) private {
         uint256 tips_ = _tips;
         if (tips_ >= CLOSED) revert ChainClosed(tips_ & FIELD_MASK);
-        if (value != 0) _send(address(_portal), value);
+        uint256 sent = value >> 128 == 0 ? value : (value >> 128) - 1;
+        _portal.recordDeposit{value: msg.value}(sender, to, uint128(value), sent, gasLimit, data);
+    }
+
+    /// A message's value, from the wei that it mints and those that it sends.
+    function _pack(uint256 minted, uint256 sent, bool isCreation) private pure returns (uint256) {
+        if (isCreation) revert OnlyCalls();
+        if (sent >= type(uint128).max) revert ValueTooHigh(sent);
+        return ((sent + 1) << 128) | minted;
     }
 
     /// Gas to burn for a message's gas on L2. A message takes a place in its slot however little gas it has.

@@ -8,6 +8,7 @@ import {IRollup} from "./IRollup.sol";
 import {L2StandardBridge} from "./L2StandardBridge.sol";
 import {Portal} from "./Portal.sol";
 import {ProvenStates} from "./ProvenStates.sol";
+import {Refusals} from "./Refusals.sol";
 import {StandardBridge} from "./StandardBridge.sol";
 import {StateProof} from "./StateProof.sol";
 
@@ -16,29 +17,56 @@ import {StateProof} from "./StateProof.sol";
 contract L1StandardBridge is StandardBridge, ProvenStates {
     error AlreadyClaimed(address account);
     error MoreThanLocked(uint256 locked, uint256 amount);
-    error NotOpen();
+    error NothingOwed(address token, address account);
     error NotWhole(uint256 received, uint256 amount);
     error TokenCallFailed(address token);
+    error TooLittleGas(uint256 gasLimit);
 
     event BridgeOpened();
     event TokensClaimed(address indexed localToken, address indexed remoteToken, address indexed account, address to, uint256 amount);
     event TokensRefunded(address indexed localToken, address indexed remoteToken, address indexed from, uint256 amount);
+    /// A payment was refused. Its receiver can collect it.
+    event PaymentDeferred(address indexed token, address indexed account, uint256 amount);
+    event PaymentCollected(address indexed token, address indexed account, address to, uint256 amount);
+    /// The OP stack's older names of the bridge's events.
+    event ETHDepositInitiated(address indexed from, address indexed to, uint256 amount, bytes extraData);
+    event ETHWithdrawalFinalized(address indexed from, address indexed to, uint256 amount, bytes extraData);
+    event ERC20DepositInitiated(
+        address indexed l1Token,
+        address indexed l2Token,
+        address indexed from,
+        address to,
+        uint256 amount,
+        bytes extraData
+    );
+    event ERC20WithdrawalFinalized(
+        address indexed l1Token,
+        address indexed l2Token,
+        address indexed from,
+        address to,
+        uint256 amount,
+        bytes extraData
+    );
 
+    /// Stands for ether among the tokens that are owed.
+    address private constant ETHER = address(0);
     /// Creates contracts at addresses that follow from their code. It has this address on every chain.
     address private constant DEPLOYER = 0x4e59b44847b379578588920cA78FbF26c0B4956C;
     /// Gas on the L2 of a message without calldata, of each byte, and of a common token; as much again sends it back.
     uint256 private constant BASE_GAS = 21_000;
     uint256 private constant GAS_PER_BYTE = 40;
-    uint256 private constant MINT_GAS = 80_000;
-    uint256 private constant RETURN_GAS = 70_000;
+    uint256 private constant MINT_GAS = 110_000;
+    uint256 private constant RETURN_GAS = 80_000;
+    /// Gas that is kept for recording a refused payment, at Amsterdam's price of a new storage slot.
+    uint256 private constant DEFER_GAS = 200_000;
 
     Portal public immutable portal;
     address public immutable otherBridge;
 
-    /// Whether the other end is there. Tokens that were sent before would be lost.
-    bool public isOpen;
     /// What is locked, by the token here and the one on the L2.
     mapping(address => mapping(address => uint256)) public deposits;
+    /// Refused payments that wait to be collected, by token and receiver. They are no part of the deposits.
+    mapping(address => mapping(address => uint256)) public owed;
     mapping(bytes32 => bool) private _claimed;
 
     constructor(IRollup rollup_) ProvenStates(rollup_) {
@@ -54,14 +82,81 @@ contract L1StandardBridge is StandardBridge, ProvenStates {
         emit BridgeOpened();
     }
 
+    /// The older name of bridgeETH.
+    function depositETH(uint32 minGasLimit, bytes calldata extraData) external payable {
+        _sendEther(_caller(), minGasLimit, extraData);
+    }
+
+    /// The older name of bridgeETHTo.
+    function depositETHTo(address to, uint32 minGasLimit, bytes calldata extraData) external payable {
+        _sendEther(to, minGasLimit, extraData);
+    }
+
+    /// The older name of bridgeERC20.
+    function depositERC20(
+        address l1Token,
+        address l2Token,
+        uint256 amount,
+        uint32 minGasLimit,
+        bytes calldata extraData
+    ) external {
+        _send(l1Token, l2Token, _caller(), amount, minGasLimit, extraData);
+    }
+
+    /// The older name of bridgeERC20To.
+    function depositERC20To(
+        address l1Token,
+        address l2Token,
+        address to,
+        uint256 amount,
+        uint32 minGasLimit,
+        bytes calldata extraData
+    ) external {
+        _send(l1Token, l2Token, to, amount, minGasLimit, extraData);
+    }
+
     /// @inheritdoc StandardBridge
     function finalizeBridgeERC20(address localToken, address remoteToken, address from, address to, uint256 amount, bytes calldata extraData)
         external
         override
     {
         _checkOther();
-        _pay(localToken, remoteToken, to, amount);
+        _unlock(localToken, remoteToken, amount);
+        _payOrDefer(localToken, to, amount);
+        emit ERC20WithdrawalFinalized(localToken, remoteToken, from, to, amount, extraData);
         emit ERC20BridgeFinalized(localToken, remoteToken, from, to, amount, extraData);
+    }
+
+    /// @inheritdoc StandardBridge
+    function finalizeBridgeETH(
+        address from,
+        address to,
+        uint256 amount,
+        bytes calldata extraData
+    ) external payable override {
+        _checkOther();
+        // The bridge holds other receivers' ether.
+        if (msg.value != amount) revert WrongValue(msg.value, amount);
+        _payOrDefer(ETHER, to, amount);
+        emit ETHWithdrawalFinalized(from, to, amount, extraData);
+        emit ETHBridgeFinalized(from, to, amount, extraData);
+    }
+
+    /// Pays what the caller is owed of a token to an address of its choice.
+    /// @param token Zero for ether.
+    function collect(address token, address to) external {
+        rollup.releasePayouts(0);
+        uint256 amount = owed[token][msg.sender];
+        if (amount == 0) revert NothingOwed(token, msg.sender);
+        owed[token][msg.sender] = 0;
+        _transfer(token, to, amount);
+        emit PaymentCollected(token, msg.sender, to, amount);
+    }
+
+    /// A step of a payment that may fail by itself. Nothing stays of a transfer that moved tokens and answered false.
+    function pay(address token, address to, uint256 amount) external {
+        _checkItself();
+        _transfer(token, to, amount);
     }
 
     /// After the end of the chain: pays what the caller has of a token in its last state.
@@ -84,10 +179,12 @@ contract L1StandardBridge is StandardBridge, ProvenStates {
         _claimed[id] = true;
         (bytes32 stateRoot,,) = _read(last, header);
         bytes32 storageRoot = StateProof.account(stateRoot, remoteToken, accountProof).storageRoot;
-        bytes calldata balance = StateProof.value(storageRoot, keccak256(abi.encode(keccak256(abi.encode(owner, uint256(0))))), storageProof);
+        bytes32 slot = keccak256(abi.encode(owner, keccak256(abi.encode(localToken, uint256(0)))));
+        bytes calldata balance = StateProof.value(storageRoot, keccak256(abi.encode(slot)), storageProof);
         (uint256 start, uint256 length) = StateProof.item(balance, 0);
         uint256 amount = StateProof.number(balance, start, length);
-        _pay(localToken, remoteToken, to, amount);
+        _unlock(localToken, remoteToken, amount);
+        _transfer(localToken, to, amount);
         emit TokensClaimed(localToken, remoteToken, owner, to, amount);
     }
 
@@ -105,9 +202,30 @@ contract L1StandardBridge is StandardBridge, ProvenStates {
         bytes calldata extraData
     ) external {
         // The portal knows the messages, and pays nothing twice: here it pays nothing to nobody.
-        portal.refundDeposit(address(0), last, index, otherBridge, 0, gasLimit, _message(localToken, remoteToken, from, to, amount, extraData));
-        _pay(localToken, remoteToken, from, amount);
+        bytes memory message = _tokenMessage(localToken, remoteToken, from, to, amount, extraData);
+        portal.refundDeposit(address(0), last, index, otherBridge, 0, gasLimit, message);
+        _unlock(localToken, remoteToken, amount);
+        _payOrDefer(localToken, from, amount);
         emit TokensRefunded(localToken, remoteToken, from, amount);
+    }
+
+    /// The same for ether, which the portal pays.
+    function refundETH(
+        Checkpoint calldata last,
+        uint256 index,
+        uint64 gasLimit,
+        address from,
+        address to,
+        uint256 amount,
+        bytes calldata extraData
+    ) external {
+        bytes memory message = _etherMessage(from, to, amount, extraData);
+        portal.refundDeposit(from, last, index, otherBridge, amount, gasLimit, message);
+    }
+
+    /// The older name of otherBridge.
+    function l2TokenBridge() external view returns (address) {
+        return otherBridge;
     }
 
     function _send(address localToken, address remoteToken, address to, uint256 amount, uint32 minGasLimit, bytes calldata extraData) internal override {
@@ -121,17 +239,43 @@ contract L1StandardBridge is StandardBridge, ProvenStates {
         }
 
         deposits[localToken][remoteToken] += amount;
+        emit ERC20DepositInitiated(localToken, remoteToken, msg.sender, to, amount, extraData);
         emit ERC20BridgeInitiated(localToken, remoteToken, msg.sender, to, amount, extraData);
-        bytes memory message = _message(localToken, remoteToken, msg.sender, to, amount, extraData);
-        uint256 gasLimit = BASE_GAS + GAS_PER_BYTE * message.length + MINT_GAS + RETURN_GAS + minGasLimit;
-        rollup.deposit(otherBridge, uint64(gasLimit), message);
+        _queue(0, minGasLimit, _tokenMessage(localToken, remoteToken, msg.sender, to, amount, extraData));
     }
 
-    function _pay(address localToken, address remoteToken, address to, uint256 amount) private {
+    function _sendEther(address to, uint32 minGasLimit, bytes memory extraData) internal override {
+        if (!isOpen) revert NotOpen();
+        emit ETHDepositInitiated(msg.sender, to, msg.value, extraData);
+        emit ETHBridgeInitiated(msg.sender, to, msg.value, extraData);
+        _queue(msg.value, minGasLimit, _etherMessage(msg.sender, to, msg.value, extraData));
+    }
+
+    function _queue(uint256 value, uint256 minGasLimit, bytes memory message) private {
+        uint256 gasLimit = BASE_GAS + GAS_PER_BYTE * message.length + MINT_GAS + RETURN_GAS + minGasLimit;
+        rollup.deposit{value: value}(otherBridge, uint64(gasLimit), message);
+    }
+
+    function _unlock(address localToken, address remoteToken, uint256 amount) private {
         uint256 locked = deposits[localToken][remoteToken];
         if (locked < amount) revert MoreThanLocked(locked, amount);
         deposits[localToken][remoteToken] = locked - amount;
-        _call(localToken, abi.encodeCall(IERC20.transfer, (to, amount)));
+    }
+
+    /// A payment that fails with ample gas becomes a claim of its receiver. With less gas all is as before.
+    function _payOrDefer(address token, address to, uint256 amount) private {
+        bool isAmple = gasleft() >= Refusals.AMPLE_GAS + DEFER_GAS;
+        // solhint-disable-next-line no-empty-blocks
+        try this.pay{gas: gasleft() - (isAmple ? DEFER_GAS : 0)}(token, to, amount) {} catch {
+            if (!isAmple) revert TooLittleGas(Refusals.AMPLE_GAS + DEFER_GAS);
+            owed[token][to] += amount;
+            emit PaymentDeferred(token, to, amount);
+        }
+    }
+
+    function _transfer(address token, address to, uint256 amount) private {
+        if (token == ETHER) _transferEther(to, amount);
+        else _call(token, abi.encodeCall(IERC20.transfer, (to, amount)));
     }
 
     /// Some tokens answer with false where others revert, and some do not answer at all.
@@ -149,13 +293,5 @@ contract L1StandardBridge is StandardBridge, ProvenStates {
 
     function _checkOther() private view {
         if (msg.sender != address(portal) || portal.l2Sender() != otherBridge) revert OnlyOtherBridge(msg.sender);
-    }
-
-    function _message(address localToken, address remoteToken, address from, address to, uint256 amount, bytes calldata extraData)
-        private
-        pure
-        returns (bytes memory)
-    {
-        return abi.encodeCall(StandardBridge.finalizeBridgeERC20, (remoteToken, localToken, from, to, amount, extraData));
     }
 }

@@ -8,18 +8,37 @@ import {StandardBridge} from "./StandardBridge.sol";
 
 /// The L2's end of the token bridge: mints what the other end has locked, and burns what goes back. Also makes the tokens, as the OP stack's OptimismMintableERC20Factory does.
 contract L2StandardBridge is StandardBridge {
-    error OnlyItself(address caller);
     error NotAPair(address localToken, address remoteToken);
 
     event OptimismMintableERC20Created(address indexed localToken, address indexed remoteToken, address deployer);
-    /// The token here did not take a deposit; it goes back to its sender on L1.
+    /// The token here, or the receiver of ether, did not take a deposit;
+    /// it goes back to its sender on L1.
     event DepositReturned(address indexed localToken, address indexed remoteToken, address indexed from, uint256 amount);
+    /// The OP stack's older names of the bridge's events. Ether has no address on L1, and ETHER here.
+    event WithdrawalInitiated(
+        address indexed l1Token,
+        address indexed l2Token,
+        address indexed from,
+        address to,
+        uint256 amount,
+        bytes extraData
+    );
+    event DepositFinalized(
+        address indexed l1Token,
+        address indexed l2Token,
+        address indexed from,
+        address to,
+        uint256 amount,
+        bytes extraData
+    );
 
+    /// Stands for ether in the older functions and events.
+    address private constant ETHER = 0xDeadDeAddeAddEAddeadDEaDDEAdDeaDDeAD0000;
     MessagePasser private constant MESSAGE_PASSER = MessagePasser(payable(0x4200000000000000000000000000000000000016));
     /// Gas on L1 that paying out a common token takes.
     uint256 private constant PAYMENT_GAS = 200_000;
     /// Gas that is left for sending a deposit back.
-    uint256 private constant RETURN_GAS = 60_000;
+    uint256 private constant RETURN_GAS = 70_000;
 
     address public immutable otherBridge;
 
@@ -42,24 +61,66 @@ contract L2StandardBridge is StandardBridge {
         emit OptimismMintableERC20Created(token, remoteToken, msg.sender);
     }
 
+    /// The older name of bridgeERC20, and of bridgeETH where the token is ETHER.
+    function withdraw(address l2Token, uint256 amount, uint32 minGasLimit, bytes calldata extraData) external payable {
+        withdrawTo(l2Token, _caller(), amount, minGasLimit, extraData);
+    }
+
+    /// The older name of bridgeERC20To, and of bridgeETHTo where the token is ETHER.
+    function withdrawTo(
+        address l2Token,
+        address to,
+        uint256 amount,
+        uint32 minGasLimit,
+        bytes calldata extraData
+    ) public payable {
+        if (msg.value != (l2Token == ETHER ? amount : 0)) revert WrongValue(msg.value, amount);
+        if (l2Token == ETHER) _sendEther(to, minGasLimit, extraData);
+        else _send(l2Token, BridgedToken(l2Token).remoteToken(), to, amount, minGasLimit, extraData);
+    }
+
     /// @inheritdoc StandardBridge
     function finalizeBridgeERC20(address localToken, address remoteToken, address from, address to, uint256 amount, bytes calldata extraData)
         external
         override
     {
-        if (msg.sender != Aliasing.contractOnL2(otherBridge)) revert OnlyOtherBridge(msg.sender);
+        _hearOther();
         // The other end has sent enough gas for both ways on.
         try this.mint{gas: gasleft() - RETURN_GAS}(localToken, remoteToken, to, amount) {
+            emit DepositFinalized(remoteToken, localToken, from, to, amount, extraData);
             emit ERC20BridgeFinalized(localToken, remoteToken, from, to, amount, extraData);
         } catch {
             emit DepositReturned(localToken, remoteToken, from, amount);
-            _pass(localToken, remoteToken, from, from, amount, 0, "");
+            _pass(0, 0, _tokenMessage(localToken, remoteToken, from, from, amount, ""));
         }
+    }
+
+    /// @inheritdoc StandardBridge
+    function finalizeBridgeETH(
+        address from,
+        address to,
+        uint256 amount,
+        bytes calldata extraData
+    ) external payable override {
+        _hearOther();
+        try this.pay{gas: gasleft() - RETURN_GAS}(to, amount) {
+            emit DepositFinalized(address(0), ETHER, from, to, amount, extraData);
+            emit ETHBridgeFinalized(from, to, amount, extraData);
+        } catch {
+            emit DepositReturned(ETHER, address(0), from, amount);
+            _pass(amount, 0, _etherMessage(from, from, amount, ""));
+        }
+    }
+
+    /// A step of finalizeBridgeETH that may fail by itself.
+    function pay(address to, uint256 amount) external {
+        _checkItself();
+        _transferEther(to, amount);
     }
 
     /// A step of finalizeBridgeERC20 that may fail by itself.
     function mint(address localToken, address remoteToken, address to, uint256 amount) external {
-        if (msg.sender != address(this)) revert OnlyItself(msg.sender);
+        _checkItself();
         _checkPair(localToken, remoteToken);
         BridgedToken(localToken).mint(to, amount);
     }
@@ -69,16 +130,34 @@ contract L2StandardBridge is StandardBridge {
         MESSAGE_PASSER.initiateWithdrawal(otherBridge, PAYMENT_GAS, abi.encodeWithSignature("open()"));
     }
 
+    /// The older name of otherBridge.
+    function l1TokenBridge() external view returns (address) {
+        return otherBridge;
+    }
+
     function _send(address localToken, address remoteToken, address to, uint256 amount, uint32 minGasLimit, bytes calldata extraData) internal override {
         _checkPair(localToken, remoteToken);
         BridgedToken(localToken).burn(msg.sender, amount);
+        emit WithdrawalInitiated(remoteToken, localToken, msg.sender, to, amount, extraData);
         emit ERC20BridgeInitiated(localToken, remoteToken, msg.sender, to, amount, extraData);
-        _pass(localToken, remoteToken, msg.sender, to, amount, minGasLimit, extraData);
+        _pass(0, minGasLimit, _tokenMessage(localToken, remoteToken, msg.sender, to, amount, extraData));
     }
 
-    function _pass(address localToken, address remoteToken, address from, address to, uint256 amount, uint256 minGasLimit, bytes memory extraData) private {
-        bytes memory message = abi.encodeCall(StandardBridge.finalizeBridgeERC20, (remoteToken, localToken, from, to, amount, extraData));
-        MESSAGE_PASSER.initiateWithdrawal(otherBridge, PAYMENT_GAS + minGasLimit, message);
+    /// Tokens need no check that the other end is there: only its deposits make any.
+    function _sendEther(address to, uint32 minGasLimit, bytes memory extraData) internal override {
+        if (!isOpen) revert NotOpen();
+        emit WithdrawalInitiated(address(0), ETHER, msg.sender, to, msg.value, extraData);
+        emit ETHBridgeInitiated(msg.sender, to, msg.value, extraData);
+        _pass(msg.value, minGasLimit, _etherMessage(msg.sender, to, msg.value, extraData));
+    }
+
+    function _pass(uint256 value, uint256 minGasLimit, bytes memory message) private {
+        MESSAGE_PASSER.initiateWithdrawal{value: value}(otherBridge, PAYMENT_GAS + minGasLimit, message);
+    }
+
+    function _hearOther() private {
+        if (msg.sender != Aliasing.contractOnL2(otherBridge)) revert OnlyOtherBridge(msg.sender);
+        isOpen = true;
     }
 
     function _checkPair(address localToken, address remoteToken) private view {

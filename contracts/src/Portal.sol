@@ -5,11 +5,15 @@ import {ERC1967Utils} from "@openzeppelin/contracts/proxy/ERC1967/ERC1967Utils.s
 import {Aliasing} from "./Aliasing.sol";
 import {Checkpoint} from "./Checkpoint.sol";
 import {IRollup} from "./IRollup.sol";
+import {OutputOracle} from "./OutputOracle.sol";
+import {Payout} from "./Payout.sol";
 import {ProvenStates} from "./ProvenStates.sol";
+import {Refusals} from "./Refusals.sol";
 import {StateProof} from "./StateProof.sol";
 
-/// Holds what was deposited, and pays it out against proofs of the proven L2 state. Functions and structs are those of the OP stack's portal and output oracle, as its clients call them.
-contract Portal is ProvenStates {
+/// Takes deposits, holds them, and pays them out against proofs of the proven L2 state. Functions, structs and events
+/// are those of the OP stack's portal, as its clients use them.
+contract Portal is OutputOracle {
     /// A message that the message passer of the L2 has recorded.
     struct WithdrawalTransaction {
         uint256 nonce;
@@ -28,57 +32,67 @@ contract Portal is ProvenStates {
         bytes32 latestBlockhash;
     }
 
-    /// The withdrawals up to a block of the L2.
-    struct Output {
-        bytes32 outputRoot;
-        uint128 timestamp;
-        uint128 l2BlockNumber;
-    }
-
+    /// The checkpoint decides whether it pays. Its output may be replaced during a veto that is lifted later.
     struct ProvenWithdrawal {
         bytes32 outputRoot;
-        uint128 timestamp;
-        uint128 l2OutputIndex;
+        uint64 timestamp;
+        uint64 l2OutputIndex;
+        uint64 checkpoint;
+    }
+
+    /// What the payment of a withdrawal waits for. Times are seconds since 1970.
+    struct Waits {
+        /// The end of the withdrawal's own delay; zero while it is not proven.
+        uint256 delayedUntil;
+        /// The end of the challenge period of the state that it is proven against.
+        uint256 challengedUntil;
+        uint256 pausedUntil;
+        /// From when its sender may redirect it.
+        uint256 redirectableAt;
+        /// Whether that state is vetoed. Before the withdrawal's proof: whether any veto stands.
+        bool isVetoed;
     }
 
     error AlreadyPaid(bytes32 id);
     error AlreadyProven(bytes32 withdrawalHash);
     error CallFailed(address target, bytes reason);
     error MessageConsumed(uint256 index);
-    error NoOutput(uint256 l2OutputIndex);
+    error NothingToRedirect();
     error NotReady(bytes32 withdrawalHash, uint256 readyAt);
     error NotTheSender(address caller, address sender);
     error OnlyRollup();
     error OutputMismatch(uint256 index);
-    error OutputNotNewer(uint256 l2BlockNumber, uint256 newest);
+    error ReceiverNotNamed(address caller);
+    error RedirectTooSoon(uint256 earliest);
     error Reentered();
+    error TargetAccepts(address target);
     error TooLittleGas(uint256 gasLimit);
     error WithdrawalNotProven(bytes32 withdrawalHash);
     error WrongMessage(uint256 index);
     error WrongTarget(address target);
 
-    event OutputProposed(bytes32 indexed outputRoot, uint256 indexed l2OutputIndex, uint256 indexed l2BlockNumber, uint256 l1Timestamp);
+    event TransactionDeposited(address indexed from, address indexed to, uint256 indexed version, bytes opaqueData);
     event WithdrawalProven(bytes32 indexed withdrawalHash, address indexed from, address indexed to);
     event WithdrawalFinalized(bytes32 indexed withdrawalHash, bool success);
     event BalanceClaimed(address indexed account, address indexed to, uint256 amount);
     event DepositRefunded(uint256 indexed index, address indexed to, uint256 amount);
 
-    address private constant MESSAGE_PASSER = 0x4200000000000000000000000000000000000016;
-    /// Gas that is left for what follows the call.
-    uint256 private constant RESERVE = 40_000;
+    /// Gas that a call itself costs before its target runs.
+    uint256 private constant CALL_GAS = 40_000;
+    /// Gas on the L2 of ether that is sent here without a call.
+    uint64 private constant RECEIVE_GAS = 100_000;
+    /// Most bytes of a target's revert data that are passed on. Copying costs the caller gas.
+    uint256 private constant MAX_REASON = 256;
 
     // solhint-disable-next-line var-name-mixedcase
     uint256 public immutable FINALIZATION_PERIOD_SECONDS;
 
     /// Who sends, on L2, the message that is being delivered; zero in between.
-    address public l2Sender;
-    Output[] private _outputs;
-    mapping(bytes32 => ProvenWithdrawal) public provenWithdrawals;
+    address public transient l2Sender;
+    mapping(bytes32 => ProvenWithdrawal) private _proven;
     mapping(bytes32 => bool) public finalizedWithdrawals;
     /// Balances and deposits that were paid out after the end of the chain, by the hash of what they are.
     mapping(bytes32 => bool) private _paid;
-    /// The number of each output's checkpoint, by the output's index.
-    mapping(uint256 => uint256) private _checkpoints;
 
     /// @param rollup_ The core, which is deployed later.
     /// @param delay Seconds from a withdrawal's proof to its payment.
@@ -86,34 +100,38 @@ contract Portal is ProvenStates {
         FINALIZATION_PERIOD_SECONDS = delay;
     }
 
-    /// Takes deposits.
+    /// Deposits to the same account on the L2. A contract must name a receiver, since its address is not its own there.
     receive() external payable {
-        if (msg.sender != address(rollup)) revert OnlyRollup();
+        if (!Aliasing.callerHasKey()) revert ReceiverNotNamed(msg.sender);
+        depositTransaction(msg.sender, msg.value, RECEIVE_GAS, false, "");
+    }
+
+    /// Takes ether that mints nothing on the L2, such as the backing of what block 0 gave away.
+    // solhint-disable-next-line no-empty-blocks
+    function donateETH() external payable {}
+
+    /// Announces a message of the inbox, and takes its ether unless that came through here. The inbox's own event is
+    /// the next one in the block: nodes rely on that to know the hash that clients of the OP stack compute.
+    function recordDeposit(
+        address from,
+        address to,
+        uint256 minted,
+        uint256 value,
+        uint64 gasLimit,
+        bytes calldata data
+    ) external payable {
+        _checkRollup();
+        emit TransactionDeposited(from, to, 0, abi.encodePacked(minted, value, gasLimit, false, data));
     }
 
     /// Replaces the code behind the portal's proxy. The rollup does so for its governance.
     function upgradeTo(address code, bytes calldata firstCall) external {
-        if (msg.sender != address(rollup)) revert OnlyRollup();
+        _checkRollup();
         ERC1967Utils.upgradeToAndCall(code, firstCall);
     }
 
-    /// Makes the withdrawals up to a proven checkpoint provable, by anyone.
-    /// @param header The checkpoint's header in RLP.
-    /// @param accountProof Of the message passer under the checkpoint's state root.
-    function proposeOutput(uint256 number, Checkpoint calldata checkpoint, bytes calldata header, bytes[] calldata accountProof) external {
-        _checkProven(number, checkpoint);
-        (bytes32 stateRoot, bytes32 blockHash, uint256 l2BlockNumber) = _read(checkpoint, header);
-        uint256 count = _outputs.length;
-        uint256 newest = count == 0 ? 0 : _outputs[count - 1].l2BlockNumber;
-        if (l2BlockNumber <= newest) revert OutputNotNewer(l2BlockNumber, newest);
-        bytes32 storageRoot = StateProof.account(stateRoot, MESSAGE_PASSER, accountProof).storageRoot;
-        bytes32 outputRoot = keccak256(abi.encode(bytes32(0), stateRoot, storageRoot, blockHash));
-        _outputs.push(Output(outputRoot, uint128(block.timestamp), uint128(l2BlockNumber)));
-        _checkpoints[count] = number;
-        emit OutputProposed(outputRoot, count, l2BlockNumber, block.timestamp);
-    }
-
-    /// Shows that a withdrawal is in the state of an output; its delay begins.
+    /// Shows that a withdrawal is in the state of an output; its delay begins. A second proof is taken only where it
+    /// pays sooner than the first, as after a veto, so that nobody can put a payment off.
     function proveWithdrawalTransaction(
         WithdrawalTransaction calldata withdrawal,
         uint256 l2OutputIndex,
@@ -121,45 +139,57 @@ contract Portal is ProvenStates {
         bytes[] calldata withdrawalProof
     ) external {
         bytes32 outputRoot = keccak256(abi.encode(outputRootProof));
-        if (l2OutputIndex >= _outputs.length || _outputs[l2OutputIndex].outputRoot != outputRoot) revert OutputMismatch(l2OutputIndex);
+        StoredOutput storage output = _outputs[l2OutputIndex];
+        if (l2OutputIndex >= nextOutputIndex() || output.outputRoot != outputRoot) revert OutputMismatch(l2OutputIndex);
         bytes32 id = hashOf(withdrawal);
-        if (provenWithdrawals[id].timestamp != 0) revert AlreadyProven(id);
+        bool isFirst = _proven[id].timestamp == 0;
+        uint256 before = isFirst ? 0 : _dueAt(waitsOf(id));
+        _proven[id] = ProvenWithdrawal(outputRoot, uint64(block.timestamp), uint64(l2OutputIndex), output.checkpoint);
+        if (!isFirst && _dueAt(waitsOf(id)) >= before) revert AlreadyProven(id);
         // The place of a mapping's value in slot 0.
         bytes32 key = keccak256(abi.encode(keccak256(abi.encode(id, uint256(0)))));
         bytes calldata sent = StateProof.value(outputRootProof.messagePasserStorageRoot, key, withdrawalProof);
         if (sent.length != 1 || sent[0] != 0x01) revert StateProof.NotInState(key);
-        provenWithdrawals[id] = ProvenWithdrawal(outputRoot, uint128(block.timestamp), uint128(l2OutputIndex));
         emit WithdrawalProven(id, withdrawal.sender, withdrawal.target);
     }
 
-    /// Delivers a withdrawal after its delay, by anyone. Where the target refuses it, all is as before and it may be tried again.
+    /// Delivers a withdrawal, by anyone. Its gas limit is a minimum: the target gets all gas that the caller gives.
+    /// Where the call fails, all is as before and it may be tried again.
     function finalizeWithdrawalTransaction(WithdrawalTransaction calldata withdrawal) external {
         bytes32 id = _finish(withdrawal);
-        if (withdrawal.target == address(this) || withdrawal.target == address(rollup)) revert WrongTarget(withdrawal.target);
-        // A call gets at most 63 of 64 parts of what is left.
-        if (gasleft() * 63 / 64 < withdrawal.gasLimit + RESERVE) revert TooLittleGas(withdrawal.gasLimit);
-        l2Sender = withdrawal.sender;
-        _call(withdrawal.target, withdrawal.value, withdrawal.gasLimit, withdrawal.data);
-        l2Sender = address(0);
+        _checkTarget(withdrawal.target);
+        if (!_deliver(withdrawal, withdrawal.gasLimit, type(uint256).max)) _fail(withdrawal.target);
         emit WithdrawalFinalized(id, true);
     }
 
-    /// Pays a withdrawal's money without its call, as its sender decides: for a target that takes neither.
+    /// Pays the ether of a withdrawal that its target refuses to where its sender says. The target must refuse it now,
+    /// with ample gas. A sender might bring that about for a moment, so the receiver first has as long again as the
+    /// withdrawal had to wait, in which anyone can deliver it.
     function redirectWithdrawal(WithdrawalTransaction calldata withdrawal, address to) external {
         address caller = Aliasing.callerOnL2();
         if (caller != withdrawal.sender) revert NotTheSender(caller, withdrawal.sender);
+        if (withdrawal.value == 0) revert NothingToRedirect();
         bytes32 id = _finish(withdrawal);
+        uint256 earliest = waitsOf(id).redirectableAt;
+        if (block.timestamp < earliest) revert RedirectTooSoon(earliest);
+        uint256 gasLimit = _max(withdrawal.gasLimit, Refusals.AMPLE_GAS);
+        if (!_isOwn(withdrawal.target) && _deliver(withdrawal, gasLimit, gasLimit))
+            revert TargetAccepts(withdrawal.target);
         _pay(to, withdrawal.value);
         emit WithdrawalFinalized(id, false);
     }
 
     /// After the end of the chain: pays the caller's balance in its last state.
-    function claimBalance(address to, Checkpoint calldata last, bytes calldata header, bytes[] calldata accountProof) external {
+    function claimBalance(
+        address to,
+        Checkpoint calldata last,
+        bytes calldata header,
+        bytes[] calldata accountProof
+    ) external {
         _checkEnded(last);
-        rollup.releasePayouts(0);
         address owner = Aliasing.callerOnL2();
         _payOnce(keccak256(abi.encode(owner)));
-        (bytes32 stateRoot,,) = _read(last, header);
+        (bytes32 stateRoot, , ) = _read(last, header);
         uint256 amount = StateProof.account(stateRoot, owner, accountProof).balance;
         emit BalanceClaimed(owner, to, amount);
         _pay(to, amount);
@@ -167,19 +197,38 @@ contract Portal is ProvenStates {
 
     /// After the end of the chain: gives the caller back what it deposited and the L2 never saw.
     /// @param index Place of the message in the inbox; target, value, gasLimit and data are the message's.
-    function refundDeposit(address to, Checkpoint calldata last, uint256 index, address target, uint256 value, uint64 gasLimit, bytes calldata data)
-        external
-    {
+    function refundDeposit(
+        address to,
+        Checkpoint calldata last,
+        uint256 index,
+        address target,
+        uint256 value,
+        uint64 gasLimit,
+        bytes calldata data
+    ) external {
         _checkEnded(last);
-        rollup.releasePayouts(0);
         if (index <= last.depositCount) revert MessageConsumed(index);
-        bytes32 message = keccak256(abi.encode(index, Aliasing.callerOnL2(), target, value, gasLimit, keccak256(data)));
+        address sender = Aliasing.callerOnL2();
+        bytes32 message = keccak256(abi.encode(index, sender, target, value, gasLimit, keccak256(data)));
         bytes32 inHash = rollup.inHashOf(index);
-        if (inHash == 0 || keccak256(abi.encodePacked(rollup.inHashOf(index - 1), message)) != inHash) revert WrongMessage(index);
+        if (inHash == 0 || keccak256(abi.encodePacked(rollup.inHashOf(index - 1), message)) != inHash)
+            revert WrongMessage(index);
         _payOnce(inHash);
         // The low half is what came from here.
         emit DepositRefunded(index, to, uint128(value));
         _pay(to, uint128(value));
+    }
+
+    /// Clients of the OP stack add FINALIZATION_PERIOD_SECONDS to the timestamp to know when a withdrawal pays. So it
+    /// is later than the proof where a challenge period or a pause ends later. A proof under a veto counts as none.
+    function provenWithdrawals(
+        bytes32 withdrawalHash
+    ) external view returns (bytes32 outputRoot, uint128 timestamp, uint128 l2OutputIndex) {
+        Waits memory waits = waitsOf(withdrawalHash);
+        if (waits.delayedUntil == 0 || waits.isVetoed) return (0, 0, 0);
+        ProvenWithdrawal storage proven = _proven[withdrawalHash];
+        uint256 payableAt = _max(_dueAt(waits), waits.pausedUntil);
+        return (proven.outputRoot, uint128(payableAt - FINALIZATION_PERIOD_SECONDS), proven.l2OutputIndex);
     }
 
     /// The semantic version of the interface that clients of the OP stack ask for.
@@ -187,26 +236,28 @@ contract Portal is ProvenStates {
         return "2.0.0";
     }
 
-    function getL2Output(uint256 l2OutputIndex) external view returns (Output memory) {
-        if (l2OutputIndex >= _outputs.length) revert NoOutput(l2OutputIndex);
-        return _outputs[l2OutputIndex];
+    /// Queues a transaction of the caller for the L2, as the rollup's function of this name does.
+    function depositTransaction(
+        address to,
+        uint256 value,
+        uint64 gasLimit,
+        bool isCreation,
+        bytes memory data
+    ) public payable {
+        rollup.depositFrom(Aliasing.callerOnL2(), msg.value, to, value, gasLimit, isCreation, data);
     }
 
-    /// The first output that has the withdrawals of a block. Clients of the OP stack know by the text that there is none yet.
-    function getL2OutputIndexAfter(uint256 l2BlockNumber) external view returns (uint256 low) {
-        uint256 high = _outputs.length;
-        while (low < high) {
-            uint256 middle = (low + high) / 2;
-            if (_outputs[middle].l2BlockNumber < l2BlockNumber) low = middle + 1;
-            else high = middle;
-        }
-
-        // solhint-disable-next-line gas-custom-errors, reason-string
-        require(low < _outputs.length, "L2OutputOracle: cannot get output for a block that has not been proposed");
-    }
-
-    function nextOutputIndex() external view returns (uint256) {
-        return _outputs.length;
+    function waitsOf(bytes32 withdrawalHash) public view returns (Waits memory waits) {
+        ProvenWithdrawal storage proven = _proven[withdrawalHash];
+        Payout memory payout = rollup.payoutOf(proven.checkpoint);
+        waits.pausedUntil = payout.pausedUntil;
+        waits.isVetoed = payout.isVetoed;
+        if (proven.timestamp == 0) return waits;
+        waits.delayedUntil = proven.timestamp + FINALIZATION_PERIOD_SECONDS;
+        waits.challengedUntil = payout.challengedUntil;
+        uint256 due = _max(waits.delayedUntil, payout.challengedUntil);
+        uint256 openSince = _max(due, _max(payout.pausedUntil, payout.vetoLiftedAt));
+        waits.redirectableAt = openSince + payout.challengePeriod + FINALIZATION_PERIOD_SECONDS;
     }
 
     /// What names a withdrawal on both sides.
@@ -217,26 +268,78 @@ contract Portal is ProvenStates {
     function _finish(WithdrawalTransaction calldata withdrawal) private returns (bytes32 id) {
         if (l2Sender != address(0)) revert Reentered();
         id = hashOf(withdrawal);
-        uint256 provenAt = provenWithdrawals[id].timestamp;
-        if (provenAt == 0) revert WithdrawalNotProven(id);
-        if (block.timestamp < provenAt + FINALIZATION_PERIOD_SECONDS) revert NotReady(id, provenAt + FINALIZATION_PERIOD_SECONDS);
+        ProvenWithdrawal storage proven = _proven[id];
+        if (proven.timestamp == 0) revert WithdrawalNotProven(id);
+        uint256 readyAt = proven.timestamp + FINALIZATION_PERIOD_SECONDS;
+        if (block.timestamp < readyAt) revert NotReady(id, readyAt);
         if (finalizedWithdrawals[id]) revert AlreadyPaid(id);
-        rollup.releasePayouts(_checkpoints[provenWithdrawals[id].l2OutputIndex]);
+        rollup.releasePayouts(proven.checkpoint);
         finalizedWithdrawals[id] = true;
     }
 
+    /// Calls a withdrawal's target with at least and at most so much gas.
+    function _deliver(WithdrawalTransaction calldata w, uint256 least, uint256 most) private returns (bool done) {
+        bytes memory data = w.data;
+        l2Sender = w.sender;
+        // A call gets at most 63 of 64 parts of what is left.
+        if ((gasleft() * 63) / 64 < least + CALL_GAS) revert TooLittleGas(least);
+        done = _call(w.target, w.value, most, data);
+        l2Sender = address(0);
+    }
+
+    /// During a delivery the payment would seem to come from that withdrawal's sender.
     function _payOnce(bytes32 id) private {
+        if (l2Sender != address(0)) revert Reentered();
         if (_paid[id]) revert AlreadyPaid(id);
         _paid[id] = true;
     }
 
     function _pay(address to, uint256 amount) private {
-        _call(to, amount, gasleft(), "");
+        _checkTarget(to);
+        if (!_call(to, amount, type(uint256).max, "")) _fail(to);
     }
 
-    function _call(address to, uint256 amount, uint256 gasLimit, bytes memory data) private {
-        // solhint-disable-next-line avoid-low-level-calls
-        (bool done, bytes memory reason) = to.call{value: amount, gas: gasLimit}(data);
-        if (!done) revert CallFailed(to, reason);
+    /// Copies nothing of the answer.
+    function _call(address to, uint256 amount, uint256 gasLimit, bytes memory data) private returns (bool done) {
+        assembly ("memory-safe") {
+            done := call(gasLimit, to, amount, add(data, 32), mload(data), 0, 0)
+        }
+    }
+
+    /// Reverts with the beginning of what the last call reverted with.
+    function _fail(address target) private pure {
+        uint256 size;
+        assembly ("memory-safe") {
+            size := returndatasize()
+        }
+
+        bytes memory reason = new bytes(size < MAX_REASON ? size : MAX_REASON);
+        assembly ("memory-safe") {
+            returndatacopy(add(reason, 32), 0, mload(reason))
+        }
+
+        revert CallFailed(target, reason);
+    }
+
+    function _checkRollup() private view {
+        if (msg.sender != address(rollup)) revert OnlyRollup();
+    }
+
+    /// The rollup takes the portal's word for the sender of a deposit, so no user may speak to it from here.
+    function _checkTarget(address target) private view {
+        if (_isOwn(target)) revert WrongTarget(target);
+    }
+
+    function _isOwn(address target) private view returns (bool) {
+        return target == address(this) || target == address(rollup);
+    }
+
+    /// When a proven withdrawal pays if no pause stands; never under a veto.
+    function _dueAt(Waits memory waits) private pure returns (uint256) {
+        return waits.isVetoed ? type(uint256).max : _max(waits.delayedUntil, waits.challengedUntil);
+    }
+
+    function _max(uint256 a, uint256 b) private pure returns (uint256) {
+        return a < b ? b : a;
     }
 }

@@ -7,6 +7,7 @@ import {IProofVerifier} from "./IProofVerifier.sol";
 import {Links} from "./Links.sol";
 import {Module} from "./Module.sol";
 import {Parameters} from "./Parameters.sol";
+import {Payout} from "./Payout.sol";
 import {Term} from "./Term.sol";
 
 /// Proofs of epochs, their challenge, what happens without them, and the state of the chain as others read it.
@@ -221,6 +222,16 @@ contract ProofModule is Module, Challenges {
         uint256 index = _proofOf(number);
         (uint256 count, ) = _unvetoed();
         return (_firstOf(index), _proofs[index], index >= count);
+    }
+
+    /// What the payouts under a checkpoint wait for. For the number zero: whether any veto or pause stands.
+    function payoutOf(uint256 number) external view returns (Payout memory payout) {
+        payout = Payout(0, _pausedUntil, _vetoLiftedAt, _terms[Term.ChallengePeriod], _vetoes.length != 0);
+        if (number == 0) return payout;
+        uint256 index = _proofOf(number);
+        (uint256 count, ) = _unvetoed();
+        payout.challengedUntil = _proofs[index].payableAt;
+        payout.isVetoed = index >= count;
     }
 
     /// The vetoes that stand: who cast each, the first checkpoint that it stops, and when it was cast.

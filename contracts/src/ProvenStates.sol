@@ -17,11 +17,13 @@ abstract contract ProvenStates {
         rollup = rollup_;
     }
 
-    /// Refuses everything but the last checkpoint of a chain that has ended.
-    function _checkEnded(Checkpoint calldata last) internal view {
+    /// Refuses everything but the last checkpoint of a chain that has ended, and that one during a pause. Its challenge
+    /// period is over, since the close delay is at least as long.
+    function _checkEnded(Checkpoint calldata last) internal {
         (bool isEnded, uint256 number) = rollup.ended();
         if (!isEnded) revert ChainGoesOn();
         _checkProven(number, last);
+        rollup.releasePayouts(0);
     }
 
     function _checkProven(uint256 number, Checkpoint calldata c) internal view {

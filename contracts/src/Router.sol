@@ -79,6 +79,7 @@ abstract contract Router is IRouter, RollupConfig {
         if (
             selector == InboxModule.deposit.selector ||
             selector == InboxModule.depositTransaction.selector ||
+            selector == InboxModule.depositFrom.selector ||
             selector == InboxModule.inHashOf.selector ||
             selector == InboxModule.depositCount.selector ||
             selector == InboxModule.forcedAfter.selector ||
@@ -95,6 +96,7 @@ abstract contract Router is IRouter, RollupConfig {
             selector == ProofModule.liftVeto.selector ||
             selector == ProofModule.releasePayouts.selector ||
             selector == ProofModule.proofOf.selector ||
+            selector == ProofModule.payoutOf.selector ||
             selector == ProofModule.vetoes.selector ||
             selector == ProofModule.close.selector ||
             selector == ProofModule.prune.selector ||
