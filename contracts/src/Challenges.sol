@@ -2,6 +2,7 @@
 pragma solidity 0.8.37;
 
 import {CheckpointChain} from "./CheckpointChain.sol";
+import {Term} from "./Term.sol";
 
 /// Which proofs may pay. A veto takes no checkpoint back, since one key could then undo final transactions. It stops
 /// the payouts under its proof and under all later ones, which build on it.
@@ -16,8 +17,30 @@ abstract contract Challenges is CheckpointChain {
         if (place == _vetoes.length) revert NoVeto(verifier);
         _vetoes[place] = _vetoes[_vetoes.length - 1];
         _vetoes.pop();
-        _vetoLiftedAt = block.timestamp;
+        _exitsResumedAt = uint64(block.timestamp);
         emit VetoLifted(verifier);
+    }
+
+    /// The end of a proof's challenge period, in seconds since 1970.
+    function _payableAt(uint256 index) internal view returns (uint64 time) {
+        time = _proofs[index].payableAt;
+        if (index >= _reopenedFrom && time < _reopenedUntil) time = _reopenedUntil;
+    }
+
+    function _isFormerProver(address account) internal view returns (bool) {
+        return address(_formerVerifier) != address(0) && _formerVerifier.mayVeto(account);
+    }
+
+    /// Seconds from a forced withdrawal's message on L1 to its payment.
+    function _exitTime() internal view returns (uint256) {
+        return _provingTime + _terms[Term.ChallengePeriod] + _withdrawalDelay;
+    }
+
+    /// Whether a message has waited so long for its proof that, as a forced withdrawal, it might miss a change. Of the
+    /// time that the governance delay has to spare, the chain gets one half, and the user the other to react.
+    function _isStalled() internal view returns (bool) {
+        uint256 wait = _waitAfter((_proven >> 40) & FIELD_MASK);
+        return wait > _provingTime && 2 * (wait - _provingTime) + _exitTime() + _maxPause > _governanceDelay;
     }
 
     /// The place of a verifier's veto; the number of vetoes where it has none.

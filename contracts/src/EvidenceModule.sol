@@ -104,7 +104,8 @@ contract EvidenceModule is Module, Stakes, CheckpointChain, Faults {
         if (_epochOf(last) > _epochOf(h.slot) + _proofWindow) revert SlotClosed(h.slot, current);
         _tips = _prunedTips();
         _checkNext(_tips, h, parentBlobsHash, _word(tail, 0) >> 192);
-        if (_calls[h.hash].lastSlot != 0) revert AlreadyCalled(h.hash);
+        if (_called == h.hash || _calls[h.hash].passedBy != address(0)) revert AlreadyCalled(h.hash);
+        delete _calls[_called];
         _calls[h.hash] = Call(h.parent, blobsHash, uint40(h.slot), uint40(last), address(0));
         _called = h.hash;
         emit CheckpointCalled(h.hash, uint64(h.slot), uint64(current + 1), uint64(last));

@@ -5,20 +5,22 @@ import {ERC1967Utils} from "@openzeppelin/contracts/proxy/ERC1967/ERC1967Utils.s
 import {Challenges} from "./Challenges.sol";
 import {IProofVerifier} from "./IProofVerifier.sol";
 import {IRouter} from "./IRouter.sol";
+import {IStoredShape} from "./IStoredShape.sol";
 import {Links} from "./Links.sol";
 import {Module} from "./Module.sol";
 import {Parameters} from "./Parameters.sol";
-import {Portal} from "./Portal.sol";
 import {Term} from "./Term.sol";
 
 /// A rollup's first state, the changes that its governor makes to it, and the guardian's pause.
 /// The governor's delay is longer than a forced withdrawal and one pause take together, so that users can leave before
-/// a change. Two pauses are at least that delay apart. A veto has no limit, so it holds changes back instead.
+/// a change. Two pauses are at least that delay apart. A veto or a stalled chain has no limit, so it holds
+/// changes back instead.
 contract GovernanceModule is Module, Challenges {
     error AlreadyInitialized();
     error OnlyGovernor(address caller);
     error OnlyGuardian(address caller);
     error UsersCannotLeave();
+    error VetoHolds(address verifier);
     error PauseTooSoon(uint256 earliest);
     error NotPaused();
     error ForkTooSoon(uint256 time, uint256 earliest);
@@ -33,22 +35,15 @@ contract GovernanceModule is Module, Challenges {
     event ForkScheduled(bytes32 indexed name, uint256 time);
     event PauseChanged(uint256 until);
 
-    uint64 private immutable _withdrawalDelay;
-    uint64 private immutable _governanceDelay;
-    uint64 private immutable _maxPause;
     uint256 private immutable _unbackedEther;
 
     modifier governed() {
         _checkGovernor();
-        if (_vetoes.length != 0 || (_vetoLiftedAt != 0 && block.timestamp <= _vetoLiftedAt + exitTime()))
-            revert UsersCannotLeave();
+        if (!usersCanLeave()) revert UsersCannotLeave();
         _;
     }
 
     constructor(Parameters memory p, Links memory links) Module("GovernanceModule", p, links) {
-        _withdrawalDelay = p.withdrawalDelay;
-        _governanceDelay = p.governanceDelay;
-        _maxPause = p.maxPause;
         _unbackedEther = p.unbackedEther;
     }
 
@@ -58,7 +53,7 @@ contract GovernanceModule is Module, Challenges {
         Links memory links = Links(_rollup, address(_portal), address(_attestationJudge), _faultJudge, _governor);
         if (keccak256(abi.encode("GovernanceModule", p, links)) != partId) revert BadParameter("parameters");
         _market = MIN_PRICE << 128;
-        _ring[0] = _hash(p.genesisHash, 0, 0, 0);
+        _ring[0] = _hash(0, 0, 0, 0);
         // Without a pending checkpoint this field means nothing: it only spares the first propose the price of a new
         // storage slot.
         _tips = 1 << 160;
@@ -86,9 +81,15 @@ contract GovernanceModule is Module, Challenges {
         emit TermChanged(name, value);
     }
 
-    /// Changes the provers and their threshold, or the kind of proof.
-    function setVerifier(IProofVerifier verifier) external onlyThroughRollup governed {
+    /// Changes the provers and their threshold, or the kind of proof. Lost provers stall the chain, so this change
+    /// does not wait for users to be able to leave. An owner could stall it on purpose, though. So the provers that it
+    /// replaces at such a time keep their veto, until this function runs again while users can leave.
+    function setVerifier(IProofVerifier verifier) external onlyThroughRollup {
+        _checkGovernor();
+        if (_vetoes.length != 0) revert UsersCannotLeave();
         if (address(verifier).code.length == 0) revert BadParameter("verifier");
+        if (usersCanLeave()) delete _formerVerifier;
+        else if (address(_formerVerifier) == address(0)) _formerVerifier = _verifier;
         _verifier = verifier;
         emit VerifierChanged(address(verifier));
     }
@@ -107,7 +108,7 @@ contract GovernanceModule is Module, Challenges {
     /// Schedules the L2 rules of a name, moves them, or cancels them with the time zero. Nodes and users get the time
     /// of a forced withdrawal as notice, and a fork that is closer than that is fixed.
     function setFork(bytes32 name, uint64 time) external onlyThroughRollup governed {
-        uint256 earliest = block.timestamp + exitTime();
+        uint256 earliest = block.timestamp + _exitTime();
         uint256 place;
         while (place < _forks.length && _forks[place].name != name) ++place;
         if (place < _forks.length && _forks[place].time < earliest) revert ForkTooSoon(_forks[place].time, earliest);
@@ -128,22 +129,36 @@ contract GovernanceModule is Module, Challenges {
     /// @param firstCall Runs on the new code at once; empty for nothing.
     function upgradeCore(address code, bytes calldata firstCall) external onlyThroughRollup governed {
         (Links memory links, ) = IRouter(code).parts();
-        if (links.rollup != _rollup || links.portal != address(_portal) || code == _rollup) revert WrongCode(code);
+        if (links.rollup != _rollup || links.portal != address(_portal) || links.governor != _governor)
+            revert WrongCode(code);
         ERC1967Utils.upgradeToAndCall(code, firstCall);
+        // Asked through the proxy, which also finds code that is a proxy itself and would never answer.
+        IStoredShape shape = IStoredShape(_rollup);
+        if (
+            shape.genesisTime() != _genesisTime ||
+            shape.slotDuration() != _slotDuration ||
+            shape.epochSlots() != _epochSlots ||
+            shape.ringSize() != _ringSize
+        ) revert WrongCode(code);
     }
 
     /// @param firstCall Runs on the new code at once; empty for nothing.
     function upgradePortal(address code, bytes calldata firstCall) external onlyThroughRollup governed {
-        if (address(Portal(payable(code)).rollup()) != _rollup || code == address(_portal)) revert WrongCode(code);
         _portal.upgradeTo(code, firstCall);
+        if (address(_portal.rollup()) != _rollup) revert WrongCode(code);
     }
 
-    /// Lifts a verifier's veto, if it has one, and takes its right to another. No other change can end a veto.
+    /// Lifts a verifier's veto, if it has one, and takes its right to another. It is the remedy for one bad key, so it
+    /// fails while two vetoes stand, and gives the other verifiers a whole challenge period again.
     function overrule(address verifier) external onlyThroughRollup {
         _checkGovernor();
+        if (_vetoes.length > 1 || _isFormerProver(verifier)) revert VetoHolds(verifier);
         _overruled[verifier] = true;
         emit VerifierOverruled(verifier);
-        if (_vetoOf(verifier) != _vetoes.length) _liftVeto(verifier);
+        if (_vetoOf(verifier) == _vetoes.length) return;
+        if (block.timestamp >= _reopenedUntil || _vetoes[0].proof < _reopenedFrom) _reopenedFrom = _vetoes[0].proof;
+        _reopenedUntil = uint64(block.timestamp + _terms[Term.ChallengePeriod]);
+        _liftVeto(verifier);
     }
 
     /// Stops all payouts of the portal for maxPause. The chain and its deposits go on.
@@ -186,8 +201,19 @@ contract GovernanceModule is Module, Challenges {
     }
 
     /// Seconds that a forced withdrawal takes.
-    function exitTime() public view returns (uint256) {
-        return _exitTime(_parameters());
+    function exitTime() external view returns (uint256) {
+        return _exitTime();
+    }
+
+    /// False under a veto and on a stalled chain, and afterwards until a forced withdrawal and a pause could be over.
+    function usersCanLeave() public view returns (bool) {
+        if (_vetoes.length != 0 || _isStalled()) return false;
+        return _exitsResumedAt == 0 || block.timestamp > _exitsResumedAt + _exitTime() + _maxPause;
+    }
+
+    /// The replaced verifier whose provers still have their veto; zero for none.
+    function formerVerifier() external view returns (IProofVerifier) {
+        return _formerVerifier;
     }
 
     function _checkGovernor() private view {
@@ -203,9 +229,9 @@ contract GovernanceModule is Module, Challenges {
         p.inclusionWindow = uint32(_inclusionWindow);
         p.forcedAfter = uint32(_forcedAfter);
         p.closeDelay = uint64(_closeDelay);
-        p.withdrawalDelay = _withdrawalDelay;
-        p.governanceDelay = _governanceDelay;
-        p.maxPause = _maxPause;
+        p.withdrawalDelay = uint64(_withdrawalDelay);
+        p.governanceDelay = uint64(_governanceDelay);
+        p.maxPause = uint64(_maxPause);
         p.stake = uint96(_terms[Term.Stake]);
         p.minCommittee = uint32(_terms[Term.MinCommittee]);
         p.churnLimit = uint32(_terms[Term.ChurnLimit]);

@@ -15,6 +15,7 @@ contract Governor is TimelockController {
     }
 
     error OnlyPlainChanges();
+    error OtherChangesScheduled();
     error TooManyChanges(uint256 limit);
     error ChangeTooLong(uint256 length, uint256 limit);
     error ChangeExpired(bytes32 id, uint256 expiredAt);
@@ -39,9 +40,11 @@ contract Governor is TimelockController {
         _setOwner(owner_);
     }
 
-    /// Hands governance over, or renounces it with zero. It is a change like any other.
+    /// Hands governance over, or renounces it with zero. It must be the only scheduled change: one that is left
+    /// would run in the name of an owner who never wanted it, or with nobody to cancel it.
     function setOwner(address owner_) external {
         if (msg.sender != address(this)) revert TimelockUnauthorizedCaller(msg.sender);
+        if (_ids.length != 1) revert OtherChangesScheduled();
         _setOwner(owner_);
     }
 

@@ -21,6 +21,13 @@ abstract contract InboxChecks is RollupStorage, RollupConfig {
         return count == 0 ? bytes32(0) : _hashes[count];
     }
 
+    /// Seconds for which the first message after so many has waited since the end of its slot; zero for none.
+    function _waitAfter(uint256 count) internal view returns (uint256) {
+        uint256 next = _places[count] & SLOT_MASK;
+        uint256 since = _genesisTime + next * _slotDuration;
+        return next == 0 || block.timestamp < since ? 0 : block.timestamp - since;
+    }
+
     /// Refuses a checkpoint whose hash is not that of the messages which it claims, and one that leaves an old message
     /// behind although its slot has room for it.
     /// A message is old when a checkpoint of more than so many slots after it was posted without it: the first one

@@ -6,7 +6,7 @@ import {IProofVerifier} from "./IProofVerifier.sol";
 /// What a rollup is deployed with. A field that has a Term is only that term's first value. Verifier, owner and
 /// guardian can change too. All other fields are compiled into the code, and change only with it.
 struct Parameters {
-    /// Identity of checkpoint 0: the hash of the L2's block 0.
+    /// The hash of the L2's block 0, which commits to its state. The first checkpoint's parent is zero.
     bytes32 genesisHash;
     /// Chain id of the L2, which the committee's signatures are bound to together with the rollup's address.
     uint64 chainId;

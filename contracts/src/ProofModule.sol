@@ -17,6 +17,7 @@ contract ProofModule is Module, Challenges {
     error EpochMismatch(uint256 slot);
     error ProofWindowClosed(uint256 epoch);
     error ProofRefused(bytes32 statement);
+    error MessageOverdue(uint256 index);
     error AlreadyConfirmed(uint256 number);
     error NotAVerifier(address account);
     error AlreadyVetoed(uint256 number);
@@ -62,6 +63,9 @@ contract ProofModule is Module, Challenges {
 
         _checkCommittee(epoch, certificate.seed, certificate.committee);
         _attestationJudge.checkCertificate(certificate, last.slot, last.payloadHash);
+        // Otherwise a quorum could keep the chain open, and a forced withdrawal waiting, with a proof every few days.
+        if (_waitAfter(last.depositCount) > _closeDelay + _provingTime) revert MessageOverdue(last.depositCount + 1);
+        if (_isStalled()) _exitsResumedAt = uint64(block.timestamp);
         _recordProof(to, proof);
         _tips = (tips_ & ((1 << 120) - 1)) | (to << 120) | (oldest << 160);
         _proven = uint256(last.slot) | (uint256(last.depositCount) << 40) | (block.timestamp << 80);
@@ -74,7 +78,7 @@ contract ProofModule is Module, Challenges {
         Proof storage known = _proofs[_proofOf(number)];
         bytes32 statement = known.statement;
         if (statement == 0) revert AlreadyConfirmed(number);
-        if (!_verifier.isUnanimous(statement, proof)) revert ProofRefused(statement);
+        if (!_isUnanimous(statement, proof)) revert ProofRefused(statement);
         uint256 shortened = block.timestamp + _terms[Term.ShortChallengePeriod];
         if (shortened < known.payableAt) known.payableAt = uint64(shortened);
         known.statement = 0;
@@ -86,10 +90,11 @@ contract ProofModule is Module, Challenges {
     /// @param number Of a checkpoint that the proof covers.
     function veto(uint256 number) external onlyThroughRollup {
         _checkOpen();
-        if (_overruled[msg.sender] || !_verifier.mayVeto(msg.sender)) revert NotAVerifier(msg.sender);
+        if (_overruled[msg.sender] || !(_verifier.mayVeto(msg.sender) || _isFormerProver(msg.sender)))
+            revert NotAVerifier(msg.sender);
         uint256 index = _proofOf(number);
         // A chain that ended below a proof that has paid would pay that money again.
-        if (block.timestamp >= _proofs[index].payableAt || index < _proofsPaid) revert ChallengePeriodOver(number);
+        if (block.timestamp >= _payableAt(index) || index < _proofsPaid) revert ChallengePeriodOver(number);
         uint256 place = _vetoOf(msg.sender);
         if (place == _vetoes.length) _vetoes.push();
         else if (_vetoes[place].proof <= index) revert AlreadyVetoed(number);
@@ -111,7 +116,7 @@ contract ProofModule is Module, Challenges {
         uint256 index = _proofOf(number);
         (uint256 count, ) = _unvetoed();
         if (index >= count) revert RootVetoed(number);
-        if (block.timestamp < _proofs[index].payableAt) revert InChallengePeriod(number, _proofs[index].payableAt);
+        if (block.timestamp < _payableAt(index)) revert InChallengePeriod(number, _payableAt(index));
         if (index >= _proofsPaid) _proofsPaid = index + 1;
     }
 
@@ -125,7 +130,8 @@ contract ProofModule is Module, Challenges {
         if (provenAt == 0) provenAt = _genesisTime;
         (, uint256 vetoedAt) = _unvetoed();
         if (vetoedAt != 0) provenAt = vetoedAt;
-        if (block.timestamp < provenAt + _closeDelay) revert ChainAlive(provenAt, provenAt + _closeDelay);
+        uint256 closable = provenAt + _closeDelay < _reopenedUntil ? _reopenedUntil : provenAt + _closeDelay;
+        if (block.timestamp < closable) revert ChainAlive(provenAt, closable);
         if (tips_ & FIELD_MASK != proven) emit ChainPruned(proven, tips_ & FIELD_MASK);
         _tips = _backTo(proven) | CLOSED;
         (uint256 number, ) = _lastPaying();
@@ -221,7 +227,8 @@ contract ProofModule is Module, Challenges {
     function proofOf(uint256 number) external view returns (uint256 from, Proof memory proof, bool isVetoed) {
         uint256 index = _proofOf(number);
         (uint256 count, ) = _unvetoed();
-        return (_firstOf(index), _proofs[index], index >= count);
+        (from, proof, isVetoed) = (_firstOf(index), _proofs[index], index >= count);
+        proof.payableAt = _payableAt(index);
     }
 
     /// What the payouts under a checkpoint wait for. For the number zero: whether any veto or pause stands.
@@ -306,13 +313,18 @@ contract ProofModule is Module, Challenges {
     function _recordProof(uint256 to, bytes calldata proof) private {
         bytes32 statement = proofStatement(to);
         if (!_verifier.verify(statement, proof)) revert ProofRefused(statement);
-        bool isUnanimous = _verifier.isUnanimous(statement, proof);
+        bool isUnanimous = _isUnanimous(statement, proof);
         Proof storage known = _proofs.push();
         known.to = uint40(to);
         uint256 period = _terms[isUnanimous ? Term.ShortChallengePeriod : Term.ChallengePeriod];
         known.payableAt = uint64(block.timestamp + period);
         known.checkpoint = _ring[to & (_ringSize - 1)];
         if (!isUnanimous) known.statement = statement;
+    }
+
+    /// Former provers endorse nothing, so they keep the whole challenge period for their veto.
+    function _isUnanimous(bytes32 statement, bytes calldata proof) private view returns (bool) {
+        return address(_formerVerifier) == address(0) && _verifier.isUnanimous(statement, proof);
     }
 
     /// The number of a proof's first checkpoint.
@@ -323,6 +335,6 @@ contract ProofModule is Module, Challenges {
     /// The newest proven checkpoint below every veto, and the hash that is kept for it.
     function _lastPaying() private view returns (uint256 number, bytes32 hash) {
         (uint256 count, ) = _unvetoed();
-        return count == 0 ? (0, _hash(_genesisHash, 0, 0, 0)) : (_proofs[count - 1].to, _proofs[count - 1].checkpoint);
+        return count == 0 ? (0, _hash(0, 0, 0, 0)) : (_proofs[count - 1].to, _proofs[count - 1].checkpoint);
     }
 }

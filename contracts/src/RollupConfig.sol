@@ -31,6 +31,11 @@ abstract contract RollupConfig {
     bytes32 internal immutable _genesisHash;
     uint256 internal immutable _closeDelay;
     uint256 internal immutable _maxChunks;
+    uint256 internal immutable _withdrawalDelay;
+    uint256 internal immutable _governanceDelay;
+    uint256 internal immutable _maxPause;
+    /// Seconds from a message on L1 to the proof that covers it, while all goes well.
+    uint256 internal immutable _provingTime;
     address internal immutable _rollup;
     Portal internal immutable _portal;
     AttestationJudge internal immutable _attestationJudge;
@@ -54,6 +59,10 @@ abstract contract RollupConfig {
         _genesisHash = p.genesisHash;
         _closeDelay = p.closeDelay;
         _maxChunks = p.maxChunks;
+        _withdrawalDelay = p.withdrawalDelay;
+        _governanceDelay = p.governanceDelay;
+        _maxPause = p.maxPause;
+        _provingTime = _provingTimeOf(p);
         _rollup = links.rollup;
         _portal = Portal(payable(links.portal));
         _attestationJudge = AttestationJudge(links.attestationJudge);
@@ -73,14 +82,13 @@ abstract contract RollupConfig {
         if (p.reporterReward > BASIS_POINTS / 2) revert BadParameter("reporterReward");
         if (p.challengePeriod > p.closeDelay) revert BadParameter("challengePeriod");
         if (p.shortChallengePeriod > p.challengePeriod) revert BadParameter("shortChallengePeriod");
-        if (p.governanceDelay <= _exitTime(p) + p.maxPause) revert BadParameter("governanceDelay");
+        if (p.governanceDelay <= _provingTimeOf(p) + p.challengePeriod + p.withdrawalDelay + p.maxPause)
+            revert BadParameter("governanceDelay");
     }
 
-    /// Seconds from a forced withdrawal's message on L1 to its payment: the message becomes mandatory, its checkpoint
-    /// is posted, its epoch ends and is proven in the next one, and both delays pass.
-    function _exitTime(Parameters memory p) internal pure returns (uint256) {
-        uint256 slots = uint256(p.forcedAfter) + 2 + p.inclusionWindow + 2 * uint256(p.epochSlots);
-        return slots * p.slotDuration + p.challengePeriod + p.withdrawalDelay;
+    /// The message becomes mandatory, its checkpoint is posted, and its epoch ends and is proven in the next one.
+    function _provingTimeOf(Parameters memory p) private pure returns (uint256) {
+        return (uint256(p.forcedAfter) + 2 + p.inclusionWindow + 2 * uint256(p.epochSlots)) * p.slotDuration;
     }
 
     function _checkFixed(Parameters memory p) private view {

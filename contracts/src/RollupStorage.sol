@@ -92,8 +92,8 @@ abstract contract RollupStorage {
     /// The commitment to each epoch's committee; zero where there is none.
     mapping(uint256 => bytes32) internal _committees;
     uint256 internal _epochsSetUp;
-    /// Epochs whose committee was drawn at short notice, at the start or after a pause. A reorganisation can draw it
-    /// anew after a proposer has signed good attestations, so bad ones cost no stake there.
+    /// Epochs whose committee was drawn less than a whole epoch ahead, as at the start or after a pause. A
+    /// reorganisation can draw it anew after a proposer has signed good attestations, so bad ones cost no stake there.
     mapping(uint256 => bool) internal _drawnLate;
 
     /// Faults that were paid for, by keccak256(abi.encode(validator, fault, slot)).
@@ -134,8 +134,13 @@ abstract contract RollupStorage {
     Veto[] internal _vetoes;
     /// Verifiers that governance has overruled. They cannot veto again.
     mapping(address => bool) internal _overruled;
-    /// When a veto was last lifted, in seconds since 1970.
-    uint256 internal _vetoLiftedAt;
+    /// After an overruled veto, the proofs from this index on can be challenged again until this time.
+    uint40 internal _reopenedFrom;
+    uint64 internal _reopenedUntil;
+    /// When a veto or a stall last ended that kept users from leaving, in seconds since 1970.
+    uint64 internal _exitsResumedAt;
+    /// The verifier that was replaced while users could not leave; zero for none. Its provers keep their veto.
+    IProofVerifier internal _formerVerifier;
 
     address internal _guardian;
     /// The end of the last pause, in seconds since 1970; zero before the first one.

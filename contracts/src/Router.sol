@@ -171,6 +171,8 @@ abstract contract Router is IRouter, RollupConfig {
             selector == GovernanceModule.term.selector ||
             selector == GovernanceModule.governance.selector ||
             selector == GovernanceModule.forks.selector ||
+            selector == GovernanceModule.usersCanLeave.selector ||
+            selector == GovernanceModule.formerVerifier.selector ||
             selector == GovernanceModule.unbackedEther.selector ||
             selector == GovernanceModule.exitTime.selector
         ) return _governanceModule;

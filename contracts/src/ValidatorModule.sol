@@ -132,7 +132,7 @@ contract ValidatorModule is Module, Stakes, CommitteeChecks {
         for (uint256 drawn = epoch; drawn <= epoch + _committeeLag; ++drawn) {
             if (_committees[drawn] != 0) continue;
             _draw(drawn);
-            if (drawn < epoch + 2 && drawn < epoch + _committeeLag) _drawnLate[drawn] = true;
+            if (drawn < epoch + 2) _drawnLate[drawn] = true;
         }
     }
 
