@@ -1,7 +1,9 @@
 using System.CommandLine;
 using System.Globalization;
 using Cloud.Cli.CommandLine;
+using Cloud.Protocol.Inputs;
 using Cloud.Protocol.Primitives;
+using Cloud.Replica.Genesis;
 using Cloud.Settlement.JsonRpc;
 using Cloud.Settlement.L1;
 using Cloud.Settlement.Rollups;
@@ -61,21 +63,43 @@ internal static class InspectCommand
             return L1Options.Fail(terminal, failure);
         }
 
+        if (deployment is not null && found.Deployed.Contradicts(deployment.Genesis))
+        {
+            terminal.Fail(
+                $"the genesis in {data.FullName} is not the one that {contract} commits to",
+                "put the original genesis.json back, or name the rollup with --rollup");
+            return CloudCommand.Unusable;
+        }
+
+        UInt256? unbacked = UnbackedOf(found, deployment?.Genesis);
         if (isJson)
         {
-            terminal.Json(DocumentOf(contract, found));
+            terminal.Json(DocumentOf(contract, found, unbacked));
         }
         else
         {
             Show(terminal.Console, contract, found);
+            terminal.Say(unbacked switch
+            {
+                null => "unbacked: unknown, since this version does not commit to its genesis; give --data",
+                { IsZero: true } => "unbacked: no ETH",
+                { } wei => $"unbacked: {EtherAmount.Text(wei)} from block 0; its holders can withdraw deposits",
+            });
         }
 
         return CloudCommand.Right;
     }
 
-    private static object DocumentOf(Address rollup, RollupInspection found) => new
+    /// <summary>The genesis file counts where it is at hand, since L1 has only the deployer's word for the sum.</summary>
+    private static UInt256? UnbackedOf(RollupInspection found, GenesisConfig? genesis) =>
+        genesis?.UnbackedEther
+        ?? found.Parameters.Where(parameter => parameter.Name == "unbackedEther")
+            .Select(parameter => (UInt256?)parameter.Value).FirstOrDefault();
+
+    private static object DocumentOf(Address rollup, RollupInspection found, UInt256? unbacked) => new
     {
         rollup = rollup.ToString(),
+        unbackedWei = unbacked?.ToString(),
         l1Block = found.Block,
         parameters = ParametersOf(found).ToDictionary(static parameter => parameter.Name, static parameter => parameter.Value),
         verifier = new { address = found.Deployed.Verifier.ToString(), provers = found.Deployed.Provers.Select(static prover => prover.ToString()), threshold = found.Deployed.Threshold },

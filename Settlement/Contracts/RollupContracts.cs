@@ -15,19 +15,19 @@ internal sealed record RollupContracts(ulong L1ChainId)
     internal ImmutableDictionary<RollupPart, Address> Addresses { get; init; } =
         ImmutableDictionary<RollupPart, Address>.Empty;
 
-    /// <summary>The rollup's address, known once the factory is deployed (contracts/src/RollupFactory.sol).</summary>
-    internal Address Rollup
+    /// <summary>The address of the factory's RollupCreator, whose salt is L1's chain id.</summary>
+    internal Address Creator
     {
         get
         {
             Hash256 code = Keccak256.Hash(ContractArtifact.RollupCreator.CreationCode.Span);
             byte[] saltAndCode = new AbiTuple().Add(L1ChainId).Add(code).Encode();
-            Address creator = AddressOf([0xff, .. Addresses[RollupPart.RollupFactory].ToArray(), .. saltAndCode]);
-
-            // RLP of the creator's address and the nonce 1.
-            return AddressOf([0xd6, 0x94, .. creator.ToArray(), 0x01]);
+            return AddressOf([0xff, .. Addresses[RollupPart.RollupFactory].ToArray(), .. saltAndCode]);
         }
     }
+
+    /// <summary>The rollup's address, known once the factory is deployed: the creator's creation of nonce 1.</summary>
+    internal Address Rollup => AddressOf([0xd6, 0x94, .. Creator.ToArray(), 0x01]);
 
     /// <summary>The transaction that deploys a part, once those before it are deployed.</summary>
     /// <returns>Its receiver, which is null for a creation, and its data.</returns>

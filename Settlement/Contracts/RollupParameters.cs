@@ -12,7 +12,7 @@ public sealed record RollupParameters
     private readonly ulong? _shortChallengePeriod;
     private readonly ulong? _governanceDelay;
 
-    /// <summary>What the first checkpoint names as its parent.</summary>
+    /// <summary>The hash of the L2's block 0. Before version 3: the first checkpoint's parent.</summary>
     public Hash256 GenesisHash { get; init; }
 
     /// <summary>Chain id of the L2.</summary>

@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using Cloud.Protocol.Crypto;
 using Cloud.Protocol.Primitives;
+using Cloud.Replica.Genesis;
 using Cloud.Settlement.Contracts;
 using Cloud.Settlement.Keys;
 using Cloud.Settlement.L1;
@@ -27,6 +28,7 @@ internal sealed class DeploymentRun(
     private const string Resume = "then repeat the command; what is mined is not paid for again.";
 
     private L1Receipt? _lastRegistration;
+    private Hash256? _genesisHash;
 
     /// <summary>Stores the record durably; null to keep it in memory.</summary>
     internal Action<DeploymentRecord>? Store { get; init; }
@@ -179,13 +181,26 @@ internal sealed class DeploymentRun(
         DeploymentStep.Verifier => RollupDeployer.VerifierRequest(
             plan.Safeguards.Provers.IsEmpty ? [keys.Prover.Address] : plan.Safeguards.Provers,
             plan.Safeguards.NeededProvers),
-        DeploymentStep.Create create => RollupDeployer.PartRequest(Contracts, create.Part, Parameters),
+        DeploymentStep.Create create => RollupDeployer.PartRequest(Contracts, create.Part, ParametersOf(create.Part)),
         DeploymentStep.Register register => new(Contracts.Rollup, Record.Registrations[register.Index], register.Value),
         DeploymentStep.Warm warm => new(Contracts.Rollup, RollupCalls.WarmRing(warm.From, warm.To)),
         DeploymentStep.Deposit deposit => RollupDeployer.DepositRequest(Contracts.Rollup, deposit.To, deposit.Amount),
         DeploymentStep.Draw => new(Contracts.Rollup, RollupCalls.SetUpEpoch()),
         _ => throw new InvalidOperationException($"Unknown step {step}."),
     };
+
+    /// <summary>Block 0 names the rollup's address and its start, so only the later parts can know its hash.</summary>
+    private RollupParameters ParametersOf(RollupPart part)
+    {
+        if (part < RollupPart.ValidatorModule)
+        {
+            return Parameters;
+        }
+
+        DateTimeOffset start = DateTimeOffset.FromUnixTimeSeconds(Record.Genesis!.Value);
+        _genesisHash ??= GenesisWorld.HashOf(RollupProvisioner.GenesisOf(plan, Contracts.Rollup, start));
+        return Parameters with { GenesisHash = _genesisHash.Value };
+    }
 
     private void Apply(DeploymentStep step, L1Receipt receipt)
     {

@@ -187,13 +187,8 @@ public sealed class RollupProvisioner
         return sender.ReplaceAsync(steps, cancellationToken);
     }
 
-    /// <summary>A plan that fits a development chain may not fit the longer default periods of this L1.</summary>
-    private static ProvisioningOutcome.Failed? RefusalOf(RollupPlan plan) => plan.Check() is { IsEmpty: false } faults
-        ? new(string.Join(' ', faults), "Correct the plan of the rollup; nothing was paid.")
-        : null;
-
     /// <summary>The genesis without what depends on the validators' keys.</summary>
-    private static GenesisConfig GenesisOf(RollupPlan plan, Address rollup, DateTimeOffset start) =>
+    internal static GenesisConfig GenesisOf(RollupPlan plan, Address rollup, DateTimeOffset start) =>
         plan.Capacity.ApplyTo(new GenesisConfig
         {
             Chain = new ChainConfig { ChainId = plan.ChainId, PragueTime = 0, OsakaTime = 0 },
@@ -208,6 +203,11 @@ public sealed class RollupProvisioner
                     .ExceptBy(plan.Accounts.Select(account => account.Address), account => account.Address),
             ],
         });
+
+    /// <summary>A plan that fits a development chain may not fit the longer default periods of this L1.</summary>
+    private static ProvisioningOutcome.Failed? RefusalOf(RollupPlan plan) => plan.Check() is { IsEmpty: false } faults
+        ? new(string.Join(' ', faults), "Correct the plan of the rollup; nothing was paid.")
+        : null;
 
     private L1Sender Sender(IL1Signer key, SendJournal journal) =>
         new(_client, key, _l1ChainId, MineLimit, _poll, _time) { Journal = journal, FeeCap = FeeCap };

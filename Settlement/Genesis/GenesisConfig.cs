@@ -56,6 +56,9 @@ public sealed record GenesisConfig
     /// <summary>The accounts of block 0.</summary>
     public ImmutableArray<GenesisAccount> Accounts { get; init; } = [];
 
+    /// <summary>Wei that block 0 gives to accounts. No deposit on L1 backs them.</summary>
+    public UInt256 UnbackedEther => Accounts.Aggregate(UInt256.Zero, (sum, account) => sum + account.Balance);
+
     /// <summary>The rollup that signatures are bound to.</summary>
     public SigningContext Context => new(Chain.ChainId, Rollup);
 

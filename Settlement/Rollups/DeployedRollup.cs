@@ -1,12 +1,13 @@
 using System.Collections.Immutable;
 using Cloud.Protocol.Primitives;
+using Cloud.Replica.Genesis;
 using Cloud.Settlement.Contracts;
 using Cloud.Settlement.L1;
 
 namespace Cloud.Settlement.Rollups;
 
-/// <summary>What a deployment fixed for ever, read from the contracts.</summary>
-/// <param name="GenesisHash">What the first checkpoint names as its parent.</param>
+/// <summary>A rollup's genesis, clock and provers, read from the contracts.</summary>
+/// <param name="GenesisHash">See <see cref="RollupParameters.GenesisHash"/>.</param>
 /// <param name="Clock">Its time.</param>
 /// <param name="Verifier">The contract that judges epoch proofs.</param>
 /// <param name="Provers">The verifier's provers in its order; none for a verifier of another kind.</param>
@@ -17,6 +18,11 @@ public sealed record DeployedRollup(Hash256 GenesisHash, RollupClock Clock, Addr
 
     /// <summary>The contract's version, from <see cref="RollupCalls.OldestVersion"/> to <see cref="RollupCalls.Version"/>.</summary>
     public ulong Version { get; init; } = RollupCalls.Version;
+
+    /// <summary>Whether L1 commits to another block 0 than a genesis file gives. Before version 3 it has none.</summary>
+    /// <param name="genesis">The file's content.</param>
+    /// <returns>True where the file is not this rollup's.</returns>
+    public bool Contradicts(GenesisConfig genesis) => Version >= 3 && GenesisWorld.HashOf(genesis) != GenesisHash;
 
     /// <summary>Reads a deployment.</summary>
     /// <param name="client">L1.</param>

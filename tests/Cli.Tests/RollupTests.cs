@@ -32,6 +32,8 @@ public sealed class RollupTests : IDisposable
 
         JsonElement found = await CloudProcess.JsonAsync(Payer, "inspect", "--l1", url, "--data", data);
         Assert.Equal(rollup, found.GetProperty("rollup").GetString());
+        JsonElement fromL1 = await CloudProcess.JsonAsync(Payer, "inspect", "--l1", url, "--rollup", rollup);
+        Assert.Equal("10000000000000000000000", fromL1.GetProperty("unbackedWei").GetString());
         Assert.Equal(("12", "2", "4", "30"), (Parameter(found, "slotDuration"), Parameter(found, "committeeSize"), Parameter(found, "epochSlots"), Parameter(found, "proofWindow")));
         Assert.Equal(deployed.GetProperty("prover").GetString(), found.GetProperty("verifier").GetProperty("provers").EnumerateArray().Single().GetString());
         string[] validators = [.. deployed.GetProperty("validators").EnumerateArray().Select(validator => validator.GetString()!).Order(StringComparer.Ordinal)];
@@ -46,6 +48,7 @@ public sealed class RollupTests : IDisposable
 
         await using PreconfCloud cloud = await PreconfCloud.StartAsync(new PreconfCloudOptions { DataFolder = data, L1 = l1.Address }, TestContext.Current.CancellationToken);
         Assert.Equal(4242UL, cloud.ChainId);
+        Assert.Equal(cloud.Replica.View.FindBlock(0UL)!.Hash.ToString(), Parameter(fromL1, "genesisHash"));
         string gateway = cloud.Address.ToString();
         JsonElement load = await CloudProcess.JsonAsync(Payer, "load", "--url", gateway, "--tps", "10", "--duration", "3s", "--senders", "5", "--until", "proposed");
         Assert.InRange(load.GetProperty("submitted").GetInt32(), 5, 40);
@@ -139,6 +142,14 @@ public sealed class RollupTests : IDisposable
         await CloudProcess.RefusedAsync("Slot: 13", "change --slot", Payer, "deploy", "--data", data, "--l1", "http://127.0.0.1:1", "--slot", "13s");
         await CloudProcess.RefusedAsync("--committee is '129'", "--help", Payer, "deploy", "--committee", "129");
         await CloudProcess.RefusedAsync("--fund is 'me'", "--help", Payer, "deploy", "--fund", "me");
+        string[] deploy = ["deploy", "--data", data, "--l1", "http://127.0.0.1:1"];
+        string account = TestAccount.Of(0).Address.ToString();
+        await CloudProcess.RefusedAsync(
+            "threshold is 2", "the option", Payer, [.. deploy, "--prover", account, "--threshold", "2"]);
+        Assert.Contains(
+            "warning: --fund creates 10000 ETH that nothing on L1 backs",
+            (await CloudProcess.RunAsync(Payer, [.. deploy, "--fund", account, "--dry-run"])).Errors,
+            StringComparison.Ordinal);
         Assert.False(Directory.Exists(data));
         await CloudProcess.RefusedAsync("cannot be reached", "--l1", Payer, "deploy", "--data", data, "--l1", "http://127.0.0.1:1");
         await CloudProcess.RefusedAsync("holds no rollup", "--rollup", Payer, "inspect", "--data", data, "--l1", "http://127.0.0.1:1");

@@ -1,37 +1,35 @@
 using System.Diagnostics;
 using System.Security.Cryptography;
 using System.Text.Json;
+using System.Text.RegularExpressions;
 using Cloud.Settlement.Tests.Support;
 
 namespace Cloud.Settlement.Tests.Contracts;
 
-public sealed class ArtifactTests
+public sealed partial class ArtifactTests
 {
     private static readonly string Folder = Path.Combine(RepositoryFolder.Root, "contracts");
 
+    public static TheoryData<string> Contracts { get; } =
+    [
+        .. Directory.GetFiles(Path.Combine(Folder, "artifacts"), "*.json").Select(Path.GetFileNameWithoutExtension).OfType<string>(),
+    ];
+
     [Theory]
-    [InlineData("Rollup")]
-    [InlineData("ValidatorModule")]
-    [InlineData("InboxModule")]
-    [InlineData("ProofModule")]
-    [InlineData("EvidenceModule")]
-    [InlineData("RollupFactory")]
-    [InlineData("AttestationJudge")]
-    [InlineData("FaultJudge")]
-    [InlineData("PublicationFund")]
-    [InlineData("AttestedVerifier")]
-    [InlineData("Portal")]
-    [InlineData("MessagePasser")]
-    [InlineData("L1StandardBridge")]
-    [InlineData("L2StandardBridge")]
-    [InlineData("BridgedToken")]
-    public void An_artifact_names_the_digest_of_every_source(string contract)
+    [MemberData(nameof(Contracts))]
+    public void An_artifact_names_the_digest_of_its_source_and_of_all_that_it_imports(string contract)
     {
         using JsonDocument artifact = JsonDocument.Parse(File.ReadAllText(Path.Combine(Folder, "artifacts", $"{contract}.json")));
         Dictionary<string, string> recorded = artifact.RootElement.GetProperty("sources").EnumerateObject().ToDictionary(source => source.Name, source => source.Value.GetString()!);
-        Dictionary<string, string> present = Directory.GetFiles(Path.Combine(Folder, "src"), "*.sol")
-            .ToDictionary(file => Path.GetFileName(file), file => Convert.ToHexStringLower(SHA256.HashData(File.ReadAllBytes(file))));
-        Assert.Equal(present.OrderBy(source => source.Key, StringComparer.Ordinal), recorded.OrderBy(source => source.Key, StringComparer.Ordinal));
+        Assert.Contains($"{contract}.sol", recorded);
+
+        // The lockfile pins the libraries, whose names begin with @.
+        Assert.All(recorded.Where(source => !source.Key.StartsWith('@')), source =>
+        {
+            string file = Path.Combine(Folder, "src", source.Key);
+            Assert.Equal(Convert.ToHexStringLower(SHA256.HashData(File.ReadAllBytes(file))), source.Value);
+            Assert.All(Import().Matches(File.ReadAllText(file)), import => Assert.Contains(import.Groups[1].Value, recorded));
+        });
     }
 
     [Fact]
@@ -54,7 +52,7 @@ public sealed class ArtifactTests
     }
 
     [Fact]
-    public void Every_function_has_its_own_name_and_no_function_belongs_to_an_owner()
+    public void Every_function_has_its_own_name_and_no_other_than_these_write()
     {
         using JsonDocument artifact = JsonDocument.Parse(File.ReadAllText(Path.Combine(Folder, "artifacts", "Rollup.json")));
         string[] writing =
@@ -65,38 +63,36 @@ public sealed class ArtifactTests
                 .Order(StringComparer.Ordinal),
         ];
         Assert.Equal(
-            ["callForCheckpoint", "close", "deposit", "depositTransaction", "invalidate", "multicall", "postBlobs", "propose", "proposeWith", "prune", "register", "requestExit", "setUpEpoch", "slash", "slashEquivocation", "slashWithholding", "submitProof", "warmRing", "withdrawStake"],
+            [
+                "callForCheckpoint", "close", "confirmProof", "deposit", "depositTransaction", "initialize",
+                "invalidate", "liftVeto", "multicall", "overrule", "pause", "postBlobs", "propose", "proposeWith",
+                "prune", "register", "releasePayouts", "removeAbsent", "requestExit", "rollCall", "setAdmitted",
+                "setFork", "setGuardian", "setTerm", "setUpEpoch", "setVerifier", "slash", "slashEquivocation",
+                "slashWithholding", "submitProof", "unpause", "upgradeCore", "upgradePortal", "veto", "warmRing",
+                "withdrawStake",
+            ],
             writing);
     }
 
     [Theory]
-    [InlineData("Rollup")]
-    [InlineData("ValidatorModule")]
-    [InlineData("InboxModule")]
-    [InlineData("ProofModule")]
-    [InlineData("EvidenceModule")]
-    [InlineData("RollupFactory")]
-    [InlineData("AttestationJudge")]
-    [InlineData("FaultJudge")]
-    [InlineData("PublicationFund")]
-    [InlineData("AttestedVerifier")]
-    [InlineData("Portal")]
-    [InlineData("MessagePasser")]
-    [InlineData("L1StandardBridge")]
-    [InlineData("L2StandardBridge")]
-    [InlineData("BridgedToken")]
+    [MemberData(nameof(Contracts))]
     public void Every_error_of_a_contract_is_expected_by_a_test(string contract)
     {
         using JsonDocument artifact = JsonDocument.Parse(File.ReadAllText(Path.Combine(Folder, "artifacts", $"{contract}.json")));
         string tests = string.Concat(
             Directory.GetFiles(Path.Combine(RepositoryFolder.Root, "tests", "Settlement.Tests", "Contracts"), "*.cs").Where(file => !file.EndsWith("ArtifactTests.cs", StringComparison.Ordinal)).Select(File.ReadAllText));
+        string ours = string.Concat(Directory.GetFiles(Path.Combine(Folder, "src"), "*.sol").Select(File.ReadAllText));
         string[] missing =
         [
             .. artifact.RootElement.GetProperty("abi").EnumerateArray()
                 .Where(entry => entry.GetProperty("type").GetString() == "error")
                 .Select(entry => entry.GetProperty("name").GetString()!)
+                .Where(error => ours.Contains($"error {error}(", StringComparison.Ordinal))
                 .Where(error => !tests.Contains($"\"{error}", StringComparison.Ordinal)),
         ];
         Assert.Empty(missing);
     }
+
+    [GeneratedRegex("""^import .*"\./(.+)";$""", RegexOptions.Multiline)]
+    private static partial Regex Import();
 }

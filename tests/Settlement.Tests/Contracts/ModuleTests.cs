@@ -12,7 +12,13 @@ namespace Cloud.Settlement.Tests.Contracts;
 public sealed class ModuleTests(Anvil anvil)
 {
     private static readonly RollupPart[] Modules =
-        [RollupPart.ValidatorModule, RollupPart.InboxModule, RollupPart.ProofModule, RollupPart.EvidenceModule];
+    [
+        RollupPart.ValidatorModule, RollupPart.InboxModule, RollupPart.ProofModule, RollupPart.EvidenceModule,
+        RollupPart.GovernanceModule,
+    ];
+
+    /// <summary>They take a quorum's attestations, a hash of blobs, and a signature more than in version 2.</summary>
+    private static readonly string[] Changed = ["callForCheckpoint", "slashWithholding", "submitProof"];
 
     // Zeros decode as the arguments of any function: numbers are 0, and an offset of 0 leads to a length of 0.
     private static readonly byte[] Zeros = new byte[32 * 32];
@@ -29,13 +35,13 @@ public sealed class ModuleTests(Anvil anvil)
     }
 
     [Fact]
-    public void The_rollup_has_every_function_event_and_error_of_version_2()
+    public void The_rollup_has_the_functions_events_and_errors_of_version_2_but_for_the_rules_that_changed()
     {
         string[] present = [.. Entries(Artifact(RollupPart.Rollup)).Select(Describe)];
         string[] released = [.. Entries(ReleasedContracts.Artifact("Rollup", 2)).Select(Describe)];
-        Assert.Empty(released.Except(present));
-        Assert.Equal(["WrongPart", "parts"],
-            present.Except(released).Select(entry => entry.Split(' ')[0]).Order(StringComparer.Ordinal));
+        Assert.Equal(
+            ["NotPostedInTime", "NotWithheld", .. Changed],
+            released.Except(present).Select(entry => entry.Split(' ')[0]).Order(StringComparer.Ordinal));
     }
 
     [Fact]
@@ -44,7 +50,7 @@ public sealed class ModuleTests(Anvil anvil)
         TestRollup present = await TestRollup.DeployAsync(anvil);
         TestRollup released = await TestRollup.DeployAsync(anvil, change: _ => present.Parameters, version: 2);
         await present.GoToSlotAsync(5);
-        foreach (string function in Functions(ReleasedContracts.Artifact("Rollup", 2)).Select(NameOf))
+        foreach (string function in Functions(ReleasedContracts.Artifact("Rollup", 2)).Select(NameOf).Except(Changed))
         {
             Bytes data = (byte[])[.. ContractArtifact.Rollup.Selector(function).Span, .. Zeros];
             string expected = function switch
@@ -80,59 +86,81 @@ public sealed class ModuleTests(Anvil anvil)
     }
 
     [Fact]
+    public async Task Every_function_of_every_module_is_reached_through_the_rollup()
+    {
+        TestRollup rollup = await TestRollup.StartAsync(anvil, committee: 1);
+        IEnumerable<string> functions = Modules.SelectMany(module => Functions(Artifact(module))).Select(NameOf);
+
+        // Evidence of zeros names no function of the judge, which refuses it as the router would.
+        foreach (string function in functions.Except(["partId", "slash"]))
+        {
+            Bytes data = (byte[])[.. ContractArtifact.Rollup.Selector(function).Span, .. Zeros];
+            Assert.NotEqual((function, "reverted 0x"), (function, await AnswerAsync(rollup.Address, data)));
+        }
+    }
+
+    [Fact]
     public async Task The_core_refuses_a_part_of_another_rollup_or_of_another_job_and_takes_its_own_afterwards()
     {
         TestRollup other = await TestRollup.DeployAsync(anvil, committee: 1);
-        RollupParameters parameters = other.Parameters with { ChainId = TestRollup.L2ChainId + 1 };
-        RollupContracts own = await TestRollup.DeployPartsAsync(anvil, parameters, RollupPart.EvidenceModule);
-        foreach (RollupPart part in RollupContracts.Order.Except([RollupPart.RollupFactory, RollupPart.Rollup]))
+        RollupParameters parameters =
+            other.Parameters with { ChainId = TestRollup.L2ChainId + 1, MaxPause = other.Parameters.MaxPause + 1 };
+        RollupContracts own = await TestRollup.DeployPartsAsync(anvil, parameters, RollupPart.Core);
+        RollupPart[] listed =
+            [RollupPart.Portal, RollupPart.AttestationJudge, RollupPart.FaultJudge, RollupPart.Governor, .. Modules];
+        foreach (RollupPart part in listed)
         {
             Address otherJob =
                 own.Addresses[part == RollupPart.InboxModule ? RollupPart.ProofModule : RollupPart.InboxModule];
             foreach (Address wrong in (Address[])[other.Contracts.Addresses[part], otherJob, Anvil.Rich])
             {
                 RollupContracts mixed = own with { Addresses = own.Addresses.SetItem(part, wrong) };
-                Assert.Equal(
-                    $"WrongPart(name: {part})", await ErrorAsync(CoreOf(mixed, parameters), RollupPart.Rollup));
+                Assert.Equal($"WrongPart(name: {part})", await CoreErrorAsync(mixed, parameters));
             }
         }
 
         Assert.Equal(
-            "WrongPart(name: ValidatorModule)",
-            await ErrorAsync(CoreOf(own, parameters with { GenesisTime = 1 }), RollupPart.Rollup));
-        Assert.Equal(
-            "WrongPart(name: Portal)",
-            await ErrorAsync(CoreOf(own, parameters with { WithdrawalDelay = 1 }), RollupPart.Rollup));
+            "WrongPart(name: ValidatorModule)", await CoreErrorAsync(own, parameters with { GenesisTime = 1 }));
+        RollupParameters sooner = parameters with { WithdrawalDelay = 1, GovernanceDelay = parameters.GovernanceDelay };
+        Assert.Equal("WrongPart(name: Portal)", await CoreErrorAsync(own, sooner));
 
         // A creation that fails does not use up the rollup's address.
-        L1Call refused = CoreOf(own, parameters with { GenesisTime = 1 });
+        L1Call refused = ProxyOf(own, parameters with { GenesisTime = 1 });
+        Assert.Equal("BadParameter(name: parameters)", await ErrorAsync(refused, RollupPart.Core));
         Assert.False((await anvil.SendAsync(refused.To, refused.Data)).Succeeded);
-        Assert.True((await anvil.SendAsync(refused.To, CoreOf(own, parameters).Data)).Succeeded);
+        Assert.True((await anvil.SendAsync(refused.To, ProxyOf(own, parameters).Data)).Succeeded);
         Bytes parts = await anvil.CallAsync(new L1Call(own.Rollup, RollupCalls.Query("parts")));
-        RollupPart[] listed = [RollupPart.Portal, RollupPart.AttestationJudge, RollupPart.FaultJudge, .. Modules];
         Assert.Equal(
             [own.Rollup, .. listed.Select(part => own.Addresses[part])],
             parts.ToArray().Chunk(32).Select(word => new Address(word.AsSpan(12))));
     }
 
     [Fact]
-    public async Task Only_the_deployer_creates_the_core_and_only_once_at_the_address_that_the_parts_know()
+    public async Task Only_the_deployer_creates_the_rollup_and_only_once_at_the_address_that_the_parts_know()
     {
         TestRollup deployed = await TestRollup.DeployAsync(anvil, committee: 1);
         RollupParameters parameters = deployed.Parameters;
         Assert.Equal(
             $"AlreadyCreated(rollup: {deployed.Address})",
-            await ErrorAsync(CoreOf(deployed.Contracts, parameters), RollupPart.RollupFactory));
+            await ErrorAsync(ProxyOf(deployed.Contracts, parameters), RollupPart.RollupFactory));
+        Bytes again = parameters.ToAbi().EncodeCall(ContractArtifact.Rollup.Selector("initialize").Span);
+        Assert.Equal("AlreadyInitialized()", (await deployed.RevertAsync(again)).ToString());
 
-        RollupContracts waiting = await TestRollup.DeployPartsAsync(anvil, parameters, RollupPart.EvidenceModule);
+        RollupContracts waiting = await TestRollup.DeployPartsAsync(anvil, parameters, RollupPart.Core);
         Address stranger = Anvil.AddressOf(TestRollup.Key("stranger"));
+        L1Call creation = ProxyOf(waiting, parameters);
         Assert.Equal(
             $"NotTheDeployer(caller: {stranger})",
-            await ErrorAsync(CoreOf(waiting, parameters) with { From = stranger }, RollupPart.RollupFactory));
+            await ErrorAsync(creation with { From = stranger }, RollupPart.RollupFactory));
+        CallOutcome direct =
+            (await anvil.Client.CallAsync(creation with { To = waiting.Creator }, BlockTag.Latest, Cancel)).Require();
+        Assert.Equal(
+            $"NotTheFactory(caller: {Anvil.Rich})",
+            ContractArtifact.RollupCreator.Explain(Assert.IsType<CallOutcome.Reverted>(direct).Data)?.ToString());
 
         L1Call elsewhere =
-            CoreOf(deployed.Contracts, parameters) with { To = waiting.Addresses[RollupPart.RollupFactory] };
-        Assert.Equal("WrongPart(name: Rollup)", await ErrorAsync(elsewhere, RollupPart.Rollup));
+            ProxyOf(deployed.Contracts, parameters) with { To = waiting.Addresses[RollupPart.RollupFactory] };
+        Assert.Equal("OnlyThroughRollup()", await ErrorAsync(elsewhere, RollupPart.GovernanceModule));
     }
 
     [Fact]
@@ -158,7 +186,7 @@ public sealed class ModuleTests(Anvil anvil)
         Assert.Equal(ReleasedContracts.CreationCode("MessagePasser", 2), ContractArtifact.MessagePasser.CreationCode);
     }
 
-    private static L1Call CoreOf(RollupContracts contracts, RollupParameters parameters)
+    private static L1Call ProxyOf(RollupContracts contracts, RollupParameters parameters)
     {
         (Address? factory, Bytes data) = contracts.Creation(RollupPart.Rollup, parameters);
         return new L1Call(factory!.Value, data, Anvil.Rich);
@@ -193,6 +221,15 @@ public sealed class ModuleTests(Anvil anvil)
             : "";
 
         static string Type(JsonElement of) => $"{Field(of, "type")}{Types(of, "components")}{Field(of, "indexed")}";
+    }
+
+    /// <summary>What the core's constructor says. An unused factory runs it, since a call needs a receiver.</summary>
+    private Task<string?> CoreErrorAsync(RollupContracts contracts, RollupParameters parameters)
+    {
+        Bytes create = new AbiTuple().AddBytes(contracts.Creation(RollupPart.Core, parameters).Data.Span)
+            .EncodeCall(ContractArtifact.Of(RollupPart.RollupFactory).Selector("create").Span);
+        L1Call call = new(contracts.Addresses[RollupPart.RollupFactory], create, Anvil.Rich);
+        return ErrorAsync(call, RollupPart.Core);
     }
 
     private async Task<string> AnswerAsync(Address contract, Bytes data, UInt256 value = default) =>

@@ -8,8 +8,8 @@ namespace Cloud.Settlement.Tests.Contracts;
 [Trait("Category", "EndToEnd")]
 public sealed class ProposeGasTests(Anvil anvil, ITestOutputHelper output)
 {
-    /// <summary>10 transactions a second in slots of 36 s at 167 gas each.</summary>
-    private const ulong Target = 60_000;
+    /// <summary>10 transactions a second in slots of 36 s at 186 gas each. AmsterdamTests has that fork's limit.</summary>
+    private const ulong Target = 67_000;
 
     [Fact]
     public async Task Every_propose_with_a_committee_of_48_stays_within_the_target_also_the_first_ones_and_those_that_consume_deposits()

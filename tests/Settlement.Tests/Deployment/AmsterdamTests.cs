@@ -81,6 +81,23 @@ public sealed class AmsterdamTests
     }
 
     [Fact]
+    public async Task Propose_with_a_committee_of_48_costs_at_most_80000_gas_in_a_ring_that_is_in_use()
+    {
+        await using Anvil anvil = await Anvil.StartAsync();
+        TestRollup rollup = await TestRollup.StartAsync(anvil, committee: 48);
+        await rollup.SendAsync(RollupCalls.WarmRing(0, rollup.Parameters.RingSize));
+        await rollup.SendAsync(RollupCalls.Deposit(Anvil.Rich, 100_000, [1]), 5UL);
+        await rollup.ProposeInAsync(1);
+        await rollup.GoToSlotAsync(2);
+        Hash256 inHash = new((await rollup.QueryAsync("inHashOf", 1)).Span);
+        await rollup.ProposeAsync(rollup.Header(2, inHash: inHash), Sidecars.Three, deposits: 1);
+
+        Replayed[] proposals = [.. (await ReplayAsync(anvil)).Where(transaction => NameOf(transaction) == "propose")];
+        Assert.Equal(2, proposals.Length);
+        Assert.All(proposals, transaction => Assert.InRange(transaction.Gas, 21_000UL, 80_000UL));
+    }
+
+    [Fact]
     public async Task Checkpoints_of_the_largest_committee_fit_the_table_with_a_quarter_to_spare()
     {
         await using Anvil anvil = await Anvil.StartAsync();

@@ -1,0 +1,77 @@
+using Cloud.Protocol.Primitives;
+using Cloud.Settlement.Contracts;
+using Cloud.Settlement.Deployment;
+using Cloud.Settlement.Tests.Support;
+using Cloud.Silo.Rollups;
+
+namespace Cloud.Settlement.Tests.Deployment;
+
+public sealed class SafeguardTests
+{
+    private const ulong Hour = 3600;
+    private const ulong Day = 24 * Hour;
+
+    private static readonly RollupPlan Mainnet = RollupPlan.On(RollupPlan.EthereumSlot).For(1);
+    private static readonly Address First = Anvil.AddressOf(TestRollup.Key("first"));
+    private static readonly Address Second = Anvil.AddressOf(TestRollup.Key("second"));
+
+    public static TheoryData<string> Faults => [.. Broken.Keys];
+
+    private static Dictionary<string, RollupSafeguards> Broken => new()
+    {
+        ["threshold is 3; it is from 1 to the number of provers, 2"] =
+            new() { Provers = [First, Second], Threshold = 3 },
+        ["threshold is 2; it is from 1 to the number of provers, 1"] = new() { Threshold = 2 },
+        ["different addresses"] = new() { Provers = [First, First] },
+        ["users could not leave"] = new() { GovernanceDelay = TimeSpan.FromDays(6) },
+        ["at most 14 days"] = new() { Guardian = First, MaxPause = TimeSpan.FromDays(365) },
+        ["at most the close delay"] = new() { ChallengePeriod = TimeSpan.FromDays(15) },
+        ["smallest committee is 5"] = new() { MinCommittee = 5 },
+        ["stake must be above 0"] = new() { Stake = UInt256.Zero },
+        ["absence window"] = new() { AbsenceWindow = TimeSpan.FromMilliseconds(200) },
+        ["from 0 to 136 years"] = new() { GovernanceDelay = TimeSpan.MaxValue },
+    };
+
+    [Fact]
+    public void On_a_public_L1_the_periods_are_days_and_the_way_out_opens_while_L1_has_the_last_blobs()
+    {
+        Assert.Empty(Mainnet.Check());
+        RollupParameters p = ParametersOf(Mainnet);
+        Assert.Equal(2 * Day, (ulong)p.ProofWindow * p.EpochSlots * p.SlotDuration);
+        Assert.Equal(4 * Hour, (ulong)p.CallWindow * p.SlotDuration);
+        Assert.Equal(
+            (3 * Day, Hour, 3 * Day, 10 * Day, 14 * Day, Day),
+            (p.ChallengePeriod, p.ShortChallengePeriod, p.MaxPause, p.GovernanceDelay, p.CloseDelay, p.AbsenceWindow));
+        Assert.Equal((2U, false), (p.MinCommittee, p.OpenRegistration));
+    }
+
+    [Fact]
+    public void On_a_development_chain_the_periods_are_seconds()
+    {
+        RollupParameters p = ParametersOf(new RollupPlan { WithdrawalDelay = TimeSpan.FromSeconds(10) }.For(31_337));
+        Assert.Equal(
+            (30UL, 10UL, 30UL, 311UL), (p.ChallengePeriod, p.ShortChallengePeriod, p.MaxPause, p.GovernanceDelay));
+    }
+
+    [Fact]
+    public void A_period_that_is_given_holds_on_every_L1_and_the_governance_delay_grows_with_it()
+    {
+        RollupPlan plan = RollupPlan.On(RollupPlan.EthereumSlot) with
+        {
+            ProofWindow = 30,
+            Safeguards = new() { ChallengePeriod = TimeSpan.FromDays(9) },
+        };
+        RollupParameters p = ParametersOf(plan.For(1));
+        Assert.Equal((30U, 9 * Day), (p.ProofWindow, p.ChallengePeriod));
+        Assert.InRange(p.GovernanceDelay, 12 * Day, 13 * Day);
+    }
+
+    [Theory]
+    [MemberData(nameof(Faults))]
+    public void What_the_contracts_would_refuse_is_named_by_the_plan(string fault) =>
+        Assert.Contains(
+            fault, Assert.Single((Mainnet with { Safeguards = Broken[fault] }).Check()), StringComparison.Ordinal);
+
+    private static RollupParameters ParametersOf(RollupPlan plan) =>
+        plan.ParametersFrom(DateTimeOffset.UnixEpoch.AddYears(57), default);
+}
