@@ -233,11 +233,11 @@ contract ProofModule is Module, Challenges {
 
     /// What the payouts under a checkpoint wait for. For the number zero: whether any veto or pause stands.
     function payoutOf(uint256 number) external view returns (Payout memory payout) {
-        payout = Payout(0, _pausedUntil, _vetoLiftedAt, _terms[Term.ChallengePeriod], _vetoes.length != 0);
+        payout = Payout(0, _pausedUntil, _exitsResumedAt, _terms[Term.ChallengePeriod], _vetoes.length != 0);
         if (number == 0) return payout;
         uint256 index = _proofOf(number);
         (uint256 count, ) = _unvetoed();
-        payout.challengedUntil = _proofs[index].payableAt;
+        payout.challengedUntil = _payableAt(index);
         payout.isVetoed = index >= count;
     }
 

@@ -64,7 +64,8 @@ public sealed partial class ArtifactTests
         ];
         Assert.Equal(
             [
-                "callForCheckpoint", "close", "confirmProof", "deposit", "depositTransaction", "initialize",
+                "callForCheckpoint", "close", "confirmProof", "deposit", "depositFrom", "depositTransaction",
+                "initialize",
                 "invalidate", "liftVeto", "multicall", "overrule", "pause", "postBlobs", "propose", "proposeWith",
                 "prune", "register", "releasePayouts", "removeAbsent", "requestExit", "rollCall", "setAdmitted",
                 "setFork", "setGuardian", "setTerm", "setUpEpoch", "setVerifier", "slash", "slashEquivocation",
