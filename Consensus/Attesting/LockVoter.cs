@@ -17,6 +17,7 @@ namespace Cloud.Consensus.Attesting;
 /// <summary>Has the validators that are here vote to lock what a quorum attested, in one message for all of them, and takes the locks that come of it. Nothing waits for it.</summary>
 internal sealed partial class LockVoter(
     Residents residents,
+    LockPacker packer,
     IWorkRunner work,
     RollupSettings rollup,
     LocalReplica replica,
@@ -58,6 +59,10 @@ internal sealed partial class LockVoter(
         {
             LogRefused(logger, slot, check.ToString());
         }
+        else if (rollup.LocksNameBlobs && certificate.Data is null)
+        {
+            LogRefused(logger, slot, "it names no blobs. Set Silo:HoldsLocks alike in all processes of the rollup");
+        }
         else if (_locked.TryAdd(checkpoint, certificate))
         {
             await replica.Node.LockArrivedAsync(
@@ -96,7 +101,7 @@ internal sealed partial class LockVoter(
         {
             foreach (Signature attestation in certificate.Signers.Signatures)
             {
-                Evidence.LockPassedBy evidence = new(held, later, below, attestation);
+                Evidence.LockPassedBy evidence = new(held with { Data = null }, later, below, attestation);
                 if (evidence.Verify(rollup.Domains) is EvidenceVerdict.Proven)
                 {
                     slasher.Report(evidence);
@@ -132,8 +137,10 @@ internal sealed partial class LockVoter(
         SigningRound<CheckpointAttestation> round = new(residents, slot, logger);
         CheckpointProposal? proposal = null;
         bool isCompared = false;
-        bool isStored = false;
-        await duties.RetryAsync(DutyKind.Attest, slot, new RetryPolicy(deadline), TryAsync, stopped);
+        CheckpointCertificate? stored = null;
+        LockedBlobs? blobs = null;
+        RetryPolicy policy = new(deadline) { RetriesExceptions = rollup.LocksNameBlobs };
+        await duties.RetryAsync(DutyKind.Attest, slot, policy, TryAsync, stopped);
 
         async Task<bool> TryAsync(int attempt)
         {
@@ -152,12 +159,20 @@ internal sealed partial class LockVoter(
             }
 
             // A vote binds its member. If a crash then lost the certificate, nobody could complete or publish the lock.
-            isStored = isStored || await requests.Ask(slotTallies.Keep(slot, certificate)) is not null;
+            stored ??= await requests.Ask(slotTallies.Keep(slot, certificate));
+
+            // Members may have seen different quorums. All pack the stored certificate, and so name the same blobs.
+            if (rollup.LocksNameBlobs && blobs is null && stored is not null && proposal is not null
+                && residents.Validators.Count > 0 && await IsAlikeAsync(stored, certificate))
+            {
+                blobs = await packer.PackAsync(proposal.Header, stored);
+            }
 
             // What is locked must be able to land, also late: it stands on what is locked, or deep in L1.
-            if (isStored && proposal is not null && await replica.Node.IsHeldAsync(proposal.Header.Parent))
+            if (stored is not null && proposal is not null && (blobs is not null || !rollup.LocksNameBlobs)
+                && await replica.Node.IsHeldAsync(proposal.Header.Parent))
             {
-                await round.AskAsync(validator => requests.Ask(validator.Lock(proposal))!);
+                await round.AskAsync(validator => requests.Ask(validator.Lock(proposal, blobs))!);
                 if (!round.Given.IsEmpty
                     && (await requests.Ask(slotTallies.Attest(slot, round.Given)))?.IsCertified == true)
                 {
@@ -173,6 +188,12 @@ internal sealed partial class LockVoter(
             return false;
         }
     }
+
+    /// <summary>Whether a stored certificate proves what one does that was checked here.</summary>
+    private async Task<bool> IsAlikeAsync(CheckpointCertificate stored, CheckpointCertificate valid) =>
+        stored == valid
+        || (stored.Statement == valid.Statement && await committees.OfSlot(valid.Slot) is Committee committee
+            && await work.Run(() => stored.Check(rollup.Domains, committee)) is CertificateCheck.Valid);
 
     /// <summary>Of a proposer that signed two checkpoints the replica may have the other one.</summary>
     private async Task<CheckpointProposal?> AskForProposal(CheckpointCertificate certificate) =>

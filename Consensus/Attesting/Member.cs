@@ -46,8 +46,29 @@ internal sealed class Member(
     internal async Task<MemberAnswer<byte[]>> Attest(FlashblockPrefix flashblock) =>
         ToAnswer(await RunAsync(new MemberRequest.Flashblock(flashblock)), static signed => signed.Signature.ToArray());
 
-    internal async Task<MemberAnswer<CheckpointAttestation>> Lock(CheckpointProposal proposal) =>
-        ToAnswer(await RunAsync(new MemberRequest.LockVote(proposal)), proposal);
+    /// <summary>Votes to lock a checkpoint. A vote that has to name blobs is given with them or not at all.</summary>
+    internal async Task<MemberAnswer<CheckpointAttestation>> Lock(CheckpointProposal proposal, LockedBlobs? blobs)
+    {
+        if (rollup.LocksNameBlobs != (blobs is not null))
+        {
+            return new(null, "A lock vote names blobs if, and only if, the rollup's locks do.");
+        }
+
+        MemberAnswer<CheckpointAttestation> answer =
+            ToAnswer(await RunAsync(new MemberRequest.LockVote(proposal)), proposal);
+        if (blobs is null || answer.Attestation is not { } vote)
+        {
+            return answer;
+        }
+
+        return await ledger.SignLockedDataAsync(vote.Slot, vote.CheckpointHash, blobs) switch
+        {
+            LedgerOutcome.Signed signed => new(vote with { Data = new DataVote(blobs, signed.Signature) }, ""),
+            LedgerOutcome.Refused refused => new(null, refused.Message),
+            LedgerOutcome.Failed failed => new(null, failed.Message, MayRetry: true),
+            _ => throw new InvalidOperationException("An outcome of an unknown kind."),
+        };
+    }
 
     internal async Task<EntryAnswer> Enter(ulong slot) => await RunAsync(new MemberRequest.Entry(slot)) switch
     {

@@ -74,8 +74,9 @@ internal sealed class SiloDuties : ITransportInbox
         CancellationToken stopped = turns.Stopped;
         _requests = new Requests(options.CallTimeout, duties.Failures, time, stopped);
         _loops = new DutyLoops(duties, stopped);
+        LockPacker packer = new(l1, replica, chunkTallies, options, time, logger, stopped);
         LockVoter locks = new(
-            residents, work, rollup, replica, committees, slotTallies, slasher, _requests, duties, time, logger,
+            residents, packer, work, rollup, replica, committees, slotTallies, slasher, _requests, duties, time, logger,
             stopped);
         _certificates = new CertificateBook(residents, locks, work, rollup, replica, committees, time, logger);
         _grounds = new LockGrounds(

@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using Cloud.Protocol.Attesting;
 using Cloud.Protocol.Batches;
+using Cloud.Protocol.Locks;
 using Cloud.Protocol.Messages;
 using Cloud.Protocol.Primitives;
 
@@ -24,8 +25,8 @@ internal interface IValidator
     /// <summary>Attests a chunk under construction. Returns the signature, which is empty if it refuses.</summary>
     Task<byte[]> Attest(FlashblockPrefix prefix);
 
-    /// <summary>Votes to lock a certified checkpoint.</summary>
-    Task<MemberAnswer<CheckpointAttestation>> Lock(CheckpointProposal proposal);
+    /// <summary>Votes to lock a certified checkpoint, in these blobs if locks name them.</summary>
+    Task<MemberAnswer<CheckpointAttestation>> Lock(CheckpointProposal proposal, LockedBlobs? blobs);
 
     /// <summary>Asks for its view-change message.</summary>
     Task<EntryAnswer> Enter(ulong slot);

@@ -1,12 +1,10 @@
-using System.Collections.Immutable;
+using Cloud.Consensus.Attesting;
 using Cloud.Consensus.Duties;
 using Cloud.Consensus.Ports;
 using Cloud.Consensus.Settings;
 using Cloud.Consensus.Signing;
 using Cloud.Grains.Hosting;
-using Cloud.Protocol.Crypto;
 using Cloud.Protocol.Messages;
-using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Proposing;
 using Cloud.Settlement.Publishing;
 
@@ -90,38 +88,11 @@ internal sealed class SlotPublication(
             chunks[i] = replica.Node.View.Complete(chunks[i]);
             if (chunks[i].Bodies is null)
             {
-                chunks[i] = await Pull(chunks[i], cancellationToken);
+                chunks[i] = await chunkTallies.CompleteAsync(chunks[i], options.CallTimeout, time, cancellationToken);
                 isComplete &= chunks[i].Bodies is not null;
             }
         }
 
         return isComplete;
-    }
-
-    /// <summary>A chunk with its transactions from the chunk's grain; as it was where the grain lacks one of them.</summary>
-    private async Task<ChunkProposal> Pull(ChunkProposal proposal, CancellationToken cancellationToken)
-    {
-        ImmutableArray<Hash256> wanted = proposal.Header.Transactions;
-        ImmutableArray<Bytes>.Builder bodies = ImmutableArray.CreateBuilder<Bytes>(wanted.Length);
-        while (bodies.Count < wanted.Length)
-        {
-            ImmutableArray<Hash256> batch =
-                wanted.Slice(bodies.Count, Math.Min(chunkTallies.MaxBodies, wanted.Length - bodies.Count));
-            ImmutableArray<byte[]> found = await chunkTallies.PullBodies(slot, proposal.Header.Index, batch)
-                .Within(options.CallTimeout, time, cancellationToken);
-            int before = bodies.Count;
-            for (int i = 0; i < found.Length && Keccak256.Hash(found[i]) == batch[i]; i++)
-            {
-                bodies.Add(new Bytes(found[i]));
-            }
-
-            // An answer may end early, since its bytes are bounded, but the first of what is asked for is in it.
-            if (bodies.Count == before)
-            {
-                return proposal;
-            }
-        }
-
-        return new ChunkProposal(proposal.Context, proposal.Header, proposal.Signature, bodies.MoveToImmutable());
     }
 }

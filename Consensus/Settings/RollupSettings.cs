@@ -51,6 +51,9 @@ public sealed class RollupSettings
     /// <summary>Checks batches and their certificates; null where the rollup has none.</summary>
     public BatchValidator? Batches { get; }
 
+    /// <summary>Whether lock votes name the checkpoint's blobs: from contract version 3, where locks bind.</summary>
+    public bool LocksNameBlobs { get; init; }
+
     /// <summary>Whether anything of a slot can be known or wanted now: nobody makes room for slots far ahead.</summary>
     /// <param name="slot">Any slot.</param>
     /// <param name="now">The present.</param>

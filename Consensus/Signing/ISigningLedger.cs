@@ -1,6 +1,7 @@
 using Cloud.Protocol.Flashblocks;
 using Cloud.Protocol.Locks;
 using Cloud.Protocol.Messages;
+using Cloud.Protocol.Primitives;
 
 namespace Cloud.Consensus.Signing;
 
@@ -10,6 +11,9 @@ internal interface ISigningLedger
     /// <summary>Signs. A flashblock is stored with the record, and a ground is checked against the lock.</summary>
     Task<LedgerOutcome> SignAsync(
         Duty duty, TypedMessage message, FlashblockPayload? flashblock = null, LockGround? ground = null);
+
+    /// <summary>Signs <c>LockedData</c>, but only with the record of the lock vote for that checkpoint.</summary>
+    Task<LedgerOutcome> SignLockedDataAsync(ulong slot, Hash256 checkpoint, LockedBlobs blobs);
 
     /// <summary>The stored flashblocks of a slot, for the silo that takes it over.</summary>
     Task<IReadOnlyList<FlashblockPayload>> FindFlashblocksAsync(ulong slot);

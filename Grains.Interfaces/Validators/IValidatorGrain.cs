@@ -45,6 +45,15 @@ public interface IValidatorGrain : IGrainWithStringKey
     [AlwaysInterleave]
     Task<AttestReply<CheckpointAttestation>> Lock([Immutable] CheckpointProposal proposal);
 
+    /// <summary>Votes to lock a checkpoint in the blobs that the silo has packed and stored.</summary>
+    /// <param name="proposal">The checkpoint, without the last chunk.</param>
+    /// <param name="blobs">The versioned hashes of its blobs, at least one.</param>
+    /// <returns>The vote with its signature of the blobs, or why there is none.</returns>
+    [Alias("LockInBlobs")]
+    [AlwaysInterleave]
+    Task<AttestReply<CheckpointAttestation>> Lock(
+        [Immutable] CheckpointProposal proposal, [Immutable] ImmutableArray<Hash256> blobs);
+
     /// <summary>Enters a slot, once no earlier one can get to L1 without a lock: the validator votes to lock nothing earlier from then on.</summary>
     /// <param name="slot">The slot.</param>
     /// <returns>Its word, or why there is none.</returns>

@@ -48,17 +48,17 @@ internal sealed partial class SigningLedger(
     /// <param name="message">What is signed.</param>
     /// <param name="flashblock">What a flashblock says, where whoever takes the slot over must find it beside the record that it was signed; null where not.</param>
     /// <param name="ground">What a chunk or checkpoint stands on that is attested; null where a lock does not matter.</param>
-    public Task<LedgerOutcome> SignAsync(Duty duty, TypedMessage message, FlashblockPayload? flashblock = null, LockGround? ground = null)
-    {
-        if (signer is null)
-        {
-            return Task.FromResult<LedgerOutcome>(new LedgerOutcome.Refused("This process does not have the validator's key."));
-        }
+    public Task<LedgerOutcome> SignAsync(Duty duty, TypedMessage message, FlashblockPayload? flashblock = null, LockGround? ground = null) =>
+        SignAsync(new Request(duty, message, null, writes: true) { Flashblock = flashblock, Ground = ground });
 
-        Request request = new(duty, message, null, writes: true) { Flashblock = flashblock, Ground = ground };
-        _waiting.Enqueue(request);
-        Start();
-        return request.Done.Task;
+    /// <inheritdoc/>
+    public Task<LedgerOutcome> SignLockedDataAsync(ulong slot, Hash256 checkpoint, LockedBlobs blobs)
+    {
+        Statement vote = new(Duty.CheckpointAttestation(slot, AttestationKind.Locked), checkpoint);
+        return SignAsync(new Request(vote.Duty, _domains.MessageOf(vote), null, writes: true)
+        {
+            LockedData = blobs.MessageOf(_domains.Context, slot, checkpoint),
+        });
     }
 
     /// <summary>What the flashblocks of a slot say that were signed last and are kept; the same digests are signed again.</summary>
@@ -119,6 +119,19 @@ internal sealed partial class SigningLedger(
         Start();
         LedgerOutcome outcome = await request.Done.Task;
         return outcome is LedgerOutcome.Failed ? outcome : null;
+    }
+
+    private Task<LedgerOutcome> SignAsync(Request request)
+    {
+        if (signer is null)
+        {
+            return Task.FromResult<LedgerOutcome>(
+                new LedgerOutcome.Refused("This process does not have the validator's key."));
+        }
+
+        _waiting.Enqueue(request);
+        Start();
+        return request.Done.Task;
     }
 
     private void Start()
@@ -247,8 +260,11 @@ internal sealed partial class SigningLedger(
 
         try
         {
-            Signature signature = await signer!.SignAsync(request.Duty, request.Message);
-            if (_domains.TryRecover(request.Digest, signature, out Address by) && by == signer.Address)
+            (Duty duty, TypedMessage message) = request.LockedData is { } data
+                ? (Duty.LockedData(request.Duty.Slot), data)
+                : (request.Duty, request.Message);
+            Signature signature = await signer!.SignAsync(duty, message);
+            if (_domains.TryRecover(message.Digest, signature, out Address by) && by == signer.Address)
             {
                 _fault = null;
                 return new LedgerOutcome.Signed(signature);
@@ -368,6 +384,9 @@ internal sealed partial class SigningLedger(
         public FlashblockPayload? Flashblock { get; init; }
 
         public LockGround? Ground { get; init; }
+
+        /// <summary>What the key signs in place of the lock vote that is decided about and recorded.</summary>
+        public TypedMessage? LockedData { get; init; }
 
         public LapsedSlots Lapsed { get; init; }
 

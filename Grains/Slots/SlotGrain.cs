@@ -174,7 +174,15 @@ internal sealed class SlotGrain(
 
     private protected override AttestationKind KindOf(CheckpointCertificate certificate) => certificate.Attestation;
 
-    private protected override SlotTally New(Committee committee) => new(Rollup.Context, _slot, committee.ProposerAt(_slot), committee, deadline: Rollup.Timetable.Consensus.AttestationDeadline(_slot));
+    private protected override SlotTally New(Committee committee) => new(
+        Rollup.Context,
+        _slot,
+        committee.ProposerAt(_slot),
+        committee,
+        deadline: Rollup.Timetable.Consensus.AttestationDeadline(_slot))
+    {
+        LocksNameBlobs = Rollup.LocksNameBlobs,
+    };
 
     private protected override Validity Validate(CheckpointProposal proposal, SlotCommittee committee, DateTimeOffset now) => Rollup.Validator.Validate(proposal, committee, now);
 
@@ -231,7 +239,7 @@ internal sealed class SlotGrain(
 
     private static LockCertificate? LockOf(SlotTally tally) =>
         tally.Certificate(AttestationKind.Locked) is { } votes && tally.Proposals.FirstOrDefault(proposal => proposal.Header.Hash == votes.CheckpointHash) is { } proposal
-            ? new LockCertificate(votes.Context, proposal.Header, votes.Signers)
+            ? new LockCertificate(votes.Context, proposal.Header, votes.Signers) { Data = votes.Data }
             : null;
 
     private void Tell(Func<ISiloFeed, Task> call)

@@ -18,6 +18,7 @@ using Cloud.Grains.Tallies;
 using Cloud.Protocol.Attesting;
 using Cloud.Protocol.Batches;
 using Cloud.Protocol.Committees;
+using Cloud.Protocol.Locks;
 using Cloud.Protocol.Messages;
 using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Proposing;
@@ -168,9 +169,10 @@ internal sealed partial class ValidatorGrain(
             ?? Stranger<CheckpointAttestation>(checkpoint.Proposal.Header.Slot, 0);
     }
 
-    public Task<AttestReply<CheckpointAttestation>> Lock(CheckpointProposal proposal) =>
-        _member?.Lock(proposal).Map(ToReply)
-        ?? Task.FromResult(new AttestReply<CheckpointAttestation>(null, MemberOutcome.NoSuchPosition));
+    public Task<AttestReply<CheckpointAttestation>> Lock(CheckpointProposal proposal) => Vote(proposal, null);
+
+    public Task<AttestReply<CheckpointAttestation>> Lock(CheckpointProposal proposal, ImmutableArray<Hash256> blobs) =>
+        Vote(proposal, new LockedBlobs(blobs));
 
     public Task<EntryReply> Enter(ulong slot) =>
         _member?.Enter(slot).Map(ToReply) ?? Task.FromResult(new EntryReply(0, [], MemberOutcome.NoSuchPosition));
@@ -271,6 +273,10 @@ internal sealed partial class ValidatorGrain(
             Task.FromResult(IsNear(slot) && chunk < (uint)rollup.Timetable.Consensus.Timing.MaxChunksPerSlot
         ? new AttestReply<T>(null, MemberOutcome.CommitteeUnknown, MayRetry: true)
         : new AttestReply<T>(null, MemberOutcome.NoSuchPosition));
+
+    private Task<AttestReply<CheckpointAttestation>> Vote(CheckpointProposal proposal, LockedBlobs? blobs) =>
+        _member?.Lock(proposal, blobs).Map(ToReply)
+        ?? Task.FromResult(new AttestReply<CheckpointAttestation>(null, MemberOutcome.NoSuchPosition));
 
     private bool IsNear(ulong slot) => rollup.IsNear(slot, time.GetUtcNow());
 

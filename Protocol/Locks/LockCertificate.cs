@@ -5,7 +5,7 @@ using Cloud.Protocol.Rlp;
 namespace Cloud.Protocol.Locks;
 
 /// <summary>A quorum's votes to lock a checkpoint: whoever has it may have the checkpoint put on L1, also after its slot.</summary>
-/// <remarks>Each vote is a <see cref="CheckpointAttestation"/> of the kind <see cref="AttestationKind.Locked"/>, which is what the rollup contract recovers the members from.</remarks>
+/// <remarks>Each vote is a <see cref="CheckpointAttestation"/> of the kind <see cref="AttestationKind.Locked"/>.</remarks>
 /// <param name="Context">The rollup.</param>
 /// <param name="Checkpoint">What is locked.</param>
 /// <param name="Signers">Who voted.</param>
@@ -16,6 +16,9 @@ public sealed record LockCertificate(SigningContext Context, CheckpointHeader Ch
 
     /// <inheritdoc/>
     public static int MaxLength => MessageLimits.MaxCertificateLength;
+
+    /// <summary>The quorum that names the blobs; null before contract version 3, and where locks do not bind.</summary>
+    public DataCertificate? Data { get; init; }
 
     /// <summary>What the members signed.</summary>
     public Statement Statement => new(Duty.CheckpointAttestation(Checkpoint.Slot, AttestationKind.Locked), Checkpoint.Hash);
@@ -30,19 +33,20 @@ public sealed record LockCertificate(SigningContext Context, CheckpointHeader Ch
     /// <param name="domains">The rollup.</param>
     /// <param name="committee">The committee of the checkpoint's epoch.</param>
     /// <returns>The outcome.</returns>
-    public CertificateCheck Check(SigningDomains domains, Committee committee)
-    {
-        ArgumentNullException.ThrowIfNull(domains);
-        return Context != domains.Context ? new CertificateCheck.ForeignContext(Context) : Signers.Check(domains, Statement, committee);
-    }
+    public CertificateCheck Check(SigningDomains domains, Committee committee) =>
+        new CheckpointCertificate(Context, Checkpoint.Slot, AttestationKind.Locked, Checkpoint.Hash, Signers)
+        {
+            Data = Data,
+        }.Check(domains, committee);
 
     internal static LockCertificate? Read(ref FieldReader outer)
     {
         FieldReader fields = outer.Message(Kind, out SigningContext context);
         CheckpointHeader? checkpoint = CheckpointHeader.Read(ref fields);
         SignerSet? signers = SignerSet.Read(ref fields);
+        DataCertificate? data = DataCertificate.ReadIfPresent(ref fields);
         fields.End("message");
-        return fields.Failed ? null : new LockCertificate(context, checkpoint!, signers!);
+        return fields.Failed ? null : new LockCertificate(context, checkpoint!, signers!) { Data = data };
     }
 
     internal void Write(RlpWriter writer)
@@ -50,6 +54,7 @@ public sealed record LockCertificate(SigningContext Context, CheckpointHeader Ch
         int message = writer.BeginMessage(Kind, Context);
         Checkpoint.Write(writer);
         Signers.Write(writer);
+        Data?.Write(writer);
         writer.EndList(message);
     }
 }

@@ -1,4 +1,5 @@
 using Cloud.Protocol.Crypto;
+using Cloud.Protocol.Locks;
 using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Rlp;
 
@@ -25,6 +26,9 @@ public sealed record CheckpointAttestation(
     /// <inheritdoc/>
     public static int MaxLength => MessageLimits.MaxAttestationLength;
 
+    /// <summary>The blobs that a lock vote names; null for other attestations, and where locks name none.</summary>
+    public DataVote? Data { get; init; }
+
     /// <summary>What the member signs.</summary>
     public Statement Statement => new(Duty.CheckpointAttestation(Slot, Attestation), CheckpointHash);
 
@@ -47,8 +51,11 @@ public sealed record CheckpointAttestation(
         position.End("payload");
         Signature signature = fields.Signature("signature");
         Signature proposal = fields.Signature("proposalSignature");
+        DataVote? data = kind == AttestationKind.Locked ? DataVote.ReadIfPresent(ref fields) : null;
         fields.End("message");
-        return fields.Failed ? null : new CheckpointAttestation(context, slot, kind, hash, signature, proposal);
+        return fields.Failed
+            ? null
+            : new CheckpointAttestation(context, slot, kind, hash, signature, proposal) { Data = data };
     }
 
     internal void Write(RlpWriter writer)
@@ -61,6 +68,7 @@ public sealed record CheckpointAttestation(
         writer.EndList(position);
         writer.Write(Signature);
         writer.Write(ProposalSignature);
+        Data?.Write(writer);
         writer.EndList(message);
     }
 }

@@ -1,4 +1,5 @@
 using Cloud.Protocol.Committees;
+using Cloud.Protocol.Locks;
 using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Rlp;
 
@@ -19,6 +20,9 @@ public sealed record CheckpointCertificate(
     /// <inheritdoc/>
     public static int MaxLength => MessageLimits.MaxCertificateLength;
 
+    /// <summary>The blobs that lock votes name; null for other attestations, and where locks name none.</summary>
+    public DataCertificate? Data { get; init; }
+
     /// <summary>What the members signed.</summary>
     public Statement Statement => new(Duty.CheckpointAttestation(Slot, Attestation), CheckpointHash);
 
@@ -35,7 +39,15 @@ public sealed record CheckpointCertificate(
     public CertificateCheck Check(SigningDomains domains, Committee committee)
     {
         ArgumentNullException.ThrowIfNull(domains);
-        return Context != domains.Context ? new CertificateCheck.ForeignContext(Context) : Signers.Check(domains, Statement, committee);
+        if (Context != domains.Context)
+        {
+            return new CertificateCheck.ForeignContext(Context);
+        }
+
+        CertificateCheck votes = Signers.Check(domains, Statement, committee);
+        return votes is CertificateCheck.Valid && Data is { } data
+            ? data.Check(domains, Slot, CheckpointHash, committee)
+            : votes;
     }
 
     internal static CheckpointCertificate? Read(ref FieldReader outer)
@@ -47,8 +59,9 @@ public sealed record CheckpointCertificate(
         Hash256 hash = position.Hash("checkpointHash");
         position.End("payload");
         SignerSet? signers = SignerSet.Read(ref fields);
+        DataCertificate? data = kind == AttestationKind.Locked ? DataCertificate.ReadIfPresent(ref fields) : null;
         fields.End("message");
-        return fields.Failed ? null : new CheckpointCertificate(context, slot, kind, hash, signers!);
+        return fields.Failed ? null : new CheckpointCertificate(context, slot, kind, hash, signers!) { Data = data };
     }
 
     internal void Write(RlpWriter writer)
@@ -60,6 +73,7 @@ public sealed record CheckpointCertificate(
         writer.Write(CheckpointHash);
         writer.EndList(position);
         Signers.Write(writer);
+        Data?.Write(writer);
         writer.EndList(message);
     }
 }

@@ -84,6 +84,11 @@ public readonly record struct Duty : IComparable<Duty>
     /// <returns>The duty.</returns>
     public static Duty SlotEntry(ulong slot) => new(MessageKind.SlotEntry, slot);
 
+    /// <summary>Naming the blobs of a lock vote. Unlike at other positions, two such signatures are no fault.</summary>
+    /// <param name="slot">The slot.</param>
+    /// <returns>The duty.</returns>
+    public static Duty LockedData(ulong slot) => new(MessageKind.LockedData, slot);
+
     /// <summary>Orders by kind, then by position.</summary>
     /// <param name="other">The other duty.</param>
     /// <returns>Negative, zero or positive.</returns>
@@ -101,6 +106,7 @@ public readonly record struct Duty : IComparable<Duty>
         MessageKind.CheckpointPublication => $"CheckpointPublication of slot {Slot}",
         MessageKind.FlashblockAttestation => $"FlashblockAttestation of slot {Slot}, producer {Producer}, chunk {Chunk}, index {Index}",
         MessageKind.SlotEntry => $"SlotEntry of slot {Slot}",
+        MessageKind.LockedData => $"LockedData of slot {Slot}",
         _ => "no duty",
     };
 

@@ -56,4 +56,7 @@ public enum MessageKind : byte
 
     /// <summary>A <see cref="Batches.BlsKey"/>.</summary>
     BlsKey = 18,
+
+    /// <summary>What a member signs with its lock vote to name the blobs. It travels inside that vote.</summary>
+    LockedData = 19,
 }

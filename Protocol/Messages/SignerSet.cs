@@ -60,6 +60,12 @@ public sealed record SignerSet
     /// <returns>False also for positions outside the bitmap.</returns>
     public bool Contains(int position) => position >= 0 && position / 8 < Bitmap.Length && (Bitmap.Span[position / 8] & (1 << (position % 8))) != 0;
 
+    /// <summary>A member's signature.</summary>
+    /// <param name="position">Position in the committee.</param>
+    /// <returns>Null if the member has not signed.</returns>
+    public Signature? Find(int position) =>
+        Contains(position) ? Signatures[Enumerable.Range(0, position).Count(Contains)] : null;
+
     /// <summary>Checks every signature, and that they are a quorum of the committee.</summary>
     /// <param name="domains">The rollup.</param>
     /// <param name="statement">What they all must have signed.</param>
@@ -69,12 +75,16 @@ public sealed record SignerSet
     {
         ArgumentNullException.ThrowIfNull(domains);
         ArgumentNullException.ThrowIfNull(committee);
+        return Check(domains, domains.Digest(statement), committee);
+    }
+
+    internal CertificateCheck Check(SigningDomains domains, Hash256 digest, Committee committee)
+    {
         if (Count < committee.Quorum)
         {
             return new CertificateCheck.TooFewSigners(Count, committee.Quorum);
         }
 
-        Hash256 digest = domains.Digest(statement);
         int next = 0;
         for (int position = 0; position < Bitmap.Length * 8; position++)
         {

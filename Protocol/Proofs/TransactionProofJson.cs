@@ -152,7 +152,8 @@ public static class TransactionProofJson
                 writer.WriteEndArray();
                 break;
             case ProofRung.Locked locked:
-                writer.WriteString("certificate"u8, Hex.Encode(locked.Certificate.Encode()));
+                // Released verifiers reject a lock with the signatures of its blobs, which only L1 needs.
+                writer.WriteString("certificate"u8, Hex.Encode((locked.Certificate with { Data = null }).Encode()));
                 WriteHashes(writer, "chunks"u8, locked.Chunks);
                 break;
             case ProofRung.Checkpointed checkpointed:

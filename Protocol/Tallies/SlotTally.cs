@@ -1,5 +1,6 @@
 using Cloud.Protocol.Committees;
 using Cloud.Protocol.Crypto;
+using Cloud.Protocol.Locks;
 using Cloud.Protocol.Messages;
 using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Validation;
@@ -16,8 +17,14 @@ namespace Cloud.Protocol.Tallies;
 public sealed class SlotTally(SigningContext context, ulong slot, Address proposer, Committee committee, PoolCaps? caps = null, DateTimeOffset? deadline = null)
     : Tally<CheckpointProposal, CheckpointAttestation, CheckpointCertificate>(context, proposer, committee, caps, deadline)
 {
+    // Each member's newest one. A member that packs again after an upgrade may get other blobs, which is no fault.
+    private readonly Dictionary<int, (Hash256 Checkpoint, DataVote Vote)> _data = [];
+
     /// <summary>The slot.</summary>
     public ulong Slot => slot;
+
+    /// <summary>Whether a lock needs a quorum that names the same blobs.</summary>
+    public bool LocksNameBlobs { get; init; }
 
     private protected override Duty ProposalDuty => Duty.CheckpointProposal(slot);
 
@@ -32,5 +39,25 @@ public sealed class SlotTally(SigningContext context, ulong slot, Address propos
     private protected override (Statement Statement, SignerSet Signers) Read(CheckpointCertificate certificate) => (certificate.Statement, certificate.Signers);
 
     private protected override CheckpointCertificate Make(SigningContext context, AttestationKind kind, Hash256 payload, SignerSet signers) =>
-        new(context, slot, kind, payload, signers);
+        new(context, slot, kind, payload, signers) { Data = kind == AttestationKind.Locked ? FindData(payload) : null };
+
+    private protected override void OnCounted(CheckpointAttestation attestation, int position)
+    {
+        if (LocksNameBlobs && attestation is { Attestation: AttestationKind.Locked, Data: { } vote })
+        {
+            _data[position] = (attestation.CheckpointHash, vote);
+        }
+    }
+
+    private protected override bool MayCertify(AttestationKind kind, Hash256 payload) =>
+        !LocksNameBlobs || kind != AttestationKind.Locked || FindData(payload) is not null;
+
+    private DataCertificate? FindData(Hash256 checkpoint) => _data
+        .Where(member => member.Value.Checkpoint == checkpoint)
+        .GroupBy(
+            static member => member.Value.Vote.Blobs,
+            static member => KeyValuePair.Create(member.Key, member.Value.Vote.Signature))
+        .Where(voters => voters.Count() >= Committee.Quorum)
+        .Select(voters => new DataCertificate(voters.Key, SignerSet.Of(voters, Committee.Quorum)))
+        .FirstOrDefault();
 }

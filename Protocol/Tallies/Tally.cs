@@ -106,7 +106,8 @@ public abstract class Tally<TProposal, TAttestation, TCertificate>
             outcomes.Add(outcome);
 
             // At once, so that what follows in the batch is late, as it would be in a batch of its own.
-            if (outcome is AttestationOutcome.Counted)
+            // A repeated lock vote may name other blobs, and so complete their quorum.
+            if (outcome is AttestationOutcome.Counted or AttestationOutcome.Duplicate)
             {
                 certificates.AddRange(Certify());
             }
@@ -151,6 +152,14 @@ public abstract class Tally<TProposal, TAttestation, TCertificate>
     private protected abstract (Statement Statement, SignerSet Signers) Read(TCertificate certificate);
 
     private protected abstract TCertificate Make(SigningContext context, AttestationKind kind, Hash256 payload, SignerSet signers);
+
+    /// <summary>A member's attestation counts, for the first time or again.</summary>
+    private protected virtual void OnCounted(TAttestation attestation, int position)
+    {
+    }
+
+    /// <summary>Whether a quorum's attestations are all that a certificate still needs.</summary>
+    private protected virtual bool MayCertify(AttestationKind kind, Hash256 payload) => true;
 
     private static bool IsKind(AttestationKind kind) => kind is >= AttestationKind.Stored and <= AttestationKind.Locked;
 
@@ -239,6 +248,10 @@ public abstract class Tally<TProposal, TAttestation, TCertificate>
         {
             evidence.Add(conflict.Evidence);
         }
+        else if (outcome is not AttestationOutcome.OverCap)
+        {
+            OnCounted(attestation.Message, position);
+        }
 
         return outcome;
     }
@@ -269,7 +282,9 @@ public abstract class Tally<TProposal, TAttestation, TCertificate>
             foreach (TProposal proposal in _proposals)
             {
                 Hash256 payload = Read(proposal).Statement.PayloadHash;
-                if (tally.TryCertify(payload) is { } signers)
+                if (tally.SignersOf(payload) >= Committee.Quorum
+                    && MayCertify(AttestationKind.Stored + (byte)index, payload)
+                    && tally.TryCertify(payload) is { } signers)
                 {
                     TCertificate certificate = Make(_context, AttestationKind.Stored + (byte)index, payload, signers);
                     _certificates[index] = certificate;

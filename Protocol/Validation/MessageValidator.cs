@@ -101,6 +101,7 @@ public sealed class MessageValidator
         return CheckContext(attestation.Context)
             ?? CheckWindow(attestation.Attestation == AttestationKind.Locked ? _timetable.LockWindow(attestation.Slot) : _timetable.CheckpointAttestationWindow(attestation.Slot), now)
             ?? CheckAttestation(attestation.Statement, attestation.Signature, attestation.ProposalStatement, attestation.ProposalSignature, committee, out Address attester)
+            ?? CheckData(attestation, attester)
             ?? (Validity)new Validity.Accepted(attester);
     }
 
@@ -153,6 +154,19 @@ public sealed class MessageValidator
         return committee is SlotCommittee.Known known && known.Committee.ProposerAt(statement.Duty.Slot) != signer
             ? Reject(RejectReason.WrongProposer, PeerPenalty.MidTolerance)
             : null;
+    }
+
+    private Validity.Rejected? CheckData(CheckpointAttestation vote, Address voter)
+    {
+        if (vote.Data is not { } data)
+        {
+            return null;
+        }
+
+        Hash256 digest = data.Blobs.MessageOf(vote.Context, vote.Slot, vote.CheckpointHash).Digest;
+        return _domains.TryRecover(digest, data.Signature, out Address signer) && signer == voter
+            ? null
+            : Reject(RejectReason.InvalidSignature, PeerPenalty.MidTolerance);
     }
 
     private Validity.Rejected? CheckChunkIndex(uint index) =>

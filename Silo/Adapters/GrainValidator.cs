@@ -4,6 +4,7 @@ using Cloud.Consensus.Ports;
 using Cloud.Grains.Interfaces.Validators;
 using Cloud.Protocol.Attesting;
 using Cloud.Protocol.Batches;
+using Cloud.Protocol.Locks;
 using Cloud.Protocol.Messages;
 using Cloud.Protocol.Primitives;
 
@@ -26,8 +27,8 @@ internal sealed class GrainValidator(Address address, IValidatorGrain grain) : I
     public Task<byte[]> Attest(FlashblockPrefix prefix) =>
         grain.Attest(ToRequest(prefix)).Map(static reply => reply.Signature);
 
-    public Task<MemberAnswer<CheckpointAttestation>> Lock(CheckpointProposal proposal) =>
-        grain.Lock(proposal).Map(ToAnswer);
+    public Task<MemberAnswer<CheckpointAttestation>> Lock(CheckpointProposal proposal, LockedBlobs? blobs) =>
+        (blobs is null ? grain.Lock(proposal) : grain.Lock(proposal, blobs.VersionedHashes)).Map(ToAnswer);
 
     public Task<EntryAnswer> Enter(ulong slot) => grain.Enter(slot).Map(ToAnswer);
 

@@ -61,7 +61,10 @@ internal sealed class RealTimePipeline : IAsyncDisposable
             Validators = [.. keys.Select(AddressOf)],
             Accounts = [.. _users.Select(user => new GenesisAccount(AddressOf(user), UInt256.Parse("1000000000000000000000")))],
         };
-        Settings = new RollupSettings(Genesis.Context, Timetable.Create(timing, Budgets).OrThrow(), Genesis.Committee);
+        Settings = new RollupSettings(Genesis.Context, Timetable.Create(timing, Budgets).OrThrow(), Genesis.Committee)
+        {
+            LocksNameBlobs = true,
+        };
         L1 = new SimulatedL1Adapter(
             new SimulatedL1(Settings.Timetable.Consensus, Hash256.Zero, new SimulatedL1Options { Seed = 1 }), Settings.Timetable.Consensus, TimeProvider.System);
         Keys = new RecordingKeys(LocalValidatorKeys.Of(keys));

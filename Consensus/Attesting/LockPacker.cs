@@ -1,0 +1,94 @@
+using System.Collections.Immutable;
+using Cloud.Consensus.Duties;
+using Cloud.Consensus.Ports;
+using Cloud.Grains.Hosting;
+using Cloud.Protocol.Locks;
+using Cloud.Protocol.Messages;
+using Cloud.Protocol.Primitives;
+using Cloud.Settlement.L1Events;
+using Cloud.Settlement.Publishing;
+using Microsoft.Extensions.Logging;
+
+namespace Cloud.Consensus.Attesting;
+
+/// <summary>Packs and stores the blobs that the local validators name in their lock votes.</summary>
+/// <remarks>They are the blobs that the proposer publishes: the same chunks, certificate and packer.</remarks>
+internal sealed partial class LockPacker(
+    IL1 l1,
+    LocalReplica replica,
+    IChunkTallies chunkTallies,
+    PipelineOptions options,
+    TimeProvider time,
+    ILogger logger,
+    CancellationToken stopped)
+{
+    /// <summary>The blobs of a checkpoint; null while they cannot be packed.</summary>
+    /// <param name="header">The checkpoint.</param>
+    /// <param name="certificate">The valid certificate that the slot's tally has stored.</param>
+    internal async Task<LockedBlobs?> PackAsync(CheckpointHeader header, CheckpointCertificate certificate)
+    {
+        // The slots of all rollups of a process end together, and so would their blob commitments.
+        await Task.Delay(options.Stagger, time, stopped);
+        PackingOutcome outcome = await FindChunksAsync(header) is { } chunks
+            ? await l1.PackAsync(
+                new CheckpointPublication(header, certificate, chunks, default, DateTimeOffset.MaxValue), stopped)
+            : new PackingOutcome.Early("its chunks were not found");
+        switch (outcome)
+        {
+            case PackingOutcome.Packed packed:
+                return new LockedBlobs(packed.VersionedHashes);
+            case PackingOutcome.Early early:
+                LogNotPacked(logger, header.Slot, early.Reason);
+                return null;
+            case PackingOutcome.Refused refused:
+                LogNotPacked(logger, header.Slot, refused.Reason);
+                return null;
+            default:
+                throw new InvalidOperationException("An outcome of an unknown kind.");
+        }
+    }
+
+    /// <summary>A voter need not have executed the chunks: the certified header commits to every byte.</summary>
+    private async Task<ImmutableArray<ChunkProposal>?> FindChunksAsync(CheckpointHeader header)
+    {
+        if ((replica.Node.View.FindChunks(header) ?? await PullAsync(header)) is not { } found)
+        {
+            return null;
+        }
+
+        ChunkProposal[] chunks = [.. found.Select(replica.Node.View.Complete)];
+        for (int i = 0; i < chunks.Length; i++)
+        {
+            if (chunks[i].Bodies is null)
+            {
+                chunks[i] = await chunkTallies.CompleteAsync(chunks[i], options.CallTimeout, time, stopped);
+            }
+        }
+
+        return Array.TrueForAll(chunks, static chunk => chunk.Bodies is not null) ? [.. chunks] : null;
+    }
+
+    /// <summary>From the last chunk backwards, since a proposer may have signed two at one index.</summary>
+    private async Task<ImmutableArray<ChunkProposal>?> PullAsync(CheckpointHeader header)
+    {
+        Stack<ChunkProposal> chunks = new();
+        Hash256 wanted = header.BlockHash;
+        for (uint left = header.Chunks; left > 0; left--)
+        {
+            ChunkSnapshot? tally =
+                await chunkTallies.Pull(header.Slot, left - 1).Within(options.CallTimeout, time, stopped);
+            if (tally?.Proposals.FirstOrDefault(chunk => chunk.Header.Block.ComputeHash() == wanted) is not { } found)
+            {
+                return null;
+            }
+
+            chunks.Push(found);
+            wanted = found.Header.Block.ParentHash;
+        }
+
+        return [.. chunks];
+    }
+
+    [LoggerMessage(7, LogLevel.Information, "The lock votes of slot {Slot} wait for its blobs: {Reason}")]
+    private static partial void LogNotPacked(ILogger logger, ulong slot, string reason);
+}

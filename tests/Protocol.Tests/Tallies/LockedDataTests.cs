@@ -1,0 +1,116 @@
+using Cloud.Protocol.Locks;
+using Cloud.Protocol.Messages;
+using Cloud.Protocol.Primitives;
+using Cloud.Protocol.Proofs;
+using Cloud.Protocol.Tallies;
+using Cloud.Protocol.Tests.Proofs;
+using Cloud.Protocol.Tests.Support;
+
+namespace Cloud.Protocol.Tests.Tallies;
+
+public sealed class LockedDataTests
+{
+    private const ulong Slot = 3;
+
+    private static readonly LockedBlobs Blobs = new([TestRollup.Digest("blob 1"), TestRollup.Digest("blob 2")]);
+    private static readonly LockedBlobs Others = new([TestRollup.Digest("compressed otherwise")]);
+
+    private readonly TestRollup _rollup = new(members: 4);
+    private readonly CheckpointHeader _header =
+        new(Slot, default, 1, 2, default, default, default, default, default, 0, default, 0);
+
+    [Fact]
+    public void A_lock_needs_a_quorum_that_names_the_same_blobs_and_a_member_may_name_others_later()
+    {
+        SlotTally tally = NewTally();
+        AttestationResult<CheckpointCertificate> split =
+            Add(tally, Vote(0, Blobs), Vote(1, Blobs), Vote(2, Others), Vote(3, Blobs) with { Data = null });
+        Assert.Empty(split.Certificates);
+
+        AttestationResult<CheckpointCertificate> agreed = Add(tally, Vote(2, Blobs));
+        Assert.Empty(agreed.Evidence);
+        CheckpointCertificate locked = Assert.Single(agreed.Certificates);
+        Assert.Equal(Blobs, locked.Data!.Blobs);
+        Assert.Equal(new CertificateCheck.Valid(3), locked.Check(_rollup.Domains, _rollup.Committee));
+    }
+
+    [Fact]
+    public void A_vote_counts_for_nothing_if_its_blobs_are_not_signed_by_its_voter()
+    {
+        CheckpointAttestation borrowed = Vote(0, Blobs) with { Data = Vote(1, Blobs).Data };
+        CheckpointAttestation swapped = Vote(0, Blobs) with { Data = Vote(0, Others).Data! with { Blobs = Blobs } };
+        Assert.All(
+            Add(NewTally(), borrowed, swapped).Outcomes, outcome => Assert.IsType<AttestationOutcome.Invalid>(outcome));
+    }
+
+    [Fact]
+    public void A_lock_is_invalid_with_other_blobs_than_its_quorum_signed()
+    {
+        LockCertificate locked = Lock();
+        Assert.IsType<CertificateCheck.Valid>(locked.Check(_rollup.Domains, _rollup.Committee));
+        LockCertificate forged = locked with { Data = locked.Data! with { Blobs = Others } };
+        Assert.IsType<CertificateCheck.WrongSigner>(forged.Check(_rollup.Domains, _rollup.Committee));
+    }
+
+    [Fact]
+    public void The_blobs_survive_encoding_and_a_restart_of_the_tally()
+    {
+        Assert.Equal(Vote(0, Blobs), RoundTrip(Vote(0, Blobs)));
+        Assert.Equal(Blobs.VersionedHashes, RoundTrip(Lock()).Data!.Blobs.VersionedHashes.AsEnumerable());
+        Assert.Equal(Lock(), RoundTrip(Lock()));
+
+        SlotTally restarted = new(_rollup.Context, Slot, _rollup.ProposerOf(Slot), _rollup.Committee);
+        restarted.Restore([_rollup.Propose(_header)], [RoundTrip(Certify())], TestRollup.Genesis);
+        Assert.Equal(Certify(), restarted.Certificate(AttestationKind.Locked));
+
+        // Only lock votes have that part.
+        byte[] executed = (Vote(0, Blobs) with { Attestation = AttestationKind.Executed }).Encode();
+        Assert.IsType<Decoded<CheckpointAttestation>.Refused>(CheckpointAttestation.Decode(executed));
+    }
+
+    [Fact]
+    public void A_vote_with_the_most_blobs_fits_the_limit_of_its_encoding()
+    {
+        LockedBlobs most = new([.. Enumerable.Repeat(TestRollup.Digest("blob"), LockedBlobs.MaxBlobs)]);
+        Assert.Equal(Vote(0, most), RoundTrip(Vote(0, most)));
+    }
+
+    [Fact]
+    public void A_proof_of_locked_is_written_as_released_verifiers_read_it()
+    {
+        SampleProof sample = new();
+        ProofRung.Locked plain = Assert.IsType<ProofRung.Locked>(sample.Locked.Rungs[^1]);
+        ProofRung.Locked named = plain with { Certificate = plain.Certificate with { Data = Lock().Data } };
+        Assert.Equal(
+            TransactionProofJson.Write(sample.Locked),
+            TransactionProofJson.Write(sample.Locked with { Rungs = [.. sample.Locked.Rungs[..^1], named] }));
+    }
+
+    private static T RoundTrip<T>(T message)
+        where T : IMessage<T> => Assert.IsType<Decoded<T>.Ok>(T.Decode(message.Encode())).Value;
+
+    private SlotTally NewTally()
+    {
+        SlotTally tally = new(_rollup.Context, Slot, _rollup.ProposerOf(Slot), _rollup.Committee)
+        {
+            LocksNameBlobs = true,
+        };
+        tally.Add(_rollup.Validate(_rollup.Propose(_header)));
+        return tally;
+    }
+
+    private AttestationResult<CheckpointCertificate> Add(SlotTally tally, params CheckpointAttestation[] votes) =>
+        tally.Add([.. votes.Select(vote => _rollup.Validate(vote))], TestRollup.Genesis);
+
+    private CheckpointAttestation Vote(int member, LockedBlobs blobs)
+    {
+        Address voter = _rollup.Committee.Members[member];
+        DataVote data = new(blobs, _rollup.Sign(voter, blobs.MessageOf(_rollup.Context, Slot, _header.Hash)));
+        return _rollup.Attest(voter, _header, AttestationKind.Locked) with { Data = data };
+    }
+
+    private CheckpointCertificate Certify() =>
+        Assert.Single(Add(NewTally(), Vote(0, Blobs), Vote(1, Blobs), Vote(2, Blobs)).Certificates);
+
+    private LockCertificate Lock() => new(_rollup.Context, _header, Certify().Signers) { Data = Certify().Data };
+}
