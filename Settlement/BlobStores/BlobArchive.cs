@@ -13,27 +13,11 @@ public sealed class BlobArchive(IBlobStore store, IBlobSource? l1) : IBlobSource
     /// <inheritdoc/>
     public async Task<BlobReading> ReadAsync(L1BlockRef block, ulong timestamp, ImmutableArray<Hash256> versionedHashes, CancellationToken cancellationToken = default)
     {
-        Bytes[] blobs = new Bytes[versionedHashes.Length];
-        string problem = "the blob store does not have them";
-        bool isComplete = true;
-        for (int i = 0; i < blobs.Length && isComplete; i++)
+        (ImmutableArray<Bytes>? stored, string problem) =
+            await ReadStoreAsync(versionedHashes, cancellationToken).ConfigureAwait(false);
+        if (stored is { } blobs)
         {
-            try
-            {
-                Bytes? content = await store.GetAsync(versionedHashes[i], Kzg.BlobLength, cancellationToken).ConfigureAwait(false);
-                blobs[i] = content.GetValueOrDefault();
-                isComplete = content is not null && await BlobCheck.IsAsync(blobs[i], versionedHashes[i], cancellationToken).ConfigureAwait(false);
-            }
-            catch (IOException exception)
-            {
-                isComplete = false;
-                problem = exception.Message;
-            }
-        }
-
-        if (isComplete)
-        {
-            return new BlobReading.Found([.. blobs]);
+            return new BlobReading.Found(blobs);
         }
 
         if (l1 is null)
@@ -49,6 +33,14 @@ public sealed class BlobArchive(IBlobStore store, IBlobSource? l1) : IBlobSource
 
         return reading;
     }
+
+    /// <summary>Reads blobs from the store alone, such as those of a locked checkpoint that is not on L1.</summary>
+    /// <param name="versionedHashes">Their hashes.</param>
+    /// <param name="cancellationToken">Ends the wait.</param>
+    /// <returns>The blobs; null if one is missing or damaged.</returns>
+    public async Task<ImmutableArray<Bytes>?> FindAsync(
+        ImmutableArray<Hash256> versionedHashes, CancellationToken cancellationToken = default) =>
+        (await ReadStoreAsync(versionedHashes, cancellationToken).ConfigureAwait(false)).Blobs;
 
     /// <summary>Puts blobs into the store.</summary>
     /// <param name="versionedHashes">Their hashes.</param>
@@ -69,6 +61,31 @@ public sealed class BlobArchive(IBlobStore store, IBlobSource? l1) : IBlobSource
         catch (IOException)
         {
             return false;
+        }
+    }
+
+    private async Task<(ImmutableArray<Bytes>? Blobs, string Problem)> ReadStoreAsync(
+        ImmutableArray<Hash256> versionedHashes, CancellationToken cancellationToken)
+    {
+        ImmutableArray<Bytes>.Builder blobs = ImmutableArray.CreateBuilder<Bytes>(versionedHashes.Length);
+        try
+        {
+            foreach (Hash256 hash in versionedHashes)
+            {
+                if (await store.GetAsync(hash, Kzg.BlobLength, cancellationToken).ConfigureAwait(false) is not { } blob
+                    || !await BlobCheck.IsAsync(blob, hash, cancellationToken).ConfigureAwait(false))
+                {
+                    return (null, "the blob store does not have them");
+                }
+
+                blobs.Add(blob);
+            }
+
+            return (blobs.MoveToImmutable(), "");
+        }
+        catch (IOException exception)
+        {
+            return (null, exception.Message);
         }
     }
 }

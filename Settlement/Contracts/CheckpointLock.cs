@@ -12,7 +12,7 @@ namespace Cloud.Settlement.Contracts;
 /// <param name="Replaced">The pending tip, where the checkpoint takes its place; null where it comes on top.</param>
 public sealed record CheckpointLock(Committee Committee, BlobAttestations Votes, ReplacedCheckpoint? Replaced = null)
 {
-    /// <summary>Takes the committee's certificate.</summary>
+    /// <summary>Takes a lock's signatures of the blobs if it has them (version 3), and its votes otherwise.</summary>
     /// <param name="certificate">A quorum's votes.</param>
     /// <param name="committee">The committee.</param>
     /// <returns>The same for the contract.</returns>
@@ -20,7 +20,9 @@ public sealed record CheckpointLock(Committee Committee, BlobAttestations Votes,
     {
         ArgumentNullException.ThrowIfNull(certificate);
         CheckpointHeader header = certificate.Checkpoint;
-        return new CheckpointLock(committee, BlobAttestations.From(new CheckpointCertificate(certificate.Context, header.Slot, AttestationKind.Locked, header.Hash, certificate.Signers)));
+        SignerSet signers = certificate.Data?.Signers ?? certificate.Signers;
+        return new CheckpointLock(committee, BlobAttestations.From(
+            new CheckpointCertificate(certificate.Context, header.Slot, AttestationKind.Locked, header.Hash, signers)));
     }
 
     /// <summary>Room that the contract wants behind a header in calldata.</summary>

@@ -82,6 +82,8 @@ public sealed class ContractArtifact
     /// <summary>The rollup of version 2, which is one contract.</summary>
     internal static ContractArtifact RollupVersion2 => Load("Rollup.2");
 
+    internal static ContractArtifact FaultJudgeVersion2 => Load("FaultJudge.2");
+
     internal static ContractArtifact RollupCreator => Load("RollupCreator");
 
     /// <summary>What a creating transaction carries in front of the constructor's arguments.</summary>

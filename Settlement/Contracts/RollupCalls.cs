@@ -64,7 +64,7 @@ public static class RollupCalls
             .Add(locked?.Encode() ?? CheckpointLock.None));
     }
 
-    /// <summary>Calls for a locked checkpoint that did not come in its window: the proposers of the next slots have to post it, or pay.</summary>
+    /// <summary>Calls for a locked checkpoint on version 2: the next proposers have to post it, or pay.</summary>
     /// <param name="parentBlobsHash"><see cref="CheckpointRecord.BlobsHash"/> of the pending tip.</param>
     /// <param name="header">The checkpoint's header in RLP.</param>
     /// <param name="depositCount">Messages of the inbox consumed with it and all before it.</param>
@@ -73,11 +73,11 @@ public static class RollupCalls
     public static Bytes CallForCheckpoint(in Hash256 parentBlobsHash, ReadOnlySpan<byte> header, ulong depositCount, CheckpointLock locked)
     {
         ArgumentNullException.ThrowIfNull(locked);
-        byte[] committee = [.. locked.Committee.Seed.ToArray(), (byte)locked.Committee.Members.Length];
-        return Call("callForCheckpoint", new AbiTuple().Add(parentBlobsHash).AddBytes(DataOf(header, depositCount, committee)).Add(locked.Encode()));
+        return new AbiTuple().Add(parentBlobsHash).AddBytes(DataOfCall(header, depositCount, locked.Committee))
+            .Add(locked.Encode()).EncodeCall(ContractArtifact.RollupVersion2.Selector("callForCheckpoint").Span);
     }
 
-    /// <summary>Slashes a proposer that could have posted a checkpoint which somebody has called for.</summary>
+    /// <summary>Slashes a proposer that could have posted a called checkpoint, on version 2.</summary>
     /// <param name="checkpoint">Its payload hash.</param>
     /// <param name="slot">A slot in which the checkpoint had to come.</param>
     /// <param name="committee">The committee of that slot.</param>
@@ -88,8 +88,9 @@ public static class RollupCalls
 
         // Seed and size stand in front of the path.
         byte[] proof = new CommitteeTree(committee).ProposerProof(slot);
-        return Call("slashWithholding", new AbiTuple()
-            .Add(checkpoint).Add(committee.ProposerAt(slot)).Add(slot).Add(committee.Seed).Add((ulong)committee.Members.Length).AddBytes(proof.AsSpan(Hash256.Length + 1)));
+        return new AbiTuple()
+            .Add(checkpoint).Add(committee.ProposerAt(slot)).Add(slot).Add(committee.Seed).Add((ulong)committee.Members.Length).AddBytes(proof.AsSpan(Hash256.Length + 1))
+            .EncodeCall(ContractArtifact.RollupVersion2.Selector("slashWithholding").Span);
     }
 
     /// <summary>Removes a checkpoint with bad attestations and all after it.</summary>
@@ -167,7 +168,7 @@ public static class RollupCalls
         return Call("slashEquivocation", new AbiTuple().Add(common).Add(Encode(first)).Add(Encode(second)));
     }
 
-    /// <summary>Slashes who voted to lock a checkpoint that was posted in its window, and has signed a later one that passes it by.</summary>
+    /// <summary>Slashes who voted to lock a checkpoint that was posted in its window, and has signed a later one that passes it by. Version 2 only.</summary>
     /// <param name="number">Number of the locked checkpoint, which is proven.</param>
     /// <param name="locked">The locked checkpoint.</param>
     /// <param name="vote">The vote to lock it.</param>
@@ -184,11 +185,11 @@ public static class RollupCalls
         ArgumentNullException.ThrowIfNull(below);
         Bytes evidence = new AbiTuple()
             .Add(number).Add(locked.Encode()).Add(Encode(new EquivocatingMessage(locked.PayloadHash, vote))).Add(Encode(new EquivocatingMessage(later.Hash, other))).Add((ulong)kind)
-            .AddBytes(later.Encode()).AddBytes(below.Encode()).EncodeCall(ContractArtifact.FaultJudge.Selector("slashBrokenLock").Span);
+            .AddBytes(later.Encode()).AddBytes(below.Encode()).EncodeCall(ContractArtifact.FaultJudgeVersion2.Selector("slashBrokenLock").Span);
         return Call("slash", new AbiTuple().AddBytes(evidence.Span));
     }
 
-    /// <summary>Slashes who voted to lock a checkpoint, and denies it in its entry of a later slot.</summary>
+    /// <summary>Slashes a lock voter that denies the vote in its entry of a later slot, on version 2.</summary>
     /// <param name="slot">Slot of the checkpoint.</param>
     /// <param name="locked">The checkpoint.</param>
     /// <param name="vote">The vote to lock it.</param>
@@ -200,7 +201,7 @@ public static class RollupCalls
         CompactSignature signature = CompactSignature.From(entry.Signature);
         Bytes evidence = new AbiTuple()
             .Add(slot).Add(Encode(new EquivocatingMessage(locked, vote))).Add(entry.Slot).Add(entry.UnlockedFrom).Add(signature.R).Add(signature.Vs)
-            .EncodeCall(ContractArtifact.FaultJudge.Selector("slashFalseEntry").Span);
+            .EncodeCall(ContractArtifact.FaultJudgeVersion2.Selector("slashFalseEntry").Span);
         return Call("slash", new AbiTuple().AddBytes(evidence.Span));
     }
 
@@ -293,6 +294,10 @@ public static class RollupCalls
         new AbiTuple().Add(to).Add(last.Encode()).Add((next ?? CheckpointRecord.Genesis(default)).Encode())
             .AddBytes(proof);
 
+    /// <summary>A call names the committee without a proposer's path.</summary>
+    internal static byte[] DataOfCall(ReadOnlySpan<byte> header, ulong depositCount, Committee committee) =>
+        DataOf(header, depositCount, [.. committee.Seed.ToArray(), (byte)committee.Members.Length]);
+
     private static byte[] DataOf(ReadOnlySpan<byte> header, ulong depositCount, ReadOnlySpan<byte> proposerProof)
     {
         byte[] data = new byte[header.Length + sizeof(ulong) + proposerProof.Length];
@@ -304,6 +309,6 @@ public static class RollupCalls
 
     private static Bytes Call(string function, AbiTuple arguments) => arguments.EncodeCall(ContractArtifact.Rollup.Selector(function).Span);
 
-    private static AbiTuple Encode(EquivocatingMessage message) =>
+    internal static AbiTuple Encode(EquivocatingMessage message) =>
         new AbiTuple().Add(message.PayloadHash).Add(message.BlobsHash).Add(message.Signature.R).Add(message.Signature.Vs);
 }

@@ -56,7 +56,8 @@ public sealed class ContractCaller(L1Sender sender, IL1Client client, Address co
 
     private ContractCallOutcome.Refused Refusal(Bytes data, string message)
     {
-        ContractError? error = (artifact ?? ContractArtifact.Rollup).Explain(data);
+        ContractError? error = (artifact ?? ContractArtifact.Rollup).Explain(data)
+            ?? (artifact is null ? ContractArtifact.RollupVersion2.Explain(data) : null);
         return new ContractCallOutcome.Refused(error?.Name ?? "", error?.ToString() ?? message);
     }
 }

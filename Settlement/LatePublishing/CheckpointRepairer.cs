@@ -9,11 +9,12 @@ namespace Cloud.Settlement.LatePublishing;
 
 /// <summary>Posts the right blobs of a locked checkpoint that is L1's tip with wrong ones. Not thread-safe.</summary>
 /// <remarks>
-/// The contract allows it only while the checkpoint is the tip, if a key without stake signed the wrong blobs and a
-/// validator signs the right ones. In other cases it refuses the simulation, and the checkpoint stays until the prune.
+/// The contract allows it only while the checkpoint is the tip. Version 3 takes the blobs that the lock names from any
+/// key. Version 2 wants a key without stake to have signed the wrong blobs, and a validator to sign the right ones. In
+/// other cases it refuses the simulation, and the checkpoint stays until the prune.
 /// </remarks>
 /// <param name="poster">Pays.</param>
-/// <param name="validators">Signs with a validator's key.</param>
+/// <param name="validators">Signs with a validator's key, for version 2.</param>
 /// <param name="options">The contract's time and the attempts.</param>
 /// <param name="time">The clock.</param>
 public sealed class CheckpointRepairer(
@@ -60,7 +61,7 @@ public sealed class CheckpointRepairer(
         ContractCallOutcome outcome = await poster.PostAsync(
             publication with { ParentBlobsHash = below.Record.BlobsHash },
             new ReplacedCheckpoint(damaged.Checkpoint, tip.Record, below.Record),
-            validators,
+            damaged.Data is null ? validators : null,
             cancellationToken).ConfigureAwait(false);
         switch (outcome)
         {

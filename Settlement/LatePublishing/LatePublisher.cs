@@ -38,7 +38,14 @@ public sealed class LatePublisher(LockedCheckpointPoster poster, LatePublisherOp
             return null;
         }
 
-        if (await locks.FindLockAfterAsync(tip.PayloadHash, cancellationToken).ConfigureAwait(false) is not { } found || !IsTurn(current, found.Checkpoint.Slot))
+        if (await locks.FindLockAfterAsync(tip.PayloadHash, cancellationToken).ConfigureAwait(false) is not { } found)
+        {
+            return null;
+        }
+
+        // On version 3 no other checkpoint can land before a called one, so whoever has it posts it.
+        bool isCalled = found.Data is not null && view.State.Reservation?.PayloadHash == found.Checkpoint.Hash;
+        if (!isCalled && !IsTurn(current, found.Checkpoint.Slot))
         {
             return null;
         }

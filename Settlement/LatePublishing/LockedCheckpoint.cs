@@ -42,7 +42,7 @@ public sealed record LockedCheckpoint(LockCertificate Lock, ImmutableArray<Bytes
             : null;
     }
 
-    /// <summary>Looks for damage before it costs anything: L1 would take also blobs that nobody can read.</summary>
+    /// <summary>Looks for damage before it costs anything: contract version 2 takes also blobs that nobody can read.</summary>
     /// <param name="domains">The rollup.</param>
     /// <param name="committee">The committee of the checkpoint's epoch.</param>
     /// <returns>What is wrong; null where all is good.</returns>
@@ -61,6 +61,10 @@ public sealed record LockedCheckpoint(LockCertificate Lock, ImmutableArray<Bytes
         CheckpointRecord record = new(Header.Hash, default, Header.Slot, 0);
         return data.Header != Header ? "its blobs are those of another checkpoint"
             : AttestationCheck.Find(domains, committee, record, Blobs[0].Span) is { } fault ? $"the attestations in its blobs are bad: {fault.GetType().Name}"
+            : Lock.Data is { } named && !AreBlobsOf(named.Blobs) ? "its blobs are not those that its lock names"
             : null;
     }
+
+    private bool AreBlobsOf(LockedBlobs named) => Blobs.Length == named.VersionedHashes.Length
+        && Blobs.Zip(named.VersionedHashes).All(static blob => KnownBlobs.Is(blob.First.Span, blob.Second));
 }

@@ -13,7 +13,7 @@ namespace Cloud.Settlement.LatePublishing;
 
 /// <summary>Posts a locked checkpoint with any key. What is damaged, or not the contract's any more, costs nothing.</summary>
 /// <param name="caller">Who pays.</param>
-/// <param name="signer">Signs header and blobs. A validator's key answers for them with its stake.</param>
+/// <param name="signer">Signs header and blobs. On version 2 a validator's key answers for them with its stake.</param>
 /// <param name="context">The rollup.</param>
 public sealed class LockedCheckpointPoster(ContractCaller caller, IL1Signer signer, SigningContext context)
 {
@@ -25,13 +25,13 @@ public sealed class LockedCheckpointPoster(ContractCaller caller, IL1Signer sign
     /// <returns>What became of it.</returns>
     public Task<ContractCallOutcome> PostAsync(
         LatePublication publication, CancellationToken cancellationToken = default) =>
-        PostAsync(publication, null, SignAsync, cancellationToken);
+        PostAsync(publication, null, null, cancellationToken);
 
-    /// <summary>Posts a checkpoint on top of the chain, or in place of the tip, signed by any key.</summary>
+    /// <summary>Posts a checkpoint on top of the chain, or in place of the tip, signed by any key or its own.</summary>
     internal async Task<ContractCallOutcome> PostAsync(
         LatePublication publication,
         ReplacedCheckpoint? replaced,
-        PublicationSigner sign,
+        PublicationSigner? sign,
         CancellationToken cancellationToken)
     {
         ArgumentNullException.ThrowIfNull(publication);
@@ -50,10 +50,11 @@ public sealed class LockedCheckpointPoster(ContractCaller caller, IL1Signer sign
         }
 
         Hash256 blobsHash = CheckpointRecord.HashOfBlobs([.. parts.SelectMany(part => part.VersionedHashes)]);
-        if (await sign(publication, blobsHash, cancellationToken).ConfigureAwait(false) is not { } signature)
+        if (await (sign ?? SignAsync)(publication, blobsHash, cancellationToken).ConfigureAwait(false)
+            is not { } signature)
         {
             return new ContractCallOutcome.Delayed(
-                replaced is null ? $"the key {signer.Address} does not sign" : "no member of its committee signs here");
+                sign is null ? $"the key {signer.Address} does not sign" : "no member of its committee signs here");
         }
 
         Bytes data = RollupCalls.ProposeWith(

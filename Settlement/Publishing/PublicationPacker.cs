@@ -18,6 +18,12 @@ namespace Cloud.Settlement.Publishing;
 /// <param name="isStreamed">See <see cref="CheckpointPacker.Pack"/>.</param>
 public sealed class PublicationPacker(CheckpointReader reader, RollupClock clock, bool isStreamed = false)
 {
+    private readonly Lock _gate = new();
+    private (CheckpointHeader Header, CheckpointCertificate? Certificate, Task<Blobs> Blobs)? _last;
+
+    /// <summary>Refuses what would skip a called checkpoint; null before contract version 3.</summary>
+    public CallRule? Calls { get; init; }
+
     /// <summary>Packs a checkpoint.</summary>
     /// <param name="publication">The checkpoint, with its certificate and its chunks' bodies.</param>
     /// <param name="state">The contract as it was seen last.</param>
@@ -38,6 +44,11 @@ public sealed class PublicationPacker(CheckpointReader reader, RollupClock clock
             return new PackingOutcome.Early("the messages that it consumes are not on L1");
         }
 
+        if (Calls?.Refuse(state, header.Slot, header.Hash, header.Parent) is { } reserved)
+        {
+            return new PackingOutcome.Refused(reserved);
+        }
+
         Bytes invalidation = default;
         if (publication.InvalidateFirst is { } bad)
         {
@@ -50,13 +61,13 @@ public sealed class PublicationPacker(CheckpointReader reader, RollupClock clock
             invalidation = RollupCalls.Invalidate(invalid.Accusation);
         }
 
-        if (!(await BackgroundWork.RunAsync(() => CheckpointPacker.Pack(publication, isStreamed), cancellationToken).ConfigureAwait(false)).TryGet(out ImmutableArray<Bytes> blobs, out BlobRefusal? refusal))
+        (BlobResult<ImmutableArray<Bytes>> packed, ImmutableArray<Hash256> hashes) =
+            await BlobsOfAsync(publication).WaitAsync(cancellationToken).ConfigureAwait(false);
+        if (!packed.TryGet(out ImmutableArray<Bytes> blobs, out BlobRefusal? refusal))
         {
             return new PackingOutcome.Refused(refusal.ToString());
         }
 
-        // Their proofs take longer, and are for whoever sends them.
-        ImmutableArray<Hash256> hashes = await BackgroundWork.RunAsync<ImmutableArray<Hash256>>(() => [.. blobs.Select(HashOf)], cancellationToken).ConfigureAwait(false);
         PublicationPayload payload = new(
             header, default, new CommitteeTree(committee).ProposerProof(header.Slot), deposits, blobs, invalidation.IsEmpty ? null : publication.InvalidateFirst, invalidation)
         {
@@ -67,5 +78,29 @@ public sealed class PublicationPacker(CheckpointReader reader, RollupClock clock
             new PublicationRequest(payload, CheckpointRecord.HashOfBlobs(hashes.AsSpan()), clock.StartOf(header.Slot), Math.Min(clock.DeadlineOf(header.Slot), expires)), hashes);
     }
 
+    /// <summary>The proposer and the lock voters of a process ask at the same time, and share the work.</summary>
+    private Task<Blobs> BlobsOfAsync(CheckpointPublication publication)
+    {
+        lock (_gate)
+        {
+            if (_last is { } last && last.Header == publication.Header && last.Certificate == publication.Certificate
+                && last.Blobs is { IsCompleted: false }
+                    or { IsCompletedSuccessfully: true, Result.VersionedHashes.IsEmpty: false })
+            {
+                return last.Blobs;
+            }
+
+            Task<Blobs> blobs = BackgroundWork.RunAsync(() => Commit(CheckpointPacker.Pack(publication, isStreamed)));
+            _last = (publication.Header, publication.Certificate, blobs);
+            return blobs;
+        }
+    }
+
+    /// <summary>The blobs' proofs take longer than their commitments, and are for whoever sends them.</summary>
+    private static Blobs Commit(BlobResult<ImmutableArray<Bytes>> packed) =>
+        new(packed, packed.TryGet(out ImmutableArray<Bytes> blobs, out _) ? [.. blobs.Select(HashOf)] : []);
+
     private static Hash256 HashOf(Bytes blob) => KnownBlobs.HashOf(blob.Span) ?? throw new InvalidOperationException("The packer produced an invalid blob.");
+
+    private sealed record Blobs(BlobResult<ImmutableArray<Bytes>> Packed, ImmutableArray<Hash256> VersionedHashes);
 }

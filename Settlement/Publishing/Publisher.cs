@@ -219,6 +219,14 @@ public sealed class Publisher : IDisposable
 
         private async Task<bool> SimulateAsync(QueuedPublication queued, PostedCheckpoint parent, bool isBegun)
         {
+            // Not even simulated: whoever sees the proposer's signature can post it.
+            if (owner._options.Calls?.Refuse(view.State, queued.Job.Slot, queued.Job.Checkpoint, queued.Parent)
+                is { } reserved)
+            {
+                _alarms.Add(new LaneAlarm.Refused(queued.Job.Slot, reserved));
+                return true;
+            }
+
             if (await owner.Queue.FindAsync(queued.Job.Checkpoint, cancellationToken).ConfigureAwait(false) is not { } payload)
             {
                 _alarms.Add(new LaneAlarm.PayloadMissing(queued.Job.Slot));

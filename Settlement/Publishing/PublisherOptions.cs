@@ -1,4 +1,5 @@
 using Cloud.Protocol.Primitives;
+using Cloud.Settlement.Watching;
 
 namespace Cloud.Settlement.Publishing;
 
@@ -25,6 +26,9 @@ public sealed record PublisherOptions
 
     /// <summary>Most publications that wait or are in flight; more are refused.</summary>
     public int MaxQueue { get; init; } = 64;
+
+    /// <summary>Holds back what would skip a called checkpoint; null before contract version 3.</summary>
+    public CallRule? Calls { get; init; }
 
     /// <summary>Checks the values.</summary>
     /// <returns>A sentence for each that breaks its rule; none where all are good.</returns>

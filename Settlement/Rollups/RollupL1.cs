@@ -50,7 +50,7 @@ public sealed class RollupL1 : IL1, IDisposable
         _options = options;
         _polls = new PollTimes(options.PollInterval, time);
         _reader = new CheckpointReader(_client, blobs, new SigningDomains(options.Context), options.Clock.EpochSlots);
-        _packer = new PublicationPacker(_reader, options.Clock, options.ProvesEarly);
+        _packer = new PublicationPacker(_reader, options.Clock, options.ProvesEarly) { Calls = options.Calls };
         if (publisher is not null)
         {
             publisher.Queue.Queued += Wake;

@@ -24,6 +24,9 @@ public sealed record RollupL1Options
     /// <summary>Whether blobs are proven while their slot is built: see <see cref="Publishing.EarlyProofs"/>.</summary>
     public bool ProvesEarly { get; init; }
 
+    /// <summary>Refuses to pack what would skip a called checkpoint; null before contract version 3.</summary>
+    public CallRule? Calls { get; init; }
+
     /// <summary>How often L1 is looked at.</summary>
     public TimeSpan PollInterval { get; init; } = TimeSpan.FromSeconds(1);
 }

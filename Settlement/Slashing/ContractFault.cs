@@ -20,4 +20,9 @@ public readonly record struct ContractFault(byte Kind, ulong Slot)
         Evidence.FalseEntry entry => new ContractFault(FalseEntry, entry.Slot),
         _ => null,
     };
+
+    /// <summary>Whether a version of the contract can take stake for it.</summary>
+    /// <param name="version">The contract's version.</param>
+    /// <returns>False for a broken lock from version 3: a restore or a reorganisation looks the same.</returns>
+    public bool CostsStakeOn(ulong version) => Kind != BrokenLock || version < 3;
 }

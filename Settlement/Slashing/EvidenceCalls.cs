@@ -13,25 +13,37 @@ namespace Cloud.Settlement.Slashing;
 /// <param name="client">L1.</param>
 /// <param name="rollup">The rollup contract.</param>
 /// <param name="deploymentBlock">The L1 block that it was deployed in.</param>
-internal sealed class EvidenceCalls(IL1Client client, Address rollup, ulong deploymentBlock)
+/// <param name="version">The contract's version.</param>
+internal sealed class EvidenceCalls(IL1Client client, Address rollup, ulong deploymentBlock, ulong version)
 {
-    /// <summary>Whether the contract can judge by now: that a lock was passed by is a fault only once the locked checkpoint is proven.</summary>
-    internal static bool IsRipe(Evidence evidence, RollupState state) => evidence is not Evidence.LockPassedBy passed || passed.Lock.Checkpoint.Slot <= state.Proven.Record.Slot;
+    /// <summary>Whether the contract can judge by now. What became of a lock shows once its slot is proven.</summary>
+    internal bool IsRipe(Evidence evidence, RollupState state) => evidence switch
+    {
+        Evidence.LockPassedBy passed => passed.Lock.Checkpoint.Slot <= state.Proven.Record.Slot,
+        Evidence.FalseEntry entry when version >= 3 =>
+            state.Proven.Number > 0 && entry.Slot <= state.Proven.Record.Slot,
+        _ => true,
+    };
 
     /// <summary>Makes the call.</summary>
     /// <param name="offender">Who committed the fault.</param>
     /// <param name="evidence">What <see cref="ContractFault.Of"/> knows.</param>
-    /// <param name="head">L1's newest block.</param>
+    /// <param name="view">L1.</param>
     /// <param name="cancellationToken">Ends the wait.</param>
     /// <returns>Calldata; null where L1 has nothing that was passed by.</returns>
-    internal async Task<L1Result<Bytes?>> MakeAsync(Address offender, Evidence evidence, ulong head, CancellationToken cancellationToken) => evidence switch
+    internal async Task<L1Result<Bytes?>> MakeAsync(Address offender, Evidence evidence, WatcherView view, CancellationToken cancellationToken) => evidence switch
     {
         Evidence.Equivocation equivocation => Of(RollupCalls.SlashEquivocation(
             EquivocationPosition.Of(equivocation.Duty),
             new EquivocatingMessage(equivocation.FirstHash, CompactSignature.From(equivocation.FirstSignature)),
             new EquivocatingMessage(equivocation.SecondHash, CompactSignature.From(equivocation.SecondSignature)))),
+        Evidence.FalseEntry entry when version >= 3 =>
+            (await FindGapAsync(entry.Slot, view, cancellationToken).ConfigureAwait(false)).Map(gap => gap is null
+                ? new L1Result<Bytes?>.Ok(null)
+                : Of(SlashingCalls.SlashFalseEntry(
+                    entry.Slot, entry.CheckpointHash, CompactSignature.From(entry.Vote), entry.Entry, gap))),
         Evidence.FalseEntry entry => Of(RollupCalls.SlashFalseEntry(entry.Slot, entry.CheckpointHash, CompactSignature.From(entry.Vote), entry.Entry)),
-        Evidence.LockPassedBy passed => (await FindPostedAsync(passed.Lock.Checkpoint, head, cancellationToken).ConfigureAwait(false)).Map(posted =>
+        Evidence.LockPassedBy passed => (await FindPostedAsync(passed.Lock.Checkpoint, view.Head.Number, cancellationToken).ConfigureAwait(false)).Map(posted =>
             posted is null ? new L1Result<Bytes?>.Ok(null) : Of(RollupCalls.SlashBrokenLock(
                 posted.Number, posted.Record, CompactSignature.From(VoteOf(offender, passed.Lock)), CompactSignature.From(passed.Attestation), AttestationKind.Executed, passed.Later, passed.Below))),
         _ => throw new ArgumentException("The contract cannot judge it.", nameof(evidence)),
@@ -44,6 +56,40 @@ internal sealed class EvidenceCalls(IL1Client client, Address rollup, ulong depl
         SigningDomains domains = new(held.Context);
         Hash256 vote = domains.Digest(held.Statement);
         return held.Signers.Signatures.First(signature => domains.TryRecover(in vote, in signature, out Address voter) && voter == offender);
+    }
+
+    /// <summary>The proven checkpoints around a slot; null if the chain has one for that slot.</summary>
+    private async Task<L1Result<ProvenGap?>> FindGapAsync(
+        ulong slot, WatcherView view, CancellationToken cancellationToken)
+    {
+        (ulong number, CheckpointRecord above) = (view.State.Proven.Number, view.State.Proven.Record);
+        ulong from = view.State.Proven.Block.Number;
+        await foreach (L1Result<ImmutableArray<L1Log>> range in
+            LogSearch.BackwardsAsync(client, rollup, deploymentBlock, from, cancellationToken).ConfigureAwait(false))
+        {
+            if (!range.TryGet(out ImmutableArray<L1Log> logs, out L1Failure? failure))
+            {
+                return new L1Result<ProvenGap?>.Failed(failure);
+            }
+
+            // Of several checkpoints that were posted with one number, the last one is proven.
+            foreach (RollupEvent.CheckpointProposed posted in
+                logs.Reverse().Select(RollupEvent.Read).OfType<RollupEvent.CheckpointProposed>())
+            {
+                if (posted.Number == number - 1 && posted.Record.Slot <= slot)
+                {
+                    return GapAbove(posted.Record);
+                }
+
+                (number, above) = posted.Number == number - 1 ? (posted.Number, posted.Record) : (number, above);
+            }
+        }
+
+        return GapAbove(CheckpointRecord.Genesis(default));
+
+        // Checkpoint 0 has slot 0 without taking it.
+        L1Result<ProvenGap?> GapAbove(CheckpointRecord below) => new L1Result<ProvenGap?>.Ok(
+            (below.Slot < slot || number == 1) && slot < above.Slot ? new ProvenGap(number - 1, below, above) : null);
     }
 
     private async Task<L1Result<RollupEvent.CheckpointProposed?>> FindPostedAsync(CheckpointHeader locked, ulong head, CancellationToken cancellationToken)

@@ -28,7 +28,7 @@ public sealed class EvidenceSender
     {
         ArgumentNullException.ThrowIfNull(options);
         _caller = new ContractCaller(sender, client, options.Rollup);
-        _calls = new EvidenceCalls(client, options.Rollup, options.DeploymentBlock);
+        _calls = new EvidenceCalls(client, options.Rollup, options.DeploymentBlock, options.Version);
         _client = client;
         _options = options;
         _time = time;
@@ -42,7 +42,7 @@ public sealed class EvidenceSender
     /// <param name="evidence">What proves it.</param>
     public void Learn(in Address offender, Evidence evidence)
     {
-        if (ContractFault.Of(evidence) is { } fault)
+        if (ContractFault.Of(evidence) is { } fault && fault.CostsStakeOn(_options.Version))
         {
             _entries.TryAdd((offender, fault), new Entry(evidence, new Retries(_options.FirstRetry, _options.LongestRetry, _time)));
         }
@@ -63,7 +63,7 @@ public sealed class EvidenceSender
 
             // What was mined in a block that the view does not have yet is done; what the view has and L1 took back is due again.
             if (candidate.Value.IsUseless || view.Head.Number < candidate.Value.MinedIn || view.State.FindPunishment(offender, fault.Kind, fault.Slot) is not null
-                || !EvidenceCalls.IsRipe(candidate.Value.Evidence, view.State))
+                || !_calls.IsRipe(candidate.Value.Evidence, view.State))
             {
                 continue;
             }
@@ -75,10 +75,10 @@ public sealed class EvidenceSender
             }
         }
 
-        return next is { } due ? await SendAsync(due.Key.Offender, due.Value, view.Head.Number, cancellationToken).ConfigureAwait(false) : null;
+        return next is { } due ? await SendAsync(due.Key.Offender, due.Value, view, cancellationToken).ConfigureAwait(false) : null;
     }
 
-    private async Task<EvidenceStep> SendAsync(Address offender, Entry entry, ulong head, CancellationToken cancellationToken)
+    private async Task<EvidenceStep> SendAsync(Address offender, Entry entry, WatcherView view, CancellationToken cancellationToken)
     {
         Duty position = entry.Evidence.Position;
         L1Call stake = new(_options.Rollup, RollupCalls.Query("validators", offender));
@@ -92,14 +92,16 @@ public sealed class EvidenceSender
             return Forget(offender, entry, "nothing is left of its stake");
         }
 
-        if (!(await _calls.MakeAsync(offender, entry.Evidence, head, cancellationToken).ConfigureAwait(false)).TryGet(out Bytes? call, out failure))
+        if (!(await _calls.MakeAsync(offender, entry.Evidence, view, cancellationToken).ConfigureAwait(false)).TryGet(out Bytes? call, out failure))
         {
             return Delay(offender, entry, failure.Message);
         }
 
         if (call is not { } evidence)
         {
-            return Forget(offender, entry, "the checkpoint that it conflicts with did not reach L1");
+            return Forget(offender, entry, entry.Evidence is Evidence.FalseEntry
+                ? "the chain has not skipped the slot of the denied vote"
+                : "the checkpoint that it conflicts with did not reach L1");
         }
 
         switch (await _caller.SendAsync(evidence, cancellationToken: cancellationToken).ConfigureAwait(false))
@@ -111,6 +113,9 @@ public sealed class EvidenceSender
                 return new EvidenceStep.Punished(offender, position, mined.Receipt.TransactionHash, slashed?.Amount ?? default);
             case ContractCallOutcome.Refused { Rule: not "AlreadyPunished" } refused:
                 return Forget(offender, entry, refused.Reason);
+            case ContractCallOutcome.Refused when entry.Evidence is Evidence.FalseEntry && _options.Version >= 3:
+                // The punishment may be for another slot, and then no view ever shows one for this evidence.
+                return Forget(offender, entry, "it has paid for this false claim already");
             case ContractCallOutcome.Refused other:
                 // Somebody else was quicker: the next view shows it.
                 return Delay(offender, entry, other.Reason);

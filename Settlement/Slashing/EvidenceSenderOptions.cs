@@ -1,4 +1,5 @@
 using Cloud.Protocol.Primitives;
+using Cloud.Settlement.Contracts;
 
 namespace Cloud.Settlement.Slashing;
 
@@ -7,6 +8,9 @@ public sealed record EvidenceSenderOptions
 {
     /// <summary>The rollup contract.</summary>
     public required Address Rollup { get; init; }
+
+    /// <summary>The contract's version, which decides what costs stake.</summary>
+    public ulong Version { get; init; } = RollupCalls.Version;
 
     /// <summary>The L1 block that it was deployed in: nothing is looked for before it.</summary>
     public ulong DeploymentBlock { get; init; }

@@ -1,4 +1,5 @@
 using Cloud.Protocol.Committees;
+using Cloud.Protocol.Crypto;
 using Cloud.Protocol.Locks;
 using Cloud.Protocol.Messages;
 using Cloud.Protocol.Primitives;
@@ -25,10 +26,14 @@ public sealed class WithholdingSender(ContractCaller caller, RollupClock clock, 
     private readonly Retries _retries = new(options.FirstRetry, options.LongestRetry, time);
     private ulong _minedIn;
 
+    // The lock of the last call. It has the evidence, and the replica forgets it once L1 has skipped its checkpoint.
+    private LockCertificate? _called;
+
     /// <summary>The validators whose keys this installation holds; none by default.</summary>
     /// <remarks>
-    /// They are never slashed from here, and while there is one no call is made. A call's window begins when L1 mines
-    /// it, which has no bound, so any validator can be a proposer in it; and anybody may then slash that proposer.
+    /// They are never slashed from here. On version 2 no call is made while there is one: any validator can be a
+    /// proposer in a call's window, and anybody may slash it for an outage. On version 3 a call costs no honest
+    /// validator anything, and is made if the newest committee has a member of somebody else.
     /// </remarks>
     public Func<IReadOnlyCollection<Address>> OwnValidators { get; init; } = static () => [];
 
@@ -41,21 +46,41 @@ public sealed class WithholdingSender(ContractCaller caller, RollupClock clock, 
     {
         ArgumentNullException.ThrowIfNull(view);
         ArgumentNullException.ThrowIfNull(locks);
+        if (options.Version >= 3 && view.State.Reservation is { } open && _called?.Checkpoint.Hash != open.PayloadHash)
+        {
+            Hash256 tip = view.State.Pending.Record.PayloadHash;
+            LockCertificate? next = await locks.FindLockAfterAsync(tip, cancellationToken).ConfigureAwait(false);
+            _called = next?.Checkpoint.Hash == open.PayloadHash ? next : null;
+        }
+
         if (clock.SlotAt(view.Head.Timestamp) is not { } current || view.Head.Number < _minedIn || !_retries.IsDue)
         {
             return null;
         }
 
         IReadOnlyCollection<Address> own = OwnValidators();
+        if (options.Version >= 3)
+        {
+            if (FindSkipper(view.State) is var (skipped, skipper, signature) && MayPunish(skipped, skipper, own))
+            {
+                Bytes evidence = SlashingCalls.SlashWithholding(skipped.PayloadHash, CompactSignature.From(signature));
+                return await PunishAsync(skipped, skipper, evidence, cancellationToken).ConfigureAwait(false);
+            }
+
+            return view.State.Committees.Values.LastOrDefault()?.Members.All(own.Contains) == false
+                ? await CallAsync(view, current, locks, cancellationToken).ConfigureAwait(false)
+                : null;
+        }
+
         foreach (CalledCheckpoint call in view.State.Calls)
         {
             for (ulong slot = call.FirstSlot; current > call.LastSlot && slot <= call.LastSlot; slot++)
             {
                 if (view.State.Committees.TryGetValue(clock.EpochOf(slot), out Committee? committee) && committee.ProposerAt(slot) is var proposer
-                    && !own.Contains(proposer) && !call.Paid.Contains(proposer)
-                    && !_useless.Contains((call.PayloadHash, proposer)))
+                    && MayPunish(call, proposer, own))
                 {
-                    return await PunishAsync(call, slot, committee, cancellationToken).ConfigureAwait(false);
+                    Bytes evidence = RollupCalls.SlashWithholding(call.PayloadHash, slot, committee);
+                    return await PunishAsync(call, proposer, evidence, cancellationToken).ConfigureAwait(false);
                 }
             }
         }
@@ -63,10 +88,29 @@ public sealed class WithholdingSender(ContractCaller caller, RollupClock clock, 
         return own.Count > 0 ? null : await CallAsync(view, current, locks, cancellationToken).ConfigureAwait(false);
     }
 
-    private async Task<WithholdingStep> PunishAsync(CalledCheckpoint call, ulong slot, Committee committee, CancellationToken cancellationToken)
+    private bool MayPunish(CalledCheckpoint call, Address proposer, IReadOnlyCollection<Address> own) =>
+        !own.Contains(proposer) && !call.Paid.Contains(proposer) && !_useless.Contains((call.PayloadHash, proposer));
+
+    /// <summary>The proposer that has taken the called checkpoint's place, if the lock has its signature.</summary>
+    private (CalledCheckpoint Call, Address Proposer, Signature LockedData)? FindSkipper(RollupState state)
     {
-        Address proposer = committee.ProposerAt(slot);
-        switch (await caller.SendAsync(RollupCalls.SlashWithholding(call.PayloadHash, slot, committee), cancellationToken: cancellationToken).ConfigureAwait(false))
+        if (_called is not { Checkpoint: { } header, Data: { } data }
+            || state.Calls.FindLast(made => made.PayloadHash == header.Hash) is not { } call
+            || state.Find(header.Parent) is not { } parent || state.At(parent.Number + 1)?.Record is not { } instead
+            || !state.Committees.TryGetValue(clock.EpochOf(instead.Slot), out Committee? proposers)
+            || !state.Committees.TryGetValue(clock.EpochOf(header.Slot), out Committee? voters))
+        {
+            return null;
+        }
+
+        Address proposer = proposers.ProposerAt(instead.Slot);
+        return data.Signers.Find(voters.IndexOf(proposer)) is { } signature ? (call, proposer, signature) : null;
+    }
+
+    private async Task<WithholdingStep> PunishAsync(
+        CalledCheckpoint call, Address proposer, Bytes evidence, CancellationToken cancellationToken)
+    {
+        switch (await caller.SendAsync(evidence, cancellationToken: cancellationToken).ConfigureAwait(false))
         {
             case ContractCallOutcome.Mined { Receipt: { } receipt }:
                 Mined(receipt.BlockNumber);
@@ -88,10 +132,15 @@ public sealed class WithholdingSender(ContractCaller caller, RollupClock clock, 
         ulong wait = clock.InclusionWindow + Patience;
         ulong provable = (ulong)clock.ProofWindow * clock.EpochSlots;
         return await locks.FindLockAfterAsync(view.State.Pending.Record.PayloadHash, cancellationToken).ConfigureAwait(false) is { Checkpoint: { } missing } locked
-            && missing.Slot + wait <= current && missing.Slot + provable >= current && !view.State.Calls.Exists(call => call.PayloadHash == missing.Hash)
+            && missing.Slot + wait <= current && missing.Slot + provable >= current && MayCall(view.State, locked)
                 ? await CallAsync(locked, view, cancellationToken).ConfigureAwait(false)
                 : null;
     }
+
+    /// <summary>On version 3 a call ends when its parent is removed or replaced, and can be made again.</summary>
+    private bool MayCall(RollupState state, LockCertificate locked) => options.Version >= 3
+        ? locked.Data is not null && state.Reservation is null
+        : !state.Calls.Exists(call => call.PayloadHash == locked.Checkpoint.Hash);
 
     private async Task<WithholdingStep?> CallAsync(LockCertificate locked, WatcherView view, CancellationToken cancellationToken)
     {
@@ -101,7 +150,10 @@ public sealed class WithholdingSender(ContractCaller caller, RollupClock clock, 
             return null;
         }
 
-        Bytes data = RollupCalls.CallForCheckpoint(view.State.Pending.Record.BlobsHash, header.Encode(), deposits, CheckpointLock.Of(locked, committee));
+        Hash256 parent = view.State.Pending.Record.BlobsHash;
+        Bytes data = options.Version >= 3
+            ? SlashingCalls.CallForCheckpoint(parent, deposits, locked, committee)
+            : RollupCalls.CallForCheckpoint(parent, header.Encode(), deposits, CheckpointLock.Of(locked, committee));
         switch (await caller.SendAsync(data, cancellationToken: cancellationToken).ConfigureAwait(false))
         {
             case ContractCallOutcome.Mined { Receipt: { } receipt }:

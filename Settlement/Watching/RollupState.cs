@@ -37,6 +37,12 @@ public sealed record RollupState
     /// <summary>Locked checkpoints that somebody has called for and that are not here, oldest first.</summary>
     public ImmutableList<CalledCheckpoint> Calls { get; private init; } = [];
 
+    /// <summary>The call that reserves the place after <see cref="Pending"/> on version 3; null for none.</summary>
+    public CalledCheckpoint? Reservation => IsReserved ? Calls[^1] : null;
+
+    /// <summary>Whether the pending tip has stayed since the last call.</summary>
+    internal bool IsReserved { get; init; }
+
     /// <summary>The last checkpoint that was posted.</summary>
     public PostedCheckpoint Pending => Checkpoints[^1];
 
@@ -123,13 +129,14 @@ public sealed record RollupState
                 {
                     Checkpoints = Checkpoints.Add(new PostedCheckpoint(proposed.Number, proposed.Record, new L1BlockRef(block.Number, block.Hash), block.Timestamp, log.TransactionHash)),
                     Calls = Calls.RemoveAll(call => call.PayloadHash == proposed.Record.PayloadHash),
+                    IsReserved = false,
                 }, null),
             RollupEvent.CheckpointInvalidated invalidated => At(invalidated.Number) is null || invalidated.Number == Proven.Number
                 ? (this, $"checkpoint {invalidated.Number} is invalidated, which is not pending")
-                : (this with { Checkpoints = Below(invalidated.Number) }, null),
+                : (this with { Checkpoints = Below(invalidated.Number), IsReserved = false }, null),
             RollupEvent.ChainPruned pruned => pruned.ProvenNumber != Proven.Number
                 ? (this, $"the chain is pruned to checkpoint {pruned.ProvenNumber}, but checkpoint {Proven.Number} is proven")
-                : (this with { Checkpoints = Below(Proven.Number + 1) }, null),
+                : (this with { Checkpoints = Below(Proven.Number + 1), IsReserved = false }, null),
             RollupEvent.EpochProven proven => At(proven.To) is null
                 ? (this, $"checkpoint {proven.To} is proven, which is not pending")
                 : (this with { Checkpoints = Checkpoints.RemoveRange(0, (int)(proven.To - Proven.Number)) }, null),
@@ -142,6 +149,7 @@ public sealed record RollupState
             RollupEvent.CheckpointCalled called => (this with
             {
                 Calls = [.. Calls.TakeLast(CallsKept - 1), new CalledCheckpoint(called.PayloadHash, called.Slot, called.FirstSlot, called.LastSlot, [])],
+                IsReserved = true,
             }, null),
             RollupEvent.WithholdingProven proven => (this with
             {

@@ -161,6 +161,10 @@ internal static class WatchCodec
         writer.Write(point.Ordinal);
         writer.Write(state.Inbox.Forgotten);
         writer.WriteHash(state.Inbox.HashAt(state.Inbox.Forgotten));
+        if (state.IsReserved)
+        {
+            writer.Write(true);
+        }
     });
 
     /// <param name="value">The record.</param>
@@ -180,7 +184,9 @@ internal static class WatchCodec
                 ? Inbox.Empty
                 : Inbox.After(reader.ReadUInt64(), reader.ReadHash());
             Inbox inbox = fillInbox(forgotten, count, inHash);
-            return new LogPoint(next, RollupState.Restore(inbox, checkpoints, committees, punishments, calls), ordinal);
+            bool isReserved = reader.BaseStream.Position < value.Length && reader.ReadBoolean();
+            RollupState state = RollupState.Restore(inbox, checkpoints, committees, punishments, calls);
+            return new LogPoint(next, state with { IsReserved = isReserved }, ordinal);
         });
 
     private static Punishment ReadPunishment(BinaryReader reader) => new(

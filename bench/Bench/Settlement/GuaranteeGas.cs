@@ -26,36 +26,44 @@ internal sealed class GuaranteeGas(
     /// <param name="bench">Takes the figures.</param>
     /// <param name="sender">Who pays.</param>
     /// <param name="tip">The pending tip, which is proven.</param>
-    /// <param name="proven">Its number and header, and the header below it.</param>
+    /// <param name="first">Checkpoint 1, of slot 1. The chain has skipped slot 0.</param>
     /// <param name="missing">A checkpoint on top of it that did not come in its window.</param>
     /// <param name="sidecar">Its blobs.</param>
     /// <param name="goToSlot">Moves L1's time.</param>
     /// <param name="cancellation">Ends it.</param>
     internal async Task MeasureAsync(
-        BenchRun bench, L1Sender sender, CheckpointRecord tip, (ulong Number, CheckpointHeader Header, CheckpointHeader Below) proven, CheckpointHeader missing, BlobSidecar sidecar, Func<ulong, Task> goToSlot, CancellationToken cancellation)
+        BenchRun bench, L1Sender sender, CheckpointRecord tip, CheckpointRecord first, CheckpointHeader missing, BlobSidecar sidecar, Func<ulong, Task> goToSlot, CancellationToken cancellation)
     {
         Committee committee = committees[0];
-        CheckpointLock locked = CheckpointLock.Of(Lock(missing, committee), committee);
-        ulong current = missing.Slot + 2;
-        await goToSlot(current).ConfigureAwait(false);
-        await AddAsync("call for a locked checkpoint", RollupCalls.CallForCheckpoint(tip.BlobsHash, missing.Encode(), 0, locked)).ConfigureAwait(false);
-        await goToSlot(current + callWindow + 1).ConfigureAwait(false);
-        await AddAsync("evidence: a proposer withheld it", RollupCalls.SlashWithholding(missing.Hash, current + 1, committees[1])).ConfigureAwait(false);
-
-        Hash256 blobs = CheckpointRecord.HashOfBlobs(sidecar.VersionedHashes.AsSpan());
-        byte[] stranger = Keccak256.Hash([1, 2, 3]).ToArray();
-        Signature signature = Secp256k1.Sign(stranger, Keccak256.Hash(RollupDigests.Publication(context.ChainId, context.Rollup, missing.Slot, missing.Hash, blobs)));
-        Bytes late = RollupCalls.ProposeWith(tip.BlobsHash, CompactSignature.From(signature), missing.Encode(), 0, new CommitteeTree(committee).ProposerProof(missing.Slot), [], locked);
+        LockedBlobs named = new(sidecar.VersionedHashes);
+        LockCertificate locked = Lock(missing, named, committee);
+        await goToSlot(missing.Slot + 2).ConfigureAwait(false);
+        await AddAsync(
+            "call for a locked checkpoint",
+            SlashingCalls.CallForCheckpoint(tip.BlobsHash, 0, locked, committee)).ConfigureAwait(false);
+        Bytes late = Publish(missing, tip.BlobsHash, named, Keccak256.Hash([1, 2, 3]).ToArray(), locked);
         await AddAsync("late publication of a locked checkpoint", late, sidecar).ConfigureAwait(false);
 
-        (ulong number, CheckpointHeader header, CheckpointHeader below) = proven;
-        CheckpointHeader passing = new(header.Slot + 1, below.Hash, 3_000_000, 6, below.Hash, below.Hash, below.Hash, default, default, 0, default, 0);
-        byte[] forgetful = keys[committee.Members[^1]];
-        await AddAsync("evidence: a lock passed by", RollupCalls.SlashBrokenLock(
-            number, tip, Sign(forgetful, header, AttestationKind.Locked), Sign(forgetful, passing, AttestationKind.Executed), AttestationKind.Executed, passing, below)).ConfigureAwait(false);
+        // The next one is called for too, and a proposer takes its place after the call's window.
+        CheckpointHeader withheld = After(missing, missing.Slot + 1);
+        await goToSlot(withheld.Slot + 2).ConfigureAwait(false);
+        await SendAsync(SlashingCalls.CallForCheckpoint(
+            named.Hash, 0, Lock(withheld, named, committees[1]), committees[1])).ConfigureAwait(false);
+        CheckpointHeader instead = After(missing, withheld.Slot + 3 + callWindow);
+        byte[] proposer = keys[committees[1].ProposerAt(instead.Slot)];
+        await goToSlot(instead.Slot).ConfigureAwait(false);
+        await SendAsync(Publish(instead, named.Hash, named, proposer, null), sidecar).ConfigureAwait(false);
+        Signature had = Secp256k1.Sign(proposer, named.MessageOf(context, withheld.Slot, withheld.Hash).Digest);
+        await AddAsync(
+            "evidence: a proposer withheld it",
+            SlashingCalls.SlashWithholding(withheld.Hash, CompactSignature.From(had))).ConfigureAwait(false);
+
         byte[] liar = keys[committee.Members[^2]];
-        SignedEntry denial = new(header.Slot + 1, 0, Secp256k1.Sign(liar, _domains.Digest(SignedEntry.StatementOf(header.Slot + 1, 0))));
-        await AddAsync("evidence: a lock denied", RollupCalls.SlashFalseEntry(header.Slot, header.Hash, Sign(liar, header, AttestationKind.Locked), denial)).ConfigureAwait(false);
+        CheckpointHeader skipped = After(missing, 0);
+        SignedEntry denial = new(1, 0, Secp256k1.Sign(liar, _domains.Digest(SignedEntry.StatementOf(1, 0))));
+        ProvenGap gap = new(0, CheckpointRecord.Genesis(default), first);
+        await AddAsync("evidence: a lock denied", SlashingCalls.SlashFalseEntry(
+            0, skipped.Hash, Sign(liar, skipped, AttestationKind.Locked), denial, gap)).ConfigureAwait(false);
 
         (string, Duty)[] faults =
         [
@@ -73,12 +81,36 @@ internal sealed class GuaranteeGas(
             await AddAsync($"evidence: {name}", RollupCalls.SlashEquivocation(EquivocationPosition.Of(duty), Signed(key, duty, 1), Signed(key, duty, 2))).ConfigureAwait(false);
         }
 
-        async Task AddAsync(string name, Bytes data, BlobSidecar? blobs = null)
+        async Task AddAsync(string name, Bytes data, BlobSidecar? blobs = null) => bench.AddLowerIsBetter(
+            name, "gas", amsterdam.Add(name, await SendAsync(data, blobs).ConfigureAwait(false)));
+
+        async Task<L1Receipt> SendAsync(Bytes data, BlobSidecar? blobs = null)
         {
             SenderOutcome outcome = await sender.SendAsync(context.Rollup, data, default, 1_000_000, blobs, cancellation).ConfigureAwait(false);
-            L1Receipt receipt = outcome is SenderOutcome.Mined mined ? mined.Receipt : throw new InvalidOperationException($"{name}: {outcome}.");
-            bench.AddLowerIsBetter(name, "gas", amsterdam.Add(name, receipt));
+            return outcome is SenderOutcome.Mined mined
+                ? mined.Receipt
+                : throw new InvalidOperationException($"{outcome}.");
         }
+    }
+
+    private static CheckpointHeader After(CheckpointHeader parent, ulong slot) =>
+        new(slot, parent.Hash, 3_000_000, 6, parent.Hash, parent.Hash, parent.Hash, default, default, 0, default, 0);
+
+    /// <summary>With a lock of epoch 0, or without one in a slot of epoch 1.</summary>
+    private Bytes Publish(
+        CheckpointHeader header, Hash256 parentBlobs, LockedBlobs blobs, byte[] key, LockCertificate? locked)
+    {
+        Committee committee = committees[locked is null ? 1UL : 0UL];
+        byte[] message =
+            RollupDigests.Publication(context.ChainId, context.Rollup, header.Slot, header.Hash, blobs.Hash);
+        return RollupCalls.ProposeWith(
+            parentBlobs,
+            CompactSignature.From(Secp256k1.Sign(key, Keccak256.Hash(message))),
+            header.Encode(),
+            0,
+            new CommitteeTree(committee).ProposerProof(header.Slot),
+            [],
+            locked is null ? null : CheckpointLock.Of(locked, committee));
     }
 
     private CompactSignature Sign(byte[] key, CheckpointHeader header, AttestationKind kind) =>
@@ -90,10 +122,15 @@ internal sealed class GuaranteeGas(
         return new(hash, CompactSignature.From(Secp256k1.Sign(key, _domains.Digest(new Statement(duty, hash)))));
     }
 
-    private LockCertificate Lock(CheckpointHeader header, Committee committee)
+    private LockCertificate Lock(CheckpointHeader header, LockedBlobs blobs, Committee committee)
     {
-        Hash256 digest = _domains.Digest(new Statement(Duty.CheckpointAttestation(header.Slot, AttestationKind.Locked), header.Hash));
-        return new LockCertificate(context, header, SignerSet.Of(committee.Members.Take(committee.Quorum)
-            .Select((member, place) => new KeyValuePair<int, Signature>(place, Secp256k1.Sign(keys[member], digest)))));
+        Statement vote = new(Duty.CheckpointAttestation(header.Slot, AttestationKind.Locked), header.Hash);
+        return new LockCertificate(context, header, Quorum(_domains.Digest(vote)))
+        {
+            Data = new DataCertificate(blobs, Quorum(blobs.MessageOf(context, header.Slot, header.Hash).Digest)),
+        };
+
+        SignerSet Quorum(Hash256 digest) => SignerSet.Of(committee.Members.Take(committee.Quorum)
+            .Select((member, place) => KeyValuePair.Create(place, Secp256k1.Sign(keys[member], digest))));
     }
 }

@@ -190,7 +190,7 @@ public sealed class SettlementSubject : ISubject
         Hash256 blobsHash = CheckpointRecord.HashOfBlobs(sidecar.VersionedHashes.AsSpan());
         BridgeGas bridge = new(sender.Address, amsterdam);
         CheckpointHeader last = null!;
-        CheckpointHeader before = null!;
+        CheckpointRecord? first = null;
         double total = 0;
         for (ulong slot = 1; slot <= Slots; slot++)
         {
@@ -204,7 +204,7 @@ public sealed class SettlementSubject : ISubject
                 await sender.SendAsync(rollup, data, default, 200_000, sidecar, cancellation).ConfigureAwait(false);
             total += amsterdam.Add($"propose, committee of {CommitteeSize}", Receipt(posted));
             tip = new CheckpointRecord(header.Hash, blobsHash, slot, 0);
-            (before, last) = (last, header);
+            (first, last) = (first ?? tip, header);
         }
 
         Hash256 attested = new SigningDomains(new SigningContext(ChainId, rollup))
@@ -222,7 +222,7 @@ public sealed class SettlementSubject : ISubject
         CheckpointHeader missing = new(Slots + 1, tip.PayloadHash, 2_000_000, 6, tip.PayloadHash, tip.PayloadHash, bridge.StateRoot, default, default, head.Timestamp, sender.Address, 30_000_000);
         SigningContext context = new(ChainId, rollup);
         await new GuaranteeGas(context, keys, committees, parameters.CallWindow, amsterdam).MeasureAsync(
-            bench, sender, tip, (Slots, last, before), missing, sidecar, slot => GoToAsync(anvil, parameters.GenesisTime + (slot * SlotDuration), cancellation), cancellation).ConfigureAwait(false);
+            bench, sender, tip, first!, missing, sidecar, slot => GoToAsync(anvil, parameters.GenesisTime + (slot * SlotDuration), cancellation), cancellation).ConfigureAwait(false);
 
         await amsterdam.ReportAsync(bench, anvil.Address, created.TransactionHash, cancellation).ConfigureAwait(false);
         return total / Slots;

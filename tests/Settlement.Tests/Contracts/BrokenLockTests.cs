@@ -13,9 +13,9 @@ namespace Cloud.Settlement.Tests.Contracts;
 public sealed class BrokenLockTests(Anvil anvil)
 {
     [Fact]
-    public async Task Who_signs_a_checkpoint_that_passes_by_what_it_has_locked_loses_stake()
+    public async Task On_version_2_who_signs_a_checkpoint_that_passes_by_what_it_has_locked_loses_stake()
     {
-        TestRollup rollup = await TestRollup.StartAsync(anvil);
+        TestRollup rollup = await TestRollup.StartAsync(anvil, version: 2);
         CheckpointHeader below = rollup.Header(1);
         await rollup.ProposeInAsync(1);
         CheckpointHeader locked = rollup.Header(2);
@@ -44,9 +44,9 @@ public sealed class BrokenLockTests(Anvil anvil)
     }
 
     [Fact]
-    public async Task Who_denies_a_vote_to_lock_when_it_enters_a_later_slot_loses_stake()
+    public async Task On_version_2_who_denies_a_vote_to_lock_when_it_enters_a_later_slot_loses_stake()
     {
-        TestRollup rollup = await TestRollup.StartAsync(anvil);
+        TestRollup rollup = await TestRollup.StartAsync(anvil, version: 2);
         byte[] key = rollup.ValidatorKeys[1];
         Hash256 locked = Keccak256.Hash([7]);
         Assert.Equal("EntryIsTrue", (await rollup.RevertAsync(Slash(entered: 9, unlockedFrom: 8, key))).Name);
@@ -61,5 +61,84 @@ public sealed class BrokenLockTests(Anvil anvil)
             new SignedEntry(entered, unlockedFrom, Sign(by, SignedEntry.StatementOf(entered, unlockedFrom))));
 
         Signature Sign(byte[] by, in Statement statement) => Secp256k1.Sign(by, rollup.Domains.Digest(statement));
+    }
+
+    [Theory]
+    [InlineData(2)]
+    [InlineData(3)]
+    public async Task An_entry_that_forgets_votes_for_checkpoints_on_L1_costs_stake_on_version_2_only(int version)
+    {
+        TestRollup rollup = await ProveAsync(version, 1, 2, 3);
+        byte[] key = rollup.ValidatorKeys[1];
+        SignedEntry neverLocked = Entry(rollup, 9, 0, key);
+        foreach (CheckpointRecord locked in rollup.Records.Skip(1))
+        {
+            CompactSignature vote = Vote(rollup, locked.Slot, locked.PayloadHash, key);
+            Bytes released = RollupCalls.SlashFalseEntry(locked.Slot, locked.PayloadHash, vote, neverLocked);
+            if (version == 2)
+            {
+                L1Receipt receipt = await rollup.SendAsync(released);
+                Assert.Single(receipt.Logs.Select(RollupEvent.Read).OfType<RollupEvent.ValidatorSlashed>());
+                continue;
+            }
+
+            // No two proven checkpoints surround its slot, whether they are in a row or not.
+            foreach ((int below, int above) in ((int, int)[])[(0, 1), (1, 2), (2, 3), (0, 3), (1, 3)])
+            {
+                ProvenGap gap = new((ulong)below, rollup.Records[below], rollup.Records[above]);
+                Bytes evidence = SlashingCalls.SlashFalseEntry(locked.Slot, locked.PayloadHash, vote, neverLocked, gap);
+                Assert.Equal("NotPassedBy", (await rollup.RevertAsync(evidence)).Name);
+            }
+        }
+    }
+
+    [Fact]
+    public async Task Denying_a_vote_for_a_slot_that_the_proven_chain_skips_costs_stake_once_for_each_claim()
+    {
+        TestRollup rollup = await ProveAsync(3, 0, 3);
+        byte[] key = rollup.ValidatorKeys[1];
+        Assert.Equal("EntryIsTrue", (await rollup.RevertAsync(Slash(1, Entry(rollup, 3, 2, key)))).Name);
+        Assert.Equal("EntryIsTrue", (await rollup.RevertAsync(Slash(1, Entry(rollup, 1, 0, key)))).Name);
+        SignedEntry strangers = Entry(rollup, 3, 1, TestRollup.Key("other"));
+        Assert.Equal("DifferentSigners", (await rollup.RevertAsync(Slash(1, strangers))).Name);
+
+        L1Receipt receipt = await rollup.SendAsync(Slash(1, Entry(rollup, 3, 1, key)));
+        RollupEvent.ValidatorSlashed slashed =
+            Assert.Single(receipt.Logs.Select(RollupEvent.Read).OfType<RollupEvent.ValidatorSlashed>());
+        Assert.Equal(Anvil.AddressOf(key), slashed.Validator);
+
+        // The same claim denies another vote and is repeated in a later slot; another claim denies the same vote.
+        Assert.Equal("AlreadyPunished", (await rollup.RevertAsync(Slash(2, Entry(rollup, 3, 1, key)))).Name);
+        Assert.Equal("AlreadyPunished", (await rollup.RevertAsync(Slash(2, Entry(rollup, 4, 1, key)))).Name);
+        Assert.Equal("AlreadyPunished", (await rollup.RevertAsync(Slash(1, Entry(rollup, 4, 0, key)))).Name);
+
+        Bytes Slash(ulong slot, SignedEntry entry)
+        {
+            Hash256 locked = Keccak256.Hash([(byte)slot]);
+            ProvenGap gap = new(1, rollup.Records[1], rollup.Records[2]);
+            return SlashingCalls.SlashFalseEntry(slot, locked, Vote(rollup, slot, locked, key), entry, gap);
+        }
+    }
+
+    private static SignedEntry Entry(TestRollup rollup, ulong slot, ulong unlockedFrom, byte[] key) => new(
+        slot, unlockedFrom, Secp256k1.Sign(key, rollup.Domains.Digest(SignedEntry.StatementOf(slot, unlockedFrom))));
+
+    private static CompactSignature Vote(TestRollup rollup, ulong slot, Hash256 checkpoint, byte[] key)
+    {
+        Statement vote = new(Duty.CheckpointAttestation(slot, AttestationKind.Locked), checkpoint);
+        return CompactSignature.From(Secp256k1.Sign(key, rollup.Domains.Digest(vote)));
+    }
+
+    private async Task<TestRollup> ProveAsync(int version, params ulong[] slots)
+    {
+        TestRollup rollup = await TestRollup.StartAsync(anvil, version: version);
+        foreach (ulong slot in slots)
+        {
+            await rollup.ProposeInAsync(slot);
+        }
+
+        ulong last = rollup.TipNumber;
+        await rollup.SendAsync(rollup.SubmitProof(last, rollup.Tip, null, await rollup.ProofAsync(last)));
+        return rollup;
     }
 }

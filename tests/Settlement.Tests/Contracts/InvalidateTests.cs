@@ -17,6 +17,9 @@ public sealed class InvalidateTests(Anvil anvil)
 {
     private const uint CommitteeSize = 7;
 
+    /// <summary>The first slot whose committee is drawn two epochs ahead: bad attestations cost stake.</summary>
+    private const ulong Regular = 8;
+
     public static TheoryData<string> Variants =>
         ["too few", "one too few", "nobody", "fake signature", "high s", "unrecoverable", "shuffled order", "other slot", "other payload", "only stored", "outside the committee",
          "version", "stray bits", "zero signature", "last signature"];
@@ -26,17 +29,17 @@ public sealed class InvalidateTests(Anvil anvil)
     public async Task S16_each_kind_of_bad_attestations_is_removed_by_anyone_and_the_chain_rolls_back(string variant)
     {
         TestRollup rollup = await TestRollup.StartAsync(anvil, CommitteeSize);
-        await rollup.ProposeInAsync(0);
+        await rollup.ProposeInAsync(Regular);
         RollupTips start = await rollup.TipsAsync();
-        await rollup.GoToSlotAsync(1);
-        CheckpointHeader header = rollup.Header(1);
+        await rollup.GoToSlotAsync(Regular + 1);
+        CheckpointHeader header = rollup.Header(Regular + 1);
         BlobSidecar sidecar = Bad(rollup, header, variant);
         await rollup.ProposeAsync(header, sidecar);
         rollup.Remember(header, sidecar);
         rollup.Records.RemoveAt(3);
         L1Receipt receipt = await rollup.SendAsync(RollupCalls.Invalidate(rollup.Accuse(2, sidecar)), key: await StrangerAsync());
         RollupEvent.CheckpointInvalidated removed = Assert.IsType<RollupEvent.CheckpointInvalidated>(RollupEvent.Read(receipt.Logs[0]));
-        Address proposer = rollup.CommitteeOf(1).ProposerAt(1);
+        Address proposer = rollup.CommitteeOf(Regular + 1).ProposerAt(Regular + 1);
         byte fault = variant switch
         {
             "too few" or "one too few" or "nobody" => 1,
@@ -217,11 +220,11 @@ public sealed class InvalidateTests(Anvil anvil)
     public async Task A_proposer_pays_once_for_a_slot()
     {
         TestRollup rollup = await TestRollup.StartAsync(anvil, CommitteeSize);
-        await rollup.GoToSlotAsync(1);
+        await rollup.GoToSlotAsync(Regular);
         int slashed = 0;
         for (int i = 0; i < 2; i++)
         {
-            CheckpointHeader bad = rollup.Header(1);
+            CheckpointHeader bad = rollup.Header(Regular);
             BlobSidecar sidecar = Sidecars.With(rollup.Attest(bad, signers: i));
             await rollup.ProposeAsync(bad, sidecar);
             L1Receipt receipt = await rollup.SendAsync(RollupCalls.Invalidate(rollup.Accuse(1, sidecar)));
@@ -230,6 +233,28 @@ public sealed class InvalidateTests(Anvil anvil)
         }
 
         Assert.Equal(1, slashed);
+    }
+
+    [Fact]
+    public async Task Bad_attestations_cost_no_stake_where_the_committee_was_drawn_at_short_notice()
+    {
+        TestRollup rollup = await TestRollup.StartAsync(anvil, CommitteeSize);
+        Assert.False(await CostsStakeAsync(1));
+        Assert.False(await CostsStakeAsync(4));
+
+        // Nobody has set up epochs 1 to 3, so epochs 4 and 5 get their committees together with epoch 6.
+        await rollup.SetUpAtAsync(16);
+        Assert.False(await CostsStakeAsync(17));
+        Assert.False(await CostsStakeAsync(20));
+        Assert.True(await CostsStakeAsync(24));
+
+        async Task<bool> CostsStakeAsync(ulong slot)
+        {
+            await rollup.ProposeInAsync(slot);
+            L1Receipt receipt = await rollup.SendAsync(RollupCalls.Invalidate(rollup.Accuse(1, Sidecars.One)));
+            rollup.Records.RemoveAt(1);
+            return receipt.Logs.Select(RollupEvent.Read).Any(read => read is RollupEvent.ValidatorSlashed);
+        }
     }
 
     [Fact]

@@ -1,10 +1,12 @@
 using Cloud.Protocol.Committees;
+using Cloud.Protocol.Locks;
 using Cloud.Protocol.Messages;
 using Cloud.Protocol.Primitives;
 using Cloud.Settlement.Blobs;
 using Cloud.Settlement.Contracts;
 using Cloud.Settlement.L1;
 using Cloud.Settlement.Tests.Support;
+using Cloud.Settlement.Transactions;
 
 namespace Cloud.Settlement.Tests.Contracts;
 
@@ -34,10 +36,12 @@ public sealed class ProposeWithTests(Anvil anvil, ITestOutputHelper output)
         output.WriteLine($"part {part.GasUsed} gas, checkpoint {receipt.GasUsed}");
     }
 
-    [Fact]
-    public async Task A_locked_checkpoint_is_published_later_by_anybody_and_a_validator_answers_for_its_blobs()
+    [Theory]
+    [InlineData(2)]
+    [InlineData(3)]
+    public async Task Anybody_posts_a_locked_checkpoint_late_and_answers_for_its_blobs_on_version_2_only(int version)
     {
-        TestRollup rollup = await TestRollup.StartAsync(anvil, committee: 48, validators: 49);
+        TestRollup rollup = await TestRollup.StartAsync(anvil, committee: 48, validators: 49, version: version);
         await rollup.GoToSlotAsync(1);
         CheckpointHeader header = rollup.Header(1);
         Committee committee = rollup.CommitteeOf(1);
@@ -61,10 +65,12 @@ public sealed class ProposeWithTests(Anvil anvil, ITestOutputHelper output)
         Assert.Equal(2UL, (await rollup.TipsAsync()).PendingNumber);
         output.WriteLine($"late publication with a committee of 48: {receipt.GasUsed} gas");
 
-        // Its attestations are bad: who signed the blobs pays, and not the slot's proposer.
+        // Its attestations are bad: the slot's proposer never pays, and on version 3 the publisher had no choice.
         L1Receipt removed = await rollup.SendAsync(RollupCalls.Invalidate(rollup.Accuse(1, Sidecars.One)));
-        RollupEvent.ValidatorSlashed slashed = Assert.Single(removed.Logs.Select(RollupEvent.Read).OfType<RollupEvent.ValidatorSlashed>());
-        Assert.Equal(Anvil.AddressOf(key), slashed.Validator);
+        Assert.Equal(
+            version == 2 ? [Anvil.AddressOf(key)] : [],
+            removed.Logs.Select(RollupEvent.Read).OfType<RollupEvent.ValidatorSlashed>()
+                .Select(paid => paid.Validator));
 
         async Task<ContractError> ErrorAsync(CheckpointLock? votes, byte[] signer) =>
             await rollup.RevertAsync(rollup.ProposeWith(header, Sidecars.One.VersionedHashes, signer, votes), sidecar: Sidecars.One);
@@ -82,10 +88,73 @@ public sealed class ProposeWithTests(Anvil anvil, ITestOutputHelper output)
         Assert.Equal("SlotClosed(slot: 1, currentSlot: 8)", (await rollup.RevertAsync(late, sidecar: Sidecars.One)).ToString());
     }
 
+    [Theory]
+    [InlineData(2)]
+    [InlineData(3)]
+    public async Task A_key_without_stake_posts_a_locked_checkpoint_with_a_damaged_byte_on_version_2_only(int version)
+    {
+        TestRollup rollup = await TestRollup.StartAsync(anvil, version: version);
+        await rollup.GoToSlotAsync(2);
+        CheckpointHeader header = rollup.Header(1);
+        BlobSidecar good = Sidecars.With(rollup.Attest(header));
+        byte[] blob = good.Blobs[0].ToArray();
+        blob[5_000] ^= 1;
+        BlobSidecar damaged = Sidecars.Of(blob);
+        LockCertificate locked = rollup.Lock(header, blobs: good);
+        if (version == 2)
+        {
+            await rollup.SendAsync(Post(damaged, locked), sidecar: damaged);
+        }
+        else
+        {
+            Assert.Equal("BadVote(member: 0)", await ErrorAsync(damaged, locked));
+
+            // Every proof of `locked` has the plain votes, which name no blobs.
+            Assert.Equal("BadVote(member: 0)", await ErrorAsync(damaged, locked with { Data = null }));
+            await rollup.SendAsync(Post(good, locked), sidecar: good);
+        }
+
+        Assert.Equal(1UL, (await rollup.TipsAsync()).PendingNumber);
+
+        Bytes Post(BlobSidecar blobs, LockCertificate votes) => rollup.ProposeWith(
+            header, blobs.VersionedHashes, TestRollup.Key("stranger"), CheckpointLock.Of(votes, rollup.CommitteeOf(1)));
+
+        async Task<string> ErrorAsync(BlobSidecar blobs, LockCertificate votes) =>
+            (await rollup.RevertAsync(Post(blobs, votes), sidecar: blobs)).ToString();
+    }
+
     [Fact]
-    public async Task Damaged_blobs_of_somebody_without_a_stake_give_way_to_those_of_a_validator()
+    public async Task The_locked_blobs_replace_other_blobs_of_the_proposer_once_and_never_themselves()
     {
         TestRollup rollup = await TestRollup.StartAsync(anvil);
+        await rollup.GoToSlotAsync(1);
+        CheckpointHeader header = rollup.Header(1);
+        await rollup.ProposeAsync(header, Sidecars.Three);
+        Assert.Equal("NotBetter", (await rollup.RevertAsync(Replace(Sidecars.Three), sidecar: Sidecars.Three)).Name);
+
+        await rollup.SendAsync(Replace(Sidecars.One), sidecar: Sidecars.One);
+        rollup.Records.RemoveAt(1);
+        rollup.Remember(header, Sidecars.One);
+
+        // Validators may sign several sets of blobs, but these cannot displace each other for ever.
+        Assert.Equal("NotBetter", (await rollup.RevertAsync(Replace(Sidecars.Three), sidecar: Sidecars.Three)).Name);
+        await rollup.ProposeInAsync(2);
+
+        Bytes Replace(BlobSidecar blobs) => rollup.ProposeWith(
+            header,
+            blobs.VersionedHashes,
+            TestRollup.Key("stranger"),
+            CheckpointLock.Of(rollup.Lock(header, blobs: blobs), rollup.CommitteeOf(1)) with
+            {
+                Replaced = new ReplacedCheckpoint(header, rollup.Tip, rollup.Records[0]),
+            },
+            parent: rollup.Records[0]);
+    }
+
+    [Fact]
+    public async Task On_version_2_damaged_blobs_of_somebody_without_a_stake_give_way_to_those_of_a_validator()
+    {
+        TestRollup rollup = await TestRollup.StartAsync(anvil, version: 2);
         await rollup.GoToSlotAsync(2);
         CheckpointHeader header = rollup.Header(1);
         CheckpointLock locked = CheckpointLock.Of(rollup.Lock(header), rollup.CommitteeOf(1));
@@ -128,7 +197,10 @@ public sealed class ProposeWithTests(Anvil anvil, ITestOutputHelper output)
             header,
             Sidecars.Three.VersionedHashes,
             TestRollup.Key("stranger"),
-            CheckpointLock.Of(rollup.Lock(header), rollup.CommitteeOf(1)) with { Replaced = new ReplacedCheckpoint(former, formerRecord, rollup.Tip) });
+            CheckpointLock.Of(rollup.Lock(header, blobs: Sidecars.Three), rollup.CommitteeOf(1)) with
+            {
+                Replaced = new ReplacedCheckpoint(former, formerRecord, rollup.Tip),
+            });
     }
 
     [Fact]

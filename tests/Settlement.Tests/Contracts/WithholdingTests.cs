@@ -1,3 +1,5 @@
+using Cloud.Protocol.Crypto;
+using Cloud.Protocol.Locks;
 using Cloud.Protocol.Messages;
 using Cloud.Protocol.Primitives;
 using Cloud.Settlement.Contracts;
@@ -11,9 +13,91 @@ namespace Cloud.Settlement.Tests.Contracts;
 public sealed class WithholdingTests(Anvil anvil, ITestOutputHelper output)
 {
     [Fact]
-    public async Task The_proposers_that_withhold_a_locked_checkpoint_pay_together_after_somebody_has_called_for_it()
+    public async Task Nobody_is_slashed_or_ejected_when_blobs_do_not_land_throughout_a_calls_window()
     {
-        TestRollup rollup = await TestRollup.StartAsync(anvil, committee: 48, change: p => p with { CallWindow = 3 });
+        (TestRollup rollup, LockCertificate locked) = await CallAsync();
+        await rollup.SetUpAtAsync(6);
+        foreach (byte[] key in rollup.ValidatorKeys)
+        {
+            Assert.Equal("NotWithheld", (await rollup.RevertAsync(Slash(locked, key))).Name);
+        }
+
+        await PostLateAsync(rollup, locked);
+        await rollup.ProposeInAsync(6);
+        Assert.Equal("NotWithheld", (await rollup.RevertAsync(Slash(locked, ProposerOf(rollup, 6)))).Name);
+        await rollup.SetUpAtAsync(8);
+        Assert.Equal(4UL, await rollup.NumberAsync("validatorCount"));
+    }
+
+    [Fact]
+    public async Task A_call_reserves_the_next_place_and_a_voter_that_takes_it_afterwards_pays_once_and_stays()
+    {
+        (TestRollup rollup, LockCertificate locked) = await CallAsync();
+        Hash256 called = locked.Checkpoint.Hash;
+        await rollup.GoToSlotAsync(4);
+        Assert.Equal(
+            $"PlaceReserved(payloadHash: {called}, lastSlot: 4)",
+            (await rollup.RevertAsync(rollup.ProposeData(rollup.Header(4), Sidecars.One), sidecar: Sidecars.One))
+                .ToString());
+
+        // A late publisher answers for nothing, so it never gets the place.
+        await rollup.GoToSlotAsync(5);
+        Bytes other = PostLate(rollup, rollup.Lock(rollup.Header(5)));
+        Assert.Equal("PlaceReserved", (await rollup.RevertAsync(other, sidecar: Sidecars.One)).Name);
+
+        await rollup.ProposeInAsync(5);
+        byte[] proposer = ProposerOf(rollup, 5);
+        byte[] bystander = rollup.ValidatorKeys.First(key => key != proposer);
+        LockCertificate otherBlobs = rollup.Lock(locked.Checkpoint, blobs: Sidecars.Three);
+        Assert.Equal("DataNotSigned", (await rollup.RevertAsync(Slash(locked, bystander))).Name);
+        Assert.Equal("DataNotSigned", (await rollup.RevertAsync(Slash(otherBlobs, proposer))).Name);
+
+        L1Receipt receipt = await rollup.SendAsync(Slash(locked, proposer));
+        RollupEvent.ValidatorSlashed slashed =
+            Assert.Single(receipt.Logs.Select(RollupEvent.Read).OfType<RollupEvent.ValidatorSlashed>());
+        Assert.Equal(Anvil.AddressOf(proposer), slashed.Validator);
+        Assert.Equal(rollup.Parameters.Stake * 17UL / 100UL, slashed.Amount);
+        Assert.Equal("AlreadyPunished", (await rollup.RevertAsync(Slash(locked, proposer))).Name);
+        await rollup.SetUpAtAsync(8);
+        Assert.Equal(4UL, await rollup.NumberAsync("validatorCount"));
+    }
+
+    [Fact]
+    public async Task The_place_of_a_called_checkpoint_is_free_once_that_has_expired()
+    {
+        (TestRollup rollup, LockCertificate locked) = await CallAsync();
+        await rollup.SetUpAtAsync(4);
+        await rollup.SetUpAtAsync(8);
+        await rollup.ProposeInAsync(8);
+        Assert.Equal("NotWithheld", (await rollup.RevertAsync(Slash(locked, ProposerOf(rollup, 8)))).Name);
+    }
+
+    [Fact]
+    public async Task A_call_needs_the_lock_of_a_checkpoint_that_is_late_and_can_come_next_throughout_the_window()
+    {
+        TestRollup rollup = await TestRollup.StartAsync(anvil, change: p => p with { CallWindow = 2 });
+        CheckpointHeader header = rollup.Header(1);
+        LockCertificate locked = rollup.Lock(header);
+        await rollup.GoToSlotAsync(1);
+        Assert.Equal("StillTime(currentSlot: 1, lastSlot: 1)", await ErrorAsync(locked));
+        await rollup.GoToSlotAsync(2);
+        Assert.Equal("TooFewVotes(votes: 2, quorum: 3)", await ErrorAsync(rollup.Lock(header, 2)));
+        DataCertificate otherBlobs = locked.Data! with { Blobs = new LockedBlobs(Sidecars.Three.VersionedHashes) };
+        Assert.Equal("BadVote(member: 0)", await ErrorAsync(locked with { Data = otherBlobs }));
+        Assert.Equal("ParentMismatch(number: 0)", await ErrorAsync(rollup.Lock(rollup.Header(1, header.Hash))));
+        await rollup.SendAsync(Call(rollup, locked));
+        Assert.Equal($"AlreadyCalled(payloadHash: {header.Hash})", await ErrorAsync(locked));
+        await rollup.GoToSlotAsync(6);
+        Assert.Equal("SlotClosed(slot: 1, currentSlot: 6)", await ErrorAsync(locked));
+
+        async Task<string> ErrorAsync(LockCertificate votes) =>
+            (await rollup.RevertAsync(Call(rollup, votes))).ToString();
+    }
+
+    [Fact]
+    public async Task On_version_2_the_proposers_of_a_calls_window_pay_whatever_kept_the_checkpoint_from_landing()
+    {
+        TestRollup rollup = await TestRollup.StartAsync(anvil, 48, 0, p => p with { CallWindow = 3 }, version: 2);
         CheckpointHeader header = rollup.Header(1);
         CheckpointLock locked = CheckpointLock.Of(rollup.Lock(header), rollup.CommitteeOf(1));
         Bytes call = RollupCalls.CallForCheckpoint(rollup.Tip.BlobsHash, header.Encode(), 0, locked);
@@ -53,9 +137,9 @@ public sealed class WithholdingTests(Anvil anvil, ITestOutputHelper output)
     }
 
     [Fact]
-    public async Task Nobody_pays_for_a_checkpoint_that_came_after_the_call_or_could_not_come()
+    public async Task On_version_2_nobody_pays_for_a_checkpoint_that_came_after_the_call_or_could_not_come()
     {
-        TestRollup rollup = await TestRollup.StartAsync(anvil, change: p => p with { CallWindow = 2 });
+        TestRollup rollup = await TestRollup.StartAsync(anvil, change: p => p with { CallWindow = 2 }, version: 2);
         CheckpointHeader header = rollup.Header(1);
         CheckpointLock locked = CheckpointLock.Of(rollup.Lock(header), rollup.CommitteeOf(1));
         Bytes call = RollupCalls.CallForCheckpoint(rollup.Tip.BlobsHash, header.Encode(), 0, locked);
@@ -71,10 +155,48 @@ public sealed class WithholdingTests(Anvil anvil, ITestOutputHelper output)
         Assert.Equal("SlotNotAfterTip", (await rollup.RevertAsync(call)).Name);
 
         // The last of them could not post it any more.
-        TestRollup late = await TestRollup.StartAsync(anvil, change: p => p with { CallWindow = 2 });
+        TestRollup late = await TestRollup.StartAsync(anvil, change: p => p with { CallWindow = 2 }, version: 2);
         header = late.Header(1);
         await late.GoToSlotAsync(6);
         call = RollupCalls.CallForCheckpoint(late.Tip.BlobsHash, header.Encode(), 0, CheckpointLock.Of(late.Lock(header), late.CommitteeOf(1)));
         Assert.Equal("SlotClosed(slot: 1, currentSlot: 6)", (await late.RevertAsync(call)).ToString());
+    }
+
+    private static byte[] ProposerOf(TestRollup rollup, ulong slot) =>
+        rollup.KeyOf(rollup.CommitteeOf(slot).ProposerAt(slot));
+
+    private static Bytes Call(TestRollup rollup, LockCertificate locked) =>
+        SlashingCalls.CallForCheckpoint(rollup.Tip.BlobsHash, 0, locked, rollup.CommitteeOf(locked.Checkpoint.Slot));
+
+    private static Bytes Slash(LockCertificate locked, byte[] key)
+    {
+        CheckpointHeader header = locked.Checkpoint;
+        Hash256 digest = locked.Data!.Blobs.MessageOf(locked.Context, header.Slot, header.Hash).Digest;
+        return SlashingCalls.SlashWithholding(header.Hash, CompactSignature.From(Secp256k1.Sign(key, digest)));
+    }
+
+    private static Bytes PostLate(TestRollup rollup, LockCertificate locked) => rollup.ProposeWith(
+        locked.Checkpoint,
+        Sidecars.One.VersionedHashes,
+        TestRollup.Key("stranger"),
+        CheckpointLock.Of(locked, rollup.CommitteeOf(locked.Checkpoint.Slot)));
+
+    private static async Task PostLateAsync(TestRollup rollup, LockCertificate locked)
+    {
+        await rollup.SendAsync(PostLate(rollup, locked), sidecar: Sidecars.One);
+        rollup.Remember(locked.Checkpoint, Sidecars.One);
+    }
+
+    /// <summary>Slot 1 is locked and called for. The window ends with slot 4, and the lock with slot 7.</summary>
+    private async Task<(TestRollup Rollup, LockCertificate Locked)> CallAsync()
+    {
+        TestRollup rollup = await TestRollup.StartAsync(anvil, change: p => p with { CallWindow = 2 });
+        LockCertificate locked = rollup.Lock(rollup.Header(1));
+        await rollup.GoToSlotAsync(2);
+        L1Receipt receipt = await rollup.SendAsync(Call(rollup, locked));
+        Assert.Equal(
+            new RollupEvent.CheckpointCalled(locked.Checkpoint.Hash, 1, 3, 4),
+            RollupEvent.Read(Assert.Single(receipt.Logs)));
+        return (rollup, locked);
     }
 }

@@ -3,11 +3,14 @@ using Cloud.Execution.Pool;
 using Cloud.Execution.State;
 using Cloud.Execution.Verification;
 using Cloud.Protocol.Committees;
+using Cloud.Protocol.Crypto;
 using Cloud.Protocol.Locks;
+using Cloud.Protocol.Messages;
 using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Transactions;
 using Cloud.Settlement.Blobs;
 using Cloud.Settlement.BlobStores;
+using Cloud.Settlement.Contracts;
 using Cloud.Settlement.Deployment;
 using Cloud.Settlement.Following;
 using Cloud.Settlement.L1;
@@ -40,10 +43,14 @@ public sealed class LatePublishingTests : IAsyncLifetime, ILockedCheckpoints
     public async ValueTask InitializeAsync()
     {
         _anvil = await Anvil.StartAsync();
-        _rollup = await TestRollup.StartAsync(_anvil, committee: 48, change: p => p with { CallWindow = 2 });
+        _beacon = new BeaconBlobSource(new BeaconOptions { Endpoint = _anvil.Address, BlockId = BeaconBlockId.Number }, TimeProvider.System);
+    }
+
+    private async Task StartAsync(int version = 3, uint committee = 48)
+    {
+        _rollup = await TestRollup.StartAsync(_anvil, committee, 0, p => p with { CallWindow = 2 }, version);
         _chain = new TestChain(new TestBlockRules(_rollup.Parameters.GenesisTime, _rollup.Parameters.SlotDuration));
         _watcher = NewWatcher();
-        _beacon = new BeaconBlobSource(new BeaconOptions { Endpoint = _anvil.Address, BlockId = BeaconBlockId.Number }, TimeProvider.System);
         _reader = new CheckpointReader(_anvil.Client, _beacon, _rollup.Domains, _rollup.Parameters.EpochSlots);
         await _anvil.AskAsync("anvil_setBalance", TestKeys.Signer("stranger").Address.ToString(), "0x56bc75e2d63100000");
     }
@@ -64,6 +71,7 @@ public sealed class LatePublishingTests : IAsyncLifetime, ILockedCheckpoints
     [Fact]
     public async Task What_a_proposer_had_locked_when_it_died_is_on_L1_in_the_next_slot_and_the_chain_goes_on_it()
     {
+        await StartAsync();
         CheckpointData lost = await LockAsync(1, default);
         LatePublisher next = Publisher("stranger", slot => slot == 2, patience: null);
         Assert.Null(await next.TickAsync(await ViewAsync(), this, Cancel));
@@ -95,9 +103,12 @@ public sealed class LatePublishingTests : IAsyncLifetime, ILockedCheckpoints
         Assert.Equal(_chain.HeadHash, follower.Tip.BlockHash);
     }
 
-    [Fact]
-    public async Task Anybody_posts_a_locked_checkpoint_that_the_next_proposer_has_not_posted_either()
+    [Theory]
+    [InlineData(2)]
+    [InlineData(3)]
+    public async Task Anybody_posts_a_locked_checkpoint_that_the_next_proposer_has_not_posted_either(int version)
     {
+        await StartAsync(version, committee: 4);
         await LockAsync(1, default);
         LatePublisher stranger = Publisher("stranger", static _ => false, patience: 1);
         await _rollup.GoToSlotAsync(2);
@@ -116,6 +127,7 @@ public sealed class LatePublishingTests : IAsyncLifetime, ILockedCheckpoints
     [Fact]
     public async Task A_locked_checkpoint_with_damaged_blobs_or_too_few_votes_costs_nothing_and_the_good_one_is_still_taken()
     {
+        await StartAsync();
         CheckpointData data = await LockAsync(1, default);
         LockedCheckpoint good = _locked[1];
         LatePublisher stranger = Publisher("stranger", static _ => false, patience: 1);
@@ -127,6 +139,9 @@ public sealed class LatePublishingTests : IAsyncLifetime, ILockedCheckpoints
         Assert.True(data.ToFrame(_rollup.Attest(data.Header, signers: 32)).Encode().TryGet(out ImmutableArray<Bytes> unattested, out _));
         Assert.Contains("attestations", await ReasonAsync(good with { Blobs = unattested }), StringComparison.Ordinal);
         Assert.Contains("lock", await ReasonAsync(good with { Lock = _rollup.Lock(data.Header, 32) }), StringComparison.Ordinal);
+        BlobFrame otherQuorum = data.ToFrame(_rollup.Attest(data.Header, signers: 34));
+        Assert.True(otherQuorum.Encode().TryGet(out ImmutableArray<Bytes> unnamed, out _));
+        Assert.Contains("its lock names", await ReasonAsync(good with { Blobs = unnamed }), StringComparison.Ordinal);
         Assert.Equal(money, await MoneyAsync());
         Assert.IsType<LateStep.Posted>(await stranger.PostAsync(good, await ViewAsync(), Cancel));
 
@@ -136,11 +151,92 @@ public sealed class LatePublishingTests : IAsyncLifetime, ILockedCheckpoints
     }
 
     [Fact]
-    public async Task A_group_that_withholds_a_locked_checkpoint_pays_without_any_command()
+    public async Task The_locked_blobs_replace_a_proposers_wrong_ones_without_a_validators_signature()
     {
+        await StartAsync(committee: 4);
+        CheckpointData data = await LockAsync(1, default);
+        await _rollup.ProposeAsync(data.Header, Sidecars.With(_rollup.Attest(data.Header)));
+        CheckpointRepairer repairer = new(
+            Poster("stranger"),
+            static (_, _, _) => Task.FromResult<Signature?>(null),
+            new LatePublisherOptions { Clock = Clock },
+            _time);
+        Assert.IsType<LateStep.Posted>(await repairer.TickAsync(await ViewAsync(), _locked[1].Lock, this, Cancel));
+        PostedCheckpoint tip = (await ViewAsync()).State.Pending;
+        Assert.Equal((1UL, _locked[1].Lock.Data!.Blobs.Hash), (tip.Number, tip.Record.BlobsHash));
+    }
+
+    [Fact]
+    public async Task On_version_2_blobs_that_a_validator_signs_replace_a_strangers_wrong_ones()
+    {
+        await StartAsync(version: 2, committee: 4);
+        CheckpointHeader header = (await LockAsync(1, default)).Header;
+        CheckpointLock votes = CheckpointLock.Of(_locked[1].Lock, _rollup.CommitteeOf(1));
+        await _rollup.SendAsync(
+            _rollup.ProposeWith(header, Sidecars.One.VersionedHashes, Anvil.RichKey, votes), sidecar: Sidecars.One);
+        CheckpointRepairer repairer = new(Poster("stranger"), Sign, new LatePublisherOptions { Clock = Clock }, _time);
+        Assert.IsType<LateStep.Posted>(await repairer.TickAsync(await ViewAsync(), _locked[1].Lock, this, Cancel));
+        Assert.Equal(
+            CheckpointRecord.HashOfBlobs(Sidecars.Of([.. _locked[1].Blobs]).VersionedHashes.AsSpan()),
+            (await ViewAsync()).State.Pending.Record.BlobsHash);
+
+        Task<Signature?> Sign(LatePublication publication, Hash256 blobs, CancellationToken cancellationToken)
+        {
+            byte[] message = RollupDigests.Publication(TestRollup.L2ChainId, _rollup.Address, 1, header.Hash, blobs);
+            return Task.FromResult<Signature?>(Secp256k1.Sign(_rollup.ValidatorKeys[0], Keccak256.Hash(message)));
+        }
+    }
+
+    [Fact]
+    public async Task A_node_that_leaves_late_posting_to_others_answers_a_call()
+    {
+        await StartAsync(committee: 4);
         await LockAsync(1, default);
-        L1Sender sender = Sender("stranger");
-        WithholdingSender slasher = new(new ContractCaller(sender, _anvil.Client, _rollup.Address), Clock, new EvidenceSenderOptions { Rollup = _rollup.Address }, _time);
+        LatePublisher node = Publisher("stranger", static _ => false, patience: null);
+        await _rollup.GoToSlotAsync(4);
+        Assert.Null(await node.TickAsync(await ViewAsync(), this, Cancel));
+
+        // An installation with all the validators has nobody to reserve the place against.
+        Assert.Null(await Slasher(_rollup.CommitteeOf(1).Members).TickAsync(await ViewAsync(), this, Cancel));
+        WithholdingSender member = Slasher(_rollup.CommitteeOf(1).Members[..1]);
+        Assert.IsType<WithholdingStep.Called>(await member.TickAsync(await ViewAsync(), this, Cancel));
+        Assert.Null(await member.TickAsync(await ViewAsync(), this, Cancel));
+
+        await _rollup.GoToSlotAsync(7);
+        Assert.Null(await member.TickAsync(await ViewAsync(), this, Cancel));
+        Assert.IsType<LateStep.Posted>(await node.TickAsync(await ViewAsync(), this, Cancel));
+        Assert.Null((await ViewAsync()).State.Reservation);
+        Assert.Null(await member.TickAsync(await ViewAsync(), this, Cancel));
+    }
+
+    [Fact]
+    public async Task A_voter_that_takes_the_place_of_a_called_checkpoint_is_slashed_by_others_once()
+    {
+        await StartAsync(committee: 4);
+        CheckpointData data = await LockAsync(1, default, votes: 4);
+        Address proposer = _rollup.CommitteeOf(7).ProposerAt(7);
+        (WithholdingSender outsider, WithholdingSender own) = (Slasher([]), Slasher([proposer]));
+        await _rollup.GoToSlotAsync(4);
+        Assert.IsType<WithholdingStep.Called>(await outsider.TickAsync(await ViewAsync(), this, Cancel));
+        Assert.Equal(data.Header.Hash, (await ViewAsync()).State.Reservation?.PayloadHash);
+        Assert.Null(await outsider.TickAsync(await ViewAsync(), this, Cancel));
+        Assert.Null(await own.TickAsync(await ViewAsync(), this, Cancel));
+
+        await _rollup.ProposeInAsync(7);
+        _locked.Clear();
+        Assert.Null(await own.TickAsync(await ViewAsync(), this, Cancel));
+        WithholdingStep.Punished punished =
+            Assert.IsType<WithholdingStep.Punished>(await outsider.TickAsync(await ViewAsync(), this, Cancel));
+        Assert.Equal((proposer, _rollup.Parameters.Stake * 17UL / 100UL), (punished.Proposer, punished.Amount));
+        Assert.Null(await outsider.TickAsync(await ViewAsync(), this, Cancel));
+    }
+
+    [Fact]
+    public async Task On_version_2_a_group_that_withholds_a_locked_checkpoint_pays_without_any_command()
+    {
+        await StartAsync(version: 2);
+        await LockAsync(1, default);
+        WithholdingSender slasher = Slasher([]);
         await _rollup.GoToSlotAsync(3);
         Assert.Null(await slasher.TickAsync(await ViewAsync(), this, Cancel));
         await _rollup.GoToSlotAsync(4);
@@ -158,18 +254,17 @@ public sealed class LatePublishingTests : IAsyncLifetime, ILockedCheckpoints
     }
 
     [Fact]
-    public async Task An_installation_with_validators_makes_no_call_and_slashes_only_the_proposers_of_others()
+    public async Task On_version_2_an_installation_with_validators_makes_no_call_and_slashes_only_others()
     {
+        await StartAsync(version: 2);
         await LockAsync(1, default);
         Address own = _rollup.CommitteeOf(5).ProposerAt(5);
-        ContractCaller caller = new(Sender("stranger"), _anvil.Client, _rollup.Address);
-        EvidenceSenderOptions options = new() { Rollup = _rollup.Address };
-        WithholdingSender keeper = new(caller, Clock, options, _time) { OwnValidators = () => [own] };
+        WithholdingSender keeper = Slasher([own]);
         await _rollup.GoToSlotAsync(4);
         Assert.Null(await keeper.TickAsync(await ViewAsync(), this, Cancel));
         Assert.Empty((await ViewAsync()).State.Calls);
 
-        WithholdingSender outsider = new(caller, Clock, options, _time);
+        WithholdingSender outsider = Slasher([]);
         Assert.IsType<WithholdingStep.Called>(await outsider.TickAsync(await ViewAsync(), this, Cancel));
         await _rollup.GoToSlotAsync(7);
         while (await keeper.TickAsync(await ViewAsync(), this, Cancel) is { } step)
@@ -181,7 +276,7 @@ public sealed class LatePublishingTests : IAsyncLifetime, ILockedCheckpoints
         Assert.Equal(other == own ? [] : [other], Assert.Single((await ViewAsync()).State.Calls).Paid);
     }
 
-    private async Task<CheckpointData> LockAsync(ulong slot, Hash256 parent)
+    private async Task<CheckpointData> LockAsync(ulong slot, Hash256 parent, int? votes = null)
     {
         if (Clock.SlotAt((await _anvil.HeadAsync()).Timestamp) < slot)
         {
@@ -191,14 +286,26 @@ public sealed class LatePublishingTests : IAsyncLifetime, ILockedCheckpoints
         Committee committee = _rollup.CommitteeOf(slot);
         CheckpointData data = _chain.Build(slot, parent, committee.ProposerAt(slot), 2, 2);
         Assert.True(data.ToFrame(_rollup.Attest(data.Header)).Encode().TryGet(out ImmutableArray<Bytes> blobs, out _));
-        _locked[slot] = new LockedCheckpoint(_rollup.Lock(data.Header), blobs);
+        _locked[slot] = new LockedCheckpoint(_rollup.Lock(data.Header, votes, Sidecars.Of([.. blobs])), blobs);
         return data;
     }
 
     private LatePublisher Publisher(string key, Func<ulong, bool> proposes, ulong? patience) => new(
-        new LockedCheckpointPoster(new ContractCaller(Sender(key), _anvil.Client, _rollup.Address), TestKeys.Signer(key), _rollup.Context),
+        Poster(key),
         new LatePublisherOptions { Clock = Clock, Proposes = proposes, Patience = patience },
         _time);
+
+    private LockedCheckpointPoster Poster(string key) =>
+        new(new ContractCaller(Sender(key), _anvil.Client, _rollup.Address), TestKeys.Signer(key), _rollup.Context);
+
+    private WithholdingSender Slasher(ImmutableArray<Address> own) => new(
+        new ContractCaller(Sender("stranger"), _anvil.Client, _rollup.Address),
+        Clock,
+        new EvidenceSenderOptions { Rollup = _rollup.Address, Version = (ulong)_rollup.Version },
+        _time)
+    {
+        OwnValidators = () => own,
+    };
 
     private L1Sender Sender(string key) => new(_anvil.Client, TestKeys.Signer(key), Anvil.ChainId, TimeSpan.FromSeconds(30), TimeSpan.FromMilliseconds(2), TimeProvider.System);
 

@@ -7,6 +7,7 @@ using Cloud.Settlement.JsonRpc;
 using Cloud.Settlement.Keys;
 using Cloud.Settlement.L1;
 using Cloud.Settlement.Publishing;
+using Cloud.Settlement.Rollups;
 using Cloud.Settlement.Tests.Support;
 using Cloud.Settlement.Transactions;
 using Cloud.Settlement.Watching;
@@ -259,6 +260,13 @@ internal sealed class PublisherWorld : IAsyncDisposable
     {
         CrashingStore store = new(_store, Kill);
         RollupWatcher watcher = new(client, new WatcherOptions { Rollup = Rollup.Address, GenesisHash = Rollup.Parameters.GenesisHash });
-        return (watcher, new Publisher(client, _keys, store, new PublisherOptions { ChainId = Anvil.ChainId, Rollup = Rollup.Address, Policy = _policy }));
+        PublisherOptions options = new()
+        {
+            ChainId = Anvil.ChainId,
+            Rollup = Rollup.Address,
+            Policy = _policy,
+            Calls = new CallRule(RollupClock.Of(Rollup.Parameters)),
+        };
+        return (watcher, new Publisher(client, _keys, store, options));
     }
 }

@@ -140,7 +140,8 @@ public sealed class Anvil : IAsyncLifetime
     {
         CallOutcome outcome = (await Client.CallAsync(call, BlockTag.Latest, TestContext.Current.CancellationToken)).Require();
         CallOutcome.Reverted reverted = Assert.IsType<CallOutcome.Reverted>(outcome);
-        ContractError? error = ContractArtifact.Rollup.Explain(reverted.Data);
+        ContractError? error = ContractArtifact.Rollup.Explain(reverted.Data)
+            ?? ContractArtifact.RollupVersion2.Explain(reverted.Data);
         Assert.True(error is not null, $"no known error: {reverted.Data} {reverted.Message}");
         return error;
     }

@@ -246,12 +246,23 @@ public sealed class TestRollup
     }
 
     /// <summary>The committee's lock of a header, by the first members that make a quorum, or so many.</summary>
-    public LockCertificate Lock(CheckpointHeader header, int? votes = null)
+    /// <remarks>On version 3 it names blobs, by default <see cref="Sidecars.One"/>.</remarks>
+    public LockCertificate Lock(CheckpointHeader header, int? votes = null, BlobSidecar? blobs = null)
     {
         Committee committee = CommitteeOf(header.Slot);
-        Hash256 digest = Domains.Digest(new Statement(Duty.CheckpointAttestation(header.Slot, AttestationKind.Locked), header.Hash));
-        return new LockCertificate(Context, header, SignerSet.Of([.. committee.Members.Take(votes ?? committee.Quorum)
-            .Select((member, place) => new KeyValuePair<int, Signature>(place, Secp256k1.Sign(KeyOf(member), digest)))]));
+        Statement vote = new(Duty.CheckpointAttestation(header.Slot, AttestationKind.Locked), header.Hash);
+        LockCertificate locked = new(Context, header, Signed(Domains.Digest(vote)));
+        if (Version < 3)
+        {
+            return locked;
+        }
+
+        LockedBlobs named = new((blobs ?? Sidecars.One).VersionedHashes);
+        SignerSet signers = Signed(named.MessageOf(Context, header.Slot, header.Hash).Digest);
+        return locked with { Data = new DataCertificate(named, signers) };
+
+        SignerSet Signed(Hash256 digest) => SignerSet.Of([.. committee.Members.Take(votes ?? committee.Quorum)
+            .Select((member, place) => KeyValuePair.Create(place, Secp256k1.Sign(KeyOf(member), digest)))]);
     }
 
     /// <summary>The calldata that posts a checkpoint with its lock, or without one, in blobs that a key has signed.</summary>

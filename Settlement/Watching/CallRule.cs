@@ -1,0 +1,46 @@
+using Cloud.Protocol.Primitives;
+using Cloud.Settlement.Rollups;
+
+namespace Cloud.Settlement.Watching;
+
+/// <summary>Keeps a proposer from putting its checkpoint in the place of a called one, which costs stake.</summary>
+/// <remarks>
+/// The rule is for contract version 3. It reads L1's state alone, so it also protects a validator that has forgotten
+/// the lock and its own vote.
+/// </remarks>
+/// <param name="clock">The contract's time.</param>
+public sealed class CallRule(RollupClock clock)
+{
+    /// <summary>The first slot in which L1 no longer accepts a called checkpoint, and its place is free.</summary>
+    /// <param name="call">The call.</param>
+    /// <returns>A slot.</returns>
+    public ulong ExpiryOf(CalledCheckpoint call)
+    {
+        ArgumentNullException.ThrowIfNull(call);
+        return (clock.EpochOf(call.Slot) + clock.ProofWindow + 1) * clock.EpochSlots;
+    }
+
+    /// <summary>The call that reserves the next place at the time of L1's newest block.</summary>
+    /// <param name="view">L1.</param>
+    /// <returns>Null if there is none, or its checkpoint has expired.</returns>
+    public CalledCheckpoint? FindOpen(WatcherView view)
+    {
+        ArgumentNullException.ThrowIfNull(view);
+        return view.State.Reservation is { } call && clock.SlotAt(view.Head.Timestamp) < ExpiryOf(call) ? call : null;
+    }
+
+    /// <summary>Why a checkpoint must be neither signed for L1 nor sent in its inclusion window.</summary>
+    /// <param name="state">The contract.</param>
+    /// <param name="slot">The checkpoint's slot, which is the earliest in which L1 can include it.</param>
+    /// <param name="checkpoint">The hash of its header.</param>
+    /// <param name="parent">The hash of its parent's header.</param>
+    /// <returns>Null if it skips no called checkpoint.</returns>
+    public string? Refuse(RollupState state, ulong slot, Hash256 checkpoint, Hash256 parent)
+    {
+        ArgumentNullException.ThrowIfNull(state);
+        return state.Reservation is { } call && parent == state.Pending.Record.PayloadHash
+            && checkpoint != call.PayloadHash && slot < ExpiryOf(call)
+            ? $"its place on L1 is reserved for the locked checkpoint of slot {call.Slot} until slot {ExpiryOf(call)}"
+            : null;
+    }
+}
