@@ -14,7 +14,10 @@ using Microsoft.Extensions.Logging;
 
 namespace Cloud.Consensus.Attesting;
 
-/// <summary>Has the validators that are here vote to lock what a quorum attested, in one message for all of them, and takes the locks that come of it. Nothing waits for it.</summary>
+/// <summary>
+/// Has the local validators vote to lock what a quorum attested, in one message for all of them, and takes the locks
+/// that come of it. Nothing waits for it.
+/// </summary>
 internal sealed partial class LockVoter(
     Residents residents,
     LockPacker packer,
@@ -74,11 +77,13 @@ internal sealed partial class LockVoter(
     /// <summary>Reports a member whose entry of a slot denies a vote that is known here.</summary>
     internal void Compare(in Address member, SignedEntry entry)
     {
-        foreach (LockCertificate held in _locked.Values.Where(held => held.Checkpoint.Slot < entry.Slot && held.Checkpoint.Slot >= entry.UnlockedFrom))
+        foreach (LockCertificate held in _locked.Values.Where(
+            held => held.Checkpoint.Slot < entry.Slot && held.Checkpoint.Slot >= entry.UnlockedFrom))
         {
             foreach (Signature vote in held.Signers.Signatures)
             {
-                Evidence.FalseEntry evidence = new(held.Context, held.Checkpoint.Slot, held.Checkpoint.Hash, vote, entry);
+                Evidence.FalseEntry evidence =
+                    new(held.Context, held.Checkpoint.Slot, held.Checkpoint.Hash, vote, entry);
                 if (evidence.Verify(rollup.Domains) is EvidenceVerdict.Proven proven && proven.Offender == member)
                 {
                     slasher.Report(evidence);
@@ -87,7 +92,7 @@ internal sealed partial class LockVoter(
         }
     }
 
-    /// <summary>Reports members that attested a checkpoint although they had voted to lock one that it passes by.</summary>
+    /// <summary>Reports members that attested a checkpoint which skips one that they had voted to lock.</summary>
     private void Compare(CheckpointHeader later, CheckpointCertificate certificate)
     {
         // Where a lock obliges to nothing, the chain goes on without what missed its window.
@@ -97,7 +102,9 @@ internal sealed partial class LockVoter(
             return;
         }
 
-        foreach (LockCertificate held in _locked.Values.Where(held => held.Checkpoint.Slot < later.Slot && held.Checkpoint.Slot >= below.Slot && held.Checkpoint != below))
+        foreach (LockCertificate held in _locked.Values.Where(
+            held => held.Checkpoint.Slot < later.Slot && held.Checkpoint.Slot >= below.Slot
+                && held.Checkpoint != below))
         {
             foreach (Signature attestation in certificate.Signers.Signatures)
             {

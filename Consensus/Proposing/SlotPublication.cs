@@ -10,7 +10,7 @@ using Cloud.Settlement.Publishing;
 
 namespace Cloud.Consensus.Proposing;
 
-/// <summary>A proposer's last duty in its slot: the certified checkpoint is put together, signed for L1 and queued.</summary>
+/// <summary>A proposer's last duty in its slot: it packs, signs and queues the certified checkpoint.</summary>
 internal sealed class SlotPublication(
     ISigningLedger ledger,
     PublicationSender sender,
@@ -27,7 +27,8 @@ internal sealed class SlotPublication(
     /// <param name="publish">What the proposer's machine asks for.</param>
     /// <param name="chunks">The checkpoint's chunks, as far as they are here.</param>
     /// <param name="cancellationToken">Ends it.</param>
-    internal async Task SendAsync(ProposerEffect.RequestPublish publish, List<ChunkProposal> chunks, CancellationToken cancellationToken)
+    internal async Task SendAsync(
+        ProposerEffect.RequestPublish publish, List<ChunkProposal> chunks, CancellationToken cancellationToken)
     {
         if (publish.Expires - time.GetUtcNow() > options.Stagger * 4)
         {
@@ -67,8 +68,12 @@ internal sealed class SlotPublication(
         }
     }
 
-    /// <summary>Adds what is missing. After a hand-over the replica here may not have executed the chunks yet, or may have the checkpoint only: then they come from the chunks' grains.</summary>
-    private async Task<bool> Complete(CheckpointHeader header, List<ChunkProposal> chunks, CancellationToken cancellationToken)
+    /// <summary>
+    /// Adds what is missing. After a hand-over the replica here may not have executed the chunks yet, or may have the
+    /// checkpoint only: then they come from the chunks' grains.
+    /// </summary>
+    private async Task<bool> Complete(
+        CheckpointHeader header, List<ChunkProposal> chunks, CancellationToken cancellationToken)
     {
         while ((uint)chunks.Count < header.Chunks)
         {

@@ -1,5 +1,6 @@
 using System.Diagnostics.Metrics;
 using Cloud.Protocol.Primitives;
+using Cloud.Settlement.Alarms;
 using Cloud.Settlement.LatePublishing;
 using Cloud.Settlement.Slashing;
 using Cloud.Settlement.Watching;
@@ -13,9 +14,21 @@ internal sealed partial class LockDuties(
     CheckpointRepairer repairer,
     WithholdingSender? withholding,
     ReplicaLocks locks,
+    CallRule? calls,
+    AlarmRegistry alarms,
     IMeterFactory meters,
     ILogger<LockDuties> logger)
 {
+    /// <summary>It has a lifetime because another process may take these duties over.</summary>
+    private static readonly AlarmKind CalledCheckpointMissing = new(
+        "called-checkpoint-missing",
+        AlarmSeverity.Degraded,
+        "Run cloud publish with the --url of a gateway that has the checkpoint, or start a silo that has it. "
+        + "Otherwise the chain resumes when the checkpoint expires.")
+    {
+        Lifetime = TimeSpan.FromMinutes(5),
+    };
+
     private readonly Counter<long> _steps = meters.Create("PreconfCloud.LockDuties")
         .CreateCounter<long>("preconf.locked.late", "{attempt}", "Locked checkpoints that were not posted in time, by what was done: posted, called, punished, useless or delayed");
 
@@ -24,6 +37,8 @@ internal sealed partial class LockDuties(
     /// <param name="cancellationToken">Ends the wait.</param>
     internal async Task StepAsync(WatcherView view, CancellationToken cancellationToken)
     {
+        string? cause = await FindUnansweredCallAsync(view, cancellationToken).ConfigureAwait(false);
+        alarms.Update(CalledCheckpointMissing, cause);
         Task<LateStep?> step = await locks.FindDamagedAsync(view.State.Pending).ConfigureAwait(false) is { } damaged
             ? repairer.TickAsync(view, damaged, locks, cancellationToken)
             : publisher.TickAsync(view, locks, cancellationToken);
@@ -64,6 +79,13 @@ internal sealed partial class LockDuties(
         }
     }
 
+    private async Task<string?> FindUnansweredCallAsync(WatcherView view, CancellationToken cancellationToken) =>
+        calls?.FindOpen(view) is { } call
+        && !await locks.HasAsync(call.PayloadHash, cancellationToken).ConfigureAwait(false)
+            ? $"L1 reserves the next place for the locked checkpoint of slot {call.Slot}, which this node does not "
+                + $"have. Publishing another one would cost stake, so none is sent before slot {calls.ExpiryOf(call)}."
+            : null;
+
     private void Count(string outcome) => _steps.Add(1, new KeyValuePair<string, object?>("outcome", outcome));
 
     [LoggerMessage(1, LogLevel.Warning, "The locked checkpoint of slot {Slot} was posted in its proposer's place, in L1 transaction {Transaction}")]
@@ -72,7 +94,7 @@ internal sealed partial class LockDuties(
     [LoggerMessage(2, LogLevel.Warning, "The locked checkpoint of slot {Slot} is not on L1 yet: {Reason}. Next attempt in {Wait}")]
     private partial void LogDelayed(ulong slot, string reason, TimeSpan wait);
 
-    [LoggerMessage(3, LogLevel.Warning, "The locked checkpoint of slot {Slot} is missing on L1. The next proposers have to post it or pay: L1 transaction {Transaction}")]
+    [LoggerMessage(3, LogLevel.Warning, "The locked checkpoint of slot {Slot} is missing on L1, and was called for in L1 transaction {Transaction}")]
     private partial void LogCalled(ulong slot, Hash256 transaction);
 
     [LoggerMessage(4, LogLevel.Warning, "{Proposer} lost {Amount} wei of its stake: it did not post the locked checkpoint of slot {Slot}. L1 transaction {Transaction}")]

@@ -7,6 +7,7 @@ using Cloud.Protocol.Messages;
 using Cloud.Protocol.Primitives;
 using Cloud.Replica.Node;
 using Cloud.Replica.Views;
+using Cloud.Settlement.BlobStores;
 using Cloud.Settlement.LatePublishing;
 using Cloud.Settlement.Publishing;
 using Cloud.Settlement.Rollups;
@@ -20,7 +21,16 @@ namespace Cloud.Silo.Rollups;
 /// <param name="l1">Packs, and tells what L1 has.</param>
 /// <param name="clock">The contract's time.</param>
 /// <param name="queue">What is on its way to L1 with its proposer's signature; null where nobody publishes here.</param>
-internal sealed class ReplicaLocks(ReplicaNode replica, RollupGrains grains, RollupL1 l1, RollupClock clock, PublicationQueue? queue) : ILockedCheckpoints, ILatePublications
+/// <param name="blobs">Has the blobs that the local validators have voted for.</param>
+/// <param name="needsData">Whether the contract accepts only locks that name their blobs.</param>
+internal sealed class ReplicaLocks(
+    ReplicaNode replica,
+    RollupGrains grains,
+    RollupL1 l1,
+    RollupClock clock,
+    PublicationQueue? queue,
+    BlobArchive blobs,
+    bool needsData) : ILockedCheckpoints, ILatePublications
 {
     private volatile LockedCheckpoint? _last;
 
@@ -67,19 +77,34 @@ internal sealed class ReplicaLocks(ReplicaNode replica, RollupGrains grains, Rol
             return last;
         }
 
+        // Packing again gives the same blobs only while the compressor is the same, which a runtime upgrade may change.
+        LockedBlobs? named = locked.Data?.Blobs;
+        if (named is not null
+            && await blobs.FindAsync(named.VersionedHashes, cancellationToken).ConfigureAwait(false) is { } kept)
+        {
+            return _last = new LockedCheckpoint(locked, kept);
+        }
+
         CheckpointCertificate? certificate = (await grains.Slot(header.Slot).View().WaitAsync(cancellationToken).ConfigureAwait(false))?.Certificate;
         ReplicaView view = replica.View;
         ImmutableArray<ChunkProposal> chunks = [.. view.Recent.Where(block => block.Slot == header.Slot).Select(block => block.Proposal).OfType<ChunkProposal>().Take((int)header.Chunks).Select(view.Complete)];
         return certificate?.CheckpointHash == header.Hash && header.CommitsTo([.. chunks.Select(chunk => chunk.Header.Hash)])
             && await l1.PackAsync(new CheckpointPublication(header, certificate, chunks, DateTimeOffset.MinValue, DateTimeOffset.MaxValue), cancellationToken).ConfigureAwait(false)
                 is PackingOutcome.Packed packed
+            && (named is null || named.VersionedHashes.SequenceEqual(packed.VersionedHashes))
             ? _last = new LockedCheckpoint(locked, packed.Request.Payload.Blobs)
             : null;
     }
 
+    /// <summary>Whether the lock and the data of a checkpoint are here.</summary>
+    internal async Task<bool> HasAsync(Hash256 checkpoint, CancellationToken cancellationToken) =>
+        replica.View.Locks.FirstOrDefault(held => held.Checkpoint.Hash == checkpoint) is { } locked
+        && await CompleteAsync(locked, cancellationToken).ConfigureAwait(false) is not null;
+
     /// <summary>The lock of L1's tip if the replica skips that tip for its blobs; null otherwise.</summary>
     internal async Task<LockCertificate?> FindDamagedAsync(PostedCheckpoint tip) =>
         replica.View.Locks.FirstOrDefault(held => held.Checkpoint.Hash == tip.Record.PayloadHash) is { } locked
+        && IsPostable(locked)
         && (await replica.FindL1TipAsync().ConfigureAwait(false)).FirstSkipped == tip.Number
             ? locked
             : null;
@@ -109,6 +134,8 @@ internal sealed class ReplicaLocks(ReplicaNode replica, RollupGrains grains, Rol
         ImmutableArray<LockCertificate> unposted = replica.View.Locks;
         return unposted.Any(held => held.Checkpoint.Hash == tip)
             ? null
-            : unposted.FirstOrDefault(held => held.Checkpoint.Parent == tip);
+            : unposted.FirstOrDefault(held => held.Checkpoint.Parent == tip && IsPostable(held));
     }
+
+    private bool IsPostable(LockCertificate held) => !needsData || held.Data is not null;
 }

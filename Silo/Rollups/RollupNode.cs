@@ -91,7 +91,10 @@ public sealed class RollupNode : IAsyncDisposable
         _followed = followed;
         GenesisConfig genesis = deployment.Genesis;
         LocalBudgets budgets = RollupStagger.Of(genesis, options).Apply(options.BudgetsFor(genesis.Timing));
-        _settings = new RollupSettings(genesis.Context, Timetable.Create(genesis.Timing, budgets).OrThrow(), genesis.Committee, batches: genesis.Batches);
+        _settings = new RollupSettings(genesis.Context, Timetable.Create(genesis.Timing, budgets).OrThrow(), genesis.Committee, batches: genesis.Batches)
+        {
+            LocksNameBlobs = deployment.Version >= 3 && options.HoldsLocks,
+        };
         _clock = new RollupClock(
             (ulong)genesis.Timing.Genesis.ToUnixTimeSeconds(),
             (uint)genesis.Timing.Slot.TotalSeconds,
@@ -122,6 +125,7 @@ public sealed class RollupNode : IAsyncDisposable
                 ChainId = deployment.L1ChainId,
                 Rollup = genesis.Rollup,
                 Policy = L1Policy,
+                Calls = Calls,
             });
         _beacon = options.Beacon is { } beacon ? new BeaconBlobSource(new BeaconOptions { Endpoint = beacon, BlockId = BeaconBlockId.Detected, SecondsPerSlot = l1Slot }, time) : null;
         FileBlobStore own = new(Path.Combine(options.DataFolder, BlobsFolder));
@@ -143,6 +147,8 @@ public sealed class RollupNode : IAsyncDisposable
 
     /// <summary>What this process pays on L1.</summary>
     internal PublishingPolicy L1Policy { get; }
+
+    private CallRule? Calls => _deployment.Version >= 3 ? new CallRule(_clock) : null;
 
     /// <summary>Blobs of posted checkpoints.</summary>
     public BlobArchive Blobs => _blobs;
@@ -225,7 +231,14 @@ public sealed class RollupNode : IAsyncDisposable
 
         services.AddSingleton(_client);
         services.AddSingleton(services => OpenL1(services, committees));
-        services.AddSingleton(services => new ReplicaLocks(Replica, services.GetRequiredService<RollupGrains>(), services.GetRequiredService<RollupL1>(), _clock, _publisher?.Queue));
+        services.AddSingleton(services => new ReplicaLocks(
+            Replica,
+            services.GetRequiredService<RollupGrains>(),
+            services.GetRequiredService<RollupL1>(),
+            _clock,
+            _publisher?.Queue,
+            _blobs,
+            needsData: _deployment.Version >= 3));
         services.AddSingleton<ILatePublications>(static services => services.GetRequiredService<ReplicaLocks>());
 
         // L1 is followed before the silo starts, and until it has stopped.
@@ -324,6 +337,7 @@ public sealed class RollupNode : IAsyncDisposable
                 Folder = Path.Combine(_options.DataFolder, StoredWatcher.FolderName),
                 Context = _deployment.Genesis.Context,
                 Clock = _clock,
+                Calls = Calls,
                 PollInterval = _options.L1Poll,
                 ProvesEarly = _deployment.Genesis.SlotLimits.Blobs is not null,
                 IsPublisher = IsPublisher(presence),
@@ -373,7 +387,7 @@ public sealed class RollupNode : IAsyncDisposable
         return new L1Duties(
             prover,
             new Keeper(senders.Keeper, genesis.Rollup, _clock),
-            new EvidenceSender(senders.KeeperUpTo(feeCap), watcher.Client, new EvidenceSenderOptions { Rollup = genesis.Rollup, DeploymentBlock = _deployment.DeploymentBlock }, _time),
+            new EvidenceSender(senders.KeeperUpTo(feeCap), watcher.Client, EvidenceOptions, _time),
             OpenLockDuties(services, silo, senders, feeCap),
             OpenRewards(silo, senders, feeCap, watcher.Client),
             _deployment.Portal is { } portal ? new OutputProposer(senders.Keeper, in portal) : null,
@@ -386,6 +400,13 @@ public sealed class RollupNode : IAsyncDisposable
             Alarms,
             services.GetRequiredService<RollupL1>());
     }
+
+    private EvidenceSenderOptions EvidenceOptions => new()
+    {
+        Rollup = _deployment.Genesis.Rollup,
+        DeploymentBlock = _deployment.DeploymentBlock,
+        Version = _deployment.Version,
+    };
 
     /// <summary>Contracts of version 1, which have no portal, know no locks.</summary>
     private LockDuties? OpenLockDuties(IServiceProvider services, SiloOptions silo, NodeSenders senders, UInt256 feeCap)
@@ -414,7 +435,7 @@ public sealed class RollupNode : IAsyncDisposable
         WithholdingSender withholding = new(
             new ContractCaller(senders.KeeperUpTo(feeCap), _client, genesis.Rollup),
             _clock,
-            new EvidenceSenderOptions { Rollup = genesis.Rollup },
+            EvidenceOptions,
             _time)
         {
             OwnValidators = () => Validators,
@@ -425,6 +446,8 @@ public sealed class RollupNode : IAsyncDisposable
                 poster, (late, blobs, token) => locks.SignAsync(Validators, late, blobs, token), options, _time),
             silo.EvidenceMaxGwei == 0 ? null : withholding,
             locks,
+            Calls,
+            Alarms,
             services.GetRequiredService<IMeterFactory>(),
             services.GetRequiredService<ILogger<LockDuties>>());
     }

@@ -1,12 +1,12 @@
 using System.Net.Http.Json;
 using Cloud.Protocol.Committees;
+using Cloud.Protocol.Crypto;
 using Cloud.Protocol.Messages;
 using Cloud.Protocol.Primitives;
 using Cloud.Replica.Chain;
 using Cloud.Replica.Events;
 using Cloud.Settlement.Contracts;
 using Cloud.Settlement.Deployment;
-using Cloud.Settlement.Keys;
 using Cloud.Settlement.LatePublishing;
 using Cloud.Settlement.Transactions;
 using Cloud.Silo.Hosting;
@@ -18,7 +18,7 @@ using Microsoft.Extensions.DependencyInjection;
 
 namespace Cloud.Host.Tests;
 
-/// <summary>A node on a local L1, where a key without stake posts a locked checkpoint with one wrong byte.</summary>
+/// <summary>A node on a local L1, where a locked checkpoint is posted with one wrong byte.</summary>
 [Trait("Category", "EndToEnd")]
 public sealed class DamagedCheckpointTests : IDisposable
 {
@@ -35,7 +35,7 @@ public sealed class DamagedCheckpointTests : IDisposable
     }
 
     [Fact]
-    public async Task A_locked_checkpoint_that_is_posted_with_a_wrong_body_is_skipped_and_replaced()
+    public async Task A_wrong_body_is_rejected_from_a_stranger_and_is_skipped_and_replaced_from_the_proposer()
     {
         _limit.CancelAfter(TimeSpan.FromMinutes(4));
         await using RollupHost host = await StartAsync();
@@ -97,20 +97,34 @@ public sealed class DamagedCheckpointTests : IDisposable
         blob[5_000] ^= 1;
         BlobSidecar sidecar = BlobSidecarBuilder.Build([blob]);
         Hash256 blobsHash = CheckpointRecord.HashOfBlobs([.. sidecar.VersionedHashes]);
-        SigningOutcome signed = await LocalL1.Rich.SignAsync(
-            RollupDigests.Publication(host.ChainId, rollup, header.Slot, header.Hash, blobsHash), _limit.Token);
-        Bytes call = RollupCalls.ProposeWith(
-            target.ParentBlobsHash,
-            CompactSignature.From(Assert.IsType<SigningOutcome.Signed>(signed).Signature),
-            header.Encode(),
-            target.DepositCount,
-            new CommitteeTree(target.Committee).ProposerProof(header.Slot),
-            [],
-            CheckpointLock.Of(target.Checkpoint.Lock, target.Committee));
+        Hash256 digest = Keccak256.Hash(
+            RollupDigests.Publication(host.ChainId, rollup, header.Slot, header.Hash, blobsHash));
+        byte[] proposer = RollupKeys.LoadOrCreate(Path.Combine(_folder, RollupKeys.FileName), 0).Validators.First(
+            key => Secp256k1.TryGetAddress(key, out Address own) && own == target.Committee.ProposerAt(header.Slot));
         (TimeSpan timeout, TimeSpan poll) = (TimeSpan.FromMinutes(1), TimeSpan.FromMilliseconds(100));
         L1Sender sender = new(host.L1Client, LocalL1.Rich, AnvilProcess.ChainId, timeout, poll, TimeProvider.System);
-        return await new ContractCaller(sender, host.L1Client, rollup).SendAsync(call, sidecar, _limit.Token)
-            is ContractCallOutcome.Mined;
+        CheckpointLock votes = CheckpointLock.Of(target.Checkpoint.Lock, target.Committee);
+        string rule = Assert.IsType<ContractCallOutcome.Refused>(await PostAsync([.. new byte[31], 1], votes)).Rule;
+        if (rule is "SlotNotOpen" or "BeforeGenesis")
+        {
+            return false;
+        }
+
+        Assert.Equal("BadVote", rule);
+        return await PostAsync(proposer, null) is ContractCallOutcome.Mined;
+
+        Task<ContractCallOutcome> PostAsync(byte[] key, CheckpointLock? locked)
+        {
+            Bytes call = RollupCalls.ProposeWith(
+                target.ParentBlobsHash,
+                CompactSignature.From(Secp256k1.Sign(key, digest)),
+                header.Encode(),
+                target.DepositCount,
+                new CommitteeTree(target.Committee).ProposerProof(header.Slot),
+                [],
+                locked);
+            return new ContractCaller(sender, host.L1Client, rollup).SendAsync(call, sidecar, _limit.Token);
+        }
     }
 
     private Task<RollupHost> StartAsync() => RollupHost.StartAsync(
