@@ -20,7 +20,6 @@ internal static class DeployCommand
     private const int MostValidators = 128;
     private static readonly UInt256 Funds = UInt256.Parse("10000000000000000000000");
     private static readonly TimeSpan Poll = TimeSpan.FromMilliseconds(250);
-    private static readonly TimeSpan BlobRetention = TimeSpan.FromDays(18);
 
     /// <summary>Makes the command.</summary>
     public static Command Create(Terminal terminal)
@@ -118,13 +117,6 @@ internal static class DeployCommand
                 terminal.Warn(
                     $"--fund creates {plan.Accounts.Length * 10_000} ETH that nothing on L1 backs, and whoever holds "
                     + "them can withdraw other users' deposits; for real money, fund accounts with cloud deposit");
-            }
-
-            if (arguments.GetValue(closeDelay) > BlobRetention)
-            {
-                terminal.Warn(
-                    $"--close-delay is above the {BlobRetention.Days} days for which L1 keeps blobs, so users could "
-                    + "claim their money only with somebody's archive");
             }
 
             DirectoryInfo folder = arguments.GetRequiredValue(data);
@@ -251,6 +243,11 @@ internal static class DeployCommand
             .TryGet(out ulong l1ChainId, out L1Failure? failure))
         {
             return L1Options.Fail(terminal, failure);
+        }
+
+        foreach (string risk in plan.For(l1ChainId).Risks())
+        {
+            terminal.Warn(risk);
         }
 
         RollupProvisioner provisioner = new(client, l1ChainId, payer, Poll, terminal.Time);

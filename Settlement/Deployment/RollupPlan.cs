@@ -199,6 +199,11 @@ public sealed record RollupPlan
         return faults.ToImmutable();
     }
 
+    /// <summary>What is allowed, but endangers real money. On a development chain nothing does.</summary>
+    /// <returns>One sentence for each risk.</returns>
+    public IEnumerable<string> Risks() =>
+        IsOnPublicL1 ? Safeguards.Risks(ParametersFrom(DateTimeOffset.UnixEpoch.AddDays(365), default)) : [];
+
     /// <summary>What the contract is deployed with.</summary>
     /// <param name="genesis">Start of slot 0.</param>
     /// <param name="verifier">The contract that judges epoch proofs.</param>

@@ -10,6 +10,7 @@ public sealed record RollupSafeguards
     private const int MostProvers = 256;
 
     private static readonly TimeSpan LongestPause = TimeSpan.FromDays(14);
+    private static readonly TimeSpan BlobRetention = TimeSpan.FromDays(18);
 
     /// <summary>The provers, each of which can also veto a proof; none for the data folder's own prover key.</summary>
     public ImmutableArray<Address> Provers { get; init; } = [];
@@ -128,6 +129,29 @@ public sealed record RollupSafeguards
             yield return $"The governance delay is {parameters.GovernanceDelay} s; users could not leave in it. "
                 + $"It must be longer than a forced withdrawal, {parameters.ExitTime} s, and a pause, "
                 + $"{parameters.MaxPause} s, together.";
+        }
+    }
+
+    /// <summary>See <see cref="Silo.Rollups.RollupPlan.Risks"/>.</summary>
+    /// <param name="parameters">The result of <see cref="ApplyTo"/>.</param>
+    internal IEnumerable<string> Risks(RollupParameters parameters)
+    {
+        if (NeededProvers == ProverCount)
+        {
+            yield return "every prover is needed for a proof, so none can veto a false one, and one lost key can end "
+                + "the chain; name more provers than the threshold";
+        }
+
+        if (!IsRenounced && parameters.CloseDelay <= parameters.GovernanceDelay)
+        {
+            yield return "the close delay is no longer than the governance delay, so one prover's veto can end the "
+                + "chain before the owner can overrule it";
+        }
+
+        if (parameters.CloseDelay > Seconds(BlobRetention))
+        {
+            yield return $"the close delay is above the {BlobRetention.Days} days for which L1 keeps blobs, so users "
+                + "could claim their money only with somebody's archive";
         }
     }
 

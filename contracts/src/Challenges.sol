@@ -27,10 +27,6 @@ abstract contract Challenges is CheckpointChain {
         if (index >= _reopenedFrom && time < _reopenedUntil) time = _reopenedUntil;
     }
 
-    function _isFormerProver(address account) internal view returns (bool) {
-        return address(_formerVerifier) != address(0) && _formerVerifier.mayVeto(account);
-    }
-
     /// Seconds from a forced withdrawal's message on L1 to its payment.
     function _exitTime() internal view returns (uint256) {
         return _provingTime + _terms[Term.ChallengePeriod] + _withdrawalDelay;

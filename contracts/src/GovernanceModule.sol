@@ -20,7 +20,7 @@ contract GovernanceModule is Module, Challenges {
     error OnlyGovernor(address caller);
     error OnlyGuardian(address caller);
     error UsersCannotLeave();
-    error VetoHolds(address verifier);
+    error AlreadyOverruled(address verifier);
     error PauseTooSoon(uint256 earliest);
     error NotPaused();
     error ForkTooSoon(uint256 time, uint256 earliest);
@@ -81,21 +81,19 @@ contract GovernanceModule is Module, Challenges {
         emit TermChanged(name, value);
     }
 
-    /// Changes the provers and their threshold, or the kind of proof. Lost provers stall the chain, so this change
-    /// does not wait for users to be able to leave. An owner could stall it on purpose, though. So the provers that it
-    /// replaces at such a time keep their veto, until this function runs again while users can leave.
-    function setVerifier(IProofVerifier verifier) external onlyThroughRollup {
-        _checkGovernor();
-        if (_vetoes.length != 0) revert UsersCannotLeave();
+    /// Changes the provers and their threshold, or the kind of proof. It waits for users to be able to leave like any
+    /// other change, although lost provers stall the chain: an owner could stall it on purpose, and name itself.
+    function setVerifier(IProofVerifier verifier) external onlyThroughRollup governed {
         if (address(verifier).code.length == 0) revert BadParameter("verifier");
-        if (usersCanLeave()) delete _formerVerifier;
-        else if (address(_formerVerifier) == address(0)) _formerVerifier = _verifier;
+        delete _overruled;
         _verifier = verifier;
         emit VerifierChanged(address(verifier));
     }
 
-    /// Changes the allow-list. Validators that are registered stay.
-    function setAdmitted(address account, bool admitted) external onlyThroughRollup governed {
+    /// Changes the allow-list. Validators that are registered stay. It runs on a stalled chain too, whose remedy new
+    /// validators can be: without the provers they have no power over money.
+    function setAdmitted(address account, bool admitted) external onlyThroughRollup {
+        _checkGovernor();
         _admitted[account] = admitted;
         emit AdmissionChanged(account, admitted);
     }
@@ -145,18 +143,21 @@ contract GovernanceModule is Module, Challenges {
     /// @param firstCall Runs on the new code at once; empty for nothing.
     function upgradePortal(address code, bytes calldata firstCall) external onlyThroughRollup governed {
         _portal.upgradeTo(code, firstCall);
-        if (address(_portal.rollup()) != _rollup) revert WrongCode(code);
+        if (address(_portal.rollup()) != _rollup || _portal.FINALIZATION_PERIOD_SECONDS() != _withdrawalDelay)
+            revert WrongCode(code);
     }
 
-    /// Lifts a verifier's veto, if it has one, and takes its right to another. It is the remedy for one bad key, so it
-    /// fails while two vetoes stand, and gives the other verifiers a whole challenge period again.
+    /// Lifts a prover's veto, if it has one, and takes its right to another. It is the remedy for one bad key, so it
+    /// works for one prover until the next setVerifier. The other provers get a whole challenge period again.
     function overrule(address verifier) external onlyThroughRollup {
         _checkGovernor();
-        if (_vetoes.length > 1 || _isFormerProver(verifier)) revert VetoHolds(verifier);
-        _overruled[verifier] = true;
+        if (_overruled != address(0)) revert AlreadyOverruled(_overruled);
+        _overruled = verifier;
         emit VerifierOverruled(verifier);
-        if (_vetoOf(verifier) == _vetoes.length) return;
-        if (block.timestamp >= _reopenedUntil || _vetoes[0].proof < _reopenedFrom) _reopenedFrom = _vetoes[0].proof;
+        uint256 place = _vetoOf(verifier);
+        if (place == _vetoes.length) return;
+        // An earlier reopening is over: the setVerifier between the two has waited for longer than it lasts.
+        _reopenedFrom = _vetoes[place].proof;
         _reopenedUntil = uint64(block.timestamp + _terms[Term.ChallengePeriod]);
         _liftVeto(verifier);
     }
@@ -211,9 +212,9 @@ contract GovernanceModule is Module, Challenges {
         return _exitsResumedAt == 0 || block.timestamp > _exitsResumedAt + _exitTime() + _maxPause;
     }
 
-    /// The replaced verifier whose provers still have their veto; zero for none.
-    function formerVerifier() external view returns (IProofVerifier) {
-        return _formerVerifier;
+    /// The prover that has lost its veto; zero for none.
+    function overruled() external view returns (address) {
+        return _overruled;
     }
 
     function _checkGovernor() private view {

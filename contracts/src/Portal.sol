@@ -101,6 +101,7 @@ contract Portal is OutputOracle {
     }
 
     /// Deposits to the same account on the L2. A contract must name a receiver, since its address is not its own there.
+    // solhint-disable-next-line no-complex-fallback
     receive() external payable {
         if (!Aliasing.callerHasKey()) revert ReceiverNotNamed(msg.sender);
         depositTransaction(msg.sender, msg.value, RECEIVE_GAS, false, "");

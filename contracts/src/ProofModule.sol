@@ -78,7 +78,7 @@ contract ProofModule is Module, Challenges {
         Proof storage known = _proofs[_proofOf(number)];
         bytes32 statement = known.statement;
         if (statement == 0) revert AlreadyConfirmed(number);
-        if (!_isUnanimous(statement, proof)) revert ProofRefused(statement);
+        if (!_verifier.isUnanimous(statement, proof)) revert ProofRefused(statement);
         uint256 shortened = block.timestamp + _terms[Term.ShortChallengePeriod];
         if (shortened < known.payableAt) known.payableAt = uint64(shortened);
         known.statement = 0;
@@ -90,8 +90,7 @@ contract ProofModule is Module, Challenges {
     /// @param number Of a checkpoint that the proof covers.
     function veto(uint256 number) external onlyThroughRollup {
         _checkOpen();
-        if (_overruled[msg.sender] || !(_verifier.mayVeto(msg.sender) || _isFormerProver(msg.sender)))
-            revert NotAVerifier(msg.sender);
+        if (msg.sender == _overruled || !_verifier.mayVeto(msg.sender)) revert NotAVerifier(msg.sender);
         uint256 index = _proofOf(number);
         // A chain that ended below a proof that has paid would pay that money again.
         if (block.timestamp >= _payableAt(index) || index < _proofsPaid) revert ChallengePeriodOver(number);
@@ -200,13 +199,11 @@ contract ProofModule is Module, Challenges {
     }
 
     /// The hash kept for a checkpoint that is proven; zero for others, and for those whose place in the ring may have
-    /// been used again since. A chain that has ended keeps its last one, and has none above it.
+    /// been used again since. The last one below every veto is always kept, and an ended chain has none above it.
     function provenHash(uint256 number) external view returns (bytes32) {
-        if (_tips >= CLOSED) {
-            (uint256 last, bytes32 hash) = _lastPaying();
-            if (number >= last) return number == last ? hash : bytes32(0);
-        }
-
+        (uint256 last, bytes32 hash) = _lastPaying();
+        if (number == last) return hash;
+        if (number > last && _tips >= CLOSED) return 0;
         uint256 proven = (_tips >> 120) & FIELD_MASK;
         return
             number > proven || number + _ringSize <= proven + _epochSlots * (_proofWindow + 2)
@@ -313,18 +310,13 @@ contract ProofModule is Module, Challenges {
     function _recordProof(uint256 to, bytes calldata proof) private {
         bytes32 statement = proofStatement(to);
         if (!_verifier.verify(statement, proof)) revert ProofRefused(statement);
-        bool isUnanimous = _isUnanimous(statement, proof);
+        bool isUnanimous = _verifier.isUnanimous(statement, proof);
         Proof storage known = _proofs.push();
         known.to = uint40(to);
         uint256 period = _terms[isUnanimous ? Term.ShortChallengePeriod : Term.ChallengePeriod];
         known.payableAt = uint64(block.timestamp + period);
         known.checkpoint = _ring[to & (_ringSize - 1)];
         if (!isUnanimous) known.statement = statement;
-    }
-
-    /// Former provers endorse nothing, so they keep the whole challenge period for their veto.
-    function _isUnanimous(bytes32 statement, bytes calldata proof) private view returns (bool) {
-        return address(_formerVerifier) == address(0) && _verifier.isUnanimous(statement, proof);
     }
 
     /// The number of a proof's first checkpoint.

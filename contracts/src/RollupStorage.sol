@@ -132,15 +132,13 @@ abstract contract RollupStorage {
     uint256 internal _proofsPaid;
     /// The vetoes that stand, at most one for each verifier.
     Veto[] internal _vetoes;
-    /// Verifiers that governance has overruled. They cannot veto again.
-    mapping(address => bool) internal _overruled;
+    /// The one prover of this verifier that governance has overruled; zero for none. It cannot veto again.
+    address internal _overruled;
     /// After an overruled veto, the proofs from this index on can be challenged again until this time.
     uint40 internal _reopenedFrom;
     uint64 internal _reopenedUntil;
     /// When a veto or a stall last ended that kept users from leaving, in seconds since 1970.
     uint64 internal _exitsResumedAt;
-    /// The verifier that was replaced while users could not leave; zero for none. Its provers keep their veto.
-    IProofVerifier internal _formerVerifier;
 
     address internal _guardian;
     /// The end of the last pause, in seconds since 1970; zero before the first one.

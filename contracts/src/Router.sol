@@ -172,7 +172,7 @@ abstract contract Router is IRouter, RollupConfig {
             selector == GovernanceModule.governance.selector ||
             selector == GovernanceModule.forks.selector ||
             selector == GovernanceModule.usersCanLeave.selector ||
-            selector == GovernanceModule.formerVerifier.selector ||
+            selector == GovernanceModule.overruled.selector ||
             selector == GovernanceModule.unbackedEther.selector ||
             selector == GovernanceModule.exitTime.selector
         ) return _governanceModule;

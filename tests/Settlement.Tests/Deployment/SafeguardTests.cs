@@ -66,6 +66,20 @@ public sealed class SafeguardTests
         Assert.InRange(p.GovernanceDelay, 12 * Day, 13 * Day);
     }
 
+    [Fact]
+    public void What_endangers_real_money_is_named_on_a_public_L1_only()
+    {
+        RollupPlan safe = Mainnet with { Safeguards = new() { Provers = [First, Second], Threshold = 1 } };
+        Assert.Empty(safe.Risks());
+        Assert.Empty(Mainnet.For(31_337).Risks());
+        AssertRisk("one lost key", Mainnet);
+        AssertRisk("before the owner can overrule", safe with { CloseDelay = TimeSpan.FromDays(10) });
+        AssertRisk("archive", safe with { CloseDelay = TimeSpan.FromDays(30) });
+
+        static void AssertRisk(string risk, RollupPlan plan) =>
+            Assert.Contains(risk, Assert.Single(plan.Risks()), StringComparison.Ordinal);
+    }
+
     [Theory]
     [MemberData(nameof(Faults))]
     public void What_the_contracts_would_refuse_is_named_by_the_plan(string fault) =>
