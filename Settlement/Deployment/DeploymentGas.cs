@@ -38,10 +38,10 @@ internal sealed record DeploymentGas(
     private const ulong SlotsOfGovernor = 6;
 
     private static readonly DeploymentGas Osaka =
-        new(21_000, 60_000, 219, 22_500, 107_000, 151_000, 151_000, 135_000, 7_500);
+        new(21_000, 60_000, 219, 22_500, 124_000, 156_000, 156_000, 135_000, 7_500);
 
     private static readonly DeploymentGas Amsterdam =
-        new(204_600, 215_000, 1_548, 110_200, 379_000, 500_000, 305_000, 481_000, 7_500);
+        new(204_600, 215_000, 1_548, 110_200, 403_000, 516_000, 320_000, 481_000, 7_500);
 
     internal static DeploymentGas Of(L1Fork fork) => fork == L1Fork.Osaka ? Osaka : Amsterdam;
 
@@ -53,7 +53,8 @@ internal sealed record DeploymentGas(
             For(ContractArtifact.AttestedVerifier) + ((1 + (ulong)plan.Safeguards.ProverCount) * NewSlot),
         DeploymentStep.Create create => For(ContractArtifact.Of(create.Part)) + create.Part switch
         {
-            RollupPart.RollupFactory => For(ContractArtifact.RollupCreator),
+            // Its second contract needs no transaction of its own.
+            RollupPart.RollupFactory => For(ContractArtifact.RollupCreator) - (Creation / 2),
             RollupPart.Portal => NewSlot,
             RollupPart.Governor => SlotsOfGovernor * NewSlot,
             RollupPart.Rollup => SlotsOfRollup * NewSlot,

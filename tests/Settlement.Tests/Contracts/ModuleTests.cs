@@ -21,7 +21,7 @@ public sealed class ModuleTests(Anvil anvil)
     private static readonly string[] Changed = ["callForCheckpoint", "slashWithholding", "submitProof"];
 
     // Zeros decode as the arguments of any function: numbers are 0, and an offset of 0 leads to a length of 0.
-    private static readonly byte[] Zeros = new byte[32 * 32];
+    private static readonly byte[] Zeros = new byte[40 * 32];
 
     private static CancellationToken Cancel => TestContext.Current.CancellationToken;
 

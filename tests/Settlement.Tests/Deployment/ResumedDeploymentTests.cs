@@ -115,7 +115,7 @@ public sealed class ResumedDeploymentTests : IAsyncLifetime
         await StopBeforeAsync("drawing the first committees");
         await _anvil.GoToAsync((ulong)DeploymentRecord.Load(_folder.Path)!.Genesis!.Value);
         JsonElement logs = await _anvil.AskAsync("eth_getLogs", new JsonObject { ["fromBlock"] = "0x0" });
-        Address rollup = Address.Parse(logs[0].GetProperty("address").GetString()!);
+        Address rollup = Address.Parse(logs.EnumerateArray().Last().GetProperty("address").GetString()!);
         Assert.True((await _anvil.SendAsync(rollup, RollupCalls.SetUpEpoch())).Succeeded);
         await AssertWholeAsync(await DeployAsync(), otherTransactions: -1);
     }
