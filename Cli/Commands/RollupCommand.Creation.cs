@@ -49,7 +49,7 @@ internal static partial class RollupCommand
         };
         Option<Address?> owner = new("--owner")
         {
-            Description = "Gets the tips, and alone can exit the first validators and gets their stakes",
+            Description = "Schedules changes, gets the tips, and alone can exit the first validators for their stakes",
             CustomParser = OptionValues.Receiver,
         };
         Option<string?> budget = new("--budget")

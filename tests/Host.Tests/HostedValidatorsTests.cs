@@ -39,8 +39,11 @@ public sealed class HostedValidatorsTests : IAsyncLifetime
         _l1 = await AnvilProcess.StartAsync([], Cancel);
         RollupKeys keys = RollupKeys.LoadOrCreate(Path.Combine(_folder, RollupKeys.FileName), Plan.CommitteeSize);
         RollupProvisioner provisioner = new(_l1.Client, AnvilProcess.ChainId, LocalL1.Rich, Poll, TimeProvider.System);
+
+        // On a busy machine anvil's clock starts seconds behind this one, so the skip is longer than the hour.
         ProvisioningOutcome outcome = await provisioner.DeployAsync(
-            Plan, keys, TimeProvider.System.GetUtcNow().AddHours(1), (_, _) => SkipAsync(3600), null, Cancel);
+            Plan, keys, TimeProvider.System.GetUtcNow().AddHours(1), (_, _) => SkipAsync(3660), null, Cancel);
+        Assert.Null(outcome as ProvisioningOutcome.Failed);
         RollupDeployment deployment = Assert.IsType<ProvisioningOutcome.Deployed>(outcome).Deployment;
         (_rollup, _validators) = (deployment.Genesis.Rollup, [.. deployment.Genesis.Validators]);
         _hosted = Open(Registry());
