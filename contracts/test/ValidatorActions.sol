@@ -1,0 +1,194 @@
+// SPDX-License-Identifier: Apache-2.0
+pragma solidity 0.8.37;
+
+import {Term} from "../src/Term.sol";
+import {ValidatorModule} from "../src/ValidatorModule.sol";
+import {Deployment} from "./Deployment.sol";
+import {IVm, VM} from "./IVm.sol";
+
+/// Validators join, leave and are drawn. The model knows each one's stake. All but one of them are honest.
+abstract contract ValidatorActions is Deployment {
+    struct Validator {
+        address account;
+        /// Wei that it registered with; zero while it is not registered.
+        uint256 deposit;
+        uint256 stake;
+        /// Up to this epoch it answers for a committee that it was drawn for.
+        uint256 liableUntil;
+    }
+
+    struct Committee {
+        bytes32 seed;
+        /// The validator at each place; empty where no committee was drawn.
+        bytes members;
+        /// Drawn so late that a reorganisation may have changed it under a proposer.
+        bool isLate;
+    }
+
+    uint256 internal constant VALIDATORS = 6;
+    uint256 internal constant DISHONEST = 0;
+    uint256 internal constant VALIDATOR_KEYS = 100;
+    /// Of a committee of 3 or 4.
+    uint256 internal constant QUORUM = 3;
+
+    Validator[VALIDATORS] internal _validators;
+    mapping(uint256 => Committee) internal _committees;
+    /// Bitmap of the validators that sign nothing now.
+    uint256 internal _offline;
+    uint256 internal _epochsSetUp;
+    mapping(address => uint8) private _indexOf;
+    /// Wei: stakes that came in, stakes and rewards that went out, and penalties that stay in the rollup.
+    uint256 private _staked;
+    uint256 private _released;
+    uint256 private _burnt;
+
+    constructor() {
+        VM.deal(address(this), 1e9 ether);
+        for (uint8 v; v < VALIDATORS; ++v) {
+            _validators[v].account = VM.addr(VALIDATOR_KEYS + v);
+            _indexOf[_validators[v].account] = v;
+            if (v != VALIDATORS - 1) _register(v, _terms[Term.Stake]);
+        }
+
+        VM.warp(GENESIS);
+    }
+
+    function register(bytes32 seed) external action(seed) {
+        uint256 v = _roll(VALIDATORS);
+        for (uint256 i; i < VALIDATORS && _validators[v].deposit != 0; ++i) v = (v + 1) % VALIDATORS;
+        if (_register(v, _terms[Term.Stake] - (_oneIn(8) ? 1 : 0))) _count("registrations");
+    }
+
+    function requestExit(bytes32 seed) external action(seed) {
+        if (!_canSpareOne()) return;
+        address sender = _oneIn(4) ? STRANGER : address(_payee);
+        address account = _validators[_roll(VALIDATORS)].account;
+        if (!_tryAs(sender, _rollup, 0, abi.encodeCall(ValidatorModule.requestExit, (account)))) return;
+        _check(sender != STRANGER, "a stranger began a validator's exit");
+        _count("exits");
+    }
+
+    function withdrawStake(bytes32 seed) external action(seed) {
+        Validator storage validator = _validators[_roll(VALIDATORS)];
+        bytes memory data = abi.encodeCall(ValidatorModule.withdrawStake, (validator.account));
+        (bool done, uint256 amount) = _collect(STRANGER, _rollup, data);
+        if (!done) return;
+        _check(validator.deposit != 0 && amount <= validator.stake, "a stake was paid twice");
+        _check(amount == validator.stake, "a stake was not paid in full");
+        _check(_epoch() > validator.liableUntil, "a stake was paid while its validator was still liable");
+        _released += amount;
+        (validator.deposit, validator.stake) = (0, 0);
+        _count("stakes paid");
+    }
+
+    /// Reports a validator, answers a report, or removes a validator that has not answered.
+    function rollCall(bytes32 seed) external action(seed) {
+        uint256 v = _oneIn(2) ? (_epoch() / 4) % VALIDATORS : _roll(VALIDATORS);
+        address account = _validators[v].account;
+        if (_oneIn(2) && _canSpareOne()) {
+            if (_try(_rollup, abi.encodeCall(ValidatorModule.removeAbsent, (account)))) _count("absentees removed");
+        } else {
+            (bytes32 r, bytes32 vs) = _sign(
+                VALIDATOR_KEYS + (_oneIn(3) ? v : _roll(VALIDATORS)),
+                _domain(keccak256("RollCall")),
+                abi.encode(keccak256("RollCall(address validator,uint64 epoch)"), account, _epoch())
+            );
+            bytes memory data = abi.encodeCall(ValidatorModule.rollCall, (account, uint64(_epoch()), r, vs));
+            if (_try(_rollup, data)) _count("roll calls");
+        }
+
+        _checkStake(v);
+    }
+
+    function setUpEpoch(bytes32 seed) external action(seed) {
+        _setUpEpoch();
+    }
+
+    function _setUpEpoch() internal {
+        VM.prevrandao(bytes32(_roll(type(uint256).max)));
+        VM.recordLogs();
+        bool done = _try(_rollup, abi.encodeCall(ValidatorModule.setUpEpoch, ()));
+        IVm.Log[] memory logs = VM.getRecordedLogs();
+        if (!done) return;
+        _epochsSetUp = _epoch() + 1;
+        for (uint256 i; i < logs.length; ++i) {
+            if (logs[i].topics[0] == ValidatorModule.CommitteeDrawn.selector) _addCommittee(logs[i]);
+        }
+    }
+
+    /// Takes a penalty from the model's stake.
+    /// @param reward Wei that the reporter got.
+    function _charge(uint256 v, Term penalty, uint256 reward) internal {
+        _check(v == DISHONEST, "an honest validator was slashed");
+        Validator storage validator = _validators[v];
+        uint256 amount = (validator.deposit * _terms[penalty]) / 10_000;
+        if (amount > validator.stake) amount = validator.stake;
+        _check(reward == (amount * _terms[Term.ReporterReward]) / 10_000, "a reporter got a wrong reward");
+        validator.stake -= amount;
+        _released += reward;
+        _burnt += amount - reward;
+        _checkStake(v);
+    }
+
+    function _checkStake(uint256 v) internal view {
+        (, uint256 stake, , , ) = ValidatorModule(_rollup).validators(_validators[v].account);
+        _check(v == DISHONEST || stake >= _validators[v].deposit, "an honest validator's stake shrank");
+        _check(stake == _validators[v].stake, "a stake is not the deposit less the penalties");
+    }
+
+    function _checkStakes() internal view {
+        uint256 locked = _burnt;
+        for (uint256 v; v < VALIDATORS; ++v) {
+            _checkStake(v);
+            locked += _validators[v].stake;
+        }
+
+        _check(_staked == _released + _rollup.balance, "the rollup's ether in is not ether out plus ether held");
+        _check(_rollup.balance == locked, "the rollup does not hold the stakes and the penalties");
+    }
+
+    function _committeeOf(uint256 slot) internal view returns (Committee storage) {
+        return _committees[slot / EPOCH_SLOTS];
+    }
+
+    function _accountsOf(bytes memory members) internal view returns (address[] memory accounts) {
+        accounts = new address[](members.length);
+        for (uint256 i; i < members.length; ++i) accounts[i] = _validators[uint8(members[i])].account;
+    }
+
+    function _register(uint256 v, uint256 value) private returns (bool) {
+        (bytes32 r, bytes32 vs) = _sign(
+            VALIDATOR_KEYS + v,
+            _domain(keccak256("ValidatorRegistration")),
+            abi.encode(keccak256("ValidatorRegistration(address withdrawer)"), _payee)
+        );
+        bytes memory data = abi.encodeCall(ValidatorModule.register, (address(_payee), r, vs));
+        if (!_tryAs(address(this), _rollup, value, data)) return false;
+        _check(_validators[v].deposit == 0, "a registration replaced a stake");
+        _check(value == _terms[Term.Stake], "a validator registered with a wrong stake");
+        (_validators[v].deposit, _validators[v].stake) = (value, value);
+        _staked += value;
+        return true;
+    }
+
+    function _addCommittee(IVm.Log memory log) private {
+        uint256 epoch = uint256(log.topics[1]);
+        (bytes32 seed, , address[] memory accounts) = abi.decode(log.data, (bytes32, bytes32, address[]));
+        _check(_committees[epoch].seed == 0, "a committee was drawn twice");
+        _check(accounts.length == 3 || accounts.length == 4, "a committee has a wrong size");
+        bytes memory members = new bytes(accounts.length);
+        for (uint256 i; i < accounts.length; ++i) {
+            uint8 v = _indexOf[accounts[i]];
+            members[i] = bytes1(v);
+            _check(_validators[v].deposit != 0, "a member has no deposit");
+            _validators[v].liableUntil = epoch + PROOF_WINDOW;
+        }
+
+        _committees[epoch] = Committee(seed, members, epoch < _epoch() + 2);
+    }
+
+    /// Most runs keep a committee, so that they get far.
+    function _canSpareOne() private returns (bool) {
+        return ValidatorModule(_rollup).activeCount() > 4 || _oneIn(12);
+    }
+}
