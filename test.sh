@@ -11,7 +11,7 @@ Usage: ./test.sh [unit|lint|conformance|sim|e2e|all] [--filter CLASS_OR_METHOD] 
   conformance   test vectors; VECTORS_DIR names their folder (default ../shared/vectors), absent ones are skipped;
                 EXECUTION_APIS_DIR a checkout of ethereum/execution-apis
   sim           the deterministic simulator
-  e2e           tests with real processes: contracts on anvil, whole systems, a browser
+  e2e           tests with real processes: contracts on anvil, whole systems, a browser; the contracts' invariants
   all           everything that CI runs (default)
 
   --filter TEXT xunit's method filter with wildcards, such as '*Timetable*'; only projects that match are built and run
@@ -158,7 +158,7 @@ lint_width() {
   if LC_ALL=C.UTF-8 grep -Hn '.\{121\}' /dev/null "${files[@]}"; then return 1; fi
 }
 
-# run_check NAME: a linter, a type checker, or the unit tests of a folder of TypeScript.
+# run_check NAME: a linter, a type checker, the contracts' invariants, or the unit tests of a folder of TypeScript.
 run_check() {
   local tools=scripts/lint/node_modules/.bin
   local solhint=("$tools/solhint" --disc --noPoster) bench=bench/Bench/Execution/Contracts
@@ -168,8 +168,9 @@ run_check() {
     tsc-verify) $tools/tsc --noEmit --project clients/verify ;;
     shellcheck) shellcheck ./*.sh cloud .ci/run scripts/*.sh native/*.sh infra/*.sh "$bench"/*.sh ;;
     line-width) lint_width ;;
-    solhint) "${solhint[@]}" --max-warnings 0 --config contracts/.solhint.json 'contracts/src/**/*.sol' ;;
+    solhint) "${solhint[@]}" --max-warnings 0 --config contracts/.solhint.json 'contracts/{src,test}/**/*.sol' ;;
     solhint-bench) "${solhint[@]}" --quiet --config $bench/.solhint.json 'bench/Bench/**/*.sol' ;;
+    invariants) node contracts/test/run.mjs --calls 100000 --seed 1 ;;
     dashboard) node_tests dashboard tests/logic ;;
     verify) node_tests clients/verify tests ;;
     infra) node_tests infra tests ;;
@@ -197,6 +198,14 @@ if [ -z "$filter" ] && [[ $group =~ ^(unit|lint|all)$ ]]; then
     checks+=(line-width)
   else
     say "line-width is skipped: this copy lacks the commit $last_release"
+    skipped=$((skipped + 1))
+  fi
+fi
+if [ -z "$filter" ] && [[ $group =~ ^(e2e|all)$ ]]; then
+  if compgen -G "$root/contracts/node_modules/@foundry-rs/forge-*/bin/forge" >/dev/null; then
+    checks+=(invariants)
+  else
+    say "invariants is skipped: forge is not installed; contracts/package.json has it for Linux on x64 only"
     skipped=$((skipped + 1))
   fi
 fi
