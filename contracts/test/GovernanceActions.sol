@@ -32,8 +32,6 @@ abstract contract GovernanceActions is InvalidationActions {
 
     /// The index of a change is its salt.
     Change[] private _changes;
-    /// The changes before this index are no longer tried first.
-    uint256 private _oldest;
 
     function schedule(bytes32 seed) external action(seed) {
         Change memory change = _anyChange();
@@ -61,9 +59,11 @@ abstract contract GovernanceActions is InvalidationActions {
 
     function execute(bytes32 seed) external action(seed) {
         if (_changes.length == 0) return;
-        while (_oldest + 1 < _changes.length && !_changes[_oldest].isOpen) ++_oldest;
-        uint256 index = _oneIn(2) ? _oldest : _roll(_changes.length);
+        uint256 index = _roll(_changes.length);
+        if (_oneIn(2)) index = _roll(index + 1);
         Change storage change = _changes[index];
+        // One overrule is all that a verifier allows, so it mostly waits for a veto.
+        if (change.kind == Kind.Overrule && _vetoes[change.value] == 0 && !_oneIn(8)) return;
         if (!_try(_governor, abi.encodeCall(Governor.execute, (_rollup, 0, _callOf(change), 0, bytes32(index)))))
             return;
         _check(change.isOpen, "a change ran twice, or after it was cancelled");
@@ -92,17 +92,30 @@ abstract contract GovernanceActions is InvalidationActions {
     }
 
     function _apply(Change memory change) private {
-        if (change.kind == Kind.Overrule) {
-            if (_vetoes[change.value] != 0) _count("vetoes overruled");
-            _vetoes[change.value] = 0;
-            _overruled |= 1 << change.value;
-        } else if (change.kind == Kind.SetVerifier) {
-            _verifier = change.value;
-        } else {
-            _check(_paying() == _proofs.length, "a change took effect while a veto kept users from leaving");
-            if (change.kind == Kind.SetTerm) _terms[change.term] = change.value;
-            if (change.kind == Kind.SetGuardian) _guardian = address(uint160(change.value));
+        if (change.kind == Kind.Overrule) return _overrule(change.value);
+        _check(_paying() == _proofs.length, "a change took effect while a veto kept users from leaving");
+        uint256 unproven = _proposalAt(_proven).state.deposits;
+        _check(
+            unproven == _deposits.length || _deposits[unproven].queuedAt > change.scheduledAt,
+            "a change overtook a message that was queued before it"
+        );
+        if (change.kind == Kind.SetTerm) _terms[change.term] = change.value;
+        if (change.kind == Kind.SetVerifier) (_verifier, _overruled) = (change.value, 0);
+        if (change.kind == Kind.SetGuardian) _guardian = address(uint160(change.value));
+    }
+
+    /// The other provers get a new challenge period for the proofs that the veto had stopped.
+    function _overrule(uint256 prover) private {
+        _check(_overruled == 0, "two provers of one verifier were overruled");
+        _overruled = 1 << prover;
+        if (_vetoes[prover] == 0) return;
+        uint64 reopenedUntil = uint64(block.timestamp + _terms[Term.ChallengePeriod]);
+        for (uint256 i = _vetoes[prover] - 1; i < _proofs.length; ++i) {
+            if (_proofs[i].payableAt < reopenedUntil) _proofs[i].payableAt = reopenedUntil;
         }
+
+        _vetoes[prover] = 0;
+        _count("vetoes overruled");
     }
 
     function _anyChange() private returns (Change memory change) {
@@ -116,6 +129,8 @@ abstract contract GovernanceActions is InvalidationActions {
             else change.value = uint128(_roll(change.term == Term.ShortChallengePeriod ? 3 * SLOT : 5000));
         } else if (change.kind == Kind.SetGuardian) {
             change.value = uint128(uint160(_oneIn(2) ? GUARDIAN : STRANGER));
+        } else if (change.kind == Kind.Overrule && _vetoes[0] + _vetoes[1] != 0) {
+            change.value = _vetoes[0] != 0 ? 0 : 1;
         } else {
             change.value = uint128(_roll(2));
         }

@@ -22,6 +22,7 @@ abstract contract L2Model is ValidatorActions {
     struct Deposit {
         uint8 user;
         bool isRefunded;
+        uint64 queuedAt;
         /// As the inbox has it: the low half is the wei that were paid.
         uint256 value;
     }
@@ -87,7 +88,7 @@ abstract contract L2Model is ValidatorActions {
 
         if (!_tryAs(_users[user], to, amount, data)) return;
         _check(!_isClosed, "a deposit was accepted after the end of the chain");
-        _deposits.push(Deposit(uint8(user), false, value));
+        _deposits.push(Deposit(uint8(user), false, uint64(block.timestamp), value));
         _deposited += amount;
         _count("deposits");
     }

@@ -83,7 +83,8 @@ abstract contract ValidatorActions is Deployment {
 
     /// Reports a validator, answers a report, or removes a validator that has not answered.
     function rollCall(bytes32 seed) external action(seed) {
-        uint256 v = _oneIn(2) ? (_epoch() / 4) % VALIDATORS : _roll(VALIDATORS);
+        // Most calls are about the same validator, so that a report and its removal meet.
+        uint256 v = _oneIn(4) ? _roll(VALIDATORS) : (_epoch() / 16 + 1) % VALIDATORS;
         address account = _validators[v].account;
         if (_oneIn(2) && _canSpareOne()) {
             if (_try(_rollup, abi.encodeCall(ValidatorModule.removeAbsent, (account)))) _count("absentees removed");
