@@ -61,7 +61,7 @@ public sealed class CheckpointRepairer(
         ContractCallOutcome outcome = await poster.PostAsync(
             publication with { ParentBlobsHash = below.Record.BlobsHash },
             new ReplacedCheckpoint(damaged.Checkpoint, tip.Record, below.Record),
-            damaged.Data is null ? validators : null,
+            complete.Lock.Data is null ? validators : null,
             cancellationToken).ConfigureAwait(false);
         switch (outcome)
         {

@@ -1,6 +1,8 @@
 using System.Collections.Immutable;
 using Cloud.Grains.Interfaces;
+using Cloud.Grains.Interfaces.Slots;
 using Cloud.Grains.Interfaces.Validators;
+using Cloud.Protocol.Committees;
 using Cloud.Protocol.Crypto;
 using Cloud.Protocol.Locks;
 using Cloud.Protocol.Messages;
@@ -85,14 +87,19 @@ internal sealed class ReplicaLocks(
             return _last = new LockedCheckpoint(locked, kept);
         }
 
-        CheckpointCertificate? certificate = (await grains.Slot(header.Slot).View().WaitAsync(cancellationToken).ConfigureAwait(false))?.Certificate;
+        SlotView? tally = await grains.Slot(header.Slot).View().WaitAsync(cancellationToken).ConfigureAwait(false);
+        CheckpointCertificate? certificate = tally?.Certificate;
         ReplicaView view = replica.View;
         ImmutableArray<ChunkProposal> chunks = [.. view.Recent.Where(block => block.Slot == header.Slot).Select(block => block.Proposal).OfType<ChunkProposal>().Take((int)header.Chunks).Select(view.Complete)];
         return certificate?.CheckpointHash == header.Hash && header.CommitsTo([.. chunks.Select(chunk => chunk.Header.Hash)])
             && await l1.PackAsync(new CheckpointPublication(header, certificate, chunks, DateTimeOffset.MinValue, DateTimeOffset.MaxValue), cancellationToken).ConfigureAwait(false)
                 is PackingOutcome.Packed packed
             && (named is null || named.VersionedHashes.SequenceEqual(packed.VersionedHashes))
-            ? _last = new LockedCheckpoint(locked, packed.Request.Payload.Blobs)
+            && (named is null && needsData
+                ? await NameBlobsAsync(locked, tally!.Proposal, new(packed.VersionedHashes), cancellationToken)
+                    .ConfigureAwait(false)
+                : locked) is { } complete
+            ? _last = new LockedCheckpoint(complete, packed.Request.Payload.Blobs)
             : null;
     }
 
@@ -137,5 +144,27 @@ internal sealed class ReplicaLocks(
             : unposted.FirstOrDefault(held => held.Checkpoint.Parent == tip && IsPostable(held));
     }
 
-    private bool IsPostable(LockCertificate held) => !needsData || held.Data is not null;
+    private bool IsPostable(LockCertificate held) =>
+        !needsData || held.Data is not null || replica.Options.Chain.Late is not null;
+
+    /// <summary>Has the voters repeat their votes with the blobs; null without a quorum.</summary>
+    /// <remarks>A lock from before <c>HoldsLocks</c> was switched on names none, but binds its voters now.</remarks>
+    private async Task<LockCertificate?> NameBlobsAsync(
+        LockCertificate locked, CheckpointProposal? proposal, LockedBlobs named, CancellationToken cancellationToken)
+    {
+        if (proposal?.Header != locked.Checkpoint
+            || l1.View?.State.Committees.GetValueOrDefault(clock.EpochOf(proposal.Header.Slot)) is not Committee voters)
+        {
+            return null;
+        }
+
+        AttestReply<CheckpointAttestation>[] replies = await Task
+            .WhenAll(voters.Members.Select(member => grains.Validator(member).Lock(proposal, named.VersionedHashes)))
+            .WaitAsync(cancellationToken).ConfigureAwait(false);
+        SignerSet signers = SignerSet.Of(
+            replies.Index().Where(static reply => reply.Item.Attestation?.Data is not null)
+                .Select(static reply => KeyValuePair.Create(reply.Index, reply.Item.Attestation!.Data!.Signature)),
+            voters.Quorum);
+        return signers.Count == voters.Quorum ? locked with { Data = new DataCertificate(named, signers) } : null;
+    }
 }

@@ -22,6 +22,8 @@ namespace Cloud.Host.Tests;
 [Trait("Category", "EndToEnd")]
 public sealed class DamagedCheckpointTests : IDisposable
 {
+    private const string RichKey = "0xac0974bec39a17e36ba4a6b4d238ff944bacb478cbed5efcae784d7bf4f2ff80";
+
     private static readonly Address FeeRecipient = Address.Parse("0x00000000000000000000000000000000000fee01");
 
     private readonly string _folder = Directory.CreateTempSubdirectory("damaged-").FullName;
@@ -68,6 +70,15 @@ public sealed class DamagedCheckpointTests : IDisposable
 
         Assert.Equal([SkipReason.UnreadableData, null], seen);
 
+        // The next one waits too, and anybody can post it with what the gateway hands out.
+        while ((target = await locked.FindNextAsync(_limit.Token)) is null
+            || host.Clock.GetUtcNow() < host.Replica.Timetable.Consensus.SlotStart(target.Checkpoint.Header.Slot))
+        {
+            await PollAsync();
+        }
+
+        Assert.Contains(target.Checkpoint.Header.Hash.ToString(), await PublishAsync(host), StringComparison.Ordinal);
+
         // The prover reads L1 and the blobs alone.
         L1Duties duties = host.Services.GetRequiredService<L1Duties>();
         while (duties.Followed.Block < header.FirstBlock)
@@ -79,6 +90,26 @@ public sealed class DamagedCheckpointTests : IDisposable
         Assert.Equal(FeeRecipient, header.FeeRecipient);
         Assert.True(host.Replica.SecondExecutions > 0);
         Assert.True(host.Replica.IsolatedExecutions >= 3 * header.Chunks);
+    }
+
+    /// <summary>Runs <c>cloud publish</c>, again while L1 has no block of the checkpoint's slot.</summary>
+    private async Task<string> PublishAsync(RollupHost host)
+    {
+        string program = Path.Combine(AppContext.BaseDirectory, "cloud.dll");
+        Dictionary<string, string?> key = new() { ["PRECONF_L1_KEY"] = RichKey };
+        string[] words =
+            [program, "publish", "--url", $"{host.Address}", "--l1", $"{host.L1Address}", "--data", _folder, "--json"];
+        while (true)
+        {
+            (int code, string output, string errors) = await Command.RunAsync(_folder, key, "dotnet", words);
+            if (!(output + errors).Contains("SlotNotOpen", StringComparison.Ordinal))
+            {
+                Assert.True(code == 0, errors);
+                return output;
+            }
+
+            await PollAsync();
+        }
     }
 
     private Task PollAsync() => Task.Delay(TimeSpan.FromMilliseconds(100), TimeProvider.System, _limit.Token);
@@ -131,7 +162,14 @@ public sealed class DamagedCheckpointTests : IDisposable
         new RollupHostOptions
         {
             DataFolder = _folder,
-            Plan = PreconfCloudOptions.Quick with { CommitteeSize = 4, Slot = TimeSpan.FromSeconds(6) },
+
+            // The window is long enough for the test to post in, and the node posts nothing late meanwhile.
+            Plan = PreconfCloudOptions.Quick with
+            {
+                CommitteeSize = 4,
+                Slot = TimeSpan.FromSeconds(6),
+                InclusionWindow = 40,
+            },
             Payer = LocalL1.Rich,
             OwnL1 = new DevNetL1(static _ => { }),
             Listen = "http://127.0.0.1:0",

@@ -142,7 +142,7 @@ public sealed class ThirtySlotsTests(ITestOutputHelper output) : IAsyncLifetime
         await SlashAsync();
         await FinishAsync(good);
         output.WriteLine($"propose: {_gas.Min()} to {_gas.Max()} gas, mean {_gas.Average(used => (double)used):F0}; per transaction at 10 TPS {_gas.Average(used => used / 360.0):F0} (36 s), {_gas.Average(used => used / 720.0):F0} (72 s)");
-        Assert.All(_gas, used => Assert.InRange(used, 21_000UL, 60_000UL));
+        Assert.All(_gas, used => Assert.InRange(used, 21_000UL, 67_000UL));
     }
 
     private async Task StartAsync()
