@@ -15,6 +15,7 @@ public static class RollupDigests
     private static readonly Hash256 Version = HashOf("1");
     private static readonly Hash256 RegistrationType = HashOf("ValidatorRegistration(address withdrawer)");
     private static readonly Hash256 PublicationType = HashOf("CheckpointPublication(uint64 slot,bytes32 payloadHash,bytes32 blobsHash)");
+    private static readonly Hash256 RollCallType = HashOf("RollCall(address validator,uint64 epoch)");
     private static readonly Hash256 ProofType = HashOf("EpochProof(bytes32 statement)");
 
     /// <summary>What a validator's key signs to register: consent to the withdrawer.</summary>
@@ -42,6 +43,10 @@ public static class RollupDigests
     /// <returns>The message whose Keccak-256 is signed.</returns>
     public static byte[] EpochProof(ulong l1ChainId, Address verifier, Hash256 statement) =>
         Message(l1ChainId, verifier, "EpochProof", new AbiTuple().Add(ProofType).Add(statement));
+
+    /// <summary>What a validator signs to report another one absent, or to answer a report against itself.</summary>
+    internal static byte[] RollCall(ulong chainId, Address rollup, Address validator, ulong epoch) =>
+        Message(chainId, rollup, "RollCall", new AbiTuple().Add(RollCallType).Add(validator).Add(epoch));
 
     private static byte[] Message(ulong chainId, Address contract, string kind, AbiTuple structure)
     {

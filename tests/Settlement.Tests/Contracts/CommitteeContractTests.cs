@@ -80,6 +80,43 @@ public sealed class CommitteeContractTests(Anvil anvil)
         await rollup.ProposeInAsync(5);
     }
 
+    [Theory]
+    [InlineData(2, 0)]
+    [InlineData(3, 3)]
+    public async Task After_one_of_four_has_left_only_version_3_still_draws_a_committee(int version, int members)
+    {
+        TestRollup rollup = await TestRollup.StartAsync(anvil, version: version);
+        Address leaver = Anvil.AddressOf(rollup.ValidatorKeys[1]);
+        await rollup.SendAsync(RollupCalls.RequestExit(leaver));
+        Address[] drawn = [.. Drawn(await rollup.SetUpAtAsync(4)).SelectMany(committee => committee.Members)];
+        Assert.Equal(members, drawn.Length);
+        Assert.DoesNotContain(leaver, drawn);
+
+        // It still serves the committees that were drawn with it.
+        Assert.Contains(leaver, rollup.CommitteeOf(8).Members);
+        Assert.Equal(version == 2, (await rollup.NumberAsync("committees", 3)).IsZero);
+    }
+
+    [Fact]
+    public async Task The_committee_shrinks_with_the_set_down_to_the_floor_and_grows_again()
+    {
+        TestRollup rollup = await TestRollup.StartAsync(anvil, committee: 5, change: p => p with { MinCommittee = 3 });
+        List<int> sizes = [];
+        for (ulong epoch = 1; epoch <= 3; epoch++)
+        {
+            await rollup.SendAsync(RollupCalls.RequestExit(Anvil.AddressOf(rollup.ValidatorKeys[(int)epoch])));
+            sizes.Add(Drawn(await rollup.SetUpAtAsync(epoch * 4)).Sum(committee => committee.Members.Length));
+        }
+
+        Assert.Equal([4, 3, 0], sizes);
+        await rollup.RegisterAsync(TestRollup.Key("late"));
+        Assert.Equal([3, 3], Drawn(await rollup.SetUpAtAsync(16)).Select(committee => committee.Members.Length));
+
+        // The smaller committee's checkpoint is posted, and proven with its quorum.
+        await rollup.ProposeInAsync(16);
+        await rollup.SendAsync(rollup.SubmitProof(1, rollup.Tip, null, await rollup.ProofAsync(1)));
+    }
+
     [Fact]
     public async Task Who_joins_in_an_epoch_is_not_drawn_in_it()
     {
@@ -92,4 +129,7 @@ public sealed class CommitteeContractTests(Anvil anvil)
         Assert.All(
             receipt.Logs.Select(RollupEvent.Read).OfType<RollupEvent.CommitteeDrawn>(), drawn => Assert.DoesNotContain(Anvil.AddressOf(late), drawn.Members));
     }
+
+    private static IEnumerable<RollupEvent.CommitteeDrawn> Drawn(L1Receipt receipt) =>
+        receipt.Logs.Select(RollupEvent.Read).OfType<RollupEvent.CommitteeDrawn>();
 }

@@ -1,6 +1,7 @@
 using Cloud.Protocol.Crypto;
 using Cloud.Protocol.Primitives;
 using Cloud.Settlement.Contracts;
+using Cloud.Settlement.Governance;
 using Cloud.Settlement.L1;
 using Cloud.Settlement.Tests.Support;
 
@@ -65,6 +66,40 @@ public sealed class RegistryTests(Anvil anvil)
         Assert.Equal(Status.None, await StatusAsync(rollup, key));
         await rollup.SendAsync(good, Ether);
         Assert.Equal(Status.Active, await StatusAsync(rollup, key));
+    }
+
+    [Theory]
+    [InlineData(2, true)]
+    [InlineData(3, false)]
+    public async Task A_stranger_with_the_stake_joins_version_2_but_not_version_3(int version, bool joins)
+    {
+        TestRollup rollup = await TestRollup.DeployAsync(anvil, committee: 1, version: version);
+        (byte[] payer, byte[] key) = (await StrangerAsync(), TestRollup.Key("new"));
+        Bytes registration = Registration(rollup, key, Anvil.Rich);
+        Assert.Equal(joins, (await anvil.SendAsync(payer, rollup.Address, registration, Ether)).Succeeded);
+        Assert.Equal(joins ? Status.Active : Status.None, await StatusAsync(rollup, key));
+    }
+
+    [Fact]
+    public async Task The_allow_list_takes_a_payer_or_a_validator_and_open_registration_takes_anybody()
+    {
+        TestRollup rollup = await TestRollup.DeployAsync(anvil, committee: 1);
+        Governing owner = await Governing.OfAsync(rollup);
+        byte[] payer = await StrangerAsync();
+        byte[][] keys = [.. Enumerable.Range(0, 3).Select(i => TestRollup.Key($"new {i}"))];
+        Assert.Equal(
+            $"NotAdmitted(payer: {Anvil.AddressOf(payer)}, validator: {Anvil.AddressOf(keys[0])})",
+            (await rollup.RevertAsync(Of(0), Ether, key: payer)).ToString());
+        await owner.ApplyAsync(new GovernedChange.SetAdmitted(Anvil.AddressOf(keys[0]), true));
+        await rollup.SendAsync(Of(0), Ether, key: payer);
+        await owner.ApplyAsync(new GovernedChange.SetAdmitted(Anvil.AddressOf(payer), true));
+        await rollup.SendAsync(Of(1), Ether, key: payer);
+        await owner.ApplyAsync(new GovernedChange.SetAdmitted(Anvil.AddressOf(payer), false));
+        Assert.Equal("NotAdmitted", (await rollup.RevertAsync(Of(2), Ether, key: payer)).Name);
+        await owner.ApplyAsync(new GovernedChange.SetTerm(RollupTerm.OpenRegistration, 1));
+        await rollup.SendAsync(Of(2), Ether, key: payer);
+
+        Bytes Of(int key) => Registration(rollup, keys[key], Anvil.Rich);
     }
 
     [Fact]
@@ -238,6 +273,13 @@ public sealed class RegistryTests(Anvil anvil)
         }
 
         return values;
+    }
+
+    private async Task<byte[]> StrangerAsync()
+    {
+        byte[] key = TestRollup.Key("stranger with a stake");
+        await anvil.SendAsync(Anvil.AddressOf(key), Bytes.Empty, Ether * 4UL);
+        return key;
     }
 
     private enum Status

@@ -1,0 +1,70 @@
+using Cloud.Protocol.Primitives;
+using static Cloud.Settlement.Governance.GovernanceText;
+
+namespace Cloud.Settlement.Governance;
+
+/// <summary>Finds changes that would fail at their execution. The governor itself schedules anything.</summary>
+/// <remarks>A simulation finds the others. These need the time of the execution, or deserve their figures.</remarks>
+public static class ChangeRules
+{
+    private const int MaxProvers = 256;
+
+    /// <summary>Checks a change that is to be scheduled now.</summary>
+    /// <returns>Cause and remedy; null where these rules allow it.</returns>
+    public static (string Cause, string Remedy)? Check(GovernedChange change, GovernanceState state)
+    {
+        ArgumentNullException.ThrowIfNull(state);
+        return change switch
+        {
+            GovernedChange.SetVerifier { Provers: { } provers } => Check(provers),
+            GovernedChange.SetTerm { Term: RollupTerm.ChallengePeriod } term => CheckChallenge(term.Value, state),
+            GovernedChange.SetFork fork => Check(fork.Fork, state),
+            _ => null,
+        };
+    }
+
+    /// <summary>The last Unix time at which a change of a fork can be executed.</summary>
+    public static ulong LastExecutionOf(L2Fork fork, GovernanceState state)
+    {
+        ArgumentNullException.ThrowIfNull(fork);
+        ArgumentNullException.ThrowIfNull(state);
+        ulong before = state.Forks.FirstOrDefault(known => known.Id == fork.Id)?.Time ?? ulong.MaxValue;
+        ulong first = Math.Min(before, fork.Time == 0 ? ulong.MaxValue : fork.Time);
+        return first - Math.Min(first, state.ExitTime);
+    }
+
+    private static (string, string)? Check(ProverSet set) =>
+        set.Provers.Length > MaxProvers || set.Provers.Contains(default)
+        || set.Provers.Distinct().Count() < set.Provers.Length
+            ? ($"the provers must be at most {MaxProvers} different addresses, none of them zero", "correct --prover")
+        : set.Threshold == 0 || set.Threshold > (ulong)set.Provers.Length
+            ? ($"the threshold is {set.Threshold}, and the number of provers is {set.Provers.Length}",
+                "give a threshold from 1 to the number of provers")
+        : null;
+
+    private static (string, string)? CheckChallenge(UInt256 period, GovernanceState state)
+    {
+        ulong longest = state.Delay - 1 - state.MaxPause - (state.ExitTime - state.ChallengePeriod);
+        return period <= longest ? null : (
+            $"with this challenge period an exit and a pause would outlast the governance delay, {Period(state.Delay)}",
+            $"give at most {longest}s, so that users can leave before a change");
+    }
+
+    private static (string, string)? Check(L2Fork fork, GovernanceState state)
+    {
+        // A tenth of the delay is left to get the signatures for both transactions, and to have them mined.
+        ulong execution = state.Time + state.Delay + (state.Delay / 10);
+        ulong earliest = execution + state.ExitTime;
+        L2Fork? before = state.Forks.FirstOrDefault(known => known.Id == fork.Id);
+        string remedy = $"give a time after {Time(earliest)}: the delay is {Period(state.Delay)}, and nodes get "
+            + $"{Period(state.ExitTime)} of notice after the execution";
+        return before?.Time < earliest
+                ? ($"the fork {fork.Name} at {Time(before.Time)} is too close, or past, and can no longer be changed",
+                    "schedule a later fork under another name")
+            : fork.Time == 0
+                ? before is null ? ($"there is no fork {fork.Name} to cancel", "cloud govern show lists them") : null
+            : fork.Time <= state.Time ? ($"the fork time {Time(fork.Time)} is in the past", remedy)
+            : fork.Time < earliest ? ($"the fork time {Time(fork.Time)} is too close to the execution", remedy)
+            : null;
+    }
+}

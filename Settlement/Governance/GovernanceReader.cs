@@ -1,0 +1,158 @@
+using System.Collections.Immutable;
+using Cloud.Protocol.Primitives;
+using Cloud.Settlement.Contracts;
+using Cloud.Settlement.L1;
+
+namespace Cloud.Settlement.Governance;
+
+/// <summary>Reads a rollup's governance by calls, never by logs, so that the cost does not grow with its age.</summary>
+/// <param name="client">L1.</param>
+/// <param name="rollup">The rollup contract.</param>
+public sealed class GovernanceReader(IL1Client client, Address rollup)
+{
+    /// <summary>The first version of the contract that has governance.</summary>
+    internal const ulong FirstVersion = 3;
+
+    /// <summary>Reads the state as of L1's newest block.</summary>
+    /// <returns>The state; null for contract versions 1 and 2, which never change.</returns>
+    public async Task<L1Result<GovernanceState?>> ReadAsync(CancellationToken cancellationToken = default)
+    {
+        _ = (await client.GetBlockAsync(BlockTag.Latest, cancellationToken).ConfigureAwait(false))
+            .TryGet(out L1Block? head, out L1Failure? failure);
+        if (head is null)
+        {
+            return new L1Result<GovernanceState?>.Failed(failure ?? new L1Failure.Unavailable("L1 has no block."));
+        }
+
+        PinnedViews views = new(client, rollup, BlockTag.Of(head.Number), cancellationToken);
+        if (await views.NumberAsync("VERSION").ConfigureAwait(false) < FirstVersion)
+        {
+            return views.Result<GovernanceState?>(null);
+        }
+
+        GovernanceState state = Roles(await views.CallAsync(RollupCalls.Query("governance")).ConfigureAwait(false));
+        Bytes owner = await views.CallAsync(state.Calls.ToGovernor("owner", new AbiTuple())).ConfigureAwait(false);
+        return views.Result<GovernanceState?>(state with
+        {
+            Block = head.Number,
+            Time = head.Timestamp,
+            Owner = new AbiReader(owner.Span).Address(),
+            ExitTime = await views.NumberAsync("exitTime").ConfigureAwait(false),
+            ChallengePeriod = await views.NumberAsync("term", (ulong)RollupTerm.ChallengePeriod).ConfigureAwait(false),
+            Forks = Forks(views, await views.CallAsync(RollupCalls.Query("forks")).ConfigureAwait(false)),
+            Scheduled = await ReadScheduledAsync(views, state.Calls).ConfigureAwait(false),
+        });
+    }
+
+    /// <summary>Reads terms, provers and vetoes.</summary>
+    /// <param name="block">Number of a recent L1 block.</param>
+    /// <param name="cancellationToken">Ends the wait.</param>
+    public async Task<L1Result<GovernanceDetails>> ReadDetailsAsync(
+        ulong block, CancellationToken cancellationToken = default)
+    {
+        PinnedViews views = new(client, rollup, BlockTag.Of(block), cancellationToken);
+        Dictionary<RollupTerm, UInt256> terms = [];
+        foreach (RollupTerm term in Enum.GetValues<RollupTerm>())
+        {
+            Bytes value = await views.CallAsync(RollupCalls.Query("term", (ulong)term)).ConfigureAwait(false);
+            terms[term] = new AbiReader(value.Span).UInt256();
+        }
+
+        Bytes word = await views.CallAsync(RollupCalls.Query("verifier")).ConfigureAwait(false);
+        Address verifier = new AbiReader(word.Span).Address();
+        return views.Result(new GovernanceDetails(
+            terms.ToImmutableSortedDictionary(),
+            verifier,
+            await ReadProversAsync(views, verifier).ConfigureAwait(false),
+            Vetoes(views, await views.CallAsync(RollupCalls.Query("vetoes")).ConfigureAwait(false)),
+            await views.NumberAsync("usersCanLeave").ConfigureAwait(false) == 1));
+    }
+
+    private static async Task<ImmutableArray<ScheduledChange>> ReadScheduledAsync(
+        PinnedViews views, GovernanceCalls calls)
+    {
+        Bytes answer = await views.CallAsync(calls.ToGovernor("scheduled", new AbiTuple())).ConfigureAwait(false);
+        AbiArray entries = ArrayAt(views, answer, 1);
+        List<ScheduledChange> scheduled = [];
+        for (int i = 0; i < entries.Count; i++)
+        {
+            ScheduledChange entry = Entry(views, entries.Dynamic(i), calls);
+            if (entry.Changes is [GovernedChange.SetVerifier change])
+            {
+                ProverSet? provers = await ReadProversAsync(views, change.Verifier).ConfigureAwait(false);
+                entry = entry with { Changes = [change with { Provers = provers }] };
+            }
+
+            scheduled.Add(entry);
+        }
+
+        return [.. scheduled.OrderBy(static entry => entry.ReadyAt)];
+    }
+
+    private static async Task<ProverSet?> ReadProversAsync(PinnedViews views, Address verifier)
+    {
+        Bytes list = await views.TryCallAsync(Query("allProvers")).ConfigureAwait(false);
+        Bytes threshold = await views.TryCallAsync(Query("threshold")).ConfigureAwait(false);
+        return new AbiReader(list.Span).Addresses() is { IsEmpty: false } provers
+            ? new ProverSet(provers, new AbiReader(threshold.Span).UInt64())
+            : null;
+
+        L1Call Query(string function) => new(verifier, ContractArtifact.AttestedVerifier.Selector(function));
+    }
+
+    private static ScheduledChange Entry(PinnedViews views, Bytes entry, GovernanceCalls calls)
+    {
+        AbiReader reader = new(entry.Span);
+        (Address target, ulong readyAt, Hash256 salt) = (reader.Address(), reader.UInt64(), reader.Hash());
+        L1Call call = new(target, reader.Bytes());
+        views.Expect(!reader.Failed);
+        return new ScheduledChange(GovernanceCalls.IdOf(call, salt), call, salt, readyAt, calls.Decode(call));
+    }
+
+    private static ImmutableArray<L2Fork> Forks(PinnedViews views, Bytes answer)
+    {
+        AbiArray array = ArrayAt(views, answer, 0);
+        AbiReader reader = new(array.Elements.Span);
+        List<L2Fork> forks = [];
+        for (int i = 0; i < array.Count; i++)
+        {
+            forks.Add(new L2Fork(reader.Hash(), reader.UInt64()));
+        }
+
+        views.Expect(!reader.Failed);
+        return [.. forks.OrderBy(static fork => fork.Time)];
+    }
+
+    private static ImmutableArray<(Address, ulong, ulong)> Vetoes(PinnedViews views, Bytes answer)
+    {
+        AbiReader numbers = new(ArrayAt(views, answer, 1).Elements.Span);
+        AbiReader times = new(ArrayAt(views, answer, 2).Elements.Span);
+        List<(Address, ulong, ulong)> vetoes = [];
+        foreach (Address verifier in new AbiReader(answer.Span).Addresses())
+        {
+            vetoes.Add((verifier, numbers.UInt64(), times.UInt64()));
+        }
+
+        return [.. vetoes];
+    }
+
+    private static AbiArray ArrayAt(PinnedViews views, Bytes answer, int place)
+    {
+        AbiArray? array = AbiArray.At(answer, place);
+        views.Expect(array is not null);
+        return array ?? default;
+    }
+
+    private GovernanceState Roles(Bytes answer)
+    {
+        AbiReader reader = new(answer.Span);
+        return new GovernanceState
+        {
+            Calls = new GovernanceCalls(rollup, reader.Address()),
+            Delay = reader.UInt64(),
+            Guardian = reader.Address(),
+            MaxPause = reader.UInt64(),
+            PausedUntil = reader.UInt64(),
+        };
+    }
+}

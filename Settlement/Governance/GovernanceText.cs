@@ -1,0 +1,49 @@
+using System.Text.Json;
+using Cloud.Protocol.Inputs;
+using Cloud.Protocol.Primitives;
+using static System.FormattableString;
+
+namespace Cloud.Settlement.Governance;
+
+/// <summary>Governed values as people read them. The owner chooses them, so any number must be printable.</summary>
+public static class GovernanceText
+{
+    private static readonly (ulong Seconds, string Unit)[] Units = [(86_400, "d"), (3600, "h"), (60, "m"), (1, "s")];
+
+    /// <summary>A term's name on the command line, such as <c>min-committee</c>.</summary>
+    public static string NameOf(RollupTerm term) => JsonNamingPolicy.KebabCaseLower.ConvertName(term.ToString());
+
+    /// <summary>A term's value with its unit.</summary>
+    public static string ValueOf(RollupTerm term, UInt256 value) => term switch
+    {
+        RollupTerm.Stake => EtherAmount.Text(value),
+        RollupTerm.OpenRegistration when value <= UInt256.One => value.IsZero ? "off" : "on",
+        >= RollupTerm.EquivocationPenalty and <= RollupTerm.ReporterReward => $"{value} basis points",
+        _ when IsPeriod(term) && value.IsUInt64 => Period((ulong)value),
+        _ => value.ToString(),
+    };
+
+    /// <summary>Whether a term counts seconds.</summary>
+    public static bool IsPeriod(RollupTerm term) =>
+        term is RollupTerm.AbsenceWindow or RollupTerm.ChallengePeriod or RollupTerm.ShortChallengePeriod;
+
+    /// <summary>A number of seconds, such as <c>3d 2h</c>.</summary>
+    public static string Period(ulong seconds)
+    {
+        List<string> parts = [];
+        foreach ((ulong length, string unit) in Units.Where(unit => seconds >= unit.Seconds))
+        {
+            parts.Add(Invariant($"{seconds / length}{unit}"));
+            seconds %= length;
+        }
+
+        return parts.Count == 0 ? "0s" : string.Join(' ', parts);
+    }
+
+    /// <summary>A Unix time in UTC, such as <c>2027-01-31T12:00:00Z</c>.</summary>
+    public static string Time(ulong time) => Invariant($"{Instant(time):s}Z");
+
+    /// <summary>A Unix time; the end of the year 9999 for a later one.</summary>
+    public static DateTimeOffset Instant(ulong time) =>
+        DateTimeOffset.FromUnixTimeSeconds((long)Math.Min(time, (ulong)DateTimeOffset.MaxValue.ToUnixTimeSeconds()));
+}

@@ -1,0 +1,86 @@
+using Cloud.Execution.Processing;
+using Cloud.Protocol.Primitives;
+using Cloud.Settlement.L1;
+using Cloud.Storage;
+
+namespace Cloud.Settlement.Governance;
+
+/// <summary>Keeps what was last read of a rollup's governance, and the L2's rules by it. Thread-safe.</summary>
+public sealed class GovernanceWatch
+{
+    /// <summary>L1 blocks between two readings of a process that runs for long.</summary>
+    public const int PollInL1Blocks = 10;
+
+    private readonly GovernanceReader _reader;
+    private readonly ChainConfig _genesis;
+    private readonly string? _file;
+    private readonly Lock _gate = new();
+    private volatile ForkSchedule _schedule;
+    private volatile GovernanceState? _state;
+
+    // An endpoint that is still syncing shows an older state, in which a fork may be missing.
+    private ulong _readAt;
+
+    /// <summary>Makes a watch. Until it has read L1, its schedule allows no new block.</summary>
+    /// <param name="client">L1.</param>
+    /// <param name="rollup">The rollup contract.</param>
+    /// <param name="genesis">The rules of the genesis file.</param>
+    /// <param name="file">Keeps the forks, so that stored blocks have their rules without L1; null for none.</param>
+    /// <exception cref="StorageException">The file cannot be read.</exception>
+    public GovernanceWatch(IL1Client client, Address rollup, ChainConfig genesis, string? file = null)
+    {
+        (_reader, _genesis, _file) = (new GovernanceReader(client, rollup), genesis, file);
+        ForkFile stored = file is null ? ForkFile.None : ForkFile.Read(file);
+        _schedule = new ForkSchedule(genesis, stored.Forks, fixedUntil: 0);
+        _readAt = stored.ReadAt;
+    }
+
+    /// <summary>The L2's rules.</summary>
+    public ForkSchedule Schedule => _schedule;
+
+    /// <summary>The last reading; null before the first, and where <see cref="IsImmutable"/>.</summary>
+    public GovernanceState? State => _state;
+
+    /// <summary>Whether the contract was found to be of version 1 or 2, which never change.</summary>
+    public bool IsImmutable => _schedule.FixedUntil == ulong.MaxValue;
+
+    /// <summary>Reads L1 again.</summary>
+    /// <returns>Why the last reading stays; null on success.</returns>
+    /// <exception cref="StorageException">The file cannot be written.</exception>
+    public async Task<L1Failure?> RefreshAsync(CancellationToken cancellationToken = default)
+    {
+        if (!(await _reader.ReadAsync(cancellationToken).ConfigureAwait(false))
+            .TryGet(out GovernanceState? state, out L1Failure? failure))
+        {
+            return failure;
+        }
+
+        lock (_gate)
+        {
+            if (state is null)
+            {
+                _schedule = new ForkSchedule(_genesis, [], ulong.MaxValue);
+            }
+            else if (state.Time >= _readAt)
+            {
+                // First the file: no block may reach the journal under rules that a restart would not find.
+                if (_file is not null && !state.Forks.SequenceEqual(_schedule.Forks))
+                {
+                    new ForkFile(state.Time, state.Forks).Write(_file);
+                }
+
+                (_state, _readAt) = (state, state.Time);
+                _schedule = new ForkSchedule(_genesis, state.Forks, state.ForksFixedUntil);
+            }
+        }
+
+        return null;
+    }
+
+    /// <summary>Like <see cref="ForkSchedule.FindObstacle"/>, but reads L1 where the schedule ends too early.</summary>
+    public async Task<string?> FindObstacleAsync(ulong timestamp, CancellationToken cancellationToken = default) =>
+        Schedule.FindObstacle(timestamp) is null ? null
+        : timestamp >= Schedule.FixedUntil && await RefreshAsync(cancellationToken).ConfigureAwait(false) is { } failure
+            ? $"The L2's fork schedule cannot be read: {failure.Message}"
+            : Schedule.FindObstacle(timestamp);
+}

@@ -1,0 +1,67 @@
+using Cloud.Protocol.Primitives;
+
+namespace Cloud.Settlement.Governance;
+
+/// <summary>One thing that a rollup's owner can change, after the delay.</summary>
+public abstract record GovernedChange
+{
+    private GovernedChange()
+    {
+    }
+
+    /// <summary>What it does, in one sentence.</summary>
+    public string Describe() => this switch
+    {
+        SetTerm c => $"The term {GovernanceText.NameOf(c.Term)} becomes {GovernanceText.ValueOf(c.Term, c.Value)}.",
+        SetVerifier { Provers: { } set } c when set.Verifier == c.Verifier =>
+            $"A proof needs {set}, by the verifier {c.Verifier}.",
+        SetVerifier c => $"The contract {c.Verifier} judges proofs; this release cannot vouch for its code.",
+        SetAdmitted { IsAdmitted: true } c => $"{c.Account} joins the allow-list for validators.",
+        SetAdmitted c => $"{c.Account} leaves the allow-list for validators.",
+        SetGuardian { Guardian.IsZero: true } => "Nobody can pause payouts any more.",
+        SetGuardian c => $"{c.Guardian} becomes the guardian.",
+        SetOwner { Owner.IsZero: true } => "The owner renounces: nobody can schedule a change again.",
+        SetOwner c => $"{c.Owner} becomes the owner.",
+        SetFork { Fork.Time: 0 } c => $"The fork {c.Fork.Name} is cancelled.",
+        SetFork c => $"The L2 switches to the rules of {c.Fork.Name} at {GovernanceText.Time(c.Fork.Time)}.",
+        Overrule c => $"The verifier {c.Verifier} loses its veto, and the right to another.",
+        UpgradeCore c => $"The rollup's code becomes that at {c.Code}{Then(c.FirstCall)}.",
+        UpgradePortal c => $"The portal's code becomes that at {c.Code}{Then(c.FirstCall)}.",
+        Other c => $"The governor calls {c.Target} with data that this release cannot read.",
+        _ => throw new InvalidOperationException("A change of an unknown kind."),
+    };
+
+    private static string Then(Bytes firstCall) => firstCall.IsEmpty ? "" : ", and a call runs on it at once";
+
+    /// <summary>Changes a term.</summary>
+    public sealed record SetTerm(RollupTerm Term, UInt256 Value) : GovernedChange;
+
+    /// <summary>Replaces the contract that judges proofs, and with it the provers.</summary>
+    /// <param name="Verifier">The contract.</param>
+    /// <param name="Provers">The provers that it names; null where that is not known.</param>
+    public sealed record SetVerifier(Address Verifier, ProverSet? Provers = null) : GovernedChange;
+
+    /// <summary>Changes the allow-list of those who may register a validator.</summary>
+    public sealed record SetAdmitted(Address Account, bool IsAdmitted) : GovernedChange;
+
+    /// <summary>Replaces the guardian; zero for nobody.</summary>
+    public sealed record SetGuardian(Address Guardian) : GovernedChange;
+
+    /// <summary>Replaces the owner; zero renounces.</summary>
+    public sealed record SetOwner(Address Owner) : GovernedChange;
+
+    /// <summary>Schedules or moves a fork; the time zero cancels it.</summary>
+    public sealed record SetFork(L2Fork Fork) : GovernedChange;
+
+    /// <summary>Lifts a verifier's veto, and takes its right to another.</summary>
+    public sealed record Overrule(Address Verifier) : GovernedChange;
+
+    /// <summary>Replaces the core and its modules.</summary>
+    public sealed record UpgradeCore(Address Code, Bytes FirstCall) : GovernedChange;
+
+    /// <summary>Replaces the portal's code.</summary>
+    public sealed record UpgradePortal(Address Code, Bytes FirstCall) : GovernedChange;
+
+    /// <summary>Any other call of the governor.</summary>
+    public sealed record Other(Address Target, Bytes Data) : GovernedChange;
+}

@@ -1,0 +1,22 @@
+using Cloud.Protocol.Primitives;
+using Cloud.Settlement.Contracts;
+using Cloud.Settlement.Governance;
+using Cloud.Settlement.L1;
+
+namespace Cloud.Settlement.Keeping;
+
+/// <summary>The roll call of one validator, as the contract keeps it.</summary>
+/// <param name="IsReported">Whether it has yet to answer a report.</param>
+/// <param name="Since">Unix seconds of its last report or answer; zero for none.</param>
+public sealed record AbsenceRecord(bool IsReported, ulong Since)
+{
+    /// <summary>Reads it from L1's newest block.</summary>
+    public static async Task<L1Result<AbsenceRecord>> ReadAsync(
+        IL1Client client, Address rollup, Address validator, CancellationToken cancellationToken = default)
+    {
+        PinnedViews views = new(client, rollup, BlockTag.Latest, cancellationToken);
+        Bytes answer = await views.CallAsync(RollupCalls.Query("absence", validator)).ConfigureAwait(false);
+        AbiReader reader = new(answer.Span);
+        return views.Result(new AbsenceRecord(reader.Boolean(), reader.UInt64()));
+    }
+}

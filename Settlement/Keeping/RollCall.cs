@@ -1,0 +1,89 @@
+using Cloud.Protocol.Primitives;
+using Cloud.Settlement.Contracts;
+using Cloud.Settlement.Deployment;
+using Cloud.Settlement.Keys;
+using Cloud.Settlement.L1;
+
+namespace Cloud.Settlement.Keeping;
+
+/// <summary>Answers reports against this installation's validators, and has absent strangers removed.</summary>
+/// <param name="sender">Sends the steps.</param>
+/// <param name="client">L1.</param>
+/// <param name="rollup">The rollup contract.</param>
+/// <param name="attendance">Who takes part.</param>
+public sealed class RollCall(RollCallSender sender, IL1Client client, Address rollup, AttendanceStreaks attendance)
+{
+    /// <summary>Does what is due. The contract refuses a step that is early or done, which costs nothing.</summary>
+    /// <param name="keys">The validators' keys in this process.</param>
+    /// <param name="own">This installation's validators, with or without a key here.</param>
+    /// <param name="reports">Whether absent validators of others are reported and removed.</param>
+    /// <param name="cancellationToken">Ends the wait.</param>
+    /// <returns>The steps that were sent or failed.</returns>
+    public async Task<IReadOnlyList<(string Step, Address Validator, ContractCallOutcome Outcome)>> StepAsync(
+        IReadOnlyList<IL1Signer> keys, IReadOnlySet<Address> own, bool reports, CancellationToken cancellationToken)
+    {
+        ArgumentNullException.ThrowIfNull(own);
+        List<(string Step, Address Validator, ContractCallOutcome Outcome)> steps = [];
+        IL1Signer[] present = [.. keys.Where(key => !attendance.IsAbsent(key.Address))];
+        try
+        {
+            foreach (IL1Signer key in present)
+            {
+                if (await IsReportedAsync(key.Address, cancellationToken))
+                {
+                    steps.Add(("answer", key.Address, await sender.SignAsync(key.Address, key, cancellationToken)));
+                }
+            }
+
+            Address[] strangers = reports ? [.. attendance.Absent.Where(member => !own.Contains(member))] : [];
+            if (strangers.Length > 0)
+            {
+                await CallAsync(strangers);
+            }
+        }
+        catch (IOException exception)
+        {
+            steps.Add(("reading", rollup, new ContractCallOutcome.Delayed(exception.Message)));
+        }
+
+        steps.RemoveAll(static step => step.Outcome is ContractCallOutcome.Refused);
+        return steps;
+
+        async Task CallAsync(Address[] strangers)
+        {
+            List<RegisteredValidator> ours = [];
+            foreach (Address validator in own)
+            {
+                ours.Add(Require(await RegisteredValidator.ReadAsync(client, rollup, validator, cancellationToken)));
+            }
+
+            IL1Signer? witness = present.FirstOrDefault(
+                key => ours.Exists(our => our.Address == key.Address && our.Status == RegistrationStatus.Active));
+            foreach (Address stranger in strangers)
+            {
+                RegisteredValidator found =
+                    Require(await RegisteredValidator.ReadAsync(client, rollup, stranger, cancellationToken));
+
+                // With one of our withdrawers it is ours too: its key has not reached this silo, or was lost here.
+                if (found.Status != RegistrationStatus.Active || ours.Exists(our => our.Withdrawer == found.Withdrawer))
+                {
+                    attendance.Forget(stranger);
+                }
+                else if (await IsReportedAsync(stranger, cancellationToken))
+                {
+                    steps.Add(("removal", stranger, await sender.RemoveAsync(stranger, cancellationToken)));
+                }
+                else if (witness is not null)
+                {
+                    steps.Add(("report", stranger, await sender.SignAsync(stranger, witness, cancellationToken)));
+                }
+            }
+        }
+    }
+
+    private static T Require<T>(L1Result<T> result) =>
+        result.TryGet(out T? value, out L1Failure? failure) ? value : throw new IOException(failure.Message);
+
+    private async Task<bool> IsReportedAsync(Address validator, CancellationToken cancellationToken) =>
+        Require(await AbsenceRecord.ReadAsync(client, rollup, validator, cancellationToken)).IsReported;
+}

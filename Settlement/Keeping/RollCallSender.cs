@@ -1,0 +1,59 @@
+using Cloud.Protocol.Primitives;
+using Cloud.Settlement.Contracts;
+using Cloud.Settlement.Deployment;
+using Cloud.Settlement.Governance;
+using Cloud.Settlement.Keys;
+using Cloud.Settlement.L1;
+
+namespace Cloud.Settlement.Keeping;
+
+/// <summary>Sends the steps of a roll call (contracts/src/ValidatorModule.sol). Each is simulated first.</summary>
+/// <param name="payer">Pays for gas; any key.</param>
+/// <param name="client">L1.</param>
+/// <param name="rollup">The rollup contract, of version 3 or later.</param>
+/// <param name="chainId">The L2's chain id.</param>
+public sealed class RollCallSender(L1Sender payer, IL1Client client, Address rollup, ulong chainId)
+{
+    private readonly ContractCaller _caller = new(payer, client, rollup);
+
+    /// <summary>Reads the time in which a validator can answer a report.</summary>
+    public async Task<L1Result<TimeSpan>> ReadWindowAsync(CancellationToken cancellationToken = default)
+    {
+        PinnedViews views = new(client, rollup, BlockTag.Latest, cancellationToken);
+        ulong seconds = await views.NumberAsync("term", (ulong)RollupTerm.AbsenceWindow).ConfigureAwait(false);
+        return views.Result(TimeSpan.FromSeconds(Math.Min(seconds, uint.MaxValue)));
+    }
+
+    /// <summary>Reports a validator absent, or with its own key answers such a report.</summary>
+    /// <param name="validator">The validator.</param>
+    /// <param name="key">Its own key for an answer, that of another active validator for a report.</param>
+    /// <param name="cancellationToken">Ends the wait.</param>
+    public async Task<ContractCallOutcome> SignAsync(
+        Address validator, IL1Signer key, CancellationToken cancellationToken = default)
+    {
+        ArgumentNullException.ThrowIfNull(key);
+        PinnedViews views = new(client, rollup, BlockTag.Latest, cancellationToken);
+        if (!views.Result(await views.NumberAsync("currentEpoch").ConfigureAwait(false))
+            .TryGet(out ulong epoch, out L1Failure? failure))
+        {
+            return new ContractCallOutcome.Delayed(failure.Message);
+        }
+
+        SigningOutcome outcome = await key
+            .SignAsync(RollupDigests.RollCall(chainId, rollup, validator, epoch), cancellationToken)
+            .ConfigureAwait(false);
+        return outcome is SigningOutcome.Signed signed
+            ? await _caller
+                .SendAsync(RollCall(validator, epoch, CompactSignature.From(signed.Signature)), null, cancellationToken)
+                .ConfigureAwait(false)
+            : new ContractCallOutcome.Delayed(((SigningOutcome.Failed)outcome).Message);
+    }
+
+    /// <summary>Begins the exit of a validator that has not answered in time. It keeps its stake.</summary>
+    public Task<ContractCallOutcome> RemoveAsync(Address validator, CancellationToken cancellationToken = default) =>
+        _caller.SendAsync(RollupCalls.Query("removeAbsent", validator), null, cancellationToken);
+
+    internal static Bytes RollCall(Address validator, ulong epoch, CompactSignature signature) =>
+        new AbiTuple().Add(validator).Add(epoch).Add(signature.R).Add(signature.Vs)
+            .EncodeCall(ContractArtifact.Rollup.Selector("rollCall").Span);
+}

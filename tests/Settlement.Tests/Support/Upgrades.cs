@@ -1,0 +1,30 @@
+using Cloud.Protocol.Primitives;
+using Cloud.Settlement.Contracts;
+using Cloud.Settlement.L1;
+
+namespace Cloud.Settlement.Tests.Support;
+
+/// <summary>New code for a test rollup: this release's, with other fixed parameters.</summary>
+internal static class Upgrades
+{
+    public static Task<Address> DeployCoreAsync(TestRollup rollup, RollupParameters parameters) =>
+        DeployAsync(rollup, parameters, RollupPart.ValidatorModule, RollupPart.Core);
+
+    public static Task<Address> DeployPortalAsync(TestRollup rollup, RollupParameters parameters) =>
+        DeployAsync(rollup, parameters, RollupPart.PortalCode, RollupPart.PortalCode);
+
+    private static async Task<Address> DeployAsync(
+        TestRollup rollup, RollupParameters parameters, RollupPart first, RollupPart last)
+    {
+        RollupContracts contracts = rollup.Contracts;
+        foreach (RollupPart part in RollupContracts.Order.Where(part => part >= first && part <= last))
+        {
+            (Address? to, Bytes data) = contracts.Creation(part, parameters);
+            L1Receipt receipt = await rollup.Anvil.SendAsync(to, data);
+            Assert.True(receipt.Succeeded, $"{part} was not deployed");
+            contracts = contracts.With(part, receipt);
+        }
+
+        return contracts.Addresses[last];
+    }
+}
