@@ -43,6 +43,7 @@ internal static class CloudCommand
             WithdrawCommand.Create(terminal),
             ClaimCommand.Create(terminal),
             ValidatorCommand.Create(terminal),
+            GovernCommand.Create(terminal),
             BackupCommand.CreateBackup(terminal),
             BackupCommand.CreateRestore(terminal),
             SnapshotCommand.Create(terminal),

@@ -1,0 +1,85 @@
+using System.CommandLine;
+using System.CommandLine.Parsing;
+using Cloud.Cli.Funds;
+using Cloud.Cli.Governance;
+using Cloud.Protocol.Primitives;
+using Cloud.Settlement.Governance;
+
+namespace Cloud.Cli.Commands;
+
+/// <summary><c>cloud govern</c>: the changes that a rollup's owner makes, and its guardian's pause.</summary>
+internal static class GovernCommand
+{
+    /// <summary>Makes the command.</summary>
+    public static Command Create(Terminal terminal) => new(
+        "govern", "Shows, schedules, cancels and executes changes of a rollup, and pauses its payouts.")
+    {
+        Show(terminal),
+        ScheduleCommand.Create(terminal),
+        WithId(terminal, "cancel", "Cancels a scheduled change, by the owner.", static (all, id) => all.Cancel(id)),
+        WithId(
+            terminal,
+            "execute",
+            "Executes a change whose delay is over. Any key may pay for it.",
+            static (all, id) => all.Execute(id)),
+        new GovernOptions(terminal).Sending(
+            "pause",
+            "Stops all payouts on L1 for a limited time, by the guardian. The chain and its deposits go on.",
+            static (_, all, _) => Task.FromResult(all.Pause())),
+        new GovernOptions(terminal).Sending(
+            "unpause", "Ends a pause early, by the guardian.", static (_, all, _) => Task.FromResult(all.Unpause())),
+    };
+
+    private static Command Show(Terminal terminal)
+    {
+        GovernOptions options = new(terminal);
+        Command command = options.Reading(
+            "show",
+            "Shows owner, delay, guardian, pause, provers, terms, forks, vetoes and scheduled changes. "
+                + "Exit code 2: they cannot be read.");
+        command.SetAction((arguments, token) => options.ReadAsync(
+            arguments,
+            async (rollup, state) =>
+            {
+                GovernanceDetails details = rollup.L1.Require(
+                    await new GovernanceReader(rollup.L1.Client, rollup.Address).ReadDetailsAsync(state.Block, token));
+                if (arguments.GetValue(options.Json))
+                {
+                    terminal.Json(GovernReport.Document(state, details));
+                }
+                else
+                {
+                    GovernReport.Lines(state, details).ToList().ForEach(terminal.Say);
+                }
+
+                return CloudCommand.Right;
+            },
+            token));
+        return command;
+    }
+
+    private static Command WithId(
+        Terminal terminal, string name, string description, Func<GovernActions, Hash256, Checked<GovernAction>> plan)
+    {
+        Argument<Hash256> id = new("id")
+        {
+            Description = "The change's id, as schedule and show print it",
+            Arity = ArgumentArity.ExactlyOne,
+            CustomParser = ReadId,
+        };
+        Command command = new GovernOptions(terminal).Sending(
+            name, description, (arguments, all, _) => Task.FromResult(plan(all, arguments.GetValue(id))));
+        command.Arguments.Add(id);
+        return command;
+    }
+
+    private static Hash256 ReadId(ArgumentResult result)
+    {
+        if (!Hash256.TryParse(result.Tokens[0].Value, null, out Hash256 id))
+        {
+            result.AddError($"id is '{result.Tokens[0].Value}'; it is 0x and 64 hex digits.");
+        }
+
+        return id;
+    }
+}

@@ -1,0 +1,180 @@
+using System.CommandLine;
+using System.CommandLine.Parsing;
+using Cloud.Cli.CommandLine;
+using Cloud.Cli.Funds;
+using Cloud.Cli.Governance;
+using Cloud.Protocol.Primitives;
+using Cloud.Settlement.Governance;
+
+namespace Cloud.Cli.Commands;
+
+/// <summary><c>cloud govern schedule</c>: one form for each kind of change.</summary>
+internal static class ScheduleCommand
+{
+    /// <summary>Makes the command.</summary>
+    public static Command Create(Terminal terminal) => new(
+        "schedule", "Schedules a change, by the owner. Anyone can execute it after the governance delay.")
+    {
+        Provers(terminal),
+        Term(terminal),
+        Fork(terminal),
+        ForAccount(
+            terminal,
+            "allow",
+            "Puts a payer or a validator on the allow-list for registrations.",
+            static account => new GovernedChange.SetAdmitted(account, IsAdmitted: true)),
+        ForAccount(
+            terminal,
+            "disallow",
+            "Takes an account off the allow-list. Registered validators stay.",
+            static account => new GovernedChange.SetAdmitted(account, IsAdmitted: false)),
+        ForAccount(
+            terminal, "guardian", "Replaces the guardian.", static account => new GovernedChange.SetGuardian(account)),
+        Form(terminal, "no-guardian", "Removes the guardian.", static _ => new GovernedChange.SetGuardian(default)),
+        ForAccount(terminal, "owner", "Replaces the owner.", static account => new GovernedChange.SetOwner(account)),
+        Form(
+            terminal,
+            "renounce",
+            "Removes the owner for ever: not even a lost prover can be replaced after it.",
+            static _ => new GovernedChange.SetOwner(default)),
+        ForAccount(
+            terminal,
+            "overrule",
+            "Lifts a prover's veto, and takes its right to another.",
+            static account => new GovernedChange.Overrule(account)),
+        Upgrade(terminal, "core", static (code, call) => new GovernedChange.UpgradeCore(code, call)),
+        Upgrade(terminal, "portal", static (code, call) => new GovernedChange.UpgradePortal(code, call)),
+    };
+
+    private static Command Provers(Terminal terminal)
+    {
+        Option<Address[]> provers = new("--prover")
+        {
+            Description = "Address of a prover; repeat it for each. Provers that are not named lose their place",
+            Required = true,
+            CustomParser = OptionValues.Accounts,
+        };
+        Option<int?> threshold = new("--threshold")
+        {
+            Description = "How many provers a proof needs (default: more than half)",
+            CustomParser = static result => OptionValues.Number(result, 1, int.MaxValue),
+        };
+        return Form(
+            terminal,
+            "provers",
+            "Deploys a verifier with these provers, and schedules the switch to it.",
+            arguments =>
+            {
+                Address[] all = arguments.GetRequiredValue(provers);
+                ProverSet set = new([.. all], (ulong)(arguments.GetValue(threshold) ?? ((all.Length / 2) + 1)));
+                return new GovernedChange.SetVerifier(set.Verifier, set);
+            },
+            provers,
+            threshold);
+    }
+
+    private static Command Term(Terminal terminal)
+    {
+        Argument<string> name = new("name") { Description = $"One of {ChangeInput.TermNames}" };
+        Argument<string> value = new("value")
+        {
+            Description = "ETH for the stake, a duration for a period, basis points for penalties and the reward, "
+                + "on or off, or a count",
+        };
+        return Form(
+            terminal,
+            "term",
+            "Changes a term.",
+            arguments => ChangeInput.Term(arguments.GetRequiredValue(name), arguments.GetRequiredValue(value)),
+            name,
+            value);
+    }
+
+    private static Command Fork(Terminal terminal)
+    {
+        Argument<string> name = new("name") { Description = "Name of the L2's new rules, such as osaka" };
+        Option<string?> at = new("--at") { Description = "Its time: Unix seconds, or such as 2027-03-01T12:00Z" };
+        Option<bool> cancel = new("--cancel") { Description = "Take the fork off the contract's list" };
+        return Form(terminal, "fork", "Sets, moves or cancels the time of a fork of the L2.", Read, name, at, cancel);
+
+        Checked<GovernedChange> Read(ParseResult arguments)
+        {
+            Checked<GovernedChange> read =
+                ChangeInput.Fork(arguments.GetRequiredValue(name), arguments.GetValue(at), arguments.GetValue(cancel));
+            if (read.TryGet(out GovernedChange? change, out _)
+                && change is GovernedChange.SetFork { Fork: { Rules: null, Time: > 0 } fork })
+            {
+                terminal.Warn($"this release does not know the fork {fork.Name}, and its nodes stop at that time");
+            }
+
+            return read;
+        }
+    }
+
+    private static Command Upgrade(Terminal terminal, string part, Func<Address, Bytes, GovernedChange> change)
+    {
+        Argument<Address?> code = Account("code", "Address of the new code, which is deployed already");
+        Option<Bytes> call = new("--first-call")
+        {
+            Description = "Calldata in hex that runs on the new code at once, such as a migration",
+            CustomParser = static result =>
+            {
+                if (!Hex.TryDecode(result.Tokens[0].Value, out byte[] data))
+                {
+                    result.AddError($"--first-call is '{result.Tokens[0].Value}'; it is 0x and pairs of hex digits.");
+                }
+
+                return data;
+            },
+        };
+        return Form(
+            terminal,
+            part,
+            $"Replaces the code of the rollup's {part}. State and funds stay.",
+            arguments => change(arguments.GetValue(code)!.Value, arguments.GetValue(call)),
+            code,
+            call);
+    }
+
+    private static Command ForAccount(
+        Terminal terminal, string name, string description, Func<Address, GovernedChange> change)
+    {
+        Argument<Address?> account = Account("account", "Its address");
+        return Form(terminal, name, description, arguments => change(arguments.GetValue(account)!.Value), account);
+    }
+
+    /// <summary>The zero address has forms of its own, so that nobody renounces by mistake.</summary>
+    private static Argument<Address?> Account(string name, string description) => new(name)
+    {
+        Description = description,
+        Arity = ArgumentArity.ExactlyOne,
+        CustomParser = (ArgumentResult result) =>
+        {
+            Address? account = OptionValues.Account(result);
+            if (account is { IsZero: true })
+            {
+                result.AddError($"{name} is the zero address; to name nobody, use renounce or no-guardian.");
+            }
+
+            return account;
+        },
+    };
+
+    private static Command Form(
+        Terminal terminal,
+        string name,
+        string description,
+        Func<ParseResult, Checked<GovernedChange>> read,
+        params Symbol[] inputs)
+    {
+        Command command = new GovernOptions(terminal).Sending(
+            name,
+            description,
+            async (arguments, all, token) => read(arguments).TryGet(out GovernedChange? change, out Refusal? refusal)
+                ? await all.ScheduleAsync(change, token)
+                : refusal);
+        inputs.OfType<Argument>().ToList().ForEach(command.Arguments.Add);
+        inputs.OfType<Option>().ToList().ForEach(command.Options.Add);
+        return command;
+    }
+}

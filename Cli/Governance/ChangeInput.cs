@@ -1,0 +1,73 @@
+using System.Globalization;
+using Cloud.Cli.Funds;
+using Cloud.Protocol.Inputs;
+using Cloud.Protocol.Primitives;
+using Cloud.Protocol.Time;
+using Cloud.Settlement.Governance;
+
+namespace Cloud.Cli.Governance;
+
+/// <summary>Reads changes whose values need more than an address.</summary>
+internal static class ChangeInput
+{
+    private static readonly string[] TimeFormats =
+        ["yyyy-MM-dd'T'HH:mm:ss'Z'", "yyyy-MM-dd'T'HH:mm:sszzz", "yyyy-MM-dd'T'HH:mm'Z'", "yyyy-MM-dd'T'HH:mmzzz"];
+
+    /// <summary>The names of all terms, with commas between.</summary>
+    public static string TermNames => string.Join(", ", Enum.GetValues<RollupTerm>().Select(GovernanceText.NameOf));
+
+    /// <summary>Reads a term's name and its new value.</summary>
+    public static Checked<GovernedChange> Term(string name, string text)
+    {
+        if (Enum.GetValues<RollupTerm>().Where(term => GovernanceText.NameOf(term) == name).ToArray() is not [var term])
+        {
+            return new Refusal($"there is no term '{name}'", $"name one of {TermNames}");
+        }
+
+        (UInt256? value, string form) = term switch
+        {
+            RollupTerm.Stake => (EtherAmount.TryParse(text, out UInt256 wei) ? wei : null, "an amount of ETH"),
+            RollupTerm.OpenRegistration =>
+                (text is "on" ? UInt256.One : text is "off" ? UInt256.Zero : null, "on or off"),
+            _ when GovernanceText.IsPeriod(term) => (Seconds(text), "whole seconds, such as 0s, 90m or 3d"),
+            _ => ((UInt256?)Number(text), "a whole number"),
+        };
+        return value is { } given
+            ? new GovernedChange.SetTerm(term, given)
+            : new Refusal($"the value of {name} is '{text}'", $"give {form}");
+    }
+
+    /// <summary>Reads a fork's name and its time, or that it is cancelled.</summary>
+    public static Checked<GovernedChange> Fork(string name, string? at, bool cancels)
+    {
+        if (L2Fork.IdOf(name) is not { } id)
+        {
+            return new Refusal($"'{name}' is no name of a fork", "give 1 to 32 lower-case letters, digits and hyphens");
+        }
+
+        if (at is null != cancels)
+        {
+            return new Refusal("a fork needs either --at or --cancel", "give one of them");
+        }
+
+        // The time zero would cancel the fork.
+        ulong? time = at is null ? 0 : (Number(at) ?? Instant(at)) is { } given ? Math.Max(1, given) : null;
+        return time is { } seconds && seconds <= (ulong)DateTimeOffset.MaxValue.ToUnixTimeSeconds()
+            ? new GovernedChange.SetFork(new L2Fork(id, seconds))
+            : new Refusal($"--at is '{at}'", "give Unix seconds, or a time with its zone such as 2027-03-01T12:00Z");
+    }
+
+    private static ulong? Number(string text) =>
+        ulong.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out ulong number) ? number : null;
+
+    private static ulong? Instant(string text) => DateTimeOffset.TryParseExact(
+        text, TimeFormats, CultureInfo.InvariantCulture, DateTimeStyles.AssumeUniversal, out DateTimeOffset time)
+        ? (ulong)Math.Max(0, time.ToUnixTimeSeconds())
+        : null;
+
+    private static UInt256? Seconds(string text) =>
+        text is "0" or "0s" ? UInt256.Zero
+        : Durations.TryParse(text, out TimeSpan period) && period.Ticks % TimeSpan.TicksPerSecond == 0
+            ? (UInt256)(ulong)period.TotalSeconds
+            : (UInt256?)null;
+}

@@ -1,0 +1,123 @@
+using System.Diagnostics;
+using System.Text.Json;
+using Cloud.Protocol.Primitives;
+using Cloud.Settlement.Governance;
+using Cloud.Settlement.L1;
+using Cloud.Settlement.Tests.Support;
+
+namespace Cloud.Settlement.Tests.Governance;
+
+/// <summary><c>cloud govern</c> as a process. Here a deployment takes no blocks of real time.</summary>
+[Collection(OwnAnvilCollection.Name)]
+[Trait("Category", "EndToEnd")]
+public sealed class GovernCommandTests(Anvil anvil) : IClassFixture<Anvil>
+{
+    private static readonly byte[] OwnerKey = TestRollup.Key("owner at a terminal");
+    private static readonly Address Owner = Anvil.AddressOf(OwnerKey);
+
+    private TestRollup _rollup = null!;
+
+    private static CancellationToken Cancel => TestContext.Current.CancellationToken;
+
+    [Fact]
+    public async Task The_owner_schedules_shows_cancels_and_executes_and_the_guardian_pauses()
+    {
+        Governing governing = await StartAsync();
+        string provers = await IdAsync($"schedule provers --prover {Owner} --prover {Anvil.Rich} --threshold 1");
+        await JsonAsync($"cancel {await IdAsync("schedule term stake 2.5")}");
+        await JsonAsync("pause");
+        (_, string shown, _) = await RunAsync("show");
+        Assert.Contains("paused until", shown, StringComparison.Ordinal);
+        Assert.Contains($"A proof needs 1 of {Owner},", shown, StringComparison.Ordinal);
+        await JsonAsync("unpause");
+        await RefusedAsync($"execute {provers}", "delay is not over");
+
+        await anvil.GoToAsync((await governing.StateAsync()).Scheduled.Single().ReadyAt);
+        await JsonAsync($"execute {provers}");
+        JsonElement after = await JsonAsync("show");
+        Assert.Equal(
+            [$"{Owner}", $"{Anvil.Rich}"],
+            after.GetProperty("provers").EnumerateArray().Select(one => one.GetString()));
+        Assert.Equal(
+            (1, 0), (after.GetProperty("threshold").GetInt32(), after.GetProperty("changes").GetArrayLength()));
+        Assert.Null(after.GetProperty("pausedUntil").GetString());
+    }
+
+    [Fact]
+    public async Task The_calldata_for_a_multisig_needs_no_key_sends_nothing_and_does_the_same()
+    {
+        Governing governing = await StartAsync();
+        ulong block = (await anvil.HeadAsync()).Number;
+        (int code, string output, string errors) =
+            await RunAsync($"schedule provers --prover {Owner} --calldata --json", key: []);
+        Assert.Equal((0, "", block), (code, errors, (await anvil.HeadAsync()).Number));
+        JsonElement printed = JsonElement.Parse(output);
+        foreach (JsonElement one in printed.GetProperty("transactions").EnumerateArray())
+        {
+            L1Call call = new(Address.Parse($"{one.GetProperty("to")}"), Bytes.FromHex($"{one.GetProperty("data")}"));
+            await governing.SendAsync(call, OwnerKey);
+        }
+
+        ScheduledChange change = (await governing.StateAsync()).Scheduled.Single();
+        Assert.Equal($"{printed.GetProperty("id")}", $"{change.Id}");
+        Assert.StartsWith($"A proof needs 1 of {Owner},", change.Description, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task Bad_input_is_refused_by_name_before_anything_is_paid()
+    {
+        GovernanceState state = await (await StartAsync()).StateAsync();
+        await RefusedAsync($"schedule provers --prover {Owner} --threshold 2", "threshold is 2");
+        await RefusedAsync("schedule term challenge-period 1s", "would outlast the governance delay");
+        await RefusedAsync("schedule term min-committee 2", "rule for minCommittee");
+        await RefusedAsync("schedule fork osaka --at 2020-01-01T00:00Z", "is in the past");
+        await RefusedAsync($"schedule fork osaka --at {state.Time + state.Delay + state.ExitTime}", "too close");
+        await RefusedAsync($"schedule core {Owner}", "L1 rejects the change");
+        await RefusedAsync($"schedule provers --prover {Anvil.Rich}", "is not the owner", Anvil.RichKey);
+        Assert.Equal(state.Block, (await anvil.HeadAsync()).Number);
+
+        _rollup = await TestRollup.DeployAsync(anvil, committee: 1, version: 2);
+        await RefusedAsync("schedule renounce", "of a version without governance");
+    }
+
+    private async Task<Governing> StartAsync()
+    {
+        _rollup = await TestRollup.DeployAsync(anvil, 1, change: p => p with { Owner = Owner, Guardian = Owner });
+        Governing governing = await Governing.OfAsync(_rollup);
+        await governing.FundAsync(OwnerKey);
+        return governing;
+    }
+
+    private async Task<string> IdAsync(string command) => $"{(await JsonAsync(command)).GetProperty("id")}";
+
+    private async Task<JsonElement> JsonAsync(string command)
+    {
+        (int code, string output, string errors) = await RunAsync($"{command} --json");
+        Assert.True(code == 0, $"{command}: {errors}");
+        return JsonElement.Parse(output);
+    }
+
+    private async Task RefusedAsync(string command, string cause, byte[]? key = null)
+    {
+        (int code, string output, string errors) = await RunAsync(command, key);
+        Assert.Equal((2, ""), (code, output));
+        Assert.Matches($"^error: .*{cause}.*\n +nothing was sent; .+\n$", errors);
+    }
+
+    private async Task<(int Code, string Output, string Errors)> RunAsync(string command, byte[]? key = null)
+    {
+        string[] arguments =
+        [
+            Path.Combine(AppContext.BaseDirectory, "cloud.dll"), "govern", .. command.Split(' '),
+            "--l1", $"{anvil.Address}", "--rollup", $"{_rollup.Address}",
+        ];
+        ProcessStartInfo start =
+            new("dotnet", arguments) { RedirectStandardOutput = true, RedirectStandardError = true };
+        start.Environment["PRECONF_L1_KEY"] = key is [] ? null : Hex.Encode(key ?? OwnerKey);
+        using Process process = Process.Start(start)!;
+        Task<string> errors = process.StandardError.ReadToEndAsync(Cancel);
+        string output = await process.StandardOutput.ReadToEndAsync(Cancel);
+        await process.WaitForExitAsync(Cancel);
+        return (process.ExitCode, output, await errors);
+    }
+}
