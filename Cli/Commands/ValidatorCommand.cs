@@ -16,9 +16,10 @@ namespace Cloud.Cli.Commands;
 internal static class ValidatorCommand
 {
     /// <summary>Makes the command.</summary>
-    public static Command Create(Terminal terminal) => new("validator", "Manages validators on L1: registration, exit and withdrawal of the stake.")
+    public static Command Create(Terminal terminal) => new("validator", "Manages validators on L1: registration, exit, roll call and withdrawal of the stake.")
     {
         Register(terminal), Exit(terminal), Withdraw(terminal), Status(terminal),
+        RollCallCommand.Report(terminal), RollCallCommand.Answer(terminal), RollCallCommand.Remove(terminal),
     };
 
     private static Command Register(Terminal terminal)
@@ -263,6 +264,8 @@ internal static class ValidatorCommand
         ValidatorRefusal.HasNotLeft => "begin its exit with cloud validator exit",
         ValidatorRefusal.WouldStopChain =>
             "register another validator first (cloud validator register), or stop the chain with --force",
+        ValidatorRefusal.IsNotAllowed =>
+            "pay with a key that is on it, or ask the rollup's owner for cloud govern schedule allow ADDRESS",
         _ => "try again then",
     };
 

@@ -31,6 +31,8 @@ public abstract record ValidatorOutcome
             ValidatorRefusal.CannotLeave => $"{Validator.Address} cannot leave: {Validator.Describe()}",
             ValidatorRefusal.WouldStopChain =>
                 $"the exit of {Validator.Address} would stop the chain: too few validators for a committee would stay",
+            ValidatorRefusal.IsNotAllowed =>
+                $"neither the payer {Payer} nor the validator {Validator.Address} is on the rollup's allow-list",
             ValidatorRefusal.PaysAnother =>
                 $"the stake of {Validator.Address} goes to {Validator.Withdrawer}, and {Payer} would pay the gas",
             _ => $"the stake of {Validator.Address} cannot be withdrawn: {Validator.Describe()}",

@@ -21,9 +21,12 @@ public enum ValidatorRefusal
     /// <summary>The exit delay is not over.</summary>
     IsTooEarly,
 
-    /// <summary>Fewer validators than a committee would be left, and the contract would draw none.</summary>
+    /// <summary>Fewer validators than the smallest committee would be left, and the contract would draw none.</summary>
     WouldStopChain,
 
     /// <summary>The withdrawer is not the payer. Its code could burn the payer's gas and revert, without end.</summary>
     PaysAnother,
+
+    /// <summary>Registration is not open, and neither the payer nor the validator is on the allow-list.</summary>
+    IsNotAllowed,
 }

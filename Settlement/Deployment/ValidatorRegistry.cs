@@ -71,6 +71,17 @@ public sealed class ValidatorRegistry(IL1Client client, L1Sender payer, Address 
             return new ValidatorOutcome.Refused(ValidatorRefusal.IsRegistered, found, Payer);
         }
 
+        if (!(await MayRegisterAsync(validator.Address, cancellationToken).ConfigureAwait(false))
+            .TryGet(out bool isAllowed, out failure))
+        {
+            return new ValidatorOutcome.Unknown(failure);
+        }
+
+        if (!isAllowed)
+        {
+            return new ValidatorOutcome.Refused(ValidatorRefusal.IsNotAllowed, found, Payer);
+        }
+
         return await keep(stake).ConfigureAwait(false)
             ? await ReportAsync(validator.Address, await new RollupDeployer(payer).RegisterAsync(rollup, chainId, stake, validator, withdrawer ?? Payer, cancellationToken).ConfigureAwait(false), cancellationToken).ConfigureAwait(false)
             : null;
@@ -89,6 +100,15 @@ public sealed class ValidatorRegistry(IL1Client client, L1Sender payer, Address 
     /// <returns>What became of it.</returns>
     public Task<ValidatorOutcome> ForceExitAsync(Address validator, CancellationToken cancellationToken = default) =>
         ExitAsync(validator, needsSpare: false, cancellationToken);
+
+    /// <summary>Contract versions 1 and 2 have no allow-list, and so no answer.</summary>
+    private async Task<L1Result<bool>> MayRegisterAsync(Address validator, CancellationToken cancellationToken)
+    {
+        Bytes call = new AbiTuple().Add(Payer).Add(validator)
+            .EncodeCall(ContractArtifact.Rollup.Selector("mayRegister").Span);
+        return (await ContractWord.ReadAsync(client, rollup, call, cancellationToken).ConfigureAwait(false))
+            .Map<bool>(static word => new L1Result<bool>.Ok(word is not { IsZero: true }));
+    }
 
     private Task<ValidatorOutcome> ExitAsync(
         Address validator, bool needsSpare, CancellationToken cancellationToken) => ChangeAsync(

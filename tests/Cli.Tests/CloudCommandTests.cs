@@ -37,6 +37,10 @@ public sealed class CloudCommandTests : IDisposable
     [InlineData("validator exit")]
     [InlineData("validator withdraw")]
     [InlineData("validator status")]
+    [InlineData("validator report")]
+    [InlineData("govern")]
+    [InlineData("govern show")]
+    [InlineData("govern schedule provers")]
     public async Task Every_command_has_help(string command)
     {
         (int code, string output, string errors) = await RunAsync([.. command.Split(' ', StringSplitOptions.RemoveEmptyEntries), "--help"]);

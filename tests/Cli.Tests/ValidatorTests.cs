@@ -33,6 +33,8 @@ public sealed class ValidatorTests : IDisposable
         Address rollup = Address.Parse(deployed.GetProperty("rollup").GetString()!);
         string keys = Path.Combine(_folder, "rollup", RollupKeys.FileName);
 
+        await CloudProcess.RefusedAsync(
+            "is on the rollup's allow-list", "govern schedule allow", Stranger, ["validator", "register", .. where]);
         JsonElement registered = await CloudProcess.JsonAsync(Payer, ["validator", "register", .. where]);
         string validator = registered.GetProperty("validator").GetString()!;
         Assert.Equal(("queued", TestAccount.Of(0).Address.ToString()), (Status(registered), registered.GetProperty("withdrawer").GetString()));
@@ -59,9 +61,10 @@ public sealed class ValidatorTests : IDisposable
         await CloudProcess.RefusedAsync("only", "--keystore", Stranger, ["validator", "exit", validator, .. where]);
         Assert.Equal("exiting", Status(await CloudProcess.JsonAsync(Payer, ["validator", "exit", validator, .. where])));
 
-        // Of four, one is on its way out: one more may leave a committee of two.
+        // Of four, one is on its way out. A committee of two may shrink to one, so two more may leave.
         string[] last = [.. RollupDeployment.Load(where[^1])!.Genesis.Validators.Select(static one => one.ToString())];
-        Assert.Equal("exiting", Status(await CloudProcess.JsonAsync(Payer, ["validator", "exit", address, .. where])));
+        await CallRollAsync(l1, address, last[1], where);
+        Assert.Equal("exiting", Status(await CloudProcess.JsonAsync(Payer, ["validator", "exit", last[1], .. where])));
         await CloudProcess.RefusedAsync("stop the chain", "--force", Payer, ["validator", "exit", last[0], .. where]);
         Assert.Equal(
             "exiting",
@@ -76,6 +79,20 @@ public sealed class ValidatorTests : IDisposable
     }
 
     private static string? Status(JsonElement validator) => validator.GetProperty("status").GetString();
+
+    /// <summary>Both are reported. The one whose key is in the data folder answers, and the other is removed.</summary>
+    private static async Task CallRollAsync(AnvilProcess l1, string absent, string present, string[] where)
+    {
+        await CloudProcess.JsonAsync(Payer, ["validator", "report", present, .. where]);
+        JsonElement answered = await CloudProcess.JsonAsync(Payer, ["validator", "answer", present, .. where]);
+        Assert.Null(answered.GetProperty("removableAt").GetString());
+        JsonElement reported = await CloudProcess.JsonAsync(Payer, ["validator", "report", absent, .. where]);
+        DateTimeOffset removableAt = reported.GetProperty("removableAt").GetDateTimeOffset();
+        await CloudProcess.RefusedAsync(
+            "can still answer", "try again", Payer, ["validator", "remove", absent, .. where]);
+        await l1.AskAsync("evm_mine", [removableAt.ToUnixTimeSeconds()], Cancel);
+        await CloudProcess.JsonAsync(Stranger, ["validator", "remove", absent, .. where]);
+    }
 
     private static async Task ReachNextCommitteeAsync(AnvilProcess l1, Address rollup, TimeSpan wait)
     {

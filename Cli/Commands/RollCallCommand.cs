@@ -1,0 +1,219 @@
+using System.CommandLine;
+using Cloud.Cli.CommandLine;
+using Cloud.Cli.Funds;
+using Cloud.Protocol.Primitives;
+using Cloud.Settlement.Contracts;
+using Cloud.Settlement.Deployment;
+using Cloud.Settlement.Governance;
+using Cloud.Settlement.Keeping;
+using Cloud.Settlement.Keys;
+using Cloud.Storage;
+
+namespace Cloud.Cli.Commands;
+
+/// <summary><c>cloud validator report</c>, <c>answer</c> and <c>remove</c>: the roll call, by hand.</summary>
+internal sealed class RollCallCommand
+{
+    private readonly Terminal _terminal;
+    private readonly Step _step;
+    private readonly PayerOptions _payer = new();
+    private readonly SignerOptions _signer = new();
+    private readonly Option<DirectoryInfo> _data = RollupOptions.Data();
+    private readonly Option<bool> _json = CommonOptions.Json();
+
+    private readonly Option<FileInfo?> _key = new("--key")
+    {
+        Description = "Keystore file with the key of the validator that signs (default: a key of the data folder)",
+    };
+
+    private readonly Argument<Address?> _validator = new("validator")
+    {
+        Description = "Address of a validator",
+        Arity = ArgumentArity.ExactlyOne,
+        CustomParser = OptionValues.Account,
+    };
+
+    private RollCallCommand(Terminal terminal, Step step) => (_terminal, _step) = (terminal, step);
+
+    private enum Step
+    {
+        Report,
+        Answer,
+        Remove,
+    }
+
+    /// <summary>Makes <c>report</c>.</summary>
+    public static Command Report(Terminal terminal) => new RollCallCommand(terminal, Step.Report).Create(
+        "report", "Reports a validator absent, with the signature of another active one.");
+
+    /// <summary>Makes <c>answer</c>.</summary>
+    public static Command Answer(Terminal terminal) => new RollCallCommand(terminal, Step.Answer).Create(
+        "answer", "Answers a report of absence, with the validator's own signature.");
+
+    /// <summary>Makes <c>remove</c>.</summary>
+    public static Command Remove(Terminal terminal) => new RollCallCommand(terminal, Step.Remove).Create(
+        "remove", "Begins the exit of a validator that has not answered a report in time. It keeps its stake.");
+
+    private static (string Cause, string Remedy) Explain(ContractCallOutcome.Refused refused, ulong nextStep) =>
+        refused.Rule switch
+        {
+            "NotActive" => ($"a validator is not active: {refused.Reason}", "cloud inspect lists the set"),
+            "NotReported" => ("no report against this validator is open", "cloud validator report opens one"),
+            "AlreadyReported" => (
+                "the validator is reported already, or has answered within the last window",
+                $"that window ends at {GovernanceText.Time(nextStep)}"),
+            "MayStillAnswer" => ("the validator can still answer", $"try again at {GovernanceText.Time(nextStep)}"),
+            "AtTheFloor" => (
+                "the removal would leave too few validators for a committee", "register another validator first"),
+            _ => ($"L1 rejects it: {refused.Reason}", "check the validator's address"),
+        };
+
+    private Command Create(string name, string description)
+    {
+        Command command = new(
+            name,
+            $"{description} The paying key comes from --keystore or {L1Options.PayerVariable}. "
+                + "Exit code 1: it did not reach L1; 2: nothing was sent.")
+        {
+            _validator, _payer.L1, _data, _payer.Keystore, _payer.Password, _json,
+        };
+        if (_step != Step.Remove)
+        {
+            command.Options.Add(_key);
+            _signer.AddTo(command);
+        }
+
+        command.SetAction(async (arguments, token) =>
+        {
+            if (RollupOptions.Find(_terminal, null, arguments.GetRequiredValue(_data))?.Deployment is not { } found)
+            {
+                return CloudCommand.Unusable;
+            }
+
+            using Payer? payer = _payer.Open(_terminal, arguments);
+            return payer is null ? CloudCommand.Unusable : await payer.RunAsync(
+                _terminal,
+                found.Genesis.Rollup,
+                found,
+                rollup => RunAsync(arguments, rollup, payer.Key, found.Genesis.Chain.ChainId, token),
+                token);
+        });
+        return command;
+    }
+
+    private async Task<int> RunAsync(
+        ParseResult arguments, RollupOnL1 rollup, IL1Signer payer, ulong chainId, CancellationToken token)
+    {
+        if (rollup.Deployed.Version < 3)
+        {
+            return rollup.Lacks("a roll call").Report(_terminal);
+        }
+
+        Address validator = arguments.GetValue(_validator)!.Value;
+        using HttpClient? http = _signer.Open(_terminal, arguments, arguments.GetValue(_payer.Password));
+        IL1Signer? key = null;
+        if (http is null
+            || (_step != Step.Remove && (key = await FindKeyAsync(arguments, rollup, validator, http, token)) is null)
+            || await L1Options.OpenAsync(_terminal, rollup.L1.Client, payer, token) is not { } paying)
+        {
+            return CloudCommand.Unusable;
+        }
+
+        RollCallSender sender = new(paying, rollup.L1.Client, rollup.Address, chainId);
+        ContractCallOutcome outcome =
+            await (key is null ? sender.RemoveAsync(validator, token) : sender.SignAsync(validator, key, token));
+        if (outcome is ContractCallOutcome.Delayed delayed)
+        {
+            return new Refusal(delayed.Reason, "check L1 and the keys, then try again", CloudCommand.Wrong)
+                .Report(_terminal);
+        }
+
+        AbsenceRecord record =
+            rollup.L1.Require(await AbsenceRecord.ReadAsync(rollup.L1.Client, rollup.Address, validator, token));
+        ulong windowEnd = record.Since + (ulong)rollup.L1.Require(await sender.ReadWindowAsync(token)).TotalSeconds;
+        if (outcome is ContractCallOutcome.Refused refused)
+        {
+            (string cause, string remedy) = Explain(refused, windowEnd);
+            return new Refusal(cause, $"nothing was sent; {remedy}").Report(_terminal);
+        }
+
+        string transaction = ((ContractCallOutcome.Mined)outcome).Receipt.TransactionHash.ToString();
+        string? removableAt = record.IsReported ? GovernanceText.Time(windowEnd) : null;
+        if (arguments.GetValue(_json))
+        {
+            _terminal.Json(new { validator = validator.ToString(), removableAt, transaction });
+        }
+        else
+        {
+            string result = _step == Step.Remove ? "leaves the set in the next epoch"
+                : removableAt is null ? "has answered"
+                : $"reported absent; without an answer it can be removed from {removableAt} on";
+            _terminal.Say($"{validator}: {result}, by L1 transaction {transaction}");
+        }
+
+        return CloudCommand.Right;
+    }
+
+    /// <summary>The validator's own key for an answer, another active one's for a report.</summary>
+    /// <returns>Null after an error was reported.</returns>
+    private async Task<IL1Signer?> FindKeyAsync(
+        ParseResult arguments, RollupOnL1 rollup, Address validator, HttpClient http, CancellationToken token)
+    {
+        if (await ReadKeysAsync(arguments, http, token) is not { } keys)
+        {
+            return null;
+        }
+
+        foreach (IL1Signer key in keys.Where(key => key.Address == validator == (_step == Step.Answer)))
+        {
+            if (rollup.L1.Require(await RegisteredValidator.ReadAsync(
+                rollup.L1.Client, rollup.Address, key.Address, token)).Status == RegistrationStatus.Active)
+            {
+                return key;
+            }
+        }
+
+        _terminal.Fail(
+            _step == Step.Answer
+                ? $"{validator} is not active, or its key is not here"
+                : "no key of another active validator is here",
+            "nothing was sent; name the key with --key, or with --signer and --address");
+        return null;
+    }
+
+    private async Task<IL1Signer[]?> ReadKeysAsync(ParseResult arguments, HttpClient http, CancellationToken token)
+    {
+        (FileInfo? keystore, FileInfo? passwordFile) = (arguments.GetValue(_key), arguments.GetValue(_payer.Password));
+        bool isRemote = arguments.GetValue(_signer.Url) is not null;
+        if (isRemote != arguments.GetValue(_signer.Account).HasValue || (isRemote && keystore is not null))
+        {
+            _terminal.Fail(
+                "--signer and --address belong together, and replace --key",
+                "name the signer and the address of its key, or a keystore file");
+            return null;
+        }
+
+        if (isRemote || keystore is not null)
+        {
+            IL1Signer? named = isRemote
+                ? await _signer.FindKeyAsync(_terminal, arguments, http, token)
+                : KeyOptions.ReadPayer(_terminal, keystore, passwordFile, L1Options.PayerVariable);
+            return named is null ? null : [named];
+        }
+
+        try
+        {
+            string file = Path.Combine(arguments.GetRequiredValue(_data).FullName, RollupKeys.FileName);
+            string? password = null;
+            return !File.Exists(file) ? []
+                : RollupKeys.IsSealed(file) && (password = KeyOptions.ReadPassword(_terminal, passwordFile)) is null
+                    ? null
+                    : [.. RollupKeys.LoadOrCreate(file, 0, password).Signers];
+        }
+        catch (StorageException exception)
+        {
+            _terminal.Fail($"{exception.File}: {exception.Rule}", exception.Remedy);
+            return null;
+        }
+    }
+}
