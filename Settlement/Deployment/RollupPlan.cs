@@ -201,8 +201,19 @@ public sealed record RollupPlan
 
     /// <summary>What is allowed, but endangers real money. On a development chain nothing does.</summary>
     /// <returns>One sentence for each risk.</returns>
-    public IEnumerable<string> Risks() =>
-        IsOnPublicL1 ? Safeguards.Risks(ParametersFrom(DateTimeOffset.UnixEpoch.AddDays(365), default)) : [];
+    public IEnumerable<string> Risks()
+    {
+        if (!IsOnPublicL1)
+        {
+            return [];
+        }
+
+        // The inbox sells 1,000,000 gas in each L1 block at a steady price, and a slot has room for 8,000,000.
+        IEnumerable<string> risks = Safeguards.Risks(ParametersFrom(DateTimeOffset.UnixEpoch.AddDays(365), default));
+        return Slot < L1Slot * 8
+            ? risks
+            : risks.Append("a slot has 8 L1 blocks or more, so anybody can fill the inbox faster than it drains");
+    }
 
     /// <summary>What the contract is deployed with.</summary>
     /// <param name="genesis">Start of slot 0.</param>

@@ -152,6 +152,8 @@ contract GovernanceModule is Module, Challenges {
     function overrule(address verifier) external onlyThroughRollup {
         _checkGovernor();
         if (_overruled != address(0)) revert AlreadyOverruled(_overruled);
+        // Executed after a setVerifier that drops this prover, it would use up the new verifier's only one.
+        if (!_verifier.mayVeto(verifier)) revert BadParameter("verifier");
         _overruled = verifier;
         emit VerifierOverruled(verifier);
         uint256 place = _vetoOf(verifier);

@@ -158,9 +158,9 @@ contract InboxModule is Module, CheckpointChain {
         uint256 bought = (market >> 64) & type(uint64).max;
         uint256 blocks = block.number - (market & type(uint64).max);
         if (blocks != 0) {
-            if (bought > TARGET_BLOCK_GAS)
-                price += (price * (bought - TARGET_BLOCK_GAS)) / TARGET_BLOCK_GAS / PRICE_QUOTIENT;
-            else --blocks;
+            // First the block of the last message, then the empty ones since.
+            price = (price * ((PRICE_QUOTIENT - 1) * TARGET_BLOCK_GAS + bought)) / TARGET_BLOCK_GAS / PRICE_QUOTIENT;
+            --blocks;
             // Each empty block takes an eighth; after so many nothing is left above the minimum.
             for (; blocks != 0 && price > MIN_PRICE; --blocks) {
                 price -= price / PRICE_QUOTIENT;

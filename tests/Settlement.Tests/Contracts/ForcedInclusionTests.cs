@@ -54,6 +54,35 @@ public sealed class ForcedInclusionTests(Anvil anvil, ITestOutputHelper output)
         await ProposeAsync(rollup, 6, 70);
     }
 
+    [Theory]
+    [InlineData(2, 0.98, 1.02)]
+    [InlineData(3, 1.24, 1.29)]
+    public async Task Two_blocks_of_twice_the_target_raise_the_price_from_version_3_on(
+        int version, double least, double most)
+    {
+        TestRollup rollup = await TestRollup.DeployAsync(anvil, committee: 1, version: version);
+        Bytes million = RollupCalls.Deposit(Anvil.Rich, 1_000_000, []);
+        double before = (await rollup.SendAsync(million)).GasUsed;
+        await anvil.AskAsync("evm_setAutomine", false);
+        try
+        {
+            for (int block = 0; block < 2; block++)
+            {
+                await anvil.QueueAsync(rollup.Address, million, 6_000_000);
+                await anvil.QueueAsync(rollup.Address, million, 6_000_000);
+                await anvil.AskAsync("evm_mine");
+            }
+        }
+        finally
+        {
+            await anvil.AskAsync("evm_setAutomine", true);
+        }
+
+        // Each message also pays about 30,000 gas that has nothing to do with the price.
+        double after = (await rollup.SendAsync(million)).GasUsed;
+        Assert.InRange((after - 30_000) / (before - 30_000), least, most);
+    }
+
     [Fact]
     public async Task Gas_of_the_L2_gets_dearer_the_more_is_bought_and_a_block_has_a_limit()
     {

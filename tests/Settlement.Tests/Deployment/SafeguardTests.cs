@@ -74,6 +74,7 @@ public sealed class SafeguardTests
         Assert.Empty(Mainnet.For(31_337).Risks());
         AssertRisk("one lost key", Mainnet);
         AssertRisk("before the owner can overrule", safe with { CloseDelay = TimeSpan.FromDays(10) });
+        AssertRisk("fill the inbox", safe with { Slot = RollupPlan.EthereumSlot * 8 });
         AssertRisk("archive", safe with { CloseDelay = TimeSpan.FromDays(30) });
 
         static void AssertRisk(string risk, RollupPlan plan) =>
