@@ -16,37 +16,49 @@ internal static class ProveCommand
         Option<ulong> deploymentBlock = new("--deployment-block") { Description = "L1 block of the rollup's deployment, or one before it" };
         Option<FileInfo> genesis = new("--genesis") { Description = "Genesis file of the rollup", Required = true };
         Option<DirectoryInfo> data = new("--data") { Description = "Folder for the state, used by this process alone", DefaultValueFactory = _ => new DirectoryInfo("prover-data") };
-        Option<DirectoryInfo> shares = new("--shares") { Description = "Folder that all provers share, for their signatures", Required = true };
-        Option<DirectoryInfo> blobs = new("--blobs") { Description = "Folder with blobs that L1 has pruned" };
-        Option<FileInfo> keystore = new("--keystore") { Description = "Keystore file with the prover's key" };
-        Option<FileInfo> password = new("--password-file") { Description = "File with the keystore's password" };
-        Option<string> keyVariable = new("--key-env") { Description = "Environment variable with the prover's key in hex, in place of a keystore" };
-        Option<string> payerVariable = new("--payer-env") { Description = "Environment variable with the key that pays for submitting proofs; without it another prover submits" };
-        Option<ulong> until = new("--until") { Description = "Exit when this checkpoint is proven (default: run until Ctrl-C)" };
-        Command command = new("prove", "Derives the chain from L1 and blobs, re-executes every epoch and signs its final state. Submits the proof to L1 when enough provers have signed.")
+        Option<DirectoryInfo> shares = new("--shares")
         {
-            l1, beacon, byNumber, rollup, deploymentBlock, genesis, data, shares, blobs, keystore, password, keyVariable, payerVariable, until,
+            Description = "Folder that all provers share for their signatures (default: they approve on L1, which "
+                + "needs contract version 3)",
         };
-        command.SetAction((arguments, cancellationToken) => ProverProcess.RunAsync(
-            new ProverSettings
-            {
-                Endpoints = arguments.GetRequiredValue(l1),
-                Beacon = arguments.GetValue(beacon),
-                BeaconByNumber = arguments.GetValue(byNumber),
-                Rollup = arguments.GetRequiredValue(rollup),
-                DeploymentBlock = arguments.GetValue(deploymentBlock),
-                Genesis = arguments.GetRequiredValue(genesis),
-                Data = arguments.GetRequiredValue(data),
-                Shares = arguments.GetRequiredValue(shares),
-                Blobs = arguments.GetValue(blobs),
-                Keystore = arguments.GetValue(keystore),
-                PasswordFile = arguments.GetValue(password),
-                KeyVariable = arguments.GetValue(keyVariable),
-                PayerVariable = arguments.GetValue(payerVariable),
-                Until = arguments.GetValue(until),
-            },
+        Option<DirectoryInfo> blobs = new("--blobs") { Description = "Folder with blobs that L1 has pruned" };
+        ProverKeyOptions key = new();
+        Option<string> payerVariable = new("--payer-env")
+        {
+            Description = "Environment variable with the key that pays for submitting proofs (default: the prover's "
+                + "key; with --shares another prover submits)",
+        };
+        Option<ulong> until = new("--until") { Description = "Exit when this checkpoint is proven (default: run until Ctrl-C)" };
+        Command command = new(
+            "prove",
+            "Derives the chain from L1 and blobs, re-executes every epoch and signs its final state. Submits the proof "
+                + "to L1 when enough provers have signed, and vetoes a proof that its execution refutes.")
+        {
+            l1, beacon, byNumber, rollup, deploymentBlock, genesis, data, shares, blobs, payerVariable, until,
+            VetoCommand.CreateVeto(terminal),
+            VetoCommand.CreateLift(terminal),
+        };
+        key.AddTo(command);
+        command.SetAction((arguments, cancellationToken) => key.RunAsync(
             terminal,
+            arguments,
+            signer => ProverProcess.RunAsync(SettingsOf(arguments), signer, terminal, cancellationToken),
             cancellationToken));
         return command;
+
+        ProverSettings SettingsOf(ParseResult arguments) => new()
+        {
+            Endpoints = arguments.GetRequiredValue(l1),
+            Beacon = arguments.GetValue(beacon),
+            BeaconByNumber = arguments.GetValue(byNumber),
+            Rollup = arguments.GetRequiredValue(rollup),
+            DeploymentBlock = arguments.GetValue(deploymentBlock),
+            Genesis = arguments.GetRequiredValue(genesis),
+            Data = arguments.GetRequiredValue(data),
+            Shares = arguments.GetValue(shares),
+            Blobs = arguments.GetValue(blobs),
+            PayerVariable = arguments.GetValue(payerVariable),
+            Until = arguments.GetValue(until),
+        };
     }
 }

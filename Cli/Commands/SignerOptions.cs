@@ -5,8 +5,10 @@ using Cloud.Settlement.Keys;
 
 namespace Cloud.Cli.Commands;
 
-/// <summary>The options that name a validator's key in a Web3Signer.</summary>
-internal sealed class SignerOptions
+/// <summary>The options that name a key in a Web3Signer.</summary>
+/// <param name="role">Whose key it is.</param>
+/// <param name="instead">Where the key is without these options.</param>
+internal sealed class SignerOptions(string role = "validator", string instead = "the data folder")
 {
     private const string Name = "--signer";
 
@@ -26,14 +28,14 @@ internal sealed class SignerOptions
     /// <summary>The signer's URL.</summary>
     public Option<Uri?> Url { get; } = new(Name)
     {
-        Description = "URL of a Web3Signer that holds the validator's key, instead of the data folder; needs --address",
+        Description = $"URL of a Web3Signer that holds the {role}'s key, instead of {instead}; needs --address",
         CustomParser = OptionValues.Server,
     };
 
     /// <summary>The key's address.</summary>
     public Option<Address?> Account { get; } = new("--address")
     {
-        Description = "Address of the validator's key in the signer",
+        Description = $"Address of the {role}'s key in the signer",
         CustomParser = OptionValues.Account,
     };
 

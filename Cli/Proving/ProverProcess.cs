@@ -26,14 +26,13 @@ internal static class ProverProcess
     private static readonly TimeSpan SubmitLimit = TimeSpan.FromMinutes(5);
 
     /// <summary>Runs until the token is cancelled, or the checkpoint of the settings is proven.</summary>
-    public static async Task<int> RunAsync(ProverSettings settings, Terminal terminal, CancellationToken cancellationToken)
+    public static async Task<int> RunAsync(
+        ProverSettings settings, IL1Signer key, Terminal terminal, CancellationToken cancellationToken)
     {
         try
         {
-            Secp256k1.EnsureLoaded();
             Kzg.EnsureLoaded();
-            await ProveAsync(settings, terminal, cancellationToken).ConfigureAwait(false);
-            return CloudCommand.Right;
+            return await ProveAsync(settings, key, terminal, cancellationToken).ConfigureAwait(false);
         }
         catch (SettingException e)
         {
@@ -53,11 +52,11 @@ internal static class ProverProcess
         }
     }
 
-    private static async Task ProveAsync(ProverSettings settings, Terminal terminal, CancellationToken cancellationToken)
+    private static async Task<int> ProveAsync(
+        ProverSettings settings, IL1Signer key, Terminal terminal, CancellationToken cancellationToken)
     {
         TimeProvider time = terminal.Time;
         GenesisConfig genesis = ReadGenesis(settings.Genesis);
-        IL1Signer key = ReadKey(settings);
         if (!Address.TryParse(settings.Rollup, CultureInfo.InvariantCulture, out Address rollup))
         {
             throw new SettingException($"--rollup is not an address: {settings.Rollup}", "give the address of the rollup contract, 0x and 40 hex digits");
@@ -72,7 +71,8 @@ internal static class ProverProcess
         L1Client client = L1Client.Create(l1, time);
         ulong chainId = Require(await client.GetChainIdAsync(cancellationToken).ConfigureAwait(false), "--l1");
         DeployedRollup deployed = Require(await DeployedRollup.ReadAsync(client, rollup, cancellationToken).ConfigureAwait(false), "--rollup");
-        if (!deployed.Provers.Contains(key.Address))
+        bool hasVetoes = deployed.Version >= 3;
+        if (!hasVetoes && !deployed.Provers.Contains(key.Address))
         {
             throw new SettingException($"the verifier {deployed.Verifier} does not know the prover {key.Address}", "use the key of a prover that the deployment names");
         }
@@ -81,6 +81,21 @@ internal static class ProverProcess
             || genesis.Committee.SlotsPerEpoch != deployed.Clock.EpochSlots)
         {
             throw new SettingException($"the genesis file is not that of the rollup {rollup}", "compare rollup, timing.genesis, timing.slot and committee.slotsPerEpoch in --genesis with the deployment");
+        }
+
+        if (!hasVetoes && settings.Shares is null && deployed.Threshold > 1)
+        {
+            throw new SettingException(
+                $"provers of contract version {deployed.Version} cannot approve on L1",
+                "name a folder that all provers share with --shares");
+        }
+
+        // With another genesis state this prover would refute, and veto, every honest proof.
+        if (deployed.Contradicts(genesis))
+        {
+            throw new SettingException(
+                $"block 0 of the genesis file is not the block {deployed.GenesisHash} that L1 names",
+                "give --genesis the rollup's own genesis.json, unchanged");
         }
 
         using DirectoryLock folder = DirectoryLock.Take(settings.Data.FullName);
@@ -94,9 +109,12 @@ internal static class ProverProcess
             client,
             RebuiltRollup.WatcherOptionsOf(deployment, deployed.Version < 3 ? deployed.GenesisHash : default));
         Follower follower = RebuiltRollup.Follow(deployment, watcher, blobs, world, new SenderCache(), time);
+        L1Sender own = new(client, key, chainId, SubmitLimit, Rest, time);
         L1Sender? sender = settings.PayerVariable is { } variable
             ? new L1Sender(client, Loaded(LocalSigner.FromEnvironment(variable, Environment.GetEnvironmentVariable), "--payer-env"), chainId, SubmitLimit, Rest, time)
-            : null;
+            : settings.Shares is null ? own : null;
+        ProverAccount? account =
+            hasVetoes ? new ProverAccount(new ProofReader(client, rollup), own, genesis.Timing.L1Slot, time) : null;
         ProverOptions options = new()
         {
             ChainId = chainId,
@@ -108,46 +126,40 @@ internal static class ProverProcess
             Version = deployed.Version,
         };
         terminal.Output.WriteLine($"prover {key.Address} of {deployed.Threshold} out of {deployed.Provers.Length}, rollup {rollup} on chain {chainId}, data in {settings.Data.FullName}");
-        await StepAsync(new Prover(follower, key, new FileBlobStore(settings.Shares.FullName), sender, options), settings.Until, terminal, cancellationToken).ConfigureAwait(false);
-    }
-
-    private static async Task StepAsync(Prover prover, ulong until, Terminal terminal, CancellationToken cancellationToken)
-    {
-        string last = string.Empty;
+        FileBlobStore? shares = settings.Shares is { } shared ? new FileBlobStore(shared.FullName) : null;
+        Prover prover = new(follower, key, shares, sender, options, account);
+        ProverReport report = new(terminal, key.Address, deployed.Verifier);
         while (!cancellationToken.IsCancellationRequested)
         {
             ProverStep step = await prover.StepAsync(cancellationToken).ConfigureAwait(false);
-            FollowerProgress progress = prover.Follower.Progress;
-            string line = string.Create(
-                CultureInfo.InvariantCulture,
-                $"L1 block {progress.L1Block}, {progress.L1Behind} behind; checkpoint {progress.Number}, L2 block {progress.Block}, state {progress.StateRoot}; {step.Shares} signatures");
-            if (line != last && !step.Events.IsEmpty)
+            report.Write(prover, step);
+            if (settings.Until > 0 && follower.View?.State.Proven.Number >= settings.Until)
             {
-                last = line;
-                terminal.Output.WriteLine(line);
-            }
+                // A veto comes first, so it must not end before it has executed that checkpoint, or stopped below it.
+                if (follower.Tip.Posted.Number >= settings.Until)
+                {
+                    terminal.Output.WriteLine($"checkpoint {settings.Until} is proven");
+                    return CloudCommand.Right;
+                }
 
-            foreach (string problem in step.Events.OfType<FollowerEvent.Waiting>().Select(waiting => waiting.Message).Append(step.Problem).OfType<string>())
-            {
-                await terminal.Errors.WriteLineAsync(problem).ConfigureAwait(false);
-            }
-
-            if (step is { Submitted: { } submitted, Statement: { } statement })
-            {
-                terminal.Output.WriteLine($"proof up to checkpoint {statement.To}: {submitted}");
-            }
-
-            if (until > 0 && prover.Follower.View?.State.Proven.Number >= until)
-            {
-                terminal.Output.WriteLine($"checkpoint {until} is proven");
-                return;
+                if (step.Problem is null && step.Sent.All(static sent => sent.IsMined)
+                    && follower.Halt is { Cause: not HaltCause.DataMissing } halt)
+                {
+                    terminal.Fail(
+                        $"checkpoint {settings.Until} is proven on L1, but this prover stops at checkpoint "
+                            + $"{halt.Checkpoint.Number}: {halt.Reason}",
+                        "run cloud prove with an empty --data folder on another machine, and compare");
+                    return CloudCommand.Wrong;
+                }
             }
 
             if (step.Events.IsEmpty || step.Problem is not null || step.Events.OfType<FollowerEvent.Waiting>().Any())
             {
-                await Task.Delay(Rest, terminal.Time, cancellationToken).ConfigureAwait(false);
+                await Task.Delay(Rest, time, cancellationToken).ConfigureAwait(false);
             }
         }
+
+        return CloudCommand.Right;
     }
 
     private static GenesisConfig ReadGenesis(FileInfo file)
@@ -164,14 +176,6 @@ internal static class ProverProcess
             var other => throw new InvalidOperationException($"Unknown reading {other}."),
         };
     }
-
-    private static IL1Signer ReadKey(ProverSettings settings) => settings switch
-    {
-        { KeyVariable: { } variable } => Loaded(LocalSigner.FromEnvironment(variable, Environment.GetEnvironmentVariable), "--key-env"),
-        { Keystore: { Exists: true } file, PasswordFile: { Exists: true } password } =>
-            Loaded(KeystoreFile.Decrypt(File.ReadAllText(file.FullName), KeystoreFile.PasswordIn(File.ReadAllText(password.FullName))), "--keystore"),
-        _ => throw new SettingException("there is no key", "give --key-env, or --keystore and --password-file with files that exist"),
-    };
 
     private static BeaconBlobSource? Beacon(ProverSettings settings, TimeProvider time) => settings.Beacon is { } endpoint
         ? new BeaconBlobSource(new BeaconOptions { Endpoint = ParseUri(endpoint, "--beacon"), BlockId = settings.BeaconByNumber ? BeaconBlockId.Number : BeaconBlockId.Slot }, time)

@@ -17,15 +17,9 @@ internal sealed record ProverSettings
 
     public required DirectoryInfo Data { get; init; }
 
-    public required DirectoryInfo Shares { get; init; }
+    public DirectoryInfo? Shares { get; init; }
 
     public DirectoryInfo? Blobs { get; init; }
-
-    public FileInfo? Keystore { get; init; }
-
-    public FileInfo? PasswordFile { get; init; }
-
-    public string? KeyVariable { get; init; }
 
     public string? PayerVariable { get; init; }
 

@@ -4,6 +4,7 @@ using Cloud.Execution.Evm;
 using Cloud.Execution.State;
 using Cloud.Execution.Verification;
 using Cloud.Protocol.Blocks;
+using Cloud.Protocol.Committees;
 using Cloud.Protocol.Deposits;
 using Cloud.Protocol.Messages;
 using Cloud.Protocol.Primitives;
@@ -48,7 +49,11 @@ public sealed class Follower
     private ulong _chunks;
     private ulong _transactions;
     private ulong _provenForGood;
+    private ulong _origin;
     private L1BlockRef? _final;
+
+    // Whether the tip has been at or above the state on disk since the start.
+    private bool _hasReachedDisk;
     private (ulong Block, ulong Number) _finalTold;
 
     /// <summary>Makes a follower. The world state must hold at least the genesis state.</summary>
@@ -126,6 +131,12 @@ public sealed class Follower
     /// <summary>The last checkpoint that was followed.</summary>
     public FollowedCheckpoint Tip => _chain[^1];
 
+    /// <summary>The checkpoint after the tip, while it cannot be followed; null otherwise.</summary>
+    public FollowerHalt? Halt { get; private set; }
+
+    /// <summary>False below the state on disk, where checkpoints are only compared with it and not executed.</summary>
+    internal bool IsTipExecuted => _world.IsNew || Tip.LastBlock.Number >= _world.Flattened.BlockNumber;
+
     /// <summary>L1 as it was seen last; null while history is read.</summary>
     public WatcherView? View => _watcher.View;
 
@@ -168,6 +179,7 @@ public sealed class Follower
     public async Task<ImmutableArray<FollowerEvent>> StepAsync(CancellationToken cancellationToken = default)
     {
         List<FollowerEvent> events = [];
+        _hasReachedDisk |= IsTipExecuted;
         if (!HasBacklog && (await _watcher.PollAsync(cancellationToken).ConfigureAwait(false))
             .TryGet(out ImmutableArray<WatchStep> steps, out _))
         {
@@ -196,6 +208,7 @@ public sealed class Follower
                     var other => throw new InvalidOperationException($"Unknown reading {other}."),
                 };
             events.Add(found);
+            Halt = found is FollowerEvent.Skipped ? Halt : FollowerHalt.Of(posted, found);
             if (found is FollowerEvent.Waiting)
             {
                 break;
@@ -215,6 +228,36 @@ public sealed class Follower
 
         return [.. events];
     }
+
+    /// <summary>Finds a followed checkpoint of any age; null below the snapshot that the state began with.</summary>
+    internal PostedCheckpoint? FindFollowed(ulong number) =>
+        number > Tip.Posted.Number ? null
+        : number >= _chain[0].Posted.Number ? _chain[(int)(number - _chain[0].Posted.Number)].Posted
+        : number < _origin ? null
+        : number == 0 ? _watcher.Genesis
+        : _bookmarks?.FindCheckpoint(number);
+
+    /// <summary>The committee and the attestations of a checkpoint in <see cref="Chain"/>.</summary>
+    /// <remarks>A restart forgets attestations, and L1's state has fewer committees than a proof window.</remarks>
+    /// <exception cref="IOException">One of them cannot be had at present.</exception>
+    internal async Task<(Committee Committee, BlobAttestations Attestations)> ReadCertificateAsync(
+        ulong number, ulong epoch, CancellationToken cancellationToken)
+    {
+        FollowedCheckpoint followed = _chain[(int)(number - _chain[0].Posted.Number)];
+        Committee committee = View?.State.Committees.GetValueOrDefault(epoch)
+            ?? _bookmarks?.FindStateOf(followed.Posted)?.Committees.GetValueOrDefault(epoch)
+            ?? throw new IOException($"The committee of epoch {epoch} is not known.");
+        return (committee, followed.Attestations
+            ?? await _reader.ReadProvenAsync(followed.Posted, cancellationToken).ConfigureAwait(false) switch
+            {
+                CheckpointReading.Readable { Attestations: { } attestations } => attestations,
+                CheckpointReading.Unavailable unavailable => throw new IOException(unavailable.Message),
+                _ => throw new IOException($"The blobs of checkpoint {number} cannot be read again."),
+            });
+    }
+
+    private static FollowerEvent.Diverged LocalFault(PostedCheckpoint posted, ChunkData chunk, string reason) =>
+        new(posted.Number, (int)chunk.Header.Index, reason) { Cause = HaltCause.LocalFault };
 
     private void Take(WatchStep step, List<FollowerEvent> events)
     {
@@ -296,6 +339,7 @@ public sealed class Follower
     private void Remove(Func<PostedCheckpoint, bool> isGone, List<FollowerEvent> events)
     {
         _queue.RemoveAll(item => isGone(item.Posted));
+        Halt = Halt is { } halt && isGone(halt.Checkpoint) ? null : Halt;
         int keep = _chain.Count;
         while (keep > 1 && isGone(_chain[keep - 1].Posted))
         {
@@ -381,11 +425,24 @@ public sealed class Follower
             BlockHeader block = chunk.Header.Block;
             if (block.Number <= _world.Flattened.BlockNumber && !_world.IsNew)
             {
-                // On disk since an earlier run. Which chain that was is seen at the flattened block.
+                if (_hasReachedDisk)
+                {
+                    const string Pruned = "the state on disk is of checkpoints that L1 has dropped";
+                    return new FollowerEvent.Diverged(posted.Number, 0, Pruned) { Cause = HaltCause.Obstructed };
+                }
+
+                // On disk since an earlier run. Which chain that was is seen at the flattened block, whose hash
+                // vouches for the blocks below only if each names the one before.
+                if (block.ParentHash != parentHash)
+                {
+                    return new FollowerEvent.Diverged(posted.Number, (int)chunk.Header.Index, "it has another parent");
+                }
+
                 parentHash = block.ComputeHash();
                 if (block.Number == _world.Flattened.BlockNumber && parentHash != _world.FlattenedHash)
                 {
-                    return new FollowerEvent.Diverged(posted.Number, (int)chunk.Header.Index, $"block {block.Number} on disk is {_world.FlattenedHash}; the folder belongs to another chain");
+                    string found = $"block {block.Number} on disk is {_world.FlattenedHash}";
+                    return LocalFault(posted, chunk, $"{found}; the folder belongs to another chain");
                 }
 
                 layer = block.Number == _world.Flattened.BlockNumber ? _world.Flattened : null;
@@ -396,13 +453,21 @@ public sealed class Follower
 
             if (layer is null)
             {
-                return new FollowerEvent.Diverged(posted.Number, (int)chunk.Header.Index, "the state on disk is in the middle of a checkpoint");
+                return LocalFault(posted, chunk, "the state on disk is in the middle of a checkpoint");
             }
 
-            (VerifiedChunk? verified, string? reason) = Verify(chunk, parent, parentHash, layer, used, state, cancellationToken);
+            (VerifiedChunk? verified, string? reason, bool isTimedOut) =
+                Verify(chunk, parent, parentHash, layer, used, state, cancellationToken);
             if (verified is null)
             {
-                return new FollowerEvent.Diverged(posted.Number, (int)chunk.Header.Index, reason!);
+                return layer.StateRoot != parent.StateRoot
+                    ? LocalFault(posted, chunk, $"the state on disk is not that of block {parent.Number}")
+                    : state.Inbox.Count < posted.Record.DepositCount
+                    ? LocalFault(posted, chunk, "L1's endpoint has left out messages that the checkpoint consumes")
+                    : new FollowerEvent.Diverged(posted.Number, (int)chunk.Header.Index, reason!)
+                    {
+                        Cause = isTimedOut ? HaltCause.Obstructed : HaltCause.Refuted,
+                    };
             }
 
             used = new ChunkLimits(used.Gas + verified.Used.Gas, used.Transactions + verified.Used.Transactions, used.Data + verified.Used.Data);
@@ -419,14 +484,14 @@ public sealed class Follower
             new FollowedCheckpoint(posted, data.Header, parent, parentHash, layer) { Attestations = read.Attestations });
     }
 
-    private (VerifiedChunk? Chunk, string? Reason) Verify(
+    private (VerifiedChunk? Chunk, string? Reason, bool IsTimedOut) Verify(
         ChunkData chunk, BlockHeader parent, in Hash256 parentHash, StateLayer layer, in ChunkLimits used, RollupState state, CancellationToken cancellationToken)
     {
         ChunkHeader header = chunk.Header;
         DepositOutcome deposits = DepositRule.Expect(state.Inbox, Tip.InHash, header.Index, header.InHash, _options.Deposits);
         if (deposits is not DepositOutcome.Expected expected)
         {
-            return (null, deposits.ToString());
+            return (null, deposits.ToString(), false);
         }
 
         ImmutableArray<Transaction>.Builder transactions = ImmutableArray.CreateBuilder<Transaction>(chunk.Transactions.Length);
@@ -434,7 +499,7 @@ public sealed class Follower
         {
             if (Transaction.Decode(raw.Span, _options.Transactions) is not TransactionDecoding.Decoded decoded)
             {
-                return (null, $"transaction {transactions.Count} is none");
+                return (null, $"transaction {transactions.Count} is none", false);
             }
 
             transactions.Add(decoded.Transaction);
@@ -443,7 +508,9 @@ public sealed class Follower
         ChunkContext context = _rules.ContextOf(parent, in parentHash, header.Slot, header.Index, header.Block.FeeRecipient, _hashes) with { Deposits = expected.Transactions };
         using ChunkVerification session = _verifier.Open(new WorldStateLayer(layer, header.Block.Number), context, _rules.LimitsAfter(in used));
         VerificationResult result = session.Append(transactions.DrainToImmutable(), header.Block, _time.GetUtcNow() + _options.ChunkTimeout, cancellationToken);
-        return result is VerificationResult.Valid valid ? (valid.Chunk, null) : (null, result.ToString());
+        return result is VerificationResult.Valid valid
+            ? (valid.Chunk, null, false)
+            : (null, result.ToString(), result is VerificationResult.TimedOut);
     }
 
     private void StartOver()
@@ -451,11 +518,12 @@ public sealed class Follower
         _queue.Clear();
         _chain.Clear();
         _proofs.Clear();
+        (Halt, _hasReachedDisk) = (null, false);
         if (FollowerOrigin.Of(_world) is { Checkpoint: var origin, Hashes: var hashes })
         {
             _hashes.Reset(origin.LastBlock.Number, hashes);
             _chain.Add(origin with { State = _world.FlattenedHash == origin.BlockHash ? _world.Flattened : null });
-            (_resumesAfter, _provenForGood) = (origin.Posted, origin.Posted.Number);
+            (_resumesAfter, _provenForGood, _origin) = (origin.Posted, origin.Posted.Number, origin.Posted.Number);
             return;
         }
 

@@ -53,6 +53,12 @@ internal sealed class FollowerBookmarks(StoredWatcher watcher)
                 : null)
             : null;
 
+    public PostedCheckpoint? FindCheckpoint(ulong number) => watcher.Find(log => log.FindCheckpoint(number));
+
+    /// <summary>The contract after the block in which a checkpoint was posted.</summary>
+    public RollupState? FindStateOf(PostedCheckpoint posted) =>
+        watcher.Find(log => log.Restore(posted.Block.Number).State);
+
     private static L1BlockRef? FindParent(WatchLog log, PostedCheckpoint posted) =>
         log.FindBlock(posted.Block.Hash) is { Header: var block } ? new(block.Number - 1, block.ParentHash) : null;
 

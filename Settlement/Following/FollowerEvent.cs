@@ -30,7 +30,11 @@ public abstract record FollowerEvent
     /// <param name="Number">The checkpoint's number.</param>
     /// <param name="Chunk">Index of the chunk.</param>
     /// <param name="Reason">What differs.</param>
-    public sealed record Diverged(ulong Number, int Chunk, string Reason) : FollowerEvent;
+    public sealed record Diverged(ulong Number, int Chunk, string Reason) : FollowerEvent
+    {
+        /// <summary>Anything but <see cref="HaltCause.Refuted"/> says nothing about the checkpoint.</summary>
+        public HaltCause Cause { get; init; } = HaltCause.Refuted;
+    }
 
     /// <summary>A checkpoint stands on one that is not followed.</summary>
     /// <param name="Number">Its number.</param>

@@ -4,6 +4,7 @@ using Cloud.Protocol.Primitives;
 using Cloud.Settlement.Contracts;
 using Cloud.Settlement.Following;
 using Cloud.Settlement.Rollups;
+using Cloud.Settlement.Watching;
 
 namespace Cloud.Settlement.Proving;
 
@@ -44,20 +45,8 @@ public sealed record EpochStatement(ulong Proven, ulong To, CheckpointRecord Las
         }
 
         bool isComplete = timestamp >= clock.DeadlineOf(((epoch + 1) * clock.EpochSlots) - 1) || to + 1 < chain.Count;
-        if (!isComplete)
-        {
-            return null;
-        }
-
-        byte[] hashes = new byte[(to - from + 1) * Hash256.Length];
-        for (int i = from; i <= to; i++)
-        {
-            chain[i].Posted.Record.Hash().CopyTo(hashes.AsSpan((i - from) * Hash256.Length));
-        }
-
-        ulong last = chain[to].Posted.Number;
-        Hash256 statement = Keccak256.Hash(new AbiTuple().Add(l1ChainId).Add(rollup).Add(proven).Add(last).Add(Keccak256.Hash(hashes)).Encode());
-        return new EpochStatement(proven, last, chain[to].Posted.Record, statement);
+        return !isComplete ? null : Between(
+            l1ChainId, rollup, proven, chain[to].Posted.Number, number => chain[from + (int)(number - proven)].Posted);
     }
 
     /// <summary>The proof for the verifier of attested proofs: a bitmap of the signers and their signatures in order.</summary>
@@ -76,5 +65,27 @@ public sealed record EpochStatement(ulong Proven, ulong To, CheckpointRecord Las
         }
 
         return proof;
+    }
+
+    /// <summary>The statement about the checkpoints after one, up to another; null if one is not found.</summary>
+    internal static EpochStatement? Between(
+        ulong l1ChainId, in Address rollup, ulong proven, ulong to, Func<ulong, PostedCheckpoint?> find)
+    {
+        List<byte> hashes = [];
+        CheckpointRecord? last = null;
+        for (ulong number = proven; number <= to; number++)
+        {
+            if ((last = find(number)?.Record) is null)
+            {
+                return null;
+            }
+
+            hashes.AddRange(last.Hash().ToArray());
+        }
+
+        AbiTuple fields = new AbiTuple().Add(l1ChainId).Add(rollup).Add(proven).Add(to);
+        return last is null
+            ? null
+            : new EpochStatement(proven, to, last, Keccak256.Hash(fields.Add(Keccak256.Hash([.. hashes])).Encode()));
     }
 }

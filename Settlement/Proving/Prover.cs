@@ -1,39 +1,55 @@
-using System.Collections.Immutable;
-using Cloud.Protocol.Crypto;
+using Cloud.Protocol.Committees;
 using Cloud.Protocol.Primitives;
+using Cloud.Settlement.Blobs;
 using Cloud.Settlement.BlobStores;
 using Cloud.Settlement.Contracts;
 using Cloud.Settlement.Deployment;
 using Cloud.Settlement.Following;
 using Cloud.Settlement.Keys;
+using Cloud.Settlement.L1;
 using Cloud.Settlement.Publishing;
+using Cloud.Settlement.Watching;
 
 namespace Cloud.Settlement.Proving;
 
 /// <summary>An attested prover: it follows L1 and nothing else, executes every epoch again and signs its end. Where enough provers have signed, it proves the epoch on L1. Not safe for several threads.</summary>
-/// <remarks>Provers find each other's signatures in a store that all of them can reach; nobody trusts it. A verifier of validity proofs takes the place of the signatures without a change elsewhere.</remarks>
+/// <remarks>
+/// Provers find each other's endorsements on L1, or in a store that all of them can reach. From contract version 3 on
+/// a prover also vetoes a proof that it refutes.
+/// </remarks>
 public sealed class Prover
 {
-    private const int ShareLength = CompactSignature.Length;
-
     private readonly Follower _follower;
     private readonly IL1Signer _key;
-    private readonly IBlobStore _shares;
+    private readonly IBlobStore? _shares;
     private readonly L1Sender? _sender;
     private readonly ProverOptions _options;
-    private Hash256 _signed;
+    private readonly ProverAccount? _account;
+    private readonly Challenger? _challenger;
+    private readonly Confirmer? _confirmer;
+    private Endorsement? _endorsement;
+    private L1Block? _termsAt;
 
     /// <summary>Makes a prover.</summary>
     /// <param name="follower">Its own follower.</param>
-    /// <param name="key">Its key, one of the verifier's.</param>
-    /// <param name="shares">Where provers put their signatures.</param>
-    /// <param name="sender">Who pays for proofs; null where another prover submits them.</param>
+    /// <param name="key">Its key. Without an account it must be one of the verifier's.</param>
+    /// <param name="shares">Where provers put their signatures; null for nowhere.</param>
+    /// <param name="sender">Who pays for proofs; null to submit only what the account has approved on L1.</param>
     /// <param name="options">The rollup and its verifier.</param>
-    public Prover(Follower follower, IL1Signer key, IBlobStore shares, L1Sender? sender, ProverOptions options)
+    /// <param name="account">
+    /// The key on L1, from contract version 3 on. With it the verifier is the one that L1 names at the time.
+    /// </param>
+    public Prover(
+        Follower follower,
+        IL1Signer key,
+        IBlobStore? shares,
+        L1Sender? sender,
+        ProverOptions options,
+        ProverAccount? account = null)
     {
         ArgumentNullException.ThrowIfNull(key);
         ArgumentNullException.ThrowIfNull(options);
-        if (!options.Provers.Contains(key.Address))
+        if (account is null && !options.Provers.Contains(key.Address))
         {
             throw new ArgumentException($"The verifier {options.Verifier} does not know the prover {key.Address}. Use the key of a registered prover.", nameof(key));
         }
@@ -43,101 +59,131 @@ public sealed class Prover
         _shares = shares;
         _sender = sender;
         _options = options;
+        _account = account;
+        Terms = new ProvingTerms(options.Verifier, options.Provers, options.Threshold, 0, 0);
+        if (account is not null)
+        {
+            _challenger = new Challenger(account, options.Rollup);
+            _confirmer = new Confirmer(follower, account, sender ?? account.Sender, options, Endorse);
+        }
     }
 
     /// <summary>Its follower.</summary>
     public Follower Follower => _follower;
 
-    /// <summary>Follows L1, signs what is complete, and submits what has enough signatures.</summary>
+    /// <summary>The provers, as it has read them last.</summary>
+    public ProvingTerms Terms { get; private set; }
+
+    private bool IsRegistered => Terms.Provers.Contains(_key.Address);
+
+    /// <summary>Follows L1, vetoes what is false, signs what is complete, and submits it when enough have.</summary>
     /// <param name="cancellationToken">Ends it.</param>
     /// <returns>What was done.</returns>
     public async Task<ProverStep> StepAsync(CancellationToken cancellationToken = default)
     {
-        ImmutableArray<FollowerEvent> events = await _follower.StepAsync(cancellationToken).ConfigureAwait(false);
-        if (!_follower.Progress.IsCaughtUp || _follower.View is not { } view)
+        ProverStep step = new(await _follower.StepAsync(cancellationToken).ConfigureAwait(false), null, 0, null, null);
+        if (_follower.View is not { } view)
         {
-            return new ProverStep(events, null, 0, null, null);
+            return step;
         }
 
-        EpochStatement? statement = EpochStatement.Of(
-            _options.ChainId, _options.Rollup, _follower.Chain, view.State.Proven.Number, _options.Clock, view.Head.Timestamp);
-        if (statement is null)
-        {
-            return new ProverStep(events, null, 0, null, null);
-        }
-
+        ulong proven = view.State.Proven.Number;
+        FollowerHalt? disputed = _follower.Halt?.Checkpoint.Number <= proven ? _follower.Halt : null;
+        bool mayEndorse = disputed is null && _follower.Progress.IsCaughtUp && _follower.IsTipExecuted;
+        EpochStatement? statement = !mayEndorse ? null : EpochStatement.Of(
+            _options.ChainId, _options.Rollup, _follower.Chain, proven, _options.Clock, view.Head.Timestamp);
+        List<ProverTransaction> sent = [];
         try
         {
-            if (_signed != statement.Hash && await SignAsync(statement.Hash, cancellationToken).ConfigureAwait(false) is { } problem)
+            bool hasWork = disputed is not null || statement is not null || _confirmer?.HasWork(view) == true;
+            await RefreshTermsAsync(view.Head, hasWork, cancellationToken).ConfigureAwait(false);
+            if (disputed is not null && IsRegistered && _challenger is not null)
             {
-                return new ProverStep(events, statement, 0, null, problem);
+                step = step with
+                {
+                    Warning = await _challenger.StepAsync(disputed, view, Terms, sent, cancellationToken)
+                        .ConfigureAwait(false),
+                };
             }
 
-            ImmutableSortedDictionary<int, Signature> signatures = await CollectAsync(statement.Hash, cancellationToken).ConfigureAwait(false);
-            SenderOutcome? submitted = null;
-            if (_sender is not null && signatures.Count >= _options.Threshold)
+            if (statement is not null && IsRegistered)
             {
-                CheckpointRecord? next = view.State.At(statement.To + 1)?.Record;
-                Bytes proof = EpochStatement.Proof(signatures);
-                Bytes data = _options.Version < 3
-                    ? RollupCalls.SubmitProof(statement.To, statement.Last, next, proof.Span)
-                    : RollupCalls.SubmitProof(
-                        statement.To, statement.Last, next, proof.Span,
-                        view.State.Committees[_options.Clock.EpochOf(statement.Last.Slot)],
-                        _follower.Chain.First(followed => followed.Posted.Number == statement.To).Attestations!);
-                submitted = await _sender.SendAsync(new L1Request(_options.Rollup, data), cancellationToken).ConfigureAwait(false);
+                step = step with { Statement = statement };
+                step = await ProveAsync(step, statement, view, sent, cancellationToken).ConfigureAwait(false);
             }
 
-            return new ProverStep(events, statement, signatures.Count, submitted, null);
+            if (mayEndorse && IsRegistered && _confirmer is not null)
+            {
+                await _confirmer.StepAsync(view, Terms, sent, cancellationToken).ConfigureAwait(false);
+            }
         }
         catch (IOException exception)
         {
-            return new ProverStep(events, statement, 0, null, exception.Message);
+            step = step with { Problem = exception.Message };
         }
+
+        return step with { Sent = [.. sent] };
     }
 
-    private Hash256 DigestOf(in Hash256 statement) => Keccak256.Hash(RollupDigests.EpochProof(_options.ChainId, _options.Verifier, statement));
-
-    private static Hash256 NameOf(in Hash256 statement, in Address prover)
+    /// <summary>A prover reads them before it acts. A key that is not registered uses the slow poll.</summary>
+    private async Task RefreshTermsAsync(L1Block head, bool hasWork, CancellationToken cancellationToken)
     {
-        Span<byte> bytes = stackalloc byte[Hash256.Length + Address.Length];
-        statement.CopyTo(bytes);
-        prover.CopyTo(bytes[Hash256.Length..]);
-        return Keccak256.Hash(bytes);
-    }
-
-    private async Task<string?> SignAsync(Hash256 statement, CancellationToken cancellationToken)
-    {
-        SigningOutcome outcome = await _key.SignAsync(RollupDigests.EpochProof(_options.ChainId, _options.Verifier, statement), cancellationToken).ConfigureAwait(false);
-        if (outcome is not SigningOutcome.Signed signed)
+        bool isDue = _termsAt is not null && IsRegistered
+            ? hasWork && _termsAt.Hash != head.Hash
+            : SlowPoll.IsDue(_termsAt, head);
+        if (_account is not null && isDue)
         {
-            return ((SigningOutcome.Failed)outcome).Message;
+            Terms = await _account.Reader.ReadTermsAsync(cancellationToken).ConfigureAwait(false);
+            _termsAt = head;
         }
-
-        byte[] share = new byte[ShareLength];
-        CompactSignature.From(signed.Signature).CopyTo(share);
-        await _shares.PutAsync(NameOf(statement, _key.Address), share, cancellationToken).ConfigureAwait(false);
-        _signed = statement;
-        return null;
     }
 
-    private async Task<ImmutableSortedDictionary<int, Signature>> CollectAsync(Hash256 statement, CancellationToken cancellationToken)
+    private Endorsement Endorse(EpochStatement statement, ProvingTerms terms) =>
+        new(statement, terms, _options.ChainId, _key, _shares, _account);
+
+    private async Task<ProverStep> ProveAsync(
+        ProverStep step,
+        EpochStatement statement,
+        WatcherView view,
+        List<ProverTransaction> sent,
+        CancellationToken cancellationToken)
     {
-        Hash256 digest = DigestOf(statement);
-        ImmutableSortedDictionary<int, Signature>.Builder found = ImmutableSortedDictionary.CreateBuilder<int, Signature>();
-        for (int place = 0; place < _options.Provers.Length && found.Count < _options.Threshold; place++)
+        Endorsement endorsement = _endorsement =
+            _endorsement?.IsOf(statement, Terms) == true ? _endorsement : Endorse(statement, Terms);
+        await endorsement.RefreshAsync(view.Head.Hash, cancellationToken).ConfigureAwait(false);
+        if (endorsement.NeedsApproval)
         {
-            Address prover = _options.Provers[place];
-            if (await _shares.GetAsync(NameOf(statement, prover), ShareLength, cancellationToken).ConfigureAwait(false) is { Length: ShareLength } share)
-            {
-                Signature signature = CompactSignature.Read(share.Span).Expand();
-                if (Secp256k1.TryRecover(digest, signature, out Address signer) && signer == prover)
-                {
-                    found[place] = signature;
-                }
-            }
+            sent.Add(await endorsement.ApproveAsync(cancellationToken).ConfigureAwait(false));
         }
 
-        return found.ToImmutable();
+        step = step with { Shares = endorsement.Count };
+        L1Sender? payer = _sender ?? (endorsement.IsApproved ? _account!.Sender : null);
+        if (payer is null || endorsement.Count < Terms.Threshold
+            || !endorsement.IsTurn(_options.Clock.EpochOf(statement.Last.Slot)))
+        {
+            return step;
+        }
+
+        Bytes data = await CallOfAsync(statement, endorsement.Proof, view, cancellationToken).ConfigureAwait(false);
+        return step with
+        {
+            Submitted = await payer.SendAsync(new L1Request(_options.Rollup, data), cancellationToken)
+                .ConfigureAwait(false),
+        };
+    }
+
+    private async Task<Bytes> CallOfAsync(
+        EpochStatement statement, Bytes proof, WatcherView view, CancellationToken cancellationToken)
+    {
+        CheckpointRecord? next = view.State.At(statement.To + 1)?.Record;
+        if (_options.Version < 3)
+        {
+            return RollupCalls.SubmitProof(statement.To, statement.Last, next, proof.Span);
+        }
+
+        (Committee committee, BlobAttestations attestations) = await _follower
+            .ReadCertificateAsync(statement.To, _options.Clock.EpochOf(statement.Last.Slot), cancellationToken)
+            .ConfigureAwait(false);
+        return RollupCalls.SubmitProof(statement.To, statement.Last, next, proof.Span, committee, attestations);
     }
 }

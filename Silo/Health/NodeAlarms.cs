@@ -38,6 +38,23 @@ internal static class NodeAlarms
     public static AlarmKind ProverFailing { get; } = new(
         "prover-failing", AlarmSeverity.Degraded, "Check the prover's key, its balance and the data folder.");
 
+    public static AlarmKind ProverNotRegistered { get; } = new(
+        "prover-not-registered",
+        AlarmSeverity.Degraded,
+        "Correct Silo:Keys:Prover, remove it, or have the owner register the key with cloud govern.");
+
+    public static AlarmKind ProofVetoed { get; } = new(
+        "proof-vetoed",
+        AlarmSeverity.Degraded,
+        "Ask the prover's operator why, and check the checkpoint with cloud prove. If the veto is a mistake, they end "
+        + "it with cloud prove lift. If it stands for the close delay, anyone can close the chain.");
+
+    public static AlarmKind ProofUnverified { get; } = new(
+        "proof-unverified",
+        AlarmSeverity.Degraded,
+        "Check the checkpoint with cloud prove on another machine before the challenge period ends. Give this node "
+        + "a beacon node or a blob store that has the data. cloud prove veto stops the payouts.");
+
     public static AlarmKind StateDiverged { get; } = new(
         "state-diverged",
         AlarmSeverity.NotReady,

@@ -13,6 +13,7 @@ internal sealed class ProvingAlarms(AlarmRegistry alarms)
     private const int FailingL1Blocks = 3;
 
     private readonly Streak _failing = new();
+    private readonly Streak _unverified = new();
     private (AlarmKind Kind, ulong Number)? _unfollowed;
 
     /// <summary>Takes a step of the prover.</summary>
@@ -32,6 +33,16 @@ internal sealed class ProvingAlarms(AlarmRegistry alarms)
             ClearUnfollowed();
         }
 
+        // A step without a fresh look at the proof, as while L1 is down, does not end the alarm.
+        if (step.Problem is null && newestCheckpoint is not null)
+        {
+            bool lasts = _unverified.Observe(l1Block, step.Warning is not null) >= FailingL1Blocks;
+            alarms.Update(NodeAlarms.ProofUnverified, lasts ? step.Warning : null);
+        }
+
+        // A confirmation that the contract rejects was sent by another prover first.
+        ProverTransaction? failed = step.Sent.FirstOrDefault(static sent => !sent.IsMined && (sent.Action, sent.Outcome)
+            is not (ProverAction.Confirmation, SenderOutcome.NotSent { RevertData: not null }));
         string? fault = step.Problem ?? step.Submitted switch
         {
             SenderOutcome.NotSent unsent => unsent.Message,
@@ -39,11 +50,11 @@ internal sealed class ProvingAlarms(AlarmRegistry alarms)
             SenderOutcome.Reverted reverted => $"Transaction {reverted.Receipt.TransactionHash} reverted.",
             _ => null,
         };
+        string? cause = fault is null ? failed?.ToString()
+            : step.Statement is { } due ? Invariant($"The proof up to checkpoint {due.To} does not reach L1: {fault}")
+            : $"The prover fails: {fault}";
         alarms.Update(
-            NodeAlarms.ProverFailing,
-            _failing.Observe(l1Block, fault is not null) >= FailingL1Blocks
-                ? Invariant($"The proof up to checkpoint {step.Statement?.To} does not reach L1: {fault}")
-                : null);
+            NodeAlarms.ProverFailing, _failing.Observe(l1Block, cause is not null) >= FailingL1Blocks ? cause : null);
     }
 
     private void Observe(FollowerEvent found)
@@ -54,8 +65,10 @@ internal sealed class ProvingAlarms(AlarmRegistry alarms)
                 Raise(
                     NodeAlarms.StateDiverged,
                     diverged.Number,
-                    Invariant($"Executing chunk {diverged.Chunk} of checkpoint {diverged.Number} from L1 ")
-                    + $"gives a different result than the committee signed: {diverged.Reason}.");
+                    diverged.Cause != HaltCause.Refuted
+                        ? Invariant($"This node cannot execute checkpoint {diverged.Number}: {diverged.Reason}.")
+                        : Invariant($"Executing chunk {diverged.Chunk} of checkpoint {diverged.Number} from L1 ")
+                            + $"gives a different result than the committee signed: {diverged.Reason}.");
                 break;
             case FollowerEvent.Unreadable unreadable:
                 Raise(

@@ -2,6 +2,7 @@ using System.Collections.Immutable;
 using Cloud.Protocol.Primitives;
 using Cloud.Settlement.Deployment;
 using Cloud.Settlement.Keys;
+using Cloud.Silo.Rollups;
 
 namespace Cloud.Silo.Hosting;
 
@@ -32,6 +33,9 @@ internal sealed class HostKeys : IDisposable
         }
     }
 
+    /// <summary>The prover key that the settings name; null for the data folder's.</summary>
+    internal IL1Signer? Prover { get; private set; }
+
     /// <summary>Finds the keys that the settings name. A signer that cannot be reached is no reason not to start: what other keys sign goes on.</summary>
     /// <param name="progress">Told of what does not work yet.</param>
     /// <param name="cancellationToken">Ends the wait.</param>
@@ -40,13 +44,8 @@ internal sealed class HostKeys : IDisposable
     {
         List<Address> remote = [];
         _validators = Read(nameof(KeySettings.Validators), _settings.Validators, remote);
-        ImmutableArray<IL1Signer> publishers = Read(nameof(KeySettings.Publisher), _settings.Publisher, remote);
-        if (publishers.Length > 1)
-        {
-            throw Wrong(nameof(KeySettings.Publisher), $"names {publishers.Length} keys", "Name one: an address or a keystore file.");
-        }
-
-        _publisher = publishers.FirstOrDefault();
+        _publisher = ReadOne(nameof(KeySettings.Publisher), _settings.Publisher, remote);
+        Prover = ReadOne(nameof(KeySettings.Prover), _settings.Prover, remote);
         if (remote.Count > 0 && await _signer!.FindFaultAsync(remote, cancellationToken).ConfigureAwait(false) is { } fault)
         {
             if (!fault.IsTransient)
@@ -64,6 +63,18 @@ internal sealed class HostKeys : IDisposable
     /// <param name="password">Opens the data folder's keys.</param>
     internal RollupKeys Open(string file, int committee, string? password) =>
         RollupKeys.LoadOrCreate(file, Math.Max(0, committee - _validators.Length), password).With(_publisher, _validators);
+
+    /// <summary>Refuses a prover key that a contract of version 1 or 2 can never know.</summary>
+    internal void CheckProver(RollupDeployment deployment)
+    {
+        if (deployment.Version < 3 && Prover is { } named && named.Address != deployment.Prover)
+        {
+            throw Wrong(
+                nameof(KeySettings.Prover),
+                $"names {named.Address}, and the only prover of this rollup is {deployment.Prover}",
+                "Name that key, or remove the setting.");
+        }
+    }
 
     public void Dispose() => _http.Dispose();
 
@@ -92,6 +103,11 @@ internal sealed class HostKeys : IDisposable
             throw Wrong(nameof(KeySettings.PasswordFile), $"cannot be read: {exception.Message.TrimEnd('.')}", "Name a file that this user may read.");
         }
     }
+
+    private IL1Signer? ReadOne(string setting, string value, List<Address> remote) =>
+        Read(setting, value, remote) is var keys && keys.Length > 1
+            ? throw Wrong(setting, $"names {keys.Length} keys", "Name one: an address or a keystore file.")
+            : keys.FirstOrDefault();
 
     private ImmutableArray<IL1Signer> Read(string setting, string value, List<Address> remote)
     {

@@ -24,6 +24,9 @@ public sealed class KeySettings
     /// <summary>Who pays for checkpoints, in place of the data folder's publisher: the address of a key that the signer has, or a keystore file.</summary>
     public string Publisher { get; set; } = "";
 
+    /// <summary>The prover in place of the data folder's: an address in the signer, or a keystore file.</summary>
+    public string Prover { get; set; } = "";
+
     /// <summary>File with the password of the keystores; empty for that of the data folder's keys.</summary>
     public string PasswordFile { get; set; } = "";
 }

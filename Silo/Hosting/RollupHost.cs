@@ -46,6 +46,7 @@ public sealed class RollupHost : IAsyncDisposable
     private readonly RollupHostOptions _options;
     private WebApplication _application = null!;
     private NodeRepair _repair = null!;
+    private IL1Signer? _prover;
     private bool _isHosted;
 
     private RollupHost(RollupHostOptions options) => _options = options;
@@ -193,7 +194,9 @@ public sealed class RollupHost : IAsyncDisposable
             _options.Progress?.Invoke($"the keys of the rollup are unencrypted: set {KeystoreFile.PasswordVariable} or give --password-file to encrypt them");
         }
 
+        _prover = elsewhere.Prover;
         Deployment = found ?? await DeployAsync(l1, keys!, cancellationToken).ConfigureAwait(false);
+        elsewhere.CheckProver(Deployment);
         if (SiloName.FindFault(await ClusterStore.FindMembersAsync(silo, cancellationToken).ConfigureAwait(false), silo.ClusterId, Deployment.Genesis.Rollup) is var (what, remedy))
         {
             throw new RollupStartException(what, remedy);
@@ -296,18 +299,21 @@ public sealed class RollupHost : IAsyncDisposable
         ulong chainId = await l1.ChainIdAsync(cancellationToken).ConfigureAwait(false);
         IOwnL1? own = _options.OwnL1;
         RollupProvisioner provisioner = new(L1Client, chainId, _options.Payer, TimeSpan.FromMilliseconds(own is null ? 250 : 5), TimeProvider.System);
+        RollupPlan plan = _prover is not null && _options.Plan.Safeguards is { Provers.IsEmpty: true } guards
+            ? _options.Plan with { Safeguards = guards with { Provers = [_prover.Address] } }
+            : _options.Plan;
         ProvisioningOutcome outcome;
         if (own is null)
         {
             outcome = await provisioner.DeployIntoAsync(
-                _options.DataFolder, _options.Plan, keys, _options.Progress, cancellationToken).ConfigureAwait(false);
+                _options.DataFolder, plan, keys, _options.Progress, cancellationToken).ConfigureAwait(false);
         }
         else
         {
             // Nothing is resumed on the process's own L1: its ether is free, and a kill can lose its newest blocks.
             DateTimeOffset head = await l1.HeadTimeAsync(cancellationToken).ConfigureAwait(false);
             outcome = await provisioner.DeployAsync(
-                _options.Plan, keys, head + own.DeploymentTime, own.ReachAsync, _options.Progress, cancellationToken)
+                plan, keys, head + own.DeploymentTime, own.ReachAsync, _options.Progress, cancellationToken)
                 .ConfigureAwait(false);
             (outcome as ProvisioningOutcome.Deployed)?.Deployment.Save(_options.DataFolder);
         }
@@ -320,6 +326,7 @@ public sealed class RollupHost : IAsyncDisposable
     private RollupNodeOptions NodeOptionsOf(SiloOptions silo) => new()
     {
         Alarms = Alarms,
+        Prover = _prover,
         HoldsLocks = silo.HoldsLocks,
         Pipeline = RollupNodeOptions.DefaultPipeline with
         {

@@ -68,6 +68,9 @@ public sealed partial class L1Duties : BackgroundService
     /// <summary>How far the chain is rebuilt from L1 and blobs alone. Its state root is an independent check of the replica's.</summary>
     public FollowerProgress Followed => _prover.Follower.Progress;
 
+    /// <summary>Whether the prover runs also while another silo has the other duties.</summary>
+    internal bool ProvesAlways { get; init; }
+
     /// <inheritdoc/>
     /// <remarks>Locked checkpoints have a loop of their own: the chain waits for them, and not for a proof.</remarks>
     protected override Task ExecuteAsync(CancellationToken stoppingToken) => Task.WhenAll(
@@ -109,7 +112,7 @@ public sealed partial class L1Duties : BackgroundService
     {
         // Somebody does it once; the others follow, so that they know what there is to do when it is their turn.
         bool isDuty = _isDuty();
-        ProverStep step = isDuty
+        ProverStep step = isDuty || ProvesAlways
             ? await _prover.StepAsync(cancellationToken).ConfigureAwait(false)
             : new ProverStep(await _prover.Follower.StepAsync(cancellationToken).ConfigureAwait(false), null, 0, null, null);
         foreach (FollowerEvent found in step.Events)
@@ -123,6 +126,11 @@ public sealed partial class L1Duties : BackgroundService
         if (step.Submitted is { } submitted)
         {
             LogProof(step.Statement!.To, submitted.GetType().Name);
+        }
+
+        foreach (ProverTransaction sent in step.Sent)
+        {
+            LogSent(sent.Action == ProverAction.Veto ? LogLevel.Error : LogLevel.Information, sent);
         }
 
         if (step.Problem is { } problem)
@@ -215,8 +223,11 @@ public sealed partial class L1Duties : BackgroundService
     [LoggerMessage(3, LogLevel.Information, "The proof up to checkpoint {To}: {Outcome}")]
     private partial void LogProof(ulong to, string outcome);
 
-    [LoggerMessage(4, LogLevel.Warning, "The prover cannot sign or store: {Problem}")]
+    [LoggerMessage(4, LogLevel.Warning, "The prover failed: {Problem}")]
     private partial void LogProblem(string problem);
+
+    [LoggerMessage(EventId = 30, Message = "{Sent}")]
+    private partial void LogSent(LogLevel level, ProverTransaction sent);
 
     [LoggerMessage(5, LogLevel.Debug, "Done on L1: {Duty}")]
     private partial void LogDuty(string duty);

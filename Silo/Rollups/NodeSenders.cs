@@ -26,9 +26,6 @@ internal sealed class NodeSenders(
 
     private readonly Dictionary<Address, SendJournal> _journals = [];
 
-    /// <summary>For proofs.</summary>
-    public L1Sender Prover => Sender(keys.Prover, UpkeepCeiling);
-
     /// <summary>For committees, prunes and outputs.</summary>
     public L1Sender Keeper => KeeperUpTo(UpkeepCeiling);
 
@@ -40,6 +37,9 @@ internal sealed class NodeSenders(
     /// </summary>
     private UInt256 UpkeepCeiling =>
         new PublishingPolicy().MaxFeeCap is var usual && usual > checkpoints.MaxFeeCap ? usual : checkpoints.MaxFeeCap;
+
+    /// <summary>For proofs, approvals and vetoes.</summary>
+    public L1Sender ProverWith(IL1Signer key) => Sender(key, UpkeepCeiling);
 
     /// <summary>For the keeper's calls. The prover pays while a late checkpoint waits in the mempool.</summary>
     /// <param name="ceiling">Wei for a unit of gas.</param>

@@ -22,7 +22,6 @@ using Cloud.Settlement.Keeping;
 using Cloud.Settlement.Keys;
 using Cloud.Settlement.L1;
 using Cloud.Settlement.LatePublishing;
-using Cloud.Settlement.Proving;
 using Cloud.Settlement.Publishing;
 using Cloud.Settlement.Rewards;
 using Cloud.Settlement.Rollups;
@@ -68,6 +67,7 @@ public sealed class RollupNode : IAsyncDisposable
     private readonly BeaconBlobSource? _beacon;
     private readonly WorldState _followed;
     private readonly BlobArchive _blobs;
+    private readonly NodeProving _proving;
 
     private RollupNode(
         RollupDeployment deployment,
@@ -89,6 +89,7 @@ public sealed class RollupNode : IAsyncDisposable
         Replica = replica;
         _publications = publications;
         _followed = followed;
+        _proving = new NodeProving(deployment, keys, options.Prover, client);
         GenesisConfig genesis = deployment.Genesis;
         LocalBudgets budgets = RollupStagger.Of(genesis, options).Apply(options.BudgetsFor(genesis.Timing));
         _settings = new RollupSettings(genesis.Context, Timetable.Create(genesis.Timing, budgets).OrThrow(), genesis.Committee, batches: genesis.Batches)
@@ -283,6 +284,7 @@ public sealed class RollupNode : IAsyncDisposable
         });
         services.AddTenants(_options.DataFolder, silo.IsClustered, _paying);
         services.AddHostedService(OpenWatch);
+        _proving.AddWatchTo(services);
         if (_options.DoesL1Duties && _keys is not null)
         {
             services.AddSingleton(services => OpenDuties(services, silo));
@@ -353,7 +355,11 @@ public sealed class RollupNode : IAsyncDisposable
     private NodeWatch OpenWatch(IServiceProvider services)
     {
         (string, Address)[] payers = _keys is not { } keys ? []
-            : [("publisher", keys.Publisher.Address), ("keeper", keys.Keeper.Address), ("prover", keys.Prover.Address)];
+            : [
+                ("publisher", keys.Publisher.Address),
+                ("keeper", keys.Keeper.Address),
+                ("prover", (_options.Prover ?? keys.Prover).Address),
+            ];
         Func<bool> isPublisher = IsPublisher(services.GetRequiredService<PublisherPresence>());
         Func<ulong?> runway = () => isPublisher() ? _publisher?.Keys.Min(static key => key.Runway) : null;
         return ActivatorUtilities.CreateInstance<NodeWatch>(
@@ -368,24 +374,9 @@ public sealed class RollupNode : IAsyncDisposable
         UInt256 feeCap = (UInt256)silo.EvidenceMaxGwei * 1_000_000_000UL;
         StoredWatcher watcher = services.GetRequiredService<RollupL1>().Watcher;
         Follower follower = RebuiltRollup.Follow(_deployment, watcher, _blobs, _followed, Replica.Senders, _time);
-        Prover prover = new(
-            follower,
-            keys.Prover,
-            new FileBlobStore(Path.Combine(_options.DataFolder, "proofs")),
-            senders.Prover,
-            new ProverOptions
-            {
-                ChainId = _deployment.L1ChainId,
-                Rollup = genesis.Rollup,
-                Verifier = _deployment.Verifier,
-                Provers = [_deployment.Prover],
-                Threshold = 1,
-                Clock = _clock,
-                Version = _deployment.Version,
-            });
         PublisherPresence presence = services.GetRequiredService<PublisherPresence>();
         return new L1Duties(
-            prover,
+            _proving.OpenProver(follower, senders, _clock, IsPublisher(presence), _time),
             new Keeper(senders.Keeper, genesis.Rollup, _clock),
             new EvidenceSender(senders.KeeperUpTo(feeCap), watcher.Client, EvidenceOptions, _time),
             OpenLockDuties(services, silo, senders, feeCap),
@@ -398,7 +389,10 @@ public sealed class RollupNode : IAsyncDisposable
             _time,
             services.GetRequiredService<ILogger<L1Duties>>(),
             Alarms,
-            services.GetRequiredService<RollupL1>());
+            services.GetRequiredService<RollupL1>())
+        {
+            ProvesAlways = _proving.StandsBy,
+        };
     }
 
     private EvidenceSenderOptions EvidenceOptions => new()

@@ -5,6 +5,7 @@ using Cloud.Protocol.Proposing;
 using Cloud.Protocol.Time;
 using Cloud.Settlement.Alarms;
 using Cloud.Settlement.BlobStores;
+using Cloud.Settlement.Keys;
 using Cloud.Settlement.Publishing;
 
 namespace Cloud.Silo.Rollups;
@@ -62,6 +63,9 @@ public sealed record RollupNodeOptions
 
     /// <summary>Whether it proves epochs and draws committees, which somebody has to do.</summary>
     public bool DoesL1Duties { get; init; } = true;
+
+    /// <summary>The prover's key in place of the data folder's; null for that one.</summary>
+    public IL1Signer? Prover { get; init; }
 
     /// <summary>The local budgets of a timetable.</summary>
     /// <param name="timing">The rollup's timing.</param>

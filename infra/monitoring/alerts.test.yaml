@@ -262,6 +262,24 @@ tests:
               description: >-
                 The contract drops checkpoints that are not proven within the window.
                 Check the prover and its balance.
+  - name: a veto pages at once
+    interval: 1m
+    input_series:
+      - series: 'preconf_alarms_active{instance="a", alarm="proof-vetoed", status="degraded"}'
+        values: '0 0 1'
+      - series: 'preconf_alarms_active{instance="a", alarm="proof-overdue", status="degraded"}'
+        values: '1 1 1'
+    alert_rule_test:
+      - alertname: ProofDisputed
+        eval_time: 1m
+        exp_alerts: []
+      - alertname: ProofDisputed
+        eval_time: 2m
+        exp_alerts:
+          - exp_labels: { severity: page, instance: a, alarm: proof-vetoed, status: degraded }
+            exp_annotations:
+              summary: a has the alarm proof-vetoed
+              description: A proof on L1 may be false. cloud doctor names the checkpoint and the time that is left.
   - name: each paying key pages below its reserve
     interval: 1m
     input_series:

@@ -144,6 +144,37 @@ public sealed class AlarmRulesTests
         Assert.Empty(Active);
     }
 
+    [Fact]
+    public void A_proof_that_the_prover_cannot_verify_is_an_alarm_that_outlasts_an_outage_of_L1()
+    {
+        ProvingAlarms proving = new(_alarms);
+        ProverStep quiet = new([], null, 0, null, null);
+        for (ulong block = 0; block <= 3; block++)
+        {
+            Assert.Empty(Active);
+            proving.Observe(quiet with { Warning = "No data." }, block, 1);
+        }
+
+        proving.Observe(quiet with { Problem = "L1 is down." }, 3, 1);
+        proving.Observe(quiet, 3, null);
+        Assert.Equal(["proof-unverified"], Active);
+        proving.Observe(quiet, 4, 1);
+        Assert.Empty(Active);
+    }
+
+    [Fact]
+    public void A_veto_that_cannot_be_sent_is_an_alarm_with_its_cause()
+    {
+        ProvingAlarms proving = new(_alarms);
+        ProverTransaction veto = new(ProverAction.Veto, 7, new SenderOutcome.NotSent("No ETH."));
+        for (ulong block = 0; block <= 3; block++)
+        {
+            proving.Observe(new ProverStep([], null, 0, null, null) { Sent = [veto] }, block, 7);
+        }
+
+        Assert.Equal("Veto of the proof up to checkpoint 7: No ETH.", Assert.Single(_alarms.Active).Cause);
+    }
+
     private void Observe(ulong from, ulong through, bool isBlockDue = true, bool? hasCommittee = true, int proofAge = 0)
     {
         for (ulong slot = from; slot <= through; slot++)

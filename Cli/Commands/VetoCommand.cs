@@ -1,0 +1,123 @@
+using System.CommandLine;
+using Cloud.Protocol.Primitives;
+using Cloud.Settlement.Contracts;
+using Cloud.Settlement.Deployment;
+using Cloud.Settlement.JsonRpc;
+using Cloud.Settlement.Keys;
+using Cloud.Settlement.L1;
+using Cloud.Settlement.Proving;
+using Cloud.Settlement.Publishing;
+using Cloud.Settlement.Rollups;
+
+namespace Cloud.Cli.Commands;
+
+/// <summary><c>cloud prove veto</c> and <c>cloud prove lift</c>: a prover's veto, by hand.</summary>
+internal static class VetoCommand
+{
+    public static Command CreateVeto(Terminal terminal)
+    {
+        Argument<ulong> number = new("checkpoint") { Description = "Number of a checkpoint that the proof covers" };
+        Command command = new(
+            "veto",
+            "Stops the payouts under a proof and all later ones. If the veto stands for the close delay, anyone can "
+                + "close the chain at the proof before it.")
+        {
+            number,
+        };
+        return WithAction(
+            terminal,
+            command,
+            arguments => (
+                ProofCalls.Veto(arguments.GetValue(number)),
+                $"vetoed the proof of checkpoint {arguments.GetValue(number)}"));
+    }
+
+    public static Command CreateLift(Terminal terminal) => WithAction(
+        terminal,
+        new Command("lift", "Takes this prover's veto back. If it runs and still refutes the proof, it vetoes again."),
+        _ => (ProofCalls.LiftVeto(), "lifted its veto"));
+
+    private static Command WithAction(
+        Terminal terminal, Command command, Func<ParseResult, (Bytes Call, string Done)> request)
+    {
+        Option<IReadOnlyList<Uri>?> l1 = L1Options.L1();
+        Option<Address?> rollup = RollupOptions.Rollup();
+        Option<DirectoryInfo> data = RollupOptions.Data();
+        ProverKeyOptions key = new();
+        Array.ForEach<Option>([l1, rollup, data], command.Add);
+        key.AddTo(command);
+        command.SetAction(async (arguments, cancellationToken) =>
+        {
+            if (RollupOptions.Find(terminal, arguments.GetValue(rollup), arguments.GetRequiredValue(data))
+                is not var (contract, _))
+            {
+                return CloudCommand.Unusable;
+            }
+
+            using FailoverJsonRpc? rpc = L1Options.Connect(terminal, arguments.GetValue(l1));
+            return rpc is null ? CloudCommand.Unusable : await key.RunAsync(
+                terminal,
+                arguments,
+                signer => SendAsync(terminal, new(rpc), signer, contract, request(arguments), cancellationToken),
+                cancellationToken).ConfigureAwait(false);
+        });
+        return command;
+    }
+
+    private static async Task<int> SendAsync(
+        Terminal terminal,
+        L1Client client,
+        IL1Signer key,
+        Address rollup,
+        (Bytes Call, string Done) request,
+        CancellationToken cancellationToken)
+    {
+        if (!(await DeployedRollup.ReadAsync(client, rollup, cancellationToken).ConfigureAwait(false))
+            .TryGet(out DeployedRollup? deployed, out L1Failure? failure))
+        {
+            return L1Options.Fail(terminal, failure);
+        }
+
+        if (deployed.Version < 3)
+        {
+            terminal.Fail(
+                $"the rollup {rollup} has contract version {deployed.Version}, which has no veto",
+                "nothing was sent to L1; a veto needs version 3");
+            return CloudCommand.Unusable;
+        }
+
+        if (await L1Options.OpenAsync(terminal, client, key, cancellationToken).ConfigureAwait(false) is not { } sender)
+        {
+            return CloudCommand.Unusable;
+        }
+
+        // The sender simulates the call first, so a call that the contract rejects costs nothing.
+        SenderOutcome outcome =
+            await sender.SendAsync(new L1Request(rollup, request.Call), cancellationToken).ConfigureAwait(false);
+        if (outcome is SenderOutcome.NotSent { RevertData: { } reason }
+            && ContractArtifact.Rollup.Explain(reason) is { } error)
+        {
+            terminal.Fail($"{Explain(error.Name)}: {error}", "nothing was sent to L1");
+            return CloudCommand.Unusable;
+        }
+
+        if (outcome is not SenderOutcome.Mined mined)
+        {
+            return SenderFailure.Report(terminal, outcome);
+        }
+
+        terminal.Say($"prover {key.Address} {request.Done} in L1 transaction {mined.Receipt.TransactionHash}");
+        return CloudCommand.Right;
+    }
+
+    private static string Explain(string error) => error switch
+    {
+        "ChallengePeriodOver" => "the proof's challenge period is over",
+        "NotProven" => "no proof on L1 covers the checkpoint",
+        "NotAVerifier" => "the key is not a prover's, or governance has overruled it",
+        "AlreadyVetoed" => "this prover's veto already stops that proof",
+        "NoVeto" => "this prover has no veto to lift",
+        "ChainClosed" => "the chain is closed",
+        _ => "the contract rejects the call",
+    };
+}

@@ -1,0 +1,81 @@
+using System.Globalization;
+using Cloud.Protocol.Primitives;
+using Cloud.Settlement.Following;
+using Cloud.Settlement.Proving;
+
+namespace Cloud.Cli.Proving;
+
+/// <summary>Writes what a prover does. A line that the step before had too is left out.</summary>
+/// <param name="terminal">Where it goes.</param>
+/// <param name="key">The prover's address.</param>
+/// <param name="verifier">The verifier at the start.</param>
+internal sealed class ProverReport(Terminal terminal, Address key, Address verifier)
+{
+    private HashSet<string> _before = [];
+    private string _progress = "";
+    private Address _verifier = verifier;
+
+    public void Write(Prover prover, ProverStep step)
+    {
+        FollowerProgress at = prover.Follower.Progress;
+        string progress = string.Create(
+            CultureInfo.InvariantCulture,
+            $"L1 block {at.L1Block}, {at.L1Behind} behind; checkpoint {at.Number}, L2 block {at.Block}, "
+                + $"state {at.StateRoot}; {step.Shares} signatures");
+        if (progress != _progress && !step.Events.IsEmpty)
+        {
+            terminal.Output.WriteLine(_progress = progress);
+        }
+
+        ProvingTerms terms = prover.Terms;
+        if (terms.Verifier != _verifier)
+        {
+            _verifier = terms.Verifier;
+            terminal.Output.WriteLine($"the verifier is now {_verifier}: {terms.Threshold} of {terms.Provers.Length}");
+        }
+
+        HashSet<string> lines = [];
+        foreach (FollowerEvent.Waiting waiting in step.Events.OfType<FollowerEvent.Waiting>())
+        {
+            Once(terminal.Errors, waiting.Message);
+        }
+
+        Once(terminal.Errors, step.Problem);
+        if (!terms.Provers.Contains(key))
+        {
+            Once(
+                terminal.Errors,
+                $"warning: the verifier {_verifier} does not know the prover {key}; it follows the chain, and proves "
+                    + "once governance registers it");
+        }
+
+        if (step.Warning is { } warning)
+        {
+            Once(terminal.Errors, $"warning: {warning}");
+        }
+        else if (prover.Follower.Halt is { Cause: not HaltCause.DataMissing } halt)
+        {
+            Once(terminal.Errors, $"warning: checkpoint {halt.Checkpoint.Number} is not followed: {halt.Reason}");
+        }
+
+        foreach (ProverTransaction sent in step.Sent)
+        {
+            Once(sent.IsMined ? terminal.Output : terminal.Errors, sent.ToString());
+        }
+
+        if (step is { Submitted: { } submitted, Statement: { } statement })
+        {
+            Once(terminal.Output, $"proof up to checkpoint {statement.To}: {submitted}");
+        }
+
+        _before = lines;
+
+        void Once(TextWriter writer, string? line)
+        {
+            if (line is not null && lines.Add(line) && !_before.Contains(line))
+            {
+                writer.WriteLine(PlainText.Of(line));
+            }
+        }
+    }
+}

@@ -1,0 +1,15 @@
+using Cloud.Protocol.Primitives;
+
+namespace Cloud.Settlement.Proving;
+
+/// <summary>A proof that a contract of version 3 has accepted.</summary>
+/// <param name="From">Number of its first checkpoint.</param>
+/// <param name="To">Number of its last checkpoint.</param>
+/// <param name="PayableAt">The end of its challenge period, in Unix seconds.</param>
+/// <param name="Statement">What its provers signed; zero once all of them have.</param>
+/// <param name="IsVetoed">Whether a veto stands against it or an earlier proof.</param>
+public sealed record AcceptedProof(ulong From, ulong To, ulong PayableAt, Hash256 Statement, bool IsVetoed)
+{
+    /// <summary>Whether all provers have endorsed it, so that the short challenge period applies.</summary>
+    public bool IsUnanimous => Statement.IsZero;
+}

@@ -1,0 +1,129 @@
+using Cloud.Protocol.Primitives;
+using Cloud.Settlement.Deployment;
+using Cloud.Settlement.Following;
+using Cloud.Settlement.Publishing;
+using Cloud.Settlement.Watching;
+using static System.FormattableString;
+
+namespace Cloud.Settlement.Proving;
+
+/// <summary>Vetoes a proof of a checkpoint at which a prover's follower has stopped. Not thread-safe.</summary>
+/// <remarks>It stores nothing: after a restart the follower stops at the same checkpoint. It lifts no veto.</remarks>
+/// <param name="account">This prover on L1.</param>
+/// <param name="rollup">The rollup contract.</param>
+internal sealed class Challenger(ProverAccount account, Address rollup)
+{
+    private (PostedCheckpoint Checkpoint, ulong Since)? _halted;
+    private (Hash256 Head, HaltCause Cause, string? Warning)? _checked;
+
+    /// <summary>Looks at the proof of a checkpoint that the prover cannot follow, once in each block of L1.</summary>
+    /// <param name="halt">The checkpoint, which the view shows as proven.</param>
+    /// <param name="view">L1.</param>
+    /// <param name="terms">The provers, of whom this is one.</param>
+    /// <param name="sent">Gets the veto.</param>
+    /// <param name="cancellationToken">Ends the wait.</param>
+    /// <returns>What the operator must know.</returns>
+    public async Task<string?> StepAsync(
+        FollowerHalt halt,
+        WatcherView view,
+        ProvingTerms terms,
+        List<ProverTransaction> sent,
+        CancellationToken cancellationToken)
+    {
+        if (_halted?.Checkpoint != halt.Checkpoint)
+        {
+            (_halted, _checked) = ((halt.Checkpoint, view.Head.Timestamp), null);
+        }
+
+        if (_checked is { } known && known.Head == view.Head.Hash && known.Cause == halt.Cause)
+        {
+            return known.Warning;
+        }
+
+        int before = sent.Count;
+        string action = await ActAsync(halt, view, terms, sent, cancellationToken).ConfigureAwait(false);
+        string finding = halt.Cause switch
+        {
+            HaltCause.Refuted => "which this prover refutes",
+            HaltCause.DataMissing => "whose data this prover cannot get",
+            _ => "which this prover cannot check",
+        };
+        string warning =
+            Invariant($"A proof on L1 covers checkpoint {halt.Checkpoint.Number}, {finding}. {action} ")
+            + $"Cause: {halt.Reason.TrimEnd('.')}.";
+
+        // A veto that has failed is tried again without a new block.
+        _checked = sent.Count > before && !sent[^1].IsMined ? null : (view.Head.Hash, halt.Cause, warning);
+        return warning;
+    }
+
+    private static string Text(ulong time) => Invariant($"{DateTimeOffset.FromUnixTimeSeconds((long)time):u}");
+
+    private async Task<string> ActAsync(
+        FollowerHalt halt,
+        WatcherView view,
+        ProvingTerms terms,
+        List<ProverTransaction> sent,
+        CancellationToken cancellationToken)
+    {
+        ulong now = view.Head.Timestamp;
+        StandingVeto? own = (await account.Reader.ReadVetoesAsync(cancellationToken).ConfigureAwait(false))
+            .FirstOrDefault(veto => veto.Prover == account.Sender.Address);
+        AcceptedProof proof = await ReadProofAsync(halt.Checkpoint.Number, cancellationToken).ConfigureAwait(false);
+
+        // All later states build on a false one. Missing data of an old checkpoint is only this prover's trouble.
+        if (halt.Cause == HaltCause.Refuted && proof.PayableAt <= now)
+        {
+            proof = await FindOpenAsync(proof, view, cancellationToken).ConfigureAwait(false) ?? proof;
+        }
+
+        if (own is not null && (own.From <= proof.From || proof.PayableAt <= now))
+        {
+            return Invariant($"Its veto stops payouts from checkpoint {own.From} on.");
+        }
+
+        if (!VetoRule.IsDue(halt.Cause, proof, terms.ChallengePeriod, _halted!.Value.Since, now))
+        {
+            return proof.PayableAt <= now ? "The challenge period is over."
+                : VetoRule.IsPlanned(halt.Cause, proof)
+                    ? $"If that stays so, it vetoes at {Text(VetoRule.LastMoment(proof, terms.ChallengePeriod))}."
+                    : $"It does not veto; the challenge period ends at {Text(proof.PayableAt)}.";
+        }
+
+        SenderOutcome outcome = await account.Sender
+            .SendAsync(new L1Request(rollup, ProofCalls.Veto(proof.From)), cancellationToken).ConfigureAwait(false);
+        sent.Add(new ProverTransaction(ProverAction.Veto, proof.To, outcome));
+        return sent[^1].IsMined
+            ? Invariant($"Its veto stops payouts from checkpoint {proof.From} on.")
+            : $"Its veto has failed, and must be on L1 before {Text(proof.PayableAt)}.";
+    }
+
+    /// <summary>Bisects for the first later proof whose challenge period runs; null for none.</summary>
+    private async Task<AcceptedProof?> FindOpenAsync(
+        AcceptedProof over, WatcherView view, CancellationToken cancellationToken)
+    {
+        AcceptedProof? open = null;
+        for ((ulong low, ulong high) = (over.To + 1, view.State.Proven.Number); low <= high;)
+        {
+            ulong middle = low + ((high - low) / 2);
+            AcceptedProof proof = await ReadProofAsync(middle, cancellationToken).ConfigureAwait(false);
+            if (proof.PayableAt > view.Head.Timestamp)
+            {
+                (open, high) = (proof, proof.From - 1);
+            }
+            else
+            {
+                low = proof.To + 1;
+            }
+        }
+
+        return open;
+    }
+
+    private async Task<AcceptedProof> ReadProofAsync(ulong number, CancellationToken cancellationToken) =>
+        await account.Reader.FindProofAsync(number, cancellationToken).ConfigureAwait(false) is { } proof
+        && proof.From <= number && number <= proof.To
+            ? proof
+            : throw new IOException(
+                Invariant($"L1 has no proof of checkpoint {number}, though its events show one. Check the endpoint."));
+}

@@ -1,0 +1,14 @@
+namespace Cloud.Settlement.Proving;
+
+/// <summary>What a prover sends to L1 besides proofs.</summary>
+public enum ProverAction
+{
+    /// <summary>It endorses a statement.</summary>
+    Approval,
+
+    /// <summary>It shortens the challenge period of a proof that all provers have endorsed.</summary>
+    Confirmation,
+
+    /// <summary>It stops the payouts under a proof.</summary>
+    Veto,
+}

@@ -1,0 +1,63 @@
+using Cloud.Gateway.Health;
+using Cloud.Settlement.Deployment;
+using Cloud.Settlement.Following;
+using Cloud.Settlement.Keys;
+using Cloud.Settlement.L1;
+using Cloud.Settlement.Proving;
+using Cloud.Settlement.Rollups;
+using Cloud.Silo.Health;
+using Microsoft.Extensions.DependencyInjection;
+
+namespace Cloud.Silo.Rollups;
+
+/// <summary>Sets up a node's prover, and its watch over provers and vetoes.</summary>
+/// <param name="deployment">The rollup.</param>
+/// <param name="keys">The data folder's keys; null in a process without any.</param>
+/// <param name="named">The prover key that a setting names in place of the data folder's; null for none.</param>
+/// <param name="client">L1.</param>
+internal sealed class NodeProving(RollupDeployment deployment, RollupKeys? keys, IL1Signer? named, IL1Client client)
+{
+    /// <summary>
+    /// Whether it proves also while the publisher runs on another silo, which may lack the named key. The data
+    /// folder's key is on every silo.
+    /// </summary>
+    public bool StandsBy => HasVetoes && named is not null;
+
+    private bool HasVetoes => deployment.Version >= 3;
+
+    private IL1Signer? Key => named ?? keys?.Prover;
+
+    private TimeSpan L1BlockTime => deployment.Genesis.Timing.L1Slot;
+
+    public void AddWatchTo(IServiceCollection services)
+    {
+        if (HasVetoes)
+        {
+            services.AddSingleton(new ProvingMonitor(new ProofReader(client, deployment.Genesis.Rollup), Key?.Address));
+            services.AddHostedService(
+                all => ActivatorUtilities.CreateInstance<ChallengeWatch>(all, named is not null, L1BlockTime));
+            services.AddHealthChecks().AddCheck<ProverHealthCheck>("prover", tags: [HealthEndpoints.ReadyTag]);
+        }
+    }
+
+    public Prover OpenProver(
+        Follower follower, NodeSenders senders, RollupClock clock, Func<bool> isPublisher, TimeProvider time)
+    {
+        L1Sender sender = senders.ProverWith(Key!);
+        ProverOptions options = new()
+        {
+            ChainId = deployment.L1ChainId,
+            Rollup = deployment.Genesis.Rollup,
+            Verifier = deployment.Verifier,
+            Provers = [deployment.Prover],
+            Threshold = 1,
+            Clock = clock,
+            Version = deployment.Version,
+        };
+        ProverAccount account = new(new ProofReader(client, options.Rollup), sender, L1BlockTime, time)
+        {
+            IsStandby = () => !isPublisher(),
+        };
+        return new Prover(follower, Key!, null, sender, options, HasVetoes ? account : null);
+    }
+}
