@@ -59,7 +59,8 @@ public sealed class TestRollup
 
     /// <summary>Deploys with a committee, before genesis. Versions 1 and 2 are the released contracts.</summary>
     public static async Task<TestRollup> DeployAsync(
-        Anvil anvil, uint committee = 4, uint validators = 0, Func<RollupParameters, RollupParameters>? change = null, int version = 3)
+        Anvil anvil, uint committee = 4, uint validators = 0, Func<RollupParameters, RollupParameters>? change = null, int version = 3,
+        Func<RollupParameters, Address, Hash256>? genesisHash = null)
     {
         byte[][] provers = [Key("prover 0"), Key("prover 1"), Key("prover 2")];
         AbiTuple addresses = new();
@@ -97,7 +98,11 @@ public sealed class TestRollup
         }
         else
         {
-            RollupContracts contracts = await DeployPartsAsync(anvil, parameters, RollupPart.Rollup);
+            // Block 0 names the rollup's address, which follows from the factory's.
+            RollupContracts contracts = await DeployPartsAsync(anvil, parameters, RollupPart.RollupFactory);
+            Hash256 block0 = genesisHash?.Invoke(parameters, contracts.Rollup) ?? parameters.GenesisHash;
+            parameters = parameters with { GenesisHash = block0 };
+            contracts = await DeployPartsAsync(anvil, parameters, RollupPart.Rollup, contracts);
             rollup = new(anvil, parameters, contracts.Rollup, provers) { Contracts = contracts };
         }
 
@@ -110,10 +115,11 @@ public sealed class TestRollup
     }
 
     /// <summary>Deploys the contracts of a rollup in their order, up to and including one.</summary>
-    internal static async Task<RollupContracts> DeployPartsAsync(Anvil anvil, RollupParameters parameters, RollupPart last)
+    internal static async Task<RollupContracts> DeployPartsAsync(
+        Anvil anvil, RollupParameters parameters, RollupPart last, RollupContracts? begun = null)
     {
-        RollupContracts contracts = new(Anvil.ChainId);
-        foreach (RollupPart part in RollupContracts.Order.Where(part => part <= last))
+        RollupContracts contracts = begun ?? new(Anvil.ChainId);
+        foreach (RollupPart part in RollupContracts.Order.Skip(contracts.Addresses.Count).Where(part => part <= last))
         {
             (Address? to, Bytes data) = contracts.Creation(part, parameters);
             L1Receipt receipt = await anvil.SendAsync(to, data);

@@ -1,0 +1,28 @@
+using Cloud.Protocol.Primitives;
+using Cloud.Settlement.Contracts;
+using Cloud.Settlement.Tests.Support;
+
+namespace Cloud.Settlement.Tests.Proving;
+
+/// <summary>Changes a rollup as its owner does.</summary>
+internal static class Governed
+{
+    /// <summary>Schedules a call of the rollup, lets the delay pass, and executes it.</summary>
+    public static async Task ChangeAsync(TestRollup rollup, Bytes call)
+    {
+        ulong delay = rollup.Parameters.GovernanceDelay;
+        await SendAsync("schedule", Operation().Add(delay));
+        await rollup.Anvil.GoToAsync((await rollup.Anvil.HeadAsync()).Timestamp + delay);
+        await SendAsync("execute", Operation());
+
+        AbiTuple Operation() =>
+            new AbiTuple().Add(rollup.Address).Add(0UL).AddBytes(call.Span).Add(0UL).Add(0UL);
+
+        async Task SendAsync(string function, AbiTuple arguments)
+        {
+            Bytes data = arguments.EncodeCall(ContractArtifact.Governor.Selector(function).Span);
+            Address governor = rollup.Contracts.Addresses[RollupPart.Governor];
+            Assert.True((await rollup.Anvil.SendAsync(governor, data)).Succeeded, function);
+        }
+    }
+}

@@ -1,0 +1,302 @@
+using System.Collections.Immutable;
+using System.Diagnostics;
+using Cloud.Execution.Pool;
+using Cloud.Execution.Processing;
+using Cloud.Execution.State;
+using Cloud.Execution.Verification;
+using Cloud.Protocol.Blocks;
+using Cloud.Protocol.Committees;
+using Cloud.Protocol.Deposits;
+using Cloud.Protocol.Messages;
+using Cloud.Protocol.Primitives;
+using Cloud.Protocol.Time;
+using Cloud.Protocol.Transactions;
+using Cloud.Replica.Chains;
+using Cloud.Replica.Genesis;
+using Cloud.Settlement.Blobs;
+using Cloud.Settlement.BlobStores;
+using Cloud.Settlement.Contracts;
+using Cloud.Settlement.Deployment;
+using Cloud.Settlement.Following;
+using Cloud.Settlement.L1;
+using Cloud.Settlement.Proving;
+using Cloud.Settlement.Rollups;
+using Cloud.Settlement.Tests.Support;
+using Cloud.Settlement.Transactions;
+using Cloud.Settlement.Watching;
+
+namespace Cloud.Settlement.Tests.Proving;
+
+/// <summary>A rollup on anvil with two of three provers, whose chain is really executed.</summary>
+internal sealed class ProvingScene : IDisposable
+{
+    public const uint EpochSlots = 4;
+    public const ulong Period = 20_000;
+    public const uint ShortPeriod = 600;
+    public const ulong CloseDelay = 400_000;
+
+    // Time for the proofs of a checkpoint's blobs on a busy machine.
+    private const uint SlotDuration = 360;
+
+    private readonly TemporaryFolder _folder = new();
+    private readonly Dictionary<string, IDisposable[]> _running = [];
+    private readonly SteppedTime _time = new();
+    private readonly BlockHeader _block0;
+    private readonly ulong _firstBlock;
+
+    private ProvingScene(TestRollup rollup, ulong firstBlock)
+    {
+        (Rollup, _firstBlock) = (rollup, firstBlock);
+        Genesis = GenesisOf(rollup.Parameters, rollup.Address);
+        _block0 = GenesisBlock.HeaderOf(Genesis, GenesisWorld.RootOf(Genesis));
+        BlockRules rules = new(Genesis, ConsensusTimetable.Create(Genesis.Timing).OrThrow());
+        Chain = new TestChain(rules, _block0, GenesisBlock.ChangesOf(Genesis));
+        Reader = new ProofReader(L1.Client, rollup.Address);
+    }
+
+    public TestRollup Rollup { get; }
+
+    public Anvil L1 => Rollup.Anvil;
+
+    public GenesisConfig Genesis { get; set; }
+
+    public TestChain Chain { get; }
+
+    public ProofReader Reader { get; }
+
+    public bool WithholdsBlobs { get; set; }
+
+    private static CancellationToken Cancel => TestContext.Current.CancellationToken;
+
+    public static async Task<ProvingScene> StartAsync(Anvil anvil, int version = 3, uint proofWindow = 2)
+    {
+        ulong before = (await anvil.HeadAsync()).Number;
+        TestRollup rollup = await TestRollup.DeployAsync(
+            anvil,
+            version: version,
+            change: usual => usual with
+            {
+                SlotDuration = SlotDuration,
+                EpochSlots = EpochSlots,
+                ProofWindow = proofWindow,
+                RingSize = 512,
+                ExitDelay = 2 * CloseDelay,
+                WithdrawalDelay = ShortPeriod,
+                ChallengePeriod = Period,
+                CloseDelay = CloseDelay,
+                MaxPause = 1,
+            },
+            genesisHash: static (parameters, address) => GenesisWorld.HashOf(GenesisOf(parameters, address)));
+        rollup.Records[0] = CheckpointRecord.Genesis(default);
+        await rollup.SetUpAtAsync(0);
+        for (int prover = 0; prover < 4; prover++)
+        {
+            await anvil.AskAsync("anvil_setBalance", AddressOf(prover).ToString(), "0x56bc75e2d63100000");
+        }
+
+        return new ProvingScene(rollup, before);
+    }
+
+    public static Address AddressOf(int prover) => TestKeys.Signer($"prover {prover}").Address;
+
+    /// <summary>A checkpoint whose last block claims another state root.</summary>
+    public static CheckpointData WithRoot(CheckpointData honest, Hash256 root)
+    {
+        (ChunkHeader c, CheckpointHeader h) = (honest.Chunks.Single().Header, honest.Header);
+        ChunkHeader lie =
+            new(c.Slot, c.Producer, c.Index, c.IsLast, c.InHash, c.Block with { StateRoot = root }, c.Transactions);
+        CheckpointHeader header = new(
+            h.Slot, h.Parent, h.FirstBlock, h.Chunks, CheckpointHeader.HashOfChunks([lie.Hash]),
+            lie.Block.ComputeHash(), root, h.InHash, h.OutHash, h.Timestamp, h.FeeRecipient, h.GasUsed);
+        return new CheckpointData(header, [new ChunkData(lie, honest.Chunks[0].Transactions)]);
+    }
+
+    /// <summary>Runs the real program, <c>cloud prove</c>, with a prover's key in the variable PROVER_KEY.</summary>
+    public static async Task<(int Code, string Output)> RunAsync(int prover, params string[] arguments)
+    {
+        string program = Path.Combine(AppContext.BaseDirectory, "preconf-prover.dll");
+        ProcessStartInfo start = new("dotnet", [program, .. arguments, "--key-env", "PROVER_KEY"])
+        {
+            RedirectStandardOutput = true,
+            RedirectStandardError = true,
+        };
+        start.Environment["PROVER_KEY"] = Hex.Encode(TestRollup.Key($"prover {prover}"));
+        using CancellationTokenSource limit = CancellationTokenSource.CreateLinkedTokenSource(Cancel);
+        limit.CancelAfter(TimeSpan.FromMinutes(4));
+        using Process process = Process.Start(start)!;
+        try
+        {
+            Task<string> output = process.StandardOutput.ReadToEndAsync(limit.Token);
+            string errors = await process.StandardError.ReadToEndAsync(limit.Token);
+            await process.WaitForExitAsync(limit.Token);
+            return (process.ExitCode, await output + errors);
+        }
+        finally
+        {
+            if (!process.HasExited)
+            {
+                process.Kill();
+            }
+        }
+    }
+
+    /// <summary>Steps a prover until it has seen all of L1.</summary>
+    public static async Task<ProverStep> StepAsync(Prover prover)
+    {
+        while (true)
+        {
+            ProverStep step = await prover.StepAsync(Cancel);
+            Assert.Null(step.Problem);
+            if (prover.Follower is { View: not null } and ({ Progress.IsCaughtUp: true } or { Halt: not null }))
+            {
+                return step;
+            }
+        }
+    }
+
+    public string PathOf(string name) => Path.Combine(_folder.Path, name);
+
+    /// <summary>The arguments of a prover that runs until a checkpoint is proven.</summary>
+    public string[] ArgumentsOf(int prover, ulong until)
+    {
+        string genesis = PathOf($"genesis {prover}.json");
+        File.WriteAllText(genesis, GenesisFile.Write(Genesis));
+        return
+        [
+            "--l1", $"{L1.Address}", "--beacon", $"{L1.Address}", "--beacon-by-number", "--rollup", $"{Rollup.Address}",
+            "--deployment-block", $"{_firstBlock}", "--genesis", genesis, "--data", PathOf($"process {prover}"),
+            "--until", $"{until}",
+        ];
+    }
+
+    /// <summary>Starts a prover, or restarts it on its folder.</summary>
+    public Prover Open(int prover, bool sharesFolder = false, ulong maxUnprovenBlocks = 4096, bool isStandby = false)
+    {
+        string name = $"prover {prover}";
+        Stop(name);
+        WorldState world = RebuiltRollup.OpenWorld(PathOf($"{name} state"), Genesis);
+        StoredWatcher watcher = StoredWatcher.Open(
+            PathOf($"{name} watcher"),
+            L1.Client,
+            new WatcherOptions { Rollup = Rollup.Address, GenesisHash = default, DeploymentBlock = _firstBlock });
+        BeaconBlobSource beacon =
+            new(new BeaconOptions { Endpoint = L1.Address, BlockId = BeaconBlockId.Number }, TimeProvider.System);
+        _running[name] = [world, watcher, beacon];
+        WithholdingSource blobs = new(beacon) { Withholds = WithholdsBlobs };
+        Follower follower = new(
+            watcher,
+            new CheckpointReader(watcher.Client, blobs, Rollup.Domains, EpochSlots),
+            world,
+            Chain.Rules,
+            new ChunkVerifier(new SenderCache(), TimeProvider.System, 1),
+            new FollowerOptions
+            {
+                Genesis = _block0,
+                Transactions = new TransactionRules { ChainId = TestRollup.L2ChainId, AllowDeposits = true },
+                MaxUnprovenBlocks = maxUnprovenBlocks,
+            },
+            TimeProvider.System);
+        L1Sender sender = new(
+            L1.Client, TestKeys.Signer(name), Anvil.ChainId, TimeSpan.FromMinutes(2), TimeSpan.FromMilliseconds(2),
+            TimeProvider.System);
+        ProverOptions options = new()
+        {
+            ChainId = Anvil.ChainId,
+            Rollup = Rollup.Address,
+            Verifier = default,
+            Provers = [],
+            Threshold = 0,
+            Clock = RollupClock.Of(Rollup.Parameters),
+        };
+        ProverAccount account = new(new ProofReader(L1.Client, Rollup.Address), sender, SteppedTime.Block, _time)
+        {
+            IsStandby = () => isStandby,
+        };
+        FileBlobStore? shares = sharesFolder ? new FileBlobStore(PathOf("shares")) : null;
+        return new Prover(follower, TestKeys.Signer(name), shares, sender, options, account);
+    }
+
+    /// <summary>Lets the time pass for which a prover waits for another.</summary>
+    public void PassTurn() => _time.Advance(SteppedTime.Block * 3);
+
+    /// <summary>Builds the next checkpoint. The first one can consume a message of the inbox.</summary>
+    public CheckpointData Build(ulong slot, Inbox? inbox = null) => Chain.Build(
+        slot,
+        Rollup.Tip.PayloadHash,
+        Rollup.CommitteeOf(slot).ProposerAt(slot),
+        chunks: 1,
+        transfers: 2,
+        inbox?.InHash ?? default,
+        inbox?.Transactions(Rollup.Tip.DepositCount, inbox.Count) ?? []);
+
+    public async Task<CheckpointHeader> PostAsync(CheckpointData data, int? signers = null, ulong deposits = 0)
+    {
+        Assert.True(data.ToFrame(Rollup.Attest(data.Header, signers)).Encode()
+            .TryGet(out ImmutableArray<Bytes> blobs, out _));
+        BlobSidecar sidecar = BlobSidecarBuilder.Build(blobs);
+        await Rollup.GoToSlotAsync(data.Header.Slot);
+        await Rollup.ProposeAsync(data.Header, sidecar, deposits);
+        return data.Header;
+    }
+
+    /// <summary>Posts one honest checkpoint in an epoch, and lets the epoch end.</summary>
+    public async Task PostEpochAsync(ulong epoch = 0)
+    {
+        await PostAsync(Build(epoch * EpochSlots));
+        await Rollup.SetUpAtAsync((epoch + 1) * EpochSlots);
+    }
+
+    /// <summary>Proves the newest checkpoint with the keys of provers 0 and 1, whatever it holds.</summary>
+    public async Task ProveBlindlyAsync() => await Rollup.SendAsync(
+        Rollup.SubmitProof(Rollup.TipNumber, Rollup.Tip, null, await Rollup.ProofAsync(Rollup.TipNumber)));
+
+    public async Task<AcceptedProof> ProofOfAsync(ulong number) => (await Reader.FindProofAsync(number, Cancel))!;
+
+    public async Task<ulong> NonceAsync(int prover) =>
+        (await L1.Client.GetNonceAsync(AddressOf(prover), BlockTag.Latest, Cancel)).Require();
+
+    public async Task WaitAsync(ulong seconds) => await L1.GoToAsync((await L1.HeadAsync()).Timestamp + seconds);
+
+    public void Dispose()
+    {
+        Array.ForEach([.. _running.Keys], Stop);
+        Chain.Dispose();
+        _folder.Dispose();
+    }
+
+    private static GenesisConfig GenesisOf(RollupParameters parameters, Address rollup) => new()
+    {
+        Chain = new ChainConfig { ChainId = TestRollup.L2ChainId },
+        Rollup = rollup,
+        Timing = ConsensusTiming.WithDefaults(
+            TimingProfile.Sequential,
+            DateTimeOffset.FromUnixTimeSeconds((long)parameters.GenesisTime),
+            TimeSpan.FromSeconds(SlotDuration),
+            TimeSpan.FromSeconds(12),
+            TimeSpan.FromSeconds(6)),
+        Fees = new FeeRules(1_000_000, 1_000, 2, 50),
+        Committee = new CommitteeRules((int)EpochSlots, 1, 2, 2),
+        Accounts = [.. TestChain.Rich.Select(address => new GenesisAccount(address, TestChain.Riches, 0, default))],
+    };
+
+    private void Stop(string name)
+    {
+        if (_running.Remove(name, out IDisposable[]? parts))
+        {
+            Array.ForEach(parts, static part => part.Dispose());
+        }
+    }
+
+    private sealed class SteppedTime : TimeProvider
+    {
+        private long _ticks;
+
+        public static TimeSpan Block { get; } = TimeSpan.FromSeconds(12);
+
+        public override long TimestampFrequency => TimeSpan.TicksPerSecond;
+
+        public override long GetTimestamp() => _ticks;
+
+        public void Advance(TimeSpan by) => _ticks += by.Ticks;
+    }
+}

@@ -1,0 +1,153 @@
+using Cloud.Protocol.Crypto;
+using Cloud.Replica.Chains;
+using Cloud.Replica.Genesis;
+using Cloud.Settlement.Blobs;
+using Cloud.Settlement.Following;
+using Cloud.Settlement.Proving;
+using Cloud.Settlement.Tests.Support;
+using static Cloud.Settlement.Tests.Proving.ProvingScene;
+
+namespace Cloud.Settlement.Tests.Proving;
+
+/// <summary>Provers 0 and 1 prove whatever is posted. Prover 2 is honest.</summary>
+[Collection(OwnAnvilCollection.Name)]
+[Trait("Category", "EndToEnd")]
+public sealed class VetoTests(Anvil anvil) : IClassFixture<Anvil>
+{
+    private static CancellationToken Cancel => TestContext.Current.CancellationToken;
+
+    [Theory]
+    [InlineData("root")]
+    [InlineData("body")]
+    [InlineData("attestations")]
+    public async Task A_prover_that_has_stopped_at_a_false_checkpoint_vetoes_its_proof_once(string fault)
+    {
+        using ProvingScene scene = await StartAsync(anvil);
+        CheckpointData data = scene.Build(0);
+        await (fault switch
+        {
+            "root" => scene.PostAsync(WithRoot(data, Keccak256.Hash([1]))),
+            "attestations" => scene.PostAsync(data, signers: 1),
+            _ => (Task)scene.Rollup.ProposeAsync(data.Header, Sidecars.With(scene.Rollup.Attest(data.Header))),
+        });
+        Prover honest = scene.Open(2);
+        ProverStep before = await StepAsync(honest);
+        Assert.Equal((HaltCause.Refuted, 0), (honest.Follower.Halt?.Cause, before.Sent.Length));
+
+        await scene.ProveBlindlyAsync();
+        Assert.Contains("refutes", (await StepAsync(honest)).Warning, StringComparison.Ordinal);
+        await AssertVetoAsync(scene, from: 1);
+
+        ProverStep restarted = await StepAsync(scene.Open(2));
+        Assert.Empty(restarted.Sent);
+        Assert.Contains("Its veto stops payouts from checkpoint 1", restarted.Warning, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task A_prover_that_comes_after_the_period_of_a_false_proof_vetoes_the_first_that_builds_on_it()
+    {
+        using ProvingScene scene = await StartAsync(anvil);
+        await scene.PostAsync(WithRoot(scene.Build(0), Keccak256.Hash([1])));
+        await scene.ProveBlindlyAsync();
+        for (ulong slot = 1; slot < 4; slot++)
+        {
+            await scene.Rollup.ProposeInAsync(slot);
+            await scene.ProveBlindlyAsync();
+        }
+
+        await anvil.GoToAsync((await scene.ProofOfAsync(2)).PayableAt);
+        await StepAsync(scene.Open(2));
+        await AssertVetoAsync(scene, from: 3);
+    }
+
+    [Fact]
+    public async Task Missing_data_is_a_warning_at_once_and_a_veto_in_the_last_tenth_of_the_period()
+    {
+        using ProvingScene scene = await StartAsync(anvil);
+        await scene.PostAsync(scene.Build(0));
+        await scene.ProveBlindlyAsync();
+        scene.WithholdsBlobs = true;
+        Prover honest = scene.Open(2);
+        Assert.Contains("it vetoes at", (await StepAsync(honest)).Warning, StringComparison.Ordinal);
+        ulong moment = (await scene.ProofOfAsync(1)).PayableAt - (Period / 10);
+        await anvil.GoToAsync(moment - 1);
+        Assert.Empty((await StepAsync(honest)).Sent);
+        await anvil.GoToAsync(moment);
+        await StepAsync(honest);
+        await AssertVetoAsync(scene, from: 1);
+    }
+
+    [Fact]
+    public async Task Data_that_is_missing_for_a_moment_or_only_of_an_old_proof_is_no_reason_for_a_veto()
+    {
+        using ProvingScene scene = await StartAsync(anvil);
+        await scene.PostAsync(scene.Build(0));
+        await scene.ProveBlindlyAsync();
+        await scene.Rollup.ProposeInAsync(3);
+        await scene.ProveBlindlyAsync();
+        scene.WithholdsBlobs = true;
+        ulong end = (await scene.ProofOfAsync(1)).PayableAt;
+        await anvil.GoToAsync(end - 700);
+        Prover honest = scene.Open(2);
+        Assert.Empty((await StepAsync(honest)).Sent);
+        await anvil.GoToAsync(end);
+        ProverStep step = await StepAsync(honest);
+        Assert.Empty(step.Sent);
+        Assert.Contains("The challenge period is over", step.Warning, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task A_prover_with_the_state_folder_of_another_chain_warns_and_never_vetoes()
+    {
+        using ProvingScene scene = await StartAsync(anvil);
+        await scene.PostAsync(scene.Build(0));
+        await scene.ProveBlindlyAsync();
+        RebuiltRollup.OpenWorld(scene.PathOf("prover 2 state"), WithOtherAccounts(scene)).Dispose();
+        Prover damaged = scene.Open(2);
+        await StepAsync(damaged);
+        await anvil.GoToAsync((await scene.ProofOfAsync(1)).PayableAt - 100);
+        ProverStep step = await StepAsync(damaged);
+        Assert.Empty(step.Sent);
+        Assert.Contains("cannot check. It does not veto", step.Warning, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task The_program_refuses_a_genesis_file_with_which_it_would_veto_honest_proofs()
+    {
+        using ProvingScene scene = await StartAsync(anvil);
+        scene.Genesis = WithOtherAccounts(scene);
+        (int code, string output) = await RunAsync(2, scene.ArgumentsOf(2, until: 1));
+        Assert.Equal(1, code);
+        Assert.Contains("block 0 of the genesis file is not the block", output, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task An_operator_vetoes_and_lifts_by_hand_and_a_veto_after_the_period_costs_nothing()
+    {
+        using ProvingScene scene = await StartAsync(anvil);
+        await scene.Rollup.ProposeInAsync(0);
+        await scene.ProveBlindlyAsync();
+        string[] rollup = ["--l1", $"{anvil.Address}", "--rollup", $"{scene.Rollup.Address}"];
+        (int code, string output) = await RunAsync(2, ["veto", "1", .. rollup]);
+        Assert.True(code == 0, output);
+        await AssertVetoAsync(scene, from: 1);
+        (code, output) = await RunAsync(2, ["lift", .. rollup]);
+        Assert.True(code == 0, output);
+        Assert.Empty(await scene.Reader.ReadVetoesAsync(Cancel));
+
+        await scene.WaitAsync(Period);
+        ulong nonce = await scene.NonceAsync(2);
+        (code, output) = await RunAsync(2, ["veto", "1", .. rollup]);
+        Assert.Equal((1, nonce), (code, await scene.NonceAsync(2)));
+        Assert.Contains("challenge period is over: ChallengePeriodOver(number: 1)", output, StringComparison.Ordinal);
+    }
+
+    private static GenesisConfig WithOtherAccounts(ProvingScene scene) =>
+        scene.Genesis with { Accounts = scene.Genesis.Accounts.RemoveAt(0) };
+
+    private static async Task AssertVetoAsync(ProvingScene scene, ulong from)
+    {
+        StandingVeto veto = Assert.Single(await scene.Reader.ReadVetoesAsync(Cancel));
+        Assert.Equal((AddressOf(2), from), (veto.Prover, veto.From));
+    }
+}
