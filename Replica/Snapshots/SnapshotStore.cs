@@ -4,6 +4,7 @@ using System.Text.Json;
 using Cloud.Protocol.Inputs;
 using Cloud.Protocol.Primitives;
 using Cloud.Settlement.BlobStores;
+using Cloud.Settlement.Watching;
 using static System.FormattableString;
 
 namespace Cloud.Replica.Snapshots;
@@ -27,6 +28,9 @@ public sealed class SnapshotStore(INamedStore store, Address rollup)
         RespectRequiredConstructorParameters = true,
         Converters = { new TimestampConverter() },
     };
+
+    /// <summary>L1's events before the newest snapshot. They outlive the snapshots.</summary>
+    internal LogArchive Log => new(store);
 
     private string IndexName => $"{rollup}/index.json";
 

@@ -3,12 +3,13 @@ using Cloud.Execution.Blocks;
 using Cloud.Execution.State;
 using Cloud.Replica.Chains;
 using Cloud.Settlement.L1;
+using Cloud.Settlement.Watching;
 using Cloud.Silo.Rollups;
 
 namespace Cloud.Replica.Snapshots;
 
 /// <summary>Writes the state at the newest proven checkpoint to a store, which keeps the newest two.</summary>
-/// <remarks>It reads state and blocks only, so a snapshot has no keys and no slashing-protection data.</remarks>
+/// <remarks>It reads state, blocks and L1's events, so a store has no keys and no slashing protection.</remarks>
 /// <param name="store">The store.</param>
 /// <param name="deployment">The rollup.</param>
 /// <param name="client">L1.</param>
@@ -21,6 +22,9 @@ public sealed class SnapshotWriter(
 
     /// <summary>About how long a part is, in bytes. One part at a time is in memory.</summary>
     public int PartLength { get; init; } = 8 << 20;
+
+    /// <summary>Told when the node lacks L1's older events, so that the store gets the snapshot without them.</summary>
+    public Action<string>? Warned { get; init; }
 
     /// <summary>Takes a snapshot of a data folder, whose node may be running in another process.</summary>
     /// <param name="dataFolder">The data folder.</param>
@@ -35,7 +39,11 @@ public sealed class SnapshotWriter(
             using WorldState world =
                 WorldState.Open(ReplicaFolder.StateOf(replica), new WorldStateOptions { IsReadOnly = true });
             using BlockStore blocks = BlockStore.OpenReadOnly(ReplicaFolder.BlocksOf(replica));
-            return await CreateAsync(world, blocks, cancellationToken).ConfigureAwait(false);
+            string events = Path.Combine(dataFolder, StoredWatcher.FolderName);
+            using StoredWatcher? watcher = Directory.Exists(events)
+                ? StoredWatcher.OpenReadOnly(events, client, RebuiltRollup.WatcherOptionsOf(deployment))
+                : null;
+            return await CreateAsync(world, blocks, watcher, cancellationToken).ConfigureAwait(false);
         }
         catch (IOException failure)
         {
@@ -45,13 +53,15 @@ public sealed class SnapshotWriter(
 
     /// <summary>Takes a snapshot of a node in this process, which goes on meanwhile.</summary>
     /// <param name="storage">The node's storage.</param>
+    /// <param name="watcher">The node's watcher.</param>
     /// <param name="cancellationToken">Ends the work.</param>
     /// <returns>The snapshot; null where the node has no checkpoint with a final proof yet.</returns>
     /// <exception cref="SnapshotException">It was not written.</exception>
-    public Task<SnapshotManifest?> CreateAsync(DiskChainStorage storage, CancellationToken cancellationToken = default)
+    public Task<SnapshotManifest?> CreateAsync(
+        DiskChainStorage storage, StoredWatcher watcher, CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(storage);
-        return CreateAsync(storage.World, storage.Blocks, cancellationToken);
+        return CreateAsync(storage.World, storage.Blocks, watcher, cancellationToken);
     }
 
     private static SnapshotException Pruned(ulong block, Exception? cause = null) => new(
@@ -59,7 +69,8 @@ public sealed class SnapshotWriter(
         "Raise Silo:StateHistory and Silo:BlockHistory, so that they reach back to the last final proof.",
         cause);
 
-    private async Task<SnapshotManifest?> CreateAsync(WorldState world, BlockStore blocks, CancellationToken token)
+    private async Task<SnapshotManifest?> CreateAsync(
+        WorldState world, BlockStore blocks, StoredWatcher? watcher, CancellationToken token)
     {
         ImmutableArray<SnapshotManifest> older = await store.ListAsync(token).ConfigureAwait(false);
         await foreach (ProvenCheckpoints.Proven proven in
@@ -67,7 +78,7 @@ public sealed class SnapshotWriter(
         {
             if (proven.LastBlock <= world.Flattened.BlockNumber)
             {
-                return await WriteAsync(proven, world, blocks, older, token).ConfigureAwait(false);
+                return await WriteAsync(proven, world, blocks, watcher, older, token).ConfigureAwait(false);
             }
         }
 
@@ -78,6 +89,7 @@ public sealed class SnapshotWriter(
         ProvenCheckpoints.Proven proven,
         WorldState world,
         BlockStore blocks,
+        StoredWatcher? watcher,
         ImmutableArray<SnapshotManifest> older,
         CancellationToken token)
     {
@@ -98,6 +110,14 @@ public sealed class SnapshotWriter(
             foreach (byte[] part in world.Export(number, PartLength).Prepend(first.Encode()))
             {
                 parts.Add(await store.WritePartAsync(checkpoint, parts.Count, part, token).ConfigureAwait(false));
+            }
+
+            // Before the index, so that a failure is retried with the snapshot.
+            if (watcher is null || !await store.Log.AppendAsync(watcher, proven.Posted, token).ConfigureAwait(false))
+            {
+                Warned?.Invoke(
+                    "The node's folder watcher lacks older events of L1, so the store does not get them. Create a "
+                    + "snapshot again once the node has restored its history.");
             }
 
             SnapshotManifest manifest = new(

@@ -1,4 +1,6 @@
 using System.Collections.Immutable;
+using Cloud.Protocol.Primitives;
+using Cloud.Settlement.Following;
 using Cloud.Settlement.L1;
 
 namespace Cloud.Settlement.Watching;
@@ -6,9 +8,9 @@ namespace Cloud.Settlement.Watching;
 /// <summary>Fills in the blocks below a log that began at a snapshot. One caller at a time.</summary>
 /// <remarks>
 /// It reads backwards, so what is stored is right without the rest: the first event that it meets for a number is of
-/// the checkpoint that stayed.
+/// the checkpoint that stayed. A range that L1 no longer serves comes from the archive.
 /// </remarks>
-internal sealed class EarlierEvents(IL1Client l1, StoredWatcher watcher)
+internal sealed class EarlierEvents(IL1Client l1, StoredWatcher watcher, LogArchive? archive)
 {
     // L1 blocks of one query and one commit.
     private const ulong Range = 1000;
@@ -28,17 +30,104 @@ internal sealed class EarlierEvents(IL1Client l1, StoredWatcher watcher)
         if (!(await ReadBlocksAsync(range, token).ConfigureAwait(false))
             .TryGet(out List<LoggedBlock>? blocks, out L1Failure? failure))
         {
+            // An endpoint that is only down or busy is waited for, since less can be checked without it.
+            bool isGone = failure is L1Failure.Unavailable or L1Failure.Refused { IsTransient: false };
+            return archive is not null && isGone
+                ? await ReadArchiveAsync(archive, gap, failure, token).ConfigureAwait(false)
+                : new L1Result<bool>.Failed(failure);
+        }
+
+        LogPart part = new(range.From, gap.Below, [.. blocks], []);
+        (List<PostedCheckpoint> stayed, ulong? missing) = FindStayed(part, gap);
+        if (missing is { } number)
+        {
+            return Missing(number);
+        }
+
+        List<L1TransactionData> transactions =
+            await watcher.FetchTransactionsAsync(part.Checkpoints, token).ConfigureAwait(false);
+        return Store(part with { Transactions = [.. transactions] }, stayed, gap);
+    }
+
+    private async Task<L1Result<bool>> ReadArchiveAsync(
+        LogArchive source, LogGap gap, L1Failure refusal, CancellationToken token)
+    {
+        // The log may have been emptied meanwhile.
+        if (watcher.Find(static log => log.Origin)?.State is not { } origin)
+        {
+            return new L1Result<bool>.Ok(true);
+        }
+
+        if (!(await FindParentAsync(gap, origin, token).ConfigureAwait(false))
+            .TryGet(out Hash256 parent, out L1Failure? failure))
+        {
             return new L1Result<bool>.Failed(failure);
         }
 
-        PostedCheckpoint[] posted = [.. blocks.SelectMany(static one => PostedCheckpoint.In(one.Header, one.Logs))];
+        LogPart part;
+        try
+        {
+            part = await source.ReadBelowAsync(gap.Below, watcher.Options, token).ConfigureAwait(false);
+        }
+        catch (InvalidDataException damage)
+        {
+            return Refuse(damage.Message);
+        }
+        catch (IOException unreadable)
+        {
+            return Refuse($"cannot be read: {unreadable.Message.TrimEnd('.')}");
+        }
+
+        (List<PostedCheckpoint> stayed, ulong? missing) = FindStayed(part, gap);
+        if (missing is not null)
+        {
+            watcher.ForgetEarlier();
+            return Refuse($"or a later part lacks checkpoint {missing}");
+        }
+
+        if (watcher.Find(log => part.Blocks.Select(block => log.FindBlock(block.Header.Hash))
+            .FirstOrDefault(known => known?.Header.Number >= log.Start.Next)) is { } newer)
+        {
+            return Refuse($"gives an old block the hash of L1 block {newer.Header.Number}");
+        }
+
+        return LogPartCheck.FindFault(part, stayed, origin, parent) is { } fault
+            ? Refuse(fault)
+            : Store(part, stayed, gap);
+
+        L1Result<bool> Refuse(string what) => new L1Result<bool>.Failed(new L1Failure.Unavailable(
+            $"In the store of snapshots, {LogArchive.NameOf(gap.Below - 1, watcher.Options)} {what}. "
+            + refusal.Message));
+    }
+
+    /// <summary>The hash of the gap's last checkpoint, from the header above it; zero if the origin has it.</summary>
+    private async Task<L1Result<Hash256>> FindParentAsync(LogGap gap, RollupState origin, CancellationToken token)
+    {
+        if (origin.At(gap.Checkpoint) is not null)
+        {
+            return new L1Result<Hash256>.Ok(default);
+        }
+
+        ulong number = gap.Checkpoint + 1;
+        return watcher.Find(log => log.FindCheckpoint(number)) is { } child
+            && await watcher.Client.GetTransactionAsync(child.Transaction, child.Block.Hash, token)
+                .ConfigureAwait(false) is L1Result<L1TransactionData?>.Ok { Value: { } transaction }
+            && HeaderSearch.Find(transaction.Input.Span, child.Record.PayloadHash) is { } header
+                ? new L1Result<Hash256>.Ok(header.Parent)
+                : new L1Result<Hash256>.Failed(
+                    new L1Failure.Unavailable($"L1 does not give the header of checkpoint {number}."));
+    }
+
+    /// <summary>The checkpoints that stayed, newest first, and the number of one that should be there too.</summary>
+    private (List<PostedCheckpoint> Stayed, ulong? Missing) FindStayed(LogPart part, LogGap gap)
+    {
         List<PostedCheckpoint> stayed = [];
         ulong wanted = gap.Checkpoint;
-        foreach (PostedCheckpoint checkpoint in Enumerable.Reverse(posted))
+        foreach (PostedCheckpoint checkpoint in part.Checkpoints.Reverse())
         {
             if (checkpoint.Number < wanted)
             {
-                return Missing(wanted);
+                return (stayed, wanted);
             }
 
             if (checkpoint.Number == wanted)
@@ -48,20 +137,18 @@ internal sealed class EarlierEvents(IL1Client l1, StoredWatcher watcher)
             }
         }
 
-        bool isLast = range.From == options.DeploymentBlock;
-        if (isLast && wanted > 0)
-        {
-            return Missing(wanted);
-        }
+        return (stayed, part.From == watcher.Options.DeploymentBlock && wanted > 0 ? wanted : null);
+    }
 
-        List<L1TransactionData> transactions =
-            await watcher.FetchTransactionsAsync(posted, token).ConfigureAwait(false);
+    private L1Result<bool>.Ok Store(LogPart part, List<PostedCheckpoint> stayed, LogGap gap)
+    {
+        ulong below = part.From == watcher.Options.DeploymentBlock ? 0 : part.From;
         _ = watcher.Find(log =>
         {
             // The log may have been emptied meanwhile.
             if (ReferenceEquals(log.Gap, gap))
             {
-                log.Prepend(blocks, stayed, transactions, new LogGap(isLast ? 0 : range.From, wanted));
+                log.Prepend(part, stayed, new LogGap(below, gap.Checkpoint - (ulong)stayed.Count));
             }
 
             return log;

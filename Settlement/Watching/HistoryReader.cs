@@ -39,7 +39,8 @@ internal sealed class HistoryReader(StoredWatcher watcher) : IWatchSteps
             if (fault is not null)
             {
                 watcher.ForgetEarlier();
-                throw new InvalidDataException($"L1 has left out an event: in block {header.Number} {fault}");
+                throw new InvalidDataException(
+                    $"An old event is missing or false: in L1 block {header.Number} {fault}.");
             }
 
             steps.Add(new WatchStep.Added(block));

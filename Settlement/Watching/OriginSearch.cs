@@ -54,12 +54,20 @@ internal sealed class OriginSearch(IL1Client client, WatcherOptions options)
         }
 
         _epochSlots = Math.Max(1, NumberIn(epochSlots));
+        ulong range = Math.Min(Range, options.LogRange);
         for (ulong end = Last + 1; end > options.DeploymentBlock && !HasAll;)
         {
-            ulong from = Math.Max(options.DeploymentBlock, end - Math.Min(end, Math.Min(Range, options.LogRange)));
+            ulong from = Math.Max(options.DeploymentBlock, end - Math.Min(end, range));
             if (!(await client.GetLogsAsync(new LogFilter(options.Rollup, from, end - 1), token).ConfigureAwait(false))
                 .TryGet(out ImmutableArray<L1Log> logs, out failure))
             {
+                // L1 may still have the upper part of the range, and that may be enough.
+                range = (end - from) / 2;
+                if (failure is L1Failure.Refused { IsPruned: true } && range > 0)
+                {
+                    continue;
+                }
+
                 return new L1Result<(L1BlockRef, RollupState)>.Failed(failure);
             }
 

@@ -53,7 +53,7 @@ internal sealed class StoredL1Client(IL1Client l1, StoredWatcher watcher) : IL1C
     public async Task<L1Result<L1TransactionData?>> GetTransactionAsync(
         Hash256 transaction, Hash256 block, CancellationToken cancellationToken = default)
     {
-        if (watcher.Find(log => log.FindTransaction(transaction)) is { } stored)
+        if (watcher.Find(log => log.FindTransaction(transaction, log.FindBlock(block)?.Header.Number)) is { } stored)
         {
             return new L1Result<L1TransactionData?>.Ok(stored);
         }

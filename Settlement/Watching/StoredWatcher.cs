@@ -32,6 +32,7 @@ public sealed class StoredWatcher : IDisposable
     private readonly IL1Client _l1;
     private readonly RecordStore _store;
     private readonly WatchLog _log;
+    private readonly bool _isReadOnly;
     private readonly Lock _gate = new();
     private readonly SemaphoreSlim _turn = new(1, 1);
     private TaskCompletionSource _polled = new(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -40,8 +41,9 @@ public sealed class StoredWatcher : IDisposable
     private volatile bool _hasLoop;
     private volatile WatcherView? _lastView;
 
-    private StoredWatcher(IL1Client l1, RecordStore store, WatcherOptions options)
+    private StoredWatcher(IL1Client l1, RecordStore store, WatcherOptions options, bool isReadOnly)
     {
+        _isReadOnly = isReadOnly;
         _l1 = l1;
         _store = store;
         _log = new WatchLog(store, options);
@@ -93,7 +95,7 @@ public sealed class StoredWatcher : IDisposable
     public static StoredWatcher Open(string folder, IL1Client l1, WatcherOptions options)
     {
         ArgumentNullException.ThrowIfNull(options);
-        StoredWatcher watcher = new(l1, RecordStore.Open(folder, Store), options);
+        StoredWatcher watcher = new(l1, RecordStore.Open(folder, Store), options, isReadOnly: false);
         try
         {
             _ = watcher.Find(static log =>
@@ -110,6 +112,18 @@ public sealed class StoredWatcher : IDisposable
         }
     }
 
+    /// <summary>Opens the folder of a node in another process, as the source of a <see cref="LogArchive"/>.</summary>
+    /// <param name="folder">The folder.</param>
+    /// <param name="l1">L1.</param>
+    /// <param name="options">The rollup.</param>
+    /// <returns>The watcher, which must not be polled, to be disposed.</returns>
+    /// <exception cref="StorageException">The folder's file cannot be opened.</exception>
+    public static StoredWatcher OpenReadOnly(string folder, IL1Client l1, WatcherOptions options)
+    {
+        ArgumentNullException.ThrowIfNull(options);
+        return new(l1, RecordStore.Open(folder, Store with { IsReadOnly = true }), options, isReadOnly: true);
+    }
+
     /// <summary>Waits for a poll that begins after this call: it sees every block that L1 has now.</summary>
     /// <param name="cancellationToken">Ends the wait.</param>
     /// <returns>Completes when that poll has ended.</returns>
@@ -122,10 +136,18 @@ public sealed class StoredWatcher : IDisposable
     }
 
     /// <summary>Stores the next range of the events before a snapshot, going back to the deployment.</summary>
+    /// <param name="archive">Where to look for a range that L1 no longer serves; null for nowhere.</param>
     /// <param name="cancellationToken">Ends the wait.</param>
     /// <returns>Whether there was such a range; or why it cannot be read. One caller at a time.</returns>
-    public Task<L1Result<bool>> ReadEarlierAsync(CancellationToken cancellationToken) =>
-        new EarlierEvents(_l1, this).ReadAsync(cancellationToken);
+    public Task<L1Result<bool>> ReadEarlierAsync(LogArchive? archive, CancellationToken cancellationToken) =>
+        new EarlierEvents(_l1, this, archive).ReadAsync(cancellationToken);
+
+    /// <summary>Has the events before a snapshot read again, since one of them is missing or false.</summary>
+    public void ForgetEarlier() => _ = Find(static log =>
+    {
+        log.ReopenGap();
+        return log;
+    });
 
     /// <summary>Finds a checkpoint of any age on disk.</summary>
     /// <param name="number">Its number.</param>
@@ -137,7 +159,7 @@ public sealed class StoredWatcher : IDisposable
             return null;
         }
 
-        ImmutableArray<Hash256> blobs = log.FindTransaction(posted.Transaction) is { } transaction
+        ImmutableArray<Hash256> blobs = log.FindTransaction(posted.Transaction, posted.Block.Number) is { } transaction
             && PostedBlobs.PartsOf(transaction, posted.Record.BlobsHash) is { } parts
                 ? [.. transaction.BlobHashes, .. parts.SelectMany(static part => part)]
                 : [];
@@ -204,11 +226,33 @@ public sealed class StoredWatcher : IDisposable
         return log;
     });
 
-    /// <summary>Has the events before a snapshot read again, since one of them is missing.</summary>
-    internal void ForgetEarlier() => _ = Find(static log =>
+    /// <summary>A range of the blocks below a checkpoint; null if the log lacks some, or that checkpoint.</summary>
+    internal LogPart? Export(ulong from, ulong end, PostedCheckpoint last) => Find(log =>
     {
-        log.ReopenGap();
-        return log;
+        // The owner of a read-only folder goes on writing, and may empty it while the range is read.
+        if (!HasRange(log))
+        {
+            return null;
+        }
+
+        LogPart part = new(from, end, [.. log.ReadBlocks(from, end - 1).Where(static one => !one.Logs.IsEmpty)], []);
+        ImmutableArray<L1TransactionData> transactions =
+        [
+            .. part.Checkpoints.Select(posted => log.FindTransaction(posted.Transaction, posted.Block.Number))
+                .OfType<L1TransactionData>().DistinctBy(static one => one.Hash),
+        ];
+        return HasRange(log) ? part with { Transactions = transactions } : null;
+
+        bool HasRange(WatchLog stored)
+        {
+            if (_isReadOnly)
+            {
+                stored.ReadPlace();
+            }
+
+            return stored.Place is not null && (stored.Gap?.Below ?? 0) <= from
+                && stored.FindCheckpoint(last.Number) == last;
+        }
     });
 
     private RollupWatcher Resume(WatchLog log)

@@ -28,6 +28,9 @@ internal sealed class WatchLog(RecordStore store, WatcherOptions options)
     private const byte Bookmarks = 9;
     private const byte ProofHeights = 10;
 
+    // They may be from an archive, so they must never be taken for those of a block above the origin.
+    private const byte EarlierTransactions = 11;
+
     /// <summary>The most records that one read loads.</summary>
     private const int Page = 1024;
 
@@ -58,6 +61,16 @@ internal sealed class WatchLog(RecordStore store, WatcherOptions options)
     /// <summary>Reads the stored place. Records of another rollup are deleted.</summary>
     public void Load()
     {
+        ReadPlace();
+        if (Place is null)
+        {
+            Clear();
+        }
+    }
+
+    /// <summary>Reads the stored place, and writes nothing.</summary>
+    public void ReadPlace()
+    {
         (Place, _ordinal) = store.Find(RecordKey.Of(Heads, 0)) is not { } head ? default
             : RecordFields.Decode<(WatchPlace?, ulong)>(head, reader =>
                 reader.ReadAddress() != options.Rollup || reader.ReadHash() != options.GenesisHash
@@ -72,10 +85,6 @@ internal sealed class WatchLog(RecordStore store, WatcherOptions options)
         SetGap(Origin is not null && store.Find(GapKey) is { } gap
             ? RecordFields.Decode(gap, static reader => new LogGap(reader.ReadUInt64(), reader.ReadUInt64()))
             : null);
-        if (Place is null)
-        {
-            Clear();
-        }
     }
 
     public void Clear()
@@ -94,15 +103,17 @@ internal sealed class WatchLog(RecordStore store, WatcherOptions options)
     }
 
     /// <summary>Stores the top of the <see cref="Gap"/> in one commit.</summary>
-    /// <param name="blocks">Its blocks with logs.</param>
+    /// <param name="part">Its blocks with logs, and their transactions.</param>
     /// <param name="stayed">The checkpoints in them that the contract had not removed at the origin.</param>
-    /// <param name="transactions">The transactions that posted checkpoints.</param>
     /// <param name="rest">What is left of the gap.</param>
-    public void Prepend(
-        List<LoggedBlock> blocks, List<PostedCheckpoint> stayed, List<L1TransactionData> transactions, LogGap rest)
+    public void Prepend(LogPart part, List<PostedCheckpoint> stayed, LogGap rest)
     {
-        Changes changes = [.. transactions.Select(ChangeOf)];
-        foreach (LoggedBlock block in blocks)
+        // An earlier reading of the range may have stored blocks that never were.
+        Changes changes = [.. store.Read(Blocks, part.From, part.End - 1, int.MaxValue)
+            .Select(static stale => (RecordKey.Of(Blocks, stale.Number), (byte[]?)null))];
+        changes.AddRange(part.Transactions
+            .Select(static one => (RecordKey.Of(EarlierTransactions, one.Hash), (byte[]?)WatchCodec.Encode(one))));
+        foreach (LoggedBlock block in part.Blocks)
         {
             changes.Add((RecordKey.Of(Blocks, block.Header.Number), WatchCodec.Encode(block)));
             changes.AddRange(IndexesOf(block));
@@ -270,8 +281,12 @@ internal sealed class WatchLog(RecordStore store, WatcherOptions options)
     public IEnumerable<LoggedBlock> ReadBlocks(ulong first, ulong last, int limit = int.MaxValue) =>
         store.Read(Blocks, first, last, limit).Select(static found => WatchCodec.DecodeBlock(found.Value));
 
-    public L1TransactionData? FindTransaction(Hash256 hash) =>
-        store.Find(RecordKey.Of(Transactions, hash)) is { } value ? WatchCodec.DecodeTransaction(value) : null;
+    /// <summary>A transaction that posted a checkpoint, in a block whose height is null if unknown.</summary>
+    public L1TransactionData? FindTransaction(Hash256 hash, ulong? height) =>
+        (store.Find(RecordKey.Of(Transactions, hash))
+            ?? (height < Start.Next ? store.Find(RecordKey.Of(EarlierTransactions, hash)) : null)) is { } value
+            ? WatchCodec.DecodeTransaction(value)
+            : null;
 
     public void Add(L1TransactionData transaction) => store.Write([ChangeOf(transaction)]);
 

@@ -247,7 +247,10 @@ public sealed class RollupHost : IAsyncDisposable
         if (snapshots is not null && silo.SnapshotInterval > TimeSpan.Zero)
         {
             services.AddSingleton(all => snapshots.Schedule(
-                Replica.Disk!, () => !silo.IsClustered || all.GetRequiredService<PublisherPresence>().IsHere, Alarms));
+                Replica.Disk!,
+                all.GetRequiredService<RollupL1>().Watcher,
+                () => !silo.IsClustered || all.GetRequiredService<PublisherPresence>().IsHere,
+                Alarms));
         }
     }
 

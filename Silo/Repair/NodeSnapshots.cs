@@ -67,10 +67,12 @@ internal sealed class NodeSnapshots(
 
     /// <summary>The service that writes a snapshot whenever the store's newest is older than the interval.</summary>
     /// <param name="storage">The node's storage.</param>
+    /// <param name="watcher">The node's watcher.</param>
     /// <param name="isDuty">Whether this process is the one of its cluster that does it.</param>
     /// <param name="alarms">The node's alarms.</param>
-    internal IHostedService Schedule(DiskChainStorage storage, Func<bool> isDuty, AlarmRegistry alarms) =>
-        new Service(stoppingToken => RepeatAsync(storage, isDuty, alarms, stoppingToken));
+    internal IHostedService Schedule(
+        DiskChainStorage storage, StoredWatcher watcher, Func<bool> isDuty, AlarmRegistry alarms) =>
+        new Service(stoppingToken => RepeatAsync(storage, watcher, isDuty, alarms, stoppingToken));
 
     private async Task<bool> HasHistoryAsync(string dataFolder, CancellationToken token)
     {
@@ -88,7 +90,11 @@ internal sealed class NodeSnapshots(
     }
 
     private async Task RepeatAsync(
-        DiskChainStorage storage, Func<bool> isDuty, AlarmRegistry alarms, CancellationToken stoppingToken)
+        DiskChainStorage storage,
+        StoredWatcher watcher,
+        Func<bool> isDuty,
+        AlarmRegistry alarms,
+        CancellationToken stoppingToken)
     {
         SnapshotWriter writer = new(_store, deployment, client, time);
         TimeSpan pause = silo.SnapshotInterval < LongestRetry ? silo.SnapshotInterval : LongestRetry;
@@ -99,7 +105,7 @@ internal sealed class NodeSnapshots(
             {
                 if (isDuty() && IsDue(await _store.ListAsync(stoppingToken).ConfigureAwait(false)))
                 {
-                    _ = await writer.CreateAsync(storage, stoppingToken).ConfigureAwait(false);
+                    _ = await writer.CreateAsync(storage, watcher, stoppingToken).ConfigureAwait(false);
                 }
 
                 alarms.Clear(Failed);

@@ -18,6 +18,7 @@ namespace Cloud.Silo.Rollups;
 /// <remarks>Receipts are in no blob, so it executes the chain from block 0 on a state of its own.</remarks>
 /// <param name="deployment">The rollup.</param>
 /// <param name="watcher">Gets the events, which proofs and the execution of old blocks need.</param>
+/// <param name="archive">Has the events that L1 has expired; null without a store of snapshots.</param>
 /// <param name="blobs">Where blobs are read.</param>
 /// <param name="storage">Gets the blocks.</param>
 /// <param name="folder">Holds the state until all blocks are restored, so that a restart resumes.</param>
@@ -27,6 +28,7 @@ namespace Cloud.Silo.Rollups;
 internal sealed partial class HistoryBackfill(
     RollupDeployment deployment,
     StoredWatcher watcher,
+    LogArchive? archive,
     IBlobSource blobs,
     DiskChainStorage storage,
     string folder,
@@ -41,8 +43,12 @@ internal sealed partial class HistoryBackfill(
     private static readonly AlarmKind Incomplete = new(
         "history-incomplete",
         AlarmSeverity.Degraded,
-        "Name a store that has all blobs with --blobs, and an L1 endpoint with the rollup's whole history with --l1. "
-        + "Without such an endpoint, copy the folder watcher from a stopped node that has the history.");
+        "Name a store that has all blobs with --blobs. For L1's old events, name the store of snapshots in "
+        + "Silo:Snapshots, or add an endpoint with full history to --l1. If that store's log is missing or false, "
+        + "delete its file log/end, and run cloud snapshot create on a node that has the history.");
+
+    // The block at which false events stopped the last attempt. Each new attempt gets that far again.
+    private ulong _stoppedAt;
 
     /// <inheritdoc/>
     protected override async Task ExecuteAsync(CancellationToken stoppingToken)
@@ -89,7 +95,7 @@ internal sealed partial class HistoryBackfill(
     {
         for (bool hasMore = true; hasMore;)
         {
-            if (!(await watcher.ReadEarlierAsync(cancellationToken).ConfigureAwait(false))
+            if (!(await watcher.ReadEarlierAsync(archive, cancellationToken).ConfigureAwait(false))
                 .TryGet(out hasMore, out L1Failure? failure))
             {
                 alarms.Raise(Incomplete, $"Reading L1's events before the snapshot failed: {failure.Message}");
@@ -108,17 +114,29 @@ internal sealed partial class HistoryBackfill(
         Follower follower = RebuiltRollup.FollowHistory(deployment, watcher, blobs, world, time);
         follower.Executed += chunk => storage.Restore(new Block(chunk.Header, chunk.Transactions), chunk.Receipts);
         long reportedAt = time.GetTimestamp();
+        ulong proven = 0;
         while (storage.MissingBlocks > 0)
         {
             FollowerProgress before = follower.Progress;
             ImmutableArray<FollowerEvent> events = await follower.StepAsync(cancellationToken).ConfigureAwait(false);
+            proven = events.OfType<FollowerEvent.Proven>().LastOrDefault()?.Number ?? proven;
+            if (follower.Progress is { Waiting: 0 } now && now.Number < proven && storage.MissingBlocks > 0)
+            {
+                // The follower has left out a checkpoint that L1 has proven, and never returns to one.
+                _stoppedAt = now.Block;
+                watcher.ForgetEarlier();
+                throw new InvalidDataException(
+                    $"Checkpoint {now.Number + 1} does not fit the committee or the messages in L1's old events, or "
+                    + "does not give its blocks. The events are read again.");
+            }
+
             string? problem = events.OfType<FollowerEvent.Waiting>().FirstOrDefault()?.Message
                 ?? events.OfType<FollowerEvent.Diverged>().FirstOrDefault()?.ToString();
             if (problem is not null)
             {
                 alarms.Raise(Incomplete, $"Restoring old blocks waits at block {before.Block} of {missing}: {problem}");
             }
-            else if (follower.Progress.Block > before.Block)
+            else if (follower.Progress.Block > Math.Max(before.Block, _stoppedAt))
             {
                 alarms.Clear(Incomplete);
             }

@@ -247,6 +247,7 @@ public sealed class RollupNode : IAsyncDisposable
         services.AddHostedService(services => new HistoryBackfill(
             _deployment,
             services.GetRequiredService<RollupL1>().Watcher,
+            silo.Snapshots is "" ? null : new LogArchive(NamedFolder.OrContainer(silo.Snapshots)),
             _blobs,
             Replica.Disk!,
             Path.Combine(Replica.Options.DataFolder, "backfill"),

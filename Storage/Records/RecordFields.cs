@@ -3,7 +3,7 @@ using Cloud.Protocol.Primitives;
 
 namespace Cloud.Storage.Records;
 
-/// <summary>Writes and reads the fields of a record. Readers trust their input: its checksum was verified.</summary>
+/// <summary>Writes and reads the fields of a record. No stated length makes a reader allocate ahead.</summary>
 public static class RecordFields
 {
     /// <summary>Encodes a record.</summary>
@@ -74,7 +74,8 @@ public static class RecordFields
     public static byte[] ReadData(this BinaryReader reader)
     {
         ArgumentNullException.ThrowIfNull(reader);
-        return reader.ReadBytes(reader.Read7BitEncodedInt());
+        int length = reader.Read7BitEncodedInt();
+        return length <= reader.BaseStream.Length ? reader.ReadBytes(length) : throw new EndOfStreamException();
     }
 
     /// <summary>Writes items with their count.</summary>
@@ -95,7 +96,14 @@ public static class RecordFields
     public static ImmutableArray<T> ReadList<T>(this BinaryReader reader, Func<BinaryReader, T> read)
     {
         ArgumentNullException.ThrowIfNull(reader);
-        return [.. Enumerable.Range(0, reader.Read7BitEncodedInt()).Select(_ => read(reader))];
+        ArgumentNullException.ThrowIfNull(read);
+        ImmutableArray<T>.Builder items = ImmutableArray.CreateBuilder<T>();
+        for (int left = reader.Read7BitEncodedInt(); left > 0; left--)
+        {
+            items.Add(read(reader));
+        }
+
+        return items.DrainToImmutable();
     }
 
     private static byte[] Take(BinaryReader reader, int length)

@@ -58,6 +58,9 @@ public sealed class L1FaultProxy : IAsyncDisposable
     /// <summary>While true no request meets a fault by chance.</summary>
     public bool IsHealthy { get; set; }
 
+    /// <summary>Older blocks, with their logs and transactions, get error 4444. 0 serves all.</summary>
+    public ulong OldestBlock { get; set; }
+
     /// <summary>Starts a proxy.</summary>
     /// <param name="options">How it behaves.</param>
     /// <param name="cancellationToken">Ends the start.</param>
@@ -176,6 +179,11 @@ public sealed class L1FaultProxy : IAsyncDisposable
             }
 
             string reply = await ForwardAsync(method, request, body, fault, ends.Token).ConfigureAwait(false);
+            if (IsExpired(method, request, reply))
+            {
+                reply = Error(request, L1Failure.Refused.PrunedHistory, "pruned history unavailable");
+            }
+
             if (fault == L1Fault.Duplicate)
             {
                 reply = await ForwardAsync(method, request, body, L1Fault.None, ends.Token).ConfigureAwait(false);
@@ -228,6 +236,18 @@ public sealed class L1FaultProxy : IAsyncDisposable
             default:
                 return null;
         }
+    }
+
+    private bool IsExpired(string method, JsonObject request, string reply)
+    {
+        JsonNode? height = OldestBlock == 0 ? null : method switch
+        {
+            "eth_getLogs" => request["params"]![0]!["fromBlock"],
+            "eth_getBlockByNumber" or "eth_getBlockByHash" => JsonNode.Parse(reply)!["result"]?["number"],
+            "eth_getTransactionByHash" => JsonNode.Parse(reply)!["result"]?["blockNumber"],
+            _ => null,
+        };
+        return height is not null && NumberOf(height) < OldestBlock;
     }
 
     private static ulong NumberOf(JsonNode? quantity) => (ulong)UInt256.Parse(quantity!.GetValue<string>());

@@ -5,6 +5,7 @@ using Cloud.Execution.State;
 using Cloud.Replica.Chains;
 using Cloud.Replica.Snapshots;
 using Cloud.Replica.Statuses;
+using Cloud.Settlement.Alarms;
 using Cloud.Settlement.BlobStores;
 using Cloud.Settlement.Following;
 using Cloud.Silo;
@@ -18,16 +19,25 @@ namespace Cloud.Host.Tests.Repair;
 
 [Trait("Category", "EndToEnd")]
 [Collection(nameof(StoppedChain))]
-public sealed class SnapshotTests(StoppedChain chain) : IDisposable
+public sealed class SnapshotTests(StoppedChain chain) : IAsyncDisposable
 {
     private readonly CancellationTokenSource _limit = new(TimeSpan.FromMinutes(8));
+    private readonly List<L1FaultProxy> _proxies = [];
 
     private CancellationToken Token => _limit.Token;
 
-    public void Dispose() => _limit.Dispose();
+    public async ValueTask DisposeAsync()
+    {
+        foreach (L1FaultProxy proxy in _proxies)
+        {
+            await proxy.DisposeAsync();
+        }
+
+        _limit.Dispose();
+    }
 
     [Fact]
-    public async Task A_restored_node_starts_from_the_snapshot_of_a_running_one_fetches_history_and_proves()
+    public async Task A_restored_node_starts_from_a_snapshot_and_proves_transactions_whose_L1_blocks_have_expired()
     {
         string folder = chain.Copy("source");
         (string store, string backup, string restored) = ($"{folder}-store", $"{folder}.tar.gz", $"{folder}-restored");
@@ -49,7 +59,7 @@ public sealed class SnapshotTests(StoppedChain chain) : IDisposable
         });
         Assert.All(
             Directory.GetFiles(store, "*", SearchOption.AllDirectories),
-            file => Assert.Matches(@"(\.part|index\.json)$", file));
+            file => Assert.Matches(@"(\.part|index\.json|\.events|log.end)$", file));
 
         // The same machine with the same L1 and slashing protection, and the chain of the restored folder.
         Directory.Delete(Path.Combine(folder, "replica"), recursive: true);
@@ -57,25 +67,53 @@ public sealed class SnapshotTests(StoppedChain chain) : IDisposable
         Directory.Delete(Path.Combine(folder, "watcher"), recursive: true);
         Directory.Delete(Path.Combine(folder, "status"), recursive: true);
         Directory.Move(Path.Combine(restored, "replica"), Path.Combine(folder, "replica"));
+        RollupDeployment deployment = RollupDeployment.Load(folder)!;
+        SnapshotStore snapshots = new(new NamedFolder(store), deployment.Genesis.Rollup);
+        SnapshotManifest first = (await snapshots.ListAsync(Token))[0];
+
+        // A store without the log starts the node, which then lacks the old blocks and says so.
+        string older = Directory.CreateDirectory($"{store}-older/{deployment.Genesis.Rollup}").FullName;
+        foreach (string file in Directory.GetFiles(Path.Combine(store, Path.GetFileName(older))))
+        {
+            File.Copy(file, Path.Combine(older, Path.GetFileName(file)));
+        }
+
         List<string> said = await StoppedChain.RunAsync(
             folder,
             async host =>
             {
-                SnapshotStore snapshots = new(new NamedFolder(store), host.Deployment.Genesis.Rollup);
-                ulong first = (await snapshots.ListAsync(Token))[0].Checkpoint;
+                await StoppedChain.UntilAsync(
+                    () => HistoryAlarmOf(host)?.Cause.Contains(".events is missing", StringComparison.Ordinal) == true,
+                    host);
+                Assert.Contains("cloud snapshot create", HistoryAlarmOf(host)!.Remedy, StringComparison.Ordinal);
+                Assert.Null(host.Replica.View.FindTransaction(chain.First));
+            },
+            new() { ["Silo:Snapshots"] = $"{store}-older" },
+            ExpiringBelow(deployment.DeploymentBlock + 1));
+
+        // L1 has by now expired every checkpoint before the snapshot's.
+        await StoppedChain.RunAsync(
+            folder,
+            async host =>
+            {
                 await StoppedChain.UntilAsync(() => host.Replica.View.Oldest == 0, host);
-                Assert.NotNull(host.Replica.View.FindTransaction(chain.First));
+                Assert.True(host.Replica.View.FindTransaction(chain.First)!.Receipt.Succeeded);
                 await chain.AssertServedAsync(host);
+                await StoppedChain.UntilAsync(() => HistoryAlarmOf(host) is null, host);
+
+                // The writer asks for 1,000 L1 blocks at a time, which is more than this chain has.
+                _proxies[^1].OldestBlock = 0;
                 await StoppedChain.ProbeAsync(
                     host, static status => status is TransactionStatus.Proven or TransactionStatus.Finalized);
-                while ((await snapshots.ListAsync(Token))[0].Checkpoint == first)
+                while ((await snapshots.ListAsync(Token))[0].Checkpoint == first.Checkpoint)
                 {
                     await Task.Delay(TimeSpan.FromMilliseconds(200), TimeProvider.System, Token);
                 }
 
                 chain.AssertRoot(host);
             },
-            settings);
+            settings,
+            ExpiringBelow(first.PostedIn - 1));
         Assert.Single(said, line => line.StartsWith("starting from the snapshot", StringComparison.Ordinal));
     }
 
@@ -179,6 +217,17 @@ public sealed class SnapshotTests(StoppedChain chain) : IDisposable
             }
         }
     }
+
+    private static Alarm? HistoryAlarmOf(RollupHost host) =>
+        host.Alarms.Active.FirstOrDefault(static alarm => alarm.Kind.Name == "history-incomplete");
+
+    private Func<Uri, CancellationToken, Task<Uri>> ExpiringBelow(ulong block) => async (l1, token) =>
+    {
+        L1FaultProxy proxy = await L1FaultProxy.StartAsync(new() { Target = l1, PoolRules = false }, token);
+        proxy.OldestBlock = block;
+        _proxies.Add(proxy);
+        return proxy.Address;
+    };
 
     private static async Task CloudAsync(string folder, params string[] words)
     {

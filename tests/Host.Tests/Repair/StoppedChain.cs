@@ -108,12 +108,16 @@ public sealed class StoppedChain : IAsyncLifetime
     /// <summary>Runs a node until a check passes, and restarts it for each repair as the program does.</summary>
     /// <returns>What the node has printed.</returns>
     internal static async Task<List<string>> RunAsync(
-        string folder, Func<RollupHost, Task> check, Dictionary<string, string?>? settings = null)
+        string folder,
+        Func<RollupHost, Task> check,
+        Dictionary<string, string?>? settings = null,
+        Func<Uri, CancellationToken, Task<Uri>>? l1Route = null)
     {
         List<string> said = [];
         while (true)
         {
-            RollupHostOptions options = OptionsOf(folder) with { Progress = said.Add, Overrides = settings };
+            RollupHostOptions options =
+                OptionsOf(folder) with { Progress = said.Add, Overrides = settings, L1Route = l1Route };
             try
             {
                 await using RollupHost host = await RollupHost.StartAsync(options);

@@ -94,7 +94,7 @@ public sealed class OriginSearchTests
         using (StoredWatcher late = Open("4", blocks[4].Posted))
         using (StoredWatcher early = Open("whole", null))
         {
-            Assert.False((await late.ReadEarlierAsync(Cancel)).Require());
+            Assert.False((await late.ReadEarlierAsync(null, Cancel)).Require());
             for (ulong number = 1; number <= 4; number++)
             {
                 (CheckpointTrace expected, CheckpointTrace found) =
@@ -112,7 +112,7 @@ public sealed class OriginSearchTests
             L1Result<bool> result;
             do
             {
-                result = await watcher.ReadEarlierAsync(Cancel);
+                result = await watcher.ReadEarlierAsync(null, Cancel);
             }
             while (result is L1Result<bool>.Ok { Value: true });
             return result;

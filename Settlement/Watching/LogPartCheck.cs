@@ -1,0 +1,49 @@
+using Cloud.Protocol.Messages;
+using Cloud.Protocol.Primitives;
+using Cloud.Settlement.Contracts;
+using Cloud.Settlement.Following;
+using Cloud.Settlement.L1;
+
+namespace Cloud.Settlement.Watching;
+
+/// <summary>Ties a part from a store that nobody trusts to what the watcher has read from L1 itself.</summary>
+/// <remarks>Messages and committees are checked when the blocks are executed, which needs the older parts.</remarks>
+internal static class LogPartCheck
+{
+    /// <summary>Finds what cannot be true about a part.</summary>
+    /// <param name="part">The part.</param>
+    /// <param name="stayed">Its checkpoints that the contract had not removed at the origin, newest first.</param>
+    /// <param name="origin">The contract at the log's origin, from L1.</param>
+    /// <param name="parent">The parent in the header of the checkpoint above them, unless the origin has them.</param>
+    /// <returns>The rest of a sentence about the file; null for no fault.</returns>
+    public static string? FindFault(LogPart part, List<PostedCheckpoint> stayed, RollupState origin, Hash256 parent)
+    {
+        ILookup<Hash256, L1TransactionData> transactions = part.Transactions.ToLookup(static one => one.Hash);
+        foreach (PostedCheckpoint posted in stayed)
+        {
+            if (origin.At(posted.Number) is { } known ? known != posted : posted.Record.PayloadHash != parent)
+            {
+                return $"has another checkpoint {posted.Number} than the one that L1 has proven";
+            }
+
+            if (transactions[posted.Transaction].ToArray() is not [var transaction] || !posted.IsPostedBy(transaction))
+            {
+                return $"lacks the transaction that posted checkpoint {posted.Number}";
+            }
+
+            CheckpointHeader header = HeaderSearch.Find(transaction.Input.Span, posted.Record.PayloadHash)!;
+            if (header.Slot != posted.Record.Slot)
+            {
+                return $"has another slot for checkpoint {posted.Number} than its header";
+            }
+
+            parent = header.Parent;
+        }
+
+        // Such a proof would take the place of the one that L1 has.
+        return part.Blocks.SelectMany(static block => block.Logs).Select(RollupEvent.Read)
+            .OfType<RollupEvent.EpochProven>().FirstOrDefault(proof => proof.To > origin.Proven.Number) is { } early
+            ? $"has a proof of checkpoint {early.To}, which L1 had not proven then"
+            : null;
+    }
+}
