@@ -145,12 +145,12 @@ contract L1StandardBridge is StandardBridge, ProvenStates {
     /// Pays what the caller is owed of a token to an address of its choice.
     /// @param token Zero for ether.
     function collect(address token, address to) external {
-        rollup.releasePayouts(0);
-        uint256 amount = owed[token][msg.sender];
-        if (amount == 0) revert NothingOwed(token, msg.sender);
-        owed[token][msg.sender] = 0;
-        _transfer(token, to, amount);
-        emit PaymentCollected(token, msg.sender, to, amount);
+        _payOwed(token, msg.sender, to);
+    }
+
+    /// Pays an account itself what it is owed, by anyone: a receiver may be unable to call.
+    function collectFor(address token, address account) external {
+        _payOwed(token, account, account);
     }
 
     /// A step of a payment that may fail by itself. Nothing stays of a transfer that moved tokens and answered false.
@@ -223,6 +223,20 @@ contract L1StandardBridge is StandardBridge, ProvenStates {
         portal.refundDeposit(from, last, index, otherBridge, amount, gasLimit, message);
     }
 
+    /// The same for a sender that takes no ether: it names who gets its own deposit back.
+    function refundETHTo(
+        Checkpoint calldata last,
+        uint256 index,
+        uint64 gasLimit,
+        address receiver,
+        address to,
+        uint256 amount,
+        bytes calldata extraData
+    ) external {
+        bytes memory message = _etherMessage(msg.sender, to, amount, extraData);
+        portal.refundDeposit(receiver, last, index, otherBridge, amount, gasLimit, message);
+    }
+
     /// The older name of otherBridge.
     function l2TokenBridge() external view returns (address) {
         return otherBridge;
@@ -271,6 +285,15 @@ contract L1StandardBridge is StandardBridge, ProvenStates {
             owed[token][to] += amount;
             emit PaymentDeferred(token, to, amount);
         }
+    }
+
+    function _payOwed(address token, address account, address to) private {
+        rollup.releasePayouts(0);
+        uint256 amount = owed[token][account];
+        if (amount == 0) revert NothingOwed(token, account);
+        owed[token][account] = 0;
+        _transfer(token, to, amount);
+        emit PaymentCollected(token, account, to, amount);
     }
 
     function _transfer(address token, address to, uint256 amount) private {
