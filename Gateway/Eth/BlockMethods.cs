@@ -136,7 +136,7 @@ internal sealed class BlockMethods(ChainReader chain)
 
     private ValueTask<RpcError?> GetTransaction(RpcCall call)
     {
-        Hash256 hash = call.Parameters.Hash(0);
+        Hash256 hash = chain.View.Inbox.Resolve(call.Parameters.Hash(0));
         if (call.Parameters.Error is { } error)
         {
             return new(error);
@@ -186,7 +186,7 @@ internal sealed class BlockMethods(ChainReader chain)
 
     private ValueTask<RpcError?> GetRawTransaction(RpcCall call)
     {
-        Hash256 hash = call.Parameters.Hash(0);
+        Hash256 hash = chain.View.Inbox.Resolve(call.Parameters.Hash(0));
         if (call.Parameters.Error is { } error)
         {
             return new(error);
@@ -212,7 +212,7 @@ internal sealed class BlockMethods(ChainReader chain)
 
     private ValueTask<RpcError?> GetReceipt(RpcCall call)
     {
-        Hash256 hash = call.Parameters.Hash(0);
+        Hash256 hash = chain.View.Inbox.Resolve(call.Parameters.Hash(0));
         if (call.Parameters.Error is { } error)
         {
             return new(error);

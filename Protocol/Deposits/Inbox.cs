@@ -12,18 +12,21 @@ public sealed class Inbox
 
     private readonly ImmutableList<(InboxMessage Message, Hash256 InHash)> _messages;
     private readonly ImmutableDictionary<Hash256, ulong> _counts;
+    private readonly ImmutableDictionary<Hash256, ulong> _aliases;
     private readonly Hash256 _forgottenHash;
 
     private Inbox(
         ulong forgotten,
         Hash256 forgottenHash,
         ImmutableList<(InboxMessage Message, Hash256 InHash)> messages,
-        ImmutableDictionary<Hash256, ulong> counts)
+        ImmutableDictionary<Hash256, ulong> counts,
+        ImmutableDictionary<Hash256, ulong> aliases)
     {
         Forgotten = forgotten;
         _forgottenHash = forgottenHash;
         _messages = messages;
         _counts = counts;
+        _aliases = aliases;
     }
 
     /// <summary>Number of messages.</summary>
@@ -34,6 +37,8 @@ public sealed class Inbox
 
     /// <summary>The running hash after the last message; zero without messages.</summary>
     public Hash256 InHash => HashAt(Count);
+
+    private static ImmutableDictionary<Hash256, ulong> NoIndex => ImmutableDictionary<Hash256, ulong>.Empty;
 
     /// <summary>The running hash after the first messages.</summary>
     /// <param name="count">How many, from <see cref="Forgotten"/> to <see cref="Count"/>.</param>
@@ -63,7 +68,7 @@ public sealed class Inbox
     /// <param name="inHash">The running hash after them; zero for none.</param>
     /// <returns>The inbox.</returns>
     public static Inbox After(ulong count, in Hash256 inHash) =>
-        new(count, inHash, [], ImmutableDictionary<Hash256, ulong>.Empty.Add(inHash, count));
+        new(count, inHash, [], NoIndex.Add(inHash, count), NoIndex);
 
     /// <summary>Forgets the first messages.</summary>
     /// <param name="count">How many, counted from message 1; at most <see cref="Count"/>.</param>
@@ -77,7 +82,13 @@ public sealed class Inbox
 
         int more = (int)(count - Forgotten);
         IEnumerable<Hash256> hashes = _messages.Take(more - 1).Select(static old => old.InHash).Append(_forgottenHash);
-        return new Inbox(count, HashAt(count), _messages.RemoveRange(0, more), _counts.RemoveRange(hashes));
+        IEnumerable<Hash256> aliases = _messages.Take(more).Select(static old => old.Message.Alias).OfType<Hash256>();
+        return new Inbox(
+            count,
+            HashAt(count),
+            _messages.RemoveRange(0, more),
+            _counts.RemoveRange(hashes),
+            _aliases.RemoveRange(aliases));
     }
 
     /// <summary>How many messages a running hash commits to.</summary>
@@ -99,8 +110,18 @@ public sealed class Inbox
 
         Hash256 inHash = message.HashAfter(InHash);
         return new Inbox(
-            Forgotten, _forgottenHash, _messages.Add((message, inHash)), _counts.SetItem(inHash, message.Index));
+            Forgotten,
+            _forgottenHash,
+            _messages.Add((message, inHash)),
+            _counts.SetItem(inHash, message.Index),
+            message.Alias is { } alias ? _aliases.SetItem(alias, message.Index) : _aliases);
     }
+
+    /// <summary>The hash that a transaction has in its block.</summary>
+    /// <param name="hash">A transaction's hash, or the <see cref="InboxMessage.Alias"/> of a message here.</param>
+    /// <returns>The hash of the message's transaction for an alias; any other hash as it is.</returns>
+    public Hash256 Resolve(in Hash256 hash) =>
+        _aliases.TryGetValue(hash, out ulong index) ? this[index].ToTransaction(HashAt(index)).Hash : hash;
 
     /// <summary>The transactions of a range of messages.</summary>
     /// <param name="after">How many messages were consumed before; at least <see cref="Forgotten"/>.</param>

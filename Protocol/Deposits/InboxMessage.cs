@@ -16,6 +16,12 @@ public sealed record InboxMessage(ulong Index, Address Sender, Address To, UInt2
 {
     private const int Word = 32;
 
+    /// <summary>
+    /// The hash that clients of the OP stack compute for its transaction; null where it is not known. It depends on the
+    /// L1 block's hash, which the inbox cannot commit to. So it is only a second name for lookups, and in no block.
+    /// </summary>
+    public Hash256? Alias { get; init; }
+
     /// <summary>Wei that it brings to L2, where the sender has them before anything else happens.</summary>
     public UInt256 Minted => new(Value.U0, Value.U1, 0, 0);
 
@@ -49,10 +55,30 @@ public sealed record InboxMessage(ulong Index, Address Sender, Address To, UInt2
     /// <summary>The transaction that the message is on L2.</summary>
     /// <param name="inHash">The running hash with this message: it tells the deposit from all others, whatever L1 block it is in.</param>
     /// <returns>A transaction of type 0x7E that mints what the message brings, and sends what it says.</returns>
-    public Transaction ToTransaction(in Hash256 inHash)
+    public Transaction ToTransaction(in Hash256 inHash) => WithOrigin(inHash);
+
+    /// <summary>Gives it its <see cref="Alias"/>.</summary>
+    /// <param name="block">Hash of the L1 block that queued it.</param>
+    /// <param name="logIndex">Place of the inbox's event in that block. The portal's event is the one before.</param>
+    /// <returns>The message with the alias; unchanged where no event comes before.</returns>
+    public InboxMessage QueuedAt(in Hash256 block, uint logIndex)
+    {
+        if (logIndex == 0)
+        {
+            return this;
+        }
+
+        Span<byte> place = stackalloc byte[Word];
+        place.Clear();
+        BinaryPrimitives.WriteUInt32BigEndian(place[^sizeof(uint)..], logIndex - 1);
+        return this with { Alias = WithOrigin(Keccak256.HashPair(Hash256.AsSpan(in block), place)).Hash };
+    }
+
+    /// <summary>Its transaction, whose source hash follows from an origin as the OP stack defines it.</summary>
+    private Transaction WithOrigin(in Hash256 origin)
     {
         Hash256 domain = default;
-        Hash256 source = Keccak256.HashPair(Hash256.AsSpan(in domain), Hash256.AsSpan(in inHash));
+        Hash256 source = Keccak256.HashPair(Hash256.AsSpan(in domain), Hash256.AsSpan(in origin));
         return new Transaction(
             new TransactionFields
             {

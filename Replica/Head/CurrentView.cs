@@ -38,6 +38,7 @@ internal sealed class CurrentView(IChainStorage storage, BlockTree tree, Pending
             {
                 Locks = [.. tree.Tips.Unpublished],
                 MissingLocked = tree.Tips.MissingLocked,
+                Inbox = inbox.Known,
                 Abandoned = tree.Abandoned,
                 CheckpointedSlot = tree.Tips.CheckpointedSlot,
                 SettledSlot = tree.Tips.Restart.Slot,

@@ -2,6 +2,7 @@ using System.Collections.Immutable;
 using Cloud.Execution.Blocks;
 using Cloud.Execution.State;
 using Cloud.Protocol.Blocks;
+using Cloud.Protocol.Deposits;
 using Cloud.Protocol.Locks;
 using Cloud.Protocol.Messages;
 using Cloud.Protocol.Primitives;
@@ -50,6 +51,9 @@ public sealed class ReplicaView
 
     /// <summary>Slot of the newest checkpoint that is settled, so that no reorg is expected to take it back.</summary>
     public ulong? SettledSlot { get; internal init; }
+
+    /// <summary>The messages from L1 that are not proven yet, and the newest of those that are.</summary>
+    public Inbox Inbox { get; internal init; } = Inbox.Empty;
 
     /// <summary>The newest L1 block that the node knows.</summary>
     public L1BlockRef? L1Head { get; }

@@ -141,7 +141,7 @@ public sealed record RollupState
                 ? (this, $"checkpoint {proven.To} is proven, which is not pending")
                 : (this with { Checkpoints = Checkpoints.RemoveRange(0, (int)(proven.To - Proven.Number)) }, null),
             RollupEvent.CommitteeDrawn drawn => Draw(drawn),
-            RollupEvent.DepositQueued queued => Queue(queued),
+            RollupEvent.DepositQueued queued => Queue(queued, log),
             RollupEvent.EquivocationProven proven => (this with
             {
                 Punishments = Punishments.Add(new Punishment(proven.Validator, proven.Kind, proven.Slot, new L1BlockRef(block.Number, block.Hash), log.TransactionHash, default, default)),
@@ -196,14 +196,15 @@ public sealed record RollupState
         return (this with { Committees = committees }, null);
     }
 
-    private (RollupState State, string? Fault) Queue(RollupEvent.DepositQueued queued)
+    private (RollupState State, string? Fault) Queue(RollupEvent.DepositQueued queued, L1Log log)
     {
         if (queued.Index != Inbox.Count + 1)
         {
             return (this, $"message {queued.Index} follows message {Inbox.Count}");
         }
 
-        Inbox inbox = Inbox.Add(new InboxMessage(queued.Index, queued.Sender, queued.To, queued.Value, queued.GasLimit, queued.Data));
+        InboxMessage message = new(queued.Index, queued.Sender, queued.To, queued.Value, queued.GasLimit, queued.Data);
+        Inbox inbox = Inbox.Add(message.QueuedAt(log.BlockHash, log.Index));
         return inbox.InHash != queued.InHash ? (this, $"message {queued.Index} does not give its running hash") : (this with { Inbox = inbox }, null);
     }
 }

@@ -102,6 +102,10 @@ internal static class WatchCodec
         writer.WriteUInt256(message.Value);
         writer.Write(message.GasLimit);
         writer.WriteData(message.Data.Span);
+        if (message.Alias is { } alias)
+        {
+            writer.WriteHash(alias);
+        }
     });
 
     internal static InboxMessage DecodeMessage(byte[] value) => RecordFields.Decode(
@@ -112,7 +116,10 @@ internal static class WatchCodec
             reader.ReadAddress(),
             reader.ReadUInt256(),
             reader.ReadUInt64(),
-            reader.ReadData()));
+            reader.ReadData())
+        {
+            Alias = reader.BaseStream.Position < reader.BaseStream.Length ? reader.ReadHash() : (Hash256?)null,
+        });
 
     internal static byte[] Encode(L1TransactionData transaction) => RecordFields.Encode(writer =>
     {
