@@ -2,10 +2,7 @@ using System.CommandLine;
 using System.CommandLine.Parsing;
 using Cloud.Cli.CommandLine;
 using Cloud.Cli.Funds;
-using Cloud.Execution.Pool;
 using Cloud.Execution.State;
-using Cloud.Protocol.Deposits;
-using Cloud.Protocol.Inputs;
 using Cloud.Protocol.Primitives;
 using Cloud.Replica.Chains;
 using Cloud.Settlement.BlobStores;
@@ -36,12 +33,18 @@ internal static class ClaimCommand
         Option<Address?> to = new("--to") { Description = "Recipient of the funds on L1 (default: the account)", CustomParser = OptionValues.Receiver };
         Option<Address?> token = new("--token") { Description = "L1 address of a bridged ERC-20 token (default: ETH)", CustomParser = OptionValues.Account };
         Option<string?> snapshot = SnapshotCommand.Option();
+        Option<Address?> redirect = new("--redirect")
+        {
+            Description = "Pay the account's withdrawals of ETH that their receiver rejects to this address",
+            CustomParser = OptionValues.Receiver,
+        };
+        Option<bool> wait = new("--wait") { Description = "Wait until the withdrawals in flight are paid" };
         Option<bool> json = CommonOptions.Json();
         Command command = new(
             "claim",
-            $"Pays out an account's balance on L1 after the chain has ended, and refunds deposits that never reached the L2. Ends the chain first if no proof has arrived within the deployment's close delay. The last state is rebuilt from L1 and blobs; the data folder needs only rollup.json and genesis.json. The account's key comes from --keystore or {L1Options.PayerVariable}. Exit code 1: the chain goes on; 2: nothing could be done.")
+            $"Pays out an account's balance on L1 after the chain has ended, refunds deposits that never reached the L2, and pays its withdrawals in flight. Ends the chain first if no proof has arrived, or a veto has stood, for the deployment's close delay. The last state is rebuilt from L1 and blobs; the data folder needs only rollup.json and genesis.json. The account's key comes from --keystore or {L1Options.PayerVariable}. Exit code 1: the chain goes on; 2: nothing could be done.")
         {
-            payer.L1, beacon, archive, data, snapshot, to, token, payer.Keystore, payer.Password, json,
+            payer.L1, beacon, archive, data, snapshot, to, token, redirect, wait, payer.Keystore, payer.Password, json,
         };
         command.SetAction(async (arguments, cancellationToken) =>
         {
@@ -84,9 +87,16 @@ internal static class ClaimCommand
         {
             DirectoryInfo folder = arguments.GetRequiredValue(data);
             Address receiver = arguments.GetValue(to) ?? session.Account;
+            if (session.Rollup.Deployed.Contradicts(deployment.Genesis))
+            {
+                return new Refusal(
+                    "the data folder's genesis.json is not the one that the rollup commits to on L1",
+                    "nothing was sent; get the rollup's own genesis.json").Report(terminal);
+            }
+
             BridgedPair? pair = null;
             if (arguments.GetValue(token) is { } erc20
-                && !(await ClaimTokens.FindAsync(session, erc20, receiver, cancellationToken).ConfigureAwait(false))
+                && !(await TokenFinder.FindOnL1Async(session, erc20, receiver, cancellationToken).ConfigureAwait(false))
                     .TryGet(out pair, out Refusal? unknown))
             {
                 return unknown.Report(terminal);
@@ -97,6 +107,13 @@ internal static class ClaimCommand
                 return refusal.Report(terminal);
             }
 
+            using BeaconBlobSource? source = arguments.GetValue(beacon) is { } node
+                ? new BeaconBlobSource(new BeaconOptions { Endpoint = node, BlockId = BeaconBlockId.Number, SecondsPerSlot = (ulong)deployment.Genesis.Timing.L1Slot.TotalSeconds }, terminal.Time)
+                : null;
+            FileBlobStore own = new(Path.Combine(folder.FullName, "blobs"));
+            BlobArchive blobs =
+                new(arguments.GetValue(archive) is { } named ? new BlobStorePair(own, named) : own, source);
+            LastState ended = await LastState.FindAsync(session.Rollup, blobs, cancellationToken).ConfigureAwait(false);
             string rebuilt = Path.Combine(folder.FullName, "claim");
             if (arguments.GetValue(snapshot) is { } store && !Directory.Exists(rebuilt)
                 && await SnapshotCommand.InstallAsync(
@@ -104,29 +121,27 @@ internal static class ClaimCommand
                     store,
                     deployment,
                     session.L1.Client,
-                    installer => installer.InstallStateAsync(rebuilt, cancellationToken)).ConfigureAwait(false) is null)
+                    installer => installer.InstallStateAsync(rebuilt, cancellationToken),
+                    ended.Number).ConfigureAwait(false) is null)
             {
                 return CloudCommand.Unusable;
             }
 
             using WorldState world = RebuiltRollup.OpenWorld(rebuilt, deployment.Genesis);
-            using BeaconBlobSource? source = arguments.GetValue(beacon) is { } node
-                ? new BeaconBlobSource(new BeaconOptions { Endpoint = node, BlockId = BeaconBlockId.Number, SecondsPerSlot = (ulong)deployment.Genesis.Timing.L1Slot.TotalSeconds }, terminal.Time)
-                : null;
-            FileBlobStore own = new(Path.Combine(folder.FullName, "blobs"));
-            BlobArchive blobs =
-                new(arguments.GetValue(archive) is { } named ? new BlobStorePair(own, named) : own, source);
-            Follower follower =
-                RebuiltRollup.Follow(deployment, session.L1.Client, blobs, world, new SenderCache(), terminal.Time);
-            if (await RebuildAsync(terminal, follower, cancellationToken).ConfigureAwait(false) is not { } last)
+            SeenWithdrawals seen = new(rebuilt);
+            if (!(await ended.RebuildAsync(session, deployment, world, seen, cancellationToken).ConfigureAwait(false))
+                .TryGet(out FollowedCheckpoint? last, out Refusal? missed))
             {
-                return CloudCommand.Unusable;
+                return missed.Report(terminal);
             }
 
-            return pair is null
-                ? await ClaimAsync(session, portal, follower, last, receiver, cancellationToken).ConfigureAwait(false)
-                : await ClaimTokens.RunAsync(session, pair, follower, last, receiver, cancellationToken)
-                    .ConfigureAwait(false);
+            ClaimWithdrawals withdrawals = new(session, portal, last)
+            {
+                Waits = arguments.GetValue(wait),
+                RedirectTo = arguments.GetValue(redirect),
+            };
+            return await new ClaimRun(session, portal, last, pair, receiver)
+                .RunAsync(deployment.DeploymentBlock, seen, withdrawals, cancellationToken).ConfigureAwait(false);
         }
     }
 
@@ -165,7 +180,7 @@ internal static class ClaimCommand
                     ? $"{DateTimeOffset.FromUnixTimeSeconds(closable):u}"
                     : "a later time";
                 return new Refusal(
-                    "the chain goes on: its last proof is not old enough",
+                    "the chain goes on: its last proof, or its veto, is not old enough",
                     $"withdraw with {Launcher.Cli} withdraw; "
                         + $"without another proof the chain can be ended from {from} on",
                     CloudCommand.Wrong);
@@ -174,73 +189,5 @@ internal static class ClaimCommand
                     .SendAsync("the transaction that ends the chain", close, "try again", cancellationToken)
                     .ConfigureAwait(false)).TryGet(out _, out Refusal? refusal) ? null : refusal;
         }
-    }
-
-    private static async Task<FollowedCheckpoint?> RebuildAsync(Terminal terminal, Follower follower, CancellationToken cancellationToken)
-    {
-        while (true)
-        {
-            foreach (FollowerEvent found in await follower.StepAsync(cancellationToken).ConfigureAwait(false))
-            {
-                if (found is FollowerEvent.Waiting waiting)
-                {
-                    terminal.Fail(waiting.Message, "name L1's beacon node with --beacon, or a store of the blobs with --blobs");
-                    return null;
-                }
-            }
-
-            if (follower.View is { } view && follower.Progress.IsCaughtUp)
-            {
-                if (follower.Tip.Posted.Number == view.State.Proven.Number)
-                {
-                    return follower.Tip;
-                }
-
-                terminal.Fail($"the last state could not be rebuilt: checkpoint {follower.Tip.Posted.Number} of {view.State.Proven.Number} was reached", "delete the folder claim in the data folder and try again");
-                return null;
-            }
-        }
-    }
-
-    private static async Task<int> ClaimAsync(
-        BridgeSession session,
-        Address portal,
-        Follower follower,
-        FollowedCheckpoint last,
-        Address to,
-        CancellationToken cancellationToken)
-    {
-        Address account = session.Account;
-        List<(Bytes Call, UInt256 Amount)> claims = [];
-        if (last is { Header: { } header, State: { } state } && state.TryProve(in account, []) is { Account: { Balance: { IsZero: false } balance } } proof)
-        {
-            claims.Add((PortalCalls.ClaimBalance(to, last.Posted.Record, header, proof.Nodes), balance));
-        }
-
-        Inbox inbox = follower.View!.State.Inbox;
-        for (ulong index = last.Posted.Record.DepositCount + 1; index <= inbox.Count; index++)
-        {
-            if (inbox[index].Sender == account && !inbox[index].Minted.IsZero)
-            {
-                claims.Add((PortalCalls.RefundDeposit(to, last.Posted.Record, inbox[index]), inbox[index].Minted));
-            }
-        }
-
-        (UInt256 paid, Refusal? refusal) =
-            await ClaimPayments.SendAsync(session, portal, claims, cancellationToken).ConfigureAwait(false);
-        if (refusal is not null && paid.IsZero)
-        {
-            return refusal.Report(session.Terminal);
-        }
-
-        if (session.IsJson)
-        {
-            session.Terminal.Json(new { account = account.ToString(), to = to.ToString(), wei = paid.ToString(), checkpoint = last.Posted.Number });
-        }
-
-        session.Say(paid.IsZero
-            ? $"{account} has nothing left to claim in the last state, checkpoint {last.Posted.Number}"
-            : $"{EtherAmount.Text(paid)} are paid to {to}");
-        return refusal?.Report(session.Terminal) ?? CloudCommand.Right;
     }
 }

@@ -62,12 +62,13 @@ internal static class SnapshotCommand
         string store,
         RollupDeployment deployment,
         IL1Client l1,
-        Func<SnapshotInstaller, Task<SnapshotManifest>> install)
+        Func<SnapshotInstaller, Task<SnapshotManifest>> install,
+        ulong lastCheckpoint = ulong.MaxValue)
     {
         SnapshotManifest? used = null;
-        _ = await TryAsync(terminal, store, deployment, async source => used =
-            await install(new SnapshotInstaller(source, deployment, l1) { Skipped = terminal.Warn })
-                .ConfigureAwait(false)).ConfigureAwait(false);
+        _ = await TryAsync(terminal, store, deployment, async source => used = await install(
+            new SnapshotInstaller(source, deployment, l1) { Skipped = terminal.Warn, LastCheckpoint = lastCheckpoint })
+            .ConfigureAwait(false)).ConfigureAwait(false);
         return used;
     }
 

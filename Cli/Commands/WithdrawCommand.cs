@@ -37,7 +37,7 @@ internal static class WithdrawCommand
         };
         Option<Address?> to = new("--to")
         {
-            Description = "With --amount: recipient on L1 (default: the account that withdraws)",
+            Description = "With --amount or --collect: recipient on L1 (default: the account that withdraws)",
             CustomParser = OptionValues.Receiver,
         };
         Option<Address?> redirect = new("--redirect")
@@ -46,23 +46,35 @@ internal static class WithdrawCommand
             CustomParser = OptionValues.Receiver,
         };
         Option<bool> forced = new("--forced") { Description = "Start through L1, so that no proposer can censor it" };
+        Option<bool> collect = new("--collect")
+        {
+            Arity = ArgumentArity.Zero,
+            Description = "Collect the account's payments that were rejected on L1; --token is the address there",
+        };
         BridgeOptions options = new("Wait for each step until the funds are paid");
         Command command = new(
             "withdraw",
             "Withdraws ETH or tokens from the L2: start with --amount, resume with --transaction. Prints what "
                 + "comes next. The payment on L1 is simulated before anything leaves the L2. The transaction on the L2 "
                 + "is followed by its proof on L1, once the state with it is proven there, and by the payment after "
-                + "the delay. The key pays on both chains and comes from --keystore or "
+                + "the delay and the challenge period. The key pays on both chains and comes from --keystore or "
                 + $"{L1Options.PayerVariable}. Exit code 1: the next step is not possible yet, or the transaction "
                 + "failed on the L2; 2: nothing could be done.")
         {
-            amount, transaction, to, redirect, token, forced,
+            amount, transaction, to, redirect, token, forced, collect,
         };
         options.AddTo(command);
         command.Validators.Add(result =>
         {
             bool begins = result.GetResult(amount) is not null;
-            if (begins == result.GetResult(transaction) is not null)
+            if (result.GetResult(collect) is { Implicit: false })
+            {
+                if (begins || result.GetResult(transaction) is not null || result.GetResult(redirect) is not null)
+                {
+                    result.AddError("--collect goes with --token and --to only.");
+                }
+            }
+            else if (begins == result.GetResult(transaction) is not null)
             {
                 result.AddError("Give either --amount or --transaction.");
             }
@@ -76,7 +88,9 @@ internal static class WithdrawCommand
             bool waits = arguments.GetValue(options.Wait);
             bool isForced = arguments.GetValue(forced);
             string? number = arguments.GetValue(amount);
-            bool usesL1Only = number is not null && isForced && !waits && arguments.GetValue(token) is null;
+            bool collects = arguments.GetResult(collect) is { Implicit: false };
+            bool usesL1Only =
+                collects || (number is not null && isForced && !waits && arguments.GetValue(token) is null);
             return options.RunAsync(terminal, arguments, !usesL1Only, RunAsync, cancellationToken);
 
             async Task<int> RunAsync(BridgeSession session)
@@ -84,6 +98,13 @@ internal static class WithdrawCommand
                 if (session.Rollup.Portal is not { } portal)
                 {
                     return session.Rollup.Lacks("withdrawals").Report(terminal);
+                }
+
+                Address receiver = arguments.GetValue(to) ?? session.Account;
+                if (collects)
+                {
+                    return await CollectRun.RunAsync(session, arguments.GetValue(token), receiver, cancellationToken)
+                        .ConfigureAwait(false);
                 }
 
                 WithdrawRun run = new(session, portal, waits)
@@ -97,7 +118,6 @@ internal static class WithdrawCommand
                         .ConfigureAwait(false);
                 }
 
-                Address receiver = arguments.GetValue(to) ?? session.Account;
                 TimeSpan? forcedFor = isForced ? options.FollowFor(arguments) : null;
                 return (await WithdrawalStart
                     .PlanAsync(session, portal, number, arguments.GetValue(token), receiver, cancellationToken)

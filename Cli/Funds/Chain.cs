@@ -57,6 +57,11 @@ internal sealed class Chain
     public async Task<Bytes> CodeAsync(Address account, CancellationToken cancellationToken) =>
         Require(await Client.GetCodeAsync(account, BlockTag.Latest, cancellationToken).ConfigureAwait(false));
 
+    /// <summary>The newest block.</summary>
+    public async Task<L1Block> HeadAsync(CancellationToken cancellationToken) =>
+        Require(await Client.GetBlockAsync(BlockTag.Latest, cancellationToken).ConfigureAwait(false))
+            ?? throw Unanswered(new L1Failure.BadReply(Rpc.Endpoint, "eth_getBlockByNumber", "it has no block"));
+
     /// <summary>The word that a view function returns; zero where the call fails or there is no contract.</summary>
     public async Task<UInt256> ReadAsync(Address contract, Bytes data, CancellationToken cancellationToken) =>
         (await SimulateAsync(new L1Call(contract, data), cancellationToken).ConfigureAwait(false)).Word ?? default;

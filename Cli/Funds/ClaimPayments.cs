@@ -8,20 +8,18 @@ internal static class ClaimPayments
 {
     /// <summary>Sends each claim that is not paid yet. One that L1 rejects does not hold up the others.</summary>
     /// <param name="session">The account.</param>
-    /// <param name="contract">The portal, or the bridge on L1.</param>
-    /// <param name="claims">Calldata, and what it pays.</param>
+    /// <param name="claims">The portal or the bridge on L1, calldata, and what it pays.</param>
     /// <param name="cancellationToken">Ends the wait.</param>
     /// <returns>The sum that this run was paid, and the first refusal.</returns>
     public static async Task<(UInt256 Paid, Refusal? Refusal)> SendAsync(
         BridgeSession session,
-        Address contract,
-        IEnumerable<(Bytes Call, UInt256 Amount)> claims,
+        IEnumerable<(Address Contract, Bytes Call, UInt256 Amount)> claims,
         CancellationToken cancellationToken)
     {
         const string Remedy = "check --to and repeat the command, which pays nothing twice";
         UInt256 paid = default;
         Refusal? first = null;
-        foreach ((Bytes data, UInt256 amount) in claims)
+        foreach ((Address contract, Bytes data, UInt256 amount) in claims)
         {
             L1Call call = new(contract, data, session.Account);
             Simulation simulation = await session.L1.SimulateAsync(call, cancellationToken).ConfigureAwait(false);

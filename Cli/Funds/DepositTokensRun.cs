@@ -16,7 +16,7 @@ internal sealed class DepositTokensRun(BridgeSession session, Address portal, bo
     private const string Purpose = "the deposit";
     private static readonly TimeSpan Poll = TimeSpan.FromSeconds(1);
 
-    private readonly TokenBridgeGuide _guide = new(session.L1.Client, session.L2.Client, session.Rollup.Address);
+    private readonly TokenBridgeGuide _guide = new(session.L1.Client, session.L2.Client, session.Rollup.Bridge);
 
     // The withdrawal that opens the bridge must not add a JSON document of its own.
     private readonly WithdrawRun _withdrawals =

@@ -34,6 +34,10 @@ internal static class FailureReason
                 "CallFailed" => $"{error.Values[0].Value} rejects the call "
                     + $"({Describe(Bytes.FromHex(error.Values[1].Value), Reverted)})",
                 "ChainClosed" => "the chain has ended",
+                "PayoutsPaused" => $"the guardian has paused payouts until {TimeOf(error.Values[0].Value)}",
+                "InChallengePeriod" => $"the challenge period lasts until {TimeOf(error.Values[1].Value)}",
+                "RootVetoed" => $"a verifier's veto stops the payouts under checkpoint {error.Values[0].Value}",
+                "EtherRefused" => $"{error.Values[0].Value} takes no ether",
                 "InboxFull" => "the inbox accepts no more messages in this L1 block",
                 "NotWhole" => $"the token keeps a fee: {error.Values[0].Value} of {error.Values[1].Value} units arrive",
                 "TokenCallFailed" => $"the token {error.Values[0].Value} rejects the transfer",
@@ -63,6 +67,10 @@ internal static class FailureReason
         string words = call.Text("error") ?? "the trace names no reason";
         return Of(call.Data("output"), call.Text("revertReason") is { } reason ? $"{words}: {reason}" : words);
     }
+
+    /// <summary>Unix seconds as a date. A receiver can revert with any number.</summary>
+    private static string TimeOf(string seconds) =>
+        uint.TryParse(seconds, out uint time) ? $"{DateTimeOffset.FromUnixTimeSeconds(time):u}" : seconds;
 
     private static string Describe(Bytes data, string words) => Decode(data) switch
     {

@@ -15,6 +15,9 @@ namespace Cloud.Cli.Funds;
 /// <param name="Portal">The contract that pays withdrawals; null for version 1, which has none.</param>
 internal sealed record RollupOnL1(Chain L1, ulong L1ChainId, Address Address, DeployedRollup Deployed, Address? Portal)
 {
+    /// <summary>Its token bridge, which need not be deployed yet.</summary>
+    public TokenBridge Bridge { get; } = new(Address, Deployed.Version);
+
     /// <summary>Checks that an address is a rollup on this L1, and the one of the data folder.</summary>
     /// <param name="l1">L1.</param>
     /// <param name="address">What the user named.</param>

@@ -21,7 +21,7 @@ internal static class TokenFinder
         BridgeSession session, Address token, Address? holder, CancellationToken cancellationToken)
     {
         (Chain l1, Chain l2) = (session.L1, session.L2);
-        TokenBridgeGuide guide = new(l1.Client, l2.Client, session.Rollup.Address);
+        TokenBridgeGuide guide = new(l1.Client, l2.Client, session.Rollup.Bridge);
         if (l2.Require(await guide.FindOnL2Async(token, cancellationToken).ConfigureAwait(false)) is { } named)
         {
             return named;
@@ -55,6 +55,22 @@ internal static class TokenFinder
         }
 
         return best.Pair;
+    }
+
+    /// <summary>Reads a token of L1 without an L2 node, and checks a receiver for it.</summary>
+    public static async Task<Checked<BridgedPair>> FindOnL1Async(
+        BridgeSession session, Address token, Address to, CancellationToken cancellationToken)
+    {
+        TokenBridge bridge = session.Rollup.Bridge;
+        BridgedPair? pair = session.L1.Require(
+            await TokenBridgeGuide.DescribeAsync(session.L1.Client, bridge, token, cancellationToken)
+                .ConfigureAwait(false));
+        if (pair is null)
+        {
+            return new Refusal($"{token} is no ERC-20 token on L1", "give the token's address there with --token");
+        }
+
+        return Receivers.CheckTakesTokens(bridge, pair, to) is { } refusal ? refusal : pair;
     }
 
     /// <summary>Lists the L2 tokens for which the bridge may hold an L1 token, from L1 alone.</summary>

@@ -185,8 +185,14 @@ internal sealed class WithdrawRun(BridgeSession session, Address portal, bool wa
             WithdrawalWay way =
                 session.L1.Require(await guide.FindWayAsync(withdrawal, block, cancellationToken)
                     .ConfigureAwait(false));
+            WithdrawalPayment payment = new(session, portal, withdrawal) { RedirectTo = RedirectTo, Waits = waits };
             if (way.Reached is WithdrawalStep.Paid)
             {
+                if (await payment.RetryAsync(cancellationToken).ConfigureAwait(false) is { } owed)
+                {
+                    return owed.Report(session.Terminal);
+                }
+
                 // The portal keeps no record of the receiver, and an earlier run may have redirected the payment.
                 Print("paid", transaction, "the withdrawal was paid earlier", isLast: true);
                 return CloudCommand.Right;
@@ -197,29 +203,20 @@ internal sealed class WithdrawRun(BridgeSession session, Address portal, bool wa
                 string name = way.Reached.ToString().ToLowerInvariant();
                 string position = $"step {(int)way.Reached + 1} of {(int)WithdrawalStep.Paid + 1}";
                 string next = waits ? "" : $", and continue with: {NextCommand(transaction)}";
-                Print(name, transaction, $"{position}, {name}: {way.Next}{next}", isLast: !waits);
+                Print(name, transaction, $"{position}, {name}: {way.Next}{next}", isLast: !waits, way);
                 return CloudCommand.Wrong;
             }
 
-            Checked<L1Receipt> sent = way.Stage is WithdrawalStage.Provable provable
-                ? await ProveAsync(guide, withdrawal, provable.Output, cancellationToken).ConfigureAwait(false)
-                : await PayAsync(withdrawal, transaction, cancellationToken).ConfigureAwait(false);
-            if (!sent.TryGet(out _, out Refusal? refusal))
+            if (way.Stage is not WithdrawalStage.Provable provable)
+            {
+                return await PayAsync(payment, withdrawal, transaction, cancellationToken).ConfigureAwait(false);
+            }
+
+            if (!(await ProveAsync(guide, withdrawal, provable.Output, cancellationToken).ConfigureAwait(false))
+                .TryGet(out _, out Refusal? refusal))
             {
                 // Exit code 1 stands for a step that is not due yet, which --wait would repeat.
                 return (refusal with { Code = CloudCommand.Unusable }).Report(session.Terminal);
-            }
-
-            if (way.Reached is WithdrawalStep.Payable)
-            {
-                // A message to the bridge that is only a selector opens it.
-                bool hasTokens = withdrawal.Data.Length > Hash256.Length
-                    && withdrawal.Sender == new TokenBridge(session.Rollup.Address).OnL2;
-                string done = hasTokens ? "the tokens are paid"
-                    : withdrawal.Value.IsZero ? $"the message to {withdrawal.Target} is delivered"
-                    : $"{EtherAmount.Text(withdrawal.Value)} are paid to {RedirectTo ?? withdrawal.Target}";
-                Print("paid", transaction, done, isLast: true);
-                return CloudCommand.Right;
             }
         }
     }
@@ -268,34 +265,40 @@ internal sealed class WithdrawRun(BridgeSession session, Address portal, bool wa
             .ConfigureAwait(false);
     }
 
-    private async Task<Checked<L1Receipt>> PayAsync(
-        Withdrawal withdrawal, Hash256 transaction, CancellationToken cancellationToken)
+    private async Task<int> PayAsync(
+        WithdrawalPayment payment, Withdrawal withdrawal, Hash256 transaction, CancellationToken cancellationToken)
     {
-        UInt256 held = await session.L1.BalanceAsync(portal, cancellationToken).ConfigureAwait(false);
-        if (held < withdrawal.Value)
-        {
-            return new Refusal(
-                $"the portal on L1 holds {EtherAmount.Text(held)}, less than the withdrawal",
-                "the withdrawal stays valid; repeat the command once deposits cover it");
-        }
-
-        Bytes call = RedirectTo is { } to ? PortalCalls.Redirect(withdrawal, to) : PortalCalls.Deliver(withdrawal);
         string remedy = withdrawal.Value.IsZero
             ? "the withdrawal stays valid, so repeat the command once its target accepts it"
             : $"its sender gets the ether with: {Launcher.Cli} withdraw --transaction {transaction} --redirect ADDRESS";
-        return await session.On(session.L1)
-            .SendAsync("the withdrawal's payment", new L1Call(portal, call), remedy, cancellationToken)
-            .ConfigureAwait(false);
+        if (await payment.SendAsync(remedy, cancellationToken).ConfigureAwait(false) is { } refusal)
+        {
+            return refusal.Report(session.Terminal);
+        }
+
+        BridgePayment paid = session.Rollup.Bridge.PaymentOf(withdrawal);
+        string done = paid.Token != default ? "the tokens are paid"
+            : paid.Amount.IsZero ? $"the message to {withdrawal.Target} is delivered"
+            : $"{EtherAmount.Text(paid.Amount)} are paid to {RedirectTo ?? paid.To}";
+        Print("paid", transaction, done, isLast: true);
+        return CloudCommand.Right;
     }
 
     private string NextCommand(Hash256 transaction) =>
         $"{Launcher.Cli} withdraw --transaction {transaction}{(RedirectTo is { } to ? $" --redirect {to}" : "")}";
 
-    private void Print(string stage, Hash256 transaction, string sentence, bool isLast)
+    private void Print(string stage, Hash256 transaction, string sentence, bool isLast, WithdrawalWay? way = null)
     {
         if (session.IsJson && isLast)
         {
-            session.Terminal.Json(new { stage, transaction = transaction.ToString(), message = sentence });
+            session.Terminal.Json(new
+            {
+                stage,
+                transaction = transaction.ToString(),
+                message = sentence,
+                waitsFor = way?.Hold?.ToString().ToLowerInvariant(),
+                payableAt = way?.PayableAt,
+            });
         }
         else if (sentence != _printed)
         {

@@ -87,7 +87,7 @@ internal sealed record WithdrawalStart(L1Call Call, string Amount)
     private static async Task<Checked<WithdrawalStart>> PlanTokensAsync(
         BridgeSession session, string amount, Address token, Address to, CancellationToken cancellationToken)
     {
-        TokenBridge bridge = new(session.Rollup.Address);
+        TokenBridge bridge = session.Rollup.Bridge;
         if (!(await TokenFinder.FindAsync(session, token, session.Account, cancellationToken).ConfigureAwait(false))
                 .TryGet(out BridgedPair? pair, out Refusal? refusal)
             || !TokenAmount.Read(amount, pair).TryGet(out UInt256 units, out refusal)

@@ -52,7 +52,8 @@ internal sealed class WithdrawalBook(ReplicaNode node, IServiceProvider services
 
             WithdrawalWay way = WithdrawalWay.Of(stage, view.NumberOf(Replica.Views.BlockTag.Safe) >= block, view.NumberOf(Replica.Views.BlockTag.Proven) >= block);
             documents.Add(new WithdrawalDocument(
-                withdrawal.Hash, withdrawal.Sender, withdrawal.Target, withdrawal.Value, withdrawal.GasLimit, way.Reached, way.PayableAt, way.Next));
+                withdrawal.Hash, withdrawal.Sender, withdrawal.Target, withdrawal.Value, withdrawal.GasLimit,
+                way.Reached, way.PayableAt, way.Next, way.Hold));
         }
 
         return new WithdrawalsDocument(transaction, block, documents.MoveToImmutable());

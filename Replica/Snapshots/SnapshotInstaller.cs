@@ -28,6 +28,9 @@ public sealed class SnapshotInstaller(SnapshotStore store, RollupDeployment depl
     /// <summary>Told why a snapshot is skipped for an older one; null for nobody.</summary>
     public Action<string>? Skipped { get; init; }
 
+    /// <summary>The newest checkpoint whose snapshot may be used. A chain can end below its proven tip.</summary>
+    public ulong LastCheckpoint { get; init; } = ulong.MaxValue;
+
     /// <summary>Creates those of a node's folders for the replica and the prover that do not exist.</summary>
     /// <param name="dataFolder">The data folder.</param>
     /// <param name="cancellationToken">Ends the work.</param>
@@ -153,6 +156,11 @@ public sealed class SnapshotInstaller(SnapshotStore store, RollupDeployment depl
         if (!manifest.Rollup.Equals(deployment.Genesis.Rollup.ToString(), StringComparison.OrdinalIgnoreCase))
         {
             throw new InvalidDataException("it belongs to another rollup");
+        }
+
+        if (manifest.Checkpoint > LastCheckpoint)
+        {
+            throw new InvalidDataException($"the chain has ended before it, with checkpoint {LastCheckpoint}");
         }
 
         ProvenCheckpoints.Proven proven =

@@ -118,7 +118,7 @@ public sealed class ContractArtifact
         _ => part.ToString(),
     });
 
-    private static ContractArtifact Load(string name) => Loaded.GetOrAdd(name, Read);
+    internal static ContractArtifact Load(string name) => Loaded.GetOrAdd(name, Read);
 
     private static ContractArtifact Read(string name)
     {

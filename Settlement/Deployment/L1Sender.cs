@@ -37,6 +37,9 @@ public sealed class L1Sender
         _time = time;
     }
 
+    /// <summary>The chain that it sends to.</summary>
+    internal IL1Client Client => _client;
+
     /// <summary>Who pays.</summary>
     public Address Address => _manager.Address;
 

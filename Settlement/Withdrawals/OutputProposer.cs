@@ -5,6 +5,7 @@ using Cloud.Protocol.Primitives;
 using Cloud.Settlement.Contracts;
 using Cloud.Settlement.Deployment;
 using Cloud.Settlement.Following;
+using Cloud.Settlement.L1;
 using Cloud.Settlement.Publishing;
 
 namespace Cloud.Settlement.Withdrawals;
@@ -20,6 +21,8 @@ public sealed class OutputProposer
     private Hash256 _seen;
     private Hash256 _told = Keccak256.OfEmptyRlpString;
     private ulong _done;
+    private ulong _toldBlock;
+    private ulong _checked;
 
     /// <summary>Makes one that takes it that the portal knows nothing.</summary>
     /// <param name="sender">Who pays.</param>
@@ -43,8 +46,9 @@ public sealed class OutputProposer
             return null;
         }
 
-        LookAhead(follower);
         ulong number = view.State.Proven.Number;
+        await CheckToldAsync(number, cancellationToken).ConfigureAwait(false);
+        LookAhead(follower);
         if (number == _done || !_ahead.TryGetValue(number, out (CheckpointRecord Record, CheckpointHeader Header, AccountProof Proof) proven)
             || proven.Record != view.State.Proven.Record || proven.Proof.StorageRoot == _told)
         {
@@ -58,10 +62,32 @@ public sealed class OutputProposer
         if (outcome is SenderOutcome.Mined or SenderOutcome.NotSent { RevertData: not null })
         {
             _done = number;
-            _told = outcome is SenderOutcome.Mined ? proven.Proof.StorageRoot : _told;
+        }
+
+        if (outcome is SenderOutcome.Mined)
+        {
+            (_told, _toldBlock) = (proven.Proof.StorageRoot, proven.Header.FirstBlock + proven.Header.Chunks - 1);
+            _checked = number;
         }
 
         return (number, outcome);
+    }
+
+    /// <summary>Once for each proof: an output can be replaced during a veto that is lifted later.</summary>
+    private async Task CheckToldAsync(ulong proven, CancellationToken cancellationToken)
+    {
+        if (_toldBlock == 0 || proven == _checked)
+        {
+            return;
+        }
+
+        _checked = proven;
+        PortalReader portal = new(_sender.Client, _portal);
+        if (await portal.HasOutputAsync(_toldBlock, cancellationToken).ConfigureAwait(false)
+            is L1Result<bool>.Ok { Value: false })
+        {
+            (_told, _toldBlock, _seen) = (Keccak256.OfEmptyRlpString, 0, default);
+        }
     }
 
     private void LookAhead(Follower follower)

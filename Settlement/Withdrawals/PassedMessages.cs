@@ -55,7 +55,9 @@ public sealed class PassedMessages
     }
 
     /// <summary>The slot in which the message passer records a message.</summary>
-    internal static Hash256 SlotOf(in Hash256 hash)
+    /// <param name="hash">The message's hash.</param>
+    /// <returns>The slot.</returns>
+    public static Hash256 SlotOf(in Hash256 hash)
     {
         Hash256 mapping = default;
         return Keccak256.HashPair(Hash256.AsSpan(in hash), Hash256.AsSpan(in mapping));

@@ -38,6 +38,17 @@ public static class PortalCalls
                 .AddArray(Nodes(proof)));
     }
 
+    /// <summary>Reads the withdrawal in calldata of <see cref="Prove"/>.</summary>
+    /// <param name="call">Any calldata.</param>
+    /// <returns>The withdrawal; null for other calldata.</returns>
+    public static Withdrawal? ReadProven(Bytes call)
+    {
+        ReadOnlySpan<byte> selector = ContractArtifact.Portal.Selector("proveWithdrawalTransaction").Span;
+        ReadOnlySpan<byte> arguments = call.Span.StartsWith(selector) ? call.Span[selector.Length..] : [];
+        ulong offset = new AbiReader(arguments).UInt64();
+        return offset < (ulong)arguments.Length ? Withdrawal.Decode(arguments[(int)offset..]) : null;
+    }
+
     /// <summary>Delivers a withdrawal after its delay.</summary>
     /// <param name="withdrawal">The withdrawal.</param>
     /// <returns>Calldata.</returns>
@@ -48,6 +59,7 @@ public static class PortalCalls
     }
 
     /// <summary>Pays a withdrawal's money without its call; only the withdrawal's sender may.</summary>
+    /// <remarks>From contract version 3 on, only where the target still refuses it after a waiting time.</remarks>
     /// <param name="withdrawal">The withdrawal.</param>
     /// <param name="to">Who gets the money.</param>
     /// <returns>Calldata.</returns>

@@ -28,8 +28,8 @@ public sealed class PortalReader
     public async Task<L1Result<WithdrawalStage>> FindStageAsync(Hash256 withdrawal, ulong block, CancellationToken cancellationToken = default)
     {
         AbiTuple hash = new AbiTuple().Add(withdrawal);
-        if (!(await AskAsync("finalizedWithdrawals", hash, 0, cancellationToken).ConfigureAwait(false)).TryGet(out UInt256? isPaid, out L1Failure? failure)
-            || !(await AskAsync("provenWithdrawals", hash, 1, cancellationToken).ConfigureAwait(false)).TryGet(out UInt256? provenAt, out failure))
+        if (!(await AskAsync("finalizedWithdrawals", hash, 0, cancellationToken).ConfigureAwait(false))
+            .TryGet(out UInt256? isPaid, out L1Failure? failure))
         {
             return new L1Result<WithdrawalStage>.Failed(failure);
         }
@@ -39,20 +39,23 @@ public sealed class PortalReader
             return new L1Result<WithdrawalStage>.Ok(new WithdrawalStage.Paid());
         }
 
-        if (provenAt is null or { IsZero: true })
-        {
-            return (await AskAsync("getL2OutputIndexAfter", new AbiTuple().Add(block), 0, cancellationToken).ConfigureAwait(false)).Map<WithdrawalStage>(output =>
-                new L1Result<WithdrawalStage>.Ok(output is { } index ? new WithdrawalStage.Provable((ulong)index) : new WithdrawalStage.Waiting()));
-        }
-
-        if (!(await AskAsync("FINALIZATION_PERIOD_SECONDS", null, 0, cancellationToken).ConfigureAwait(false)).TryGet(out UInt256? delay, out failure)
-            || !(await _l1.GetBlockAsync(BlockTag.Latest, cancellationToken).ConfigureAwait(false)).TryGet(out L1Block? head, out failure))
+        if (!(await FindWaitsAsync(hash, cancellationToken).ConfigureAwait(false))
+            .TryGet(out Waits? waits, out failure))
         {
             return new L1Result<WithdrawalStage>.Failed(failure);
         }
 
-        ulong payableAt = (ulong)(provenAt.Value + delay.GetValueOrDefault());
-        return new L1Result<WithdrawalStage>.Ok(head?.Timestamp >= payableAt ? new WithdrawalStage.Payable() : new WithdrawalStage.Delayed(DateTimeOffset.FromUnixTimeSeconds((long)payableAt)));
+        if (waits.DelayedUntil == 0 || waits.IsVetoed)
+        {
+            AbiTuple number = new AbiTuple().Add(block);
+            return (await AskAsync("getL2OutputIndexAfter", number, 0, cancellationToken).ConfigureAwait(false))
+                .Map<WithdrawalStage>(output => new L1Result<WithdrawalStage>.Ok(output is { } index
+                    ? new WithdrawalStage.Provable((ulong)index)
+                    : new WithdrawalStage.Waiting { IsVetoed = waits.IsVetoed }));
+        }
+
+        return (await _l1.GetBlockAsync(BlockTag.Latest, cancellationToken).ConfigureAwait(false))
+            .Map<WithdrawalStage>(head => new L1Result<WithdrawalStage>.Ok(waits.StageAt(head?.Timestamp ?? 0)));
     }
 
     /// <summary>An output as the portal keeps it.</summary>
@@ -68,6 +71,11 @@ public sealed class PortalReader
                 : new L1Result<(Hash256, ulong)?>.Ok(root is { } hash && block is { } number ? (ToHash(hash), (ulong)number) : null);
     }
 
+    /// <summary>Whether an output below every veto has the withdrawals of an L2 block.</summary>
+    internal async Task<L1Result<bool>> HasOutputAsync(ulong block, CancellationToken cancellationToken) =>
+        (await AskAsync("getL2OutputIndexAfter", new AbiTuple().Add(block), 0, cancellationToken).ConfigureAwait(false))
+            .Map<bool>(static index => new L1Result<bool>.Ok(index is not null));
+
     /// <summary>How many outputs the portal has.</summary>
     internal async Task<L1Result<ulong>> CountOutputsAsync(CancellationToken cancellationToken) =>
         (await AskAsync("nextOutputIndex", null, 0, cancellationToken).ConfigureAwait(false))
@@ -80,6 +88,36 @@ public sealed class PortalReader
         return new Hash256(bytes);
     }
 
+    private async Task<L1Result<Waits>> FindWaitsAsync(AbiTuple hash, CancellationToken cancellationToken)
+    {
+        L1Call call = new(_portal, PortalCalls.Query("waitsOf", hash));
+        if (!(await _l1.CallAsync(call, BlockTag.Latest, cancellationToken).ConfigureAwait(false))
+            .TryGet(out CallOutcome? outcome, out L1Failure? failure))
+        {
+            return new L1Result<Waits>.Failed(failure);
+        }
+
+        if (outcome is CallOutcome.Returned returned)
+        {
+            return Waits.Read(returned.Data) is { } waits
+                ? new L1Result<Waits>.Ok(waits)
+                : new L1Result<Waits>.Failed(
+                    new L1Failure.BadReply(_l1.Endpoint, "eth_call", $"{_portal} is no portal"));
+        }
+
+        // A portal of version 2 lacks the function, and has only the delay.
+        if (!(await AskAsync("provenWithdrawals", hash, 1, cancellationToken).ConfigureAwait(false))
+            .TryGet(out UInt256? provenAt, out failure))
+        {
+            return new L1Result<Waits>.Failed(failure);
+        }
+
+        return provenAt is not { IsZero: false } time
+            ? new L1Result<Waits>.Ok(new Waits(0))
+            : (await AskAsync("FINALIZATION_PERIOD_SECONDS", null, 0, cancellationToken).ConfigureAwait(false))
+                .Map<Waits>(delay => new L1Result<Waits>.Ok(new Waits((ulong)(time + delay.GetValueOrDefault()))));
+    }
+
     /// <summary>A word of what the portal answers; null where it refuses.</summary>
     private async Task<L1Result<UInt256?>> AskAsync(string function, AbiTuple? arguments, int word, CancellationToken cancellationToken)
     {
@@ -87,5 +125,32 @@ public sealed class PortalReader
         return result.Map<UInt256?>(outcome => outcome is not CallOutcome.Returned returned ? new L1Result<UInt256?>.Ok(null)
             : returned.Data.Length >= (word + 1) * Hash256.Length ? new L1Result<UInt256?>.Ok(UInt256.FromBigEndian(returned.Data.Span.Slice(word * Hash256.Length, Hash256.Length)))
             : new L1Result<UInt256?>.Failed(new L1Failure.BadReply(_l1.Endpoint, "eth_call", $"{_portal} is no portal")));
+    }
+
+    /// <summary>The portal's struct of this name. Times are Unix seconds, and the first is 0 before a proof.</summary>
+    private sealed record Waits(
+        ulong DelayedUntil, ulong ChallengedUntil = 0, ulong PausedUntil = 0, bool IsVetoed = false)
+    {
+        public static Waits? Read(Bytes answer)
+        {
+            AbiReader reader = new(answer.Span);
+            (ulong delayed, ulong challenged, ulong paused) = (reader.UInt64(), reader.UInt64(), reader.UInt64());
+
+            // From when it can be redirected.
+            _ = reader.UInt256();
+            Waits waits = new(delayed, challenged, paused, reader.Boolean());
+            return reader.Failed ? null : waits;
+        }
+
+        public WithdrawalStage StageAt(ulong now)
+        {
+            ulong end = Math.Max(DelayedUntil, Math.Max(ChallengedUntil, PausedUntil));
+            WithdrawalHold hold = end == DelayedUntil ? WithdrawalHold.Delay
+                : end == ChallengedUntil ? WithdrawalHold.Challenge
+                : WithdrawalHold.Pause;
+            return now >= end
+                ? new WithdrawalStage.Payable()
+                : new WithdrawalStage.Delayed(DateTimeOffset.FromUnixTimeSeconds((long)end)) { Hold = hold };
+        }
     }
 }

@@ -17,15 +17,25 @@ public sealed class TokenBridge
     private static readonly UInt256 Alias = UInt256.Parse("0x1111000000000000000000000000000000001111");
 
     private readonly Address _sender;
+    private readonly bool _isVersion2;
+
+    /// <summary>Knows the bridge of a rollup of the newest contract version.</summary>
+    /// <param name="rollup">The rollup contract.</param>
+    public TokenBridge(in Address rollup)
+        : this(rollup, RollupCalls.Version)
+    {
+    }
 
     /// <summary>Knows the bridge of a rollup.</summary>
     /// <param name="rollup">The rollup contract.</param>
-    public TokenBridge(in Address rollup)
+    /// <param name="version">Its contract version, which decides the bridge's code and so all addresses.</param>
+    public TokenBridge(in Address rollup, ulong version)
     {
-        CreationOnL1 = Creation(ContractArtifact.L1StandardBridge, new AbiTuple().Add(rollup));
+        _isVersion2 = version < 3;
+        CreationOnL1 = Creation(CodeOf(nameof(ContractArtifact.L1StandardBridge)), new AbiTuple().Add(rollup));
         OnL1 = Created(Deployer, CreationOnL1);
         _sender = Shift(OnL1);
-        CreationOnL2 = Creation(ContractArtifact.L2StandardBridge, new AbiTuple().Add(OnL1));
+        CreationOnL2 = Creation(CodeOf(nameof(ContractArtifact.L2StandardBridge)), new AbiTuple().Add(OnL1));
         OnL2 = Created(Deployer, CreationOnL2);
     }
 
@@ -61,7 +71,7 @@ public sealed class TokenBridge
     /// <param name="decimals">Its decimals.</param>
     /// <returns>The address.</returns>
     public Address TokenOnL2(in Address token, string name, string symbol, byte decimals) =>
-        Created(OnL2, Creation(ContractArtifact.BridgedToken, Describe(token, name, symbol, decimals)));
+        Created(OnL2, Creation(CodeOf(nameof(ContractArtifact.BridgedToken)), Describe(token, name, symbol, decimals)));
 
     /// <summary>Calldata of <see cref="OnL2"/> that makes the L2's side of a token.</summary>
     /// <param name="token">The token on L1.</param>
@@ -100,7 +110,7 @@ public sealed class TokenBridge
     /// <param name="last">The last checkpoint.</param>
     /// <param name="header">Its header.</param>
     /// <param name="accountProof">Nodes from its state root to the token on the L2.</param>
-    /// <param name="balanceProof">Nodes from there to the sender's balance, in <see cref="SlotOf"/>.</param>
+    /// <param name="balanceProof">Nodes from there to the sender's balance, in <see cref="BalanceSlot"/>.</param>
     /// <returns>Calldata.</returns>
     public static Bytes Claim(
         in Address token, in Address tokenOnL2, in Address to, CheckpointRecord last, CheckpointHeader header, ImmutableArray<Bytes> accountProof, ImmutableArray<Bytes> balanceProof)
@@ -111,27 +121,36 @@ public sealed class TokenBridge
             .EncodeCall(ContractArtifact.L1StandardBridge.Selector("claimTokens").Span);
     }
 
-    /// <summary>Where a bridged token keeps an account's balance.</summary>
+    /// <summary>Where a bridged token of contract version 2 keeps an account's balance.</summary>
     /// <param name="account">The account.</param>
     /// <returns>The slot.</returns>
     public static Hash256 SlotOf(in Address account) => Keccak256.Hash(new AbiTuple().Add(account).Add(0UL).Encode());
 
-    /// <summary>Reads a deposit of tokens.</summary>
+    /// <summary>Where a token of this bridge keeps an account's balance.</summary>
+    /// <param name="token">The token on L1.</param>
+    /// <param name="account">The account.</param>
+    /// <returns>The slot.</returns>
+    public Hash256 BalanceSlot(in Address token, in Address account) =>
+        _isVersion2 ? SlotOf(account) : Keccak256.Hash(new AbiTuple().Add(account).Add(SlotOf(token)).Encode());
+
+    /// <summary>Reads a deposit of tokens or ether.</summary>
     /// <param name="message">A message of the inbox.</param>
-    /// <returns>The deposit; null where the message brings no tokens over this bridge.</returns>
+    /// <returns>The deposit; null where the message brings nothing over this bridge.</returns>
     public TokenDeposit? ReadDeposit(InboxMessage message)
     {
         ArgumentNullException.ThrowIfNull(message);
-        ReadOnlySpan<byte> selector = ContractArtifact.L2StandardBridge.Selector("finalizeBridgeERC20").Span;
-        if (message.Sender != _sender || message.To != OnL2 || !message.Data.Span.StartsWith(selector))
-        {
-            return null;
-        }
+        return message.Sender == _sender && message.To == OnL2 ? ReadMessage(message.Data.Span, isForL1: false) : null;
+    }
 
-        AbiReader data = new(message.Data.Span[selector.Length..]);
-        Address tokenOnL2 = data.Address();
-        TokenDeposit deposit = new(data.Address(), tokenOnL2, data.Address(), data.Address(), data.UInt256(), data.Bytes());
-        return data.Failed ? null : deposit;
+    /// <summary>What a withdrawal pays: what it tells this bridge to, or else its own ether.</summary>
+    /// <param name="withdrawal">Any withdrawal.</param>
+    /// <returns>The payment.</returns>
+    public BridgePayment PaymentOf(Withdrawal withdrawal)
+    {
+        ArgumentNullException.ThrowIfNull(withdrawal);
+        return withdrawal.Sender == OnL2 && ReadMessage(withdrawal.Data.Span, isForL1: true) is { } paid
+            ? new BridgePayment(paid.Token, paid.From, paid.To, paid.Amount)
+            : new BridgePayment(default, withdrawal.Sender, withdrawal.Target, withdrawal.Value);
     }
 
     /// <summary>After the end of the chain: calldata of <see cref="OnL1"/> that gives tokens back to their sender which the L2 never saw.</summary>
@@ -144,10 +163,32 @@ public sealed class TokenBridge
         ArgumentNullException.ThrowIfNull(last);
         ArgumentNullException.ThrowIfNull(message);
         ArgumentNullException.ThrowIfNull(deposit);
-        return new AbiTuple()
-            .Add(last.Encode()).Add(message.Index).Add(message.GasLimit).Add(deposit.Token).Add(deposit.TokenOnL2).Add(deposit.From).Add(deposit.To).Add(deposit.Amount).AddBytes(deposit.ExtraData.Span)
-            .EncodeCall(ContractArtifact.L1StandardBridge.Selector("refundDeposit").Span);
+        bool isEther = deposit.Token == default;
+        AbiTuple arguments = new AbiTuple().Add(last.Encode()).Add(message.Index).Add(message.GasLimit);
+        return (isEther ? arguments : arguments.Add(deposit.Token).Add(deposit.TokenOnL2))
+            .Add(deposit.From).Add(deposit.To).Add(deposit.Amount).AddBytes(deposit.ExtraData.Span)
+            .EncodeCall(ContractArtifact.L1StandardBridge.Selector(isEther ? "refundETH" : "refundDeposit").Span);
     }
+
+    /// <summary>Reads what one end calls the other with. The token of the end that is called comes first.</summary>
+    private static TokenDeposit? ReadMessage(ReadOnlySpan<byte> call, bool isForL1)
+    {
+        ReadOnlySpan<byte> tokens = ContractArtifact.L2StandardBridge.Selector("finalizeBridgeERC20").Span;
+        bool isEther = call.StartsWith(ContractArtifact.L2StandardBridge.Selector("finalizeBridgeETH").Span);
+        if (!isEther && !call.StartsWith(tokens))
+        {
+            return null;
+        }
+
+        AbiReader data = new(call[tokens.Length..]);
+        Address local = isEther ? default : data.Address();
+        Address remote = isEther ? default : data.Address();
+        (Address onL1, Address onL2) = isForL1 ? (local, remote) : (remote, local);
+        TokenDeposit read = new(onL1, onL2, data.Address(), data.Address(), data.UInt256(), data.Bytes());
+        return data.Failed ? null : read;
+    }
+
+    private ContractArtifact CodeOf(string contract) => ContractArtifact.Load(_isVersion2 ? $"{contract}.2" : contract);
 
     private static AbiTuple Describe(in Address token, string name, string symbol, byte decimals) =>
         new AbiTuple().Add(token).AddBytes(Encoding.UTF8.GetBytes(name)).AddBytes(Encoding.UTF8.GetBytes(symbol)).Add((ulong)decimals);

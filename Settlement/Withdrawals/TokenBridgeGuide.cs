@@ -17,17 +17,27 @@ public sealed class TokenBridgeGuide
     private readonly IL1Client _l1;
     private readonly IL1Client _l2;
 
-    /// <summary>Makes a guide.</summary>
+    /// <summary>Makes a guide for a rollup of the newest contract version.</summary>
     /// <param name="l1">L1.</param>
     /// <param name="l2">The L2, which speaks the same.</param>
     /// <param name="rollup">The rollup contract.</param>
     public TokenBridgeGuide(IL1Client l1, IL1Client l2, in Address rollup)
+        : this(l1, l2, new TokenBridge(rollup))
     {
+    }
+
+    /// <summary>Makes a guide.</summary>
+    /// <param name="l1">L1.</param>
+    /// <param name="l2">The L2, which speaks the same.</param>
+    /// <param name="bridge">The rollup's bridge.</param>
+    public TokenBridgeGuide(IL1Client l1, IL1Client l2, TokenBridge bridge)
+    {
+        ArgumentNullException.ThrowIfNull(bridge);
         ArgumentNullException.ThrowIfNull(l1);
         ArgumentNullException.ThrowIfNull(l2);
         _l1 = l1;
         _l2 = l2;
-        Bridge = new TokenBridge(rollup);
+        Bridge = bridge;
     }
 
     /// <summary>The rollup's bridge.</summary>

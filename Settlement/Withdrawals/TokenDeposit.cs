@@ -3,7 +3,7 @@ using Cloud.Protocol.Primitives;
 namespace Cloud.Settlement.Withdrawals;
 
 /// <summary>Tokens on their way to the L2, as a message of the inbox tells of them.</summary>
-/// <param name="Token">The token on L1.</param>
+/// <param name="Token">Zero for ether. The token on L1.</param>
 /// <param name="TokenOnL2">Its side on the L2.</param>
 /// <param name="From">Who sent them.</param>
 /// <param name="To">Who gets them.</param>

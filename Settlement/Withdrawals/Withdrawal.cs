@@ -50,6 +50,21 @@ public sealed record Withdrawal(UInt256 Nonce, Address Sender, Address Target, U
     public static Bytes Initiate(in Address target, ulong gasLimit, ReadOnlySpan<byte> data) =>
         new AbiTuple().Add(target).Add(gasLimit).AddBytes(data).EncodeCall(ContractArtifact.MessagePasser.Selector("initiateWithdrawal").Span);
 
+    /// <summary>Reads what <see cref="ToBytes"/> has written.</summary>
+    /// <param name="data">The fields in ABI encoding.</param>
+    /// <returns>The withdrawal; null where the data is none.</returns>
+    public static Withdrawal? Decode(ReadOnlySpan<byte> data)
+    {
+        AbiReader reader = new(data);
+        Withdrawal read = new(
+            reader.UInt256(), reader.Address(), reader.Address(), reader.UInt256(), reader.UInt256(), reader.Bytes());
+        return reader.Failed ? null : read;
+    }
+
+    /// <summary>The fields in ABI encoding, which its hash is taken of.</summary>
+    /// <returns>The bytes.</returns>
+    public Bytes ToBytes() => Encode().Encode();
+
     /// <summary>The struct that the portal's functions take.</summary>
     /// <returns>Its values in order.</returns>
     internal AbiTuple Encode() => new AbiTuple().Add(Nonce).Add(Sender).Add(Target).Add(Value).Add(GasLimit).AddBytes(Data.Span);

@@ -1,5 +1,3 @@
-using System.Globalization;
-
 namespace Cloud.Settlement.Withdrawals;
 
 /// <summary>A withdrawal's way: how far it has come, and what to do next.</summary>
@@ -10,14 +8,24 @@ public sealed record WithdrawalWay(WithdrawalStep Reached, WithdrawalStage Stage
     /// <summary>When its delay is over; null before its proof, and afterwards.</summary>
     public DateTimeOffset? PayableAt => (Stage as WithdrawalStage.Delayed)?.PayableAt;
 
+    /// <summary>Why L1 holds its payment back; null where nothing does.</summary>
+    public WithdrawalHold? Hold => Stage switch
+    {
+        WithdrawalStage.Delayed delayed => delayed.Hold,
+        WithdrawalStage.Waiting { IsVetoed: true } => WithdrawalHold.Veto,
+        _ => null,
+    };
+
     /// <summary>What to do next, or what to wait for.</summary>
     public string Next => Reached switch
     {
+        _ when Hold is WithdrawalHold.Veto =>
+            "a verifier's veto stops payouts; wait until it is lifted, or claim the funds once the chain has ended",
+        _ when Stage is WithdrawalStage.Delayed delayed => $"{delayed.Advice}, then have it paid on L1",
         WithdrawalStep.Sent => "wait for the checkpoint with its block",
         WithdrawalStep.Checkpointed => "wait for the proof of its epoch",
         WithdrawalStep.Proven => "wait until the proven state is reported to the portal on L1",
         WithdrawalStep.Provable => "prove it on L1",
-        WithdrawalStep.Delayed => string.Create(CultureInfo.InvariantCulture, $"wait until {PayableAt:u}, then have it paid on L1"),
         WithdrawalStep.Payable => "have it paid on L1",
         _ => "nothing",
     };

@@ -9,4 +9,5 @@ internal sealed record WithdrawalsDocument(Hash256 Transaction, ulong? Block, Im
 
 /// <summary>Schema Withdrawal.</summary>
 internal sealed record WithdrawalDocument(
-    Hash256 Hash, Address Sender, Address Target, UInt256 Value, UInt256 GasLimit, WithdrawalStep Step, DateTimeOffset? PayableAt, string Next);
+    Hash256 Hash, Address Sender, Address Target, UInt256 Value, UInt256 GasLimit, WithdrawalStep Step,
+    DateTimeOffset? PayableAt, string Next, WithdrawalHold? WaitsFor);

@@ -15,8 +15,8 @@ const kinds = {
   },
   withdrawal: {
     verb: 'Withdraw', title: 'Withdrawal', destination: 'L1',
-    summary: 'From L2 to L1 in three transactions: start on L2, prove on L1, and finalize there after a delay. '
-      + 'The last two need ETH for gas on L1.',
+    summary: 'From L2 to L1 in three transactions: start on L2, prove on L1, and finalize there after a delay '
+      + 'and the challenge period of the proven state. The last two need ETH for gas on L1.',
   },
 } as const;
 

@@ -58,9 +58,10 @@ export async function advance(
 ): Promise<{ hash: Hex; withdrawal: Hex }> {
   const { l1, portal } = session;
   const progress = await findProgress(hash);
-  const logs = (await l2.receipt(hash))?.logs.filter((log) => isAddressEqual(log.address, messagePasser)) ?? [];
+  const receipt = await l2.receipt(hash);
+  const logs = receipt?.logs.filter((log) => isAddressEqual(log.address, messagePasser)) ?? [];
   const withdrawal = getWithdrawals({ logs }).find(({ withdrawalHash }) => withdrawalHash === progress?.hash);
-  if (withdrawal === undefined || progress?.step !== stage) {
+  if (receipt === null || withdrawal === undefined || progress?.step !== stage) {
     throw new Refusal('The withdrawal is at another step now.');
   }
   const command = `cloud withdraw --transaction ${hash}`;
@@ -81,18 +82,23 @@ export async function advance(
     return send('the payment', data, withdrawal.value === 0n ? '' : redirect);
   }
 
-  // Every later output has the withdrawal too, and the gateway is most likely to have the state of the newest.
-  const output = await l1.ask(async (client) => {
-    const contract = { address: portal, abi: portalAbi };
-    const outputIndex = (await client.readContract({ ...contract, functionName: 'nextOutputIndex' })) - 1n;
-    const found = await client.readContract({ ...contract, functionName: 'getL2Output', args: [outputIndex] });
-    return { ...found, outputIndex };
-  });
+  const contract = { address: portal, abi: portalAbi };
+  const proveAgainst = async (outputIndex: bigint) => {
+    const found = await l1.ask(
+      (client) => client.readContract({ ...contract, functionName: 'getL2Output', args: [outputIndex] }));
+    const output = { ...found, outputIndex };
+    return l2.ask((client) => buildProveWithdrawal(client, { chain: null, output, withdrawal }));
+  };
+  const [first, count] = await l1.ask((client) => Promise.all([
+    client.readContract({ ...contract, functionName: 'getL2OutputIndexAfter', args: [receipt.blockNumber] }),
+    client.readContract({ ...contract, functionName: 'nextOutputIndex' }),
+  ]));
   const otherwise = `Try again later, or run: ${command}`;
-  const proof = await l2.ask((client) => buildProveWithdrawal(client, { chain: null, output, withdrawal })).catch(
-    (error: Refusal) => {
-      throw new Refusal(`${error.message} ${otherwise}`, { cause: error });
-    });
+
+  // The first output's challenge period ends soonest. A gateway that has pruned its state may have the newest one's.
+  const proof = await proveAgainst(first).catch(() => proveAgainst(count - 1n)).catch((error: Refusal) => {
+    throw new Refusal(`${error.message} ${otherwise}`, { cause: error });
+  });
   const args = [withdrawal, proof.l2OutputIndex, proof.outputRootProof, proof.withdrawalProof] as const;
   const data = encodeFunctionData({ abi: portalAbi, functionName: 'proveWithdrawalTransaction', args });
   return send('the proof', data, otherwise);
@@ -148,13 +154,30 @@ export async function followWithdrawal(transfer: Transfer, l1: Chain | null): Pr
   return { ...seen, note: `The ${purpose} is sent. Waiting for L1 to include it.` };
 }
 
-function describe({ step, payableAt }: Progress): Pick<Transfer, 'stage' | 'note'> {
+const holds = {
+  delay: '',
+  challenge: ' Until then verifiers can challenge the state that it is proven against.',
+  pause: ' Until then the guardian has paused payouts.',
+} as const;
+
+/** A withdrawal's stage, and what it waits for. */
+function describe({ step, payableAt, waitsFor }: Progress): Pick<Transfer, 'stage' | 'note'> {
+  if (waitsFor === 'veto') {
+    return {
+      stage: 'started',
+      note: 'A verifier\'s veto stops payouts. It goes on when the veto is lifted. '
+        + 'If the chain ends instead, the command cloud claim recovers the ETH.',
+    };
+  }
   switch (step) {
     case 'sent': return { stage: 'started', note: 'It has left L2. Waiting for its block to reach L1.' };
     case 'checkpointed': return { stage: 'started', note: 'Its block is on L1. Waiting for the proof of its epoch.' };
     case 'proven': return { stage: 'started', note: 'Its epoch is proven. Waiting for the portal to get that state.' };
     case 'provable': return { stage: step, note: 'It can be proven on L1 now.' };
-    case 'delayed': return { stage: step, note: `It is proven, and can be finalized from ${dayTime(payableAt)} UTC.` };
+    case 'delayed': return {
+      stage: step,
+      note: `It is proven, and can be finalized from ${dayTime(payableAt)} UTC.${holds[waitsFor ?? 'delay']}`,
+    };
     case 'payable': return { stage: step, note: 'The delay is over. Finalizing it pays the receiver.' };
     case 'paid': return { stage: step, note: 'It is paid on L1.' };
   }

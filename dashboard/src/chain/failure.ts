@@ -55,6 +55,9 @@ function describe(data: Hex, fallback: string, unwraps: boolean): string {
     case 'AlreadyProven': return 'the withdrawal is proven already';
     case 'AlreadyPaid': return 'the withdrawal is paid already';
     case 'NotReady': return 'the withdrawal\'s delay is not over';
+    case 'InChallengePeriod': return 'the challenge period of its state is not over';
+    case 'PayoutsPaused': return 'the guardian has paused payouts';
+    case 'RootVetoed': return 'a verifier has vetoed its state';
     case 'CallFailed':
       return `${args[0]} rejects the call${unwraps ? ` (${describe(args[1] as Hex, 'no reason', false)})` : ''}`;
     default: return `${errorName}(${args.join(', ')})`;

@@ -1,0 +1,94 @@
+using System.Collections.Immutable;
+using Cloud.Execution.Pool;
+using Cloud.Execution.State;
+using Cloud.Protocol.Primitives;
+using Cloud.Replica.Chains;
+using Cloud.Settlement.BlobStores;
+using Cloud.Settlement.Contracts;
+using Cloud.Settlement.Following;
+using Cloud.Settlement.L1;
+using Cloud.Settlement.L1Events;
+using Cloud.Silo.Rollups;
+
+namespace Cloud.Cli.Funds;
+
+/// <summary>
+/// Rebuilds the state that a chain has ended with. After a veto it lies below the proven tip, and the checkpoints
+/// above it may be false or lost. So it is also the follower's source of blobs, and gives none after that state.
+/// </summary>
+/// <param name="number">The last checkpoint.</param>
+/// <param name="hash">What the rollup keeps of it. A pruned checkpoint can have had the same number.</param>
+/// <param name="blobs">Where blobs are read.</param>
+internal sealed class LastState(ulong number, Hash256 hash, IBlobSource blobs) : IBlobSource
+{
+    private Follower? _follower;
+
+    /// <summary>The last checkpoint.</summary>
+    public ulong Number => number;
+
+    private bool IsReached => _follower?.Tip.Posted is { } tip && tip.Number == number && tip.Record.Hash() == hash;
+
+    /// <summary>Asks a rollup whose chain has ended for its last checkpoint.</summary>
+    public static async Task<LastState> FindAsync(
+        RollupOnL1 rollup, IBlobSource blobs, CancellationToken cancellationToken)
+    {
+        const int Word = Hash256.Length;
+        Bytes ended = await AskAsync(RollupCalls.Query("ended"), 2 * Word).ConfigureAwait(false);
+        ulong number = new AbiReader(ended.Span[Word..]).UInt64();
+        Bytes hash = await AskAsync(RollupCalls.Query("provenHash", number), Word).ConfigureAwait(false);
+        return new LastState(number, new Hash256(hash.Span), blobs);
+
+        async Task<Bytes> AskAsync(Bytes call, int length) =>
+            await rollup.L1.SimulateAsync(new L1Call(rollup.Address, call), cancellationToken).ConfigureAwait(false)
+                is { Failure: null } answer && answer.Output.Length == length
+                ? answer.Output
+                : throw rollup.L1.Unanswered(
+                    new L1Failure.BadReply(rollup.L1.Rpc.Endpoint, "eth_call", "the rollup names no last checkpoint"));
+    }
+
+    /// <summary>Executes the checkpoints up to the last one, and notes the withdrawals in them.</summary>
+    public async Task<Checked<FollowedCheckpoint>> RebuildAsync(
+        BridgeSession session,
+        RollupDeployment deployment,
+        WorldState world,
+        SeenWithdrawals seen,
+        CancellationToken cancellationToken)
+    {
+        _follower = RebuiltRollup.Follow(
+            deployment, session.L1.Client, this, world, new SenderCache(), session.Terminal.Time);
+        _follower.Executed += seen.Add;
+        while (!IsReached)
+        {
+            ImmutableArray<FollowerEvent> events = await _follower.StepAsync(cancellationToken).ConfigureAwait(false);
+            ulong reached = _follower.Tip.Posted.Number;
+            if (!IsReached && events.OfType<FollowerEvent.Waiting>().FirstOrDefault() is { } waiting)
+            {
+                return new Refusal(
+                    $"checkpoint {reached + 1} of {number} cannot be read: {waiting.Message}",
+                    "name L1's beacon node with --beacon, or a store of the blobs with --blobs. L1 keeps blobs for "
+                        + "18 days; for older ones delete the folder claim in the data folder and give --snapshot");
+            }
+
+            if (!IsReached && _follower.View is not null && _follower.Progress.IsCaughtUp)
+            {
+                return Missed(reached);
+            }
+        }
+
+        return _follower.Tip is { State: not null } last ? last : Missed(_follower.Tip.Posted.Number);
+    }
+
+    /// <inheritdoc/>
+    public Task<BlobReading> ReadAsync(
+        L1BlockRef block,
+        ulong timestamp,
+        ImmutableArray<Hash256> versionedHashes,
+        CancellationToken cancellationToken = default) =>
+        IsReached
+            ? Task.FromResult<BlobReading>(new BlobReading.Unavailable("The chain has ended before this checkpoint."))
+            : blobs.ReadAsync(block, timestamp, versionedHashes, cancellationToken);
+
+    private Refusal Missed(ulong reached) => new(
+        $"the last state could not be rebuilt: checkpoint {reached} of {number} was reached",
+        "delete the folder claim in the data folder and try again");
+}
