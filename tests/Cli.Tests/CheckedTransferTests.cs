@@ -173,6 +173,7 @@ public sealed class CheckedTransferTests(BridgeFixture bridge) : IClassFixture<B
 
         await user.RefusedAsync($"withdraw --amount 6 --token {onL2}", "on the L2, less than 6", "smaller amount");
         await user.RefusedAsync($"withdraw --amount 1 --token {onL2} --to {Nobody}", "the token on L1 rejects", "--to");
+        Assert.Equal("0", (await user.JsonAsync($"withdraw --collect --token {token}")).Text("units"));
         await user.JsonAsync($"withdraw --amount 2 --token {onL2}");
         await user.JsonAsync($"withdraw --amount 3 --token {token}");
         Assert.Equal(UInt256.One, await bridge.L2.ReadAsync(onL2, TokenCalls.BalanceOf(user.Address), Cancel));

@@ -28,8 +28,9 @@ public sealed partial class WithdrawalTests : IDisposable
         await using PreconfCloud cloud = await PreconfCloud.StartAsync(
             new PreconfCloudOptions { Accounts = 0, Plan = PreconfCloudOptions.Quick with { WithdrawalDelay = TimeSpan.FromSeconds(2) } }, limit.Token);
 
-        // Side by side, since both mostly wait for proofs.
-        await Task.WhenAll(UseTerminalAsync(cloud, root, limit), UseBrowserAsync(cloud, root));
+        // Side by side, since all mostly wait for proofs.
+        await Task.WhenAll(
+            UseTerminalAsync(cloud, root, limit), UseBrowserAsync(cloud, root), UseViemAsync(cloud, root));
     }
 
     [Fact]
@@ -60,6 +61,21 @@ public sealed partial class WithdrawalTests : IDisposable
         }
 
         return folder ?? throw new InvalidOperationException("The tests must run inside the repository.");
+    }
+
+    /// <summary>Every action of viem for the OP Stack's deposits and withdrawals.</summary>
+    private static async Task UseViemAsync(PreconfCloud cloud, string root)
+    {
+        (int code, string said, string errors) = await Command.RunAsync(
+            Limit,
+            Path.Combine(root, "tests", "clients"),
+            new Dictionary<string, string?>(),
+            "node",
+            "op-stack.mjs",
+            cloud.L1!.Address.ToString(),
+            $"{cloud.Address}rpc",
+            cloud.Deployment.Genesis.Rollup.ToString());
+        Assert.True(code == 0, $"op-stack.mjs ended with {code}: {errors}{said}");
     }
 
     /// <summary>The dashboard's bridge page and explorer, in Chromium with a wallet of its own.</summary>

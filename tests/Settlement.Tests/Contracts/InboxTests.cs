@@ -28,7 +28,7 @@ public sealed class InboxTests(Anvil anvil)
             inHash = Keccak256.HashPair(Hash256.AsSpan(in inHash), Hash256.AsSpan(in message));
             Assert.Equal(
                 new RollupEvent.DepositQueued(i, Anvil.Rich, to, i, 50_000, payload, inHash),
-                RollupEvent.Read(Assert.Single(receipt.Logs)));
+                RollupEvent.Read(receipt.Logs[^1]));
             Assert.Equal(inHash.ToString(), (await rollup.QueryAsync("inHashOf", i)).ToString());
         }
 
@@ -56,7 +56,8 @@ public sealed class InboxTests(Anvil anvil)
         foreach ((UInt256 minted, UInt256 sent) in ((UInt256, UInt256)[])[(0, 5), (7, 0), (7, 7), (2, UInt256.Parse("1000000000000000000"))])
         {
             L1Receipt receipt = await rollup.SendAsync(RollupCalls.Force(to, sent, 30_000, [1]), minted);
-            RollupEvent.DepositQueued queued = Assert.IsType<RollupEvent.DepositQueued>(RollupEvent.Read(Assert.Single(receipt.Logs)));
+            RollupEvent.DepositQueued queued =
+                Assert.IsType<RollupEvent.DepositQueued>(RollupEvent.Read(receipt.Logs[^1]));
             InboxMessage message = new(queued.Index, queued.Sender, queued.To, queued.Value, queued.GasLimit, queued.Data);
             Transaction transaction = message.ToTransaction(queued.InHash);
             Assert.Equal((minted, sent, Anvil.Rich), (transaction.Fields.Deposit!.Mint, transaction.Fields.Value, transaction.Fields.Deposit.From));
@@ -81,7 +82,7 @@ public sealed class InboxTests(Anvil anvil)
         byte[] target = new byte[32];
         rollup.Address.CopyTo(target.AsSpan(12));
         L1Receipt receipt = await anvil.SendAsync(proxy, (byte[])[.. target, .. RollupCalls.Deposit(Anvil.Rich, 30_000, []).Span]);
-        RollupEvent.DepositQueued queued = Assert.IsType<RollupEvent.DepositQueued>(RollupEvent.Read(Assert.Single(receipt.Logs)));
+        RollupEvent.DepositQueued queued = Assert.IsType<RollupEvent.DepositQueued>(RollupEvent.Read(receipt.Logs[^1]));
         UInt256 aliased = UInt256.FromBigEndian(proxy.ToArray()) + UInt256.Parse("0x1111000000000000000000000000000000001111");
         byte[] word = new byte[32];
         aliased.WriteBigEndian(word);

@@ -178,11 +178,9 @@ public sealed class ModuleTests(Anvil anvil)
     [Fact]
     public void The_code_that_rollups_in_use_depend_on_is_that_of_version_2()
     {
-        Assert.Equal(
-            ReleasedContracts.CreationCode("L1StandardBridge", 2), ContractArtifact.L1StandardBridge.CreationCode);
-        Assert.Equal(
-            ReleasedContracts.CreationCode("L2StandardBridge", 2), ContractArtifact.L2StandardBridge.CreationCode);
-        Assert.Equal(ReleasedContracts.CreationCode("BridgedToken", 2), ContractArtifact.BridgedToken.CreationCode);
+        Settlement.Withdrawals.TokenBridge bridge = new(Anvil.Rich, 2);
+        Assert.Equal(ReleasedContracts.CreationCode("L1StandardBridge", 2).Span, bridge.CreationOnL1.Span[32..^32]);
+        Assert.Equal(ReleasedContracts.CreationCode("L2StandardBridge", 2).Span, bridge.CreationOnL2.Span[32..^32]);
         Assert.Equal(ReleasedContracts.CreationCode("MessagePasser", 2), ContractArtifact.MessagePasser.CreationCode);
     }
 

@@ -18,6 +18,8 @@ public sealed class OpStackTests
         console.log(JSON.stringify({
           Portal: {
             ...pick(portalAbi, ['proveWithdrawalTransaction', 'finalizeWithdrawalTransaction', 'provenWithdrawals', 'finalizedWithdrawals', 'version', 'WithdrawalProven', 'WithdrawalFinalized']),
+            ...pick(portalAbi, ['depositTransaction', 'donateETH', 'l2Sender', 'TransactionDeposited']),
+            ...pick(l2OutputOracleAbi, ['latestOutputIndex', 'L2_BLOCK_TIME', 'SUBMISSION_INTERVAL', 'OutputsDeleted']),
             ...pick(l2OutputOracleAbi, ['getL2Output', 'getL2OutputIndexAfter', 'nextOutputIndex', 'FINALIZATION_PERIOD_SECONDS', 'OutputProposed']),
           },
           Rollup: pick(portalAbi, ['depositTransaction']),

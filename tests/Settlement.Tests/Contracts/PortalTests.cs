@@ -142,10 +142,13 @@ public sealed class PortalTests(Anvil anvil, ITestOutputHelper output)
 
         Assert.StartsWith("NotTheSender", await ErrorAsync(PortalCalls.Redirect(stubborn, Receiver)), StringComparison.Ordinal);
         await anvil.AskAsync("anvil_setBalance", User.ToString(), "0x56bc75e2d63100000");
+        await anvil.GoToAsync((await anvil.HeadAsync()).Timestamp + Delay);
         UInt256 before = await BalanceAsync(Receiver);
+        Bytes fromItself = PortalCalls.Redirect(own, Receiver);
+        Assert.True((await anvil.SendAsync(TestRollup.Key("user"), _portal, fromItself)).Succeeded);
         Assert.True((await anvil.SendAsync(TestRollup.Key("user"), _portal, PortalCalls.Redirect(stubborn, Receiver))).Succeeded);
         Assert.True((await anvil.SendAsync(TestRollup.Key("user"), _portal, PortalCalls.Redirect(eaten, Receiver))).Succeeded);
-        Assert.Equal(before + 20UL, await BalanceAsync(Receiver));
+        Assert.Equal(before + 30UL, await BalanceAsync(Receiver));
         Assert.StartsWith("AlreadyPaid", await ErrorAsync(PortalCalls.Deliver(stubborn)), StringComparison.Ordinal);
         await SendAsync(PortalCalls.Deliver(inner));
     }
@@ -237,15 +240,6 @@ public sealed class PortalTests(Anvil anvil, ITestOutputHelper output)
         UInt256 before = await BalanceAsync(Receiver);
         await SendAsync(PortalCalls.Deliver(late));
         Assert.Equal(before + 300UL, await BalanceAsync(Receiver));
-    }
-
-    [Fact]
-    public async Task Money_comes_in_by_deposits_alone()
-    {
-        await StartAsync(12);
-        Assert.Equal(12UL, await BalanceAsync(_portal));
-        CallOutcome.Reverted refused = Assert.IsType<CallOutcome.Reverted>((await anvil.Client.CallAsync(new L1Call(_portal, default, Anvil.Rich, 1), BlockTag.Latest, Cancel)).Require());
-        Assert.Equal("OnlyRollup", ContractArtifact.Portal.Explain(refused.Data)!.Name);
     }
 
     private static Withdrawal Of(ulong place, Address target, ulong value) => new((UInt256.One << 240) + place, User, target, value, 50_000, default);

@@ -160,7 +160,8 @@ public sealed class TokenBridgeTests(ITestOutputHelper output) : IAsyncLifetime
         await OnL1Async(_bridge.OnL1, TokenBridge.Send(_token, _tokenOnL2, User, 300));
         await _chains.TakeMessagesAsync();
         await _chains.CheckpointAsync();
-        (ImmutableArray<Bytes> account, ImmutableArray<Bytes> balance) = await _chains.ProveAsync(_tokenOnL2, TokenBridge.SlotOf(User));
+        (ImmutableArray<Bytes> account, ImmutableArray<Bytes> balance) =
+            await _chains.ProveAsync(_tokenOnL2, _bridge.BalanceSlot(_token, User));
         CheckpointRecord last = _chains.Rollup.Tip;
         Bytes claim = TokenBridge.Claim(_token, _tokenOnL2, Receiver, last, _chains.Header, account, balance);
         Assert.Equal("ChainGoesOn()", await ErrorAsync(_chains.L1, _bridge.OnL1, claim, ContractArtifact.L1StandardBridge));
@@ -168,6 +169,11 @@ public sealed class TokenBridgeTests(ITestOutputHelper output) : IAsyncLifetime
         await OnL1Async(_bridge.OnL1, TokenBridge.Send(_token, _tokenOnL2, Other, 40));
         await _chains.L1.GoToAsync((await _chains.L1.HeadAsync()).Timestamp + CloseDelay);
         await _chains.Rollup.SendAsync(RollupCalls.Close());
+
+        // The balance is of this token alone, whatever else was sent to its address on the L2.
+        Bytes foreign = TokenBridge.Claim(Other, _tokenOnL2, Receiver, last, _chains.Header, account, balance);
+        string refused = await ErrorAsync(_chains.L1, _bridge.OnL1, foreign, ContractArtifact.L1StandardBridge);
+        Assert.Matches("^(NotInState|WrongNode)", refused);
         await OnL1Async(_bridge.OnL1, claim);
         Assert.Equal($"AlreadyClaimed(account: {User})", await ErrorAsync(_chains.L1, _bridge.OnL1, claim, ContractArtifact.L1StandardBridge));
         Assert.Equal((300UL, 660UL), (await BalanceAsync(_chains.L1, _token, Receiver), await BalanceAsync(_chains.L1, _token, User)));

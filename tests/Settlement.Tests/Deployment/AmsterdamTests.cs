@@ -154,7 +154,7 @@ public sealed class AmsterdamTests
         (Address token, Address tokenOnL2) = await CrossAsync(chains, bridge);
         await RewardAsync(chains);
         (ImmutableArray<Bytes> ofToken, ImmutableArray<Bytes> ofHolder) =
-            await chains.ProveAsync(tokenOnL2, TokenBridge.SlotOf(Anvil.Rich));
+            await chains.ProveAsync(tokenOnL2, bridge.BalanceSlot(token, Anvil.Rich));
         ImmutableArray<Bytes> ofAccount = (await chains.ProveAsync(Anvil.Rich)).Account;
         CheckpointRecord last = rollup.Tip;
         await PunishAsync(chains);
@@ -219,7 +219,7 @@ public sealed class AmsterdamTests
         WithdrawalWay way = (await chains.Guide.FindWayAsync(stuck, refused.BlockNumber, Cancel)).Require();
         ulong output = Assert.IsType<WithdrawalStage.Provable>(way.Stage).Output;
         await chains.PortalAsync((await chains.Guide.ProveAsync(stuck, output, Cancel)).Require());
-        await chains.L1.GoToAsync((await chains.L1.HeadAsync()).Timestamp + TwoChains.Delay);
+        await chains.L1.GoToAsync((await chains.L1.HeadAsync()).Timestamp + (2 * TwoChains.Delay));
         await chains.PortalAsync(PortalCalls.Redirect(stuck, NewAccount("redirected")));
         return (token, tokenOnL2);
 

@@ -45,12 +45,14 @@ internal sealed class TwoChains : IAsyncDisposable
 
     private static CancellationToken Cancel => TestContext.Current.CancellationToken;
 
-    public static async Task<TwoChains> StartAsync(Func<RollupParameters, RollupParameters>? change = null)
+    public static async Task<TwoChains> StartAsync(
+        Func<RollupParameters, RollupParameters>? change = null, int version = 3)
     {
         Anvil l1 = await Anvil.StartAsync();
         Anvil l2 = await Anvil.StartAsync("--auto-impersonate", "--gas-price", "0", "--base-fee", "0");
         await l2.AskAsync("anvil_setCode", Withdrawal.MessagePasser.ToString(), ContractArtifact.MessagePasser.Code.ToString());
-        TestRollup rollup = await TestRollup.StartAsync(l1, change: p => (change?.Invoke(p) ?? p) with { WithdrawalDelay = Delay });
+        TestRollup rollup = await TestRollup.StartAsync(
+            l1, change: p => (change?.Invoke(p) ?? p) with { WithdrawalDelay = Delay }, version: version);
         return new TwoChains(l1, l2, rollup, (await WithdrawalGuide.FindPortalAsync(l1.Client, rollup.Address, Cancel)).Require()!.Value);
     }
 
