@@ -151,7 +151,11 @@ internal static class DoctorCommand
             }
 
             bool isOk = check.GetProperty("status").GetString() == "ok";
-            findings.Add(new Finding(check.GetProperty("name").GetString()!, isOk ? "is well" : check.GetProperty("status").GetString()!, isOk ? null : check.GetProperty("reason").GetString()));
+            string said = check.TryGetProperty("note", out JsonElement note) ? note.GetString()!
+                : isOk ? "is well"
+                : check.GetProperty("status").GetString()!;
+            findings.Add(new Finding(
+                check.GetProperty("name").GetString()!, said, isOk ? null : check.GetProperty("reason").GetString()));
         }
 
         foreach (JsonElement publisher in overview.GetProperty("publishers").EnumerateArray())

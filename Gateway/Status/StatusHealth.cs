@@ -92,7 +92,10 @@ internal sealed class StatusHealth
                 status == "ok" ? null : entry.Description ?? entry.Exception?.Message ?? "failed",
                 entry.Data.GetValueOrDefault(Value) as double?,
                 entry.Data.GetValueOrDefault(Unit) as string,
-                known.Since));
+                known.Since)
+            {
+                Note = status == "ok" ? entry.Description : null,
+            });
         }
 
         isChanged |= !checks.Select(check => check.Name).SequenceEqual(_present.Select(check => check.Name));

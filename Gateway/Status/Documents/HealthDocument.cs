@@ -12,6 +12,10 @@ internal sealed record HealthCheckDocument(string Name, string Status, string? R
     /// <summary>What to do; only alarms have it.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public string? Remedy { get; init; }
+
+    /// <summary>What a check that is ok has to say.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? Note { get; init; }
 }
 
 /// <summary>What the process uses.</summary>
