@@ -62,10 +62,6 @@ internal sealed partial class LockVoter(
         {
             LogRefused(logger, slot, check.ToString());
         }
-        else if (rollup.LocksNameBlobs && certificate.Data is null)
-        {
-            LogRefused(logger, slot, "it names no blobs. Set Silo:HoldsLocks alike in all processes of the rollup");
-        }
         else if (_locked.TryAdd(checkpoint, certificate))
         {
             await replica.Node.LockArrivedAsync(

@@ -74,7 +74,7 @@ function detail({ detail: d, rung }: RungInfo, network: Network): View {
     entries.push([rung === 'locked' ? 'Votes' : 'Signatures', html`<span class="num">${d.attestations}</span> of ${network.committeeSize}${d.quorum === undefined ? nothing : html`, quorum ${d.quorum}`} <span class="quiet">(${percent(d.attestations / network.committeeSize, 0)})</span>`]);
   }
   if (d.stake !== undefined) {
-    entries.push(['At stake', ether(d.stake)]);
+    entries.push(['Stake of the voters', ether(d.stake)]);
   }
   if (rung === 'checkpointed' || rung === 'proven' || rung === 'finalized') {
     if (d.checkpoint !== undefined) {
