@@ -39,7 +39,9 @@ internal static class SnapshotCommand
             SnapshotManifest? written = null;
             if (rpc is null || !await TryAsync(terminal, arguments.GetRequiredValue(store), deployment, async target =>
                 written = await new SnapshotWriter(target, deployment, new L1Client(rpc), terminal.Time)
-                    .CreateAsync(folder.FullName, cancellationToken).ConfigureAwait(false)).ConfigureAwait(false))
+                {
+                    Warned = terminal.Warn,
+                }.CreateAsync(folder.FullName, cancellationToken).ConfigureAwait(false)).ConfigureAwait(false))
             {
                 return CloudCommand.Unusable;
             }
