@@ -278,6 +278,7 @@ internal sealed class TransactionDocuments(
                         Producer = batch.Producer,
                         Attestations = certificate.Signers().Length,
                         Quorum = committees.OfSlot(batch.Round.Slot)?.Quorum,
+                        CommitteeSize = committees.OfSlot(batch.Round.Slot)?.Size,
                     },
                     true);
             case TransactionStatus.Preconfirmed preconfirmed:
@@ -304,11 +305,20 @@ internal sealed class TransactionDocuments(
                         Flashblock = flashblock,
                         Producer = building?.Producer,
                         Quorum = committees.OfSlot(part.Slot)?.Quorum,
+                        CommitteeSize = committees.OfSlot(part.Slot)?.Size,
                     },
                     building?.Proofs is { } kept && (kept.Certificate is not null || kept.EarlyCertificate is not null));
             case TransactionStatus.Attested { Place: var place }:
                 ChunkRecord? chunk = RecordOf(place);
-                return (PlaceDetail(place) with { Attestations = chunk?.Attestations, Quorum = committees.OfSlot(place.Slot)?.Quorum }, chunk?.Proofs?.Certificate is not null);
+                Committee? committee = committees.OfSlot(place.Slot);
+                return (
+                    PlaceDetail(place) with
+                    {
+                        Attestations = chunk?.Attestations,
+                        Quorum = committee?.Quorum,
+                        CommitteeSize = committee?.Size,
+                    },
+                    chunk?.Proofs?.Certificate is not null);
             case TransactionStatus.Locked { Place: var place }:
                 return LockDetail(place);
             case TransactionStatus.Checkpointed { Place: var place, Proof: var proof }:
@@ -343,6 +353,7 @@ internal sealed class TransactionDocuments(
                 PayloadHash = votes?.Checkpoint.Hash,
                 Attestations = votes?.Signers.Count,
                 Quorum = committee?.Quorum,
+                CommitteeSize = committee?.Size,
                 Stake = votes is null ? null : settlement.Stakes.SumOf(committee, votes.Signers),
             },
             votes is not null && HasChunks(place));

@@ -71,7 +71,8 @@ function detail({ detail: d, rung }: RungInfo, network: Network): View {
     entries.push(['Chunk hash', hex(d.chunkHash)]);
   }
   if ((rung === 'stored' || rung === 'attested' || rung === 'locked') && d.attestations !== undefined) {
-    entries.push([rung === 'locked' ? 'Votes' : 'Signatures', html`<span class="num">${d.attestations}</span> of ${network.committeeSize}${d.quorum === undefined ? nothing : html`, quorum ${d.quorum}`} <span class="quiet">(${percent(d.attestations / network.committeeSize, 0)})</span>`]);
+    const size = d.committeeSize ?? network.committeeSize;
+    entries.push([rung === 'locked' ? 'Votes' : 'Signatures', html`<span class="num">${d.attestations}</span> of ${size}${d.quorum === undefined ? nothing : html`, quorum ${d.quorum}`} <span class="quiet">(${percent(d.attestations / size, 0)})</span>`]);
   }
   if (d.stake !== undefined) {
     entries.push(['Stake of the voters', ether(d.stake)]);

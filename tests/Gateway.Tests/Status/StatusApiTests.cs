@@ -114,6 +114,7 @@ public sealed class StatusApiTests
             $"/api/v1/transactions/{hash}", document => document.GetProperty("rungs").EnumerateArray().Last().GetProperty("detail").TryGetProperty("chunkHash", out _)))
             .GetProperty("rungs").EnumerateArray().Last();
         Assert.Equal("attested", rung.GetProperty("rung").GetString());
+        Assert.Equal(chain.Committee.Size, rung.GetProperty("detail").GetProperty("committeeSize").GetInt32());
         proof = await chain.GetAsync($"/api/v1/transactions/{hash}/proof?rung=attested");
         Assert.Equal(["preconfirmed", "proposed", "attested"], proof.GetProperty("rungs").EnumerateArray().Select(item => item.GetProperty("status").GetString()));
     }
