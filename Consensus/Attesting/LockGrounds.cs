@@ -25,7 +25,7 @@ internal sealed class LockGrounds(
     TimeProvider time)
 {
     // Of slots that pass others by; signatures were checked where the member gave one.
-    private readonly ConcurrentDictionary<(ulong Epoch, ulong Slot, int Member), SlotEntry> _entries = new();
+    private readonly ConcurrentDictionary<(ulong Epoch, ulong Slot, int Member), EntryAnswer> _entries = new();
 
     /// <summary>Finds what a block of a slot stands on.</summary>
     /// <param name="slot">The slot.</param>
@@ -43,8 +43,9 @@ internal sealed class LockGrounds(
         LockGround ground = await replica.Node.FindGroundAsync(slot, block);
         CommitteeRules rules = rollup.Committees;
 
-        // Whoever is locked on what can never get to L1 is free again.
+        // Whoever is locked on what can never get to L1 is free again: the lock has expired, or is void.
         LockRank open = new(late.FirstOpen(slot), 0);
+        open = ground.NewestVoid is { } newest && newest >= open.Slot ? new LockRank(newest, 1) : open;
         ground = ground with
         {
             Below = [.. ground.Below.Select(step => StepOf(step.Point, step.IsCertified || certificates.Has(step.Point.Hash)))],
@@ -56,7 +57,7 @@ internal sealed class LockGrounds(
             return ground;
         }
 
-        ulong first = parent.Point.Rank.Chunks == 0 ? parent.Point.Rank.Slot : parent.Point.Rank.Slot + 1;
+        ulong first = ground.AfterParent;
         if (first >= slot || !parent.IsCertified)
         {
             return ground;
@@ -73,17 +74,35 @@ internal sealed class LockGrounds(
         ulong begin = epoch * (ulong)rules.SlotsPerEpoch;
         ground = ground with
         {
-            Entries = [await AskAsync(slot, slot, parent.Point.Rank)],
+            Entries = [(await AskAsync(slot, slot, parent.Point.Rank)).Entries],
             OpenFrom = first < begin && slot - begin < ConsensusTimetable.LateSlots && epoch > 0 ? epoch - 1 : epoch,
         };
         for (ulong old = rules.EpochOf(Math.Min(ground.FirstOpen, Math.Max(first, ground.OpenFrom * (ulong)rules.SlotsPerEpoch))); old < epoch; old++)
         {
-            ground = ground with { Entries = ground.Entries.Add(await AskAsync(old * (ulong)rules.SlotsPerEpoch, slot, parent.Point.Rank)) };
+            (SlotEntries entries, SlotEntries votes) =
+                await AskAsync(old * (ulong)rules.SlotsPerEpoch, slot, parent.Point.Rank);
+            ground = ground with { Entries = ground.Entries.Add(entries), HandOvers = ground.HandOvers.Add(votes) };
         }
 
         return ground;
 
         LockStep StepOf(in LockPoint point, bool isCertified) => new(isCertified && point.Rank < open ? point with { Rank = open } : point, isCertified);
+    }
+
+    /// <summary>Finds what a checkpoint skips that a member is to vote for.</summary>
+    /// <param name="slot">The checkpoint's slot.</param>
+    /// <param name="parent">Hash of its parent's header.</param>
+    /// <returns>Null where a lock obliges to nothing.</returns>
+    internal async Task<LockGround?> FindSkippedAsync(ulong slot, Hash256 parent)
+    {
+        if (replica.Node.Options.Chain.Late is null)
+        {
+            return null;
+        }
+
+        // Of a parent that is not known here, the checkpoint may skip anything.
+        SkippedSlots skipped = await replica.Node.FindSkippedSlotsAsync(slot, parent) ?? new(0, slot, default);
+        return new LockGround(slot, []) { IsLockVote = true, Skipped = skipped };
     }
 
     /// <summary>Whether a member loses nothing by leaving the slots before one: no checkpoint of them can still be proposed, and none that was can still be certified or locked.</summary>
@@ -118,12 +137,14 @@ internal sealed class LockGrounds(
             }
 
             if (view is { Certificate: { } certificate, Proposal: { } proposal }
-                && await replica.Node.IsHeldAsync(proposal.Header.Parent))
+                && await replica.Node.IsHeldAsync(proposal.Header.Parent)
+                && !await replica.Node.IsVoidAsync(proposal.Header.Hash))
             {
                 duties.Start(DutyKind.Import, slot, () => certificates.Take(certificate));
 
                 // A member that has left the slot has no vote to lose. If all have, waiting would only stop the chain.
-                if (view.Lock is not null || !member.HasLeft(slot) || !await IsClosedForGoodAsync(slot))
+                if (view.Lock is not null || !member.HasLeft(slot)
+                    || !(await replica.Node.FindLapsedSlotsAsync()).Contains(slot))
                 {
                     return slot;
                 }
@@ -131,16 +152,6 @@ internal sealed class LockGrounds(
         }
 
         return null;
-    }
-
-    /// <summary>Whether the L1 block that closed a slot's inclusion window is settled.</summary>
-    /// <remarks>Until then a reorg can bring the checkpoint in, and a voter that skipped it would be slashed.</remarks>
-    private async Task<bool> IsClosedForGoodAsync(ulong slot)
-    {
-        ConsensusTiming timing = rollup.Timetable.Consensus.Timing;
-        return replica.Node.Options.Chain.SettleDepth is { } depth
-            && (await replica.Node.FindLapsedSlotsAsync())
-                .Contains(slot + (ulong)Math.Ceiling(timing.L1Slot * depth / timing.Slot));
     }
 
     /// <summary>Whether a member has signed its entry. A signed entry that denies a known vote is reported.</summary>
@@ -162,13 +173,18 @@ internal sealed class LockGrounds(
     }
 
     /// <summary>Has the committee of a slot say that it has entered another one.</summary>
-    private async Task<SlotEntries> AskAsync(ulong of, ulong slot, LockRank parent)
+    /// <returns>
+    /// The entries, and the same by lock votes alone. A hand-over needs only the latter, so it does not wait until an
+    /// attestation has lapsed.
+    /// </returns>
+    private async Task<(SlotEntries Entries, SlotEntries Votes)> AskAsync(ulong of, ulong slot, LockRank parent)
     {
         ulong epoch = rollup.Committees.EpochOf(of);
         if (await committees.OfSlot(of) is not Committee committee)
         {
             // Where nobody could sign, nobody has to say so.
-            return new SlotEntries(epoch, await committees.IsSkipped(of) ? 0 : int.MaxValue, []);
+            SlotEntries none = new(epoch, await committees.IsSkipped(of) ? 0 : int.MaxValue, []);
+            return (none, none);
         }
 
         await Task.WhenAll(committee.Members.Select(async (member, place) =>
@@ -177,7 +193,7 @@ internal sealed class LockGrounds(
                 && await requests.Ask(validators.Find(member).Enter(slot)) is { } reply
                 && (reply.IsUnsigned || CheckSignature(member, slot, reply)))
             {
-                _entries[(epoch, slot, place)] = new SlotEntry(place, slot, reply.UnlockedFrom == 0 ? default : new LockPoint(new LockRank(reply.UnlockedFrom - 1, 1), default));
+                _entries[(epoch, slot, place)] = reply;
             }
         }));
         foreach ((ulong Epoch, ulong Slot, int Member) old in _entries.Keys.Where(key => key.Slot + ConsensusTimetable.LateSlots < slot))
@@ -186,6 +202,15 @@ internal sealed class LockGrounds(
         }
 
         // Any quorum will do. Who has signed above the parent counts as one who does not answer: else a proposer that attested its own checkpoint alone would hold up all others.
-        return new SlotEntries(epoch, committee.Quorum, [.. _entries.Where(entry => (entry.Key.Epoch, entry.Key.Slot) == (epoch, slot) && entry.Value.High.Rank <= parent).Select(entry => entry.Value)]);
+        return (By(static reply => reply.UnlockedFrom), By(static reply => reply.VotedBefore ?? reply.UnlockedFrom));
+
+        SlotEntries By(Func<EntryAnswer, ulong> said) => new(epoch, committee.Quorum,
+        [
+            .. _entries.Where(entry => (entry.Key.Epoch, entry.Key.Slot) == (epoch, slot))
+                .Select(entry => new SlotEntry(entry.Key.Member, slot, Below(said(entry.Value))))
+                .Where(entry => entry.High.Rank <= parent),
+        ]);
+
+        static LockPoint Below(ulong from) => from == 0 ? default : new LockPoint(new LockRank(from - 1, 1), default);
     }
 }

@@ -89,7 +89,7 @@ internal sealed partial class LockVoter(
     }
 
     /// <summary>Reports members that attested a checkpoint which skips one that they had voted to lock.</summary>
-    private void Compare(CheckpointHeader later, CheckpointCertificate certificate)
+    private async Task CompareAsync(CheckpointHeader later, CheckpointCertificate certificate)
     {
         // Where a lock obliges to nothing, the chain goes on without what missed its window.
         if (replica.Node.Options.Chain.Late is null
@@ -102,6 +102,11 @@ internal sealed partial class LockVoter(
             held => held.Checkpoint.Slot < later.Slot && held.Checkpoint.Slot >= below.Slot
                 && held.Checkpoint != below))
         {
+            if (await replica.Node.IsVoidAsync(held.Checkpoint.Hash))
+            {
+                continue;
+            }
+
             foreach (Signature attestation in certificate.Signers.Signatures)
             {
                 Evidence.LockPassedBy evidence = new(held with { Data = null }, later, below, attestation);
@@ -158,7 +163,7 @@ internal sealed partial class LockVoter(
             if (proposal is not null && !isCompared)
             {
                 isCompared = true;
-                Compare(proposal.Header, certificate);
+                await CompareAsync(proposal.Header, certificate);
             }
 
             // A vote binds its member. If a crash then lost the certificate, nobody could complete or publish the lock.

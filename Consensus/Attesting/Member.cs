@@ -73,7 +73,10 @@ internal sealed class Member(
     internal async Task<EntryAnswer> Enter(ulong slot) => await RunAsync(new MemberRequest.Entry(slot)) switch
     {
         MemberOutcome.Entered entered => new EntryAnswer(
-            entered.UnlockedFrom, entered.Signature?.ToArray() ?? [], "", IsUnsigned: entered.Signature is null),
+            entered.UnlockedFrom, entered.Signature?.ToArray() ?? [], "", IsUnsigned: entered.Signature is null)
+        {
+            VotedBefore = ledger.VotedBefore(slot),
+        },
         MemberOutcome.Declined declined => new EntryAnswer(0, [], declined.Reason),
         _ => throw new InvalidOperationException("An attestation does not answer an entry."),
     };
@@ -134,6 +137,9 @@ internal sealed class Member(
             case MemberEffect.FindGround find:
                 LockGround? ground = await grounds.FindAsync(find.Slot, find.Block, find.IsCheckpoint, ledger);
                 return new MemberInput.GroundFound(ground, ledger.Refuse(ground));
+            case MemberEffect.FindSkipped find:
+                LockGround? skipped = await grounds.FindSkippedAsync(find.Slot, find.Parent);
+                return new MemberInput.GroundFound(skipped, ledger.Refuse(skipped));
             case MemberEffect.CheckParent parent:
                 return new MemberInput.ParentChecked(await replica.Node.IsHeldAsync(parent.Checkpoint));
             case MemberEffect.Compare compare:

@@ -17,6 +17,9 @@ internal abstract record MemberEffect
     /// <summary>Answered by <see cref="MemberInput.GroundFound"/>.</summary>
     public sealed record FindGround(ulong Slot, Hash256 Block, bool IsCheckpoint = false) : MemberEffect;
 
+    /// <summary>The ground of a lock vote. Answered by <see cref="MemberInput.GroundFound"/>.</summary>
+    public sealed record FindSkipped(ulong Slot, Hash256 Parent) : MemberEffect;
+
     /// <summary>Answered by <see cref="MemberInput.ParentChecked"/>.</summary>
     public sealed record CheckParent(Hash256 Checkpoint) : MemberEffect;
 

@@ -40,6 +40,7 @@ internal sealed class MemberMachine(
             (null, MemberInput.Asked) => Begin(id, progress.Request, now),
             (MemberEffect.FindCommittee, MemberInput.CommitteeFound found) => OnCommittee(progress, found.Committee),
             (MemberEffect.FindGround, MemberInput.GroundFound found) => OnGround(progress, found, now),
+            (MemberEffect.FindSkipped, MemberInput.GroundFound found) => OnSkipped(progress, found),
             (MemberEffect.CheckParent, MemberInput.ParentChecked parent) =>
                 parent.IsHeld ? CompareOrDecide(progress, now) : Decline(nameof(LockRefusal.TooEarly), mayRetry: true),
             (MemberEffect.Compare, MemberInput.Compared compared) => OnCompared(progress, compared, now),
@@ -68,6 +69,15 @@ internal sealed class MemberMachine(
 
     private static MemberEffect.Answer Decline(string reason, bool mayRetry = false) =>
         new(new MemberOutcome.Declined(reason, mayRetry));
+
+    private static MemberEffect OnSkipped(Progress progress, MemberInput.GroundFound found)
+    {
+        CheckpointHeader header = ((MemberRequest.LockVote)progress.Request).Proposal.Header;
+        Statement vote = new(Duty.CheckpointAttestation(header.Slot, AttestationKind.Locked), header.Hash);
+        return found.Refusal is { } refusal
+            ? Decline(refusal.ToString(), mayRetry: true)
+            : new MemberEffect.Sign(vote, found.Ground, RetryUntil: null);
+    }
 
     private static MemberOutcome OutcomeOf(Progress progress, MemberInput.LedgerAnswered answer) =>
         (progress.Effect, answer.Outcome) switch
@@ -133,10 +143,7 @@ internal sealed class MemberMachine(
                 : Decline(MemberOutcome.NoSuchPosition),
             MemberRequest.LockVote when committee.IndexOf(self) < 0 || mode == AttestationMode.Fisherman =>
                 Decline(nameof(NoneReason.NotInCommittee)),
-            MemberRequest.LockVote vote => new MemberEffect.Sign(
-                new Statement(Duty.CheckpointAttestation(slot, AttestationKind.Locked), vote.Proposal.Header.Hash),
-                Ground: null,
-                RetryUntil: null),
+            MemberRequest.LockVote vote => new MemberEffect.FindSkipped(slot, vote.Proposal.Header.Parent),
             _ => throw new InvalidOperationException("This request needs no committee."),
         };
     }

@@ -1,5 +1,7 @@
 using Cloud.Consensus.Ports;
 using Cloud.Consensus.Settings;
+using Cloud.Consensus.Signing;
+using Cloud.Protocol.Locks;
 using Cloud.Protocol.Time;
 using Cloud.Replica.Node;
 using Microsoft.Extensions.Logging;
@@ -13,10 +15,12 @@ internal sealed partial class ParentSearch(
     private static readonly TimeSpan Poll = TimeSpan.FromMilliseconds(20);
 
     /// <summary>Waits for the parent.</summary>
+    /// <param name="key">The proposer's key.</param>
     /// <param name="isWanted">Whether the slot can still begin.</param>
     /// <param name="cancellationToken">Ends it.</param>
     /// <returns>The parent; null where it came too late.</returns>
-    internal async Task<ParentChoice.Chosen?> FindAsync(Func<bool> isWanted, CancellationToken cancellationToken)
+    internal async Task<ParentChoice.Chosen?> FindAsync(
+        ISigningLedger key, Func<bool> isWanted, CancellationToken cancellationToken)
     {
         DateTimeOffset frame = rollup.Timetable.Consensus.FrameStart(slot);
         TimeSpan early = frame - time.GetUtcNow();
@@ -32,7 +36,8 @@ internal sealed partial class ParentSearch(
         {
             switch (await replica.Node.ChooseParentAsync(slot))
             {
-                case ParentChoice.Chosen chosen when time.GetUtcNow() >= patience || IsWhole(chosen):
+                case ParentChoice.Chosen chosen
+                    when (time.GetUtcNow() >= patience || IsWhole(chosen)) && await MaySkipAsync(key, chosen):
                     LogParent(logger, slot, chosen.Block.Number, chosen.Slot ?? 0);
                     return chosen;
                 case ParentChoice.SlotTaken taken when taken.Slot > slot:
@@ -50,6 +55,20 @@ internal sealed partial class ParentSearch(
         }
 
         return null;
+    }
+
+    /// <summary>Whether the key could vote for a checkpoint on this parent.</summary>
+    /// <remarks>After a restore no key can for a while, and what was built then would only break promises.</remarks>
+    private async Task<bool> MaySkipAsync(ISigningLedger key, ParentChoice.Chosen parent)
+    {
+        ulong from = parent.Slot + 1 ?? 0;
+        if (from >= slot || replica.Node.Options.Chain.Late is null)
+        {
+            return true;
+        }
+
+        LapsedSlots lapsed = await replica.Node.FindLapsedSlotsAsync();
+        return key.Refuse(new LockGround(slot, []) { IsLockVote = true, Skipped = new(from, slot, lapsed) }) is null;
     }
 
     /// <summary>Whether the slot before certainly ends there.</summary>

@@ -161,7 +161,7 @@ internal sealed partial class ProposerDuty(
         Begin();
         Apply(new ProposerInput.Tick());
         if (await parentSearch.FindAsync(
-            () => _machine.State == ProposerState.Starting && !_ended.IsCancellationRequested, _ended.Token)
+            ledger, () => _machine.State == ProposerState.Starting && !_ended.IsCancellationRequested, _ended.Token)
                 is { } parent)
         {
             (_parent, _parentCheckpoint) = (parent.Block.Hash, parent.Checkpoint);

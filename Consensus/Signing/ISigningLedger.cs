@@ -24,6 +24,9 @@ internal interface ISigningLedger
     /// <summary>Checks the lock without asking the store. Signing checks it again.</summary>
     LockRefusal? Refuse(LockGround? ground);
 
+    /// <summary>One more than the newest slot before another with a lock vote; null while that is not known.</summary>
+    ulong? VotedBefore(ulong slot);
+
     /// <summary>Whether the key has left a slot without a lock there. False while its record is not loaded.</summary>
     bool HasLeft(ulong slot);
 }

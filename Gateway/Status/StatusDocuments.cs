@@ -82,6 +82,13 @@ internal static class StatusDocuments
             L1Block = mismatch.Block,
         },
         BreakReason.L1Reorged reorged => new BreakReasonDocument("l1-reorged", Text($"L1 reorganised the blocks above {reorged.Ancestor.Number}.")) { L1Block = reorged.Ancestor },
+        BreakReason.DepositsReorged displaced => new BreakReasonDocument(
+            "deposits-reorged",
+            Text($"L1 took back a deposit of slot {displaced.Slot}, and has settled another one in its place."))
+        {
+            Slot = displaced.Slot,
+            L1Block = displaced.Block,
+        },
         BreakReason.CheckpointInvalidated invalidated => new BreakReasonDocument(
             "checkpoint-invalidated", Text($"The attestations of checkpoint {invalidated.Number}, or of one below it, were shown to be bad."))
         {

@@ -89,7 +89,14 @@ internal sealed partial class SigningLedger(
     }
 
     /// <summary>Whether the key is locked on something else than what a chunk or checkpoint stands on, as far as is known without asking the store. The signature is decided about again.</summary>
-    public LockRefusal? Refuse(LockGround? ground) => ground is null || !_isLoaded ? null : Protection.Refuse(ground);
+    public LockRefusal? Refuse(LockGround? ground)
+    {
+        Load();
+        return ground is null ? null : Protection.Refuse(ground);
+    }
+
+    /// <inheritdoc/>
+    public ulong? VotedBefore(ulong slot) => _isLoaded ? Protection.VotedBefore(slot) : null;
 
     /// <inheritdoc/>
     public bool HasLeft(ulong slot) => _isLoaded && Protection.HasLeft(slot);
@@ -349,10 +356,10 @@ internal sealed partial class SigningLedger(
             return;
         }
 
-        _isLoaded = true;
         LedgerState state = store.State ?? new LedgerState();
         Protection.Load(state.ToWatermarks(), state.Signed.Select(static entry => entry.ToSigned()), signFrom);
         _flashblocks.Load(state.Flashblocks);
+        _isLoaded = true;
     }
 
     [LoggerMessage(9, LogLevel.Error, "The signer of {Validator} signs with the key of {Signer}: nothing that it signs is used")]

@@ -262,7 +262,11 @@ internal sealed partial class ValidatorGrain(
         where T : class => new(answer.Attestation, answer.Reason, answer.MayRetry);
 
     private static EntryReply ToReply(EntryAnswer answer) =>
-        new(answer.UnlockedFrom, answer.Signature, answer.Reason) { IsUnsigned = answer.IsUnsigned };
+        new(answer.UnlockedFrom, answer.Signature, answer.Reason)
+        {
+            IsUnsigned = answer.IsUnsigned,
+            VotedBefore = answer.VotedBefore,
+        };
 
     private static BatchSignature ToReply(BatchAnswer answer) =>
         answer.Refusal is { } refusal ? BatchSignature.Of(refusal) : new(answer.Signature, answer.Share);

@@ -1,6 +1,7 @@
 namespace Cloud.Protocol.Locks;
 
-/// <summary>The slots above L1's newest checkpoint whose windows are over: attestations alone get nothing of them to L1 any more. The default is none.</summary>
+/// <summary>Slots without a checkpoint whose windows a settled L1 block has closed. The default is none.</summary>
+/// <remarks>Attestations alone get nothing of them to L1 any more, not by a reorganisation either.</remarks>
 /// <param name="From">The first one.</param>
 /// <param name="Before">The one after the last.</param>
 public readonly record struct LapsedSlots(ulong From, ulong Before)

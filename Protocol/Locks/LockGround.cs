@@ -10,6 +10,21 @@ public sealed record LockGround(ulong Slot, ImmutableArray<LockStep> Below)
     /// <summary>What committees have said about slots in between, see <see cref="LockProposal"/>.</summary>
     public ImmutableArray<SlotEntries> Entries { get; init; } = [];
 
+    /// <summary>What earlier committees have said about their lock votes alone. It closes no window.</summary>
+    public ImmutableArray<SlotEntries> HandOvers { get; init; } = [];
+
+    /// <summary>The slots between it and the nearest checkpoint below.</summary>
+    public SkippedSlots Skipped { get; init; }
+
+    /// <summary>The newest earlier slot with a lock that L1 has made void; null for none.</summary>
+    public ulong? NewestVoid { get; init; }
+
+    /// <summary>Whether the member is to vote to lock it. Only <see cref="Skipped"/> matters then.</summary>
+    public bool IsLockVote { get; init; }
+
+    /// <summary>The first slot above the nearest checkpoint below; the slot itself where that is not known.</summary>
+    public ulong AfterParent => Below is [{ Point.Rank: var rank }, ..] ? rank.Slot + Math.Min(rank.Chunks, 1) : Slot;
+
     /// <summary>See <see cref="LockProposal.OpenFrom"/>.</summary>
     public ulong OpenFrom { get; init; }
 
@@ -17,7 +32,7 @@ public sealed record LockGround(ulong Slot, ImmutableArray<LockStep> Below)
     public ulong LandsFrom { get; init; }
 
     /// <summary>The first slot that is passed by and can still get to L1 by itself; the slot itself where there is none.</summary>
-    public ulong FirstOpen => Below is [var parent, ..] ? Math.Min(Slot, Math.Max(LandsFrom, parent.Point.Rank.Chunks == 0 ? parent.Point.Rank.Slot : parent.Point.Rank.Slot + 1)) : Slot;
+    public ulong FirstOpen => Math.Min(Slot, Math.Max(LandsFrom, AfterParent));
 
     /// <summary>Whether it is a checkpoint, which may get to L1 as soon as a quorum attests it.</summary>
     public bool IsCheckpoint { get; init; }

@@ -73,7 +73,10 @@ public readonly record struct MemberLocks(ulong? Attested, ulong? Locked, Hash25
         {
             if (isCertified || (point.Rank.Slot == before.Locked && domains.Digest(VoteFor(point)) == LockedRoot))
             {
-                return LockRules.Attest(before.StateIn(ground.Slot), new LockProposal(At(ground.Slot), point.Hash, point, ground.Entries) { OpenFrom = ground.OpenFrom }, rules).Refusal;
+                LockProposal proposal = new(
+                    At(ground.Slot), point.Hash, point, ground.Entries.AddRange(ground.HandOvers));
+                return LockRules.Attest(
+                    before.StateIn(ground.Slot), proposal with { OpenFrom = ground.OpenFrom }, rules).Refusal;
             }
         }
 

@@ -29,6 +29,10 @@ public sealed class SlashingProtection(
     // See UnknownPast.MaySignEntry. It outlives Load, which only reads the same database again.
     private ulong? _firstVote;
 
+    // The key may have voted in the slots below this one without a record here. Unlike a watermark it does not follow
+    // new signatures, which would keep a key without a lock waiting for L1 for ever.
+    private ulong _unknownBefore;
+
     /// <summary>The digest at each remembered position; null where it is unknown.</summary>
     public IReadOnlyDictionary<Duty, Hash256?> Records => _signed;
 
@@ -45,7 +49,7 @@ public sealed class SlashingProtection(
     {
         ArgumentNullException.ThrowIfNull(records);
         _signed.Clear();
-        Watermarks = UnknownPast.SitOut(watermarks, signFrom, inclusionWindow);
+        SetWatermarks(UnknownPast.SitOut(watermarks, signFrom, inclusionWindow));
         foreach ((Duty duty, Hash256? root) in records)
         {
             _signed[duty] = root;
@@ -97,12 +101,28 @@ public sealed class SlashingProtection(
         }
     }
 
-    /// <summary>Whether the key's lock, or its unknown past, forbids an attestation.</summary>
-    /// <param name="ground">The ancestry of what would be attested.</param>
+    /// <summary>Whether the key's lock, or its unknown past, forbids an attestation or a lock vote.</summary>
+    /// <param name="ground">The ancestry of what would be signed.</param>
     /// <returns>Null if neither does.</returns>
-    public LockRefusal? Refuse(LockGround ground) =>
-        Promised.RefuseAttestation(ground, committees, domains)
-        ?? (UnknownPast.MayAttest(ground, Watermarks) ? null : LockRefusal.PassesOpenSlot);
+    public LockRefusal? Refuse(LockGround ground)
+    {
+        ArgumentNullException.ThrowIfNull(ground);
+        if (!ground.IsLockVote && Promised.RefuseAttestation(ground, committees, domains) is { } refusal)
+        {
+            return refusal;
+        }
+
+        // Contract version 2 slashes a key that voted for a checkpoint which L1 has in time, and signed one that skips
+        // it. What other members say does not protect the key from that. Chunks are no evidence.
+        return (ground.IsCheckpoint || ground.IsLockVote) && !ground.Skipped.HaveLapsedBelow(UnvotedFrom(ground.Slot))
+            ? LockRefusal.PassesOpenSlot
+            : null;
+    }
+
+    /// <summary>One more than the newest slot before another in which the key has a recorded lock vote.</summary>
+    /// <param name="slot">The other slot.</param>
+    /// <returns>0 for none.</returns>
+    public ulong VotedBefore(ulong slot) => SignedEntry.UnlockedFromOf(slot, _signed.Keys, new LapsedSlots(0, slot));
 
     /// <summary>Whether the key has left a slot in which it holds no lock, and so never will.</summary>
     /// <param name="slot">The slot.</param>
@@ -149,11 +169,11 @@ public sealed class SlashingProtection(
         // Only a running process exports, so a key that has signed elsewhere may have gone on after the export.
         if (Watermarks.Max(history.Watermarks) != Watermarks || history.Signed.Any(IsNew))
         {
-            Watermarks = UnknownPast.SitOut(Watermarks, firstUnsigned, inclusionWindow);
+            SetWatermarks(UnknownPast.SitOut(Watermarks, firstUnsigned, inclusionWindow));
             _firstVote = null;
         }
 
-        Watermarks = Watermarks.Max(history.Watermarks);
+        SetWatermarks(Watermarks.Max(history.Watermarks));
         foreach ((Duty duty, Hash256? root) in history.Signed)
         {
             if (!_signed.TryAdd(duty, root) && _signed[duty] != root)
@@ -177,6 +197,22 @@ public sealed class SlashingProtection(
     };
 
     private static uint IndexOf(in Duty duty) => duty.Kind == MessageKind.ChunkAttestation ? duty.Chunk : duty.Index;
+
+    /// <summary>The first slot from which the key has certainly not voted, up to another slot.</summary>
+    /// <remarks>Only a key with a lock has had records of votes that its watermark can have removed.</remarks>
+    private ulong UnvotedFrom(ulong slot) => Math.Max(
+        VotedBefore(slot), Promised.Locked is null ? _unknownBefore : Watermarks.CheckpointAttestations);
+
+    /// <summary>Takes watermarks that do not come from this object's own records.</summary>
+    private void SetWatermarks(SigningWatermarks watermarks)
+    {
+        if (watermarks.CheckpointAttestations > Watermarks.CheckpointAttestations)
+        {
+            _unknownBefore = watermarks.CheckpointAttestations;
+        }
+
+        Watermarks = watermarks;
+    }
 
     private void Record(Duty duty, Hash256 digest)
     {

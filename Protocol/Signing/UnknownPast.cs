@@ -13,7 +13,7 @@ public static class UnknownPast
     /// <param name="watermarks">Its watermarks.</param>
     /// <param name="signFrom">The first slot that it cannot have signed; 0 if its past is known.</param>
     /// <param name="inclusionWindow">Slots in which a checkpoint may be posted, from 1.</param>
-    /// <returns>Watermarks that keep it from building a slot which <see cref="MayAttest"/> would refuse.</returns>
+    /// <returns>Watermarks that also keep it from building while the windows of those slots are open.</returns>
     public static SigningWatermarks SitOut(SigningWatermarks watermarks, ulong signFrom, int inclusionWindow) =>
         signFrom == 0 ? watermarks : watermarks.RaisedTo(signFrom + (ulong)inclusionWindow - 1, signFrom);
 
@@ -27,14 +27,4 @@ public static class UnknownPast
     /// <returns>False if a signature under the entry could be evidence against the key.</returns>
     public static bool MaySignEntry(ulong unlockedFrom, SigningWatermarks watermarks, ulong? firstVote) =>
         unlockedFrom > firstVote && unlockedFrom >= watermarks.CheckpointAttestations;
-
-    /// <summary>Whether a checkpoint skips no forgotten slot that L1 has, or can still take in its window.</summary>
-    /// <param name="ground">What it builds on. Chunks are no evidence and always pass.</param>
-    /// <param name="watermarks">Votes below these may be forgotten.</param>
-    /// <returns>False until the replica has followed L1 past the windows of these slots.</returns>
-    public static bool MayAttest(LockGround ground, SigningWatermarks watermarks)
-    {
-        ArgumentNullException.ThrowIfNull(ground);
-        return !ground.IsCheckpoint || ground.FirstOpen >= Math.Min(ground.Slot, watermarks.CheckpointAttestations);
-    }
 }

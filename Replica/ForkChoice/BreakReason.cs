@@ -47,6 +47,11 @@ public abstract record BreakReason
     /// <param name="Ancestor">The last L1 block that stayed.</param>
     public sealed record L1Reorged(L1BlockRef Ancestor) : BreakReason;
 
+    /// <summary>L1 took back a deposit that a locked checkpoint has, and settled another one in its place.</summary>
+    /// <param name="Slot">The slot of that checkpoint.</param>
+    /// <param name="Block">A settled L1 block with the other deposit.</param>
+    public sealed record DepositsReorged(ulong Slot, L1BlockRef Block) : BreakReason;
+
     /// <summary>The checkpoint's attestations were shown to be bad, or those of one below it.</summary>
     /// <param name="Number">Number of the checkpoint.</param>
     /// <param name="Block">The L1 block.</param>

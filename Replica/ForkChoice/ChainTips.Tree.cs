@@ -153,7 +153,8 @@ public sealed partial class ChainTips
         foreach (LockCertificate held in _locks.Values)
         {
             CheckpointHeader header = held.Checkpoint;
-            if (header.Parent != tip || header.Slot < _lockedFrom || header.FirstBlock != top.Block.Number + 1)
+            if (header.Parent != tip || header.Slot < _lockedFrom || header.FirstBlock != top.Block.Number + 1
+                || _displaced.Contains(header.Slot))
             {
                 continue;
             }

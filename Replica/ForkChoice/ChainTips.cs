@@ -60,6 +60,7 @@ public sealed partial class ChainTips
         _checkpointedSlot = start.Slot;
         _nodes.Add(start.Block.Hash, _root);
         _landed = new LandedCheckpoints(start.Checkpoint, start.L1, _options.MaxL1Blocks);
+        _settledL1 = new SettledL1(_options);
         _settled = start;
         _start = start.Block;
         _startProven = start.Proven ?? start.Block;
@@ -89,7 +90,8 @@ public sealed partial class ChainTips
 
     /// <summary>Locked checkpoints of the chain that are not on L1, in order: who wants to may publish them.</summary>
     public IEnumerable<LockCertificate> Unpublished =>
-        _locks.Values.Where(held => held.Checkpoint.FirstBlock > Tips.Checkpointed.Number && LastBlockOf(held.Checkpoint) <= Tips.Locked.Number);
+        _locks.Values.Where(held => held.Checkpoint.FirstBlock > Tips.Checkpointed.Number && LastBlockOf(held.Checkpoint) <= Tips.Locked.Number)
+            .Where(held => !VoidLocks.Contains(held.Checkpoint));
 
     /// <summary>The locked checkpoint that comes next, while its blocks are not here; null for none.</summary>
     internal CheckpointHeader? MissingLocked => _lacking;
@@ -100,8 +102,8 @@ public sealed partial class ChainTips
     /// <summary>The first slot whose checkpoint the next L1 block can take without a lock.</summary>
     public ulong LandsFrom => _overThrough + 1 ?? 0;
 
-    /// <summary>The slots that L1 has passed without a checkpoint; none while L1 has one that is not in this chain yet.</summary>
-    public LapsedSlots Lapsed => IsBehindL1 ? default : new(_checkpointedSlot + 1 ?? 0, LandsFrom);
+    /// <summary>The slots above L1's newest checkpoint whose windows a settled L1 block has closed.</summary>
+    public LapsedSlots Lapsed => LapsedBefore(ulong.MaxValue);
 
     /// <summary>How many chunks are in memory, side branches included.</summary>
     public int Count => _nodes.Count - 1;
@@ -361,6 +363,7 @@ public sealed partial class ChainTips
             _overThrough = null;
         }
 
+        RecordHead(block);
         Forget();
         SettleDeep(block.Id);
         return Step(ChainOutcome.Accepted.Instance);
@@ -379,6 +382,8 @@ public sealed partial class ChainTips
             return Step(ChainOutcome.ContradictsL1.Instance);
         }
 
+        _settledL1.Rewind(reorged.Ancestor.Number);
+
         // Which slots are over is for the blocks to come to say.
         _overThrough = null;
         _announced.Clear();
@@ -389,6 +394,7 @@ public sealed partial class ChainTips
     private ChainStep Observe(L1Update.Finalized final)
     {
         _landed.Finalize(final.Id);
+        _settledL1.SettleThrough(final.Id.Number);
         LandedCheckpoint? last = null;
         foreach (LandedCheckpoint checkpoint in _landed.All)
         {
@@ -524,6 +530,8 @@ public sealed partial class ChainTips
         {
             _locks.Remove(settled);
         }
+
+        _displaced.RemoveWhere(displaced => displaced <= _rootSlot);
     }
 
     private ChainStep Step(ChainOutcome outcome)

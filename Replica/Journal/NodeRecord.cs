@@ -60,6 +60,9 @@ internal abstract record NodeRecord(DateTimeOffset At)
 
     internal sealed record Locked(DateTimeOffset At, LockCertificate Certificate) : NodeRecord(At);
 
+    /// <summary>A lock is void. A replay cannot find that again, since the journal does not keep the inbox.</summary>
+    internal sealed record Displaced(DateTimeOffset At, BreakReason.DepositsReorged Reason) : NodeRecord(At);
+
     internal sealed record BatchStored(DateTimeOffset At, Batch Batch) : NodeRecord(At);
 
     internal sealed record BatchCertified(DateTimeOffset At, BatchCertificate Certificate) : NodeRecord(At);

@@ -83,6 +83,10 @@ internal static class NodeRecordCodec
             case Locked locked:
                 writer.Write(locked.Certificate.Encode());
                 break;
+            case Displaced { Reason: var reason }:
+                writer.Write(reason.Slot);
+                Write(writer, new BlockId(reason.Block.Number, reason.Block.Hash));
+                break;
             case BatchStored stored:
                 writer.Write(stored.Batch.Encode());
                 break;
@@ -157,6 +161,9 @@ internal static class NodeRecordCodec
             BaseAbandonedKind => new BaseAbandoned(at),
             20 => fields.TryReadHash256(out Hash256 lost) ? new PromiseLost(at, lost) : null,
             21 => ReadChunk(ref fields, submittedBefore) is { } chunk ? new Abandoned(at, chunk) : null,
+            22 => fields.TryReadUInt64(out ulong slot) && TryRead(ref fields, out BlockId l1)
+                ? new Displaced(at, new BreakReason.DepositsReorged(slot, new L1BlockRef(l1.Number, l1.Hash)))
+                : null,
             _ => null,
         };
     }
@@ -184,6 +191,7 @@ internal static class NodeRecordCodec
         BaseAbandoned => BaseAbandonedKind,
         PromiseLost => 20,
         Abandoned => 21,
+        Displaced => 22,
         _ => throw new ArgumentOutOfRangeException(nameof(record)),
     };
 

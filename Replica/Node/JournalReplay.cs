@@ -124,6 +124,9 @@ internal sealed class JournalReplay(
             case NodeRecord.Locked locked:
                 driver.HandleLock(locked.Certificate, null, at);
                 break;
+            case NodeRecord.Displaced displaced:
+                driver.HandleDisplaced(displaced.Reason, at);
+                break;
             case NodeRecord.BatchStored stored:
                 batches?.Keep(stored.Batch, at);
                 break;

@@ -194,9 +194,20 @@ internal sealed class ReplicaDriver(
         }
 
         engine.Apply(step.Effects, now);
+        if (!_journal.IsReplaying && _tree.Tips.FindDisplaced(FindFirstChunk) is { } displaced)
+        {
+            HandleDisplaced(displaced, now);
+        }
+
         view.Change();
         checkpoints.Answer(now);
         return step.Outcome;
+    }
+
+    internal void HandleDisplaced(BreakReason.DepositsReorged reason, DateTimeOffset now)
+    {
+        _journal.Record(new NodeRecord.Displaced(now, reason));
+        engine.Apply(_tree.Tips.Displace(reason).Effects, now);
     }
 
     /// <summary>The last checkpoint on L1, for who builds on it.</summary>
@@ -210,5 +221,18 @@ internal sealed class ReplicaDriver(
         }
 
         return new L1Tip(checkpoint, _tree.Tips.FirstSkipped);
+    }
+
+    private ChunkHeader? FindFirstChunk(CheckpointHeader checkpoint)
+    {
+        ChunkHeader? chunk = Find(checkpoint.BlockHash);
+        while (chunk is { Index: > 0 })
+        {
+            chunk = Find(chunk.Block.ParentHash);
+        }
+
+        return chunk;
+
+        ChunkHeader? Find(Hash256 block) => (_tree.Find(in block)?.Proposal ?? _tree.Abandoned.Find(in block))?.Header;
     }
 }

@@ -338,9 +338,30 @@ public sealed partial class ReplicaNode : IAsyncDisposable
     /// <param name="block">The last block that counts; those of the slot itself are passed over.</param>
     /// <returns>No checkpoints where the block is not in memory. Those that are locked or on L1 are certified.</returns>
     public Task<LockGround> FindGroundAsync(ulong slot, Hash256 block) => _turns.AskAsync(_ =>
-        new LockGround(slot, _tree.Find(in block) is { } executed ? _checkpoints.Below(executed, slot) : []) { LandsFrom = _tree.Tips.LandsFrom });
+    {
+        LockGround ground = new(slot, _tree.Find(in block) is { } executed ? _checkpoints.Below(executed, slot) : []);
+        return ground with
+        {
+            LandsFrom = _tree.Tips.LandsFrom,
+            Skipped = _tree.Tips.SkippedBy(slot, ground.AfterParent),
+            NewestVoid = _tree.Tips.VoidLocks.LastOrDefault(header => header.Slot < slot)?.Slot,
+        };
+    });
 
-    /// <summary>Finds the slots that L1 has passed without a checkpoint.</summary>
+    /// <summary>Finds the slots that a checkpoint skips.</summary>
+    /// <param name="slot">Its slot.</param>
+    /// <param name="parent">Hash of its parent's header.</param>
+    /// <returns>Null where the parent is neither locked nor the newest settled checkpoint.</returns>
+    public Task<SkippedSlots?> FindSkippedSlotsAsync(ulong slot, Hash256 parent) => _turns.AskAsync(_ =>
+        _tree.Tips.SlotAfter(parent) is { } from ? _tree.Tips.SkippedBy(slot, from) : default(SkippedSlots?));
+
+    /// <summary>Whether a locked checkpoint can never get to L1, so that its lock binds nobody.</summary>
+    /// <param name="checkpoint">Hash of its header.</param>
+    /// <returns>False also for one whose lock is not here.</returns>
+    public Task<bool> IsVoidAsync(Hash256 checkpoint) =>
+        _turns.AskAsync(_ => _tree.Tips.VoidLocks.Any(header => header.Hash == checkpoint));
+
+    /// <summary>Finds the slots that settled L1 blocks have passed without a checkpoint.</summary>
     /// <returns>None where the replica is behind L1.</returns>
     public Task<LapsedSlots> FindLapsedSlotsAsync() => _turns.AskAsync(_ => _tree.Tips.Lapsed);
 

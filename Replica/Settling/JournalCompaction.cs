@@ -88,6 +88,7 @@ internal sealed class JournalCompaction(
             NodeRecord.BatchStored stored => batches?.Find(stored.Batch.Header.Hash).Batch is not null,
             NodeRecord.BatchCertified certified => batches?.Find(certified.Certificate.Header.Hash).Batch is not null,
             NodeRecord.Locked held => held.Certificate.Checkpoint.Slot > (start.Slot ?? 0),
+            NodeRecord.Displaced displaced => !(displaced.Reason.Slot <= start.Slot),
             NodeRecord.CheckpointProposed proposed => proposed.Proposal.Header.Slot > (start.Slot ?? 0),
             NodeRecord.L1Moved when isBeforeReorg => false,
             NodeRecord.L1Moved { Update: L1Update.Block moved } =>

@@ -54,7 +54,7 @@ internal sealed class GrainValidator(Address address, IValidatorGrain grain) : I
         where T : class => new(reply.Attestation, reply.Reason, reply.MayRetry);
 
     private static EntryAnswer ToAnswer(EntryReply reply) =>
-        new(reply.UnlockedFrom, reply.Signature, reply.Reason, reply.IsUnsigned);
+        new(reply.UnlockedFrom, reply.Signature, reply.Reason, reply.IsUnsigned) { VotedBefore = reply.VotedBefore };
 
     private static BatchAnswer ToAnswer(BatchSignature reply) => new(reply.Signature, reply.Share, reply.Refusal);
 }

@@ -170,11 +170,16 @@ public sealed class MemberMachineTests
         Statement statement = new(Duty.CheckpointAttestation(Slot, AttestationKind.Locked), vote.Proposal.Header.Hash);
 
         Ask(1, vote);
-        Assert.Equal(new MemberEffect.Sign(statement, Ground: null, RetryUntil: null), GiveCommittee(1));
+        Assert.Equal(new MemberEffect.FindSkipped(Slot, vote.Proposal.Header.Parent), GiveCommittee(1));
+        LockGround ground = new(Slot, []) { IsLockVote = true };
+        Assert.Equal(
+            new MemberEffect.Sign(statement, ground, RetryUntil: null),
+            Apply(1, new MemberInput.GroundFound(ground, null)));
         Assert.True(DeclineOf(Apply(1, new MemberInput.LedgerAnswered(new LedgerOutcome.Failed("disk")))).MayRetry);
 
         Ask(2, vote);
         GiveCommittee(2);
+        Apply(2, new MemberInput.GroundFound(ground, null));
         Assert.False(DeclineOf(Apply(2, new MemberInput.LedgerAnswered(new LedgerOutcome.Refused("left")))).MayRetry);
     }
 

@@ -108,6 +108,50 @@ public sealed class SlashingProtectionTests
         Assert.DoesNotContain(duty, _key.Records.Keys);
     }
 
+    [Theory]
+    [InlineData(18UL, 19UL, false)]
+    [InlineData(18UL, 20UL, true)]
+    [InlineData(20UL, 0UL, true)]
+    public void A_restored_key_skips_forgotten_slots_only_once_they_have_lapsed(
+        ulong from, ulong lapsedBefore, bool isSigned)
+    {
+        _key.Load(default, [], signFrom: 20);
+        LockStep parent = new(new LockPoint(new LockRank(from - 1, 1), Two), true);
+        LockGround ground = new(30, [parent]) { LandsFrom = 30, Skipped = new(from, 30, new(from, lapsedBefore)) };
+        Assert.Null(_key.Refuse(ground));
+        Assert.Equal(isSigned, _key.Refuse(ground with { IsCheckpoint = true }) is null);
+        Assert.Equal(isSigned, _key.Refuse(ground with { IsLockVote = true }) is null);
+    }
+
+    [Theory]
+    [InlineData(5UL, 5UL, false)]
+    [InlineData(6UL, 9UL, false)]
+    [InlineData(5UL, 6UL, true)]
+    public void A_lock_vote_skips_an_own_vote_only_once_its_slot_has_lapsed(ulong from, ulong before, bool isSigned)
+    {
+        _key.Decide(Vote(5), One);
+        LockGround ground = new(9, []) { IsLockVote = true, Skipped = new(5, 9, new LapsedSlots(from, before)) };
+        Assert.Equal(isSigned, _key.Decide(Vote(9), Two, ground) is ProtectionOutcome.Recorded);
+    }
+
+    [Fact]
+    public void A_later_lock_does_not_free_a_key_to_attest_past_an_earlier_one()
+    {
+        _key.Decide(Vote(3), One);
+        _key.Decide(Vote(6), One);
+        LockStep parent = new(new LockPoint(new LockRank(2, 1), Two), true);
+        LockGround ground = new(5, [parent]) { IsCheckpoint = true, LandsFrom = 5, Skipped = new(3, 5, default) };
+        Assert.Equal(LockRefusal.PassesOpenSlot, _key.Refuse(ground));
+    }
+
+    [Fact]
+    public void A_key_that_has_never_voted_does_not_wait_for_its_own_watermark()
+    {
+        _key.Decide(Duty.CheckpointProposal(20), One);
+        _key.Load(_key.Watermarks, [], 0);
+        Assert.Null(_key.Refuse(new LockGround(20, []) { IsLockVote = true, Skipped = new(0, 20, default) }));
+    }
+
     [Fact]
     public void A_view_change_message_stays_the_same_when_more_slots_lapse()
     {

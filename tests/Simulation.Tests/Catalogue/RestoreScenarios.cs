@@ -30,7 +30,8 @@ public sealed class RestoreScenarios
             await MoveAsync(pipeline, isRestore: true);
 
             // The first slot that is built gets to L1: nothing is preconfirmed that the committee must refuse.
-            ulong first = _signFrom + (ulong)window - 1;
+            // L1 takes two slots to settle the close of the last window in which a forgotten vote can be.
+            ulong first = _signFrom + (ulong)window - 1 + 2;
             await pipeline.UntilSlot(first + 4);
             Assert.Equal(first, pipeline.Signed.First(signed => signed.Duty.Slot >= _signFrom).Duty.Slot);
             Assert.Contains(pipeline.Landed(), landed => landed.Header.Slot == first);
