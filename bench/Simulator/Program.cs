@@ -8,7 +8,7 @@ Option<string> seeds = new("--seeds") { Description = "Seeds A..B, both included
 Option<int> slots = new("--slots") { Description = "Slots with faults for each seed", DefaultValueFactory = _ => 50 };
 Option<string> faults = new("--faults") { Description = "all, or none", DefaultValueFactory = _ => "all" };
 Option<int> load = new("--transactions") { Description = "Transactions that users send in a slot", DefaultValueFactory = _ => 1 };
-Option<string> defect = new("--defect") { Description = "Defect to plant, to check that it is detected: none, sign-before-storing, quorum-one-short, reorg-loses-transactions", DefaultValueFactory = _ => "none" };
+Option<string> defect = new("--defect") { Description = "Defect to plant, to check that it is detected: none, sign-before-storing, quorum-one-short, reorg-loses-transactions, restore-signs-on, ignores-calls", DefaultValueFactory = _ => "none" };
 Option<IngestMode> ingest = new("--ingest") { Description = "Who accepts transactions: the proposer or every validator (default: leader)" };
 Option<SimulatedTransport> transport = new("--transport")
 {

@@ -48,6 +48,7 @@ internal static class SeededRuns
         Stopwatch watch = Stopwatch.StartNew();
         Lock gate = new();
         int violations = 0;
+        OrderedDictionary<string, long> counts = [];
         long steps = 0;
         long simulated = 0;
         Parallel.For((long)first, (long)last + 1, new ParallelOptions { MaxDegreeOfParallelism = Environment.ProcessorCount }, seed =>
@@ -62,6 +63,11 @@ internal static class SeededRuns
             {
                 steps += outcome.Report.Steps;
                 simulated += (long)(outcome.Report.Time / setup.Slot);
+                foreach ((string name, long count) in pipeline?.Mishaps.Count() ?? [])
+                {
+                    counts[name] = counts.GetValueOrDefault(name) + count;
+                }
+
                 if (!outcome.HasPassed)
                 {
                     violations++;
@@ -98,9 +104,10 @@ internal static class SeededRuns
         Console.WriteLine(string.Create(
             CultureInfo.InvariantCulture,
             $"{(double)steps / simulated:F0} steps and {GC.GetTotalAllocatedBytes() / 1024.0 / simulated:F0} KiB allocated a slot, {GC.GetTotalPauseDuration().TotalSeconds:F1} s in {GC.CollectionCount(0)} collections, {GC.CollectionCount(2)} of them full"));
+        Console.WriteLine(string.Join(", ", counts.Select(static count => $"{count.Value} {count.Key}")));
         if (json is not null)
         {
-            File.WriteAllText(json.FullName, JsonSerializer.Serialize(new { seeds = last - first + 1, slots = simulated, violations, slotsPerSecond = Math.Round(rate, 1) }, Indented));
+            File.WriteAllText(json.FullName, JsonSerializer.Serialize(new { seeds = last - first + 1, slots = simulated, violations, slotsPerSecond = Math.Round(rate, 1), counts }, Indented));
         }
 
         return violations == 0 ? 0 : 1;

@@ -1,6 +1,7 @@
 using Cloud.Simulation.Faults;
 using Cloud.Simulation.Runtime;
 using Cloud.Simulation.Scheduling;
+using Cloud.Simulation.Storage;
 
 namespace Cloud.Simulation;
 
@@ -45,6 +46,8 @@ public sealed class SimulationContext
         set => _run.Network.Lose = value;
     }
 
+    internal GrainRecords Records => _run.Records;
+
     /// <summary>Waits in simulated time.</summary>
     /// <param name="time">How long.</param>
     /// <param name="cancellationToken">Ends the wait.</param>
@@ -55,6 +58,9 @@ public sealed class SimulationContext
     /// <param name="name">Its name.</param>
     /// <param name="check">Returns null if it holds, else what is wrong. It must not change anything.</param>
     public void Invariant(string name, Func<string?> check) => _run.AddInvariant(name, check);
+
+    /// <summary>Shows every request and event to an invariant.</summary>
+    internal void Observe(Action<SimulatedMessage> observer) => _run.Network.Observe += observer;
 
     /// <summary>Ends the run: an invariant is broken.</summary>
     /// <param name="invariant">Its name.</param>

@@ -2,6 +2,7 @@ using Cloud.Consensus.Cluster;
 using Cloud.Simulation.Faults;
 using Cloud.Simulation.Runtime;
 using Cloud.Simulation.Scheduling;
+using Cloud.Simulation.Storage;
 using Cloud.Simulation.Streams;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
@@ -51,6 +52,8 @@ internal sealed class SimulationRun
     public IClusterClient Client => _client.GrainFactory;
 
     public SimulatedNetwork Network => _cluster.Network;
+
+    public GrainRecords Records => _cluster.Records;
 
     public SimulationOutcome Run(Func<SimulationContext, Task> scenario)
     {

@@ -1,6 +1,8 @@
 using System.Buffers.Binary;
 using System.Collections.Immutable;
 using Cloud.Protocol.Crypto;
+using Cloud.Protocol.Deposits;
+using Cloud.Protocol.Messages;
 using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Time;
 using Cloud.Settlement.L1Events;
@@ -40,7 +42,36 @@ public sealed class SimulatedL1
     }
 
     /// <summary>From now on blocks come in time and stay, and transactions arrive.</summary>
-    public void EndFaults() => _options = _options with { MissedBlocks = 0, Reorgs = 0, Lost = 0, Delayed = 0, Refused = 0 };
+    public void EndFaults()
+    {
+        _options = _options with { MissedBlocks = 0, Reorgs = 0, Lost = 0, Delayed = 0, Refused = 0 };
+        (IsCongested, IsHalted) = (false, false);
+    }
+
+    /// <summary>Whether fees are so high that publications stay in the pool.</summary>
+    public bool IsCongested { get; set; }
+
+    /// <summary>Whether L1 makes no blocks.</summary>
+    public bool IsHalted { get; set; }
+
+    /// <summary>The slot of the newest checkpoint in a final block; null for none.</summary>
+    public ulong? FinalSlot => _finalized > 0 && _blocks[0].After.Landed is [.., var last] ? last.Header.Slot : null;
+
+    /// <summary>The messages from L1 to L2.</summary>
+    public Inbox Inbox => State.Inbox;
+
+    /// <summary>The checkpoints on the chain that came in their window, without a lock.</summary>
+    public IEnumerable<CheckpointHeader> PostedInTime =>
+        State.Landed.Select(static landed => landed.Header).Where(header => !State.Late.Contains(header.Hash));
+
+    /// <summary>The called checkpoint for which the next place is reserved; null for none.</summary>
+    public CheckpointHeader? Called => State.Call?.Header;
+
+    /// <summary>How many calls the chain has.</summary>
+    public int Calls => State.Calls;
+
+    /// <summary>Called checkpoints, each with the one that took its place.</summary>
+    public IEnumerable<(CheckpointHeader Called, CheckpointHeader PassedBy)> Withheld => State.Withheld;
 
     /// <summary>When the next block is due.</summary>
     public DateTimeOffset NextBlock => _next;
@@ -104,6 +135,28 @@ public sealed class SimulatedL1
         return isThere;
     }
 
+    /// <summary>Calls for a locked checkpoint that has missed its window, as contract version 3 allows.</summary>
+    /// <param name="locked">The checkpoint.</param>
+    public void Call(CheckpointHeader locked) => _pool.Add(new Pending(null, default) { Call = locked });
+
+    /// <summary>Sends a deposit. It gets the next index of the inbox when it is mined.</summary>
+    /// <param name="to">Who receives it.</param>
+    /// <param name="value">Wei.</param>
+    public void Deposit(Address to, UInt256 value) =>
+        _pool.Add(new Pending(null, default) { Deposit = new InboxMessage(0, to, to, value, 100_000, default) });
+
+    /// <summary>Puts other blocks at the times of the newest ones. Their deposits are lost.</summary>
+    /// <param name="depth">How many blocks; none of them is final.</param>
+    /// <returns>What a follower sees, in order.</returns>
+    public ImmutableArray<L1Update> Rewrite(int depth)
+    {
+        ArgumentOutOfRangeException.ThrowIfGreaterThanOrEqual(depth, _blocks.Count);
+        ImmutableArray<L1Update>.Builder updates = ImmutableArray.CreateBuilder<L1Update>();
+        _blocks[^depth..].ForEach(static block => block.Mined.RemoveAll(static sent => sent.Deposit is not null));
+        TakeBack(depth, isRewritten: true, updates);
+        return updates.ToImmutable();
+    }
+
     /// <summary>Makes the blocks that are due.</summary>
     /// <param name="now">The present.</param>
     /// <returns>What a follower sees, in order.</returns>
@@ -114,7 +167,7 @@ public sealed class SimulatedL1
         {
             DateTimeOffset at = _next;
             _next += _timetable.Timing.L1Slot;
-            if (_random.NextDouble() < _options.MissedBlocks)
+            if (_random.NextDouble() < _options.MissedBlocks || IsHalted)
             {
                 continue;
             }
@@ -139,14 +192,24 @@ public sealed class SimulatedL1
             return;
         }
 
-        foreach (MinedBlock block in _blocks.Skip(_blocks.Count - depth))
+        TakeBack(depth, _options.Rewrites > 0 && _random.NextDouble() < _options.Rewrites, updates);
+    }
+
+    private void TakeBack(int depth, bool isRewritten, ImmutableArray<L1Update>.Builder updates)
+    {
+        List<MinedBlock> orphans = _blocks[^depth..];
+        foreach (MinedBlock block in orphans)
         {
-            _pool.AddRange(block.Mined);
+            _pool.AddRange(isRewritten ? [.. block.Mined, .. block.Dropped] : block.Mined);
         }
 
         _blocks.RemoveRange(_blocks.Count - depth, depth);
         _fork++;
         updates.Add(new L1Update.Reorged(_blocks[^1].Id));
+        if (isRewritten)
+        {
+            orphans.ForEach(block => Mine(block.At, updates));
+        }
     }
 
     private void Mine(DateTimeOffset at, ImmutableArray<L1Update>.Builder updates)
@@ -161,10 +224,11 @@ public sealed class SimulatedL1
         ulong slot = _timetable.SlotAt(at) ?? 0;
         Contract contract = State;
         List<Pending> mined = [];
+        List<Pending> dropped = [];
         ImmutableArray<RollupChange>.Builder changes = ImmutableArray.CreateBuilder<RollupChange>();
         foreach (Pending pending in _pool.ToArray())
         {
-            if (_random.NextDouble() < _options.Delayed)
+            if (_random.NextDouble() < _options.Delayed || (IsCongested && pending.Publication is not null))
             {
                 continue;
             }
@@ -176,6 +240,7 @@ public sealed class SimulatedL1
                     _pool.Remove(pending);
                     break;
                 case Execution.Never:
+                    dropped.Add(pending);
                     _pool.Remove(pending);
                     break;
                 default:
@@ -189,8 +254,9 @@ public sealed class SimulatedL1
             changes.Add(new RollupChange.EpochProven(through));
         }
 
-        _blocks.Add(new MinedBlock(id, contract, mined));
-        updates.Add(new L1Update.Block(id, parent?.Hash ?? Hash256.Zero, at, changes.ToImmutable()));
+        _blocks.Add(new MinedBlock(id, at, contract, mined, dropped));
+        updates.Add(
+            new L1Update.Block(id, parent?.Hash ?? Hash256.Zero, at, changes.ToImmutable()) { Inbox = contract.Inbox });
     }
 
     private Execution Execute(Pending pending, ulong slot, ref Contract contract, ImmutableArray<RollupChange>.Builder changes)
@@ -207,7 +273,18 @@ public sealed class SimulatedL1
             return Execution.Done;
         }
 
-        Protocol.Messages.CheckpointHeader header = pending.Publication!.Header;
+        if (pending.Deposit is { } deposit)
+        {
+            contract = contract with { Inbox = contract.Inbox.Add(deposit with { Index = contract.Inbox.Count + 1 }) };
+            return Execution.Done;
+        }
+
+        if (pending.Call is { } called)
+        {
+            return ExecuteCall(called, slot, ref contract);
+        }
+
+        CheckpointHeader header = pending.Publication!.Header;
         if (header.Slot > slot)
         {
             return Execution.NotYet;
@@ -221,16 +298,50 @@ public sealed class SimulatedL1
         }
 
         // Its parent may be in the pool behind it.
-        if (header.Parent != (tip?.Header.Hash ?? _genesis))
+        if (!Extends(contract, header))
         {
             return Execution.NotYet;
         }
 
+        // Rollup.sol, _endCall.
+        if (contract.Call is { } call && call.Header != header && call.Header.Parent == header.Parent)
+        {
+            if (pending.IsLocked || header.Slot <= call.LastSlot)
+            {
+                return Execution.NotYet;
+            }
+
+            contract = contract with { Withheld = contract.Withheld.Add((call.Header, header)) };
+        }
+
         RollupChange.CheckpointLanded landed = new((tip?.Number ?? 0) + 1, header, pending.Verdict);
-        contract = contract with { Landed = contract.Landed.Add(landed) };
+        contract = contract with
+        {
+            Landed = contract.Landed.Add(landed),
+            Late = pending.IsLocked ? contract.Late.Add(header.Hash) : contract.Late,
+            Call = null,
+        };
         changes.Add(landed);
         return Execution.Done;
     }
+
+    /// <summary>EvidenceModule.sol, callForCheckpoint.</summary>
+    private Execution ExecuteCall(CheckpointHeader called, ulong slot, ref Contract contract)
+    {
+        if (slot < called.Slot + (ulong)_timetable.Timing.InclusionWindow
+            || !Extends(contract, called)
+            || contract.Call?.Header == called)
+        {
+            return Execution.Never;
+        }
+
+        contract = contract with { Call = (called, slot + _options.CallWindow), Calls = contract.Calls + 1 };
+        return Execution.Done;
+    }
+
+    private bool Extends(Contract contract, CheckpointHeader header) =>
+        header.Parent == (contract.Landed.IsEmpty ? _genesis : contract.Landed[^1].Header.Hash)
+        && contract.Inbox.CountAt(header.InHash) is not null;
 
     private static ulong ProvableThrough(Contract contract)
     {
@@ -266,12 +377,28 @@ public sealed class SimulatedL1
         Never,
     }
 
-    private sealed record Pending(CheckpointPublication? Publication, AttestationVerdict Verdict, ulong? Invalidate = null, bool IsLocked = false);
+    private sealed record Pending(CheckpointPublication? Publication, AttestationVerdict Verdict, ulong? Invalidate = null, bool IsLocked = false)
+    {
+        internal InboxMessage? Deposit { get; init; }
 
-    private sealed record MinedBlock(L1BlockRef Id, Contract After, List<Pending> Mined);
+        internal CheckpointHeader? Call { get; init; }
+    }
+
+    private sealed record MinedBlock(
+        L1BlockRef Id, DateTimeOffset At, Contract After, List<Pending> Mined, List<Pending> Dropped);
 
     private sealed record Contract(ImmutableList<RollupChange.CheckpointLanded> Landed, ulong Proven)
     {
         internal static readonly Contract Empty = new([], 0);
+
+        internal Inbox Inbox { get; init; } = Inbox.Empty;
+
+        internal ImmutableHashSet<Hash256> Late { get; init; } = [];
+
+        internal (CheckpointHeader Header, ulong LastSlot)? Call { get; init; }
+
+        internal int Calls { get; init; }
+
+        internal ImmutableList<(CheckpointHeader, CheckpointHeader)> Withheld { get; init; } = [];
     }
 }

@@ -30,6 +30,7 @@ public sealed class SimulatedL1Adapter(SimulatedL1 l1, ConsensusTimetable timeta
     private readonly List<L1Update.Block> _blocks = [];
     private readonly List<L1Update> _log = [];
     private readonly Dictionary<Protocol.Primitives.Hash256, ImmutableArray<ChunkProposal>> _data = [];
+    private readonly Dictionary<Hash256, LockedBlobs> _blobs = [];
 
     // In real time everybody goes on alone: who stands still, as in a silo that is killed, must not stop L1. In a simulation the order is the scheduler's.
     private readonly TaskCreationOptions _waking = time == TimeProvider.System ? TaskCreationOptions.RunContinuationsAsynchronously : TaskCreationOptions.None;
@@ -47,6 +48,12 @@ public sealed class SimulatedL1Adapter(SimulatedL1 l1, ConsensusTimetable timeta
             }
         }
     }
+
+    /// <summary>Whether the nodes' L1 provider is down: L1 goes on, and they neither see it nor send to it.</summary>
+    public bool IsUnreachable { get; set; }
+
+    /// <summary>A planted defect: a checkpoint is packed and sent although it skips a called one.</summary>
+    public bool IgnoresCalls { get; init; }
 
     /// <summary>How often data of a checkpoint was read back.</summary>
     public int Reads { get; private set; }
@@ -76,12 +83,18 @@ public sealed class SimulatedL1Adapter(SimulatedL1 l1, ConsensusTimetable timeta
     }
 
     /// <summary>Makes the blocks that are due, and wakes who waits.</summary>
-    public void Advance()
+    public void Advance() => Change(() => l1.Advance(time.GetUtcNow()));
+
+    /// <summary>Puts other blocks at the times of the newest ones, see <see cref="SimulatedL1.Rewrite"/>.</summary>
+    /// <param name="depth">How many blocks.</param>
+    public void Rewrite(int depth) => Change(() => l1.Rewrite(depth));
+
+    private void Change(Func<ImmutableArray<L1Update>> change)
     {
         TaskCompletionSource changed;
         lock (_gate)
         {
-            ImmutableArray<L1Update> updates = l1.Advance(time.GetUtcNow());
+            ImmutableArray<L1Update> updates = change();
             if (updates.IsEmpty)
             {
                 return;
@@ -137,6 +150,11 @@ public sealed class SimulatedL1Adapter(SimulatedL1 l1, ConsensusTimetable timeta
             return Task.FromResult<PackingOutcome>(new PackingOutcome.Refused("The chunks are not those that the checkpoint names, or lack their transactions."));
         }
 
+        if (SkipsCall(publication.Header))
+        {
+            return Task.FromResult<PackingOutcome>(new PackingOutcome.Refused("Its place on L1 is reserved."));
+        }
+
         byte[] certificate = publication.Certificate?.Encode() ?? [];
         byte[][] chunks = [.. publication.Chunks.Select(chunk => chunk.Encode())];
         using RlpWriter writer = RlpWriter.Rent();
@@ -155,10 +173,26 @@ public sealed class SimulatedL1Adapter(SimulatedL1 l1, ConsensusTimetable timeta
             VersionedHashes = blobs.Length > BlobSidecar.MaxBlobs ? [.. blobs.Select(blob => Keccak256.Hash(blob.Span))] : [],
         };
         Hash256 hash = Keccak256.Hash(data);
+        lock (_gate)
+        {
+            _blobs[publication.Header.Hash] = new LockedBlobs([hash]);
+        }
+
         ulong slot = publication.Header.Slot;
         PublicationRequest request = new(
             payload, hash, (ulong)timetable.EarliestL1Send(slot).ToUnixTimeSeconds(), (ulong)timetable.AttestationDeadline(slot).ToUnixTimeSeconds());
         return Task.FromResult<PackingOutcome>(new PackingOutcome.Packed(request, [hash]));
+    }
+
+    /// <summary>The blobs in which a checkpoint was packed last.</summary>
+    /// <param name="checkpoint">Hash of its header.</param>
+    /// <returns>Null where nobody has packed it.</returns>
+    public LockedBlobs? FindBlobs(Hash256 checkpoint)
+    {
+        lock (_gate)
+        {
+            return _blobs.GetValueOrDefault(checkpoint);
+        }
     }
 
     /// <summary>Posts what <see cref="PackAsync"/> gave.</summary>
@@ -206,6 +240,7 @@ public sealed class SimulatedL1Adapter(SimulatedL1 l1, ConsensusTimetable timeta
 
         while (true)
         {
+            await UntilReachable(cancellationToken);
             Task changed;
             lock (_gate)
             {
@@ -226,7 +261,11 @@ public sealed class SimulatedL1Adapter(SimulatedL1 l1, ConsensusTimetable timeta
                 }
 
                 // Sent again at each block: one that was lost never lands otherwise, and one that is known is not taken twice.
-                l1.Send(publication, verdict?.Invoke(publication) ?? AttestationVerdict.Valid);
+                if (!SkipsCall(publication.Header))
+                {
+                    l1.Send(publication, verdict?.Invoke(publication) ?? AttestationVerdict.Valid);
+                }
+
                 changed = _changed.Task;
             }
 
@@ -240,6 +279,11 @@ public sealed class SimulatedL1Adapter(SimulatedL1 l1, ConsensusTimetable timeta
     public void PublishLocked(ImmutableArray<LockCertificate> locks, Func<LockCertificate, CheckpointPublication?> complete)
     {
         ArgumentNullException.ThrowIfNull(complete);
+        if (IsUnreachable)
+        {
+            return;
+        }
+
         lock (_gate)
         {
             if (l1.FirstBad is { } bad)
@@ -261,6 +305,7 @@ public sealed class SimulatedL1Adapter(SimulatedL1 l1, ConsensusTimetable timeta
     /// <inheritdoc/>
     public async IAsyncEnumerable<L1Update> FollowAsync(L1BlockRef? after, [EnumeratorCancellation] CancellationToken cancellationToken = default)
     {
+        await UntilReachable(cancellationToken);
         int next;
         List<L1Update> first = [];
         lock (_gate)
@@ -297,6 +342,7 @@ public sealed class SimulatedL1Adapter(SimulatedL1 l1, ConsensusTimetable timeta
 
         while (true)
         {
+            await UntilReachable(cancellationToken);
             L1Update? update = null;
             Task changed;
             lock (_gate)
@@ -328,6 +374,23 @@ public sealed class SimulatedL1Adapter(SimulatedL1 l1, ConsensusTimetable timeta
         {
             Reads++;
             return Task.FromResult<ImmutableArray<ChunkProposal>?>(_data.TryGetValue(header.Hash, out ImmutableArray<ChunkProposal> chunks) ? chunks : null);
+        }
+    }
+
+    /// <summary>Stands for <c>CallRule</c> in the product's packer and publisher. No run lasts until expiry.</summary>
+    private bool SkipsCall(CheckpointHeader header)
+    {
+        lock (_gate)
+        {
+            return !IgnoresCalls && l1.Called is { } called && called.Parent == header.Parent && called != header;
+        }
+    }
+
+    private async ValueTask UntilReachable(CancellationToken cancellationToken)
+    {
+        while (IsUnreachable)
+        {
+            await Changed.WaitAsync(cancellationToken);
         }
     }
 

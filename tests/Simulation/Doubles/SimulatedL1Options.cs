@@ -23,6 +23,15 @@ public sealed record SimulatedL1Options
     /// <summary>Probability, at each block, that blocks are taken back before it.</summary>
     public double Reorgs { get; init; }
 
+    /// <summary>
+    /// Probability that a reorganisation puts other blocks at the times of the old ones. These can include a checkpoint
+    /// whose window the old blocks had closed.
+    /// </summary>
+    public double Rewrites { get; init; }
+
+    /// <summary>Slots for which a call reserves the next place for a locked checkpoint.</summary>
+    public ulong CallWindow { get; init; } = 2;
+
     /// <summary>Most blocks that are taken back at a time, at least 1.</summary>
     public int MaxReorgDepth { get; init; } = 3;
 

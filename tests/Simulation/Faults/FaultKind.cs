@@ -38,4 +38,22 @@ public enum FaultKind
 
     /// <summary>A silo runs nothing for a while.</summary>
     PauseSilo,
+
+    /// <summary>Slashing-protection data is put back to an older copy.</summary>
+    Restore,
+
+    /// <summary>A validator leaves the set.</summary>
+    Exit,
+
+    /// <summary>A validator joins the set.</summary>
+    Join,
+
+    /// <summary>L1 includes no publication for a while.</summary>
+    FeeSpike,
+
+    /// <summary>L1 makes no blocks for a while, or the nodes cannot reach it.</summary>
+    L1Outage,
+
+    /// <summary>An outsider calls for a locked checkpoint that has missed its window.</summary>
+    Call,
 }

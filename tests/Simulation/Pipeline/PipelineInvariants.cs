@@ -1,7 +1,6 @@
 using System.Collections.Immutable;
 using Cloud.Execution.Pool;
 using Cloud.Protocol.Committees;
-using Cloud.Protocol.Locks;
 using Cloud.Protocol.Messages;
 using Cloud.Protocol.Primitives;
 using Cloud.Replica.Chain;
@@ -20,17 +19,20 @@ public sealed class PipelineInvariants
     private static readonly string Removed = new DropReason.Removed().Message;
 
     private readonly SimulatedPipeline _pipeline;
-    private readonly Dictionary<(Address, Duty), Hash256> _signed = [];
     private readonly Dictionary<Hash256, int> _accepted = [];
     private readonly Dictionary<int, Watcher> _watchers = [];
     private readonly Dictionary<ulong, Hash256> _final = [];
     private readonly HashSet<Hash256> _landed = [];
-    private readonly Dictionary<ulong, Hash256> _locked = [];
+    private readonly Dictionary<ulong, CheckpointHeader> _locked = [];
     private readonly Dictionary<int, List<ReplicaEvent>> _events = [];
-    private readonly List<(Address Validator, ulong Slot, ulong UnlockedFrom)> _entries = [];
+    private ulong? _forgottenThrough;
     private string? _broken;
 
-    internal PipelineInvariants(SimulatedPipeline pipeline) => _pipeline = pipeline;
+    internal PipelineInvariants(SimulatedPipeline pipeline)
+    {
+        _pipeline = pipeline;
+        Judge = new EvidenceJudge(pipeline.Settings.Domains);
+    }
 
     /// <summary>Transactions that a replica has accepted.</summary>
     public IReadOnlyCollection<Hash256> Accepted => _accepted.Keys;
@@ -50,51 +52,37 @@ public sealed class PipelineInvariants
     /// <summary>A validator that signs past its ledger in this scenario, so that its signatures prove nothing against the product.</summary>
     public ISet<Address> Misbehaving { get; } = new HashSet<Address>();
 
+    internal EvidenceJudge Judge { get; }
+
+    /// <summary>Whether no lock may break. A forgotten checkpoint can land until L1 has a later one for good.</summary>
+    private bool LocksHold => _pipeline.Setup.L1.Late is not null && _forgottenThrough is null;
+
     internal IReadOnlyList<ReplicaEvent> EventsOf(int silo) => _events.TryGetValue(silo, out List<ReplicaEvent>? events) ? events : [];
 
     internal void OnAccepted(int silo, Hash256 transaction) => _accepted.TryAdd(transaction, silo);
 
-    /// <summary>Rule 1: a key signs one thing at a position.</summary>
+    /// <summary>Rules 1 and 8: a key signs one thing at a position, and nothing that costs stake.</summary>
     internal void OnSigned(Address validator, Duty duty, Hash256 digest)
     {
         Signatures++;
-        if (_signed.TryGetValue((validator, duty), out Hash256 known) && known != digest)
-        {
-            Break($"1: {validator} signed two things: {duty}");
-        }
+        _broken ??= Judge.Add(validator, duty, digest);
+    }
 
-        _signed[(validator, duty)] = digest;
-        if (duty.Kind == MessageKind.SlotEntry)
+    internal void OnSent(SimulatedMessage message)
+    {
+        if (message.Argument(0) is CheckpointProposal proposal)
         {
-            ulong said = 0;
-            while (said < duty.Slot
-                && _pipeline.Settings.Domains.Digest(SignedEntry.StatementOf(duty.Slot, said)) != digest)
-            {
-                said++;
-            }
-
-            _entries.Add((validator, duty.Slot, said));
-        }
-
-        if (duty.Kind == MessageKind.SlotEntry || duty == Duty.CheckpointAttestation(duty.Slot, AttestationKind.Locked))
-        {
-            CheckEntries(validator);
+            Judge.Learn(proposal.Header);
         }
     }
 
-    /// <summary>Rule 8: no slot entry denies a lock vote of its key, by the rule of FaultJudge.sol.</summary>
-    private void CheckEntries(Address validator)
+    /// <summary>All nodes lose their data: their transactions are gone, and every key forgets its lock.</summary>
+    internal void ForgetPromises()
     {
-        foreach ((_, ulong entered, ulong unlockedFrom) in _entries.Where(entry => entry.Validator == validator))
-        {
-            for (ulong slot = unlockedFrom; slot < entered; slot++)
-            {
-                if (_signed.ContainsKey((validator, Duty.CheckpointAttestation(slot, AttestationKind.Locked))))
-                {
-                    Break($"8: {validator} denies its lock vote of slot {slot} in its entry of slot {entered}");
-                }
-            }
-        }
+        Check();
+        _accepted.Clear();
+        _locked.Clear();
+        _forgottenThrough = _pipeline.Timetable.FirstUnsignedSlotAt(_pipeline.Now);
     }
 
     /// <summary>Rule 2: no checkpoint on L1 without a quorum.</summary>
@@ -175,6 +163,7 @@ public sealed class PipelineInvariants
     internal void CheckNow()
     {
         Check();
+        _broken ??= Judge.CheckAgainst(_pipeline.Chain, locksBind: _pipeline.Setup.L1.Late is not null);
         CheckL1();
         foreach (Watcher watcher in _watchers.Values)
         {
@@ -253,18 +242,28 @@ public sealed class PipelineInvariants
                 }
 
                 _final[moved.To.Number] = moved.To.Hash;
+                if (_forgottenThrough is { } forgotten && _pipeline.Chain.FinalSlot >= forgotten)
+                {
+                    _forgottenThrough = null;
+                }
+
                 break;
             case ReplicaEvent.CheckpointLocked { Certificate.Checkpoint: var locked }:
                 // Rule 8: a slot has one lock, and L1 has nothing else of the slot.
-                if (_locked.TryGetValue(locked.Slot, out Hash256 other) && other != locked.Hash)
+                if (_locked.TryGetValue(locked.Slot, out CheckpointHeader? other) && other != locked)
                 {
-                    Break($"8: slot {locked.Slot} is locked twice: {other} and {locked.Hash} in silo {watcher.Silo}");
+                    Break($"8: slot {locked.Slot} is locked twice: {other.Hash} and {locked.Hash} in silo {watcher.Silo}");
                 }
 
-                _locked[locked.Slot] = locked.Hash;
+                if (_forgottenThrough is null)
+                {
+                    _locked[locked.Slot] = locked;
+                }
+
                 break;
-            case ReplicaEvent.CheckpointLanded { Skipped: null, Header: var landed } when _locked.TryGetValue(landed.Slot, out Hash256 held) && held != landed.Hash:
-                Break($"8: L1 has {landed.Hash} of slot {landed.Slot}, where {held} is locked");
+            case ReplicaEvent.CheckpointLanded { Skipped: null, Header: var landed }
+                when _locked.TryGetValue(landed.Slot, out CheckpointHeader? held) && held != landed:
+                Break($"8: L1 has {landed.Hash} of slot {landed.Slot}, where {held.Hash} is locked");
                 break;
             case ReplicaEvent.ChunkExecuted executed:
                 Executed++;
@@ -307,7 +306,8 @@ public sealed class PipelineInvariants
     /// <summary>Rule 4: a status goes back only with a reason.</summary>
     private void Take(Watcher watcher, StatusChange change)
     {
-        if (change.Broken is { } reason && watcher.Locked.Remove(change.Transaction) && _pipeline.Setup.L1.Late is not null)
+        if (change.Broken is { } reason && watcher.Locked.Remove(change.Transaction) && LocksHold
+            && !_locked.Values.Any(LacksDeposits))
         {
             Break($"8: in silo {watcher.Silo} transaction {change.Transaction} was locked, and is given up: {reason}");
         }
@@ -386,14 +386,17 @@ public sealed class PipelineInvariants
         }
 
         // Rule 8: L1 passes nothing by that a quorum has locked.
-        foreach ((ulong slot, Hash256 locked) in _locked)
+        foreach ((ulong slot, CheckpointHeader locked) in _locked)
         {
-            if (slot < newest && !landed.Contains(locked) && _pipeline.Setup.L1.Late is not null)
+            if (slot < newest && !landed.Contains(locked.Hash) && LocksHold && !LacksDeposits(locked))
             {
                 Break($"8: the checkpoint of slot {slot} was locked, and L1 has gone on without it to slot {newest}");
             }
         }
     }
+
+    /// <summary>Whether L1 has taken back deposits of a checkpoint, which overrides its lock.</summary>
+    private bool LacksDeposits(CheckpointHeader locked) => _pipeline.Chain.Inbox.CountAt(locked.InHash) is null;
 
     private static void Lose(Watcher watcher, ReplicaEvent.Pruned pruned)
     {

@@ -12,7 +12,7 @@ namespace Cloud.Simulation.Pipeline;
 /// <summary>What a simulated cluster consists of.</summary>
 public sealed record PipelineSetup
 {
-    /// <summary>How many validators; all are in every committee. Each silo has all keys, and the validators' grains are spread over the silos.</summary>
+    /// <summary>How many validators at genesis, and most members of a committee. Each silo has all keys, and the validators' grains are spread over the silos.</summary>
     public int Validators { get; init; } = 4;
 
     /// <summary>Validators that sign whatever harms, beside what their grains do.</summary>
@@ -74,6 +74,15 @@ public sealed record PipelineSetup
     /// <summary>Faults of the runtime: messages, silos, storage, clocks.</summary>
     public SimulationFaults Faults { get; init; } = SimulationFaults.None;
 
+    /// <summary>
+    /// Whether a seed's contract has version 3, with lock votes that name blobs and with calls. Otherwise it has
+    /// version 2, or version 1 if L1 takes nothing late.
+    /// </summary>
+    public Func<ulong, bool> HasVersion3 { get; init; } = static _ => false;
+
+    /// <summary>Faults of the operators and of L1 that last for slots.</summary>
+    public MishapRates Mishaps { get; init; } = MishapRates.None;
+
     /// <summary>How L1 behaves; its seed is set by the run.</summary>
     public SimulatedL1Options L1 { get; init; } = new();
 
@@ -133,6 +142,7 @@ public sealed record PipelineSetup
             AttestsFlashblocks = true,
             ResendTransactionsAfter = TimeSpan.FromSeconds(4),
         },
+        EpochSlots = 8,
         IsolatesArguments = false,
         MaxTime = TimeSpan.FromDays(1),
     };
@@ -178,6 +188,18 @@ public sealed record PipelineSetup
             MaxStorageDelay = TimeSpan.FromSeconds(1),
             MaxClockSkew = TimeSpan.FromMilliseconds(200),
         },
-        L1 = new SimulatedL1Options { MissedBlocks = 0.05, Lost = 0.05, Delayed = 0.1, Refused = 0.05, Reorgs = 0.03 },
+
+        // A change of the set takes two epochs. Runs with long epochs end before that, and are spared the extra key.
+        Mishaps = EpochSlots > 8 ? MishapRates.All with { Exit = 0, Join = 0 } : MishapRates.All,
+        HasVersion3 = static seed => seed % 2 == 1,
+        L1 = new SimulatedL1Options
+        {
+            MissedBlocks = 0.05,
+            Lost = 0.05,
+            Delayed = 0.1,
+            Refused = 0.05,
+            Reorgs = 0.03,
+            Rewrites = 0.5,
+        },
     };
 }

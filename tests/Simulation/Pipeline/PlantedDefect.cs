@@ -14,4 +14,10 @@ public enum PlantedDefect
 
     /// <summary>What a reorganisation takes out of the chain does not come back into the pool.</summary>
     ReorgLosesTransactions,
+
+    /// <summary>A restored key takes its old slashing-protection data for complete, and signs on at once.</summary>
+    RestoreSignsOn,
+
+    /// <summary>Proposers publish a checkpoint in the place of one that was called for.</summary>
+    IgnoresCalls,
 }

@@ -53,6 +53,7 @@ public sealed class SimulatedPipeline
     private SimulatedL1Adapter? _l1;
     private bool _isSettling;
     private bool _isWatching;
+    private int _machine;
 
     internal SimulatedPipeline(ulong seed, PipelineSetup setup)
     {
@@ -78,9 +79,19 @@ public sealed class SimulatedPipeline
             Accounts = [.. Enumerable.Range(0, setup.Users).Select(user => new GenesisAccount(AddressOf(KeyOf(user)), UInt256.Parse("1000000000000000000000")))],
         };
         Genesis = setup.SlotTransactions is { } most ? Genesis with { SlotLimits = Genesis.SlotLimits with { Transactions = (ulong)most } } : Genesis;
-        Settings = new RollupSettings(Genesis.Context, Protocol.Time.Timetable.Create(timing, setup.Budgets).OrThrow(), Genesis.Committee, scheme: SimulatedSignatures.Instance, batches: setup.Batches);
+        Settings = new RollupSettings(Genesis.Context, Protocol.Time.Timetable.Create(timing, setup.Budgets).OrThrow(), Genesis.Committee, scheme: SimulatedSignatures.Instance, batches: setup.Batches)
+        {
+            LocksNameBlobs = setup.HasVersion3(seed),
+        };
         Invariants = new PipelineInvariants(this);
-        Keys = new SimulatedKeys(Validators, Delay, (validator, duty, digest) =>
+        Registry = new SimulatedRegistry(Genesis.Committee, Validators, Genesis.Randao);
+        Restores = new Restores(this);
+        Mishaps = new Mishaps(this);
+
+        // One key more can join.
+        ImmutableArray<Address> keys =
+            setup.Mishaps.Join > 0 ? Validators.Add(NumberedAddress(setup.Validators + 1)) : Validators;
+        Keys = new SimulatedKeys(keys, Delay, (validator, duty, digest) =>
         {
             if (setup.KeepsLog)
             {
@@ -111,6 +122,9 @@ public sealed class SimulatedPipeline
 
     /// <summary>L1.</summary>
     public SimulatedL1Adapter L1 => _l1 ?? throw new InvalidOperationException("The simulation has not begun.");
+
+    /// <summary>L1's chain and contract, for what outsiders do to them.</summary>
+    public SimulatedL1 Chain => _chain ?? throw new InvalidOperationException("The simulation has not begun.");
 
     /// <summary>The rollup's grains, as a client sees them.</summary>
     public RollupGrains Grains => field ??= new RollupGrains(Context.Client, Genesis.Rollup);
@@ -180,16 +194,18 @@ public sealed class SimulatedPipeline
 
     internal SimulatedKeys Keys { get; }
 
+    internal SimulatedRegistry Registry { get; }
+
+    internal Restores Restores { get; }
+
+    internal Mishaps Mishaps { get; }
+
     internal IReadOnlyDictionary<int, ReplicaNode> Replicas => _replicas;
 
     /// <summary>The committee of a slot.</summary>
     /// <param name="slot">The slot.</param>
     /// <returns>The committee.</returns>
-    public Committee CommitteeOf(ulong slot)
-    {
-        ulong epoch = Genesis.Committee.EpochOf(slot);
-        return ((CommitteeResult.Formed)Committee.Draw(epoch, Validators.AsSpan(), Genesis.Committee.CommitteeSize, CommitteeRules.Seed(epoch, Genesis.Randao))).Committee;
-    }
+    public Committee CommitteeOf(ulong slot) => Registry.CommitteeOf(Genesis.Committee.EpochOf(slot));
 
     /// <summary>The proposer of a slot.</summary>
     /// <param name="slot">The slot.</param>
@@ -301,6 +317,7 @@ public sealed class SimulatedPipeline
         }
 
         ulong nonce = _nonces.GetValueOrDefault(user);
+        int machine = _machine;
         Task<SubmitOutcome> submission = replica.SubmitAsync(make(nonce).Memory, anchor);
 
         // A silo that dies does not answer any more.
@@ -309,7 +326,8 @@ public sealed class SimulatedPipeline
             await Context.Delay(TimeSpan.FromMilliseconds(50));
         }
 
-        if (!submission.IsCompletedSuccessfully || submission.Result is not SubmitOutcome.Accepted accepted)
+        if (machine != _machine
+            || !submission.IsCompletedSuccessfully || submission.Result is not SubmitOutcome.Accepted accepted)
         {
             return null;
         }
@@ -339,7 +357,11 @@ public sealed class SimulatedPipeline
     }
 
     /// <summary>L1 takes and mines everything from now on.</summary>
-    public void EndL1Faults() => _chain?.EndFaults();
+    public void EndL1Faults()
+    {
+        Chain.EndFaults();
+        L1.IsUnreachable = false;
+    }
 
     /// <summary>Ends all faults, also those of L1, starts what is down, and waits until the cluster works again; then looks at what was promised.</summary>
     /// <param name="slots">How many slots that may take.</param>
@@ -362,7 +384,7 @@ public sealed class SimulatedPipeline
             }
         }
 
-        ulong from = Timetable.BuildingSlotAt(Now) ?? 0;
+        ulong from = Math.Max(Timetable.BuildingSlotAt(Now) ?? 0, Mishaps.FeltUntil);
         await UntilSlot(from + 2);
         ulong before = Replica(0).View.Tips.Checkpointed.Number;
         await Until(
@@ -387,6 +409,18 @@ public sealed class SimulatedPipeline
     {
         _disks.Remove(silo);
         Invariants.Unwatch(silo);
+    }
+
+    /// <summary>Takes every disk and all grain storage from silos that were killed. Only L1 is left.</summary>
+    internal void LoseMachines()
+    {
+        _machine++;
+        Invariants.ForgetPromises();
+        Context.Records.Clear();
+        for (int silo = 0; silo < Setup.Silos; silo++)
+        {
+            LoseDisk(silo);
+        }
     }
 
     /// <summary>Starts a silo that was killed, on its disk.</summary>
@@ -438,9 +472,10 @@ public sealed class SimulatedPipeline
         }
 
         PipelineOptions options = Setup.OptionsOf?.Invoke(number) ?? Setup.Options;
+        options = options with { SignFrom = Math.Max(options.SignFrom, Restores.SignFrom) };
         silo.AddPipeline(
             Settings,
-            new FixedCommittees(Genesis.Committee, Genesis.Validators, Genesis.Randao),
+            Registry,
             Keys,
             (services, _) => OpenReplica(number, services),
             OpenL1,
@@ -471,10 +506,16 @@ public sealed class SimulatedPipeline
 
         _isWatching = true;
         context.Invariant("pipeline", Invariants.Check);
+        context.Observe(Invariants.OnSent);
         foreach (Address traitor in Validators.Skip((int)(Seed % (ulong)Setup.Validators)).Concat(Validators).Take(Setup.Traitors))
         {
             Invariants.Misbehaving.Add(traitor);
             _ = context.Start($"traitor {traitor}", () => new Traitor(this, traitor).RunAsync(() => _isSettling));
+        }
+
+        if (Setup.Mishaps != MishapRates.None)
+        {
+            _ = context.Start("mishaps", () => Mishaps.RunAsync(() => _isSettling));
         }
 
         _ = context.Start("L1", async () =>
@@ -490,7 +531,10 @@ public sealed class SimulatedPipeline
     {
         _context ??= services.GetRequiredService<SimulationContext>();
         _chain ??= new SimulatedL1(Timetable, Hash256.Zero, Setup.L1 with { Seed = (int)(Seed & 0x7fffffff) });
-        return _l1 ??= new SimulatedL1Adapter(_chain, Timetable, _context.Time, Invariants.OnPublished);
+        return _l1 ??= new SimulatedL1Adapter(_chain, Timetable, _context.Time, Invariants.OnPublished)
+        {
+            IgnoresCalls = Setup.Defect == PlantedDefect.IgnoresCalls,
+        };
     }
 
     private async Task<ReplicaNode> OpenReplica(int silo, IServiceProvider services)

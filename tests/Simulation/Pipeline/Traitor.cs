@@ -3,6 +3,7 @@ using Cloud.Grains.Interfaces.Chunks;
 using Cloud.Grains.Interfaces.Feed;
 using Cloud.Grains.Interfaces.Slots;
 using Cloud.Protocol.Checkpoints;
+using Cloud.Protocol.Locks;
 using Cloud.Protocol.Messages;
 using Cloud.Protocol.Primitives;
 using Cloud.Replica.Chains;
@@ -120,6 +121,12 @@ internal sealed class Traitor(SimulatedPipeline pipeline, Address self)
             }
         }
 
+        if (pipeline.Settings.LocksNameBlobs)
+        {
+            // It names the blobs that the honest members name, or it could complete no lock.
+            votes = [.. votes.Select(WithData)];
+        }
+
         // One kind at a time, as the tally answers for the first.
         foreach (CheckpointAttestation vote in votes)
         {
@@ -132,6 +139,17 @@ internal sealed class Traitor(SimulatedPipeline pipeline, Address self)
         }
 
         Post(view, forged);
+    }
+
+    private CheckpointAttestation WithData(CheckpointAttestation vote)
+    {
+        if (vote.Attestation != AttestationKind.Locked || pipeline.L1.FindBlobs(vote.CheckpointHash) is not { } blobs)
+        {
+            return vote;
+        }
+
+        Hash256 digest = blobs.MessageOf(vote.Context, vote.Slot, vote.CheckpointHash).Digest;
+        return vote with { Data = new DataVote(blobs, SimulatedSignatures.Sign(self, digest)) };
     }
 
     private async Task Attest(ChunkNotice notice)

@@ -12,6 +12,9 @@ internal sealed class SimulatedNetwork(Cluster cluster, SeededRandom latency, Si
     /// <summary>Which requests are lost, beside those that faults choose.</summary>
     public Func<SimulatedMessage, bool>? Lose { get; set; }
 
+    /// <summary>Sees every request and event, also a lost one.</summary>
+    public Action<SimulatedMessage>? Observe { get; set; }
+
     private SimulationFaults Rates => cluster.Faults.Rates;
 
     /// <summary>How long a message takes without a fault, in ticks.</summary>
@@ -20,6 +23,7 @@ internal sealed class SimulatedNetwork(Cluster cluster, SeededRandom latency, Si
     public void Send(Message message)
     {
         record.Add(RecordKind.Request, message.Label, "sent ", message);
+        Observe?.Invoke(new SimulatedMessage(message, cluster));
         if (Lose?.Invoke(new SimulatedMessage(message, cluster)) == true)
         {
             return;

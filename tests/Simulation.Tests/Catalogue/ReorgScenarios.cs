@@ -1,0 +1,207 @@
+using System.Collections.Immutable;
+using Cloud.Grains.Interfaces.Slots;
+using Cloud.Grains.Interfaces.Validators;
+using Cloud.Protocol.Locks;
+using Cloud.Protocol.Messages;
+using Cloud.Protocol.Primitives;
+using Cloud.Replica.Chain;
+using Cloud.Replica.Events;
+using Cloud.Replica.Statuses;
+using Cloud.Simulation.Doubles;
+using Cloud.Simulation.Pipeline;
+using Cloud.Simulation.Tests.Support;
+
+namespace Cloud.Simulation.Tests.Catalogue;
+
+/// <summary>A reorganisation of L1 costs no stake, and does not stop the chain for good.</summary>
+[Trait("Category", "Simulation")]
+public sealed class ReorgScenarios
+{
+    // Twelve L1 blocks, which are three slots, can be reorganised.
+    private static readonly PipelineSetup Setup = new PipelineSetup
+    {
+        InclusionWindow = 2,
+        L1 = new SimulatedL1Options { FinalityDepth = 12 },
+    }.On(SimulatedTransport.Local);
+
+    [Fact]
+    public void An_entry_leaves_out_an_attestation_only_once_the_close_of_its_window_is_settled() => PipelineTest.Run(
+        async pipeline =>
+        {
+            pipeline.Lose = static message => message.Method == nameof(ISlotGrain.Attest)
+                && message.Argument(0) is ImmutableArray<CheckpointAttestation> and [{ Slot: 3 }, ..];
+            pipeline.RefuseToSign = static (_, duty) => duty is { Kind: MessageKind.CheckpointProposal, Slot: > 3 };
+            IValidatorGrain member = pipeline.Grains.Validator(pipeline.Validators[0]);
+
+            await pipeline.UntilSlot(7);
+            Assert.True(pipeline.L1.Blocks[^1].Timestamp >= pipeline.Timetable.InclusionEnd(3));
+            Assert.Equal(4UL, (await member.Enter(6)).UnlockedFrom);
+
+            await pipeline.UntilSlot(10);
+            Assert.Equal(3UL, (await member.Enter(9)).UnlockedFrom);
+        },
+        Setup);
+
+    [Fact]
+    public void Restored_keys_do_not_skip_a_forgotten_lock_that_a_reorganisation_brings_into_its_window() =>
+        PipelineTest.Run(RestoreAndReorganiseAsync, Setup);
+
+    [Fact]
+    public void The_judge_finds_the_broken_lock_of_keys_that_sign_on_after_a_restore() => Assert.Contains(
+        "skips its lock of slot 3",
+        PipelineSimulation.Run(1, Setup with { Defect = PlantedDefect.RestoreSignsOn }, RestoreAndReorganiseAsync)
+            .Describe(),
+        StringComparison.Ordinal);
+
+    [Fact]
+    public void A_key_does_not_vote_to_lock_a_checkpoint_that_skips_its_lock() => PipelineTest.Run(
+        async pipeline =>
+        {
+            CheckpointHeader locked = await LockWithoutL1Async(pipeline, 3);
+            CheckpointProposal proposal = (await pipeline.Grains.Slot(3).View())!.Proposal!;
+            CheckpointHeader sibling = new(
+                4, locked.Parent, locked.FirstBlock, locked.Chunks, locked.ChunksHash, locked.BlockHash,
+                locked.StateRoot, locked.InHash, locked.OutHash, locked.Timestamp, locked.FeeRecipient, locked.GasUsed);
+
+            AttestReply<CheckpointAttestation> reply = await pipeline.Grains.Validator(pipeline.Validators[0])
+                .Lock(new CheckpointProposal(proposal.Context, sibling, proposal.Signature, null));
+
+            Assert.Equal((nameof(LockRefusal.PassesOpenSlot), true), (reply.Reason, reply.MayRetry));
+            await pipeline.SettleAsync();
+        },
+        Setup);
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void A_lock_is_void_once_another_deposit_has_settled_in_the_place_of_its_own(bool restarts) =>
+        PipelineTest.Run(
+            async pipeline =>
+            {
+                CheckpointHeader locked = await LoseLockedDepositAsync(pipeline);
+                pipeline.Chain.Deposit(SimulatedPipeline.AddressOf(1), 2);
+                await pipeline.Delay(pipeline.Setup.L1Slot * 11);
+                Assert.Empty(Broken(pipeline));
+                await RestartAsync();
+
+                await pipeline.Until(() => Broken(pipeline).Any(), TimeSpan.FromMinutes(2), "a broken promise");
+                await RestartAsync();
+                await pipeline.SettleAsync();
+
+                Assert.All(Broken(pipeline), static reason => Assert.IsType<BreakReason.DepositsReorged>(reason));
+                Assert.DoesNotContain(pipeline.Landed(), landed => landed.Header == locked);
+                Assert.Equal(pipeline.Chain.Inbox.InHash, pipeline.Landed().Last().Header.InHash);
+                Assert.Empty(await pipeline.Grains.Slasher().Faults());
+
+                async Task RestartAsync()
+                {
+                    if (restarts)
+                    {
+                        pipeline.Kill(0);
+                        await pipeline.Restart(0);
+                    }
+                }
+            },
+            Setup);
+
+    [Fact]
+    public void A_lock_holds_while_its_deposit_can_be_mined_again() => PipelineTest.Run(
+        async pipeline =>
+        {
+            CheckpointHeader locked = await LoseLockedDepositAsync(pipeline);
+            await pipeline.UntilSlot(locked.Slot + 10);
+            Assert.Equal(locked.Parent, pipeline.Chain.Tip?.PayloadHash);
+
+            pipeline.Chain.Deposit(SimulatedPipeline.AddressOf(1), 1);
+            await pipeline.SettleAsync();
+
+            Assert.Contains(pipeline.Landed(), landed => landed.Header == locked);
+            Assert.Empty(Broken(pipeline));
+        },
+        Setup);
+
+    [Fact]
+    public void A_lock_is_void_once_a_checkpoint_that_it_skips_has_settled() => PipelineTest.Run(
+        async pipeline =>
+        {
+            // The late publication of slot 3 waits in L1's pool, while restored keys lock another child of slot 2.
+            CheckpointHeader forgotten = await LockWithoutL1Async(pipeline, 3);
+            await pipeline.UntilSlot(7);
+            await pipeline.Restores.MoveAsync();
+            await pipeline.Until(
+                () => pipeline.Replica(0).View.Locks.Any(static held => held.Checkpoint.Slot > 7),
+                TimeSpan.FromMinutes(3));
+
+            await pipeline.SettleAsync();
+            await pipeline.Until(() => pipeline.Chain.Tip?.Slot > forgotten.Slot, TimeSpan.FromMinutes(2));
+            Assert.Contains(pipeline.Landed(), landed => landed.Header == forgotten);
+        },
+        Setup);
+
+    [Theory]
+    [InlineData(PlantedDefect.None, false)]
+    [InlineData(PlantedDefect.IgnoresCalls, true)]
+    public void Restored_keys_pay_for_a_called_checkpoint_only_if_they_publish_past_it(PlantedDefect defect, bool pays)
+    {
+        PipelineSetup setup = Setup with { Defect = defect, HasVersion3 = static _ => true };
+        SimulationOutcome outcome = PipelineSimulation.Run(1, setup, static async pipeline =>
+        {
+            CheckpointHeader called = await LockWithoutL1Async(pipeline, 3);
+            await pipeline.Restores.MoveAsync();
+            await pipeline.UntilSlot(6, pipeline.Setup.Slot / 2);
+            pipeline.Chain.IsCongested = false;
+            pipeline.Chain.Call(called);
+            await pipeline.UntilSlot(15);
+            Assert.Equal(1, pipeline.Chain.Calls);
+        });
+
+        Assert.True(outcome.HasPassed != pays, outcome.Describe());
+        Assert.Equal(pays, outcome.Describe().Contains("withholds the called slot 3", StringComparison.Ordinal));
+    }
+
+    /// <summary>Why transactions have left the chain.</summary>
+    private static IEnumerable<BreakReason> Broken(SimulatedPipeline pipeline) => pipeline.Events(0)
+        .OfType<ReplicaEvent.StatusChanged>()
+        .Where(static changed => changed.Change.Status is TransactionStatus.Pending or TransactionStatus.Dropped)
+        .Select(static changed => changed.Change.Broken)
+        .OfType<BreakReason>();
+
+    /// <summary>Lets a slot be locked, and keeps it and all later ones from L1.</summary>
+    private static async Task<CheckpointHeader> LockWithoutL1Async(SimulatedPipeline pipeline, ulong slot)
+    {
+        await pipeline.Until(() => pipeline.Chain.Tip?.Slot == slot - 1);
+        pipeline.Chain.IsCongested = true;
+        await pipeline.Until(() => pipeline.Replica(0).View.Locks.Any(held => held.Checkpoint.Slot == slot));
+        return pipeline.Replica(0).View.Locks.Single().Checkpoint;
+    }
+
+    private static async Task RestoreAndReorganiseAsync(SimulatedPipeline pipeline)
+    {
+        CheckpointHeader forgotten = await LockWithoutL1Async(pipeline, 3);
+        await pipeline.Delay(TimeSpan.FromSeconds(1));
+        await pipeline.Restores.MoveAsync();
+
+        // By now L1 has closed the windows of all slots that the keys may have signed, but none of that is settled.
+        await pipeline.UntilSlot(8, pipeline.Setup.Slot / 4);
+        pipeline.Chain.IsCongested = false;
+        pipeline.L1.Rewrite(depth: 11);
+        Assert.Contains(forgotten, pipeline.Chain.PostedInTime);
+        pipeline.Invariants.CheckNow();
+        await pipeline.Until(() => pipeline.Chain.Tip?.Slot > 8, what: "a checkpoint after the restore");
+    }
+
+    /// <summary>Slot 3 is locked with a deposit of 1 wei, and L1 takes that deposit back.</summary>
+    private static async Task<CheckpointHeader> LoseLockedDepositAsync(SimulatedPipeline pipeline)
+    {
+        pipeline.Load(4);
+        await pipeline.UntilSlot(2);
+        pipeline.Chain.Deposit(SimulatedPipeline.AddressOf(1), 1);
+        CheckpointHeader locked = await LockWithoutL1Async(pipeline, 3);
+        Assert.NotEqual(Hash256.Zero, locked.InHash);
+
+        pipeline.Chain.IsCongested = false;
+        pipeline.L1.Rewrite(depth: 10);
+        Assert.Equal(0UL, pipeline.Chain.Inbox.Count);
+        return locked;
+    }
+}

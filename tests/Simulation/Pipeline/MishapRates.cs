@@ -1,0 +1,37 @@
+namespace Cloud.Simulation.Pipeline;
+
+/// <summary>How likely the faults are that last for slots. Each is a probability for one slot, from 0 to 1.</summary>
+public sealed record MishapRates
+{
+    /// <summary>No such faults.</summary>
+    public static MishapRates None { get; } = new();
+
+    /// <summary>Every kind, about once in a run of 50 slots, so that they meet and the chain still moves.</summary>
+    public static MishapRates All { get; } = new()
+    {
+        Restore = 0.025,
+        Exit = 0.04,
+        Join = 0.03,
+        FeeSpike = 0.015,
+        L1Outage = 0.015,
+        Call = 0.5,
+    };
+
+    /// <summary>One key, all keys, or all keys with every disk are restored.</summary>
+    public double Restore { get; init; }
+
+    /// <summary>A validator exits, unless the set is down to half of a committee.</summary>
+    public double Exit { get; init; }
+
+    /// <summary>A validator joins: one that has exited, or one more than a committee has.</summary>
+    public double Join { get; init; }
+
+    /// <summary>No publication lands for 1 to 12 slots.</summary>
+    public double FeeSpike { get; init; }
+
+    /// <summary>For 1 to 12 slots L1 makes no blocks, or the nodes cannot reach it.</summary>
+    public double L1Outage { get; init; }
+
+    /// <summary>While a locked checkpoint is missing from L1: an outsider calls for it.</summary>
+    public double Call { get; init; }
+}

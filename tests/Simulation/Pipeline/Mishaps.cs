@@ -1,0 +1,157 @@
+using System.Collections.Immutable;
+using Cloud.Protocol.Locks;
+using Cloud.Protocol.Primitives;
+using Cloud.Settlement.Publishing;
+using Cloud.Simulation.Faults;
+using Cloud.Simulation.Scheduling;
+
+namespace Cloud.Simulation.Pipeline;
+
+/// <summary>What operators, outsiders and L1 do to a rollup over slots, as the seed says.</summary>
+internal sealed class Mishaps(SimulatedPipeline pipeline)
+{
+    private const int LongestSlots = 12;
+
+    // A restored key sits out, and then waits until L1 has settled the windows of those slots.
+    private const ulong RestoreSlots = 6;
+
+    private readonly Random _random = new(unchecked((int)SeededRandom.SeedOf(pipeline.Seed, "mishaps")));
+    private (int Keys, int All, int Machines) _restores;
+    private (int Exits, int Joins, int Spikes, int Outages) _count;
+    private (LockCertificate Lock, CheckpointPublication Data)? _called;
+    private ulong _slot;
+    private ulong _spikeEnds;
+    private ulong _outageEnds;
+
+    /// <summary>The slot until which the chain may wait because of a restore.</summary>
+    internal ulong FeltUntil { get; private set; }
+
+    private MishapRates Rates => pipeline.Setup.Mishaps;
+
+    /// <summary>What has happened in the run.</summary>
+    internal (string Name, long Count)[] Count() =>
+    [
+        ("restores of one key", _restores.Keys),
+        ("of all keys", _restores.All),
+        ("of all keys and disks", _restores.Machines),
+        ("exits", _count.Exits),
+        ("joins", _count.Joins),
+        ("slots of a smaller committee", SmallSlots()),
+        ("fee spikes", _count.Spikes),
+        ("L1 outages", _count.Outages),
+        ("calls", pipeline.Chain.Calls),
+        ("signatures", pipeline.Invariants.Signatures),
+        ("judged pairs", pipeline.Invariants.Judge.Pairs),
+        ("signatures of unknown checkpoints", pipeline.Invariants.Judge.Unknown),
+    ];
+
+    internal async Task RunAsync(Func<bool> hasEnded)
+    {
+        for (; !hasEnded(); _slot++)
+        {
+            await pipeline.UntilSlot(_slot, pipeline.Setup.Slot * _random.NextDouble());
+            ChangeSet();
+            DisturbL1();
+            Call();
+            if (Occurs(FaultKind.Restore, Rates.Restore))
+            {
+                await RestoreAsync();
+            }
+
+            pipeline.Restores.Backup();
+        }
+
+        // The nodes may have lost a called checkpoint, and would wait for it until it expires.
+        while (_called is var (held, data))
+        {
+            if (pipeline.Chain.Called == held.Checkpoint)
+            {
+                pipeline.L1.PublishLocked([held], _ => data);
+            }
+
+            await pipeline.L1.Changed;
+        }
+    }
+
+    private bool Occurs(FaultKind kind, double rate) => pipeline.Context.Occurs(kind, rate, "the rollup");
+
+    private T OneOf<T>(ImmutableArray<T> all) => all[_random.Next(all.Length)];
+
+    private int SmallSlots() => Enumerable.Range(0, (int)_slot)
+        .Count(slot => pipeline.CommitteeOf((ulong)slot).Size < pipeline.Setup.Validators);
+
+    private void ChangeSet()
+    {
+        ImmutableArray<Address> set = pipeline.Registry.Set;
+        ImmutableArray<Address> outside = pipeline.Keys.Validators.RemoveRange(set);
+        if (pipeline.Registry.HasSpare && Occurs(FaultKind.Exit, Rates.Exit))
+        {
+            _count.Exits++;
+            pipeline.Registry.Change(_slot, set.Remove(OneOf(set)));
+        }
+        else if (!outside.IsEmpty && Occurs(FaultKind.Join, Rates.Join))
+        {
+            _count.Joins++;
+            pipeline.Registry.Change(_slot, set.Add(OneOf(outside)));
+        }
+    }
+
+    private void DisturbL1()
+    {
+        if (_slot >= _spikeEnds && (pipeline.Chain.IsCongested = Occurs(FaultKind.FeeSpike, Rates.FeeSpike)))
+        {
+            _count.Spikes++;
+            _spikeEnds = _slot + (ulong)_random.Next(1, LongestSlots + 1);
+        }
+
+        if (_slot < _outageEnds)
+        {
+            return;
+        }
+
+        (pipeline.Chain.IsHalted, pipeline.L1.IsUnreachable) = (false, false);
+        if (Occurs(FaultKind.L1Outage, Rates.L1Outage))
+        {
+            _count.Outages++;
+            _outageEnds = _slot + (ulong)_random.Next(1, LongestSlots + 1);
+            pipeline.Chain.IsHalted = _random.Next(2) == 0;
+            pipeline.L1.IsUnreachable = !pipeline.Chain.IsHalted;
+        }
+    }
+
+    /// <summary>The outsider has lock and data from a gateway, and publishes them only when the faults end.</summary>
+    private void Call()
+    {
+        if (pipeline.Settings.LocksNameBlobs && pipeline.Chain.Called is null
+            && pipeline.Replica(0).View.Locks is [LockCertificate held, ..]
+            && pipeline.Now >= pipeline.Timetable.InclusionEnd(held.Checkpoint.Slot)
+            && pipeline.Replica(0).View.FindChunks(held.Checkpoint) is { } chunks
+            && Occurs(FaultKind.Call, Rates.Call))
+        {
+            chunks = [.. chunks.Select(pipeline.Replica(0).View.Complete)];
+            _called = (held, new CheckpointPublication(held.Checkpoint, null, chunks, default, default));
+            pipeline.Chain.Call(held.Checkpoint);
+        }
+    }
+
+    private async Task RestoreAsync()
+    {
+        FeltUntil = _slot + RestoreSlots;
+        int backup = _random.Next(pipeline.Restores.Backups);
+        switch (_random.Next(3))
+        {
+            case 0:
+                _restores.Keys++;
+                pipeline.Restores.RestoreKey(OneOf(pipeline.Keys.Validators), backup);
+                break;
+            case 1:
+                _restores.All++;
+                await pipeline.Restores.RestoreAllAsync(backup);
+                break;
+            default:
+                _restores.Machines++;
+                await pipeline.Restores.MoveAsync();
+                break;
+        }
+    }
+}
