@@ -22,7 +22,8 @@ public sealed partial class ChainTips
             HashSet<Hash256>? found = null;
             foreach (CheckpointHeader header in _locks.Values.Select(static held => held.Checkpoint))
             {
-                bool skipsSettled = !(header.Slot <= _rootSlot)
+                // A start without a slot is genesis, or stored blocks whose checkpoint is not known.
+                bool skipsSettled = header.Slot > _rootSlot
                     && header.FirstBlock <= _root.Block.Number + 1
                     && header.Parent != _settled.CheckpointHash;
                 if (skipsSettled || _displaced.Contains(header.Slot) || found?.Contains(header.Parent) == true)
