@@ -8,7 +8,10 @@ using Microsoft.Extensions.Logging;
 
 namespace Cloud.Consensus.Proposing;
 
-/// <summary>Finds the block that a slot is built on: the one that the slot before ends with, for as long as it can still be on its way.</summary>
+/// <summary>
+/// Finds the block that a slot is built on: the one that the slot before ends with, for as long as it can still be on
+/// its way.
+/// </summary>
 internal sealed partial class ParentSearch(
     ulong slot, RollupSettings rollup, LocalReplica replica, TimeProvider time, ILogger logger)
 {
