@@ -11,7 +11,9 @@ using Cloud.Protocol.Time;
 
 namespace Cloud.Consensus.Attesting;
 
-/// <summary>What chunks and checkpoints stand on, for the members in this silo that may be locked on something else.</summary>
+/// <summary>
+/// What chunks and checkpoints stand on, for the members in this silo that may be locked on something else.
+/// </summary>
 internal sealed class LockGrounds(
     CertificateBook certificates,
     LockVoter locks,
@@ -48,7 +50,11 @@ internal sealed class LockGrounds(
         open = ground.NewestVoid is { } newest && newest >= open.Slot ? new LockRank(newest, 1) : open;
         ground = ground with
         {
-            Below = [.. ground.Below.Select(step => StepOf(step.Point, step.IsCertified || certificates.Has(step.Point.Hash)))],
+            Below =
+            [
+                .. ground.Below.Select(
+                    step => StepOf(step.Point, step.IsCertified || certificates.Has(step.Point.Hash))),
+            ],
             OpenFrom = rules.EpochOf(slot),
             IsCheckpoint = isCheckpoint,
         };
@@ -68,8 +74,9 @@ internal sealed class LockGrounds(
             return ground with { LandsFrom = Math.Min(ground.LandsFrom, lockable) };
         }
 
-        // A quorum that has signed nothing in between frees the others to go on, at once and whatever they are locked on. Where an epoch begins in between, the old committee answers once more;
-        // one that is gone is not waited for for ever.
+        // A quorum that has signed nothing in between frees the others to go on, at once and whatever they are locked
+        // on. Where an epoch begins in between, the old committee answers once more; one that is gone is not waited for
+        // for ever.
         ulong epoch = rules.EpochOf(slot);
         ulong begin = epoch * (ulong)rules.SlotsPerEpoch;
         ground = ground with
@@ -77,7 +84,8 @@ internal sealed class LockGrounds(
             Entries = [(await AskAsync(slot, slot, parent.Point.Rank)).Entries],
             OpenFrom = first < begin && slot - begin < ConsensusTimetable.LateSlots && epoch > 0 ? epoch - 1 : epoch,
         };
-        for (ulong old = rules.EpochOf(Math.Min(ground.FirstOpen, Math.Max(first, ground.OpenFrom * (ulong)rules.SlotsPerEpoch))); old < epoch; old++)
+        ulong asked = Math.Min(ground.FirstOpen, Math.Max(first, ground.OpenFrom * (ulong)rules.SlotsPerEpoch));
+        for (ulong old = rules.EpochOf(asked); old < epoch; old++)
         {
             (SlotEntries entries, SlotEntries votes) =
                 await AskAsync(old * (ulong)rules.SlotsPerEpoch, slot, parent.Point.Rank);
@@ -86,7 +94,8 @@ internal sealed class LockGrounds(
 
         return ground;
 
-        LockStep StepOf(in LockPoint point, bool isCertified) => new(isCertified && point.Rank < open ? point with { Rank = open } : point, isCertified);
+        LockStep StepOf(in LockPoint point, bool isCertified) =>
+            new(isCertified && point.Rank < open ? point with { Rank = open } : point, isCertified);
     }
 
     /// <summary>Finds what a checkpoint skips that a member is to vote for.</summary>
@@ -105,13 +114,19 @@ internal sealed class LockGrounds(
         return new LockGround(slot, []) { IsLockVote = true, Skipped = skipped };
     }
 
-    /// <summary>Whether a member loses nothing by leaving the slots before one: no checkpoint of them can still be proposed, and none that was can still be certified or locked.</summary>
+    /// <summary>
+    /// Whether a member loses nothing by leaving the slots before one: no checkpoint of them can still be proposed, and
+    /// none that was can still be certified or locked.
+    /// </summary>
     internal async Task<bool> IsLeftAsync(ulong slot, ISigningLedger member) =>
         slot == 0
             || (time.GetUtcNow() > rollup.Timetable.Consensus.ReceiveDeadline(slot - 1)
             && await FindLockableAsync(0, slot, member, isAttestable: true) is null);
 
-    /// <summary>Finds a slot whose checkpoint a quorum has attested, and whose lock can still come: what passes it by has to wait.</summary>
+    /// <summary>
+    /// Finds a slot whose checkpoint a quorum has attested, and whose lock can still come: what passes it by has to
+    /// wait.
+    /// </summary>
     private async Task<ulong?> FindLockableAsync(
         ulong from, ulong before, ISigningLedger member, bool isAttestable = false)
     {
@@ -196,12 +211,14 @@ internal sealed class LockGrounds(
                 _entries[(epoch, slot, place)] = reply;
             }
         }));
-        foreach ((ulong Epoch, ulong Slot, int Member) old in _entries.Keys.Where(key => key.Slot + ConsensusTimetable.LateSlots < slot))
+        foreach ((ulong Epoch, ulong Slot, int Member) old in
+            _entries.Keys.Where(key => key.Slot + ConsensusTimetable.LateSlots < slot))
         {
             _entries.TryRemove(old, out _);
         }
 
-        // Any quorum will do. Who has signed above the parent counts as one who does not answer: else a proposer that attested its own checkpoint alone would hold up all others.
+        // Any quorum will do. Who has signed above the parent counts as one who does not answer: else a proposer that
+        // attested its own checkpoint alone would hold up all others.
         return (By(static reply => reply.UnlockedFrom), By(static reply => reply.VotedBefore ?? reply.UnlockedFrom));
 
         SlotEntries By(Func<EntryAnswer, ulong> said) => new(epoch, committee.Quorum,
