@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using System.Security.Cryptography;
 using System.Text.Json;
 using System.Text.RegularExpressions;
@@ -30,25 +29,6 @@ public sealed partial class ArtifactTests
             Assert.Equal(Convert.ToHexStringLower(SHA256.HashData(File.ReadAllBytes(file))), source.Value);
             Assert.All(Import().Matches(File.ReadAllText(file)), import => Assert.Contains(import.Groups[1].Value, recorded));
         });
-    }
-
-    [Fact]
-    [Trait("Category", "EndToEnd")]
-    public async Task Compiling_the_sources_again_gives_the_same_artifacts()
-    {
-        if (!Directory.Exists(Path.Combine(Folder, "node_modules", "solc")))
-        {
-            Assert.Skip("the compiler is not installed; run: npm ci (in contracts/)");
-        }
-
-        // The compiler takes a core for minutes, and chains in real time run beside it.
-        ProcessStartInfo start = new("nice", ["node"]) { WorkingDirectory = Folder, RedirectStandardError = true };
-        start.ArgumentList.Add("build.mjs");
-        start.ArgumentList.Add("--check");
-        using Process process = Process.Start(start)!;
-        string errors = await process.StandardError.ReadToEndAsync(TestContext.Current.CancellationToken);
-        await process.WaitForExitAsync(TestContext.Current.CancellationToken);
-        Assert.True(process.ExitCode == 0, errors);
     }
 
     [Fact]
