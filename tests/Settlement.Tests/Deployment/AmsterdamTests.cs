@@ -247,22 +247,30 @@ public sealed class AmsterdamTests
         byte[] liar = rollup.ValidatorKeys[1];
         Duty duty = Duty.Flashblock(1, 2, 3);
         await rollup.SendAsync(RollupCalls.SlashEquivocation(EquivocationPosition.Of(duty), Message(1), Message(2)));
-        Duty vote = Duty.CheckpointAttestation(proven.Slot, AttestationKind.Locked);
-        Statement denial = SignedEntry.StatementOf(proven.Slot + 1, 0);
-        await rollup.SendAsync(RollupCalls.SlashFalseEntry(
-            proven.Slot, proven.PayloadHash, CompactSignature.From(Sign(new Statement(vote, proven.PayloadHash))),
-            new SignedEntry(proven.Slot + 1, 0, Sign(denial))));
+
+        // The chain has skipped slot 0.
+        Statement vote = new(Duty.CheckpointAttestation(0, AttestationKind.Locked), proven.PayloadHash);
+        await rollup.SendAsync(SlashingCalls.SlashFalseEntry(
+            0,
+            vote.PayloadHash,
+            CompactSignature.From(Sign(vote)),
+            new SignedEntry(1, 0, Sign(SignedEntry.StatementOf(1, 0))),
+            new ProvenGap(0, rollup.Records[0], rollup.Records[1])));
 
         await rollup.GoToSlotAsync(6);
         CheckpointHeader withheld = rollup.Header(5, inHash: chains.Header.InHash);
-        CheckpointLock locked = CheckpointLock.Of(rollup.Lock(withheld), rollup.CommitteeOf(5));
-        await rollup.SendAsync(RollupCalls.CallForCheckpoint(proven.BlobsHash, withheld.Encode(), deposits, locked));
+        LockCertificate locked = rollup.Lock(withheld);
+        await rollup.SendAsync(
+            SlashingCalls.CallForCheckpoint(proven.BlobsHash, deposits, locked, rollup.CommitteeOf(5)));
         await rollup.GoToSlotAsync(8);
-        await rollup.SendAsync(RollupCalls.SlashWithholding(withheld.Hash, 7, rollup.CommitteeOf(7)));
-        await PostLateAsync(rollup, withheld, deposits);
+        await rollup.ProposeAsync(rollup.Header(8, inHash: chains.Header.InHash), Sidecars.One, deposits);
+        Signature hadData = Secp256k1.Sign(
+            rollup.KeyOf(rollup.CommitteeOf(8).ProposerAt(8)),
+            locked.Data!.Blobs.MessageOf(rollup.Context, withheld.Slot, withheld.Hash).Digest);
+        await rollup.SendAsync(SlashingCalls.SlashWithholding(withheld.Hash, CompactSignature.From(hadData)));
         await rollup.SendAsync(RollupCalls.Invalidate(rollup.Accuse(rollup.TipNumber, Sidecars.One)));
         rollup.Records.RemoveAt(rollup.Records.Count - 1);
-        await rollup.ProposeAsync(rollup.Header(8, inHash: chains.Header.InHash), Sidecars.One, deposits);
+        await PostLateAsync(rollup, withheld, deposits);
 
         Signature Sign(Statement statement) => Secp256k1.Sign(liar, rollup.Domains.Digest(statement));
 
