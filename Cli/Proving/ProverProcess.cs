@@ -9,6 +9,7 @@ using Cloud.Replica.Genesis;
 using Cloud.Settlement.BlobStores;
 using Cloud.Settlement.Deployment;
 using Cloud.Settlement.Following;
+using Cloud.Settlement.Governance;
 using Cloud.Settlement.Keys;
 using Cloud.Settlement.L1;
 using Cloud.Settlement.Proving;
@@ -129,8 +130,10 @@ internal static class ProverProcess
         FileBlobStore? shares = settings.Shares is { } shared ? new FileBlobStore(shared.FullName) : null;
         Prover prover = new(follower, key, shares, sender, options, account);
         ProverReport report = new(terminal, key.Address, deployed.Verifier);
+        ForkWarnings forks = new(terminal, new GovernanceWatch(client, rollup, genesis.Chain), genesis.Timing.L1Slot);
         while (!cancellationToken.IsCancellationRequested)
         {
+            await forks.StepAsync(cancellationToken).ConfigureAwait(false);
             ProverStep step = await prover.StepAsync(cancellationToken).ConfigureAwait(false);
             report.Write(prover, step);
             if (settings.Until > 0 && follower.View?.State.Proven.Number >= settings.Until)

@@ -21,4 +21,11 @@ public interface IBlockRules
     /// <param name="usedInSlot">What the slot's chunks before it use.</param>
     /// <returns>The limits.</returns>
     ChunkLimits LimitsAfter(in ChunkLimits usedInSlot);
+
+    /// <summary>Says why this process does not know the rules of a slot, and so must not judge it.</summary>
+    /// <param name="slot">The slot.</param>
+    /// <param name="cancellationToken">Ends the wait for L1.</param>
+    /// <returns>Cause and remedy; null where it knows them.</returns>
+    Task<string?> FindObstacleAsync(ulong slot, CancellationToken cancellationToken = default) =>
+        Task.FromResult<string?>(null);
 }

@@ -99,7 +99,7 @@ internal sealed class CallMethods(ChainReader chain, CallGate gate, RpcOptions o
             context = context with { BaseFee = UInt256.Zero };
         }
 
-        ForkRules rules = chain.Genesis.Chain.RulesAt(context.Timestamp);
+        ForkRules rules = chain.Rules.Chain.RulesAt(context.Timestamp);
         if (StateOverrides.MovePrecompiles(ref context, rules, states) is { } misplaced)
         {
             return RpcError.Server(misplaced);

@@ -106,7 +106,7 @@ internal sealed class ChainReader
         }
 
         RpcError? error = FindState(view, reference, out IStateReader state);
-        scene = new Scene(block.Header, state, ContextOf(block.Header, view), Genesis.Chain.RulesAt(block.Header.Timestamp));
+        scene = new Scene(block.Header, state, ContextOf(block.Header, view), Rules.Chain.RulesAt(block.Header.Timestamp));
         return error;
     }
 

@@ -17,7 +17,7 @@ internal sealed class ConfigMethods(ChainReader chain)
     // Block 0 itself leaves the history some day.
     private readonly Lazy<Hash256> _genesisHash = new(() => GenesisBlock.HeaderOf(chain.Genesis, StateRoot.Of(GenesisBlock.ChangesOf(chain.Genesis))).ComputeHash());
 
-    private ChainConfig Rules => chain.Genesis.Chain;
+    private ChainConfig Rules => chain.Rules.Chain;
 
     /// <summary>The methods.</summary>
     /// <returns>One for each name.</returns>

@@ -87,7 +87,7 @@ internal sealed class Simulator(ChainReader chain, Scene scene, SimulationReques
             BaseFee = request.Validates ? chain.Rules.BaseFeeAfter(_parent) : UInt256.Zero,
             BlockHashes = new SimulatedHashes(_hashes, scene.Block.BlockHashes, scene.Header.Number, scene.Header.ComputeHash()),
         });
-        ForkRules rules = chain.Genesis.Chain.RulesAt(timestamp);
+        ForkRules rules = chain.Rules.Chain.RulesAt(timestamp);
         if (StateOverrides.MovePrecompiles(ref context, rules, wanted.States) is { } misplaced)
         {
             return RpcError.Server(misplaced);

@@ -87,7 +87,7 @@ internal sealed class BlockReplay(
             return PrunedErrors.OfState(view, block.Number - 1);
         }
 
-        ForkRules rules = chain.Genesis.Chain.RulesAt(block.Header.Timestamp);
+        ForkRules rules = chain.Rules.Chain.RulesAt(block.Header.Timestamp);
         scene = new Scene(block.Header, state, chain.ContextOf(block.Header, view), rules);
         execution.Open(state, rules, scene.Block);
         execution.RunSystemCalls(block.Header.ParentHash, block.Header.ParentBeaconBlockRoot);

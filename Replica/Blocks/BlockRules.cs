@@ -1,11 +1,13 @@
 using System.Buffers.Binary;
 using Cloud.Execution.Building;
 using Cloud.Execution.Evm;
+using Cloud.Execution.Processing;
 using Cloud.Protocol.Blocks;
 using Cloud.Protocol.Crypto;
 using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Time;
 using Cloud.Replica.Genesis;
+using Cloud.Settlement.Governance;
 
 namespace Cloud.Replica.Chains;
 
@@ -14,6 +16,21 @@ namespace Cloud.Replica.Chains;
 /// <param name="timetable">Its timetable.</param>
 public sealed class BlockRules(GenesisConfig genesis, ConsensusTimetable timetable) : IBlockRules
 {
+    /// <summary>Has the forks that L1 schedules; null where the genesis file has all.</summary>
+    public GovernanceWatch? Governance { get; init; }
+
+    /// <summary>The EVM's rules, with the forks that L1 has scheduled.</summary>
+    public ChainConfig Chain => Governance?.Schedule.Chain ?? genesis.Chain;
+
+    /// <summary>Says why this process does not know a slot's rules, and so must not build or execute it.</summary>
+    /// <param name="slot">The slot.</param>
+    /// <returns>Cause and remedy; null where it knows them for all of the slot's blocks.</returns>
+    public string? FindObstacle(ulong slot) => Governance?.Schedule.FindObstacle(LastTimestampOf(slot));
+
+    /// <inheritdoc/>
+    public Task<string?> FindObstacleAsync(ulong slot, CancellationToken cancellationToken = default) =>
+        Governance?.FindObstacleAsync(LastTimestampOf(slot), cancellationToken) ?? Task.FromResult<string?>(null);
+
     /// <summary>The block's fields that do not depend on its transactions.</summary>
     /// <param name="parent">Header of the block below.</param>
     /// <param name="parentHash">Its hash.</param>
@@ -27,7 +44,7 @@ public sealed class BlockRules(GenesisConfig genesis, ConsensusTimetable timetab
         ArgumentNullException.ThrowIfNull(parent);
         return new ChunkContext
         {
-            Chain = genesis.Chain,
+            Chain = Chain,
             ParentHash = parentHash,
             Number = parent.Number + 1,
             Timestamp = timetable.ChunkTimestamp(slot, index),
@@ -68,6 +85,9 @@ public sealed class BlockRules(GenesisConfig genesis, ConsensusTimetable timetab
         ChunkLimits rest = genesis.LimitsOfSlot.Minus(in usedInSlot);
         return rest.Gas < Protocol.Transactions.IntrinsicGas.Base || rest.Transactions < 1 || rest.Data < 128;
     }
+
+    private ulong LastTimestampOf(ulong slot) =>
+        timetable.ChunkTimestamp(slot, (uint)genesis.Timing.MaxChunksPerSlot - 1);
 
     /// <summary>A value that all nodes compute and no proposer chooses: the hash of the block below and of the chunk's place. Not unpredictable, as on every rollup of this kind.</summary>
     private static Hash256 RandaoOf(in Hash256 parentHash, ulong slot, uint index)

@@ -8,6 +8,7 @@ using Cloud.Protocol.Transactions;
 using Cloud.Replica.Genesis;
 using Cloud.Settlement.BlobStores;
 using Cloud.Settlement.Following;
+using Cloud.Settlement.Governance;
 using Cloud.Settlement.L1;
 using Cloud.Settlement.Watching;
 using Cloud.Silo.Rollups;
@@ -37,7 +38,7 @@ public static class RebuiltRollup
             new RollupWatcher(client, watching with { FirstBlock = FollowerOrigin.FirstL1BlockOf(world) }),
             ReaderOf(genesis, client, blobs),
             world,
-            RulesOf(genesis),
+            RulesOf(genesis, client),
             new ChunkVerifier(senders, time, 1),
             OptionsOf(deployment),
             time);
@@ -65,7 +66,7 @@ public static class RebuiltRollup
             watcher,
             ReaderOf(deployment.Genesis, watcher.Client, blobs),
             world,
-            RulesOf(deployment.Genesis),
+            RulesOf(deployment.Genesis, watcher.Client),
             new ChunkVerifier(senders, time, 1),
             OptionsOf(deployment),
             time);
@@ -87,7 +88,7 @@ public static class RebuiltRollup
             watcher,
             ReaderOf(deployment.Genesis, watcher.Client, blobs),
             world,
-            RulesOf(deployment.Genesis),
+            RulesOf(deployment.Genesis, watcher.Client),
             new ChunkVerifier(new SenderCache(), time, 1),
             OptionsOf(deployment),
             time);
@@ -139,8 +140,11 @@ public static class RebuiltRollup
     private static CheckpointReader ReaderOf(GenesisConfig genesis, IL1Client client, IBlobSource blobs) =>
         new(client, blobs, new SigningDomains(genesis.Context), (uint)genesis.Committee.SlotsPerEpoch);
 
-    private static BlockRules RulesOf(GenesisConfig genesis) =>
-        new(genesis, ConsensusTimetable.Create(genesis.Timing).OrThrow());
+    private static BlockRules RulesOf(GenesisConfig genesis, IL1Client client) =>
+        new(genesis, ConsensusTimetable.Create(genesis.Timing).OrThrow())
+        {
+            Governance = new GovernanceWatch(client, genesis.Rollup, genesis.Chain),
+        };
 
     private static FollowerOptions OptionsOf(RollupDeployment deployment) => new()
     {

@@ -199,6 +199,11 @@ internal sealed class PendingChunks(BlockTree tree, L1Inbox inbox, IChainStorage
             return true;
         }
 
+        if (!journal.IsReplaying && rules.FindObstacle(session.Slot) is not null)
+        {
+            return false;
+        }
+
         // L1 may show the deposits with its next block.
         if (FindParent(session.ParentHash) is not { } parent || DepositsOf(session, parent) is not { } deposits || deposits is DepositOutcome.Unknown)
         {

@@ -14,7 +14,7 @@ namespace Cloud.Replica.Node;
 internal sealed class PoolFollower(TransactionPool pool, GenesisConfig genesis, BlockRules rules, Timetable timetable, NodeJournal journal)
 {
     internal static PoolHead HeadOf(ExecutedBlock block, GenesisConfig genesis, BlockRules rules) =>
-        new(block.Number, block.Hash, block.State, rules.BaseFeeAfter(block.Header), genesis.GasLimit, genesis.Chain.ForkAt(block.Header.Timestamp));
+        new(block.Number, block.Hash, block.State, rules.BaseFeeAfter(block.Header), genesis.GasLimit, rules.Chain.ForkAt(block.Header.Timestamp));
 
     internal void MoveHead(ExecutedBlock head, List<ExecutedBlock> removed, List<ExecutedBlock> added)
     {

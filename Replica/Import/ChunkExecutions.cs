@@ -76,7 +76,9 @@ internal sealed class ChunkExecutions(
         {
             ChunkWorkState.Bodies => new ChunkStep.Reject(ChunkVerdict.TransactionsMissing, "the deadline passed"),
             ChunkWorkState.Deposits => new ChunkStep.Reject(
-                ChunkVerdict.TimedOut, $"this node has not synced the L1 inbox up to {work.Header.InHash}"),
+                ChunkVerdict.TimedOut,
+                rules.FindObstacle(work.Header.Slot)
+                    ?? $"this node has not synced the L1 inbox up to {work.Header.InHash}"),
             _ => new ChunkStep.Reject(ChunkVerdict.ParentNotFound, "the deadline passed"),
         };
     }
@@ -134,7 +136,9 @@ internal sealed class ChunkExecutions(
         // The inbox forgets what proven checkpoints have consumed. Their proof vouches for their deposits.
         bool isChecked = journal.IsReplaying || (outcome is DepositOutcome.Unknown && IsProven(work));
         outcome = isChecked ? L1Inbox.Nothing : outcome;
-        if (outcome is DepositOutcome.Unknown)
+
+        // Like its deposits, a chunk's rules come from L1. Without them a verdict could blame an honest producer.
+        if (outcome is DepositOutcome.Unknown || (!journal.IsReplaying && rules.FindObstacle(header.Slot) is not null))
         {
             return Wait(work, ChunkWorkState.Deposits);
         }
@@ -237,7 +241,7 @@ internal sealed class ChunkExecutions(
     internal VerificationRequest? Isolated(ChunkProposal proposal, DateTimeOffset deadline)
     {
         ChunkHeader header = proposal.Header;
-        if (tree.Find(header.Block.ParentHash) is not { } parent)
+        if (rules.FindObstacle(header.Slot) is not null || tree.Find(header.Block.ParentHash) is not { } parent)
         {
             return null;
         }

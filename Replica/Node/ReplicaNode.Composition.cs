@@ -62,7 +62,7 @@ public sealed partial class ReplicaNode
         ConsensusTimetable consensus = timetable.Consensus;
         _work = services.Work ?? new ThreadPoolWorkRunner();
         Senders = services.Senders ?? new SenderCache();
-        Rules = new BlockRules(genesis, consensus);
+        Rules = new BlockRules(genesis, consensus) { Governance = services.Governance };
         _verifier = new ChunkVerifier(Senders, time, _work.MaxThreads);
 
         // Journal and turns.

@@ -21,6 +21,9 @@ public sealed partial class ReplicaNode
     /// <param name="cause">Why.</param>
     public void Fail(Exception cause) => _turns.Tell(_ => throw cause);
 
+    /// <summary>Takes up the chunks that wait for L1's fork schedule. Does not block.</summary>
+    public void RetryWaitingChunks() => _turns.Tell(_engine.InboxMoved);
+
     /// <summary>Begins no slot until <see cref="SyncAsync"/> allows it, and logs promises from now on.</summary>
     /// <param name="promiseFile">The log of promises. It lies outside of the node's folder, and outlives it.</param>
     /// <returns>How many promises of the log the node does not hold at present.</returns>

@@ -2,6 +2,7 @@ using Cloud.Execution.Pool;
 using Cloud.Replica.Chains;
 using Cloud.Replica.Work;
 using Cloud.Settlement.Alarms;
+using Cloud.Settlement.Governance;
 using Cloud.Storage.Journals;
 
 namespace Cloud.Replica.Node;
@@ -14,6 +15,9 @@ public sealed record ReplicaServices
 
     /// <summary>Where the node raises alarms; null for a registry that nobody reads.</summary>
     public AlarmRegistry? Alarms { get; init; }
+
+    /// <summary>Has the forks that L1 schedules; null where the genesis file has all.</summary>
+    public GovernanceWatch? Governance { get; init; }
 
     /// <summary>Where work runs; null for the thread pool.</summary>
     public IWorkRunner? Work { get; init; }

@@ -46,6 +46,11 @@ internal sealed class OwnChunks(
     /// <summary>What a chunk is built from; both null where its deposits have to be waited for.</summary>
     internal (BuildOutcome? Refusal, BuildPlan? Plan) Prepare(BuildRequest request, DateTimeOffset now)
     {
+        if (rules.FindObstacle(request.Slot) is { } obstacle)
+        {
+            return (new BuildOutcome.CannotResume(obstacle), null);
+        }
+
         if (pending.FindParent(request.Parent) is not { } parent)
         {
             return (new BuildOutcome.ParentUnavailable(request.Parent), null);
@@ -164,6 +169,11 @@ internal sealed class OwnChunks(
         if (headSlot >= slot)
         {
             return new ParentChoice.SlotTaken(headSlot.Value);
+        }
+
+        if (rules.FindObstacle(slot) is { } obstacle)
+        {
+            return new ParentChoice.NotSynced(obstacle);
         }
 
         // What is below the new slot and not on L1: the slot before may be, since it is published while this one is built. No more than that, however wide the

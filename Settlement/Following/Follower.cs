@@ -199,6 +199,10 @@ public sealed class Follower
             (PostedCheckpoint posted, PostedCheckpoint parent, RollupState state) = _queue[0];
             FollowerEvent found = Tip.Posted.Number + 1 != posted.Number
                 ? new FollowerEvent.Skipped(posted.Number)
+
+                // Before its blobs are read: unknown rules may have another format, which is no fault of theirs.
+                : await _rules.FindObstacleAsync(posted.Record.Slot, cancellationToken).ConfigureAwait(false) is { } why
+                ? new FollowerEvent.Waiting(why) { Cause = HaltCause.LocalFault }
                 : await _reader.ReadAsync(posted, parent, state, cancellationToken).ConfigureAwait(false) switch
                 {
                     CheckpointReading.Readable readable => await BackgroundWork.RunAsync(() => Execute(posted, readable, state, cancellationToken), cancellationToken).ConfigureAwait(false),

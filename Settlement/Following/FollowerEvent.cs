@@ -55,5 +55,9 @@ public abstract record FollowerEvent
 
     /// <summary>It cannot go on at present; it tries again.</summary>
     /// <param name="Message">Why, and what to do.</param>
-    public sealed record Waiting(string Message) : FollowerEvent;
+    public sealed record Waiting(string Message) : FollowerEvent
+    {
+        /// <summary>What it lacks: the checkpoint's data, or as a local fault the rules of its slot.</summary>
+        public HaltCause Cause { get; init; } = HaltCause.DataMissing;
+    }
 }

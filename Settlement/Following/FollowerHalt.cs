@@ -14,7 +14,7 @@ public sealed record FollowerHalt(PostedCheckpoint Checkpoint, HaltCause Cause, 
         FollowerEvent.Diverged diverged => new(next, diverged.Cause, diverged.Reason),
         FollowerEvent.Invalid invalid => new(next, HaltCause.Refuted, $"its attestations are bad: {invalid.Fault}"),
         FollowerEvent.Unreadable unreadable => new(next, HaltCause.Refuted, unreadable.Reason.Message),
-        FollowerEvent.Waiting waiting => new(next, HaltCause.DataMissing, waiting.Message),
+        FollowerEvent.Waiting waiting => new(next, waiting.Cause, waiting.Message),
         _ => null,
     };
 }

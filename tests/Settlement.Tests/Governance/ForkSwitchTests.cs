@@ -1,0 +1,166 @@
+using System.Collections.Immutable;
+using System.Text.Json;
+using System.Text.Json.Nodes;
+using Cloud.Execution.Pool;
+using Cloud.Execution.Processing;
+using Cloud.Execution.State;
+using Cloud.Protocol;
+using Cloud.Protocol.Committees;
+using Cloud.Protocol.Deposits;
+using Cloud.Protocol.Primitives;
+using Cloud.Protocol.Time;
+using Cloud.Replica.Chains;
+using Cloud.Replica.Genesis;
+using Cloud.Settlement.Blobs;
+using Cloud.Settlement.BlobStores;
+using Cloud.Settlement.Contracts;
+using Cloud.Settlement.Following;
+using Cloud.Settlement.Governance;
+using Cloud.Settlement.L1;
+using Cloud.Settlement.Tests.Support;
+using Cloud.Settlement.Transactions;
+using Cloud.Silo.Rollups;
+
+namespace Cloud.Settlement.Tests.Governance;
+
+/// <summary>The L2's rules follow the fork times on L1.</summary>
+[Collection(AnvilCollection.Name)]
+[Trait("Category", "EndToEnd")]
+public sealed class ForkSwitchTests(Anvil anvil)
+{
+    private const uint Slot = 600;
+
+    private static readonly ChainConfig Prague = new() { ChainId = TestRollup.L2ChainId, OsakaTime = null };
+    private static readonly Address NeedsOsaka = Anvil.AddressOf(TestRollup.Key("contract with CLZ"));
+
+    private TestRollup _rollup = null!;
+    private Governing _owner = null!;
+
+    private static CancellationToken Cancel => TestContext.Current.CancellationToken;
+
+    [Fact]
+    public async Task A_follower_switches_to_a_known_fork_at_its_time_and_judges_nothing_under_an_unknown_one()
+    {
+        ulong deployedIn = (await anvil.HeadAsync()).Number;
+        await DeployAsync();
+        await _owner.ApplyAsync(new GovernedChange.SetFork(ForkAt("osaka", slot: 1)));
+        await _owner.ApplyAsync(new GovernedChange.SetFork(ForkAt("later", slot: 2)));
+        await _rollup.SetUpAtAsync(0);
+
+        // The committee runs a release for which the later fork changes nothing.
+        GenesisConfig genesis = Genesis();
+        GenesisConfig newer = genesis with { Chain = Prague with { OsakaTime = ForkAt("osaka", slot: 1).Time } };
+        RollupDeployment deployment =
+            new(Anvil.ChainId, deployedIn, default, default, default, 1, GenesisWorld.RootOf(genesis), genesis);
+        using TestChain chain = new(
+            new BlockRules(newer, ConsensusTimetable.Create(genesis.Timing).OrThrow()),
+            GenesisBlock.HeaderOf(genesis, deployment.GenesisStateRoot),
+            GenesisBlock.ChangesOf(genesis));
+        using TemporaryFolder folder = new();
+        BlobArchive blobs = new(new FileBlobStore(Path.Combine(folder.Path, "blobs")), null);
+        for (ulong slot = 0; slot < 3; slot++)
+        {
+            await PostCallAsync(chain, blobs, slot);
+        }
+
+        using WorldState world = RebuiltRollup.OpenWorld(Path.Combine(folder.Path, "state"), genesis);
+        Follower follower =
+            RebuiltRollup.Follow(deployment, anvil.Client, blobs, world, new SenderCache(), TimeProvider.System);
+        List<bool> calls = [];
+        follower.Executed += chunk => calls.Add(chunk.Receipts.Single().Succeeded);
+        List<FollowerEvent> events = [];
+        while (!events.OfType<FollowerEvent.Waiting>().Any() && follower.Tip.Posted.Number < 3)
+        {
+            events.AddRange(await follower.StepAsync(Cancel));
+            Assert.Empty(events.OfType<FollowerEvent.Diverged>());
+        }
+
+        Assert.Equal([false, true], calls);
+        Assert.Contains("fork later", events.OfType<FollowerEvent.Waiting>().First().Message, StringComparison.Ordinal);
+
+        // The one cause for which a prover never vetoes.
+        Assert.Equal(HaltCause.LocalFault, follower.Halt!.Cause);
+    }
+
+    [Fact]
+    public async Task A_restart_without_L1_has_the_stored_forks_for_old_blocks_and_allows_no_new_one()
+    {
+        await DeployAsync();
+        L2Fork osaka = ForkAt("osaka", slot: 1);
+        await _owner.ApplyAsync(new GovernedChange.SetFork(osaka));
+        using TemporaryFolder folder = new();
+        string file = Path.Combine(folder.Path, "forks");
+        GovernanceWatch first = new(anvil.Client, _rollup.Address, Prague, file);
+        Assert.Null(await first.RefreshAsync(Cancel));
+        ulong now = first.State!.Time;
+        Assert.Null(first.Schedule.FindObstacle(now + first.State.Delay));
+        Assert.NotNull(first.Schedule.FindObstacle(now + first.State.Delay + first.State.ExitTime));
+
+        // An endpoint that shows nothing, and then an old block, as one does that is syncing.
+        LyingRpc rpc = new(anvil.Rpc) { Lie = (method, _) => method == "eth_call" ? "0x" : null };
+        GovernanceWatch restarted = new(new L1Client(rpc), _rollup.Address, Prague, file);
+        Assert.NotNull(await restarted.FindObstacleAsync(now, Cancel));
+        ChainConfig stored = restarted.Schedule.Chain;
+        Assert.Equal((Fork.Prague, Fork.Osaka), (stored.ForkAt(osaka.Time - 1), stored.ForkAt(osaka.Time)));
+        JsonElement old =
+            await anvil.AskAsync("eth_getBlockByNumber", BlockTag.Of(first.State.Block - 2).Text, false);
+        rpc.Lie = (method, _) => method == "eth_getBlockByNumber" ? JsonObject.Create(old) : null;
+        await restarted.RefreshAsync(Cancel);
+        Assert.Equal(stored, restarted.Schedule.Chain);
+
+        rpc.Lie = null;
+        Assert.Null(await restarted.FindObstacleAsync(now, Cancel));
+    }
+
+    [Fact]
+    public async Task A_rollup_of_version_2_has_the_rules_of_its_genesis_for_ever()
+    {
+        TestRollup old = await TestRollup.DeployAsync(anvil, committee: 1, version: 2);
+        GovernanceWatch watch = new(anvil.Client, old.Address, Prague);
+        Assert.Null(await watch.FindObstacleAsync(ulong.MaxValue - 1, Cancel));
+        Assert.Equal((true, Prague), (watch.IsImmutable, watch.Schedule.Chain));
+    }
+
+    private L2Fork ForkAt(string name, ulong slot) =>
+        new(L2Fork.IdOf(name)!.Value, _rollup.Parameters.GenesisTime + (slot * Slot));
+
+    private async Task DeployAsync()
+    {
+        _rollup = await TestRollup.DeployAsync(anvil, committee: 1, change: p => p with
+        {
+            SlotDuration = Slot,
+            MaxPause = 1,
+        });
+        _owner = await Governing.OfAsync(_rollup);
+    }
+
+    private GenesisConfig Genesis() => new()
+    {
+        Chain = Prague,
+        Rollup = _rollup.Address,
+        Timing = ConsensusTiming.WithDefaults(
+            TimingProfile.Sequential,
+            DateTimeOffset.FromUnixTimeSeconds((long)_rollup.Parameters.GenesisTime),
+            TimeSpan.FromSeconds(Slot),
+            TimeSpan.FromSeconds(12),
+            TimeSpan.FromSeconds(60)),
+        Committee = new CommitteeRules((int)_rollup.Parameters.EpochSlots, 1, 2, 2),
+        Accounts = [new GenesisAccount(NeedsOsaka, default, Code: Bytes.FromHex("60011e5f55"))],
+    };
+
+    /// <summary>Posts a checkpoint whose one transaction calls the contract.</summary>
+    private async Task PostCallAsync(TestChain chain, BlobArchive blobs, ulong slot)
+    {
+        await _rollup.GoToSlotAsync(slot);
+        await _rollup.SendAsync(RollupCalls.Deposit(NeedsOsaka, 100_000, []));
+        Hash256 inHash = new((await _rollup.QueryAsync("inHashOf", slot + 1)).Span);
+        InboxMessage message = new(slot + 1, Anvil.Rich, NeedsOsaka, default, 100_000, default);
+        Address proposer = _rollup.CommitteeOf(slot).ProposerAt(slot);
+        CheckpointData data =
+            chain.Build(slot, _rollup.Tip.PayloadHash, proposer, 1, 0, inHash, [message.ToTransaction(inHash)]);
+        Assert.True(data.ToFrame(_rollup.Attest(data.Header)).Encode().TryGet(out ImmutableArray<Bytes> frames, out _));
+        BlobSidecar sidecar = BlobSidecarBuilder.Build(frames);
+        Assert.True(await blobs.KeepAsync(sidecar.VersionedHashes, sidecar.Blobs, Cancel));
+        await _rollup.ProposeAsync(data.Header, sidecar, slot + 1);
+    }
+}
