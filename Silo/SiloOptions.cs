@@ -59,6 +59,9 @@ public sealed class SiloOptions
     /// <summary>Whether this installation posts locked checkpoints on L1 also where their proposers, and those of the next slot, are not its own. It costs what posting costs; its own proposers always post what is missing before them.</summary>
     public bool PublishesForOthers { get; set; }
 
+    /// <summary>Whether this installation reports other parties' absent validators on L1, and removes them.</summary>
+    public bool ReportsAbsent { get; set; } = true;
+
     /// <summary>Whether this installation's validators refuse to sign what passes by a checkpoint that they have voted to lock, so that a locked checkpoint stays also when it misses its window. The same in all processes of the rollup. Without it the chain never waits for members who are silent, and what is locked can break.</summary>
     public bool HoldsLocks { get; set; } = true;
 

@@ -18,6 +18,7 @@ using Cloud.Settlement.Alarms;
 using Cloud.Settlement.BlobStores;
 using Cloud.Settlement.Deployment;
 using Cloud.Settlement.Following;
+using Cloud.Settlement.Governance;
 using Cloud.Settlement.Keeping;
 using Cloud.Settlement.Keys;
 using Cloud.Settlement.L1;
@@ -30,6 +31,7 @@ using Cloud.Settlement.Transactions;
 using Cloud.Settlement.Watching;
 using Cloud.Settlement.Withdrawals;
 using Cloud.Silo.Clustering;
+using Cloud.Silo.Governance;
 using Cloud.Silo.Health;
 using Cloud.Silo.Publishing;
 using Cloud.Silo.States.Version1;
@@ -50,6 +52,7 @@ public sealed class RollupNode : IAsyncDisposable
     internal const string ReplicaFolder = "replica";
 
     private const string BlobsFolder = "blobs";
+    private const string ForksFile = "forks";
 
     private static readonly FeedOptions StreamFeed = new() { SealedPatience = TimeSpan.FromSeconds(2) };
 
@@ -177,6 +180,9 @@ public sealed class RollupNode : IAsyncDisposable
             Version1Migration.Run(Path.Combine(folder, LocalProviders.Folder), genesis.Rollup);
         }
 
+        // After a failure the journal is replayed with the stored forks, and new blocks wait for the next reading.
+        GovernanceWatch governance = new(client, genesis.Rollup, genesis.Chain, Path.Combine(folder, ForksFile));
+        _ = await governance.RefreshAsync().ConfigureAwait(false);
         ReplicaNode replica = await ReplicaNode.OpenAsync(
             genesis,
             new ReplicaOptions
@@ -195,7 +201,8 @@ public sealed class RollupNode : IAsyncDisposable
                 // Contracts of version 1, which have no portal, take nothing late.
                 Chain = new ReplicaOptions().Chain with { Late = deployment.Portal is null || !options.HoldsLocks ? null : new LateInclusion(genesis.Committee.SlotsPerEpoch, deployment.ProofWindow) },
             },
-            new ReplicaServices { Time = time, Alarms = options.Alarms }).ConfigureAwait(false);
+            new ReplicaServices { Time = time, Alarms = options.Alarms, Governance = governance })
+            .ConfigureAwait(false);
         IPublicationStore? publications = null;
         try
         {
@@ -285,10 +292,17 @@ public sealed class RollupNode : IAsyncDisposable
         });
         services.AddTenants(_options.DataFolder, silo.IsClustered, _paying);
         services.AddHostedService(OpenWatch);
+        services.AddSingleton(Replica.Rules.Governance!).AddHostedService<GovernanceService>();
         _proving.AddWatchTo(services);
         if (_options.DoesL1Duties && _keys is not null)
         {
-            services.AddSingleton(services => OpenDuties(services, silo));
+            NodeSenders senders = new(_keys, _paying, _deployment.L1ChainId, L1Policy, _options.L1Poll, _time, Alarms);
+            services.AddSingleton(services => OpenDuties(services, silo, senders));
+            if (_deployment.Version >= 3)
+            {
+                services.AddHostedService(services => OpenRollCall(services, silo, senders));
+            }
+
             services.AddHostedService(static services => services.GetRequiredService<L1Duties>());
         }
     }
@@ -367,11 +381,21 @@ public sealed class RollupNode : IAsyncDisposable
             services, this, _clock, new KeyBalances(payers, _client, Alarms), runway);
     }
 
-    private L1Duties OpenDuties(IServiceProvider services, SiloOptions silo)
+    private RollCallService OpenRollCall(IServiceProvider services, SiloOptions silo, NodeSenders senders)
+    {
+        GenesisConfig genesis = _deployment.Genesis;
+        return ActivatorUtilities.CreateInstance<RollCallService>(
+            services,
+            new RollCallSender(senders.Keeper, _client, genesis.Rollup, genesis.Chain.ChainId),
+            () => _validators.Signers,
+            IsPublisher(services.GetRequiredService<PublisherPresence>()),
+            silo.ReportsAbsent);
+    }
+
+    private L1Duties OpenDuties(IServiceProvider services, SiloOptions silo, NodeSenders senders)
     {
         GenesisConfig genesis = _deployment.Genesis;
         RollupKeys keys = _keys!;
-        NodeSenders senders = new(keys, _paying, _deployment.L1ChainId, L1Policy, _options.L1Poll, _time, Alarms);
         UInt256 feeCap = (UInt256)silo.EvidenceMaxGwei * 1_000_000_000UL;
         StoredWatcher watcher = services.GetRequiredService<RollupL1>().Watcher;
         Follower follower = RebuiltRollup.Follow(_deployment, watcher, _blobs, _followed, Replica.Senders, _time);

@@ -18,6 +18,9 @@ internal sealed class SiloValidatorKeys(RollupKeys? keys, ImmutableArray<BlsKey>
     /// <inheritdoc/>
     public ImmutableArray<Address> Validators => [.. _keys.Select(static key => key.Address)];
 
+    /// <summary>The keys themselves, for messages to L1 that no ledger guards.</summary>
+    public IReadOnlyList<IL1Signer> Signers => [.. _keys.Select(static key => key.Signer)];
+
     /// <inheritdoc/>
     public IValidatorSigner? Find(Address validator) => _keys.Find(key => key.Address == validator);
 

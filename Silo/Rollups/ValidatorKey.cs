@@ -14,6 +14,9 @@ namespace Cloud.Silo.Rollups;
 /// <param name="blsKeys">The BLS keys of the genesis file.</param>
 internal sealed class ValidatorKey(IL1Signer key, IL1Signer local, ImmutableArray<BlsKey> blsKeys) : IValidatorSigner
 {
+    /// <summary>The key itself, for messages to L1 that no ledger guards.</summary>
+    public IL1Signer Signer => key;
+
     /// <inheritdoc/>
     public Address Address => key.Address;
 

@@ -1,0 +1,123 @@
+using Cloud.Gateway.Operators;
+using Cloud.Grains.Interfaces;
+using Cloud.Grains.Interfaces.Faults;
+using Cloud.Protocol.Primitives;
+using Cloud.Protocol.Tallies;
+using Cloud.Protocol.Time;
+using Cloud.Replica.Node;
+using Cloud.Settlement.Deployment;
+using Cloud.Settlement.Keeping;
+using Cloud.Settlement.Keys;
+using Cloud.Settlement.L1;
+using Microsoft.Extensions.Hosting;
+using Microsoft.Extensions.Logging;
+
+namespace Cloud.Silo.Governance;
+
+/// <summary>Counts attendance in each slot, and runs the <see cref="RollCall"/> a few times in each window.</summary>
+/// <param name="sender">Sends the steps.</param>
+/// <param name="keys">The validators' keys in this process.</param>
+/// <param name="isDuty">Whether this process does what has to be done once on L1.</param>
+/// <param name="reports">See <see cref="SiloOptions.ReportsAbsent"/>.</param>
+/// <param name="replica">Has the timetable.</param>
+/// <param name="client">L1.</param>
+/// <param name="grains">The slasher has the reports on slots.</param>
+/// <param name="time">The clock.</param>
+/// <param name="logger">The log.</param>
+/// <param name="hosted">Knows the hosted validators of all silos; null where there are none.</param>
+internal sealed partial class RollCallService(
+    RollCallSender sender,
+    Func<IReadOnlyList<IL1Signer>> keys,
+    Func<bool> isDuty,
+    bool reports,
+    ReplicaNode replica,
+    IL1Client client,
+    RollupGrains grains,
+    TimeProvider time,
+    ILogger<RollCallService> logger,
+    IValidatorControl? hosted = null) : BackgroundService
+{
+    /// <summary>So an answer that fails has several more chances.</summary>
+    private const int StepsPerWindow = 8;
+
+    private readonly AttendanceStreaks _attendance = new();
+    private ulong _nextSlot;
+    private DateTimeOffset _due;
+
+    /// <inheritdoc/>
+    protected override async Task ExecuteAsync(CancellationToken stoppingToken)
+    {
+        ConsensusTiming timing = replica.Genesis.Timing;
+        while (!stoppingToken.IsCancellationRequested)
+        {
+            await Task.Delay(timing.Slot, time, stoppingToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            try
+            {
+                if (isDuty() && replica.Timetable.Consensus.BuildingSlotAt(time.GetUtcNow()) is { } slot)
+                {
+                    // Late attestations still arrive for the newest slots.
+                    await CountAsync(slot - Math.Min(slot, (ulong)timing.InclusionWindow), stoppingToken);
+                    await StepAsync(stoppingToken);
+                }
+            }
+            catch (Exception) when (stoppingToken.IsCancellationRequested)
+            {
+                return;
+            }
+            catch (Exception exception)
+            {
+                LogFailed(exception);
+            }
+        }
+    }
+
+    private async Task CountAsync(ulong through, CancellationToken cancellationToken)
+    {
+        ulong from = Math.Max(_nextSlot, through - Math.Min(through, 4 * AttendanceStreaks.Limit));
+        foreach (SlotReport report in await grains.Slasher().Reports(from, through).WaitAsync(cancellationToken))
+        {
+            _attendance.Add(
+                [.. report.Members.Select(static member => (member.Member, member.Attendance != Attendance.Missed))]);
+            _nextSlot = report.Slot + 1;
+        }
+    }
+
+    private async Task StepAsync(CancellationToken cancellationToken)
+    {
+        if (time.GetUtcNow() < _due
+            || !(await sender.ReadWindowAsync(cancellationToken)).TryGet(out TimeSpan window, out _))
+        {
+            return;
+        }
+
+        IReadOnlyList<IL1Signer> here = keys();
+        HashSet<Address> own =
+            [.. here.Select(static key => key.Address), .. replica.Genesis.Validators, .. hosted?.Validators ?? []];
+        RollCall call = new(sender, client, replica.Genesis.Rollup, _attendance);
+        DateTimeOffset due = time.GetUtcNow() + (window / StepsPerWindow);
+        foreach ((string step, Address validator, ContractCallOutcome outcome)
+            in await call.StepAsync(here, own, reports, cancellationToken))
+        {
+            if (outcome is ContractCallOutcome.Delayed delayed)
+            {
+                LogDelayed(step, validator, delayed.Reason);
+                due = default;
+            }
+            else
+            {
+                LogSent(step, validator);
+            }
+        }
+
+        _due = due;
+    }
+
+    [LoggerMessage(1, LogLevel.Warning, "Roll call: the {Step} for validator {Validator} is on L1")]
+    private partial void LogSent(string step, Address validator);
+
+    [LoggerMessage(2, LogLevel.Warning, "Roll call: the {Step} for {Validator} failed, retrying: {Reason}")]
+    private partial void LogDelayed(string step, Address validator, string reason);
+
+    [LoggerMessage(3, LogLevel.Warning, "The roll call failed; retrying")]
+    private partial void LogFailed(Exception exception);
+}
