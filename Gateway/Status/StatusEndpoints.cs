@@ -69,6 +69,7 @@ internal sealed class StatusEndpoints(
         Get(application, "checkpoints/{checkpoint}", CheckpointAnswer);
         Get(application, "late-publication", LatePublicationAnswer);
         Get(application, "publishers", _ => Answer(book.Publishers(settlement.Alarms)));
+        Get(application, "governance", GovernanceAnswer);
         Get(application, "committee", CommitteeAnswer);
         Get(application, "validators/{address}", ValidatorAnswer);
         Get(application, "addresses/{address}", AddressAnswer);
@@ -209,6 +210,13 @@ internal sealed class StatusEndpoints(
             : wanted <= view.Latest.Number ? Problems.Pruned($"The chunk of block {wanted} is no longer retained; JSON-RPC may still have the block.")
             : Problems.NotFound("There is no such block.");
     }
+
+    private object GovernanceAnswer(HttpContext context) => node.Rules.Governance switch
+    {
+        null or { IsImmutable: true } => GovernanceDocument.None,
+        { State: { } state } => GovernanceDocument.Of(state),
+        _ => Problems.NotReady("The rollup's governance has not been read from L1 yet."),
+    };
 
     private object LatePublicationAnswer(HttpContext context) => FindLatePublicationAsync(services.GetService<ILatePublications>(), context.RequestAborted);
 

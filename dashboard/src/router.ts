@@ -14,6 +14,7 @@ export type Route =
   | { page: 'bridge'; withdrawal: string | null }
   | { page: 'incidents' }
   | { page: 'publishers' }
+  | { page: 'governance' }
   | { page: 'health' }
   | { page: 'search'; query: string }
   | { page: 'missing'; path: string };
@@ -38,6 +39,7 @@ export function parseRoute(path: string, query = ''): Route {
       case 'validators':
       case 'incidents':
       case 'publishers':
+      case 'governance':
       case 'health':
         return { page: first };
       case 'bridge':

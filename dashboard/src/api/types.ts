@@ -24,6 +24,7 @@ export type Flashblock = Schemas['Flashblock'];
 export type Checkpoint = Schemas['Checkpoint'];
 export type CheckpointState = Schemas['CheckpointState'];
 export type Attempt = Schemas['Attempt'];
+export type Governance = Schemas['Governance'];
 export type Publisher = Schemas['Publisher'];
 export type Committee = Schemas['Committee'];
 export type Validator = Schemas['Validator'];

@@ -220,12 +220,21 @@ test('an owner brings a validator, sees what it costs, and begins its exit', asy
   await page.context().close();
 });
 
+test('the governance page shows the pause, a scheduled change and a fork that the node does not know', async () => {
+  const page = await desk.page();
+  await open('/governance', page);
+  await page.getByText('The guardian has paused payouts until 2027-01-04 12:00:00 UTC.').waitFor();
+  await page.getByRole('row', { name: /Waiting.*2027-01-11.*The term stake becomes 2 ETH/ }).waitFor();
+  await page.getByRole('row', { name: /amsterdam.*this node stops at that time/ }).waitFor();
+  await page.context().close();
+});
+
 test('every page has one heading, a title, and fits a phone', async () => {
   const page = await desk.page({ viewport: { width: 360, height: 800 }, hasTouch: true });
   const { scenario } = desk.api;
   const hash = scenario.chunkDetail(60, 2)!.transactionHashes[1]!;
   for (const path of ['/', '/slots', '/slots/41', '/slots/60/chunks/2', '/blocks/latest', `/tx/${hash}`, '/checkpoints', '/checkpoints/12', '/committee', '/validators', `/address/${scenario.members[19]!}`, '/incidents', '/publishers', '/health',
-    '/bridge', '/search', '/no/such/page']) {
+    '/governance', '/bridge', '/search', '/no/such/page']) {
     await open(path, page);
     await page.locator('main h1').waitFor({ state: 'attached' });
     await page.waitForFunction(() => document.querySelector('[aria-busy="true"]') === null);
