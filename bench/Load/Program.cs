@@ -147,6 +147,8 @@ command.Add(silos);
 command.Add(rollups);
 command.Add(AgeCommand.Create());
 command.Add(TenantsCommand.Create(program, database, port, log));
+command.Add(CommitteeDrill.Create());
+command.Add(GovernanceDrill.Create());
 command.Add(child);
 IConfiguration variables = new ConfigurationBuilder().AddEnvironmentVariables().Build();
 
