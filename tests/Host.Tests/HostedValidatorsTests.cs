@@ -21,8 +21,12 @@ public sealed class HostedValidatorsTests : IAsyncLifetime
     private static readonly TimeSpan Window = TimeSpan.FromMinutes(15);
 
     // Blocks of a minute put genesis far enough ahead for a slow machine.
-    private static readonly RollupPlan Plan =
-        RollupPlan.On(TimeSpan.FromMinutes(1)) with { CommitteeSize = 2, ProofWindow = 4 };
+    private static readonly RollupPlan Plan = RollupPlan.On(TimeSpan.FromMinutes(1)) with
+    {
+        CommitteeSize = 2,
+        ProofWindow = 4,
+        Safeguards = new RollupSafeguards { MinCommittee = 2 },
+    };
 
     private static readonly HostedRegistration Registration = new(Owner, null, null, null, null);
 
