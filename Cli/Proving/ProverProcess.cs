@@ -146,7 +146,7 @@ internal static class ProverProcess
                 }
 
                 if (step.Problem is null && step.Sent.All(static sent => sent.IsMined)
-                    && follower.Halt is { Cause: not HaltCause.DataMissing } halt)
+                    && follower.Halt is { } halt && !step.Events.OfType<FollowerEvent.Waiting>().Any())
                 {
                     terminal.Fail(
                         $"checkpoint {settings.Until} is proven on L1, but this prover stops at checkpoint "
