@@ -11,6 +11,7 @@ using Cloud.Replica.Node;
 using Cloud.Replica.Views;
 using Cloud.Settlement.Alarms;
 using Cloud.Settlement.LatePublishing;
+using Cloud.Settlement.Proving;
 using Cloud.Storage;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Http;
@@ -68,6 +69,7 @@ internal sealed class StatusEndpoints(
         Get(application, "checkpoints", context => Numbered(context, book.Checkpoints));
         Get(application, "checkpoints/{checkpoint}", CheckpointAnswer);
         Get(application, "late-publication", LatePublicationAnswer);
+        Get(application, "proving", _ => ProvingAnswer());
         Get(application, "publishers", _ => Answer(book.Publishers(settlement.Alarms)));
         Get(application, "governance", GovernanceAnswer);
         Get(application, "committee", CommitteeAnswer);
@@ -217,6 +219,12 @@ internal sealed class StatusEndpoints(
         { State: { } state } => GovernanceDocument.Of(state),
         _ => Problems.NotReady("The rollup's governance has not been read from L1 yet."),
     };
+
+    private object ProvingAnswer() =>
+        services.GetService<ProvingMonitor>() is not { } monitor
+            ? Problems.NotFound("Challenge periods and vetoes exist from contract version 3 on.")
+            : monitor.Present is { } status ? ProvingDocument.Of(status)
+            : Problems.NotReady("L1 is not read yet.");
 
     private object LatePublicationAnswer(HttpContext context) => FindLatePublicationAsync(services.GetService<ILatePublications>(), context.RequestAborted);
 

@@ -1,0 +1,156 @@
+using System.Text.Json;
+using Cloud.Gateway.Tests.Status;
+using Cloud.Protocol.Crypto;
+using Cloud.Protocol.Primitives;
+using Cloud.Settlement.Contracts;
+using Cloud.Settlement.Deployment;
+using Cloud.Settlement.Proving;
+using Cloud.Settlement.Publishing;
+using Cloud.Silo.Hosting;
+using Cloud.Testing;
+using Cloud.Testing.L1;
+using Microsoft.Extensions.Configuration;
+using Microsoft.Extensions.DependencyInjection;
+
+namespace Cloud.Host.Tests.Health;
+
+/// <summary>A whole node among provers on other machines.</summary>
+[Trait("Category", "EndToEnd")]
+public sealed class NodeProvingTests : IDisposable
+{
+    private static readonly UInt256 Funds = UInt256.Parse("10000000000000000000");
+
+    private readonly string _folder = Directory.CreateTempSubdirectory("node-proving-").FullName;
+    private readonly CancellationTokenSource _limit =
+        CancellationTokenSource.CreateLinkedTokenSource(TestContext.Current.CancellationToken);
+
+    private readonly DevNetL1 _l1 = new();
+    private readonly byte[] _key = RollupKeys.CreateKey();
+
+    public NodeProvingTests() => _limit.CancelAfter(TimeSpan.FromMinutes(6));
+
+    private CancellationToken Cancel => _limit.Token;
+
+    private Address Remote => Secp256k1.TryGetAddress(_key, out Address address) ? address : default;
+
+    public void Dispose()
+    {
+        _limit.Dispose();
+        Directory.Delete(_folder, recursive: true);
+    }
+
+    [Fact]
+    public async Task A_node_says_that_it_does_not_prove_then_proves_for_a_lost_prover_and_reports_a_veto()
+    {
+        Address lost = Address.Parse(new string('1', 40));
+        TimeSpan delay = TimeSpan.FromHours(3);
+        await using SignerServer signer = await SignerServer.StartAsync(_key);
+        await using RollupHost host = await StartAsync(
+            new RollupSafeguards { Provers = [lost], ChallengePeriod = TimeSpan.FromHours(1), GovernanceDelay = delay },
+            []);
+        Address own = host.Deployment.Prover;
+        ProvingMonitor monitor = host.Services.GetRequiredService<ProvingMonitor>();
+        using HttpClient http = new() { BaseAddress = host.Address };
+        string note = $"This node does not prove: its key {own} is not registered.";
+        while (!(await http.GetStringAsync("/api/v1/health", Cancel)).Contains(note, StringComparison.Ordinal))
+        {
+            await PauseAsync();
+        }
+
+        string doctor = (await CloudAsync("doctor", "--json", "--url", $"{host.Address}")).Output;
+        Assert.Contains(note, doctor, StringComparison.Ordinal);
+        Assert.DoesNotContain(
+            host.Alarms.Active, alarm => alarm.Kind.Name is "prover-failing" or "prover-not-registered");
+
+        await ReplaceProversAsync(host, delay, own, Remote);
+        await _l1.Chain.GiveAsync(Remote, Funds, Cancel);
+        while (monitor.Present!.Newest is null)
+        {
+            await PauseAsync();
+        }
+
+        (int code, string output) = await CloudAsync(
+            "prove", "veto", "1", "--l1", $"{host.L1Address}", "--rollup", $"{host.Deployment.Genesis.Rollup}",
+            "--signer", signer.Address, "--address", $"{Remote}");
+        Assert.True(code == 0, output);
+        while (!host.Alarms.Active.Any(alarm => alarm.Kind.Name == "proof-vetoed"))
+        {
+            await _l1.Chain.MineAsync(Cancel);
+            await PauseAsync();
+        }
+
+        JsonElement proving = JsonElement.Parse(await http.GetStringAsync("/api/v1/proving", Cancel));
+        JsonElement veto = Assert.Single(proving.GetProperty("vetoes").EnumerateArray());
+        Assert.Equal(($"{Remote}", 1), (veto.GetProperty("prover").GetString(), veto.GetProperty("from").GetInt32()));
+        Assert.True(proving.GetProperty("newestProof").GetProperty("isVetoed").GetBoolean());
+        string metrics = await http.GetStringAsync("/metrics", Cancel);
+        Assert.Contains("preconf_proof_vetoes{} 1", metrics, StringComparison.Ordinal);
+        Assert.Contains("preconf_prover_registered{} 1", metrics, StringComparison.Ordinal);
+        Assert.Contains("# TYPE preconf_proof_challenge_seconds ", metrics, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task A_new_rollup_is_proven_with_a_key_in_a_signer()
+    {
+        await using SignerServer signer = await SignerServer.StartAsync(_key);
+        await using RollupHost host = await StartAsync(
+            new RollupSafeguards(),
+            new() { ["Silo:Keys:Signer"] = signer.Address, ["Silo:Keys:Prover"] = $"{Remote}" });
+        await _l1.Chain.GiveAsync(Remote, Funds, Cancel);
+        ProofReader reader = new(host.L1Client, host.Deployment.Genesis.Rollup);
+        Assert.Equal([Remote], (await reader.ReadTermsAsync(Cancel)).Provers);
+        while (await reader.FindProofAsync(1, Cancel) is null)
+        {
+            await PauseAsync();
+        }
+    }
+
+    private static async Task<(int Code, string Output)> CloudAsync(params string[] arguments)
+    {
+        string cli = Path.Combine(AppContext.BaseDirectory, "cloud.dll");
+        (int code, string output, string errors) = await Command.RunAsync(
+            Path.GetTempPath(), new Dictionary<string, string?>(), "dotnet", [cli, .. arguments]);
+        return (code, output + errors);
+    }
+
+    private Task PauseAsync() => Task.Delay(TimeSpan.FromMilliseconds(100), TimeProvider.System, Cancel);
+
+    private Task<RollupHost> StartAsync(RollupSafeguards safeguards, Dictionary<string, string?> settings) =>
+        RollupHost.StartAsync(
+            new RollupHostOptions
+            {
+                DataFolder = _folder,
+                Plan = PreconfCloudOptions.Quick with { CommitteeSize = 4, Safeguards = safeguards },
+                Payer = LocalL1.Rich,
+                OwnL1 = _l1,
+                Listen = "http://127.0.0.1:0",
+                Settings = new ConfigurationBuilder().AddInMemoryCollection(settings).Build(),
+            },
+            Cancel);
+
+    /// <summary>Makes either of two keys enough for a proof, through the governor.</summary>
+    private async Task ReplaceProversAsync(RollupHost host, TimeSpan delay, Address first, Address second)
+    {
+        L1Sender owner = new(
+            host.L1Client, LocalL1.Rich, host.Deployment.L1ChainId, TimeSpan.FromMinutes(2),
+            TimeSpan.FromMilliseconds(50), TimeProvider.System);
+        byte[] provers = new AbiTuple().AddArray(new AbiTuple().Add(first).Add(second)).Add(1UL).Encode();
+        SenderOutcome.Mined created =
+            await SendAsync(null, (byte[])[.. ContractArtifact.AttestedVerifier.CreationCode.Span, .. provers]);
+        Bytes change = RollupCalls.Query("setVerifier", created.Receipt.ContractAddress!.Value);
+        await GovernAsync("schedule", Operation().Add((ulong)delay.TotalSeconds));
+        await host.Replica.SettleAsync(Cancel);
+        await _l1.AdvanceAsync(delay + TimeSpan.FromMinutes(1), Cancel);
+        await _l1.Chain.MineAsync(Cancel);
+        await GovernAsync("execute", Operation());
+
+        AbiTuple Operation() =>
+            new AbiTuple().Add(host.Deployment.Genesis.Rollup).Add(0UL).AddBytes(change.Span).Add(0UL).Add(0UL);
+
+        Task GovernAsync(string function, AbiTuple arguments) => SendAsync(
+            host.Deployment.Governor, arguments.EncodeCall(ContractArtifact.Governor.Selector(function).Span));
+
+        async Task<SenderOutcome.Mined> SendAsync(Address? to, Bytes data) =>
+            Assert.IsType<SenderOutcome.Mined>(await owner.SendAsync(new L1Request(to, data), Cancel));
+    }
+}
