@@ -31,7 +31,11 @@ internal sealed partial class LockPacker(
         await Task.Delay(options.Stagger, time, stopped);
         PackingOutcome outcome = await FindChunksAsync(header) is { } chunks
             ? await l1.PackAsync(
-                new CheckpointPublication(header, certificate, chunks, default, DateTimeOffset.MaxValue), stopped)
+                new CheckpointPublication(header, certificate, chunks, default, DateTimeOffset.MaxValue)
+                {
+                    IsForLockVote = true,
+                },
+                stopped)
             : new PackingOutcome.Early("its chunks were not found");
         switch (outcome)
         {

@@ -149,7 +149,8 @@ internal sealed class SlotGrain(
             return null;
         }
 
-        CheckpointCertificate? certificate = tally.Certificate(AttestationKind.Executed) ?? Kept;
+        // The stored one comes first: it is in the blobs that a lock names.
+        CheckpointCertificate? certificate = Kept ?? tally.Certificate(AttestationKind.Executed);
         return new SlotView(
             _slot,
             tally.Proposer,

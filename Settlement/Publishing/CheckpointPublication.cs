@@ -16,4 +16,9 @@ public sealed record CheckpointPublication(
     ImmutableArray<ChunkProposal> Chunks,
     DateTimeOffset NotBefore,
     DateTimeOffset Expires,
-    ulong? InvalidateFirst = null);
+    ulong? InvalidateFirst = null)
+{
+    /// <summary>Whether only the blobs are wanted, for a lock vote. They do not depend on L1's inbox.</summary>
+    /// <remarks>A lock must be able to complete after L1 has taken a deposit back, or it can never be voided.</remarks>
+    public bool IsForLockVote { get; init; }
+}

@@ -39,7 +39,7 @@ public sealed class PublicationPacker(CheckpointReader reader, RollupClock clock
             return new PackingOutcome.Early("the slot's committee is not on L1");
         }
 
-        if (state.Inbox.CountAt(header.InHash) is not { } deposits)
+        if ((publication.IsForLockVote ? 0 : state.Inbox.CountAt(header.InHash)) is not { } deposits)
         {
             return new PackingOutcome.Early("the messages that it consumes are not on L1");
         }
