@@ -13,6 +13,8 @@ public sealed class GovernanceReader(IL1Client client, Address rollup)
     /// <summary>The first version of the contract that has governance.</summary>
     internal const ulong FirstVersion = 3;
 
+    private static readonly TimeSpan NamingLimit = TimeSpan.FromSeconds(10);
+
     /// <summary>Reads the state as of L1's newest block.</summary>
     /// <returns>The state; null for contract versions 1 and 2, which never change.</returns>
     public async Task<L1Result<GovernanceState?>> ReadAsync(CancellationToken cancellationToken = default)
@@ -32,6 +34,7 @@ public sealed class GovernanceReader(IL1Client client, Address rollup)
 
         GovernanceState state = Roles(await views.CallAsync(RollupCalls.Query("governance")).ConfigureAwait(false));
         Bytes owner = await views.CallAsync(state.Calls.ToGovernor("owner", new AbiTuple())).ConfigureAwait(false);
+        Bytes list = await views.CallAsync(state.Calls.ToGovernor("scheduled", new AbiTuple())).ConfigureAwait(false);
         return views.Result<GovernanceState?>(state with
         {
             Block = head.Number,
@@ -40,7 +43,8 @@ public sealed class GovernanceReader(IL1Client client, Address rollup)
             ExitTime = await views.NumberAsync("exitTime").ConfigureAwait(false),
             ChallengePeriod = await views.NumberAsync("term", (ulong)RollupTerm.ChallengePeriod).ConfigureAwait(false),
             Forks = Forks(views, await views.CallAsync(RollupCalls.Query("forks")).ConfigureAwait(false)),
-            Scheduled = await ReadScheduledAsync(views, state.Calls).ConfigureAwait(false),
+            Scheduled = await NameProversAsync(Scheduled(views, list, state.Calls), head.Number, cancellationToken)
+                .ConfigureAwait(false),
         });
     }
 
@@ -68,25 +72,14 @@ public sealed class GovernanceReader(IL1Client client, Address rollup)
             await views.NumberAsync("usersCanLeave").ConfigureAwait(false) == 1));
     }
 
-    private static async Task<ImmutableArray<ScheduledChange>> ReadScheduledAsync(
-        PinnedViews views, GovernanceCalls calls)
+    private static ScheduledChange[] Scheduled(PinnedViews views, Bytes answer, GovernanceCalls calls)
     {
-        Bytes answer = await views.CallAsync(calls.ToGovernor("scheduled", new AbiTuple())).ConfigureAwait(false);
         AbiArray entries = ArrayAt(views, answer, 1);
-        List<ScheduledChange> scheduled = [];
-        for (int i = 0; i < entries.Count; i++)
-        {
-            ScheduledChange entry = Entry(views, entries.Dynamic(i), calls);
-            if (entry.Changes is [GovernedChange.SetVerifier change])
-            {
-                ProverSet? provers = await ReadProversAsync(views, change.Verifier).ConfigureAwait(false);
-                entry = entry with { Changes = [change with { Provers = provers }] };
-            }
-
-            scheduled.Add(entry);
-        }
-
-        return [.. scheduled.OrderBy(static entry => entry.ReadyAt)];
+        return
+        [
+            .. Enumerable.Range(0, entries.Count).Select(i => Entry(views, entries.Dynamic(i), calls))
+                .OrderBy(static entry => entry.ReadyAt),
+        ];
     }
 
     private static async Task<ProverSet?> ReadProversAsync(PinnedViews views, Address verifier)
@@ -141,6 +134,35 @@ public sealed class GovernanceReader(IL1Client client, Address rollup)
         AbiArray? array = AbiArray.At(answer, place);
         views.Expect(array is not null);
         return array ?? default;
+    }
+
+    /// <summary>
+    /// The owner chooses a scheduled verifier's code. Neither its failure nor its slowness may end the reading, or
+    /// the owner could stop all nodes and provers without the delay.
+    /// </summary>
+    private async Task<ImmutableArray<ScheduledChange>> NameProversAsync(
+        ScheduledChange[] scheduled, ulong block, CancellationToken cancellationToken)
+    {
+        using CancellationTokenSource limit = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
+        limit.CancelAfter(NamingLimit);
+        try
+        {
+            for (int i = 0; i < scheduled.Length; i++)
+            {
+                if (scheduled[i].Changes is [GovernedChange.SetVerifier change])
+                {
+                    PinnedViews own = new(client, rollup, BlockTag.Of(block), limit.Token);
+                    ProverSet? provers = await ReadProversAsync(own, change.Verifier).ConfigureAwait(false);
+                    scheduled[i] = scheduled[i] with { Changes = [change with { Provers = provers }] };
+                }
+            }
+        }
+        catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested)
+        {
+            // The remaining verifiers are described as ones that this release cannot vouch for.
+        }
+
+        return [.. scheduled];
     }
 
     private GovernanceState Roles(Bytes answer)

@@ -113,6 +113,19 @@ public sealed class ForkSwitchTests(Anvil anvil)
     }
 
     [Fact]
+    public async Task A_scheduled_verifier_whose_calls_fail_in_any_way_does_not_stop_the_reading_of_forks()
+    {
+        await DeployAsync();
+        await _owner.ScheduleAsync(new GovernedChange.SetVerifier(NeedsOsaka));
+
+        // Only that address has no code, and so returns nothing. Its answer becomes one that no client can read.
+        LyingRpc rpc = new(anvil.Rpc) { Lie = (_, answer) => $"{answer}" == "0x" ? new JsonObject() : null };
+        GovernanceWatch watch = new(new L1Client(rpc), _rollup.Address, Prague);
+        Assert.Null(await watch.RefreshAsync(Cancel));
+        Assert.Contains("cannot vouch", watch.State!.Scheduled.Single().Description, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task A_rollup_of_version_2_has_the_rules_of_its_genesis_for_ever()
     {
         TestRollup old = await TestRollup.DeployAsync(anvil, committee: 1, version: 2);
