@@ -10,6 +10,8 @@ public sealed class AttendanceStreaks
     public const int Limit = 4;
 
     private readonly Dictionary<Address, int> _missed = [];
+    private readonly HashSet<Address> _reported = [];
+    private HashSet<Address> _seated = [];
 
     /// <summary>The members that have stayed absent.</summary>
     internal Address[] Absent => [.. _missed.Keys.Where(IsAbsent)];
@@ -24,6 +26,7 @@ public sealed class AttendanceStreaks
             return;
         }
 
+        _seated = [.. members.Select(static member => member.Member)];
         foreach ((Address member, bool hasSigned) in members)
         {
             if (hasSigned)
@@ -40,5 +43,17 @@ public sealed class AttendanceStreaks
     /// <summary>Whether a validator has stayed absent. One without duties has not.</summary>
     internal bool IsAbsent(Address validator) => _missed.GetValueOrDefault(validator) >= Limit;
 
-    internal void Forget(Address validator) => _missed.Remove(validator);
+    /// <summary>Whether it is absent and still has duties. Without a seat it cannot show that it is back.</summary>
+    internal bool IsFailing(Address validator) => IsAbsent(validator) && _seated.Contains(validator);
+
+    /// <summary>Whether a report has stood against it during its present absence.</summary>
+    internal bool WasReported(Address validator) => _reported.Contains(validator);
+
+    internal void RecordReport(Address validator) => _reported.Add(validator);
+
+    internal void Forget(Address validator)
+    {
+        _missed.Remove(validator);
+        _reported.Remove(validator);
+    }
 }

@@ -24,7 +24,7 @@ public sealed class RollCall(RollCallSender sender, IL1Client client, Address ro
     {
         ArgumentNullException.ThrowIfNull(own);
         List<(string Step, Address Validator, ContractCallOutcome Outcome)> steps = [];
-        IL1Signer[] present = [.. keys.Where(key => !attendance.IsAbsent(key.Address))];
+        IL1Signer[] present = [.. keys.Where(key => !attendance.IsFailing(key.Address))];
         try
         {
             foreach (IL1Signer key in present)
@@ -71,11 +71,21 @@ public sealed class RollCall(RollCallSender sender, IL1Client client, Address ro
                 }
                 else if (await IsReportedAsync(stranger, cancellationToken))
                 {
+                    attendance.RecordReport(stranger);
                     steps.Add(("removal", stranger, await sender.RemoveAsync(stranger, cancellationToken)));
+                }
+                else if (attendance.WasReported(stranger))
+                {
+                    // It has answered. Only duties that it misses from now on justify the gas of another report.
+                    attendance.Forget(stranger);
                 }
                 else if (witness is not null)
                 {
                     steps.Add(("report", stranger, await sender.SignAsync(stranger, witness, cancellationToken)));
+                    if (steps[^1].Outcome is ContractCallOutcome.Mined)
+                    {
+                        attendance.RecordReport(stranger);
+                    }
                 }
             }
         }

@@ -51,20 +51,25 @@ internal sealed partial class RollCallService(
         while (!stoppingToken.IsCancellationRequested)
         {
             await Task.Delay(timing.Slot, time, stoppingToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-            try
+            if (isDuty() && replica.Timetable.Consensus.BuildingSlotAt(time.GetUtcNow()) is { } slot)
             {
-                if (isDuty() && replica.Timetable.Consensus.BuildingSlotAt(time.GetUtcNow()) is { } slot)
-                {
-                    // Late attestations still arrive for the newest slots.
-                    await CountAsync(slot - Math.Min(slot, (ulong)timing.InclusionWindow), stoppingToken);
-                    await StepAsync(stoppingToken);
-                }
+                // Late attestations still arrive for the newest slots. An answer does not wait for a failing count.
+                ulong through = slot - Math.Min(slot, (ulong)timing.InclusionWindow);
+                await TryAsync(token => CountAsync(through, token), stoppingToken);
+                await TryAsync(StepAsync, stoppingToken);
             }
-            catch (Exception) when (stoppingToken.IsCancellationRequested)
-            {
-                return;
-            }
-            catch (Exception exception)
+        }
+    }
+
+    private async Task TryAsync(Func<CancellationToken, Task> work, CancellationToken stoppingToken)
+    {
+        try
+        {
+            await work(stoppingToken);
+        }
+        catch (Exception exception)
+        {
+            if (!stoppingToken.IsCancellationRequested)
             {
                 LogFailed(exception);
             }

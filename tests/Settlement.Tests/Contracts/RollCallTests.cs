@@ -126,6 +126,19 @@ public sealed class RollCallTests(Anvil anvil)
         Assert.Equal("NotReported", await ErrorAsync(Removal(All[2])));
     }
 
+    [Fact]
+    public async Task A_validator_without_a_seat_answers_and_a_stranger_that_has_answered_is_not_reported_again()
+    {
+        await StartAsync();
+        Miss(AttendanceStreaks.Limit, All[1], Stranger);
+        await _rollup.SendAsync(Signed(All[1], StrangerKey));
+        _attendance.Add([.. All[2..6].Select(member => (member, true))]);
+        Assert.Equal([("answer", All[1]), ("report", Stranger)], await StepAsync());
+        await _rollup.SendAsync(Signed(Stranger, StrangerKey));
+        await PassWindowAsync();
+        Assert.Empty(await StepAsync());
+    }
+
     private static Bytes Removal(Address validator) => RollupCalls.Query("removeAbsent", validator);
 
     private static IL1Signer SignerOf(byte[] key) => ((KeyResult.Loaded)LocalSigner.Create(key)).Signer;
