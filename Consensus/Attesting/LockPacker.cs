@@ -39,6 +39,9 @@ internal sealed partial class LockPacker(
             : new PackingOutcome.Early("its chunks were not found");
         switch (outcome)
         {
+            case PackingOutcome.Packed { IsKept: false }:
+                LogNotPacked(logger, header.Slot, "they could not be stored. Check the data folder's disk");
+                return null;
             case PackingOutcome.Packed packed:
                 return new LockedBlobs(packed.VersionedHashes);
             case PackingOutcome.Early early:

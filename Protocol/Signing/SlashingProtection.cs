@@ -69,9 +69,8 @@ public sealed class SlashingProtection(
             : IsPassed(duty) ? new SignedDuty(duty, findFlashblock(duty))
             : null;
 
-        // A key that sits out stays bound by its lock. Its vote must be able to complete that lock, and is not new.
-        if (existing?.SigningRoot == digest && duty == Duty.CheckpointAttestation(duty.Slot, AttestationKind.Locked)
-            && Promised.Locked == duty.Slot)
+        // A key that sits out stays bound by its votes. They must be able to complete their locks, and are not new.
+        if (existing?.SigningRoot == digest && duty == Duty.CheckpointAttestation(duty.Slot, AttestationKind.Locked))
         {
             return new ProtectionOutcome.Repeated();
         }

@@ -49,19 +49,21 @@ public sealed class BlobArchive(IBlobStore store, IBlobSource? l1) : IBlobSource
     /// <returns>Whether all are in the store; where not, they can still be read from L1 for some weeks.</returns>
     public async Task<bool> KeepAsync(ImmutableArray<Hash256> versionedHashes, ImmutableArray<Bytes> blobs, CancellationToken cancellationToken = default)
     {
-        try
+        // Each is tried: a pair of stores keeps its local copy also when its archive fails.
+        bool isKept = true;
+        for (int i = 0; i < blobs.Length; i++)
         {
-            for (int i = 0; i < blobs.Length; i++)
+            try
             {
                 await store.PutAsync(versionedHashes[i], blobs[i], cancellationToken).ConfigureAwait(false);
             }
+            catch (IOException)
+            {
+                isKept = false;
+            }
+        }
 
-            return true;
-        }
-        catch (IOException)
-        {
-            return false;
-        }
+        return isKept;
     }
 
     private async Task<(ImmutableArray<Bytes>? Blobs, string Problem)> ReadStoreAsync(

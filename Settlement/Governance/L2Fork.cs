@@ -15,7 +15,8 @@ public sealed record L2Fork(Hash256 Id, ulong Time)
 
     /// <summary>The rules that it switches on; null where this release does not have them.</summary>
     public Fork? Rules =>
-        Enum.GetValues<Fork>().Cast<Fork?>().FirstOrDefault(fork => $"{fork}".ToLowerInvariant() == Name);
+        Enum.GetValues<Fork>().Cast<Fork?>()
+            .FirstOrDefault(fork => string.Equals($"{fork}".ToLowerInvariant(), Name, StringComparison.Ordinal));
 
     /// <summary>The id of a name: 1 to 32 lower-case letters, digits and hyphens.</summary>
     /// <returns>Null for any other text.</returns>

@@ -124,6 +124,13 @@ public sealed class RollupL1 : IL1, IDisposable
         {
             Failed?.Invoke(new L1Failure.Unavailable(
                 $"The blobs of slot {publication.Header.Slot} could not be stored (--blobs). L1 has them for 18 days; until then start again, or read them from there."));
+
+            // The local folder has them if only the archive has failed.
+            outcome = packed with
+            {
+                IsKept = await _blobs.FindAsync(packed.VersionedHashes, cancellationToken).ConfigureAwait(false)
+                    is not null,
+            };
         }
 
         if (outcome is PackingOutcome.Packed own)

@@ -10,7 +10,6 @@ using Cloud.Settlement.Deployment;
 using Cloud.Settlement.Rollups;
 using Cloud.Settlement.Watching;
 using Cloud.Silo.Hosting;
-using Cloud.Silo.Rollups;
 using Cloud.Testing;
 using Cloud.Testing.L1;
 using Microsoft.Extensions.Configuration;

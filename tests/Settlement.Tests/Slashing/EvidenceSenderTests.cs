@@ -2,7 +2,6 @@ using Cloud.Protocol.Crypto;
 using Cloud.Protocol.Locks;
 using Cloud.Protocol.Messages;
 using Cloud.Protocol.Primitives;
-using Cloud.Settlement.Contracts;
 using Cloud.Settlement.Deployment;
 using Cloud.Settlement.Slashing;
 using Cloud.Settlement.Tests.Support;
