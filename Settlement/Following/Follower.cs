@@ -134,6 +134,9 @@ public sealed class Follower
     /// <summary>The checkpoint after the tip, while it cannot be followed; null otherwise.</summary>
     public FollowerHalt? Halt { get; private set; }
 
+    /// <summary>Number of the checkpoint whose snapshot the state began with; 0 without one.</summary>
+    internal ulong Origin => _origin;
+
     /// <summary>False below the state on disk, where checkpoints are only compared with it and not executed.</summary>
     internal bool IsTipExecuted => _world.IsNew || Tip.LastBlock.Number >= _world.Flattened.BlockNumber;
 
@@ -468,10 +471,12 @@ public sealed class Follower
                     ? LocalFault(posted, chunk, $"the state on disk is not that of block {parent.Number}")
                     : state.Inbox.Count < posted.Record.DepositCount
                     ? LocalFault(posted, chunk, "L1's endpoint has left out messages that the checkpoint consumes")
-                    : new FollowerEvent.Diverged(posted.Number, (int)chunk.Header.Index, reason!)
+                    : isTimedOut
+                    ? new FollowerEvent.Waiting($"Executing checkpoint {posted.Number} timed out; retrying.")
                     {
-                        Cause = isTimedOut ? HaltCause.Obstructed : HaltCause.Refuted,
-                    };
+                        Cause = HaltCause.Obstructed,
+                    }
+                    : new FollowerEvent.Diverged(posted.Number, (int)chunk.Header.Index, reason!);
             }
 
             used = new ChunkLimits(used.Gas + verified.Used.Gas, used.Transactions + verified.Used.Transactions, used.Data + verified.Used.Data);

@@ -72,7 +72,7 @@ internal sealed class Challenger(ProverAccount account, Address rollup)
         AcceptedProof proof = await ReadProofAsync(halt.Checkpoint.Number, cancellationToken).ConfigureAwait(false);
 
         // All later states build on a false one. Missing data of an old checkpoint is only this prover's trouble.
-        if (halt.Cause == HaltCause.Refuted && proof.PayableAt <= now)
+        if (proof.PayableAt <= now && halt.Cause is HaltCause.Refuted or HaltCause.Obstructed)
         {
             proof = await FindOpenAsync(proof, view, cancellationToken).ConfigureAwait(false) ?? proof;
         }

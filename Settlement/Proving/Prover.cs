@@ -29,6 +29,7 @@ public sealed class Prover
     private readonly Confirmer? _confirmer;
     private Endorsement? _endorsement;
     private L1Block? _termsAt;
+    private bool _trustsOrigin;
 
     /// <summary>Makes a prover.</summary>
     /// <param name="follower">Its own follower.</param>
@@ -106,6 +107,12 @@ public sealed class Prover
                 };
             }
 
+            if (disputed is null && IsRegistered
+                && await FindDoubtAsync(view, cancellationToken).ConfigureAwait(false) is { } doubt)
+            {
+                return step with { Warning = doubt };
+            }
+
             if (statement is not null && IsRegistered)
             {
                 step = step with { Statement = statement };
@@ -136,6 +143,23 @@ public sealed class Prover
             Terms = await _account.Reader.ReadTermsAsync(cancellationToken).ConfigureAwait(false);
             _termsAt = head;
         }
+    }
+
+    /// <summary>An endorsement on top of a false snapshot would cut that state's challenge period short.</summary>
+    private async Task<string?> FindDoubtAsync(WatcherView view, CancellationToken cancellationToken)
+    {
+        ulong origin = _follower.Origin;
+        _trustsOrigin = _trustsOrigin || origin == 0;
+        if (_trustsOrigin || _account is null || Terms.Provers.Length < 2)
+        {
+            return null;
+        }
+
+        AcceptedProof? proof = await _account.Reader.FindProofAsync(origin, cancellationToken).ConfigureAwait(false);
+        _trustsOrigin = proof is { IsVetoed: false } && (proof.IsUnanimous || proof.PayableAt <= view.Head.Timestamp);
+        return _trustsOrigin ? null
+            : $"This prover began with a snapshot of checkpoint {origin}, whose proof is vetoed or in its challenge "
+                + "period. It cannot check that proof, and endorses nothing. Start it from an older snapshot.";
     }
 
     private Endorsement Endorse(EpochStatement statement, ProvingTerms terms) =>
