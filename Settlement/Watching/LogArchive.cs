@@ -66,7 +66,7 @@ public sealed class LogArchive(INamedStore store)
 
     /// <summary>The name of the part with an L1 block.</summary>
     internal static string NameOf(ulong height, WatcherOptions options) =>
-        Invariant($"{options.Rollup}/log/{height / PartBlocks * PartBlocks:D10}.events");
+        Invariant($"{options.Rollup}/log/{height - (height % PartBlocks):D10}.events");
 
     /// <summary>Reads the part with the block below a height, up to that block. Its events are not checked.</summary>
     /// <exception cref="InvalidDataException">The message completes a sentence about the file.</exception>
