@@ -11,8 +11,13 @@ namespace Cloud.Settlement.Watching;
 /// <summary>The rollup contract as of an L1 block, derived from its events alone. Immutable: a reorganisation goes back to an older value.</summary>
 public sealed record RollupState
 {
-    /// <summary>Epochs whose committees are remembered below the newest one.</summary>
+    /// <summary>Committees that are remembered while checkpoints land.</summary>
     private const int CommitteesKept = 65;
+
+    /// <summary>
+    /// The same while none lands. A locked one can come until its proof window ends, 600 epochs by default.
+    /// </summary>
+    private const int MostCommitteesKept = 1024;
 
     /// <summary>Calls that are remembered; of a chain that works there is none.</summary>
     private const int CallsKept = 64;
@@ -130,6 +135,9 @@ public sealed record RollupState
                     Checkpoints = Checkpoints.Add(new PostedCheckpoint(proposed.Number, proposed.Record, new L1BlockRef(block.Number, block.Hash), block.Timestamp, log.TransactionHash)),
                     Calls = Calls.RemoveAll(call => call.PayloadHash == proposed.Record.PayloadHash),
                     IsReserved = false,
+
+                    // Two at a time, so that the locked checkpoints after a late one still find theirs.
+                    Committees = Newest(Committees, Math.Max(CommitteesKept, Committees.Count - 2)),
                 }, null),
             RollupEvent.CheckpointInvalidated invalidated => At(invalidated.Number) is null || invalidated.Number == Proven.Number
                 ? (this, $"checkpoint {invalidated.Number} is invalidated, which is not pending")
@@ -188,13 +196,12 @@ public sealed record RollupState
 
         // Counted, since a locked checkpoint from before a pause may still come, however many epochs have gone by without a committee.
         ImmutableSortedDictionary<ulong, Committee> committees = Committees.SetItem(drawn.Epoch, formed.Committee);
-        while (committees.Count > CommitteesKept)
-        {
-            committees = committees.Remove(committees.Keys.First());
-        }
-
-        return (this with { Committees = committees }, null);
+        return (this with { Committees = Newest(committees, MostCommitteesKept) }, null);
     }
+
+    private static ImmutableSortedDictionary<ulong, Committee> Newest(
+        ImmutableSortedDictionary<ulong, Committee> committees, int count) =>
+        committees.RemoveRange(committees.Keys.Take(committees.Count - count));
 
     private (RollupState State, string? Fault) Queue(RollupEvent.DepositQueued queued, L1Log log)
     {

@@ -139,6 +139,9 @@ public sealed class ProverTests(Anvil anvil) : IClassFixture<Anvil>
             await scene.Rollup.SetUpAtAsync(epoch * EpochSlots);
         }
 
+        // Old committees are dropped as checkpoints land.
+        await scene.PostAsync(scene.Build(Epochs * EpochSlots));
+        await anvil.AskAsync("anvil_mine", 70);
         await StepAsync(scene.Open(0, maxUnprovenBlocks: 0));
         await StepAsync(scene.Open(1));
         Prover restarted = scene.Open(0, maxUnprovenBlocks: 0);
