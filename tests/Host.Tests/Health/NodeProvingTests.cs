@@ -1,5 +1,4 @@
 using System.Text.Json;
-using Cloud.Gateway.Tests.Status;
 using Cloud.Protocol.Crypto;
 using Cloud.Protocol.Primitives;
 using Cloud.Settlement.Contracts;
