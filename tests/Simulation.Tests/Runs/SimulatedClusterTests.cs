@@ -27,7 +27,8 @@ public sealed class SimulatedClusterTests
             Assert.Equal(first.Report.Faults.Select(fault => fault.ToString()), second.Report.Faults.Select(fault => fault.ToString()));
         }
 
-        Assert.Equal(Enum.GetValues<FaultKind>().Order(), kinds.Order());
+        // The later kinds happen to validators and L1, which this scenario lacks.
+        Assert.Equal(Enum.GetValues<FaultKind>().Where(kind => kind <= FaultKind.PauseSilo), kinds.Order());
         Assert.Equal(Seeds, hashes.Count);
     }
 
