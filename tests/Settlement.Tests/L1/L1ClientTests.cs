@@ -39,7 +39,9 @@ public sealed class L1ClientTests(Anvil anvil)
         TestRollup rollup = await TestRollup.DeployAsync(anvil, committee: 3);
         L1Block head = await anvil.HeadAsync();
         L1Log[] logs = [.. (await anvil.Client.GetLogsAsync(new LogFilter(rollup.Address, 0, head.Number), Cancel)).Require()];
-        Assert.Equal(6, logs.Length);
+
+        // One of the proxy, and two for each validator.
+        Assert.Equal(7, logs.Length);
         Assert.All(logs, log => Assert.Equal(rollup.Address, log.Address));
         Assert.Equal(logs.OrderBy(log => log.BlockNumber).ThenBy(log => log.Index), logs);
     }
