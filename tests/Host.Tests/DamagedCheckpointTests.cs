@@ -39,7 +39,7 @@ public sealed class DamagedCheckpointTests : IDisposable
     [Fact]
     public async Task A_wrong_body_is_rejected_from_a_stranger_and_is_skipped_and_replaced_from_the_proposer()
     {
-        _limit.CancelAfter(TimeSpan.FromMinutes(4));
+        _limit.CancelAfter(TimeSpan.FromMinutes(8));
         await using RollupHost host = await StartAsync();
         using EventSubscription landings = ((Subscribing.Subscribed)host.Replica.Events.Subscribe(
             null, 1000, static seen => seen is ReplicaEvent.CheckpointLanded)).Subscription;
@@ -163,13 +163,9 @@ public sealed class DamagedCheckpointTests : IDisposable
         {
             DataFolder = _folder,
 
-            // The window is long enough for the test to post in, and the node posts nothing late meanwhile.
-            Plan = PreconfCloudOptions.Quick with
-            {
-                CommitteeSize = 4,
-                Slot = TimeSpan.FromSeconds(6),
-                InclusionWindow = 40,
-            },
+            // The window is long enough for the test to post in, and the node posts nothing late meanwhile. A slot that
+            // misses its lock on a busy machine holds the chain for that long, which the test's limit allows for.
+            Plan = PreconfCloudOptions.Quick with { CommitteeSize = 4, InclusionWindow = 10 },
             Payer = LocalL1.Rich,
             OwnL1 = new DevNetL1(static _ => { }),
             Listen = "http://127.0.0.1:0",

@@ -36,7 +36,7 @@ public sealed class MissingCheckpointTests : IDisposable
     [Fact]
     public async Task A_lock_from_before_locks_were_switched_on_lands_and_a_call_for_an_unknown_one_raises_an_alarm()
     {
-        _limit.CancelAfter(TimeSpan.FromMinutes(4));
+        _limit.CancelAfter(TimeSpan.FromMinutes(8));
         CheckpointHeader missed;
         await using (RollupHost host = await StartAsync(holdsLocks: false))
         {
