@@ -355,6 +355,13 @@ public sealed class StatusApiTests
                 continue;
             }
 
+            // This chain has no contract. Host.Tests reads the resource on a rollup of version 3.
+            if (path is "/api/v1/proving")
+            {
+                await chain.GetAsync(path, HttpStatusCode.NotFound);
+                continue;
+            }
+
             string address = path.Contains("validators", StringComparison.Ordinal) ? chain.Validator.ToString() : chain.User(0).ToString();
             string concrete = path.Replace("{slot}", $"{chain.Slot}", StringComparison.Ordinal).Replace("{chunk}", "0", StringComparison.Ordinal).Replace("{block}", "pending", StringComparison.Ordinal)
                 .Replace("{hash}", transaction?.ToString(), StringComparison.Ordinal).Replace("{address}", address, StringComparison.Ordinal);
