@@ -398,10 +398,10 @@ public sealed unsafe class LmdbEnvironment : IDisposable
         Check(LmdbNative.EnvironmentInformation(_handle, out LmdbNative.EnvironmentInfo info));
         Volatile.Write(ref _mapSize, (long)info.MapSize);
 
-        // Reading a page that a cut file lacks would kill the process.
+        // Reading a page that a cut file lacks would kill the process. Free pages at its end are never read.
         Check(LmdbNative.EnvironmentStatistics(_handle, out LmdbNative.Statistics statistics));
         long needed = ((long)info.LastPage + 1) * statistics.PageSize;
-        if (length > 0 && new FileInfo(_file).Length < needed)
+        if (length > 0 && new FileInfo(_file).Length < needed && LmdbPages.FindDamage(_file, 0) is not null)
         {
             throw Corrupt($"it has {length} bytes where its pages need {needed}");
         }

@@ -29,6 +29,9 @@ internal sealed class LmdbPages
     private const int IntegerKeys = 8;
     private const int MaxDepth = 32;
 
+    /// <summary>Bounds the memory that a damaged number of the last page can ask for.</summary>
+    private const ulong MaxUnwrittenPages = 1 << 20;
+
     private readonly SafeFileHandle _file;
     private readonly int _pageSize;
     private readonly BitArray _seen;
@@ -72,7 +75,7 @@ internal sealed class LmdbPages
         byte[] meta = odd > even ? second : first;
         long length = RandomAccess.GetLength(file);
         ulong last = U64(meta, LastPageAt);
-        if (last == 0 || last >= (ulong)(length / pageSize))
+        if (last == 0 || (last >= (ulong)(length / pageSize) && !LacksOnlyFreePages(file, meta, pageSize)))
         {
             throw new InvalidDataException($"it has {length} bytes, and its last page is {last}");
         }
@@ -92,6 +95,33 @@ internal sealed class LmdbPages
             pages.CheckTree(meta.AsSpan(MainTreeAt, TreeLength), TreeKind.Main);
             pages.CheckTree(meta.AsSpan(FreeTreeAt, TreeLength), TreeKind.Free);
         }
+    }
+
+    /// <summary>
+    /// LMDB never writes a page that one commit both takes and frees, so an intact file can end early.
+    /// </summary>
+    private static bool LacksOnlyFreePages(SafeFileHandle file, byte[] meta, int pageSize)
+    {
+        (ulong last, long length) = (U64(meta, LastPageAt), RandomAccess.GetLength(file));
+        ulong written = (ulong)(length / pageSize);
+        if (length % pageSize != 0 || last - written >= MaxUnwrittenPages || last >= int.MaxValue)
+        {
+            return false;
+        }
+
+        // The tree of free pages claims those that it lists. Its own pages are read, so they are in the file.
+        LmdbPages pages = new(file, pageSize, (int)last + 1);
+        try
+        {
+            pages.CheckTree(meta.AsSpan(FreeTreeAt, TreeLength), TreeKind.Free);
+        }
+        catch (InvalidDataException)
+        {
+            // The caller reports the short file, which is the cause.
+            return false;
+        }
+
+        return Enumerable.Range((int)written, (int)(last - written) + 1).All(page => pages._seen[page]);
     }
 
     /// <summary>The last key of a meta page's tree of free pages; 0 for none, or a damaged way.</summary>
