@@ -18,12 +18,13 @@ internal static class AgedL1
     private const ulong Messages = 1024;
 
     // Slots in contracts/src/RollupStorage.sol. A node compares the values with the events when it starts.
-    private const ulong DepositCountSlot = 8;
-    private const ulong HashesSlot = 9;
-    private const ulong PlacesSlot = 10;
-    private const ulong TipsSlot = 12;
-    private const ulong ProvenSlot = 13;
-    private const ulong RingSlot = 14;
+    private const ulong DepositCountSlot = 13;
+    private const ulong HashesSlot = 14;
+    private const ulong PlacesSlot = 15;
+    private const ulong TipsSlot = 17;
+    private const ulong ProvenSlot = 18;
+    private const ulong RingSlot = 19;
+    private const ulong ProofsSlot = 23;
 
     /// <summary>A made chain ends this long before it is made, so that no committee of it is still in office.</summary>
     internal static TimeSpan Pause { get; } = TimeSpan.FromMinutes(5);
@@ -84,6 +85,12 @@ internal static class AgedL1
         yield return Store(TipsSlot, last + (last << 40) + ((UInt256)deposits << 80) + (last << 120));
         yield return Store(ProvenSlot, last + ((UInt256)deposits << 40) + ((UInt256)history.TimeOf(history.End) << 80));
         yield return Store(At(RingSlot, history.Last % ringSize), Number(history.RecordOf(history.Last).Hash()));
+
+        // One proof whose challenge period is over stands for all.
+        UInt256 proof = Number(Keccak256.Hash(new AbiTuple().Add(ProofsSlot).Encode()));
+        yield return Store(ProofsSlot, UInt256.One);
+        yield return Store(proof, last + ((UInt256)history.TimeOf(history.End) << 40));
+        yield return Store(proof + UInt256.One, Number(history.RecordOf(history.Last).Hash()));
         yield return Store(DepositCountSlot, deposits);
         yield return Store(At(PlacesSlot, deposits), Number(history.Inbox.InHash) >> 80 << 80);
         for (ulong count = deposits; count > 0 && count + Messages > deposits; count--)
