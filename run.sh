@@ -38,6 +38,7 @@ These options apply only to a new rollup. An existing data folder keeps its valu
   --max-gas N        gas target in Mgas/s; choose what your slowest node can execute (default: 150)
   --max-data N       compressed transaction data for L1 in kB/s; it limits L1 costs (default: what the blobs hold)
   --max-blobs N      blobs per slot; choose what L1 has room for (default: 9 per L1 block, at most 54)
+  --max-backlog TIME how long the chain may run ahead of L1 (default: 1h; 6 slots on a development chain)
   --ingest MODE      who accepts transactions: the slot's proposer (leader), or every validator, in batches
                      that a quorum stores (certified) (default: leader)
   --batch-interval TIME    with certified: time between two batches of one validator (default: 250ms)

@@ -37,6 +37,7 @@ internal sealed class RunCommand : RootCommand
     private readonly Option<int?> _maxGas = CapacityOptions.MaxGas();
     private readonly Option<int?> _maxData = CapacityOptions.MaxData();
     private readonly Option<int?> _maxBlobs = CapacityOptions.MaxBlobs();
+    private readonly Option<TimeSpan?> _maxBacklog = CapacityOptions.MaxBacklog();
     private readonly Option<IngestMode?> _ingest = IngestOptions.Ingest();
     private readonly Option<TimeSpan?> _batchInterval = IngestOptions.BatchInterval();
     private readonly Option<BatchScheme?> _batchSignatures = IngestOptions.BatchSignatures();
@@ -53,7 +54,7 @@ internal sealed class RunCommand : RootCommand
     {
         foreach (Option option in (Option[])[
             _data, _rollups, _listen, _l1, _realisticL1, _l1Beacon, _blobs, _passwordFile, _committee, _profile, _slot, _chunk, _l1Block, _maxGas, _maxData, _maxBlobs,
-            _ingest, _batchInterval, _batchSignatures, _l1Reserve, _flashblock, _demo, _duration, _rate, _report, Config])
+            _maxBacklog, _ingest, _batchInterval, _batchSignatures, _l1Reserve, _flashblock, _demo, _duration, _rate, _report, Config])
         {
             Options.Add(option);
         }
@@ -95,6 +96,7 @@ internal sealed class RunCommand : RootCommand
             MaxGas = arguments.GetValue(_maxGas),
             MaxData = arguments.GetValue(_maxData),
             MaxBlobs = arguments.GetValue(_maxBlobs),
+            MaxBacklog = arguments.GetValue(_maxBacklog),
             Ingest = arguments.GetValue(_ingest),
             BatchInterval = arguments.GetValue(_batchInterval),
             BatchScheme = arguments.GetValue(_batchSignatures),

@@ -53,6 +53,8 @@ internal sealed record RunOptions
 
     public int? MaxBlobs { get; init; }
 
+    public TimeSpan? MaxBacklog { get; init; }
+
     public IngestMode? Ingest { get; init; }
 
     public TimeSpan? BatchInterval { get; init; }
@@ -94,6 +96,7 @@ internal sealed record RunOptions
                 BatchInterval = BatchInterval,
                 BatchScheme = BatchScheme,
                 L1Reserve = L1Reserve,
+                MaxBacklog = MaxBacklog ?? plan.MaxBacklog,
                 Capacity = plan.Capacity.With(MaxGas, MaxData, MaxBlobs),
             };
         }
@@ -119,6 +122,8 @@ internal sealed record RunOptions
             : genesis.Batches is null && (BatchInterval is not null || BatchScheme is not null) ? (BatchInterval is null ? "--batch-signatures" : "--batch-interval", "no batches")
             : BatchInterval is { } interval && interval != genesis.Batches?.Interval ? ("--batch-interval", $"batches every {genesis.Batches?.Interval.TotalMilliseconds} ms")
             : BatchScheme is { } scheme && scheme != genesis.Batches?.Scheme ? ("--batch-signatures", $"certificates of {genesis.Batches?.Scheme.ToString().ToLowerInvariant()}")
+            : MaxBacklog is { } bound && Math.Ceiling(bound / timing.Slot) != (genesis.Backlog?.MaxSlots ?? 0)
+                ? ("--max-backlog", $"a backlog of at most {genesis.Backlog?.MaxSlots ?? 0} slots")
             : MaxGas is { } gas && Limits(gas, null).GasLimit != genesis.GasLimit ? ("--max-gas", $"blocks of {genesis.GasLimit} gas")
             : MaxBlobs is { } blobs && blobs != genesis.SlotLimits.Blobs ? ("--max-blobs", $"slots of {genesis.SlotLimits.Blobs ?? BlobSidecar.MaxBlobs} blobs")
             : MaxData is { } data && Limits(null, data).SlotLimits.DataBytes != genesis.SlotLimits.DataBytes ? ("--max-data", $"slots of {genesis.SlotLimits.DataBytes} bytes")

@@ -21,6 +21,14 @@ internal static class CapacityOptions
         CustomParser = result => OptionValues.Number(result, 1, RollupCapacity.MaxData),
     };
 
+    /// <summary>Time by the outages of L1 that the chain is to outlast.</summary>
+    public static Option<TimeSpan?> MaxBacklog() => new("--max-backlog")
+    {
+        Description = "How long a new rollup may run ahead of L1 on locked checkpoints, up to 1024 slots "
+            + "(default: 1h; 6 slots on a development chain)",
+        CustomParser = OptionValues.Duration,
+    };
+
     /// <summary>Blobs by what L1 takes.</summary>
     public static Option<int?> MaxBlobs() => new("--max-blobs")
     {

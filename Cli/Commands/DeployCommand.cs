@@ -35,10 +35,11 @@ internal static class DeployCommand
         Option<int?> maxGas = CapacityOptions.MaxGas();
         Option<int?> maxData = CapacityOptions.MaxData();
         Option<int?> maxBlobs = CapacityOptions.MaxBlobs();
+        Option<TimeSpan?> maxBacklog = CapacityOptions.MaxBacklog();
         Option<IngestMode?> ingest = IngestOptions.Ingest();
         Option<TimeSpan?> batchInterval = IngestOptions.BatchInterval();
         Option<BatchScheme?> batchSignatures = IngestOptions.BatchSignatures();
-        Option<int?> epochSlots = new("--epoch-slots") { Description = "Slots per epoch, 1 to 1024; one proof covers an epoch (default: 4)", CustomParser = result => OptionValues.Number(result, 1, 1024) };
+        Option<int?> epochSlots = new("--epoch-slots") { Description = "Slots per epoch, 1 to 1024; one proof covers an epoch (default: those of --max-backlog; 4 on a development chain)", CustomParser = result => OptionValues.Number(result, 1, 1024) };
         Option<int?> proofWindow = new("--proof-window") { Description = "Proof window: how many epochs after its end an epoch can still be proven (default: those of two days)", CustomParser = result => OptionValues.Number(result, 1, 1_000_000) };
         Option<TimeSpan?> withdrawalDelay = new("--withdrawal-delay") { Description = "Time from a withdrawal's proof on L1 to its payment (default: 60m)", CustomParser = OptionValues.Duration };
         Option<TimeSpan?> closeDelay = new("--close-delay") { Description = "Time without a proof after which anyone may end the chain; at least the proof window plus one epoch (default: 14d)", CustomParser = OptionValues.Duration };
@@ -66,7 +67,7 @@ internal static class DeployCommand
             $"Deploys a rollup's contracts on an L1, registers its validators, and writes the data folder with which {Launcher.Node} --l1 URL --data FOLDER runs it. The paying key comes from --keystore or {L1Options.PayerVariable}. It needs the stake of each validator, 30 ETH for publisher, keeper and prover, and gas. On a development chain (id 31337 or 1337) the default periods are seconds. Exit code 2: the rollup is not deployed. The same command resumes an interrupted deployment.")
         {
             l1, data, chainId, committee, profile, l1Block, slot, chunk, maxGas, maxData, maxBlobs, ingest, batchInterval, batchSignatures,
-            epochSlots, proofWindow, withdrawalDelay, closeDelay, withholding, fund, network, dryRun,
+            maxBacklog, epochSlots, proofWindow, withdrawalDelay, closeDelay, withholding, fund, network, dryRun,
             keystore, password, json,
         };
         SafeguardOptions safeguards = new();
@@ -85,12 +86,13 @@ internal static class DeployCommand
                 Ingest = arguments.GetValue(ingest) ?? plan.Ingest,
                 BatchInterval = arguments.GetValue(batchInterval),
                 BatchScheme = arguments.GetValue(batchSignatures),
-                EpochSlots = (uint)(arguments.GetValue(epochSlots) ?? (int)plan.EpochSlots),
+                MaxBacklog = arguments.GetValue(maxBacklog),
                 CloseDelay = arguments.GetValue(closeDelay) ?? plan.CloseDelay,
                 WithholdingPenalty = (ushort)(arguments.GetValue(withholding) ?? plan.WithholdingPenalty),
                 WithdrawalDelay = arguments.GetValue(withdrawalDelay) ?? plan.WithdrawalDelay,
                 Accounts = [.. (arguments.GetValue(fund) ?? []).Distinct().Select(static account => new GenesisAccount(account, Funds))],
             };
+            plan = arguments.GetValue(epochSlots) is { } slots ? plan with { EpochSlots = (uint)slots } : plan;
             plan = arguments.GetValue(proofWindow) is { } epochs ? plan with { ProofWindow = (uint)epochs } : plan;
             plan = safeguards.ApplyTo(plan, arguments);
             if (!Fits(terminal, plan, arguments.GetValue(network)))

@@ -28,6 +28,13 @@ internal sealed record L1Costs(ulong Gas, double GasPerPropose, UInt256 Wei, int
         UInt256 blobFee = (await rollup.L1Client.GetBlobBaseFeeAsync().ConfigureAwait(false)).TryGet(out UInt256 fee, out _) ? fee : default;
         foreach (PostedCheckpoint posted in landed)
         {
+            // The last checkpoint of a batch has the cost of all.
+            if (posted.Record.IsInsideBatch)
+            {
+                seen++;
+                continue;
+            }
+
             if (!(await rollup.L1Client.GetReceiptAsync(posted.Transaction).ConfigureAwait(false)).TryGet(out L1Receipt? receipt, out _) || receipt is null
                 || !(await rollup.L1Client.GetTransactionAsync(posted.Transaction).ConfigureAwait(false)).TryGet(out L1TransactionData? transaction, out _) || transaction is null)
             {

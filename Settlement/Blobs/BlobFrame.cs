@@ -218,7 +218,7 @@ public sealed record BlobFrame(BlobAttestations Attestations, Bytes Body, int Bo
         compression = (BodyCompression)blob[CompressionAt];
         signers = BinaryPrimitives.ReadUInt128BigEndian(blob[16..]);
         return blob[0] != 0 || blob[1] != Version ? new BlobRefusal.BadFrame($"version {(blob[0] << 8) | blob[1]}, only {Version} is known")
-            : compression > BodyCompression.BrotliByChunk ? new BlobRefusal.BadFrame($"compression {blob[CompressionAt]} is not known")
+            : compression > BodyCompression.BrotliBatch ? new BlobRefusal.BadFrame($"compression {blob[CompressionAt]} is not known")
             : blob[13..16].ContainsAnyExcept((byte)0) ? new BlobRefusal.StrayBits(0, 0)
             : null;
     }

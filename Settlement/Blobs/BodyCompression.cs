@@ -11,4 +11,7 @@ public enum BodyCompression : byte
 
     /// <summary>Brotli too, but the chunks come first and the header last, and the first blob has the end of it: see <see cref="CheckpointBody"/>.</summary>
     BrotliByChunk = 2,
+
+    /// <summary>Brotli over several checkpoints: see <see cref="CheckpointBatch"/>.</summary>
+    BrotliBatch = 3,
 }

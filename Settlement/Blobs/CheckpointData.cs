@@ -88,6 +88,11 @@ public sealed record CheckpointData(CheckpointHeader Header, ImmutableArray<Chun
             return new BlobResult<CheckpointData>.Refused(new BlobRefusal.TooLarge(frame.BodyLength, BlobFrame.MaxBodyLength));
         }
 
+        if (frame.Compression == BodyCompression.BrotliBatch)
+        {
+            return new BlobResult<CheckpointData>.Refused(new BlobRefusal.BadFrame("of a batch, not of one checkpoint"));
+        }
+
         if (frame.Compression == BodyCompression.None)
         {
             return frame.Body.Length == frame.BodyLength ? Decode(frame.Body.Span) : new BlobResult<CheckpointData>.Refused(new BlobRefusal.BadCompression(frame.BodyLength));

@@ -10,6 +10,23 @@ namespace Cloud.Settlement.Contracts;
 /// <param name="DepositCount">Messages of the inbox consumed up to here.</param>
 public sealed record CheckpointRecord(Hash256 PayloadHash, Hash256 BlobsHash, ulong Slot, ulong DepositCount)
 {
+    private const int MarkLength = 12;
+
+    /// <summary>Whether it was posted in a batch, and is not its last checkpoint. The ring does not have it.</summary>
+    /// <remarks>Its <see cref="BlobsHash"/> is then <see cref="MarkOf"/> the batch's.</remarks>
+    public bool IsInsideBatch => !BlobsHash.IsZero && MarkOf(BlobsHash) == BlobsHash;
+
+    /// <summary>What the contract's event has for the blobs of a checkpoint inside a batch.</summary>
+    /// <param name="blobsHash">The hash of the batch's blobs.</param>
+    /// <returns>Its last 20 bytes, behind zeros.</returns>
+    public static Hash256 MarkOf(Hash256 blobsHash)
+    {
+        Span<byte> mark = stackalloc byte[Hash256.Length];
+        blobsHash.CopyTo(mark);
+        mark[..MarkLength].Clear();
+        return new Hash256(mark);
+    }
+
     /// <summary>Checkpoint 0.</summary>
     /// <param name="genesisHash">The deployment's <see cref="RollupParameters.GenesisHash"/>.</param>
     /// <returns>The record.</returns>

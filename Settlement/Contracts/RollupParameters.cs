@@ -125,10 +125,13 @@ public sealed record RollupParameters
     /// <summary>Wei that block 0 gives to accounts. The portal does not hold them.</summary>
     public UInt256 UnbackedEther { get; init; }
 
+    /// <summary>Slots that the chain may run ahead of L1 on locked checkpoints; 0 for none.</summary>
+    public uint MaxBacklog { get; init; }
+
     /// <summary>Seconds that a forced withdrawal takes, as the contract counts them.</summary>
     public ulong ExitTime =>
-        (((ulong)ForcedAfter + 2 + InclusionWindow + (2UL * EpochSlots)) * SlotDuration) + ChallengePeriod
-        + WithdrawalDelay;
+        (((ulong)ForcedAfter + 2 + InclusionWindow + MaxBacklog + (2UL * EpochSlots)) * SlotDuration)
+        + ChallengePeriod + WithdrawalDelay;
 
     /// <summary>The shortest governance delay that lets users leave before a change, in seconds.</summary>
     public ulong MinGovernanceDelay => ExitTime + MaxPause + 1;
@@ -151,7 +154,8 @@ public sealed record RollupParameters
 
     internal AbiTuple ToAbi() => ToVersion2Abi()
         .Add(MinCommittee).Add(OpenRegistration ? 1UL : 0UL).Add(Registrar).Add(AbsenceWindow).Add(ChallengePeriod)
-        .Add(ShortChallengePeriod).Add(Owner).Add(GovernanceDelay).Add(Guardian).Add(MaxPause).Add(UnbackedEther);
+        .Add(ShortChallengePeriod).Add(Owner).Add(GovernanceDelay).Add(Guardian).Add(MaxPause).Add(UnbackedEther)
+        .Add(MaxBacklog);
 
     private AbiTuple ToVersion2Abi() => new AbiTuple()
         .Add(GenesisHash).Add(ChainId).Add(GenesisTime).Add(SlotDuration).Add(EpochSlots).Add(CommitteeSize)

@@ -12,6 +12,8 @@ namespace Cloud.Silo.Rollups;
 /// <summary>What a new rollup is made of. Only its owner can change any of it later, after a delay.</summary>
 public sealed record RollupPlan
 {
+    private readonly uint? _epochSlots;
+    private readonly uint? _forcedAfter;
     private readonly uint? _proofWindow;
     private readonly uint? _callWindow;
 
@@ -42,20 +44,30 @@ public sealed record RollupPlan
     /// <summary>Members of the committee, 1 to 128; as many validators are registered.</summary>
     public int CommitteeSize { get; init; } = 4;
 
-    /// <summary>Slots of an epoch. An epoch is what is proven at once.</summary>
-    public uint EpochSlots { get; init; } = 4;
+    /// <summary>
+    /// How long the chain may run ahead of L1 on locked checkpoints; zero for not at all. Null for an hour on a public
+    /// L1, and otherwise for what two epochs allow.
+    /// </summary>
+    public TimeSpan? MaxBacklog { get; init; }
+
+    /// <summary>
+    /// Slots of an epoch, which is proven at once. By default those of <see cref="MaxBacklog"/>, and 4 on a development
+    /// chain without one.
+    /// </summary>
+    public uint EpochSlots { get => Backlog.EpochSlots; init => _epochSlots = value; }
 
     /// <summary>
     /// Epochs after its own in which an epoch may be proven; by default two days on a public L1, and otherwise 30.
     /// </summary>
     public uint ProofWindow
     {
-        get => _proofWindow ?? (IsOnPublicL1 ? CountIn(TimeSpan.FromDays(2), Slot * EpochSlots) : 30);
+        get => Backlog.ProofWindow;
         init => _proofWindow = value;
     }
 
     /// <summary>Slots after its own in which a message from L1 may be left behind; then no checkpoint passes it by.</summary>
-    public uint ForcedAfter { get; init; } = 8;
+    /// <remarks>By default 8 more than those of <see cref="MaxBacklog"/>.</remarks>
+    public uint ForcedAfter { get => Backlog.ForcedAfter; init => _forcedAfter = value; }
 
     /// <summary>Time from a withdrawal's proof to its payment, whole seconds.</summary>
     public TimeSpan WithdrawalDelay { get; init; } = TimeSpan.FromHours(1);
@@ -133,7 +145,10 @@ public sealed record RollupPlan
     /// <summary>How committees are drawn.</summary>
     public CommitteeRules Committee => new((int)EpochSlots, CommitteeSize, CommitteeLag, CommitteeLag);
 
-    private static int CommitteeLag => 2;
+    internal BacklogPlan Backlog =>
+        BacklogPlan.Of(Slot, IsOnPublicL1, MaxBacklog, _epochSlots, _proofWindow, _forcedAfter);
+
+    private int CommitteeLag => Backlog.CommitteeLag;
 
     private bool IsOnPublicL1 { get; init; }
 
@@ -170,6 +185,7 @@ public sealed record RollupPlan
         }
 
         faults.AddRange(Capacity.Check());
+        faults.AddRange(Backlog.Check());
         faults.AddRange(Batches?.Check(Slot) ?? []);
         if (Batches is null && (BatchInterval is not null || BatchScheme is not null))
         {
@@ -243,6 +259,7 @@ public sealed record RollupPlan
             ExitDelay = RollupParameters.MinExitDelay(slot, EpochSlots, (uint)CommitteeLag, ProofWindow),
             Verifier = verifier,
             ForcedAfter = ForcedAfter,
+            MaxBacklog = (uint)Backlog.Slots,
             WithdrawalDelay = (ulong)WithdrawalDelay.TotalSeconds,
             CloseDelay = Math.Max((ulong)CloseDelay.TotalSeconds, ((ulong)ProofWindow + 1) * EpochSlots * slot),
             MaxChunks = (uint)TimingFrom(genesis).MaxChunksPerSlot,

@@ -195,6 +195,7 @@ public sealed class RollupProvisioner
             Rollup = rollup,
             Timing = plan.TimingFrom(start),
             Committee = plan.Committee,
+            Backlog = plan.Backlog.Rules,
             Accounts =
             [
                 .. plan.Accounts,

@@ -19,6 +19,9 @@ namespace Cloud.Settlement.Following;
 /// <param name="epochSlots">Slots of an epoch.</param>
 public sealed class CheckpointReader(IL1Client client, IBlobSource blobs, SigningDomains domains, uint epochSlots)
 {
+    // The checkpoints of a batch are read one after the other, and its blobs are fetched and decoded once.
+    private volatile OpenBatch? _batch;
+
     /// <summary>Reads a checkpoint.</summary>
     /// <param name="posted">The checkpoint.</param>
     /// <param name="parent">The one below it.</param>
@@ -44,6 +47,11 @@ public sealed class CheckpointReader(IL1Client client, IBlobSource blobs, Signin
     public async Task<CheckpointReading> ReadProvenAsync(PostedCheckpoint posted, CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(posted);
+        if (posted.Record.IsInsideBatch && _batch is { } batch && batch.Mark == posted.Record.BlobsHash)
+        {
+            return Pick(posted.Record, batch.Checkpoints, null, null);
+        }
+
         (L1TransactionData? transaction, ImmutableArray<Bytes> data, string? problem) = await ReadDataAsync(posted, cancellationToken).ConfigureAwait(false);
         return transaction is null
             ? new CheckpointReading.Unavailable(problem!)
@@ -55,6 +63,13 @@ public sealed class CheckpointReader(IL1Client client, IBlobSource blobs, Signin
         ArgumentNullException.ThrowIfNull(posted);
         ArgumentNullException.ThrowIfNull(parent);
         ArgumentNullException.ThrowIfNull(state);
+
+        // The contract has checked a quorum's signatures of the batch.
+        if (posted.Record.IsInsideBatch)
+        {
+            return await ReadProvenAsync(posted, cancellationToken).ConfigureAwait(false);
+        }
+
         ulong epoch = posted.Record.Slot / epochSlots;
         if (!state.Committees.TryGetValue(epoch, out Committee? committee))
         {
@@ -133,17 +148,32 @@ public sealed class CheckpointReader(IL1Client client, IBlobSource blobs, Signin
         return !wantsChunks && HeaderSearch.Find(transaction.Input.Span, posted.Record.PayloadHash) is { } header ? new CheckpointReading.Attested(header) : Read(posted, transaction, blobs);
     }
 
-    private static CheckpointReading Read(PostedCheckpoint posted, L1TransactionData transaction, ImmutableArray<Bytes> blobs) =>
-        BlobFrame.Decode(blobs).TryGet(out BlobFrame? frame, out BlobRefusal? reason)
-        && Decode(posted.Record, frame).TryGet(out CheckpointData? data, out reason)
-            ? new CheckpointReading.Readable(data) { Attestations = frame.Attestations }
-            : new CheckpointReading.Unreadable(reason, HeaderSearch.Find(transaction.Input.Span, posted.Record.PayloadHash));
-
-    private static BlobResult<CheckpointData> Decode(CheckpointRecord record, BlobFrame frame)
+    private CheckpointReading Read(PostedCheckpoint posted, L1TransactionData transaction, ImmutableArray<Bytes> blobs)
     {
-        BlobResult<CheckpointData> data = CheckpointData.FromFrame(frame);
-        return data.TryGet(out CheckpointData? read, out _) && (read.Header.Hash != record.PayloadHash || read.Header.Slot != record.Slot)
-            ? new BlobResult<CheckpointData>.Refused(new BlobRefusal.Inconsistent("the header in the blobs is the one that was posted"))
-            : data;
+        CheckpointRecord record = posted.Record;
+        CheckpointHeader? header = HeaderSearch.Find(transaction.Input.Span, record.PayloadHash);
+        if (!BlobFrame.Decode(blobs).TryGet(out BlobFrame? frame, out BlobRefusal? reason)
+            || !CheckpointBatch.Decode(frame).TryGet(out ImmutableArray<CheckpointData> checkpoints, out reason))
+        {
+            return new CheckpointReading.Unreadable(reason, header);
+        }
+
+        _batch = record.IsInsideBatch ? new OpenBatch(record.BlobsHash, checkpoints) : null;
+        return record.IsInsideBatch
+            ? Pick(record, checkpoints, null, header)
+            : Pick(record, [checkpoints[^1]], frame.Attestations, header);
     }
+
+    private static CheckpointReading Pick(
+        CheckpointRecord record,
+        ImmutableArray<CheckpointData> checkpoints,
+        BlobAttestations? attestations,
+        CheckpointHeader? header) =>
+        checkpoints.FirstOrDefault(one => one.Header.Hash == record.PayloadHash && one.Header.Slot == record.Slot)
+            is { } data
+            ? new CheckpointReading.Readable(data) { Attestations = attestations }
+            : new CheckpointReading.Unreadable(
+                new BlobRefusal.Inconsistent("the header in the blobs is the one that was posted"), header);
+
+    private sealed record OpenBatch(Hash256 Mark, ImmutableArray<CheckpointData> Checkpoints);
 }

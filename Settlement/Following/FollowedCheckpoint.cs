@@ -18,6 +18,9 @@ public sealed record FollowedCheckpoint(PostedCheckpoint Posted, CheckpointHeade
     /// <summary>The inbox's running hash after it.</summary>
     public Hash256 InHash => Header?.InHash ?? default;
 
-    /// <summary>The quorum's attestations from its first blob; null where a restart resumed at it.</summary>
+    /// <summary>The quorum's attestations from its first blob; null inside a batch, or after a restart.</summary>
     public BlobAttestations? Attestations { get; init; }
+
+    /// <summary>Whether the logs bloom of one of its blocks has the message passer; false after a restart.</summary>
+    public bool MayHaveWithdrawals { get; init; }
 }

@@ -489,8 +489,12 @@ public sealed class Follower
             _transactions += (ulong)verified.Transactions.Length;
         }
 
-        return new FollowerEvent.Followed(
-            new FollowedCheckpoint(posted, data.Header, parent, parentHash, layer) { Attestations = read.Attestations });
+        byte[] passer = Withdrawals.Withdrawal.MessagePasser.ToArray();
+        return new FollowerEvent.Followed(new FollowedCheckpoint(posted, data.Header, parent, parentHash, layer)
+        {
+            Attestations = read.Attestations,
+            MayHaveWithdrawals = data.Chunks.Any(chunk => chunk.Header.Block.LogsBloom.MayContain(passer)),
+        });
     }
 
     private (VerifiedChunk? Chunk, string? Reason, bool IsTimedOut) Verify(

@@ -25,7 +25,8 @@ public static class PostedBlobs
     public static ImmutableArray<ImmutableArray<Hash256>>? PartsOf(L1TransactionData transaction, in Hash256 blobsHash)
     {
         ArgumentNullException.ThrowIfNull(transaction);
-        if (CheckpointRecord.HashOfBlobs(transaction.BlobHashes.AsSpan()) == blobsHash)
+        Hash256 own = CheckpointRecord.HashOfBlobs(transaction.BlobHashes.AsSpan());
+        if (own == blobsHash || CheckpointRecord.MarkOf(own) == blobsHash)
         {
             return [];
         }

@@ -4,6 +4,7 @@ using Cloud.Execution.Processing;
 using Cloud.Protocol.Batches;
 using Cloud.Protocol.Checkpoints;
 using Cloud.Protocol.Committees;
+using Cloud.Protocol.Locks;
 using Cloud.Protocol.Messages;
 using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Time;
@@ -46,6 +47,9 @@ public sealed record GenesisConfig
 
     /// <summary>Most transactions of a chunk, from 1 to <see cref="MessageLimits.MaxTransactionsPerChunk"/>.</summary>
     public int MaxTransactionsPerChunk { get; init; } = 16_384;
+
+    /// <summary>How far the chain may run ahead of L1; null for a chain that does not.</summary>
+    public BacklogRules? Backlog { get; init; }
 
     /// <summary>The rules of certified batches; null where the slot's proposer takes transactions in.</summary>
     public BatchRules? Batches { get; init; }
@@ -96,6 +100,11 @@ public sealed record GenesisConfig
         }
 
         faults.AddRange(Batches?.Check(Timing.Slot) ?? []);
+        if (Backlog?.Check() is { } backlog)
+        {
+            faults.Add(backlog);
+        }
+
         if (Committee.Check() is { } committee)
         {
             faults.Add($"{nameof(Committee)}.{committee}");

@@ -6,6 +6,7 @@ using Cloud.Execution.Processing;
 using Cloud.Protocol.Batches;
 using Cloud.Protocol.Checkpoints;
 using Cloud.Protocol.Committees;
+using Cloud.Protocol.Locks;
 using Cloud.Protocol.Messages;
 using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Time;
@@ -125,6 +126,11 @@ public static class GenesisFile
             file["slotLimits"]!["blobs"] = blobs;
         }
 
+        if (genesis.Backlog is { } backlog)
+        {
+            file["backlog"] = new JsonObject { ["maxSlots"] = backlog.MaxSlots, ["forcedAfter"] = backlog.ForcedAfter };
+        }
+
         if (genesis.Batches is { } batches)
         {
             file["batches"] = new JsonObject
@@ -184,6 +190,11 @@ public static class GenesisFile
                 }
                 : defaults.SlotLimits,
             MaxTransactionsPerChunk = (int)Number(file, "maxTransactionsPerChunk", (ulong)defaults.MaxTransactionsPerChunk, int.MaxValue),
+            Backlog = Optional(file, "backlog") is { } backlog
+                ? new BacklogRules(
+                    Number(Required(backlog, "maxSlots"), "backlog.maxSlots"),
+                    Number(Required(backlog, "forcedAfter"), "backlog.forcedAfter"))
+                : null,
             Batches = Optional(file, "batches") is { } batches ? Batches(batches) : null,
             Accounts = Optional(file, "alloc") is { } alloc ? ReadAccounts(alloc) : [],
         };

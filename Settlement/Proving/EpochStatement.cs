@@ -15,7 +15,7 @@ namespace Cloud.Settlement.Proving;
 /// <param name="Hash">The statement, as a verifier contract sees it.</param>
 public sealed record EpochStatement(ulong Proven, ulong To, CheckpointRecord Last, Hash256 Hash)
 {
-    /// <summary>The statement about the oldest unproven epoch, computed from what was followed, and from nothing that a node says.</summary>
+    /// <summary>The statement about the next <see cref="ProofRange"/>, computed from what was followed, and from nothing that a node says.</summary>
     /// <param name="l1ChainId">L1's chain id.</param>
     /// <param name="rollup">The contract.</param>
     /// <param name="chain">The followed checkpoints, with the proven one.</param>
@@ -32,20 +32,12 @@ public sealed record EpochStatement(ulong Proven, ulong To, CheckpointRecord Las
             from++;
         }
 
-        if (from + 1 >= chain.Count)
+        if (from + 1 >= chain.Count || ProofRange.FindEnd(chain, from, clock, timestamp) is not { } to)
         {
             return null;
         }
 
-        ulong epoch = clock.EpochOf(chain[from + 1].Posted.Record.Slot);
-        int to = from + 1;
-        while (to + 1 < chain.Count && clock.EpochOf(chain[to + 1].Posted.Record.Slot) == epoch)
-        {
-            to++;
-        }
-
-        bool isComplete = timestamp >= clock.DeadlineOf(((epoch + 1) * clock.EpochSlots) - 1) || to + 1 < chain.Count;
-        return !isComplete ? null : Between(
+        return Between(
             l1ChainId, rollup, proven, chain[to].Posted.Number, number => chain[from + (int)(number - proven)].Posted);
     }
 
@@ -80,7 +72,7 @@ public sealed record EpochStatement(ulong Proven, ulong To, CheckpointRecord Las
                 return null;
             }
 
-            hashes.AddRange(last.Hash().ToArray());
+            hashes.AddRange((last.IsInsideBatch ? default(Hash256) : last.Hash()).ToArray());
         }
 
         AbiTuple fields = new AbiTuple().Add(l1ChainId).Add(rollup).Add(proven).Add(to);

@@ -82,7 +82,8 @@ public sealed class ProvenCheckpointReader(IL1Client client, Address rollup, Rol
             case RollupEvent.CheckpointProposed posted when posted.Number <= above:
                 _hasAll = true;
                 return null;
-            case RollupEvent.CheckpointProposed posted when !_hasAll && !_records.ContainsKey(posted.Number):
+            case RollupEvent.CheckpointProposed posted
+                when !_hasAll && !posted.Record.IsInsideBatch && !_records.ContainsKey(posted.Number):
                 if (!(await ContractWord.ReadAsync(client, rollup, RollupCalls.Query("provenHash", posted.Number), cancellationToken).ConfigureAwait(false)).TryGet(out Hash256? kept, out L1Failure? failure))
                 {
                     return failure;

@@ -112,8 +112,8 @@ internal sealed class EarlierEvents(IL1Client l1, StoredWatcher watcher, LogArch
         return watcher.Find(log => log.FindCheckpoint(number)) is { } child
             && await watcher.Client.GetTransactionAsync(child.Transaction, child.Block.Hash, token)
                 .ConfigureAwait(false) is L1Result<L1TransactionData?>.Ok { Value: { } transaction }
-            && HeaderSearch.Find(transaction.Input.Span, child.Record.PayloadHash) is { } header
-                ? new L1Result<Hash256>.Ok(header.Parent)
+            && child.FindParent(transaction) is { } parent
+                ? new L1Result<Hash256>.Ok(parent)
                 : new L1Result<Hash256>.Failed(
                     new L1Failure.Unavailable($"L1 does not give the header of checkpoint {number}."));
     }

@@ -1,4 +1,3 @@
-using Cloud.Protocol.Messages;
 using Cloud.Protocol.Primitives;
 using Cloud.Settlement.Contracts;
 using Cloud.Settlement.Following;
@@ -7,7 +6,9 @@ using Cloud.Settlement.L1;
 namespace Cloud.Settlement.Watching;
 
 /// <summary>Ties a part from a store that nobody trusts to what the watcher has read from L1 itself.</summary>
-/// <remarks>Messages and committees are checked when the blocks are executed, which needs the older parts.</remarks>
+/// <remarks>
+/// Messages, committees and the lists of batches are checked when the blocks are executed, which needs the older parts.
+/// </remarks>
 internal static class LogPartCheck
 {
     /// <summary>Finds what cannot be true about a part.</summary>
@@ -31,13 +32,13 @@ internal static class LogPartCheck
                 return $"lacks the transaction that posted checkpoint {posted.Number}";
             }
 
-            CheckpointHeader header = HeaderSearch.Find(transaction.Input.Span, posted.Record.PayloadHash)!;
-            if (header.Slot != posted.Record.Slot)
+            if (HeaderSearch.Find(transaction.Input.Span, posted.Record.PayloadHash) is { } header
+                && header.Slot != posted.Record.Slot)
             {
                 return $"has another slot for checkpoint {posted.Number} than its header";
             }
 
-            parent = header.Parent;
+            parent = posted.FindParent(transaction)!.Value;
         }
 
         // Such a proof would take the place of the one that L1 has.

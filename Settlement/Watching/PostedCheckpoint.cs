@@ -30,5 +30,10 @@ public sealed record PostedCheckpoint(ulong Number, CheckpointRecord Record, L1B
     internal bool IsPostedBy(L1TransactionData transaction) =>
         transaction.Hash == Transaction
         && PostedBlobs.PartsOf(transaction, Record.BlobsHash) is not null
-        && HeaderSearch.Find(transaction.Input.Span, Record.PayloadHash) is not null;
+        && FindParent(transaction) is not null;
+
+    /// <summary>The parent that the calldata names. Inside a batch only the blobs have the header.</summary>
+    internal Hash256? FindParent(L1TransactionData transaction) => Record.IsInsideBatch
+        ? BatchCalls.FindParent(transaction.Input.Span, Record)
+        : HeaderSearch.Find(transaction.Input.Span, Record.PayloadHash)?.Parent;
 }

@@ -354,6 +354,12 @@ public sealed class StoredWatcher : IDisposable
         List<L1TransactionData> transactions = [];
         foreach (PostedCheckpoint posted in checkpoints)
         {
+            // The last checkpoint of a batch stands for its transaction.
+            if (posted.Record.IsInsideBatch)
+            {
+                continue;
+            }
+
             L1BlockRef block = posted.Block;
             if (await _l1.GetTransactionAsync(posted.Transaction, block.Hash, cancellationToken).ConfigureAwait(false)
                 is not L1Result<L1TransactionData?>.Ok { Value: { } transaction })

@@ -37,7 +37,8 @@ internal sealed class ChainRules(RollupClock clock, AlarmRegistry alarms)
             return TimeSpan.Zero;
         }
 
-        ulong end = clock.StartOf((clock.EpochOf(oldest.Record.Slot) + 1) * clock.EpochSlots);
+        uint epochs = oldest.Record.IsInsideBatch ? Settlement.Proving.ProofRange.QuietEpochs(clock) : 1;
+        ulong end = clock.StartOf((clock.EpochOf(oldest.Record.Slot) + epochs) * clock.EpochSlots);
         return TimeSpan.FromSeconds(Math.Max(0, now.ToUnixTimeSeconds() - (long)end));
     }
 

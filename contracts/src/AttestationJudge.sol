@@ -17,6 +17,8 @@ contract AttestationJudge is IPart, Attestations {
     bytes32 private constant ATTESTATION_TYPE = keccak256("CheckpointAttestation(uint64 slot,uint8 kind,bytes32 payloadHash)");
     bytes32 private constant LOCKED_DATA_TYPE =
         keccak256("LockedData(uint64 slot,bytes32 payloadHash,bytes32 blobsHash)");
+    bytes32 private constant LOCKED_BATCH_TYPE =
+        keccak256("LockedBatch(uint64 slot,bytes32 payloadHash,bytes32 blobsHash,bytes earlier)");
 
     /// @inheritdoc IPart
     bytes32 public immutable partId;
@@ -72,6 +74,19 @@ contract AttestationJudge is IPart, Attestations {
     /// Refuses anything but a quorum's votes to lock a checkpoint in these blobs.
     function checkLock(Lock calldata lock, uint256 slot, bytes32 payloadHash, bytes32 blobsHash) external view {
         _checkQuorum(lockedDataDigest(slot, payloadHash, blobsHash), lock.committee, lock.signers, lock.signatures);
+    }
+
+    /// Refuses anything but a quorum's word that a checkpoint and those of a list are locked, and are in these blobs.
+    /// @param earlierHash keccak256 of the list, as Rollup.proposeBatch takes it.
+    function checkBatch(
+        Lock calldata lock,
+        uint256 slot,
+        bytes32 payloadHash,
+        bytes32 blobsHash,
+        bytes32 earlierHash
+    ) external view {
+        bytes32 structHash = keccak256(abi.encode(LOCKED_BATCH_TYPE, slot, payloadHash, blobsHash, earlierHash));
+        _checkQuorum(Signatures.digest(_lockedDataDomain, structHash), lock.committee, lock.signers, lock.signatures);
     }
 
     /// Refuses anything but a quorum's attestations of a checkpoint.

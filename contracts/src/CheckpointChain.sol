@@ -35,6 +35,7 @@ abstract contract CheckpointChain is CommitteeChecks, InboxChecks, Attestations 
 
     /// Makes the checkpoint below a pending one the tip.
     function _removeFrom(uint256 number, uint256 tips_, Checkpoint calldata parent) internal {
+        _forgetBatches(number, tips_ & FIELD_MASK);
         _tips =
             (number - 1) |
             (uint256(parent.slot) << 40) |
@@ -44,21 +45,21 @@ abstract contract CheckpointChain is CommitteeChecks, InboxChecks, Attestations 
 
     /// Refuses what no quorum has locked in these blobs, and what cannot be proven any more.
     function _checkLock(Header memory h, bytes32 blobsHash, bytes calldata tail, Lock calldata lock) internal view {
+        _checkLate(h, tail, lock);
+        _attestationJudge.checkLock(lock, h.slot, h.hash, blobsHash);
+    }
+
+    /// Refuses a slot that is not open for a lock, and a lock that names another committee than the slot's.
+    function _checkLate(Header memory h, bytes calldata tail, Lock calldata lock) internal view {
         uint256 current = _currentSlot();
         uint256 epoch = _epochOf(h.slot);
         if (h.slot > current) revert SlotNotOpen(h.slot, current);
         if (_epochOf(current) > epoch + _proofWindow) revert SlotClosed(h.slot, current);
         _checkCommittee(epoch, bytes32(_word(tail, 8)), lock.committee);
-        _attestationJudge.checkLock(lock, h.slot, h.hash, blobsHash);
     }
 
-    /// Refuses what does not extend the tip, and gives the number of what does.
-    function _checkNext(
-        uint256 tips_,
-        Header memory h,
-        bytes32 parentBlobsHash,
-        uint256 deposits
-    ) internal view returns (uint256) {
+    /// Refuses what does not extend the tip.
+    function _checkNext(uint256 tips_, Header memory h, bytes32 parentBlobsHash, uint256 deposits) internal view {
         uint256 pending = tips_ & FIELD_MASK;
         if (tips_ >= CLOSED) revert ChainClosed(pending);
         uint256 tipSlot = (tips_ >> 40) & FIELD_MASK;
@@ -68,12 +69,16 @@ abstract contract CheckpointChain is CommitteeChecks, InboxChecks, Attestations 
             revert ParentMismatch(pending);
         if (h.chunks > _maxChunks) revert TooManyChunks(h.chunks, _maxChunks);
         _checkMessages(tipSlot, consumed, deposits, h.inHash);
-        return pending + 1;
     }
 
     function _checkCheckpoint(uint256 number, Checkpoint calldata c) internal view {
-        if (_ring[number & (_ringSize - 1)] != _hash(c.payloadHash, c.blobsHash, c.slot, c.depositCount))
+        if (_kept(number) != _hash(c.payloadHash, c.blobsHash, c.slot, c.depositCount))
             revert CheckpointMismatch(number);
+    }
+
+    /// What the ring has in a checkpoint's place; zero for a checkpoint inside a batch.
+    function _kept(uint256 number) internal view returns (bytes32) {
+        return (_insideBatch[number >> 8] >> (number & 255)) & 1 == 0 ? _ring[number & (_ringSize - 1)] : bytes32(0);
     }
 
     function _pruneDue(uint256 tips_) internal view returns (bool) {
@@ -93,6 +98,7 @@ abstract contract CheckpointChain is CommitteeChecks, InboxChecks, Attestations 
         if (_pruneDue(tips_)) {
             uint256 proven = (tips_ >> 120) & FIELD_MASK;
             emit ChainPruned(proven, tips_ & FIELD_MASK);
+            _forgetBatches(proven + 1, tips_ & FIELD_MASK);
             tips_ = _backTo(proven);
         }
     }
@@ -190,6 +196,15 @@ abstract contract CheckpointChain is CommitteeChecks, InboxChecks, Attestations 
     function _revertWith(bytes memory reason) internal pure {
         assembly ("memory-safe") {
             revert(add(reason, 32), mload(reason))
+        }
+    }
+
+    /// Frees the numbers of checkpoints that are removed, from the first of them to the tip.
+    function _forgetBatches(uint256 first, uint256 tip) private {
+        uint256 staying = (1 << (first & 255)) - 1;
+        for (uint256 word = first >> 8; word <= tip >> 8; ++word) {
+            _insideBatch[word] &= staying;
+            staying = 0;
         }
     }
 }

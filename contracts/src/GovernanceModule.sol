@@ -231,6 +231,7 @@ contract GovernanceModule is Module, Challenges {
         p.committeeSize = uint32(_committeeSize);
         p.inclusionWindow = uint32(_inclusionWindow);
         p.forcedAfter = uint32(_forcedAfter);
+        p.maxBacklog = uint32(_maxBacklog);
         p.closeDelay = uint64(_closeDelay);
         p.withdrawalDelay = uint64(_withdrawalDelay);
         p.governanceDelay = uint64(_governanceDelay);

@@ -17,6 +17,7 @@ contract InboxModule is Module, CheckpointChain {
     error InboxFull(uint256 boughtGas, uint256 maximum);
     error OnlyCalls();
     error OnlyPortal(address caller);
+    error TooLittleGasToBurn(uint256 needed);
     error ValueTooHigh(uint256 value);
 
     event DepositQueued(
@@ -41,6 +42,9 @@ contract InboxModule is Module, CheckpointChain {
     uint256 private constant TARGET_BLOCK_GAS = 1_000_000;
     uint256 private constant PRICE_QUOTIENT = 8;
     uint256 private constant MIN_BASE_FEE = 1 gwei;
+    /// The loop that burns gas overshoots by an amount that depends on the messages before. An estimate ends at this
+    /// reserve instead, so it stays enough while the price stands.
+    uint256 private constant BURN_RESERVE = 2000;
 
     constructor(Parameters memory p, Links memory links) Module("InboxModule", p, links) {}
 
@@ -102,6 +106,11 @@ contract InboxModule is Module, CheckpointChain {
         return _forcedAfter;
     }
 
+    /// Slots that the chain may run ahead of L1.
+    function maxBacklog() external view returns (uint256) {
+        return _maxBacklog;
+    }
+
     /// Holds the deposits and pays withdrawals.
     function portal() external view returns (Portal) {
         return _portal;
@@ -132,6 +141,7 @@ contract InboxModule is Module, CheckpointChain {
         _keep(sender, to, value, gasLimit, data);
         emit DepositQueued(index, sender, to, value, gasLimit, data, inHash);
         uint256 cost = _buy(gasLimit);
+        if (gasBefore < cost + BURN_RESERVE) revert TooLittleGasToBurn(cost + BURN_RESERVE);
         // solhint-disable-next-line no-empty-blocks
         while (gasBefore - gasleft() < cost) {}
     }

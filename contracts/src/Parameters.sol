@@ -77,4 +77,7 @@ struct Parameters {
     uint64 maxPause;
     /// Wei that block 0 gives to accounts, as the deployer declares it. The portal does not hold them.
     uint256 unbackedEther;
+    /// Slots that the chain may run ahead of L1 on locked checkpoints; 0 for none. Two fewer, at most, than forcedAfter
+    /// and than the slots of committeeLag epochs, and at most the slots of proofWindow epochs.
+    uint32 maxBacklog;
 }

@@ -14,7 +14,6 @@ import {Term} from "./Term.sol";
 contract ProofModule is Module, Challenges {
     error ChainAlive(uint256 provenAt, uint256 closable);
     error NothingToPrune();
-    error EpochMismatch(uint256 slot);
     error ProofWindowClosed(uint256 epoch);
     error ProofRefused(bytes32 statement);
     error MessageOverdue(uint256 index);
@@ -35,10 +34,10 @@ contract ProofModule is Module, Challenges {
 
     constructor(Parameters memory p, Links memory links) Module("ProofModule", p, links) {}
 
-    /// Moves the proven tip: the checkpoints after it up to a number, all of one epoch, are proven.
-    /// @param to Number of the last one.
+    /// Moves the proven tip: the checkpoints after it up to a number are proven.
+    /// @param to Number of the last one, which is not inside a batch.
     /// @param last That checkpoint.
-    /// @param next The one after it; not looked at where there is none.
+    /// @param next The one after it; not looked at where there is none, or where it is inside a batch.
     /// @param certificate Of the last one. Its header names its parent's, so the quorum vouches for all of them.
     function submitProof(
         uint256 to,
@@ -54,14 +53,14 @@ contract ProofModule is Module, Challenges {
         uint256 epoch = _epochOf(tips_ >> 160);
         if (_currentEpoch() > epoch + _proofWindow) revert ProofWindowClosed(epoch);
         _checkCheckpoint(to, last);
-        if (_epochOf(last.slot) != epoch) revert EpochMismatch(last.slot);
-        uint256 oldest;
-        if (to < pending) {
+        // The slots inside a batch are not kept, so its proof window runs from the earliest that it can have.
+        uint256 oldest = uint256(last.slot) + 1;
+        if (to < pending && _kept(to + 1) != 0) {
             _checkCheckpoint(to + 1, next);
             oldest = next.slot;
         }
 
-        _checkCommittee(epoch, certificate.seed, certificate.committee);
+        _checkCommittee(_epochOf(last.slot), certificate.seed, certificate.committee);
         _attestationJudge.checkCertificate(certificate, last.slot, last.payloadHash);
         // Otherwise a quorum could keep the chain open, and a forced withdrawal waiting, with a proof every few days.
         if (_waitAfter(last.depositCount) > _closeDelay + _provingTime) revert MessageOverdue(last.depositCount + 1);
@@ -154,13 +153,14 @@ contract ProofModule is Module, Challenges {
     }
 
     /// What a proof up to a number shows: that every checkpoint after the proven one follows from the one before it by
-    /// execution of its blobs' data, and has a quorum of its committee's attestations.
+    /// execution of its blobs' data, and has a quorum of its committee's attestations. The last checkpoint of a batch
+    /// stands for all of it.
     function proofStatement(uint256 to) public view returns (bytes32) {
         uint256 proven = (_tips >> 120) & FIELD_MASK;
         if (to <= proven || to > _tips & FIELD_MASK) revert NotPending(to, proven, _tips & FIELD_MASK);
         bytes32[] memory hashes = new bytes32[](to - proven + 1);
         for (uint256 number = proven; number <= to; ++number) {
-            hashes[number - proven] = _ring[number & (_ringSize - 1)];
+            hashes[number - proven] = _kept(number);
         }
 
         return keccak256(abi.encode(block.chainid, address(this), proven, to, keccak256(abi.encodePacked(hashes))));
@@ -189,13 +189,10 @@ contract ProofModule is Module, Challenges {
         );
     }
 
-    /// The hash kept for a checkpoint between the proven and the pending one; zero for others.
+    /// The hash kept for a checkpoint between the proven and the pending one; zero for others, and inside a batch.
     function checkpointHash(uint256 number) external view returns (bytes32) {
         uint256 tips_ = _tips;
-        return
-            number < (tips_ >> 120) & FIELD_MASK || number > tips_ & FIELD_MASK
-                ? bytes32(0)
-                : _ring[number & (_ringSize - 1)];
+        return number < (tips_ >> 120) & FIELD_MASK || number > tips_ & FIELD_MASK ? bytes32(0) : _kept(number);
     }
 
     /// The hash kept for a checkpoint that is proven; zero for others, and for those whose place in the ring may have
@@ -208,7 +205,7 @@ contract ProofModule is Module, Challenges {
         return
             number > proven || number + _ringSize <= proven + _epochSlots * (_proofWindow + 2)
                 ? bytes32(0)
-                : _ring[number & (_ringSize - 1)];
+                : _kept(number);
     }
 
     /// Whether the chain has ended, and with which checkpoint.

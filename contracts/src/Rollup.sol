@@ -15,6 +15,7 @@ import {Signatures} from "./Signatures.sol";
 /// proven.
 contract Rollup is CheckpointChain, Router {
     error NoBlobs();
+    error MalformedBatch();
     error NotBetter(uint256 number);
     error BlobsNotPosted(bytes32 blobsHash);
     error PlaceReserved(bytes32 payloadHash, uint256 lastSlot);
@@ -33,6 +34,9 @@ contract Rollup is CheckpointChain, Router {
 
     bytes32 private constant PUBLICATION_TYPE =
         keccak256("CheckpointPublication(uint64 slot,bytes32 payloadHash,bytes32 blobsHash)");
+
+    /// Bytes of a checkpoint in a batch's list.
+    uint256 private constant ENTRY_BYTES = 42;
 
     bytes32 private immutable _publicationDomain;
 
@@ -96,6 +100,34 @@ contract Rollup is CheckpointChain, Router {
         _append(h, parentBlobsHash, blobsHash, _word(tail, 0) >> 192, proposer);
     }
 
+    /// Posts consecutive locked checkpoints whose data share the transaction's blobs. Anyone may send it. Only the last
+    /// one gets a place in the ring, so the others cost little more than their events. The blobsHash of those events
+    /// has the last 20 bytes of the batch's, behind zeros.
+    /// @param earlier The payload hash of the pending tip; then for each checkpoint but the last its slot and its count
+    /// of messages, 5 bytes each, and its payload hash.
+    /// @param data Of the last one, as for propose, without a path.
+    /// @param lock Signatures of LockedBatch by a quorum of the last one's committee.
+    function proposeBatch(
+        bytes32 parentBlobsHash,
+        bytes calldata earlier,
+        bytes calldata data,
+        Lock calldata lock
+    ) external {
+        (Header memory h, uint256 headerLength) = _readHeader(data);
+        bytes calldata tail = data[headerLength:];
+        bytes32 blobsHash = _blobsHash();
+        uint256 length = earlier.length;
+        if (length < ENTRY_BYTES || length % ENTRY_BYTES != 32 || bytes32(_word(earlier, length - 32)) != h.parent)
+            revert MalformedBatch();
+        _checkLate(h, tail, lock);
+        _attestationJudge.checkBatch(lock, h.slot, h.hash, blobsHash, keccak256(earlier));
+        uint256 tips_ = _appendEarlier(earlier, parentBlobsHash, bytes32(uint256(uint160(uint256(blobsHash)))));
+        if (h.chunks > _maxChunks) revert TooManyChunks(h.chunks, _maxChunks);
+        uint256 deposits = _word(tail, 0) >> 192;
+        _checkFollows(tips_, h.slot, deposits, h.inHash);
+        _store(tips_, h, blobsHash, deposits);
+    }
+
     /// Several calls in one transaction, such as an invalidation and the checkpoint that replaces the bad one.
     function multicall(bytes[] calldata calls) external {
         for (uint256 i; i < calls.length; ++i) {
@@ -115,13 +147,54 @@ contract Rollup is CheckpointChain, Router {
         address proposer
     ) private {
         uint256 tips_ = _prunedTips();
-        uint256 number = _checkNext(tips_, h, parentBlobsHash, deposits);
+        _checkNext(tips_, h, parentBlobsHash, deposits);
         if (_called != 0) _endCall(h, proposer);
+        _store(tips_, h, blobsHash, deposits);
+    }
+
+    /// Takes the checkpoints of a batch's list, by the rules that each would meet alone.
+    /// @return tips_ The tips with all of them; not stored yet.
+    function _appendEarlier(
+        bytes calldata earlier,
+        bytes32 parentBlobsHash,
+        bytes32 mark
+    ) private returns (uint256 tips_) {
+        tips_ = _prunedTips();
+        Header memory h;
+        h.parent = bytes32(_word(earlier, 0));
+        for (uint256 offset = 32; offset < earlier.length; offset += ENTRY_BYTES) {
+            uint256 counts = _word(earlier, offset) >> 176;
+            uint256 deposits = counts & FIELD_MASK;
+            h.slot = counts >> 40;
+            h.hash = bytes32(_word(earlier, offset + 10));
+            h.inHash = _hashes[deposits];
+            if (offset == 32) {
+                if (_currentEpoch() > _epochOf(h.slot) + _proofWindow) revert SlotClosed(h.slot, _currentSlot());
+                _checkNext(tips_, h, parentBlobsHash, deposits);
+                if (_called != 0) _endCall(h, address(0));
+            } else {
+                _checkFollows(tips_, h.slot, deposits, h.inHash);
+            }
+
+            tips_ = _announce(tips_, h, mark, deposits);
+            _insideBatch[(tips_ & FIELD_MASK) >> 8] |= 1 << (tips_ & 255);
+        }
+    }
+
+    /// Makes a checkpoint that has passed all checks the tip.
+    function _store(uint256 tips_, Header memory h, bytes32 blobsHash, uint256 deposits) private {
+        tips_ = _announce(tips_, h, blobsHash, deposits);
+        _ring[tips_ & FIELD_MASK & (_ringSize - 1)] = _hash(h.hash, blobsHash, h.slot, deposits);
+        _tips = tips_;
+    }
+
+    /// Emits the event of the next checkpoint, and gives the tips with it.
+    function _announce(uint256 tips_, Header memory h, bytes32 blobsHash, uint256 deposits) private returns (uint256) {
+        uint256 number = (tips_ & FIELD_MASK) + 1;
         uint256 proven = (tips_ >> 120) & FIELD_MASK;
         uint256 oldest = number == proven + 1 ? h.slot : tips_ >> 160;
-        _ring[number & (_ringSize - 1)] = _hash(h.hash, blobsHash, h.slot, deposits);
-        _tips = number | (h.slot << 40) | (deposits << 80) | (proven << 120) | (oldest << 160);
         emit CheckpointProposed(number, h.hash, blobsHash, uint64(h.slot), uint64(deposits));
+        return number | (h.slot << 40) | (deposits << 80) | (proven << 120) | (oldest << 160);
     }
 
     /// Ends the reservation of the next place. While the called checkpoint could still be posted, only a proposer of a
@@ -155,6 +228,13 @@ contract Rollup is CheckpointChain, Router {
         if (old.hash != tip.payloadHash || old.slot != h.slot || !isBetter) revert NotBetter(number);
         _removeFrom(number, tips_, lock.records[1]);
         emit CheckpointInvalidated(number, tip.payloadHash, Fault.Replaced, address(0));
+    }
+
+    /// Refuses a checkpoint of a batch that cannot follow the one before it.
+    function _checkFollows(uint256 tips_, uint256 slot, uint256 deposits, bytes32 inHash) private view {
+        uint256 tipSlot = (tips_ >> 40) & FIELD_MASK;
+        if (slot <= tipSlot) revert SlotNotAfterTip(slot, tipSlot);
+        _checkMessages(tipSlot, (tips_ >> 80) & FIELD_MASK, deposits, inHash);
     }
 
     function _checkPublisher(

@@ -24,6 +24,7 @@ abstract contract RollupConfig {
     uint256 internal immutable _committeeLag;
     uint256 internal immutable _exitDelay;
     uint256 internal immutable _forcedAfter;
+    uint256 internal immutable _maxBacklog;
     uint256 internal immutable _callWindow;
     uint256 internal immutable _inclusionWindow;
     uint256 internal immutable _proofWindow;
@@ -52,6 +53,7 @@ abstract contract RollupConfig {
         _committeeLag = p.committeeLag;
         _exitDelay = p.exitDelay;
         _forcedAfter = p.forcedAfter;
+        _maxBacklog = p.maxBacklog;
         _callWindow = p.callWindow;
         _inclusionWindow = p.inclusionWindow;
         _proofWindow = p.proofWindow;
@@ -88,7 +90,8 @@ abstract contract RollupConfig {
 
     /// The message becomes mandatory, its checkpoint is posted, and its epoch ends and is proven in the next one.
     function _provingTimeOf(Parameters memory p) private pure returns (uint256) {
-        return (uint256(p.forcedAfter) + 2 + p.inclusionWindow + 2 * uint256(p.epochSlots)) * p.slotDuration;
+        uint256 posted = uint256(p.forcedAfter) + 2 + p.inclusionWindow + p.maxBacklog;
+        return (posted + 2 * uint256(p.epochSlots)) * p.slotDuration;
     }
 
     function _checkFixed(Parameters memory p) private view {
@@ -108,6 +111,12 @@ abstract contract RollupConfig {
         if (p.closeDelay < (uint256(p.proofWindow) + 1) * p.epochSlots * p.slotDuration)
             revert BadParameter("closeDelay");
         if (p.callWindow > uint256(p.proofWindow) * p.epochSlots) revert BadParameter("callWindow");
+        uint256 ahead = p.maxBacklog == 0 ? 0 : uint256(p.maxBacklog) + 2;
+        if (
+            ahead > p.forcedAfter ||
+            ahead > uint256(p.committeeLag) * p.epochSlots ||
+            p.maxBacklog > uint256(p.proofWindow) * p.epochSlots
+        ) revert BadParameter("maxBacklog");
         if (p.maxChunks == 0) revert BadParameter("maxChunks");
         if (p.maxPause > LONGEST_PAUSE) revert BadParameter("maxPause");
         if (address(p.verifier).code.length == 0) revert BadParameter("verifier");

@@ -144,4 +144,8 @@ abstract contract RollupStorage {
     /// The end of the last pause, in seconds since 1970; zero before the first one.
     uint64 internal _pausedUntil;
     Fork[] internal _forks;
+
+    /// One bit for each checkpoint number, 256 to a word. It is set for the checkpoints of a batch but its last. Their
+    /// places in the ring are not written, and may hold what was there before.
+    mapping(uint256 => uint256) internal _insideBatch;
 }

@@ -83,6 +83,7 @@ abstract contract Router is IRouter, RollupConfig {
             selector == InboxModule.inHashOf.selector ||
             selector == InboxModule.depositCount.selector ||
             selector == InboxModule.forcedAfter.selector ||
+            selector == InboxModule.maxBacklog.selector ||
             selector == InboxModule.portal.selector ||
             selector == bytes4(keccak256("MAX_DEPOSIT_GAS()")) ||
             selector == bytes4(keccak256("MAX_DEPOSIT_DATA()")) ||

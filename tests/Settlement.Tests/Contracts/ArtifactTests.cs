@@ -46,7 +46,8 @@ public sealed partial class ArtifactTests
             [
                 "callForCheckpoint", "close", "confirmProof", "deposit", "depositFrom", "depositTransaction",
                 "initialize",
-                "invalidate", "liftVeto", "multicall", "overrule", "pause", "postBlobs", "propose", "proposeWith",
+                "invalidate", "liftVeto", "multicall", "overrule", "pause", "postBlobs", "propose", "proposeBatch",
+                "proposeWith",
                 "prune", "register", "releasePayouts", "removeAbsent", "requestExit", "rollCall", "setAdmitted",
                 "setFork", "setGuardian", "setTerm", "setUpEpoch", "setVerifier", "slash", "slashEquivocation",
                 "slashWithholding", "submitProof", "unpause", "upgradeCore", "upgradePortal", "veto", "warmRing",

@@ -56,12 +56,16 @@ public sealed class EpochProofTests(Anvil anvil)
     }
 
     [Fact]
-    public async Task A_proof_stays_inside_one_epoch()
+    public async Task A_proof_over_two_epochs_needs_the_quorum_of_the_second()
     {
         TestRollup rollup = await ChainAsync(2, 3);
         await rollup.SetUpAtAsync(4);
         await rollup.ProposeInAsync(4);
-        Assert.Equal("EpochMismatch(slot: 4)", (await ErrorAsync(rollup, 3, await rollup.ProofAsync(3))).ToString());
+        byte[] proof = await rollup.ProofAsync(3);
+        Bytes ofFirst = RollupCalls.SubmitProof(3, rollup.Tip, null, proof, rollup.CommitteeOf(3), rollup.Attest(4, rollup.Tip.PayloadHash));
+        Assert.Equal("WrongCommittee(epoch: 1)", (await rollup.RevertAsync(ofFirst)).ToString());
+        await rollup.SendAsync(rollup.SubmitProof(3, rollup.Tip, null, proof));
+        Assert.Equal(3UL, (await rollup.TipsAsync()).ProvenNumber);
     }
 
     [Fact]

@@ -1,5 +1,7 @@
+using System.Text.Json.Nodes;
 using Cloud.Protocol.Primitives;
 using Cloud.Settlement.Contracts;
+using Cloud.Settlement.L1;
 using Cloud.Settlement.Tests.Support;
 
 namespace Cloud.Settlement.Tests.Contracts;
@@ -110,6 +112,47 @@ public sealed class ForcedInclusionTests(Anvil anvil, ITestOutputHelper output)
         ulong dear = (await rollup.SendAsync(RollupCalls.Deposit(Anvil.Rich, 1_000_000, []))).GasUsed;
         output.WriteLine($"a million gas costs {cheap} gas, and {dear} after a full block");
         Assert.InRange(dear, cheap * 11 / 10, cheap * 2);
+    }
+
+    [Theory]
+    [InlineData(2, false)]
+    [InlineData(3, true)]
+    public async Task An_estimate_is_enough_also_behind_another_message_of_the_block_from_version_3_on(
+        int version, bool isEnough)
+    {
+        TestRollup rollup = await TestRollup.DeployAsync(anvil, committee: 1, version: version);
+        Bytes other = RollupCalls.Deposit(Anvil.Rich, 21_000, []);
+        await rollup.SendAsync(other);
+        List<bool> outcomes = [];
+        for (ulong gas = 200_000; gas < 200_040; gas += 5)
+        {
+            await anvil.AskAsync("evm_mine");
+            Bytes deposit = RollupCalls.Deposit(Anvil.Rich, gas, []);
+            JsonObject call = new() { ["from"] = $"{Anvil.Rich}", ["to"] = $"{rollup.Address}", ["data"] = $"{deposit}" };
+            ulong estimate = (ulong)UInt256.Parse((await anvil.AskAsync("eth_estimateGas", call)).GetString()!);
+            await anvil.AskAsync("evm_setAutomine", false);
+            await anvil.QueueAsync(rollup.Address, other, 1_000_000);
+            Hash256 sent = await anvil.QueueAsync(rollup.Address, deposit, estimate);
+            await anvil.AskAsync("evm_mine");
+            await anvil.AskAsync("evm_setAutomine", true);
+            outcomes.Add((await anvil.ReceiptAsync(sent)).Succeeded);
+        }
+
+        output.WriteLine(string.Join(' ', outcomes));
+        Assert.Equal(isEnough, outcomes.TrueForAll(static succeeded => succeeded));
+    }
+
+    [Fact]
+    public async Task A_message_without_the_gas_for_its_price_is_refused_by_name()
+    {
+        TestRollup rollup = await TestRollup.DeployAsync(anvil, committee: 1);
+        Bytes data = RollupCalls.Deposit(Anvil.Rich, 1_000_000, []);
+        L1Receipt receipt = await anvil.SendAsync(rollup.Address, data, gas: 500_000);
+        string answer = (await anvil.AskAsync("debug_traceTransaction", $"{receipt.TransactionHash}", new JsonObject
+        {
+            ["tracer"] = "callTracer",
+        })).GetProperty("output").GetString()!;
+        Assert.Equal("TooLittleGasToBurn", ContractArtifact.Rollup.Explain(Hex.Decode(answer))?.Name);
     }
 
     private Task<TestRollup> StartAsync() => TestRollup.StartAsync(anvil, change: p => p with { ForcedAfter = 2, InclusionWindow = 1 });

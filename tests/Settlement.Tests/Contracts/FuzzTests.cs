@@ -37,6 +37,7 @@ public sealed class FuzzTests(Anvil anvil)
     [Theory]
     [InlineData("propose")]
     [InlineData("proposeWith")]
+    [InlineData("proposeBatch")]
     [InlineData("invalidate")]
     [InlineData("submitProof")]
     [InlineData("slashEquivocation")]

@@ -31,7 +31,7 @@ public sealed class AmsterdamTests
         .. Named(
             ContractArtifact.Rollup, "register", "requestExit", "withdrawStake", "setUpEpoch", "warmRing", "deposit",
             "depositTransaction", "propose", "proposeWith", "postBlobs", "multicall", "invalidate", "submitProof",
-            "prune", "close", "slashEquivocation", "slash", "callForCheckpoint", "slashWithholding"),
+            "proposeBatch", "prune", "close", "slashEquivocation", "slash", "callForCheckpoint", "slashWithholding"),
         .. Named(
             ContractArtifact.Portal, "proposeOutput", "proveWithdrawalTransaction", "finalizeWithdrawalTransaction",
             "redirectWithdrawal", "claimBalance", "refundDeposit"),

@@ -50,7 +50,7 @@ public sealed class SafeguardTests
     {
         RollupParameters p = ParametersOf(new RollupPlan { WithdrawalDelay = TimeSpan.FromSeconds(10) }.For(31_337));
         Assert.Equal(
-            (30UL, 10UL, 30UL, 311UL), (p.ChallengePeriod, p.ShortChallengePeriod, p.MaxPause, p.GovernanceDelay));
+            (30UL, 10UL, 30UL, 383UL), (p.ChallengePeriod, p.ShortChallengePeriod, p.MaxPause, p.GovernanceDelay));
     }
 
     [Fact]

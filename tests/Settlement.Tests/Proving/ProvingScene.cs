@@ -7,6 +7,7 @@ using Cloud.Execution.Verification;
 using Cloud.Protocol.Blocks;
 using Cloud.Protocol.Committees;
 using Cloud.Protocol.Deposits;
+using Cloud.Protocol.Locks;
 using Cloud.Protocol.Messages;
 using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Time;
@@ -237,6 +238,27 @@ internal sealed class ProvingScene : IDisposable
         await Rollup.GoToSlotAsync(data.Header.Slot);
         await Rollup.ProposeAsync(data.Header, sidecar, deposits);
         return data.Header;
+    }
+
+    /// <summary>Builds checkpoints of some slots, and posts them together in the last one.</summary>
+    /// <param name="slots">The slots.</param>
+    /// <param name="packed">Chooses what the blobs have of them; null for all.</param>
+    public async Task PostBatchAsync(ulong[] slots, Func<List<CheckpointData>, List<CheckpointData>>? packed = null)
+    {
+        List<CheckpointData> built = [];
+        foreach (ulong slot in slots)
+        {
+            Hash256 parent = built.Count > 0 ? built[^1].Header.Hash : Rollup.Tip.PayloadHash;
+            built.Add(Chain.Build(slot, parent, Rollup.CommitteeOf(slot).ProposerAt(slot), 1, 2, default, []));
+        }
+
+        Assert.True(CheckpointBatch.Pack(packed?.Invoke(built) ?? built, Rollup.Attest(built[^1].Header))
+            .TryGet(out ImmutableArray<Bytes> blobs, out _));
+        BlobSidecar sidecar = BlobSidecarBuilder.Build(blobs);
+        await Rollup.GoToSlotAsync(slots[^1]);
+        await Rollup.ProposeBatchAsync(
+            new([.. built.Select(static one => new LockedBatch.Entry(one.Header, 0))], new(sidecar.VersionedHashes)),
+            sidecar);
     }
 
     /// <summary>Posts one honest checkpoint in an epoch, and lets the epoch end.</summary>

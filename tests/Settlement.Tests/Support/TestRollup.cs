@@ -289,6 +289,32 @@ public sealed class TestRollup
         return receipt;
     }
 
+    /// <summary>The calldata of a batch, signed by the first members that make a quorum, or so many.</summary>
+    public Bytes ProposeBatch(LockedBatch batch, int? votes = null, LockedBatch? signed = null)
+    {
+        Committee committee = CommitteeOf(batch.Last.Header.Slot);
+        Hash256 digest = (signed ?? batch).MessageOf(Context).Digest;
+        int count = votes ?? committee.Quorum;
+        BlobAttestations signatures = new(
+            AttestationKind.Locked,
+            (UInt128.One << count) - 1,
+            [.. committee.Members.Take(count).Select(one => CompactSignature.From(Secp256k1.Sign(KeyOf(one), digest)))]);
+        return BatchCalls.ProposeBatch(Tip.BlobsHash, batch, new CheckpointLock(committee, signatures));
+    }
+
+    /// <summary>Posts a batch and remembers its checkpoints.</summary>
+    public async Task<L1Receipt> ProposeBatchAsync(LockedBatch batch, BlobSidecar sidecar)
+    {
+        L1Receipt receipt = await SendAsync(ProposeBatch(batch), sidecar: sidecar);
+        foreach ((CheckpointHeader header, ulong deposits) in batch.Checkpoints)
+        {
+            Hash256 blobs = header == batch.Last.Header ? batch.Blobs.Hash : CheckpointRecord.MarkOf(batch.Blobs.Hash);
+            Records.Add(new CheckpointRecord(header.Hash, blobs, header.Slot, deposits));
+        }
+
+        return receipt;
+    }
+
     public void Remember(CheckpointHeader header, BlobSidecar sidecar, ulong deposits = 0) =>
         Records.Add(new CheckpointRecord(header.Hash, CheckpointRecord.HashOfBlobs(sidecar.VersionedHashes.AsSpan()), header.Slot, deposits));
 
