@@ -56,6 +56,7 @@ public static class ReplicaWaits
         ReplicaView view = replica.View;
         return replica.Pool.Counts is { Pending: 0 }
             && view.PendingBlocks.All(static block => block.Flashblocks.All(static flashblock => flashblock.Payload.Diff.Transactions.IsEmpty))
+            && view.Parked.All(chunk => chunk.Block.Number <= view.Tips.Checkpointed.Number || chunk.Transactions == 0)
             && view.Recent.All(block => block.Number <= view.Tips.Checkpointed.Number || block.Transactions.IsEmpty);
     }
 

@@ -83,7 +83,7 @@ internal sealed class FeedSource(
     public Task<ImmutableArray<ChunkProposal>?> ReadCheckpointAsync(ulong? number, CheckpointHeader header, CancellationToken cancellationToken) =>
         number is { } landed ? l1.ReadAsync(landed, header, cancellationToken) : CollectAsync(header, cancellationToken);
 
-    /// <summary>Gets the chunks of a checkpoint that are not here from their grains, the last one first, since only its block is named.</summary>
+    /// <summary>Gets the chunks of a locked checkpoint from the replica, their tallies, or its blobs.</summary>
     private async Task<ImmutableArray<ChunkProposal>?> CollectAsync(CheckpointHeader header, CancellationToken cancellationToken)
     {
         if (replica.Node.View.FindChunks(header) is { } kept)
@@ -91,6 +91,28 @@ internal sealed class FeedSource(
             return kept;
         }
 
+        // The tallies of a lone process keep no transactions, so only the blobs have them after a repair.
+        ImmutableArray<ChunkProposal>? tallied = await PullAsync(header, cancellationToken);
+        if (tallied?.All(static chunk => chunk.Bodies is not null) == true
+            || await replica.Node.FindLockAsync(header.Slot) is not { Data.Blobs: var blobs }
+            || await l1.ReadLockedAsync(blobs, cancellationToken) is not { } stored)
+        {
+            return tallied;
+        }
+
+        // Blobs lack the proposer's signatures, which proofs need.
+        return
+        [
+            .. stored.Select(chunk => tallied?.FirstOrDefault(signed => signed.Header == chunk.Header) is { } signed
+                ? new ChunkProposal(chunk.Context, chunk.Header, signed.Signature, chunk.Bodies)
+                : chunk),
+        ];
+    }
+
+    /// <summary>The last chunk first, since the header names only its block.</summary>
+    private async Task<ImmutableArray<ChunkProposal>?> PullAsync(
+        CheckpointHeader header, CancellationToken cancellationToken)
+    {
         Stack<ChunkProposal> chunks = new();
         Hash256 wanted = header.BlockHash;
         for (uint left =

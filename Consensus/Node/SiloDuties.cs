@@ -42,6 +42,7 @@ internal sealed class SiloDuties : ITransportInbox
     private readonly ReplicaFollower _follower;
     private readonly FeedSource _source;
     private readonly SlotHeartbeat _heartbeat;
+    private readonly BacklogSync _backlog;
 
     public SiloDuties(
         RollupSettings rollup,
@@ -97,6 +98,7 @@ internal sealed class SiloDuties : ITransportInbox
             _attester, _certificates, locks, Batches?.Certified, rollup, options, replica, committees, turns, duties,
             time, logger, stopped);
         _source = new FeedSource(l1, replica, rollup, committees, chunkTallies, archive, time);
+        _backlog = new BacklogSync(locks, rollup, options, replica, committees, slotTallies, _requests, duties, time);
         _heartbeat = new SlotHeartbeat(
             residents, _attester, _certificates, locks, keys, transport, rollup, options, replica, committees,
             validators, slotTallies, duties, time, stopped);
@@ -130,6 +132,11 @@ internal sealed class SiloDuties : ITransportInbox
         _loops.Start(DutyKind.Heartbeat, _heartbeat.RunAsync);
         _loops.Start(DutyKind.FollowL1, _l1.RunAsync);
         _loops.Start(DutyKind.FollowReplica, _follower.RunAsync);
+        if (Local.Node.Options.Chain.BacklogSlots > 0)
+        {
+            _loops.Start(DutyKind.Import, _backlog.RunAsync);
+        }
+
         if (Batches is not null)
         {
             _loops.Start(DutyKind.Batch, Batches.RunAsync);

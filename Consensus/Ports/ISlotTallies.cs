@@ -23,4 +23,7 @@ internal interface ISlotTallies
 
     /// <summary>Gives a tally back what it may have lost and needs to count lock votes.</summary>
     Task Remind(ulong slot, CheckpointProposal proposal, CheckpointCertificate certificate);
+
+    /// <summary>Has the tallies of a slot and of its first chunks delete what they no longer need.</summary>
+    Task Expire(ulong slot, uint chunks);
 }

@@ -455,7 +455,8 @@ internal sealed partial class StatusBook : IDisposable
 
     private void Count(StatusChange change, StatusEntry? first, StatusEntry? before)
     {
-        if ((before?.Status.Level ?? 1) < 2)
+        // A backlog can have more transactions than are remembered. These were counted when they were promised.
+        if (before is null ? change.Status.Level < 5 : before.Value.Status.Level < 2)
         {
             _metrics.Promised(change.At);
         }

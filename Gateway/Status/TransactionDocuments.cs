@@ -119,7 +119,13 @@ internal sealed class TransactionDocuments(
         }
 
         // The verifiers of format version 1 refuse a rung that they do not know: a lock is shown to those who ask for it.
-        ImmutableArray<ProofRung> rungs = ProofRungsOf(hash, found, rung ?? (top == TransactionState.Locked ? TransactionState.Attested : top), history);
+        TransactionState shown = rung ?? (top == TransactionState.Locked ? TransactionState.Attested : top);
+        ImmutableArray<ProofRung> rungs = ProofRungsOf(hash, found, shown, history);
+        if (shown <= TransactionState.Locked && found is not null && !Reaches(rungs, shown)
+            && ParkedProofs.Find(view, found, shown) is { IsEmpty: false } parked)
+        {
+            rungs = parked;
+        }
 
         // Blobs carry no signatures, so a chunk that was read from L1 has none.
         rungs = rungs.Any(static item => item is ProofRung.Proposed { Chunk.Signature.R.IsZero: true }) ? [] : rungs;
@@ -134,7 +140,9 @@ internal sealed class TransactionDocuments(
         }
 
         bool needsCommittee = rungs.Any(item => item is ProofRung.Attested or ProofRung.AttestedFlashblock or ProofRung.Locked);
-        Committee? committee = found is not null && slots.At(found.Block.Number) is { } chunk ? committees.OfSlot(chunk.Slot) : null;
+        ulong? slot =
+            found is null ? null : slots.At(found.Block.Number)?.Slot ?? view.FindParked(found.Block.Number)?.Slot;
+        Committee? committee = slot is null ? null : committees.OfSlot(slot.Value);
         return new TransactionProof(node.Genesis.Context, hash, needsCommittee ? committee : null, rungs);
     }
 
@@ -156,6 +164,11 @@ internal sealed class TransactionDocuments(
         DateTimeOffset at = found is null ? time.GetUtcNow() : DateTimeOffset.FromUnixTimeSeconds((long)Math.Min(found.Block.Header.Timestamp, 253_402_300_799));
         return [new StatusEntry(report.Status, at, null)];
     }
+
+    /// <summary>Whether rungs end at a status. After a restart the gateway may lack a slot's first chunks.</summary>
+    private static bool Reaches(ImmutableArray<ProofRung> rungs, TransactionState status) =>
+        rungs is [.., var highest] && highest.Status == NameOf(status)
+        && (highest is not ProofRung.Locked locked || locked.Certificate.Checkpoint.CommitsTo(locked.Chunks.AsSpan()));
 
     /// <summary>The proof from memory has more rungs, so the archive serves only where that one falls short.</summary>
     private ImmutableArray<ProofRung> OrArchived(
@@ -346,7 +359,8 @@ internal sealed class TransactionDocuments(
     private (RungDetailDocument Detail, bool HasProof) LockDetail(TransactionPlace place)
     {
         Committee? committee = committees.OfSlot(place.Slot);
-        LockCertificate? votes = slots.Find(place.Slot)?.Checkpoint?.Lock?.Certificate;
+        LockCertificate? parked = ParkedProofs.FindLock(node.View, place.Block.Number);
+        LockCertificate? votes = parked ?? slots.Find(place.Slot)?.Checkpoint?.Lock?.Certificate;
         return (
             PlaceDetail(place) with
             {
@@ -356,7 +370,7 @@ internal sealed class TransactionDocuments(
                 CommitteeSize = committee?.Size,
                 Stake = votes is null ? null : settlement.Stakes.SumOf(committee, votes.Signers),
             },
-            votes is not null && HasChunks(place));
+            parked is not null || (votes is not null && HasChunks(place)));
     }
 
     private (RungDetailDocument Detail, bool HasProof) CheckpointDetail(TransactionPlace place, L1Proof proof, ReplicaView view)

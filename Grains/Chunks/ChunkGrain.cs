@@ -179,6 +179,10 @@ internal sealed class ChunkGrain(
 
     private protected override ulong? NeedlessThrough(ReplicaView view) => view.CheckpointedSlot;
 
+    // The slot's tally decides: this silo's replica may be the one that still has to fetch the backlog.
+    private protected override async ValueTask<bool> MayBeInBacklog(bool mayCall) =>
+        !mayCall || await Grains.Slot(_slot).View() is not { Lock: null };
+
     private protected override AttestationKind KindOf(ChunkAttestation attestation) => attestation.Attestation;
 
     private protected override AttestationKind KindOf(ChunkCertificate certificate) => certificate.Attestation;

@@ -161,7 +161,7 @@ internal sealed class SlotGrain(
             tally.Signers(AttestationKind.Executed),
             tally.Missing(AttestationKind.Executed))
         {
-            Lock = LockOf(tally),
+            Lock = LockOf(tally) ?? FindInBacklog(),
             Silos = [.. _silos.Where(silo => Now - silo.Value.EnteredAt < Presence).Select(silo => new SiloPeer(silo.Key, silo.Value.Feed))],
         };
     }
@@ -170,6 +170,10 @@ internal sealed class SlotGrain(
 
     // After a reorg, lock votes and a late publication both need the stored certificate.
     private protected override ulong? NeedlessThrough(ReplicaView view) => view.SettledSlot;
+
+    // Without the slot's committee the stored lock cannot be read.
+    private protected override async ValueTask<bool> MayBeInBacklog(bool mayCall) =>
+        await Tally() is null || FindInBacklog() is not null;
 
     private protected override AttestationKind KindOf(CheckpointAttestation attestation) => attestation.Attestation;
 
@@ -241,6 +245,12 @@ internal sealed class SlotGrain(
     private static LockCertificate? LockOf(SlotTally tally) =>
         tally.Certificate(AttestationKind.Locked) is { } votes && tally.Proposals.FirstOrDefault(proposal => proposal.Header.Hash == votes.CheckpointHash) is { } proposal
             ? new LockCertificate(votes.Context, proposal.Header, votes.Signers) { Data = votes.Data }
+            : null;
+
+    /// <summary>The lock that this silo has heard of. A failed write may have kept it from the store.</summary>
+    private LockCertificate? FindInBacklog() =>
+        ServiceProvider.GetService<LocalReplica>()?.Started is { Options.Chain.BacklogSlots: > 0 } replica
+            ? replica.View.Locks.LastOrDefault(held => held.Checkpoint.Slot == _slot)
             : null;
 
     private void Tell(Func<ISiloFeed, Task> call)

@@ -61,14 +61,14 @@ internal abstract partial class TallyGrain<TTally, TProposal, TAttestation, TCer
         await _lastStore.WaitAsync(cancellationToken).ConfigureAwait(ConfigureAwaitOptions.ContinueOnCapturedContext | ConfigureAwaitOptions.SuppressThrowing);
         if (reason.ReasonCode == DeactivationReasonCode.ActivationIdle)
         {
-            await ClearAsync(cancellationToken);
+            await ClearAsync(mayCall: false, cancellationToken);
         }
     }
 
     /// <summary>Clears what is stored where nobody did: it stays when a silo ends that holds the position.</summary>
     public async Task Expire()
     {
-        await ClearAsync(CancellationToken.None);
+        await ClearAsync(mayCall: true, CancellationToken.None);
 
         // Votes for a lock are in memory only.
         if (!state.RecordExists)
@@ -77,9 +77,10 @@ internal abstract partial class TallyGrain<TTally, TProposal, TAttestation, TCer
         }
     }
 
-    private async Task ClearAsync(CancellationToken cancellationToken)
+    private async Task ClearAsync(bool mayCall, CancellationToken cancellationToken)
     {
-        if (!state.RecordExists || !IsPosition || Now < rollup.Timetable.Consensus.InclusionEnd(Slot) || await IsAwaited())
+        if (!state.RecordExists || !IsPosition || Now < rollup.Timetable.Consensus.InclusionEnd(Slot)
+            || await IsAwaited(mayCall))
         {
             return;
         }
@@ -168,7 +169,7 @@ internal abstract partial class TallyGrain<TTally, TProposal, TAttestation, TCer
 
     /// <summary>Whether what is stored may be asked for although the slot's time on L1 is over.</summary>
     /// <remarks>What a quorum attested can still be locked, and replicas that gave it up then fetch it here. A locked checkpoint is posted late, with attestations that nobody else has stored.</remarks>
-    private async ValueTask<bool> IsAwaited()
+    private async ValueTask<bool> IsAwaited(bool mayCall)
     {
         if (ServiceProvider.GetService<LocalReplica>()?.Node is not { Options.Chain.Late: not null } replica)
         {
@@ -177,8 +178,13 @@ internal abstract partial class TallyGrain<TTally, TProposal, TAttestation, TCer
 
         return !(NeedlessThrough(replica.View) >= Slot)
             && (Now < rollup.Timetable.Consensus.InclusionEnd(Slot + ConsensusTimetable.LateSlots + 1)
-                || (await Tally())?.Certificate(AttestationKind.Locked) is not null);
+                || (await Tally())?.Certificate(AttestationKind.Locked) is not null
+                || (replica.Options.Chain.BacklogSlots > 0 && await MayBeInBacklog(mayCall)));
     }
+
+    /// <summary>Whether a locked checkpoint may need what is stored here, although the tally has no lock.</summary>
+    /// <param name="mayCall">False while the grain is deactivated.</param>
+    private protected abstract ValueTask<bool> MayBeInBacklog(bool mayCall);
 
     /// <summary>The newest slot for which L1 has made such tallies needless; null for none.</summary>
     private protected abstract ulong? NeedlessThrough(ReplicaView view);

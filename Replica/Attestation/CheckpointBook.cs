@@ -85,6 +85,12 @@ internal sealed class CheckpointBook(
             return (tree.Tips.Restart.CheckpointHash, false);
         }
 
+        // A node that has fetched the backlog has no proposals, and the chunks below may be parked.
+        if (tree.Tips.FindLockedEndingWith(block.Hash) is { } locked)
+        {
+            return (locked.Hash, false);
+        }
+
         if (block.Proposal is not { } proposal)
         {
             return (tree.GroundCheckpoint, false);

@@ -127,7 +127,10 @@ public sealed class DiskChainStorage : IChainStorage
     }
 
     /// <inheritdoc/>
-    public void Store(IReadOnlyList<ExecutedBlock> blocks)
+    public void Store(IReadOnlyList<ExecutedBlock> blocks) => Store(blocks, ulong.MaxValue);
+
+    /// <inheritdoc/>
+    public void Store(IReadOnlyList<ExecutedBlock> blocks, ulong settled)
     {
         ArgumentNullException.ThrowIfNull(blocks);
         ExecutedBlock[] next = [.. blocks.Where(block => block.Number > Head!.Number)];
@@ -153,7 +156,8 @@ public sealed class DiskChainStorage : IChainStorage
         }
 
         Head = last.Header;
-        ulong expired = _keptBlocks > 0 && last.Number > _keptBlocks ? last.Number - _keptBlocks : 0;
+        ulong newest = Math.Min(last.Number, settled);
+        ulong expired = _keptBlocks > 0 && newest > _keptBlocks ? newest - _keptBlocks : 0;
         _history.Maintain(expired, next.Length);
     }
 

@@ -47,6 +47,11 @@ public interface IChainStorage : IDisposable
     /// <exception cref="Cloud.Storage.StorageException">Some of the first ones may be stored; the same call may be made again.</exception>
     void Store(IReadOnlyList<ExecutedBlock> blocks);
 
+    /// <summary>Moves the stored chain forward, possibly beyond what L1 has settled.</summary>
+    /// <param name="blocks">The next blocks in order, each on top of the one before.</param>
+    /// <param name="settled">The newest settled block. No later one may be pruned.</param>
+    void Store(IReadOnlyList<ExecutedBlock> blocks, ulong settled) => Store(blocks);
+
     /// <summary>Reads a stored block.</summary>
     /// <param name="number">Its number.</param>
     /// <returns>The block; null where it is not stored.</returns>

@@ -79,7 +79,11 @@ public abstract record ReplicaEvent
 
     /// <summary>A transaction has another status.</summary>
     /// <param name="Change">Which one; with the reason where a promise was broken.</param>
-    public sealed record StatusChanged(StatusChange Change) : ReplicaEvent;
+    public sealed record StatusChanged(StatusChange Change) : ReplicaEvent
+    {
+        /// <summary>Whether the transaction's block is on disk, so that the node keeps no history of it.</summary>
+        internal bool IsOfParked { get; init; }
+    }
 
     /// <summary>The head of a view moved.</summary>
     /// <param name="Tip">The view.</param>

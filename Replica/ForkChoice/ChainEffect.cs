@@ -55,7 +55,15 @@ public abstract record ChainEffect
     /// <param name="Chunks">The chunks in order.</param>
     public sealed record Settled(ImmutableArray<ChainChunk> Chunks) : ChainEffect;
 
+    /// <summary>Chunks of locked checkpoints wait for L1 on disk. The chain can lose them only by a rebuild.</summary>
+    /// <param name="Chunks">The chunks in order.</param>
+    public sealed record Parked(ImmutableArray<ChainChunk> Chunks) : ChainEffect;
+
     /// <summary>L1 went back further than is remembered, or events are missing: start again from L1 at a block.</summary>
     /// <param name="From">The block; null for the contract's deployment.</param>
-    public sealed record RebuildNeeded(L1BlockRef? From) : ChainEffect;
+    public sealed record RebuildNeeded(L1BlockRef? From) : ChainEffect
+    {
+        /// <summary>Whether the cause is that L1 has ruled out parked chunks.</summary>
+        public bool OverridesLock { get; init; }
+    }
 }

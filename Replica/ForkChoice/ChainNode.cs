@@ -8,7 +8,7 @@ internal sealed class ChainNode(BlockId block, ChainChunk? chunk, ChainNode? par
     internal BlockId Block => block;
 
     /// <summary>Null for the block at which memory starts.</summary>
-    internal ChainChunk? Chunk => chunk;
+    internal ChainChunk? Chunk { get; set; } = chunk;
 
     internal ChainNode? Parent { get; set; } = parent;
 
@@ -19,5 +19,5 @@ internal sealed class ChainNode(BlockId block, ChainChunk? chunk, ChainNode? par
     /// <summary>Whether a checkpoint with it was on L1, so that a quorum stands behind it even where its own certificate never came here.</summary>
     internal bool WasOnL1 { get; set; }
 
-    internal ulong? Slot => chunk?.Slot;
+    internal ulong? Slot => Chunk?.Slot;
 }

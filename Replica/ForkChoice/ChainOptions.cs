@@ -23,6 +23,9 @@ public sealed record ChainOptions
     /// <summary>Until when L1 takes a locked checkpoint whose window is over: so long its blocks stay in the chain. Null where it takes none, as contracts of version 1, or where validators hold no locks.</summary>
     public LateInclusion? Late { get; init; }
 
+    /// <summary>Slots that the chain may be ahead of L1 on locked checkpoints; 0 where it may not.</summary>
+    public ulong BacklogSlots { get; init; }
+
     /// <summary>L1 blocks that are remembered; a deeper reorganisation means to start again from L1.</summary>
     public int MaxL1Blocks { get; init; } = 1024;
 }

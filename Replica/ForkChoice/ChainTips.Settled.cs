@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using Cloud.Protocol.Deposits;
 using Cloud.Protocol.Locks;
 using Cloud.Protocol.Messages;
@@ -15,25 +16,7 @@ public sealed partial class ChainTips
     private readonly HashSet<ulong> _displaced = [];
 
     /// <summary>The locked checkpoints that L1 can never take, lowest first. They bind nobody.</summary>
-    internal IEnumerable<CheckpointHeader> VoidLocks
-    {
-        get
-        {
-            HashSet<Hash256>? found = null;
-            foreach (CheckpointHeader header in _locks.Values.Select(static held => held.Checkpoint))
-            {
-                // A start without a slot is genesis, or stored blocks whose checkpoint is not known.
-                bool skipsSettled = header.Slot > _rootSlot
-                    && header.FirstBlock <= _root.Block.Number + 1
-                    && header.Parent != _settled.CheckpointHash;
-                if (skipsSettled || _displaced.Contains(header.Slot) || found?.Contains(header.Parent) == true)
-                {
-                    (found ??= []).Add(header.Hash);
-                    yield return header;
-                }
-            }
-        }
-    }
+    internal ImmutableArray<CheckpointHeader> VoidLocks => _void ??= [.. FindVoidLocks()];
 
     /// <summary>The newest slots before one that L1 has passed for good without a checkpoint.</summary>
     /// <returns>None while L1 has a checkpoint that is not in this chain yet.</returns>
@@ -97,6 +80,23 @@ public sealed partial class ChainTips
 
         Choose(reason);
         return Step(ChainOutcome.Accepted.Instance);
+    }
+
+    private IEnumerable<CheckpointHeader> FindVoidLocks()
+    {
+        HashSet<Hash256>? found = null;
+        foreach (CheckpointHeader header in _locks.Values.Select(static held => held.Checkpoint))
+        {
+            // A start without a slot is genesis, or stored blocks whose checkpoint is not known.
+            bool skipsSettled = header.Slot > _rootSlot
+                && header.FirstBlock <= _root.Block.Number + 1
+                && header.Parent != _settled.CheckpointHash;
+            if (skipsSettled || _displaced.Contains(header.Slot) || found?.Contains(header.Parent) == true)
+            {
+                (found ??= []).Add(header.Hash);
+                yield return header;
+            }
+        }
     }
 
     private ulong? TipSlotBefore(ulong slot) =>

@@ -16,7 +16,8 @@ public sealed partial class ChainTips
         }
 
         bool isAwaited = IsAwaited(chunk.Slot);
-        if (chunk.Block.Number <= Tips.Checkpointed.Number || IsOver(chunk.Slot) || (!isAwaited && IsOverdue(chunk, now)))
+        if (chunk.Block.Number <= Math.Max(Tips.Checkpointed.Number, Ground.Number) || IsOver(chunk.Slot)
+            || (!isAwaited && IsOverdue(chunk, now)))
         {
             return new ChainOutcome.Ignored(ChainIgnoreReason.SlotOver);
         }
@@ -43,7 +44,7 @@ public sealed partial class ChainTips
             return new ChainOutcome.LimitReached(nameof(ChainOptions.MaxBranches));
         }
 
-        if (!isAwaited && Count >= _options.MaxChunks && Tips.Checkpointed.Number == _root.Block.Number)
+        if (!isAwaited && UnparkedCount >= _options.MaxChunks && Tips.Checkpointed.Number == _root.Block.Number)
         {
             return new ChainOutcome.LimitReached(nameof(ChainOptions.MaxChunks));
         }
@@ -73,6 +74,7 @@ public sealed partial class ChainTips
     /// <param name="reason">Why chunks are lost; null where the input cannot cost any.</param>
     private void Choose(BreakReason? reason)
     {
+        ForgetDerived();
         if (_root.Block.Number > Math.Max(Tips.Finalized.Number, _start.Number) && !_landed.All.Any(checkpoint => checkpoint.Skipped is null && checkpoint.LastBlock == _root.Block))
         {
             // Memory starts at a checkpoint that L1 has no longer.
@@ -87,12 +89,19 @@ public sealed partial class ChainTips
         }
 
         ChainNode held = Hold(top, checkpoints);
-        List<ChainNode> chain = PathTo(held);
+        List<ChainNode> chain = PathTo(held, _root);
         ulong checkpointed = top.Block.Number;
         for (ChainNode node = held; node.Children.Count > 0;)
         {
             node = node.Children[0];
             chain.Add(node);
+        }
+
+        if (_parked is not null && !IsIn(chain, _parked))
+        {
+            // The stored state cannot go back.
+            _effects.Add(new ChainEffect.RebuildNeeded(_landed.Floor) { OverridesLock = true });
+            return;
         }
 
         // Who locked a checkpoint has seen a quorum's attestations of all that is in it.
@@ -171,8 +180,7 @@ public sealed partial class ChainTips
                 break;
             }
 
-            List<ChainNode> path = PathTo(last);
-            path.RemoveRange(0, (int)(top.Block.Number - _root.Block.Number));
+            List<ChainNode> path = PathTo(last, top);
             if (path.Count == 0 || path[0].Parent != top)
             {
                 continue;
@@ -218,16 +226,12 @@ public sealed partial class ChainTips
                     break;
                 }
 
-                List<ChainNode> path = PathTo(node);
                 ChainNode below = top;
-                foreach (ChainNode step in path)
+                foreach (ChainNode step in PathTo(node, top))
                 {
-                    if (step.Block.Number > top.Block.Number)
-                    {
-                        RemoveChildrenBut(below, step);
-                        step.WasOnL1 = true;
-                        below = step;
-                    }
+                    RemoveChildrenBut(below, step);
+                    step.WasOnL1 = true;
+                    below = step;
                 }
 
                 top = node;
@@ -286,10 +290,11 @@ public sealed partial class ChainTips
         return slot != waiting.Header.Slot || (block.Number == last.Number && block != last);
     }
 
-    private List<ChainNode> PathTo(ChainNode node)
+    /// <summary>A block and its ancestors that are higher than another block, lowest first.</summary>
+    private static List<ChainNode> PathTo(ChainNode node, ChainNode above)
     {
-        List<ChainNode> path = new((int)(node.Block.Number - _root.Block.Number) + 16);
-        for (ChainNode step = node; step != _root; step = step.Parent!)
+        List<ChainNode> path = [];
+        for (ChainNode step = node; step.Block.Number > above.Block.Number; step = step.Parent!)
         {
             path.Add(step);
         }
@@ -447,7 +452,7 @@ public sealed partial class ChainTips
     /// <summary>Hands the lowest checkpointed chunks over where memory is full.</summary>
     private void Shrink()
     {
-        if (Count <= _options.MaxChunks)
+        if (UnparkedCount <= _options.MaxChunks)
         {
             return;
         }
@@ -462,7 +467,7 @@ public sealed partial class ChainTips
             if (checkpoint.LastBlock.Number > _root.Block.Number)
             {
                 SettleThrough(checkpoint.LastBlock.Number);
-                if (Count <= _options.MaxChunks)
+                if (UnparkedCount <= _options.MaxChunks)
                 {
                     break;
                 }
@@ -496,6 +501,7 @@ public sealed partial class ChainTips
         _nodes.Add(root.Block.Hash, root);
         _rootSlot = last.Slot;
         _root = root;
+        _parked = _parked?.Block.Number > number ? _parked : null;
         LandedCheckpoint landed = _landed.All.First(checkpoint => checkpoint.LastBlock == root.Block);
         _settled = new ChainStart(root.Block, _rootSlot, landed.Number, landed.Block, CheckpointHash: landed.Header.Hash, InHash: landed.Header.InHash);
         _chain.RemoveRange(0, count);
@@ -518,7 +524,8 @@ public sealed partial class ChainTips
         _lacking?.Slot == slot
         || (_waiting is { } waiting && _landed.All.Any(checkpoint => checkpoint.Skipped is null && checkpoint.Number >= waiting.Number && checkpoint.Header.Slot == slot));
 
-    private bool IsOver(ulong slot) => !IsAwaited(slot) && (slot <= _checkpointedSlot || slot <= _overThrough);
+    private bool IsOver(ulong slot) =>
+        !IsAwaited(slot) && (slot <= _checkpointedSlot || slot <= _overThrough || slot <= _parked?.Slot);
 
     /// <summary>Whether a checkpoint that is proposed and executed here, or awaited from L1, holds the chunk.</summary>
     private bool IsCovered(ChainChunk chunk) =>

@@ -89,9 +89,7 @@ public sealed partial class ChainTips
     public ulong? FirstSkipped => _landed.All.FirstOrDefault(checkpoint => checkpoint.Skipped is not null)?.Number;
 
     /// <summary>Locked checkpoints of the chain that are not on L1, in order: who wants to may publish them.</summary>
-    public IEnumerable<LockCertificate> Unpublished =>
-        _locks.Values.Where(held => held.Checkpoint.FirstBlock > Tips.Checkpointed.Number && LastBlockOf(held.Checkpoint) <= Tips.Locked.Number)
-            .Where(held => !VoidLocks.Contains(held.Checkpoint));
+    public IEnumerable<LockCertificate> Unpublished => Backlog;
 
     /// <summary>The locked checkpoint that comes next, while its blocks are not here; null for none.</summary>
     internal CheckpointHeader? MissingLocked => _lacking;
@@ -108,7 +106,7 @@ public sealed partial class ChainTips
     /// <summary>How many chunks are in memory, side branches included.</summary>
     public int Count => _nodes.Count - 1;
 
-    /// <summary>The chunks of the chain that are in memory, lowest first.</summary>
+    /// <summary>The unsettled chunks of the chain, lowest first. Parked ones list no transactions.</summary>
     public IEnumerable<ChainChunk> Chunks => _chain.Select(node => node.Chunk!);
 
     /// <summary>Different slots of the chain that are not on L1.</summary>
@@ -139,21 +137,8 @@ public sealed partial class ChainTips
     /// <summary>Whether a checkpoint cannot be lost, neither by coming late nor where L1 reorganises: it and all below it are locked, or deep in L1. Where L1 takes nothing late, that makes no difference.</summary>
     /// <param name="checkpoint">Hash of its header; zero for the chain's start.</param>
     /// <returns>False for others.</returns>
-    public bool IsHeld(in Hash256 checkpoint)
-    {
-        Hash256 wanted = checkpoint;
-        if (_options.Late is null)
-        {
-            return true;
-        }
-
-        foreach (LockCertificate held in _locks.Values.Reverse())
-        {
-            wanted = held.Checkpoint.Hash == wanted && wanted != _settled.CheckpointHash ? held.Checkpoint.Parent : wanted;
-        }
-
-        return wanted == _settled.CheckpointHash;
-    }
+    public bool IsHeld(in Hash256 checkpoint) =>
+        _options.Late is null || checkpoint == _settled.CheckpointHash || Anchored.ContainsKey(checkpoint);
 
     /// <summary>The block on which a chunk would stand, for the rules about positions; also one on a side branch.</summary>
     /// <param name="blockHash">Hash of the block.</param>
@@ -165,6 +150,11 @@ public sealed partial class ChainTips
     /// <returns>Null where nothing can become overdue.</returns>
     public DateTimeOffset? NextDeadline()
     {
+        if (_deadline.IsKnown)
+        {
+            return _deadline.At;
+        }
+
         DateTimeOffset? earliest = null;
         foreach (ChainNode node in _nodes.Values)
         {
@@ -175,6 +165,7 @@ public sealed partial class ChainTips
             }
         }
 
+        _deadline = (true, earliest);
         return earliest;
     }
 
@@ -209,7 +200,7 @@ public sealed partial class ChainTips
             return Step(new ChainOutcome.Ignored(ChainIgnoreReason.OtherKind));
         }
 
-        if (certificate.Slot <= _rootSlot)
+        if (certificate.Slot <= GroundSlot)
         {
             return Step(new ChainOutcome.Ignored(ChainIgnoreReason.SlotOver));
         }
@@ -256,7 +247,7 @@ public sealed partial class ChainTips
             return Step(new ChainOutcome.Ignored(known == header ? ChainIgnoreReason.Duplicate : ChainIgnoreReason.ProposalKnown));
         }
 
-        if (_proposals.Count >= _options.MaxProposals)
+        if (_proposals.Count >= MaxCheckpoints)
         {
             return Step(new ChainOutcome.LimitReached(nameof(ChainOptions.MaxProposals)));
         }
@@ -282,7 +273,7 @@ public sealed partial class ChainTips
             return Step(new ChainOutcome.Ignored(ChainIgnoreReason.Duplicate));
         }
 
-        if (_locks.Count >= _options.MaxProposals)
+        if (_locks.Count >= MaxCheckpoints)
         {
             // Those on L1 are remembered only in case that L1 takes them back.
             ulong oldest = _locks.First().Key;
@@ -536,6 +527,11 @@ public sealed partial class ChainTips
 
     private ChainStep Step(ChainOutcome outcome)
     {
+        if (outcome is not ChainOutcome.Ignored)
+        {
+            ForgetDerived();
+        }
+
         ImmutableArray<ChainEffect> effects = _effects.ToImmutable();
         _effects = ImmutableArray.CreateBuilder<ChainEffect>();
         return new ChainStep(outcome, effects);

@@ -25,6 +25,9 @@ internal sealed class BlockTree
     private Hash256 _groundInHash;
     private bool _isStoring;
 
+    // The newest block that is stored or waits for it. A parked one is not queued again when it settles.
+    private ulong _queuedThrough;
+
     /// <summary>Starts at the newest stored block.</summary>
     internal BlockTree(IChainStorage storage, Timetable timetable, ChainOptions options)
     {
@@ -55,6 +58,9 @@ internal sealed class BlockTree
     /// <summary>What left the chain, for as long as a lock can bring it back.</summary>
     internal AbandonedChunks Abandoned { get; private set; } = AbandonedChunks.None;
 
+    /// <summary>The stored blocks that are not settled, lowest first.</summary>
+    internal ImmutableArray<ParkedChunk> Parked { get; private set; } = [];
+
     internal bool HasUnstored => _settled.Count > 0;
 
     /// <summary>Starts again at a settled block.</summary>
@@ -66,6 +72,7 @@ internal sealed class BlockTree
         GroundCheckpoint = start.CheckpointHash;
         _groundInHash = start.InHash;
         _executed.Clear();
+        (Parked, _queuedThrough) = ([], start.Block.Number);
 
         // Earlier releases deleted headers too. Nothing is built on such a block again, so its number is enough.
         BlockHeader header = _storage.TryGetHeader(start.Block.Number) ?? new BlockHeader { Number = start.Block.Number };
@@ -157,13 +164,32 @@ internal sealed class BlockTree
         }
     }
 
-    internal void Settle(ImmutableArray<ChainChunk> chunks)
+    /// <summary>Queues a settled or parked block for the storage, with all below it that are not queued yet.</summary>
+    internal void QueueThrough(BlockId last)
     {
-        foreach (ChainChunk chunk in chunks)
+        Stack<ExecutedBlock> blocks = [];
+        for (BlockId at = last; at.Number > _queuedThrough; at = new(at.Number - 1, blocks.Peek().Header.ParentHash))
         {
-            _settled.Enqueue(_executed[chunk.Block.Hash]);
+            blocks.Push(_executed[at.Hash]);
+        }
+
+        foreach (ExecutedBlock block in blocks)
+        {
+            _settled.Enqueue(block);
+            _queuedThrough = block.Number;
         }
     }
+
+    /// <summary>Forgets the parked chunks up to a settled block.</summary>
+    /// <returns>The last of them; null for none.</returns>
+    internal BlockId? Unpark(ulong settled)
+    {
+        BlockId? last = Parked.LastOrDefault(parked => parked.Block.Number <= settled)?.Block;
+        Parked = Parked.RemoveAll(parked => parked.Block.Number <= settled);
+        return last;
+    }
+
+    internal ParkedChunk? FindParked(ulong number) => ParkedChunk.Find(Parked, number);
 
     /// <summary>The settled blocks to store next; null where there are none, or some are being stored.</summary>
     internal ExecutedBlock[]? BeginStoring()
@@ -188,6 +214,7 @@ internal sealed class BlockTree
             Unindex(block.Transactions, block.Number);
         }
 
+        Parked = Parked.AddRange(blocks.Where(block => block.Number > Tips.Floor.Number).Select(Release));
         ExecutedBlock last = blocks[^1];
         ExecutedBlock[] old = [.. _executed.Values.Where(block => block.Number < last.Number || (block.Number == last.Number && block.Hash != last.Hash))];
         foreach (ExecutedBlock block in old)
@@ -202,6 +229,13 @@ internal sealed class BlockTree
 
         RebuildChain();
         return old;
+    }
+
+    private ParkedChunk Release(ExecutedBlock block)
+    {
+        ChunkProposal outline = ParkedChunk.Listing(block.Proposal!, []);
+        ChunkCertificate? certificate = Tips.Release(new ChainChunk(outline.Header, block.Id));
+        return new ParkedChunk(outline, block.Proposal!.Header.Hash, block.Id, block.Transactions.Length, certificate);
     }
 
     private void Unindex(ImmutableArray<Transaction> transactions, ulong number)
@@ -219,7 +253,8 @@ internal sealed class BlockTree
         chain.Add(Chain[0]);
 
         // While a journal is replayed, the stored blocks may be ahead of what it has settled so far.
-        foreach (ExecutedBlock block in _settled.Concat(Tips.Chunks.Select(chunk => _executed[chunk.Block.Hash])))
+        ImmutableArray<ChainChunk> unqueued = Tips.ChunksAbove(_queuedThrough);
+        foreach (ExecutedBlock block in _settled.Concat(unqueued.Select(chunk => _executed[chunk.Block.Hash])))
         {
             if (block.Number > Chain[0].Number)
             {

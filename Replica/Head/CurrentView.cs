@@ -36,7 +36,8 @@ internal sealed class CurrentView(IChainStorage storage, BlockTree tree, Pending
                 journal.LastSequence,
                 IsDegraded)
             {
-                Locks = [.. tree.Tips.Unpublished],
+                Locks = tree.Tips.Backlog,
+                Parked = tree.Parked,
                 MissingLocked = tree.Tips.MissingLocked,
                 Inbox = inbox.Known,
                 Abandoned = tree.Abandoned,

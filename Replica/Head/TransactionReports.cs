@@ -29,13 +29,14 @@ internal sealed class TransactionReports(
             TransactionStatus last = history[^1].Status;
             return new TransactionReport(
                 hash,
-                PlaceOf(last) is { } place && storage.TryFindBlock(place.Hash, out _) && SettledStatus(view, place) is { } now && now.Level > last.Level ? now : last,
+                PlaceOf(last) is { } place && storage.TryFindBlock(place.Hash, out _)
+                    && StoredStatus(view, place) is { } now && now.Level > last.Level ? now : last,
                 history);
         }
 
-        // Settled: its place says how far it has come.
+        // Stored: its place says how far it has come.
         return view.FindTransaction(in hash) is { Block.IsPending: false } found && storage.TryFindBlock(found.Block.Hash, out ulong number)
-            ? new TransactionReport(hash, SettledStatus(view, new BlockId(number, found.Block.Hash)), [])
+            ? new TransactionReport(hash, StoredStatus(view, new BlockId(number, found.Block.Hash)), [])
             : null;
     }
 
@@ -85,23 +86,19 @@ internal sealed class TransactionReports(
         return found.ToImmutable();
     }
 
-    /// <summary>Where what is on L1 stands; null for what is not there.</summary>
+    /// <summary>The block of a transaction that can be stored; null for the lower statuses.</summary>
     private static BlockId? PlaceOf(TransactionStatus status) => status switch
     {
+        TransactionStatus.Locked locked => locked.Place.Block,
         TransactionStatus.Checkpointed checkpointed => checkpointed.Place.Block,
         TransactionStatus.Proven proven => proven.Place.Block,
         _ => null,
     };
 
-    private static TransactionStatus SettledStatus(ReplicaView view, BlockId block)
-    {
-        TransactionPlace place = new(0, 0, default, block);
-        L1Proof proof = new(0, default, block.Number, default);
-        return view.ViewOf(block.Number) switch
-        {
-            Tip.Finalized => new TransactionStatus.Finalized(place, proof),
-            Tip.Proven => new TransactionStatus.Proven(place, proof),
-            _ => new TransactionStatus.Checkpointed(place, proof),
-        };
-    }
+    private static TransactionStatus StoredStatus(ReplicaView view, BlockId block) => TransactionStatuses.StatusOf(
+        view.ViewOf(block.Number),
+        view.FindParked(block.Number) is { } parked
+            ? new TransactionPlace(parked.Slot, parked.Outline.Header.Index, parked.Hash, block)
+            : new TransactionPlace(0, 0, default, block),
+        new L1Proof(0, default, block.Number, default));
 }

@@ -2,6 +2,7 @@ using System.Collections.Immutable;
 using Cloud.Execution.Building;
 using Cloud.Execution.Verification;
 using Cloud.Protocol.Attesting;
+using Cloud.Protocol.Deposits;
 using Cloud.Protocol.Flashblocks;
 using Cloud.Protocol.Messages;
 using Cloud.Protocol.Primitives;
@@ -94,6 +95,7 @@ internal sealed class ChainEngine
         _checkpoints = checkpoints;
         _news = news;
         _settled = settled;
+        settled.Released += statuses.Forget;
         _fetches = new CheckpointFetches(pulls, options.Feed, (fetched, now) =>
         {
             foreach (ChunkProposal chunk in fetched)
@@ -107,6 +109,9 @@ internal sealed class ChainEngine
 
     /// <summary>Whether L1 went back further than is remembered.</summary>
     internal bool IsRebuildNeeded { get; private set; }
+
+    /// <summary>The inbox at L1's head; null until L1 has told it since the node's start.</summary>
+    internal Inbox? NewestInbox { get; set; }
 
     /// <summary>Completes when L1 removes settled blocks.</summary>
     internal Task<Contradiction> Contradicted => _contradicted.Task;
@@ -160,6 +165,7 @@ internal sealed class ChainEngine
 
     internal FeedOutcome HandleAnnouncement(ulong slot, uint index, in Hash256 blockHash, DateTimeOffset now) =>
         _tree.Find(in blockHash) is not null || _chunks.Find(in blockHash) is not null
+        || _tree.Tips.IsParked(in blockHash)
             ? new FeedOutcome.Duplicate()
             : Follow(_feed.Announced(slot, index, now), now);
 
@@ -240,11 +246,15 @@ internal sealed class ChainEngine
             return;
         }
 
-        Advance(_chunks.Take(proposal, in blockHash, isFromL1, now), now);
+        if (!_tree.Tips.IsParked(in blockHash))
+        {
+            Advance(_chunks.Take(proposal, in blockHash, isFromL1, now), now);
+        }
     }
 
     /// <summary>Puts an executed chunk into the chain, and goes on with what waited for it.</summary>
-    internal ChainOutcome Add(ExecutedBlock block, DateTimeOffset now, ChunkWork? work = null)
+    internal ChainOutcome Add(
+        ExecutedBlock block, DateTimeOffset now, ChunkWork? work = null, NodeRecord? record = null)
     {
         ChainStep step = _tree.Add(block, now);
         if (step.Outcome is not ChainOutcome.Accepted)
@@ -252,7 +262,7 @@ internal sealed class ChainEngine
             return step.Outcome;
         }
 
-        _journal.Record(new NodeRecord.Executed(now, block.Proposal!));
+        _journal.Record(record ?? new NodeRecord.Executed(now, block.Proposal!));
         _journal.Raise(new ReplicaEvent.ChunkExecuted(block), now);
         Apply(step.Effects, now);
         _second.Decide(block, block.Proposal!.Header.Hash);
@@ -273,6 +283,17 @@ internal sealed class ChainEngine
         return step.Outcome;
     }
 
+    /// <summary>Moves the backlog up to a slot to the storage.</summary>
+    internal void Park(ulong slot, DateTimeOffset now)
+    {
+        ChainStep step = _tree.Tips.Park(slot);
+        if (step.Outcome is ChainOutcome.Accepted)
+        {
+            _journal.Record(new NodeRecord.Parked(now, slot));
+            Apply(step.Effects, now);
+        }
+    }
+
     /// <summary>Carries out what follows when the chain moved: for statuses, readers, pool, feed and disk.</summary>
     internal void Apply(ImmutableArray<ChainEffect> effects, DateTimeOffset now)
     {
@@ -282,6 +303,7 @@ internal sealed class ChainEngine
         (int Removed, int Added) reported = default;
         foreach (ChainEffect effect in effects)
         {
+            _settled.ParkedStatuses.Report(effect, now);
             _journal.Raise(_statuses.Apply(effect, now), now);
             switch (effect)
             {
@@ -311,11 +333,16 @@ internal sealed class ChainEngine
                     _fetches.Begin(fetch.Number, fetch.Header, now);
                     break;
                 case ChainEffect.Settled settled:
-                    _tree.Settle(settled.Chunks);
+                    _settled.Settle(settled.Chunks, now);
                     break;
-                case ChainEffect.RebuildNeeded:
-                    const string Cause = "L1 has removed settled blocks, by a prune or a deep reorganisation.";
-                    _contradicted.TrySetResult(new Contradiction(Cause, IsDivergence: false));
+                case ChainEffect.Parked parked:
+                    _tree.QueueThrough(parked.Chunks[^1].Block);
+                    break;
+                case ChainEffect.RebuildNeeded rebuild:
+                    string cause = rebuild.OverridesLock
+                        ? "L1 has ruled out locked blocks that this node had stored."
+                        : "L1 has removed settled blocks, by a prune or a deep reorganisation.";
+                    _contradicted.TrySetResult(new Contradiction(cause, IsDivergence: false));
                     if (!_journal.IsReplaying)
                     {
                         IsRebuildNeeded = true;
@@ -354,6 +381,13 @@ internal sealed class ChainEngine
         {
             // Once the journal has what settles them: after a crash the same blocks are settled again.
             _turns.Afterwards(_settled.Store);
+        }
+
+        // A replay lacks the inbox that decides this, and follows the journal's records instead.
+        if (!_journal.IsReplaying && effects.Any(static effect => effect is ChainEffect.TipMoved { Tip: Tip.Locked })
+            && _tree.Tips.FindParkable(NewestInbox) is { } slot)
+        {
+            Park(slot, now);
         }
     }
 

@@ -80,7 +80,7 @@ internal sealed class NodeJournal(IJournal journal, string folder, ReplicaEvents
         foreach (ReplicaEvent replicaEvent in _unshown)
         {
             // Not in the turn: nobody may read a status that a crash could take back, nor one whose block the view does not have yet.
-            if (replicaEvent is ReplicaEvent.StatusChanged { Change: { } change })
+            if (replicaEvent is ReplicaEvent.StatusChanged { Change: { } change, IsOfParked: false })
             {
                 histories.Add(change);
             }
@@ -136,10 +136,13 @@ internal sealed class NodeJournal(IJournal journal, string folder, ReplicaEvents
     /// <summary>Starts the journal anew at a stored block.</summary>
     /// <param name="start">The block.</param>
     /// <param name="isNeeded">Whether a record says more than the new start does; asked from the newest to the oldest.</param>
+    /// <param name="shorten">Gives a needed record without what the storage has, or else the same record.</param>
     /// <param name="now">The present.</param>
     /// <returns>Removes the old records, once the new ones are durable.</returns>
-    internal Action Compact(ChainStart start, Func<NodeRecord, bool> isNeeded, DateTimeOffset now)
+    internal Action Compact(
+        ChainStart start, Func<NodeRecord, bool> isNeeded, Func<NodeRecord, NodeRecord> shorten, DateTimeOffset now)
     {
+        _writer.Replace(shorten);
         (_nextRecord, Action truncate) = _writer.Rebase(start, _nextRecord, isNeeded, now);
         Kept = _writer.Length;
 

@@ -40,6 +40,12 @@ internal abstract record NodeRecord(DateTimeOffset At)
 
     internal sealed record Executed(DateTimeOffset At, ChunkProposal Proposal) : NodeRecord(At);
 
+    /// <summary>Takes the place of <see cref="Executed"/> for a chunk whose transactions the storage has.</summary>
+    internal sealed record Outlined(DateTimeOffset At, ChunkProposal Outline) : NodeRecord(At);
+
+    /// <summary>The locked checkpoints up to a slot go to the storage before L1 has them.</summary>
+    internal sealed record Parked(DateTimeOffset At, ulong Slot) : NodeRecord(At);
+
     /// <summary>A chunk outside of the chain that a late lock can bring back. A replay does not execute it.</summary>
     internal sealed record Abandoned(DateTimeOffset At, ChunkProposal Proposal) : NodeRecord(At);
 

@@ -74,6 +74,12 @@ internal static class NodeRecordCodec
             case Abandoned { Proposal: var proposal }:
                 Write(writer, proposal, distanceTo);
                 break;
+            case Outlined { Outline: var outline }:
+                Write(writer, outline, distanceTo);
+                break;
+            case Parked parked:
+                writer.Write(parked.Slot);
+                break;
             case Certified certified:
                 writer.Write(certified.Certificate.Encode());
                 break;
@@ -164,6 +170,8 @@ internal static class NodeRecordCodec
             22 => fields.TryReadUInt64(out ulong slot) && TryRead(ref fields, out BlockId l1)
                 ? new Displaced(at, new BreakReason.DepositsReorged(slot, new L1BlockRef(l1.Number, l1.Hash)))
                 : null,
+            23 => ReadChunk(ref fields, submittedBefore) is { } outline ? new Outlined(at, outline) : null,
+            24 => fields.TryReadUInt64(out ulong parked) ? new Parked(at, parked) : null,
             _ => null,
         };
     }
@@ -192,6 +200,8 @@ internal static class NodeRecordCodec
         PromiseLost => 20,
         Abandoned => 21,
         Displaced => 22,
+        Outlined => 23,
+        Parked => 24,
         _ => throw new ArgumentOutOfRangeException(nameof(record)),
     };
 

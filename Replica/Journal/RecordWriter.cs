@@ -72,6 +72,17 @@ internal sealed class RecordWriter
         return _journal.AppendAllAsync(records);
     }
 
+    /// <summary>Exchanges records in their order. A base that keeps a new one writes it.</summary>
+    /// <param name="replace">Gives the record to keep in place of one, which may be the same.</param>
+    internal void Replace(Func<NodeRecord, NodeRecord> replace)
+    {
+        for (int i = 0; i < _live.Count; i++)
+        {
+            NodeRecord record = replace(_live[i].Record);
+            _live[i] = ReferenceEquals(record, _live[i].Record) ? _live[i] : new Live(record, Nowhere, Nowhere);
+        }
+    }
+
     /// <summary>Adds a new base.</summary>
     /// <param name="start">Where the node starts from now on.</param>
     /// <param name="number">The number of the node's next record.</param>

@@ -9,6 +9,7 @@ using Cloud.Replica.Chains;
 using Cloud.Replica.Events;
 using Cloud.Replica.Recovery;
 using Cloud.Replica.Statuses;
+using Cloud.Replica.Views;
 using Cloud.Storage;
 
 namespace Cloud.Replica.Node;
@@ -42,8 +43,9 @@ internal sealed class JournalReplay(
     {
         journal.Replay(Handle, turns.RunAfterwards);
 
-        // Blocks are stored after the records that settle them, so only damage leaves the journal behind.
-        if (isWhole && !(_hasBase && tree.Tips.Tips.Checkpointed.Number >= tree.Chain[0].Number))
+        // Blocks are stored after the records that settle or park them, so only damage leaves the journal behind.
+        ulong covered = Math.Max(tree.Tips.Tips.Checkpointed.Number, tree.Tips.Ground.Number);
+        if (isWhole && !(_hasBase && covered >= tree.Chain[0].Number))
         {
             throw new StorageException(
                 StorageFault.CorruptFile,
@@ -73,7 +75,7 @@ internal sealed class JournalReplay(
         switch (record)
         {
             case NodeRecord.Base start:
-                RequireStored(start.Start.Block);
+                RequireStored(start.Start.Block.Number);
                 _hasBase = true;
                 engine.Restart(start.Start);
                 journal.Record(record);
@@ -107,6 +109,12 @@ internal sealed class JournalReplay(
                 break;
             case NodeRecord.Executed executed:
                 Handle(executed.Proposal, at);
+                break;
+            case NodeRecord.Outlined outlined:
+                Handle(outlined);
+                break;
+            case NodeRecord.Parked parked:
+                engine.Park(parked.Slot, at);
                 break;
             case NodeRecord.Abandoned abandoned:
                 journal.Record(record);
@@ -155,19 +163,30 @@ internal sealed class JournalReplay(
         }
     }
 
-    private void RequireStored(BlockId start)
+    private void RequireStored(ulong number)
     {
-        if (start.Number > storage.Head!.Number)
+        if (number > storage.Head!.Number)
         {
             throw new StorageException(
                 StorageFault.CorruptFile,
                 folder,
-                $"The journal starts at block {start.Number}, which is not stored.",
+                $"The journal starts at block {number}, which is not stored.",
                 StorageRemedy.Rebuild);
         }
     }
 
-    private void Handle(ChunkProposal proposal, DateTimeOffset at)
+    private void Handle(NodeRecord.Outlined outlined)
+    {
+        ulong number = outlined.Outline.Header.Block.Number;
+        RequireStored(number);
+        ChunkProposal whole = ParkedChunk.Listing(outlined.Outline, storage.TryGetBlock(number)?.Transactions ?? []);
+        Handle(whole, outlined.At, outlined);
+    }
+
+    /// <param name="proposal">The chunk.</param>
+    /// <param name="at">When it was executed.</param>
+    /// <param name="record">What the journal keeps for it, if not the chunk itself.</param>
+    private void Handle(ChunkProposal proposal, DateTimeOffset at, NodeRecord? record = null)
     {
         Hash256 hash = proposal.Header.Block.ComputeHash();
         ulong number = proposal.Header.Block.Number;
@@ -190,7 +209,7 @@ internal sealed class JournalReplay(
                 Receipts = storage.TryGetReceipts(number) is { IsDefault: false } receipts ? receipts : [],
                 State = tree.Chain[0].State,
             };
-            engine.Add(block, at);
+            engine.Add(block, at, record: record);
         }
     }
 }

@@ -178,7 +178,7 @@ internal sealed class ReplicaDriver(
             _journal.Record(new NodeRecord.L1Moved(now, update));
             if (!_journal.IsReplaying && inbox.Take(update))
             {
-                engine.InboxMoved(now);
+                OnInboxMoved(now);
             }
 
             if (update is L1Update.Block block)
@@ -204,6 +204,18 @@ internal sealed class ReplicaDriver(
         return step.Outcome;
     }
 
+    internal bool RecallInbox(L1Update.Block head, DateTimeOffset now)
+    {
+        if (engine.NewestInbox is not null || _tree.Tips.L1Head != head.Id || !inbox.Take(head))
+        {
+            return false;
+        }
+
+        OnInboxMoved(now);
+        view.Change();
+        return true;
+    }
+
     internal void HandleDisplaced(BreakReason.DepositsReorged reason, DateTimeOffset now)
     {
         _journal.Record(new NodeRecord.Displaced(now, reason));
@@ -221,6 +233,12 @@ internal sealed class ReplicaDriver(
         }
 
         return new L1Tip(checkpoint, _tree.Tips.FirstSkipped);
+    }
+
+    private void OnInboxMoved(DateTimeOffset now)
+    {
+        engine.NewestInbox = inbox.Known;
+        engine.InboxMoved(now);
     }
 
     private ChunkHeader? FindFirstChunk(CheckpointHeader checkpoint)

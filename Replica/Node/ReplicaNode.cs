@@ -113,6 +113,7 @@ public sealed partial class ReplicaNode : IAsyncDisposable
             throw new ArgumentException(string.Join(" ", faults));
         }
 
+        options = WithBacklog(options, genesis);
         DiskChainStorage? ownStorage = services.Storage is null ? DiskChainStorage.Open(ReplicaFolder.ChainOf(options.DataFolder), options.State, options.BlockHistory) : null;
         IChainStorage storage = services.Storage ?? ownStorage!;
         Journal? ownJournal = null;

@@ -27,6 +27,7 @@ internal sealed class ProductionHandler(
         engine.IsRebuildNeeded ? new ParentChoice.NotSynced("the node must be rebuilt from L1")
         : !IsSynced ? new ParentChoice.NotSynced("the node has not caught up with L1 since its start")
         : tree.Tips.IsBehindL1 ? new ParentChoice.NotSynced("this node lacks the chunks of a checkpoint on L1")
+        : tree.Tips.IsBehindLocks ? new ParentChoice.NotSynced("this node lacks the chunks of a locked checkpoint")
         : own.ChooseParent(slot, now);
 
     /// <summary>Journals a flashblock. It must not be signed before the turn is durable.</summary>

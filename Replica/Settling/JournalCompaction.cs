@@ -1,3 +1,4 @@
+using Cloud.Protocol.Blocks;
 using Cloud.Protocol.Flashblocks;
 using Cloud.Protocol.Messages;
 using Cloud.Protocol.Primitives;
@@ -27,7 +28,7 @@ internal sealed class JournalCompaction(
         // A busy chain needs more than compactAfter records by itself, and each compaction reads all of them.
         if (journal.IsReplaying
             || journal.Length - journal.Kept <= Math.Max(compactAfter, journal.Kept / 2)
-            || start.Block != tree.Chain[0].Id)
+            || tree.Tips.Ground != tree.Chain[0].Id)
         {
             return;
         }
@@ -47,9 +48,16 @@ internal sealed class JournalCompaction(
             journal.Record(record);
         }
 
-        turns.Afterwards(journal.Compact(start, NeededAbove(start, abandoned), now));
+        turns.Afterwards(journal.Compact(start, NeededAbove(start, abandoned), Shorten, now));
         tree.Rebase(start);
     }
+
+    /// <summary>Kept records stay in memory, so those of parked chunks must not have transactions.</summary>
+    private NodeRecord Shorten(NodeRecord record) =>
+        record is NodeRecord.Executed { Proposal.Header: var header }
+        && tree.FindParked(header.Block.Number) is { } parked && parked.Hash == header.Hash
+            ? new NodeRecord.Outlined(record.At, parked.Outline)
+            : record;
 
     /// <summary>Selects the records that the new base does not cover. Call it from the newest to the oldest.</summary>
     private Func<NodeRecord, bool> NeededAbove(ChainStart start, HashSet<NodeRecord> abandoned)
@@ -73,23 +81,21 @@ internal sealed class JournalCompaction(
             NodeRecord.Submitted { Hash: var hash } => statuses.Find(hash) is not null && submitted.Add(hash),
             NodeRecord.Intended { Payload: var intended } => isIntended(intended),
             NodeRecord.Shown { Flashblock.Payload: var shown } =>
-                shown.BlockNumber > start.Block.Number && chunks.Contains((shown.Slot, shown.Chunk)),
+                shown.BlockNumber > tree.Chain[0].Number && chunks.Contains((shown.Slot, shown.Chunk)),
             NodeRecord.FlashblockCertified { Certificate: var newest } =>
                 newest.Slot > (start.Slot ?? 0)
                 && chunks.Contains((newest.Slot, newest.Chunk))
                 && attested.Add((newest.Slot, newest.Chunk)),
-            NodeRecord.Executed { Proposal.Header.Block: var block } =>
-                block.Number > start.Block.Number
-                && block.ComputeHash() is var hash
-                && tree.Tips.FindParent(hash) is not null
-                && executed.Add(hash),
+            NodeRecord.Executed { Proposal.Header.Block: var block } => IsNewestInTree(block),
+            NodeRecord.Outlined { Outline.Header.Block: var block } => IsNewestInTree(block),
+            NodeRecord.Parked parked => !(parked.Slot <= start.Slot),
             NodeRecord.Abandoned => abandoned.Contains(record),
-            NodeRecord.Certified certified => certified.Certificate.Slot > (start.Slot ?? 0),
+            NodeRecord.Certified certified => !(certified.Certificate.Slot <= start.Slot),
             NodeRecord.BatchStored stored => batches?.Find(stored.Batch.Header.Hash).Batch is not null,
             NodeRecord.BatchCertified certified => batches?.Find(certified.Certificate.Header.Hash).Batch is not null,
-            NodeRecord.Locked held => held.Certificate.Checkpoint.Slot > (start.Slot ?? 0),
+            NodeRecord.Locked held => !(held.Certificate.Checkpoint.Slot <= start.Slot),
             NodeRecord.Displaced displaced => !(displaced.Reason.Slot <= start.Slot),
-            NodeRecord.CheckpointProposed proposed => proposed.Proposal.Header.Slot > (start.Slot ?? 0),
+            NodeRecord.CheckpointProposed proposed => !(proposed.Proposal.Header.Slot <= start.Slot),
             NodeRecord.L1Moved when isBeforeReorg => false,
             NodeRecord.L1Moved { Update: L1Update.Block moved } =>
                 start.L1 is not { } l1 || moved.Id.Number > l1.Number,
@@ -103,5 +109,11 @@ internal sealed class JournalCompaction(
             NodeRecord.L1Moved or NodeRecord.GaveUp => false,
             _ => false,
         };
+
+        bool IsNewestInTree(BlockHeader block) =>
+            block.Number > start.Block.Number
+            && block.ComputeHash() is var hash
+            && tree.Tips.FindParent(hash) is not null
+            && executed.Add(hash);
     }
 }

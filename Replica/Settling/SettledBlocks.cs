@@ -1,11 +1,13 @@
+using System.Collections.Immutable;
 using Cloud.Protocol.Primitives;
+using Cloud.Replica.Chain;
 using Cloud.Replica.Chains;
 using Cloud.Replica.Events;
 using Cloud.Replica.Views;
 
 namespace Cloud.Replica.Node;
 
-/// <summary>Moves settled blocks from memory to storage, and releases what was kept for them.</summary>
+/// <summary>Moves settled and parked blocks from memory to storage, and releases what was kept for them.</summary>
 internal sealed class SettledBlocks(
     BlockTree tree,
     IChainStorage storage,
@@ -20,7 +22,24 @@ internal sealed class SettledBlocks(
     ProofBook proofs,
     TransactionHistories histories)
 {
-    /// <summary>Stores what is settled. While a journal is replayed, at once.</summary>
+    /// <summary>Raised in a turn with the transactions of each parked block, once the storage has them.</summary>
+    internal event Action<ImmutableArray<Hash256>>? Released;
+
+    /// <summary>Reports on the transactions of parked blocks from then on.</summary>
+    internal ParkedStatuses ParkedStatuses => field ??= new(tree, storage, journal);
+
+    /// <summary>Queues settled chunks for the storage, which has the parked ones already.</summary>
+    internal void Settle(ImmutableArray<ChainChunk> chunks, DateTimeOffset now)
+    {
+        tree.QueueThrough(chunks[^1].Block);
+        if (tree.Unpark(chunks[^1].Block.Number) is { } last)
+        {
+            view.Change();
+            journal.Raise(new ReplicaEvent.Stored(last), now);
+        }
+    }
+
+    /// <summary>Stores what is queued. While a journal is replayed, at once.</summary>
     internal void Store()
     {
         if (tree.BeginStoring() is not { } blocks)
@@ -28,9 +47,10 @@ internal sealed class SettledBlocks(
             return;
         }
 
+        ulong settled = tree.Tips.Floor.Number;
         if (journal.IsReplaying)
         {
-            storage.Store(blocks);
+            storage.Store(blocks, settled);
             Stored(blocks, journal.ReplayTime);
             return;
         }
@@ -38,7 +58,7 @@ internal sealed class SettledBlocks(
         lane.Enqueue(
             () =>
             {
-                storage.Store(blocks);
+                storage.Store(blocks, settled);
                 return blocks;
             },
             (result, now) =>
@@ -63,13 +83,23 @@ internal sealed class SettledBlocks(
             }
         }
 
+        ulong settled = tree.Tips.Floor.Number;
+        foreach (ExecutedBlock parked in blocks.Where(block => block.Number > settled))
+        {
+            Released?.Invoke(parked.Proposal!.Header.Transactions);
+        }
+
         // After the turn's statuses are shown, so that none of them comes back.
         turns.Afterwards(() => ForgetHistories(blocks));
         proofs.ForgetThrough(last.Number, last.Slot ?? 0);
         checkpoints.ForgetThrough(last.Slot ?? 0);
         attested.ForgetThrough((last.Slot ?? 0) == 0 ? 0 : last.Slot!.Value - 1);
         view.Change();
-        journal.Raise(new ReplicaEvent.Stored(last.Id), now);
+        if (Array.FindLast(blocks, block => block.Number <= settled) is { } newest)
+        {
+            journal.Raise(new ReplicaEvent.Stored(newest.Id), now);
+        }
+
         if (tree.HasUnstored)
         {
             Store();

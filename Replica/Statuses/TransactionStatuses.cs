@@ -277,7 +277,17 @@ public sealed class TransactionStatuses
         return Take();
     }
 
-    private static TransactionStatus StatusOf(Tip tip, TransactionPlace place, L1Proof? proof) => tip switch
+    /// <summary>Forgets the transactions of a parked chunk. Its place in the chain says where they stand.</summary>
+    internal void Forget(ImmutableArray<Hash256> transactions)
+    {
+        foreach (Hash256 transaction in transactions)
+        {
+            _entries.Remove(transaction);
+        }
+    }
+
+    /// <summary>The status of the transactions of a chunk that has reached a tip.</summary>
+    internal static TransactionStatus StatusOf(Tip tip, TransactionPlace place, L1Proof? proof) => tip switch
     {
         Tip.Proposed => new TransactionStatus.Proposed(place),
         Tip.Attested => new TransactionStatus.Attested(place),

@@ -43,6 +43,9 @@ public sealed class ReplicaView
     /// <summary>Locks on checkpoints of the chain that are not on L1, in order: what it takes to publish each, whoever does it.</summary>
     public ImmutableArray<LockCertificate> Locks { get; internal init; } = [];
 
+    /// <summary>The stored blocks that L1 has not settled, lowest first. They end where memory starts.</summary>
+    public ImmutableArray<ParkedChunk> Parked { get; internal init; } = [];
+
     /// <summary>The locked checkpoint that comes next, while its blocks are not here; null for none.</summary>
     public CheckpointHeader? MissingLocked { get; internal init; }
 
@@ -94,16 +97,22 @@ public sealed class ReplicaView
         return null;
     }
 
+    /// <summary>One of <see cref="Parked"/>.</summary>
+    /// <param name="number">Its height.</param>
+    /// <returns>Null where that block is settled, or in memory.</returns>
+    public ParkedChunk? FindParked(ulong number) => ParkedChunk.Find(Parked, number);
+
     /// <summary>The chunks of a checkpoint with their transactions, also if the chain has abandoned them.</summary>
     /// <param name="header">The checkpoint.</param>
-    /// <returns>Null unless all of them are in memory.</returns>
+    /// <returns>Null unless all of them are in memory, or parked.</returns>
     public ImmutableArray<ChunkProposal>? FindChunks(CheckpointHeader header)
     {
         ArgumentNullException.ThrowIfNull(header);
         Stack<ChunkProposal> chunks = new();
         Hash256 wanted = header.BlockHash;
         while (chunks.Count < header.Chunks
-            && (FindRecent(in wanted)?.Proposal ?? Abandoned.Find(in wanted)) is { } found)
+            && (FindRecent(in wanted)?.Proposal ?? Abandoned.Find(in wanted)
+                ?? ReadParked(header.FirstBlock + header.Chunks - 1 - (ulong)chunks.Count)) is { } found)
         {
             chunks.Push(Complete(found));
             wanted = found.Header.Block.ParentHash;
@@ -404,6 +413,12 @@ public sealed class ReplicaView
             }
         }
     }
+
+    private ChunkProposal? ReadParked(ulong number) =>
+        FindParked(number) is { } parked && _storage.TryGetBlock(number) is { Transactions: var transactions }
+        && parked.Restore(transactions) is var chunk
+            ? new(chunk.Context, chunk.Header, chunk.Signature, [.. transactions.Select(static body => body.Raw)])
+            : null;
 
     private ExecutedBlock? InMemory(ulong number) => number > _chain[0].Number && number <= Latest.Number ? _chain[(int)(number - _chain[0].Number)] : null;
 }

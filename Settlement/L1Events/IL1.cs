@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using Cloud.Protocol.Locks;
 using Cloud.Protocol.Messages;
 using Cloud.Settlement.Publishing;
 
@@ -19,6 +20,14 @@ public interface IL1
     /// <param name="cancellationToken">Ends the wait.</param>
     /// <returns>The chunks with bodies, in order; null where they cannot be had at present.</returns>
     Task<ImmutableArray<ChunkProposal>?> ReadAsync(ulong number, CheckpointHeader header, CancellationToken cancellationToken = default);
+
+    /// <summary>Reads the chunks of a locked checkpoint from the blob store. L1 need not have it.</summary>
+    /// <param name="blobs">The blobs that its lock names.</param>
+    /// <param name="cancellationToken">Ends the wait.</param>
+    /// <returns>The chunks with bodies and without signatures, in order; null if the store lacks a blob.</returns>
+    Task<ImmutableArray<ChunkProposal>?> ReadLockedAsync(
+        LockedBlobs blobs, CancellationToken cancellationToken = default) =>
+        Task.FromResult<ImmutableArray<ChunkProposal>?>(null);
 
     /// <summary>Packs a certified checkpoint as the rollup's contract takes it, all but the signature, and keeps its blobs.</summary>
     /// <param name="publication">The checkpoint.</param>

@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using System.Runtime.CompilerServices;
+using Cloud.Protocol.Locks;
 using Cloud.Protocol.Messages;
 using Cloud.Protocol.Primitives;
 using Cloud.Settlement.Blobs;
@@ -197,8 +198,20 @@ public sealed class RollupL1 : IL1, IDisposable
 
         LastReadBack = reading is CheckpointReading.Readable ? number : LastReadBack;
         return reading is CheckpointReading.Readable readable
-            ? [.. readable.Data.Chunks.Select(chunk => new ChunkProposal(_options.Context, chunk.Header, default, chunk.Transactions))]
+            ? ChunksOf(readable.Data)
             : null;
+    }
+
+    /// <inheritdoc/>
+    public async Task<ImmutableArray<ChunkProposal>?> ReadLockedAsync(
+        LockedBlobs blobs, CancellationToken cancellationToken = default)
+    {
+        ArgumentNullException.ThrowIfNull(blobs);
+        return await _blobs.FindAsync(blobs.VersionedHashes, cancellationToken).ConfigureAwait(false) is { } stored
+            && BlobFrame.Decode(stored).TryGet(out BlobFrame? frame, out _)
+            && CheckpointData.FromFrame(frame).TryGet(out CheckpointData? data, out _)
+                ? ChunksOf(data)
+                : null;
     }
 
     /// <summary>Reads the checkpoint of a slot of any age from its blobs. Its attestations are not checked.</summary>
@@ -245,6 +258,11 @@ public sealed class RollupL1 : IL1, IDisposable
             Directory.Delete(_folder, recursive: true);
         }
     }
+
+    private ImmutableArray<ChunkProposal> ChunksOf(CheckpointData data) =>
+    [
+        .. data.Chunks.Select(chunk => new ChunkProposal(_options.Context, chunk.Header, default, chunk.Transactions)),
+    ];
 
     private async Task WatchAsync(CancellationToken cancellationToken)
     {

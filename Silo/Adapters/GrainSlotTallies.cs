@@ -30,6 +30,16 @@ internal sealed class GrainSlotTallies(RollupGrains grains, ILocalSiloDetails si
     public Task Remind(ulong slot, CheckpointProposal proposal, CheckpointCertificate certificate) =>
         grains.Slot(slot).Remind(proposal, certificate);
 
+    public async Task Expire(ulong slot, uint chunks)
+    {
+        for (uint chunk = 0; chunk < chunks; chunk++)
+        {
+            await grains.Chunk(slot, chunk).Expire();
+        }
+
+        await grains.Slot(slot).Expire();
+    }
+
     private SlotSnapshot? ToSnapshot(SlotView? view) => view is null ? null : new(
         [.. view.Chunks.Select(GrainCalls.ToAnnouncement)],
         view.Certificates,

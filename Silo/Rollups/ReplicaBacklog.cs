@@ -17,6 +17,8 @@ internal static class ReplicaBacklog
     /// <summary>How many transactions are preconfirmed and not on L1.</summary>
     public static int CountOffL1(ReplicaView view) =>
         view.PendingBlocks.Sum(static block => block.Transactions.Length)
+        + view.Parked.Where(chunk => chunk.Block.Number > view.Tips.Checkpointed.Number)
+            .Sum(static chunk => chunk.Transactions)
         + view.Recent.Where(block => block.Number > view.Tips.Checkpointed.Number)
             .Sum(static block => block.Transactions.Length);
 }
