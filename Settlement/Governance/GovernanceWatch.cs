@@ -20,6 +20,7 @@ public sealed class GovernanceWatch
 
     // An endpoint that is still syncing shows an older state, in which a fork may be missing.
     private ulong _readAt;
+    private ForkFile _stored;
 
     /// <summary>Makes a watch. Until it has read L1, its schedule allows no new block.</summary>
     /// <param name="client">L1.</param>
@@ -30,10 +31,13 @@ public sealed class GovernanceWatch
     public GovernanceWatch(IL1Client client, Address rollup, ChainConfig genesis, string? file = null)
     {
         (_reader, _genesis, _file) = (new GovernanceReader(client, rollup), genesis, file);
-        ForkFile stored = file is null ? ForkFile.None : ForkFile.Read(file);
-        _schedule = new ForkSchedule(genesis, stored.Forks, fixedUntil: 0);
-        _readAt = stored.ReadAt;
+        _stored = file is null ? ForkFile.None : ForkFile.Read(file);
+        _schedule = new ForkSchedule(genesis, _stored.Forks, fixedUntil: 0);
+        _readAt = _stored.ReadAt;
     }
+
+    /// <summary>Whether the file also keeps until when the schedule is fixed, for <see cref="Recall"/>.</summary>
+    public bool KeepsFixedUntil { get; init; }
 
     /// <summary>The L2's rules.</summary>
     public ForkSchedule Schedule => _schedule;
@@ -43,6 +47,15 @@ public sealed class GovernanceWatch
 
     /// <summary>Whether the contract was found to be of version 1 or 2, which never change.</summary>
     public bool IsImmutable => _schedule.FixedUntil == ulong.MaxValue;
+
+    /// <summary>Takes the stored schedule for as long as it was fixed. For a start without L1.</summary>
+    public void Recall()
+    {
+        lock (_gate)
+        {
+            _schedule = new ForkSchedule(_genesis, _stored.Forks, _stored.FixedUntil);
+        }
+    }
 
     /// <summary>Reads L1 again.</summary>
     /// <returns>Why the last reading stays; null on success.</returns>
@@ -64,9 +77,12 @@ public sealed class GovernanceWatch
             else if (state.Time >= _readAt)
             {
                 // First the file: no block may reach the journal under rules that a restart would not find.
-                if (_file is not null && !state.Forks.SequenceEqual(_schedule.Forks))
+                ForkFile next = state.Forks.SequenceEqual(_stored.Forks) ? _stored : new(state.Time, state.Forks);
+                next = next with { FixedUntil = KeepsFixedUntil ? state.ForksFixedUntil : 0 };
+                if (_file is not null && next != _stored)
                 {
-                    new ForkFile(state.Time, state.Forks).Write(_file);
+                    next.Write(_file);
+                    _stored = next;
                 }
 
                 (_state, _readAt) = (state, state.Time);

@@ -45,6 +45,11 @@ public sealed class RollupL1 : IL1, IDisposable
         ArgumentNullException.ThrowIfNull(options);
         _folder = options.Folder ?? Directory.CreateTempSubdirectory("preconf-watcher").FullName;
         _watcher = StoredWatcher.Open(_folder, client, options.Watcher);
+        if (options.StartsWithoutL1)
+        {
+            _watcher.RecallView();
+        }
+
         _client = _watcher.Client;
         _publisher = publisher;
         _blobs = blobs;

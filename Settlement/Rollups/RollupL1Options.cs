@@ -12,6 +12,9 @@ public sealed record RollupL1Options
     /// <summary>Where the watcher stores what it reads; null for a temporary folder.</summary>
     public string? Folder { get; init; }
 
+    /// <summary>Whether what the folder has of L1 counts as the last look at it, since L1 does not answer.</summary>
+    public bool StartsWithoutL1 { get; init; }
+
     /// <summary>The L2's chain id and the contract: what signatures are bound to.</summary>
     public required SigningContext Context { get; init; }
 

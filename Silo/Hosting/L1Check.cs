@@ -28,6 +28,18 @@ internal sealed class L1Check(IL1Client client)
     /// <summary>Whether the node can start from a snapshot, which needs no L1 block as old as the deployment.</summary>
     internal bool HasSnapshots { get; init; }
 
+    /// <summary>Finds an outage through which a node can start: it runs ahead of L1 from what it has stored.</summary>
+    /// <returns>The cause; null if L1 answers, or if the start needs it.</returns>
+    internal async Task<string?> FindBearableOutageAsync(
+        RollupDeployment? deployment, string dataFolder, CancellationToken cancellationToken) =>
+        deployment?.Genesis.Backlog is not null
+        && Directory.Exists(Path.Combine(dataFolder, StoredWatcher.FolderName))
+        && Directory.Exists(Path.Combine(dataFolder, ReplicaFolder.Name))
+        && !(await client.GetChainIdAsync(cancellationToken).ConfigureAwait(false)).TryGet(out _, out var failure)
+        && failure is { IsTransient: true } or L1Failure.Refused { Code: >= 500 and < 600 }
+            ? failure.Message
+            : null;
+
     /// <summary>Whether it is the L1 of a data folder's rollup.</summary>
     internal async Task HasAsync(RollupDeployment deployment, string dataFolder, Uri address, CancellationToken cancellationToken)
     {

@@ -45,6 +45,7 @@ public sealed class RollupHost : IAsyncDisposable
     private readonly List<Func<ValueTask>> _owned = [];
     private readonly RollupHostOptions _options;
     private WebApplication _application = null!;
+    private bool _startsWithoutL1;
     private NodeRepair _repair = null!;
     private IL1Signer? _prover;
     private bool _isHosted;
@@ -279,6 +280,14 @@ public sealed class RollupHost : IAsyncDisposable
         }
 
         L1Check check = new(L1Client) { HasSnapshots = silo.Snapshots is not "" };
+        if (silo.HoldsLocks && await check.FindBearableOutageAsync(deployment, _options.DataFolder, cancellationToken)
+            .ConfigureAwait(false) is { } outage)
+        {
+            _options.Progress?.Invoke($"starting without L1, from what the data folder has of it: {outage}");
+            _startsWithoutL1 = true;
+            return check;
+        }
+
         await check.AgreesWithAsync(fallbacks, cancellationToken).ConfigureAwait(false);
         if (deployment is not null)
         {
@@ -331,6 +340,7 @@ public sealed class RollupHost : IAsyncDisposable
         Alarms = Alarms,
         Prover = _prover,
         HoldsLocks = silo.HoldsLocks,
+        StartsWithoutL1 = _startsWithoutL1,
         Pipeline = RollupNodeOptions.DefaultPipeline with
         {
             Isolated = silo.Isolated,

@@ -1,7 +1,10 @@
 using Cloud.Replica.Node;
 using Cloud.Replica.Views;
 using Cloud.Settlement.Alarms;
+using Cloud.Settlement.L1;
+using Cloud.Settlement.L1Events;
 using Cloud.Settlement.Rollups;
+using Cloud.Settlement.Watching;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 
@@ -59,6 +62,7 @@ internal sealed partial class NodeSync(
                 await Task.Delay(Poll, time, stoppingToken).ConfigureAwait(false);
             }
 
+            await RecallInboxAsync(l1.View).ConfigureAwait(false);
             string[] setAside = [.. repair.Replaced.Select(static replaced => replaced.Folder)];
             int broken = await replica.SyncAsync(l1.View.Head.Number, setAside, peerTimeout, stoppingToken)
                 .ConfigureAwait(false);
@@ -80,6 +84,15 @@ internal sealed partial class NodeSync(
             // The host reports why the replica has stopped.
             replica.Fail(failure);
         }
+    }
+
+    /// <summary>The replica learns the inbox from L1's next block, which an outage can hold back for long.</summary>
+    private Task RecallInboxAsync(WatcherView view)
+    {
+        L1Block head = view.Head;
+        DateTimeOffset at = DateTimeOffset.FromUnixTimeSeconds((long)head.Timestamp);
+        return replica.Genesis.Backlog is null ? Task.CompletedTask : replica.RecallInboxAsync(
+            new L1Update.Block(new(head.Number, head.Hash), head.ParentHash, at, []) { Inbox = view.State.Inbox });
     }
 
     [LoggerMessage(1, LogLevel.Warning, "The node has lost {Count} promises, and has reported each as broken")]

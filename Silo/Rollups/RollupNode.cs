@@ -181,8 +181,19 @@ public sealed class RollupNode : IAsyncDisposable
         }
 
         // After a failure the journal is replayed with the stored forks, and new blocks wait for the next reading.
-        GovernanceWatch governance = new(client, genesis.Rollup, genesis.Chain, Path.Combine(folder, ForksFile));
-        _ = await governance.RefreshAsync().ConfigureAwait(false);
+        GovernanceWatch governance = new(client, genesis.Rollup, genesis.Chain, Path.Combine(folder, ForksFile))
+        {
+            KeepsFixedUntil = genesis.Backlog is not null,
+        };
+        if (options.StartsWithoutL1)
+        {
+            governance.Recall();
+        }
+        else
+        {
+            _ = await governance.RefreshAsync().ConfigureAwait(false);
+        }
+
         ReplicaNode replica = await ReplicaNode.OpenAsync(
             genesis,
             new ReplicaOptions
@@ -352,6 +363,7 @@ public sealed class RollupNode : IAsyncDisposable
             {
                 Watcher = RebuiltRollup.WatcherOptionsOf(_deployment, Replica.Disk!, _followed),
                 Folder = Path.Combine(_options.DataFolder, StoredWatcher.FolderName),
+                StartsWithoutL1 = _options.StartsWithoutL1,
                 Context = _deployment.Genesis.Context,
                 Clock = _clock,
                 Calls = Calls,

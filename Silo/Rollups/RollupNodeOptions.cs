@@ -19,6 +19,9 @@ public sealed record RollupNodeOptions
     /// <summary>The rollup's alarms, if something raises them before the node opens; null for a new registry.</summary>
     public AlarmRegistry? Alarms { get; init; }
 
+    /// <summary>Whether L1 does not answer, so that the node begins with what it has stored of L1.</summary>
+    public bool StartsWithoutL1 { get; init; }
+
     /// <summary>L1's beacon node, for blobs that are not in the data folder; null for none.</summary>
     public Uri? Beacon { get; init; }
 
