@@ -78,7 +78,7 @@ public sealed class WithdrawalGuide
     public Task<L1Result<Bytes>> ProveAsync(Withdrawal withdrawal, ulong output, CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(withdrawal);
-        return new WithdrawalProver(_portal, _rpc).ProveAsync(withdrawal, output, cancellationToken);
+        return new WithdrawalProver(_portal, new RpcL2Reader(_rpc)).ProveAsync(withdrawal, output, cancellationToken);
     }
 
     /// <summary>Whether a tip of the L2 has reached a block; not where a node does not know the tip.</summary>

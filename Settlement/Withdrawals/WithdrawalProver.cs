@@ -1,9 +1,6 @@
 using System.Collections.Immutable;
-using System.Text.Json;
-using System.Text.Json.Nodes;
 using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Tries;
-using Cloud.Settlement.JsonRpc;
 using Cloud.Settlement.L1;
 
 namespace Cloud.Settlement.Withdrawals;
@@ -15,13 +12,10 @@ namespace Cloud.Settlement.Withdrawals;
 /// passer's logs, which pruning keeps.
 /// </remarks>
 /// <param name="portal">The portal on L1.</param>
-/// <param name="rpc">The L2's JSON-RPC.</param>
-internal sealed class WithdrawalProver(PortalReader portal, IJsonRpc rpc)
+/// <param name="l2">The L2.</param>
+internal sealed class WithdrawalProver(PortalReader portal, IL2Reader l2)
 {
     private const ulong BlocksPerQuery = 10_000;
-    private const long PrunedCode = 4444;
-
-    private readonly L1Client _l2 = new(rpc);
 
     /// <summary>Makes the portal's calldata.</summary>
     /// <param name="withdrawal">The withdrawal.</param>
@@ -46,10 +40,11 @@ internal sealed class WithdrawalProver(PortalReader portal, IJsonRpc rpc)
             }
 
             oldest ??= output;
-            foreach (string block in (string[])[BlockTag.Of(output.Block).Text, "proven", "latest"])
+            await foreach ((Hash256 root, ImmutableArray<Bytes> nodes) in l2
+                .ProveAsync(PassedMessages.SlotOf(withdrawal.Hash), output.Block, cancellationToken)
+                .ConfigureAwait(false))
             {
-                if (await ReadProofAsync(withdrawal, block, cancellationToken).ConfigureAwait(false)
-                    is var (root, nodes) && output.With(root) is { } found)
+                if (IsProof(withdrawal, root, nodes) && output.With(root) is { } found)
                 {
                     return new L1Result<Bytes>.Ok(PortalCalls.Prove(withdrawal, found, nodes));
                 }
@@ -61,18 +56,11 @@ internal sealed class WithdrawalProver(PortalReader portal, IJsonRpc rpc)
             : await ProveFromLogsAsync(withdrawal, oldest, cancellationToken).ConfigureAwait(false);
     }
 
-    private static JsonElement Field(JsonElement element, string name) =>
-        element.ValueKind == JsonValueKind.Object && element.TryGetProperty(name, out JsonElement value)
-            ? value
-            : default;
-
-    private static Hash256? HashOf(JsonElement element) =>
-        element.ValueKind == JsonValueKind.String && Hash256.TryParse(element.GetString(), null, out Hash256 hash)
-            ? hash
-            : null;
-
-    private static Bytes BytesOf(JsonElement element) =>
-        element.ValueKind == JsonValueKind.String && Hex.TryDecode(element.GetString(), out byte[] bytes) ? bytes : [];
+    private static bool IsProof(Withdrawal withdrawal, Hash256 root, ImmutableArray<Bytes> nodes)
+    {
+        Hash256 key = PassedMessages.KeyOf(withdrawal.Hash);
+        return TrieProof.TryFollow(in root, Hash256.AsSpan(in key), nodes.AsSpan(), out byte[] value) && value is [1];
+    }
 
     private async Task<L1Result<Output>> ReadOutputAsync(ulong index, CancellationToken cancellationToken)
     {
@@ -87,43 +75,10 @@ internal sealed class WithdrawalProver(PortalReader portal, IJsonRpc rpc)
             return Missing<Output>("eth_call", $"there is no output {index} on L1");
         }
 
-        string number = BlockTag.Of(known.Block).Text;
-        L1Result<JsonElement> answer = await rpc
-            .CallAsync("eth_getBlockByNumber", new JsonArray(number, false), cancellationToken).ConfigureAwait(false);
-        if (!answer.TryGet(out _, out failure) && failure is L1Failure.Refused { Code: PrunedCode })
-        {
-            answer = await rpc
-                .CallAsync("eth_getHeaderByNumber", new JsonArray(number), cancellationToken).ConfigureAwait(false);
-        }
-
-        return answer.Map<Output>(header =>
-            HashOf(Field(header, "stateRoot")) is { } stateRoot && HashOf(Field(header, "hash")) is { } hash
+        return (await l2.GetHeaderAsync(known.Block, cancellationToken).ConfigureAwait(false)).Map<Output>(header =>
+            header is var (stateRoot, hash)
                 ? new L1Result<Output>.Ok(new Output(index, known.Block, known.Root, stateRoot, hash))
                 : Missing<Output>("eth_getBlockByNumber", $"block {known.Block} is missing"));
-    }
-
-    /// <summary>The storage root after a block and the withdrawal's proof; null where the node has none.</summary>
-    private async Task<(Hash256 Root, ImmutableArray<Bytes> Nodes)?> ReadProofAsync(
-        Withdrawal withdrawal, string block, CancellationToken cancellationToken)
-    {
-        JsonArray slots = [(JsonNode)PassedMessages.SlotOf(withdrawal.Hash).ToString()];
-        JsonArray parameters = new(Withdrawal.MessagePasser.ToString(), slots, block);
-        if (!(await rpc.CallAsync("eth_getProof", parameters, cancellationToken).ConfigureAwait(false))
-                .TryGet(out JsonElement proof, out _)
-            || HashOf(Field(proof, "storageHash")) is not { } root
-            || Field(proof, "storageProof") is not { ValueKind: JsonValueKind.Array } storage
-            || Field(storage.EnumerateArray().FirstOrDefault(), "proof") is not { ValueKind: JsonValueKind.Array } path)
-        {
-            return null;
-        }
-
-        ImmutableArray<Bytes> nodes =
-        [
-            .. path.EnumerateArray().Select(BytesOf),
-        ];
-        Hash256 key = PassedMessages.KeyOf(withdrawal.Hash);
-        return TrieProof.TryFollow(in root, Hash256.AsSpan(in key), nodes.AsSpan(), out byte[] value)
-            && value is [1] ? (root, nodes) : null;
     }
 
     private async Task<L1Result<Bytes>> ProveFromLogsAsync(
@@ -132,18 +87,16 @@ internal sealed class WithdrawalProver(PortalReader portal, IJsonRpc rpc)
         List<Hash256> hashes = [];
         for (ulong from = 0; from <= output.Block; from += BlocksPerQuery)
         {
-            LogFilter filter = new(Withdrawal.MessagePasser, from, Math.Min(output.Block, from + BlocksPerQuery - 1));
-            if (!(await _l2.GetLogsAsync(filter, cancellationToken).ConfigureAwait(false))
-                .TryGet(out ImmutableArray<L1Log> logs, out L1Failure? failure))
+            ulong last = Math.Min(output.Block, from + BlocksPerQuery - 1);
+            if (!(await l2.GetWithdrawalsAsync(from, last, cancellationToken).ConfigureAwait(false))
+                .TryGet(out IReadOnlyList<Withdrawal>? passed, out L1Failure? failure) || passed is null)
             {
-                return new L1Result<Bytes>.Failed(failure is L1Failure.Refused { Code: PrunedCode }
-                    ? new L1Failure.Unavailable(
-                        $"The L2 node has pruned the state and the logs of block {output.Block}. Try again when the "
-                        + "next output is on L1, or ask a node that keeps all blocks.")
-                    : failure);
+                return new L1Result<Bytes>.Failed(failure ?? new L1Failure.Unavailable(
+                    $"The L2 node has pruned the state and the logs of block {output.Block}. Try again when the "
+                    + "next output is on L1, or ask a node that keeps all blocks."));
             }
 
-            hashes.AddRange(logs.Select(Withdrawal.Read).OfType<Withdrawal>().Select(static passed => passed.Hash));
+            hashes.AddRange(passed.Select(static one => one.Hash));
         }
 
         PassedMessages messages = new(hashes);
@@ -157,7 +110,7 @@ internal sealed class WithdrawalProver(PortalReader portal, IJsonRpc rpc)
     }
 
     private L1Result<T>.Failed Missing<T>(string method, string what) =>
-        new(new L1Failure.BadReply(_l2.Endpoint, method, what));
+        new(new L1Failure.BadReply(l2.Endpoint, method, what));
 
     /// <summary>An output on L1, with what the L2 says of its block.</summary>
     private sealed record Output(ulong Index, ulong Block, Hash256 Root, Hash256 StateRoot, Hash256 BlockHash)

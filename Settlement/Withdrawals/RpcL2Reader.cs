@@ -1,0 +1,98 @@
+using System.Collections.Immutable;
+using System.Runtime.CompilerServices;
+using System.Text.Json;
+using System.Text.Json.Nodes;
+using Cloud.Protocol.Primitives;
+using Cloud.Settlement.JsonRpc;
+using Cloud.Settlement.L1;
+
+namespace Cloud.Settlement.Withdrawals;
+
+/// <summary>Reads the L2 through a gateway's JSON-RPC.</summary>
+/// <param name="rpc">The gateway.</param>
+public sealed class RpcL2Reader(IJsonRpc rpc) : IL2Reader
+{
+    private const long PrunedCode = 4444;
+
+    private readonly L1Client _client = new(rpc);
+
+    /// <inheritdoc/>
+    public string Endpoint => _client.Endpoint;
+
+    /// <inheritdoc/>
+    public Task<L1Result<UInt256>> GetBalanceAsync(Address account, CancellationToken cancellationToken) =>
+        _client.GetBalanceAsync(account, BlockTag.Latest, cancellationToken);
+
+    /// <inheritdoc/>
+    public async Task<L1Result<UInt256>> GetStorageAsync(
+        Address account, UInt256 slot, CancellationToken cancellationToken)
+    {
+        const string Method = "eth_getStorageAt";
+        JsonArray parameters = new(account.ToString(), slot.ToQuantity(), BlockTag.Latest.Text);
+        return (await rpc.CallAsync(Method, parameters, cancellationToken).ConfigureAwait(false))
+            .Map<UInt256>(answer => HashOf(answer) is { } word
+                ? new L1Result<UInt256>.Ok(UInt256.FromBigEndian(word.ToArray()))
+                : new L1Result<UInt256>.Failed(new L1Failure.BadReply(Endpoint, Method, "the result is no word")));
+    }
+
+    /// <inheritdoc/>
+    public async Task<L1Result<(Hash256 StateRoot, Hash256 Hash)?>> GetHeaderAsync(
+        ulong block, CancellationToken cancellationToken)
+    {
+        string number = BlockTag.Of(block).Text;
+        L1Result<JsonElement> answer = await rpc
+            .CallAsync("eth_getBlockByNumber", new JsonArray(number, false), cancellationToken).ConfigureAwait(false);
+        if (!answer.TryGet(out _, out L1Failure? failure) && failure is L1Failure.Refused { Code: PrunedCode })
+        {
+            answer = await rpc
+                .CallAsync("eth_getHeaderByNumber", new JsonArray(number), cancellationToken).ConfigureAwait(false);
+        }
+
+        return answer.Map<(Hash256, Hash256)?>(static header => new L1Result<(Hash256, Hash256)?>.Ok(
+            HashOf(Field(header, "stateRoot")) is { } stateRoot && HashOf(Field(header, "hash")) is { } hash
+                ? (stateRoot, hash)
+                : null));
+    }
+
+    /// <inheritdoc/>
+    public async IAsyncEnumerable<(Hash256 Root, ImmutableArray<Bytes> Nodes)> ProveAsync(
+        Hash256 slot, ulong block, [EnumeratorCancellation] CancellationToken cancellationToken)
+    {
+        foreach (string tag in (string[])[BlockTag.Of(block).Text, "proven", "latest"])
+        {
+            JsonArray slots = [(JsonNode)slot.ToString()];
+            JsonArray parameters = new(Withdrawal.MessagePasser.ToString(), slots, tag);
+            if ((await rpc.CallAsync("eth_getProof", parameters, cancellationToken).ConfigureAwait(false))
+                    .TryGet(out JsonElement proof, out _)
+                && HashOf(Field(proof, "storageHash")) is { } root
+                && Field(proof, "storageProof") is { ValueKind: JsonValueKind.Array } storage
+                && Field(storage.EnumerateArray().FirstOrDefault(), "proof") is { ValueKind: JsonValueKind.Array } path)
+            {
+                yield return (root, [.. path.EnumerateArray().Select(BytesOf)]);
+            }
+        }
+    }
+
+    /// <inheritdoc/>
+    public async Task<L1Result<IReadOnlyList<Withdrawal>?>> GetWithdrawalsAsync(
+        ulong first, ulong last, CancellationToken cancellationToken) =>
+        (await _client.GetLogsAsync(new LogFilter(Withdrawal.MessagePasser, first, last), cancellationToken)
+            .ConfigureAwait(false)).TryGet(out ImmutableArray<L1Log> logs, out L1Failure? failure)
+            ? new L1Result<IReadOnlyList<Withdrawal>?>.Ok([.. logs.Select(Withdrawal.Read).OfType<Withdrawal>()])
+            : failure is L1Failure.Refused { Code: PrunedCode }
+                ? new L1Result<IReadOnlyList<Withdrawal>?>.Ok(null)
+                : new L1Result<IReadOnlyList<Withdrawal>?>.Failed(failure);
+
+    private static JsonElement Field(JsonElement element, string name) =>
+        element.ValueKind == JsonValueKind.Object && element.TryGetProperty(name, out JsonElement value)
+            ? value
+            : default;
+
+    private static Hash256? HashOf(JsonElement element) =>
+        element.ValueKind == JsonValueKind.String && Hash256.TryParse(element.GetString(), null, out Hash256 hash)
+            ? hash
+            : null;
+
+    private static Bytes BytesOf(JsonElement element) =>
+        element.ValueKind == JsonValueKind.String && Hex.TryDecode(element.GetString(), out byte[] bytes) ? bytes : [];
+}
