@@ -1,12 +1,15 @@
 using System.CommandLine;
 using System.Globalization;
 using Cloud.Cli.CommandLine;
+using Cloud.Cli.Governance;
 using Cloud.Protocol.Inputs;
 using Cloud.Protocol.Primitives;
 using Cloud.Replica.Genesis;
+using Cloud.Settlement.Governance;
 using Cloud.Settlement.JsonRpc;
 using Cloud.Settlement.L1;
 using Cloud.Settlement.Rollups;
+using Cloud.Settlement.Vault;
 using Spectre.Console;
 
 namespace Cloud.Cli.Commands;
@@ -71,14 +74,21 @@ internal static class InspectCommand
             return CloudCommand.Unusable;
         }
 
+        if (!(await new GovernanceReader(client, contract).ReadAsync(cancellationToken).ConfigureAwait(false))
+            .TryGet(out GovernanceState? governance, out failure))
+        {
+            return L1Options.Fail(terminal, failure);
+        }
+
         UInt256? unbacked = UnbackedOf(found, deployment?.Genesis);
         if (isJson)
         {
-            terminal.Json(DocumentOf(contract, found, unbacked));
+            terminal.Json(DocumentOf(contract, found, unbacked, governance?.Treasury));
         }
         else
         {
             Show(terminal.Console, contract, found);
+            TreasuryReport.Lines(governance?.Treasury).ToList().ForEach(terminal.Say);
             terminal.Say(unbacked switch
             {
                 null => "unbacked: unknown, since this version does not commit to its genesis; give --data",
@@ -96,10 +106,12 @@ internal static class InspectCommand
         ?? found.Parameters.Where(parameter => parameter.Name == "unbackedEther")
             .Select(parameter => (UInt256?)parameter.Value).FirstOrDefault();
 
-    private static object DocumentOf(Address rollup, RollupInspection found, UInt256? unbacked) => new
+    private static object DocumentOf(
+        Address rollup, RollupInspection found, UInt256? unbacked, TreasuryState? treasury) => new
     {
         rollup = rollup.ToString(),
         unbackedWei = unbacked?.ToString(),
+        treasury = TreasuryReport.Document(treasury),
         l1Block = found.Block,
         parameters = ParametersOf(found).ToDictionary(static parameter => parameter.Name, static parameter => parameter.Value),
         verifier = new { address = found.Deployed.Verifier.ToString(), provers = found.Deployed.Provers.Select(static prover => prover.ToString()), threshold = found.Deployed.Threshold },

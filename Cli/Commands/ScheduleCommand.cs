@@ -5,6 +5,7 @@ using Cloud.Cli.Funds;
 using Cloud.Cli.Governance;
 using Cloud.Protocol.Primitives;
 using Cloud.Settlement.Governance;
+using Cloud.Settlement.Vault;
 
 namespace Cloud.Cli.Commands;
 
@@ -42,6 +43,18 @@ internal static class ScheduleCommand
             "overrule",
             "Lifts a prover's veto, and takes its right to another.",
             static account => new GovernedChange.Overrule(account)),
+        Payee(terminal),
+        ForAccount(
+            terminal,
+            "no-payee",
+            "Ends the treasury's refills of a key.",
+            static account => new GovernedChange.RemovePayee(account)),
+        ForAccount(
+            terminal,
+            "recipient",
+            "Names who gets the treasury's surplus.",
+            static account => new GovernedChange.SetRecipient(account)),
+        Fees(terminal),
         Upgrade(terminal, "core", static (code, call) => new GovernedChange.UpgradeCore(code, call)),
         Upgrade(terminal, "portal", static (code, call) => new GovernedChange.UpgradePortal(code, call)),
     };
@@ -109,6 +122,49 @@ internal static class ScheduleCommand
 
             return read;
         }
+    }
+
+    private static Command Payee(Terminal terminal)
+    {
+        Argument<Address?> account = Account("account", "The key's address on L1");
+        Option<UInt256?> target = new("--target")
+        {
+            Description = "ETH that the key is refilled to",
+            Required = true,
+            CustomParser = Ether.Read,
+        };
+        Option<UInt256?> limit = new("--daily-limit")
+        {
+            Description = "Most ETH that it gets in a day (default: a quarter of the target)",
+            CustomParser = Ether.Read,
+        };
+        return Form(terminal, "payee", "Adds or changes a key that is refilled.", Read, account, target, limit);
+
+        Checked<GovernedChange> Read(ParseResult arguments)
+        {
+            TreasuryPayee usual =
+                TreasuryPayee.Of(arguments.GetValue(account)!.Value, arguments.GetValue(target)!.Value);
+            return new GovernedChange.SetPayee(
+                usual with { DailyLimit = arguments.GetValue(limit) ?? usual.DailyLimit });
+        }
+    }
+
+    private static Command Fees(Terminal terminal)
+    {
+        Option<string> margin = Required("--margin", "The floor in percent of L1's price of data, 100 to 1000");
+        Option<string> least = Required("--min-floor", "The least floor in gwei, above 0");
+        Option<string> most = Required("--max-floor", "The greatest floor in gwei, at most 1000");
+        return Form(
+            terminal,
+            "fees",
+            "Changes how the floor of the L2's base fee follows L1's prices.",
+            typed => ChangeInput.Fees(
+                typed.GetRequiredValue(margin), typed.GetRequiredValue(least), typed.GetRequiredValue(most)),
+            margin,
+            least,
+            most);
+
+        static Option<string> Required(string name, string help) => new(name) { Description = help, Required = true };
     }
 
     private static Command Upgrade(Terminal terminal, string part, Func<Address, Bytes, GovernedChange> change)

@@ -3,6 +3,7 @@ using Cloud.Cli.Funds;
 using Cloud.Protocol.Inputs;
 using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Time;
+using Cloud.Settlement.Fees;
 using Cloud.Settlement.Governance;
 
 namespace Cloud.Cli.Governance;
@@ -56,6 +57,20 @@ internal static class ChangeInput
             ? new GovernedChange.SetFork(new L2Fork(id, seconds))
             : new Refusal($"--at is '{at}'", "give Unix seconds, or a time with its zone such as 2027-03-01T12:00Z");
     }
+
+    /// <summary>Reads fee terms. The contract checks their ranges; here they must only fit its types.</summary>
+    public static Checked<GovernedChange> Fees(string margin, string least, string most) =>
+        Number(margin) is not { } percent || percent > ushort.MaxValue
+            ? new Refusal($"--margin is '{margin}'", "give whole percent from 100 to 1000")
+        : Gwei(least) is not { } minFloor || Gwei(most) is not { } maxFloor
+            ? new Refusal($"the floors are '{least}' and '{most}'", "give gwei up to 1000, with at most 9 decimals")
+        : new GovernedChange.SetFeeTerms(new FeeTerms((uint)percent, minFloor, maxFloor));
+
+    private static ulong? Gwei(string text) =>
+        EtherAmount.TryParse(text, out UInt256 scaled) && (scaled % 1_000_000_000UL).IsZero
+        && scaled / 1_000_000_000UL is { IsUInt64: true } wei
+            ? (ulong)wei
+            : null;
 
     private static ulong? Number(string text) =>
         ulong.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out ulong number) ? number : null;

@@ -18,12 +18,12 @@ internal sealed class GovernActions(Terminal terminal, RollupOnL1 rollup, Govern
 
     public async Task<Checked<GovernAction>> ScheduleAsync(GovernedChange change, CancellationToken cancellationToken)
     {
-        L1Call call = state.Calls.Encode(change);
         if (ChangeRules.Check(change, state) is var (cause, remedy))
         {
             return new Refusal(cause, $"nothing was sent; {remedy}");
         }
 
+        L1Call call = state.Calls.Encode(change);
         if (state.Pending.FirstOrDefault(pending => pending.Call.To == call.To && pending.Call.Data == call.Data)
             is { } same)
         {

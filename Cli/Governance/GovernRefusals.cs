@@ -2,6 +2,7 @@ using System.Globalization;
 using Cloud.Cli.Funds;
 using Cloud.Settlement.Contracts;
 using Cloud.Settlement.Governance;
+using Cloud.Settlement.Vault;
 
 namespace Cloud.Cli.Governance;
 
@@ -36,6 +37,8 @@ internal static class GovernRefusals
             "BadParameter" => (
                 $"the contract rejects this value: it breaks the rule for {Value(0)}",
                 "docs/governance.md has the range of each term"),
+            "TooManyPayees" => ($"the treasury has {Value(0)} payees, which is the limit", "remove one first"),
+            "UnknownPayee" => ($"{Value(0)} is no payee of the treasury", "cloud govern show lists the payees"),
             "WrongCode" => (
                 $"the code at {Value(0)} is not made for this rollup",
                 "deploy it with this rollup's addresses, clock, ring size and withdrawal delay"),
@@ -51,5 +54,6 @@ internal static class GovernRefusals
     }
 
     private static ContractError? ErrorOf(Simulation failed) =>
-        ContractArtifact.Governor.Explain(failed.Output) ?? FailureReason.Decode(failed.Output);
+        ContractArtifact.Governor.Explain(failed.Output) ?? TreasuryCalls.Artifact.Explain(failed.Output)
+        ?? FailureReason.Decode(failed.Output);
 }

@@ -21,6 +21,7 @@ internal static class GovernReport
         $"Provers:   {details.Provers?.ToString() ?? "not listed by this verifier"}",
         .. Section("Terms", details.Terms.Select(static term =>
             $"{NameOf(term.Key)}: {ValueOf(term.Key, term.Value)}")),
+        .. Section("Treasury", TreasuryReport.Lines(state.Treasury)),
         .. Section("Forks", state.Forks.Select(static fork =>
             $"{fork.Name} at {Time(fork.Time)}{(fork.Rules is null ? ", which this release does not know" : "")}")),
         .. Section("Vetoes", details.Vetoes.Select(static veto =>
@@ -50,6 +51,7 @@ internal static class GovernReport
         provers = details.Provers?.Provers.Select(static prover => prover.ToString()),
         threshold = details.Provers?.Threshold,
         terms = details.Terms.ToDictionary(static term => NameOf(term.Key), static term => term.Value.ToString()),
+        treasury = TreasuryReport.Document(state.Treasury),
         forks = state.Forks.Select(
             static fork => new { name = fork.Name, time = Time(fork.Time), isKnown = fork.Rules is not null }),
         vetoes = details.Vetoes.Select(static veto =>

@@ -15,6 +15,9 @@ internal sealed record RollupContracts(ulong L1ChainId)
     internal ImmutableDictionary<RollupPart, Address> Addresses { get; init; } =
         ImmutableDictionary<RollupPart, Address>.Empty;
 
+    /// <summary>The treasury, which is deployed before the governor that names it; zero for none.</summary>
+    internal Address Treasury { get; init; }
+
     /// <summary>The address of the factory's RollupCreator, whose salt is L1's chain id.</summary>
     internal Address Creator
     {
@@ -42,7 +45,7 @@ internal sealed record RollupContracts(ulong L1ChainId)
             // The proxy insists on a first call, and the portal has nothing to initialise.
             RollupPart.Portal => ProxyOf(RollupPart.PortalCode, ContractArtifact.Portal.Selector("rollup")),
             RollupPart.AttestationJudge => new AbiTuple().Add(parameters.ChainId).Add(Rollup),
-            RollupPart.Governor => new AbiTuple().Add(parameters.Owner).Add(parameters.GovernanceDelay),
+            RollupPart.Governor => new AbiTuple().Add(parameters.Owner).Add(parameters.GovernanceDelay).Add(Treasury),
             RollupPart.Core => WithLinks(parameters)
                 .Add(Addresses[RollupPart.ValidatorModule]).Add(Addresses[RollupPart.InboxModule])
                 .Add(Addresses[RollupPart.ProofModule]).Add(Addresses[RollupPart.EvidenceModule])

@@ -1,4 +1,6 @@
+using Cloud.Protocol.Inputs;
 using Cloud.Protocol.Primitives;
+using Cloud.Settlement.Vault;
 using static Cloud.Settlement.Governance.GovernanceText;
 
 namespace Cloud.Settlement.Governance;
@@ -19,6 +21,13 @@ public static class ChangeRules
             GovernedChange.SetVerifier { Provers: { } provers } => Check(provers),
             GovernedChange.SetTerm { Term: RollupTerm.ChallengePeriod } term => CheckChallenge(term.Value, state),
             GovernedChange.SetFork fork => Check(fork.Fork, state),
+            GovernedChange.OfTreasury when state.Treasury is null =>
+                ("this rollup has no treasury", "a treasury needs a new deployment"),
+
+            // A larger amount does not fit the contract's types, and would fail without a reason.
+            GovernedChange.SetPayee { Payee: var payee }
+                when UInt256.Max(payee.Target, payee.DailyLimit) > TreasuryPayee.MaxAmount =>
+                ($"a target and a daily limit are at most {EtherAmount.Text(TreasuryPayee.MaxAmount)}", "give less"),
             _ => null,
         };
     }

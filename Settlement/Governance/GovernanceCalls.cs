@@ -3,6 +3,7 @@ using Cloud.Protocol.Crypto;
 using Cloud.Protocol.Primitives;
 using Cloud.Settlement.Contracts;
 using Cloud.Settlement.L1;
+using Cloud.Settlement.Vault;
 
 namespace Cloud.Settlement.Governance;
 
@@ -12,6 +13,9 @@ namespace Cloud.Settlement.Governance;
 public sealed record GovernanceCalls(Address Rollup, Address Governor)
 {
     private const int SelectorLength = 4;
+
+    /// <summary>The treasury that the governor names; null for a rollup without one.</summary>
+    public Address? Treasury { get; init; }
 
     /// <summary>The name under which the governor keeps a change.</summary>
     /// <param name="change">From <see cref="Encode"/>.</param>
@@ -34,6 +38,10 @@ public sealed record GovernanceCalls(Address Rollup, Address Governor)
             GovernedChange.UpgradeCore c => ToRollup("upgradeCore", values.Add(c.Code).AddBytes(c.FirstCall.Span)),
             GovernedChange.UpgradePortal c => ToRollup("upgradePortal", values.Add(c.Code).AddBytes(c.FirstCall.Span)),
             GovernedChange.SetOwner c => ToGovernor("setOwner", values.Add(c.Owner)),
+            GovernedChange.SetPayee c => ToTreasury("setPayee", TreasuryCalls.Encode(c.Payee)),
+            GovernedChange.RemovePayee c => ToTreasury("removePayee", values.Add(c.Account)),
+            GovernedChange.SetRecipient c => ToTreasury("setRecipient", values.Add(c.Recipient)),
+            GovernedChange.SetFeeTerms c => ToTreasury("setFeeTerms", TreasuryCalls.Encode(c.Terms)),
             GovernedChange.Other c => new L1Call(c.Target, c.Data),
             _ => throw new InvalidOperationException("A change of an unknown kind."),
         };
@@ -91,6 +99,10 @@ public sealed record GovernanceCalls(Address Rollup, Address Governor)
     private L1Call ToRollup(string function, AbiTuple arguments) =>
         new(Rollup, arguments.EncodeCall(ContractArtifact.Rollup.Selector(function).Span));
 
+    private L1Call ToTreasury(string function, AbiTuple arguments) => new(
+        Treasury ?? throw new InvalidOperationException("The rollup has no treasury."),
+        arguments.EncodeCall(TreasuryCalls.Artifact.Selector(function).Span));
+
     private bool IsOnRollup(L1Call call, string function) =>
         call.To == Rollup && call.Data.Span.StartsWith(ContractArtifact.Rollup.Selector(function).Span);
 
@@ -109,9 +121,16 @@ public sealed record GovernanceCalls(Address Rollup, Address Governor)
             : Is("overrule") ? new GovernedChange.Overrule(reader.Address())
             : Is("upgradeCore") ? new GovernedChange.UpgradeCore(reader.Address(), reader.Bytes())
             : Is("upgradePortal") ? new GovernedChange.UpgradePortal(reader.Address(), reader.Bytes())
+            : IsOnTreasury("setPayee") ? new GovernedChange.SetPayee(TreasuryCalls.ReadPayee(ref reader))
+            : IsOnTreasury("removePayee") ? new GovernedChange.RemovePayee(reader.Address())
+            : IsOnTreasury("setRecipient") ? new GovernedChange.SetRecipient(reader.Address())
+            : IsOnTreasury("setFeeTerms") ? new GovernedChange.SetFeeTerms(TreasuryCalls.ReadTerms(ref reader))
             : null;
         return change is null || reader.Failed ? new GovernedChange.Other(call.To, call.Data) : change;
 
         bool Is(string function) => IsOnRollup(call, function);
+
+        bool IsOnTreasury(string function) =>
+            call.To == Treasury && call.Data.Span.StartsWith(TreasuryCalls.Artifact.Selector(function).Span);
     }
 }

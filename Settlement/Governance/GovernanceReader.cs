@@ -2,6 +2,7 @@ using System.Collections.Immutable;
 using Cloud.Protocol.Primitives;
 using Cloud.Settlement.Contracts;
 using Cloud.Settlement.L1;
+using Cloud.Settlement.Vault;
 
 namespace Cloud.Settlement.Governance;
 
@@ -33,6 +34,8 @@ public sealed class GovernanceReader(IL1Client client, Address rollup)
         }
 
         GovernanceState state = Roles(await views.CallAsync(RollupCalls.Query("governance")).ConfigureAwait(false));
+        TreasuryState? treasury = await ReadTreasuryAsync(views, state.Calls).ConfigureAwait(false);
+        state = state with { Calls = state.Calls with { Treasury = treasury?.Address }, Treasury = treasury };
         Bytes owner = await views.CallAsync(state.Calls.ToGovernor("owner", new AbiTuple())).ConfigureAwait(false);
         Bytes list = await views.CallAsync(state.Calls.ToGovernor("scheduled", new AbiTuple())).ConfigureAwait(false);
         return views.Result<GovernanceState?>(state with
@@ -70,6 +73,14 @@ public sealed class GovernanceReader(IL1Client client, Address rollup)
             await ReadProversAsync(views, verifier).ConfigureAwait(false),
             Vetoes(views, await views.CallAsync(RollupCalls.Query("vetoes")).ConfigureAwait(false)),
             await views.NumberAsync("usersCanLeave").ConfigureAwait(false) == 1));
+    }
+
+    private static async Task<TreasuryState?> ReadTreasuryAsync(PinnedViews views, GovernanceCalls calls)
+    {
+        Bytes word = await views.TryCallAsync(calls.ToGovernor("treasury", new AbiTuple())).ConfigureAwait(false);
+        Address treasury = new AbiReader(word.Span).Address();
+        return treasury.IsZero ? null : TreasuryState.Read(
+            treasury, await views.TryCallAsync(new L1Call(treasury, TreasuryCalls.Status)).ConfigureAwait(false));
     }
 
     private static ScheduledChange[] Scheduled(PinnedViews views, Bytes answer, GovernanceCalls calls)

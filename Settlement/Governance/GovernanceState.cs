@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using Cloud.Protocol.Primitives;
+using Cloud.Settlement.Vault;
 
 namespace Cloud.Settlement.Governance;
 
@@ -41,6 +42,9 @@ public sealed record GovernanceState
 
     /// <summary>The governor's list, by the time at which each entry is ready. It includes expired ones.</summary>
     public ImmutableArray<ScheduledChange> Scheduled { get; init; } = [];
+
+    /// <summary>The treasury with the fee terms; null for a rollup without one.</summary>
+    public TreasuryState? Treasury { get; init; }
 
     /// <summary>Whether payouts are paused.</summary>
     public bool IsPaused => Time < PausedUntil;

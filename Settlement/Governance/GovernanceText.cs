@@ -1,6 +1,7 @@
 using System.Text.Json;
 using Cloud.Protocol.Inputs;
 using Cloud.Protocol.Primitives;
+using Cloud.Settlement.Fees;
 using static System.FormattableString;
 
 namespace Cloud.Settlement.Governance;
@@ -22,6 +23,14 @@ public static class GovernanceText
         _ when IsPeriod(term) && value.IsUInt64 => Period((ulong)value),
         _ => value.ToString(),
     };
+
+    /// <summary>The floor that fee terms give, such as <c>200 % of L1's price of data, from 1 to 5 gwei</c>.</summary>
+    public static string ValueOf(FeeTerms terms)
+    {
+        ArgumentNullException.ThrowIfNull(terms);
+        (decimal least, decimal most) = (terms.MinFloor / 1e9m, terms.MaxFloor / 1e9m);
+        return Invariant($"{terms.MarginPercent} % of L1's price of data, from {least} to {most} gwei");
+    }
 
     /// <summary>Whether a term counts seconds.</summary>
     public static bool IsPeriod(RollupTerm term) =>

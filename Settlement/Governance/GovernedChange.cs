@@ -1,4 +1,7 @@
+using Cloud.Protocol.Inputs;
 using Cloud.Protocol.Primitives;
+using Cloud.Settlement.Fees;
+using Cloud.Settlement.Vault;
 
 namespace Cloud.Settlement.Governance;
 
@@ -27,6 +30,11 @@ public abstract record GovernedChange
         Overrule c => $"The verifier {c.Verifier} loses its veto, and the right to another.",
         UpgradeCore c => $"The rollup's code becomes that at {c.Code}{Then(c.FirstCall)}.",
         UpgradePortal c => $"The portal's code becomes that at {c.Code}{Then(c.FirstCall)}.",
+        SetPayee { Payee: var payee } => $"The treasury refills {payee.Account} to {EtherAmount.Text(payee.Target)}, "
+            + $"with at most {EtherAmount.Text(payee.DailyLimit)} a day.",
+        RemovePayee c => $"The treasury no longer refills {c.Account}.",
+        SetRecipient c => $"{c.Recipient} gets the treasury's surplus.",
+        SetFeeTerms c => $"The base fee's floor becomes {GovernanceText.ValueOf(c.Terms)}.",
         Other c => $"The governor calls {c.Target} with data that this release cannot read.",
         _ => throw new InvalidOperationException("A change of an unknown kind."),
     };
@@ -61,6 +69,26 @@ public abstract record GovernedChange
 
     /// <summary>Replaces the portal's code.</summary>
     public sealed record UpgradePortal(Address Code, Bytes FirstCall) : GovernedChange;
+
+    /// <summary>A change of the treasury, which not every rollup has.</summary>
+    public abstract record OfTreasury : GovernedChange
+    {
+        private protected OfTreasury()
+        {
+        }
+    }
+
+    /// <summary>Adds a key that the treasury refills, or changes its amounts.</summary>
+    public sealed record SetPayee(TreasuryPayee Payee) : OfTreasury;
+
+    /// <summary>Ends the refills of a key.</summary>
+    public sealed record RemovePayee(Address Account) : OfTreasury;
+
+    /// <summary>Names who gets the treasury's surplus.</summary>
+    public sealed record SetRecipient(Address Recipient) : OfTreasury;
+
+    /// <summary>Changes what honest proposers put into the base fee.</summary>
+    public sealed record SetFeeTerms(FeeTerms Terms) : OfTreasury;
 
     /// <summary>Any other call of the governor.</summary>
     public sealed record Other(Address Target, Bytes Data) : GovernedChange;

@@ -27,6 +27,8 @@ contract Governor is TimelockController {
     uint256 private constant MAX_CHANGES = 16;
     uint256 private constant MAX_DATA = 4096;
 
+    /// The rollup's treasury, which this contract governs too; zero for none. It is named here to be found.
+    address public immutable treasury;
     /// Zero once governance is renounced.
     address public owner;
     bytes32[] private _ids;
@@ -35,8 +37,10 @@ contract Governor is TimelockController {
     /// @param delay In seconds. It is fixed, because the rollup checks its other periods against it.
     constructor(
         address owner_,
-        uint256 delay
+        uint256 delay,
+        address treasury_
     ) TimelockController(delay, new address[](0), new address[](1), address(0)) {
+        treasury = treasury_;
         _setOwner(owner_);
     }
 

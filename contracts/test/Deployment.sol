@@ -56,7 +56,7 @@ abstract contract Deployment is Campaign {
         _rollup = factory.rollup();
         _portalCode = _deploy("Portal", abi.encode(_rollup, WITHDRAWAL_DELAY));
         _portal = _deploy("UpgradeableProxy", abi.encode(_portalCode, abi.encodeWithSignature("rollup()")));
-        _governor = _deploy("Governor", abi.encode(OWNER, GOVERNANCE_DELAY));
+        _governor = _deploy("Governor", abi.encode(OWNER, GOVERNANCE_DELAY, address(0)));
         _coreCode = _deployCore(p);
         bytes memory firstCall = abi.encodeCall(GovernanceModule.initialize, (p));
         factory.create(bytes.concat(_code("UpgradeableProxy"), abi.encode(_coreCode, firstCall)));

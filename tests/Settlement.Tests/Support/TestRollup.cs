@@ -60,7 +60,7 @@ public sealed class TestRollup
     /// <summary>Deploys with a committee, before genesis. Versions 1 and 2 are the released contracts.</summary>
     public static async Task<TestRollup> DeployAsync(
         Anvil anvil, uint committee = 4, uint validators = 0, Func<RollupParameters, RollupParameters>? change = null, int version = 3,
-        Func<RollupParameters, Address, Hash256>? genesisHash = null)
+        Func<RollupParameters, Address, Hash256>? genesisHash = null, Func<Address, Task<Address>>? treasury = null)
     {
         byte[][] provers = [Key("prover 0"), Key("prover 1"), Key("prover 2")];
         AbiTuple addresses = new();
@@ -102,6 +102,7 @@ public sealed class TestRollup
             RollupContracts contracts = await DeployPartsAsync(anvil, parameters, RollupPart.RollupFactory);
             Hash256 block0 = genesisHash?.Invoke(parameters, contracts.Rollup) ?? parameters.GenesisHash;
             parameters = parameters with { GenesisHash = block0 };
+            contracts = contracts with { Treasury = treasury is null ? default : await treasury(contracts.Rollup) };
             contracts = await DeployPartsAsync(anvil, parameters, RollupPart.Rollup, contracts);
             rollup = new(anvil, parameters, contracts.Rollup, provers) { Contracts = contracts };
         }
