@@ -9,7 +9,7 @@ import solc from 'solc';
 const here = dirname(fileURLToPath(import.meta.url));
 const modules = ['ValidatorModule', 'InboxModule', 'ProofModule', 'EvidenceModule', 'GovernanceModule'];
 const deployable = ['Rollup', ...modules, 'RollupFactory', 'RollupCreator', 'UpgradeableProxy', 'Governor',
-  'AttestationJudge', 'FaultJudge', 'FeeVault', 'Treasury',
+  'AttestationJudge', 'FaultJudge', 'FeeVault', 'Treasury', 'GasPriceOracle',
   'PublicationFund', 'AttestedVerifier', 'Portal', 'MessagePasser', 'L1StandardBridge', 'L2StandardBridge', 'BridgedToken'];
 // Under Amsterdam a byte of code costs 1,530 gas, and no transaction of a deployment may need more than 30 million.
 const maxCodeBytes = 16_384;

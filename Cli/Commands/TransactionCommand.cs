@@ -74,6 +74,7 @@ internal static class TransactionCommand
 
         string ending = failure is not null ? $", and it failed: {failure}"
             : transaction.Field("dropped").Text("reason") is { } reason ? $": {reason}"
+            : transaction.Field("waiting").Text("message") is { } wait ? $": {wait}"
             : "";
         terminal.Say($"{hash} is {transaction.Text("state")}{ending}");
         Table table = new Table().Border(TableBorder.Simple).AddColumns("rung", "at", "after ms", "proof");

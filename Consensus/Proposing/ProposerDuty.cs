@@ -70,10 +70,10 @@ internal sealed partial class ProposerDuty(
 
     /// <summary>
     /// For a while after a transaction empty chunks keep the pace. Where the chain may rest they do so for those who
-    /// look for its next block.
+    /// look for its next block. They also do for a transaction that waits for the base fee: only blocks lower it.
     /// </summary>
-    private DateTimeOffset? NewestTransactionAt =>
-        options.LongestRest > TimeSpan.Zero && time.GetUtcNow() - transport.AwaitedAt > Attention
+    private DateTimeOffset? NewestTransactionAt => replica.Node.AwaitsLowerBaseFee ? time.GetUtcNow()
+        : options.LongestRest > TimeSpan.Zero && time.GetUtcNow() - transport.AwaitedAt > Attention
             ? DateTimeOffset.MinValue : follower.NewestTransactionAt;
 
     /// <summary>A slot has one, also if it is resumed by a process with another setting.</summary>

@@ -33,6 +33,9 @@ public sealed record ChunkContext
     /// <summary>Base fee in wei (EIP-1559).</summary>
     public required UInt256 BaseFeePerGas { get; init; }
 
+    /// <summary>Who gets the base fees; null where they are burned.</summary>
+    public Address? BaseFeeVault { get; init; }
+
     /// <summary>What PREVRANDAO returns (EIP-4399).</summary>
     public Hash256 PrevRandao { get; init; }
 
@@ -73,6 +76,7 @@ public sealed record ChunkContext
         Coinbase = FeeRecipient,
         GasLimit = GasLimit,
         BaseFee = BaseFeePerGas,
+        BaseFeeVault = BaseFeeVault,
         PrevRandao = PrevRandao,
         BlockHashes = new HashesWithParent(this),
     };

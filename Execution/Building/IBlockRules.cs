@@ -14,8 +14,16 @@ public interface IBlockRules
     /// <param name="index">Index of the chunk in the slot.</param>
     /// <param name="feeRecipient">Who gets the tips: the proposer's choice.</param>
     /// <param name="hashes">Hashes of earlier blocks; null for none.</param>
+    /// <param name="extraData">The proposer's choice. The context has it only if the rollup allows it.</param>
     /// <returns>The context for builder and verifier.</returns>
-    ChunkContext ContextOf(BlockHeader parent, in Hash256 parentHash, ulong slot, uint index, in Address feeRecipient, IBlockHashes? hashes);
+    ChunkContext ContextOf(
+        BlockHeader parent,
+        in Hash256 parentHash,
+        ulong slot,
+        uint index,
+        in Address feeRecipient,
+        IBlockHashes? hashes,
+        Bytes extraData = default);
 
     /// <summary>What a chunk may use at most.</summary>
     /// <param name="usedInSlot">What the slot's chunks before it use.</param>

@@ -24,6 +24,9 @@ public sealed record BlockContext
     /// <summary>Base fee in wei per gas (EIP-1559).</summary>
     public required UInt256 BaseFee { get; init; }
 
+    /// <summary>Who gets the base fees; null where they are burned.</summary>
+    public Address? BaseFeeVault { get; init; }
+
     /// <summary>Randomness of the beacon chain, or what the chain puts in its place (EIP-4399).</summary>
     public Hash256 PrevRandao { get; init; }
 

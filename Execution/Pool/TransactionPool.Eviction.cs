@@ -57,8 +57,12 @@ public sealed partial class TransactionPool
             return new PoolRefusal.Full();
         }
 
-        _ = EffectiveTip.TryGet(entry.Transaction, _head.BaseFeePerGas, out UInt256 tip);
-        _refused = _refused is { } refused ? new RefusedTip(UInt256.Min(refused.Tip, tip), refused.Count + 1) : new RefusedTip(tip, 1);
+        // A newcomer below the base fee says nothing about the room for those that pay it.
+        if (EffectiveTip.TryGet(entry.Transaction, _head.BaseFeePerGas, out UInt256 tip))
+        {
+            _refused = new RefusedTip(UInt256.Min(_refused?.Tip ?? tip, tip), (_refused?.Count ?? 0) + 1);
+        }
+
         return new PoolRefusal.Underpriced(_options.MaxTransactions);
     }
 

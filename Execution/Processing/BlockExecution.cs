@@ -256,6 +256,12 @@ public sealed class BlockExecution : IDisposable
             _state.AddBalance(coinbase, fee);
         }
 
+        // For each transaction, so that the state after any of them adds up, as traces and simulations show it.
+        if (_block.BaseFeeVault is { } vault && !baseFee.IsZero)
+        {
+            _state.AddBalance(_state.GetAccount(vault), baseFee * (UInt256)gasUsed);
+        }
+
         return Included(fields.Type, gasUsed, price, execution, depositNonce: null);
     }
 

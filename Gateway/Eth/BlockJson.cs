@@ -280,7 +280,8 @@ internal static class BlockJson
     }
 
     /// <summary>What a transaction says, into an open object.</summary>
-    public static void WriteTransactionFields(Utf8JsonWriter writer, Transaction transaction, in UInt256 price, int maxInput = int.MaxValue)
+    public static void WriteTransactionFields(
+        Utf8JsonWriter writer, Transaction transaction, UInt256? price, int maxInput = int.MaxValue)
     {
         bool hasSender = transaction.TryGetSender(out Address sender);
         writer.WriteHash("hash"u8, transaction.Hash);
@@ -290,7 +291,15 @@ internal static class BlockJson
         writer.WriteQuantity("gas"u8, transaction.GasLimit);
         writer.WriteQuantity("value"u8, transaction.Value);
         writer.WriteHex("input"u8, transaction.Data.Length <= maxInput ? transaction.Data.Span : transaction.Data.Span[..maxInput]);
-        writer.WriteQuantity("gasPrice"u8, in price);
+        if (price is { } gasPrice)
+        {
+            writer.WriteQuantity("gasPrice"u8, in gasPrice);
+        }
+        else
+        {
+            writer.WriteNull("gasPrice"u8);
+        }
+
         if (transaction.Deposit is { } deposit)
         {
             writer.WriteHash("sourceHash"u8, deposit.SourceHash);

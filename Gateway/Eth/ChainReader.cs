@@ -122,6 +122,7 @@ internal sealed class ChainReader
         Coinbase = header.FeeRecipient,
         GasLimit = header.GasLimit,
         BaseFee = header.BaseFeePerGas,
+        BaseFeeVault = Genesis.Fees.Vault,
         PrevRandao = header.PrevRandao,
         BlockHashes = new ViewHashes(view),
     };

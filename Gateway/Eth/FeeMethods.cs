@@ -4,6 +4,7 @@ using Cloud.Execution.Pool;
 using Cloud.Gateway.JsonRpc;
 using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Transactions;
+using Cloud.Replica.Chains;
 using Cloud.Replica.Views;
 
 namespace Cloud.Gateway.Eth;
@@ -17,6 +18,7 @@ internal sealed class FeeMethods(ChainReader chain, RpcOptions options)
     private const int SampledBlocks = 20;
     private const int Percentile = 60;
     private const int MaxPercentiles = 100;
+    private const ulong StepsAhead = 3;
 
     /// <summary>What is suggested while blocks have room: a thousandth of a gwei, as on other rollups.</summary>
     private static readonly UInt256 LeastTip = 1_000_000;
@@ -43,11 +45,12 @@ internal sealed class FeeMethods(ChainReader chain, RpcOptions options)
 
     /// <summary>The tip that a transaction needs to be in a block soon.</summary>
     /// <param name="view">The chain.</param>
+    /// <param name="dataTarget">Bytes from which a block counts as crowded, like one that is half full of gas.</param>
     /// <returns>In wei per gas.</returns>
-    internal static UInt256 SuggestTip(ReplicaView view)
+    internal static UInt256 SuggestTip(ReplicaView view, ulong dataTarget)
     {
-        BlockView? newest = view.FindBlock(view.Latest.Number);
-        if (newest is null || newest.Header.GasUsed < newest.Header.GasLimit / 2)
+        ExecutedBlock newest = view.Latest;
+        if (newest.Header.GasUsed < newest.Header.GasLimit / 2 && (ulong)newest.Used.Data < dataTarget)
         {
             return LeastTip;
         }
@@ -74,16 +77,29 @@ internal sealed class FeeMethods(ChainReader chain, RpcOptions options)
         return tips.Count == 0 ? LeastTip : UInt256.Min(HighestTip, UInt256.Max(LeastTip, tips[(tips.Count - 1) * Percentile / 100]));
     }
 
+    /// <summary>
+    /// A legacy transaction has no cap above its price. While the base fee rises, the price therefore includes the
+    /// next steps: else the transaction would wait for a fall if it missed the open block.
+    /// </summary>
+    private UInt256 BaseFeeToCover(ReplicaView view)
+    {
+        UInt256 next = chain.NextBaseFee(view);
+        UInt256 latest = view.Latest.Header.BaseFeePerGas;
+        UInt256 known = view.Pending is { } open ? UInt256.Max(next, chain.Rules.BaseFeeAfter(open.Header)) : next;
+        UInt256 step = UInt256.Max(known - next, next - UInt256.Min(next, latest));
+        return known + (step * StepsAhead);
+    }
+
     private ValueTask<RpcError?> GetGasPrice(RpcCall call)
     {
         ReplicaView view = chain.View;
-        call.Result.WriteQuantity(chain.NextBaseFee(view) + SuggestTip(view));
+        call.Result.WriteQuantity(BaseFeeToCover(view) + SuggestTip(view, chain.Node.DataTarget));
         return default;
     }
 
     private ValueTask<RpcError?> GetTip(RpcCall call)
     {
-        call.Result.WriteQuantity(SuggestTip(chain.View));
+        call.Result.WriteQuantity(SuggestTip(chain.View, chain.Node.DataTarget));
         return default;
     }
 

@@ -43,7 +43,8 @@ internal sealed class FillMethods(ChainReader chain, CallMethods calls, CallGate
     {
         ReplicaView view = chain.View;
         CallRequest request = prepared.Request;
-        UInt256 tip = request.MaxTip ?? UInt256.Min(FeeMethods.SuggestTip(view), request.MaxFee ?? UInt256.MaxValue);
+        UInt256 tip = request.MaxTip
+            ?? UInt256.Min(FeeMethods.SuggestTip(view, chain.Node.DataTarget), request.MaxFee ?? UInt256.MaxValue);
         ulong nonce = prepared.State.TryGetAccount(request.Sender, out Execution.State.Account account) ? account.Nonce : 0;
         return request.Fields with
         {
@@ -62,7 +63,10 @@ internal sealed class FillMethods(ChainReader chain, CallMethods calls, CallGate
         writer.WriteStartObject();
         writer.WriteHex("raw"u8, transaction.Raw.Span);
         writer.WriteStartObject("tx"u8);
-        BlockJson.WriteTransactionFields(writer, transaction, transaction.MaxFeePerGas);
+
+        // Clients send these fields back, and a call with both a gas price and a fee cap is rejected.
+        bool hasGasPrice = transaction.Type is TransactionType.Legacy or TransactionType.AccessList;
+        BlockJson.WriteTransactionFields(writer, transaction, hasGasPrice ? transaction.MaxFeePerGas : (UInt256?)null);
         writer.WriteEndObject();
         writer.WriteEndObject();
     }

@@ -14,7 +14,9 @@ internal sealed class ReplicaHealthCheck(ReplicaNode node, DrainState drain, Tim
     private const int PatienceSlots = 2;
 
     /// <summary>A chain that may rest does so until there is something to build.</summary>
-    private TimeSpan Rest => node.Pool.Counts.Pending > 0 || node.WaitingDeposits > 0 ? TimeSpan.Zero : node.Options.LongestRest;
+    private TimeSpan Rest => node.Pool.HasNextWithFeeCap(node.Pool.Head.BaseFeePerGas) || node.WaitingDeposits > 0
+        ? TimeSpan.Zero
+        : node.Options.LongestRest;
 
     /// <inheritdoc/>
     public Task<HealthCheckResult> CheckHealthAsync(HealthCheckContext context, CancellationToken cancellationToken = default)

@@ -85,6 +85,7 @@ internal sealed class Simulator(ChainReader chain, Scene scene, SimulationReques
             Coinbase = _parent.FeeRecipient,
             GasLimit = _parent.GasLimit,
             BaseFee = request.Validates ? chain.Rules.BaseFeeAfter(_parent) : UInt256.Zero,
+            BaseFeeVault = scene.Block.BaseFeeVault,
             BlockHashes = new SimulatedHashes(_hashes, scene.Block.BlockHashes, scene.Header.Number, scene.Header.ComputeHash()),
         });
         ForkRules rules = chain.Rules.Chain.RulesAt(timestamp);

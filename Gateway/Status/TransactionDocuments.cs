@@ -77,7 +77,8 @@ internal sealed class TransactionDocuments(
             rungs,
             present.Status is TransactionStatus.Dropped dropped ? new DroppedDocument(dropped.Reason, present.At) : null,
             incidents.BrokenOf(hash),
-            chunk is null ? null : ShareOf(chunk));
+            chunk is null ? null : ShareOf(chunk),
+            found is null && node.Pool.FindWait(in hash) is { } wait ? WaitingDocument.Of(wait) : null);
     }
 
     /// <summary>What an event about a transaction would tell now.</summary>

@@ -177,7 +177,8 @@ internal sealed class SecondExecutions(
 
         ChunkLimits limits = rules.LimitsAfter(parent.UsedInSlot(slot));
         ChunkContext context = rules.ContextOf(
-            parent.Header, parent.Hash, slot, index, header.FeeRecipient, tree.HashesAbove(parent.Hash)) with
+            parent.Header, parent.Hash, slot, index, header.FeeRecipient, tree.HashesAbove(parent.Hash),
+            header.ExtraData) with
         {
             Deposits = L1Inbox.Leading(transactions),
         };

@@ -38,8 +38,16 @@ public sealed class BlockRules(GenesisConfig genesis, ConsensusTimetable timetab
     /// <param name="index">Index of the chunk in the slot.</param>
     /// <param name="feeRecipient">Who gets the tips: the proposer's choice.</param>
     /// <param name="hashes">Hashes of earlier blocks; null for none.</param>
+    /// <param name="extraData">The proposer's choice. The context has it only if the rollup allows it.</param>
     /// <returns>The context for builder and verifier.</returns>
-    public ChunkContext ContextOf(BlockHeader parent, in Hash256 parentHash, ulong slot, uint index, in Address feeRecipient, IBlockHashes? hashes)
+    public ChunkContext ContextOf(
+        BlockHeader parent,
+        in Hash256 parentHash,
+        ulong slot,
+        uint index,
+        in Address feeRecipient,
+        IBlockHashes? hashes,
+        Bytes extraData = default)
     {
         ArgumentNullException.ThrowIfNull(parent);
         return new ChunkContext
@@ -51,6 +59,8 @@ public sealed class BlockRules(GenesisConfig genesis, ConsensusTimetable timetab
             FeeRecipient = feeRecipient,
             GasLimit = genesis.GasLimit,
             BaseFeePerGas = BaseFeeAfter(parent),
+            BaseFeeVault = genesis.Fees.Vault,
+            ExtraData = genesis.Fees.Allows(extraData) ? extraData : default,
             PrevRandao = RandaoOf(in parentHash, slot, index),
             BlockHashes = hashes,
             CountsPackedData = genesis.SlotLimits.Blobs is not null,
@@ -60,11 +70,7 @@ public sealed class BlockRules(GenesisConfig genesis, ConsensusTimetable timetab
     /// <summary>Base fee of the block on top of another one.</summary>
     /// <param name="parent">Header of the block below.</param>
     /// <returns>In wei, never below <see cref="FeeRules.MinBaseFee"/>.</returns>
-    public UInt256 BaseFeeAfter(BlockHeader parent)
-    {
-        ArgumentNullException.ThrowIfNull(parent);
-        return UInt256.Max(BaseFee.Next(parent.BaseFeePerGas, parent.GasUsed, parent.GasLimit, genesis.Fees.Elasticity, genesis.Fees.Denominator), genesis.Fees.MinBaseFee);
-    }
+    public UInt256 BaseFeeAfter(BlockHeader parent) => genesis.Fees.BaseFeeAfter(parent);
 
     /// <summary>What a chunk may use at most, as a validator checks it.</summary>
     /// <param name="usedInSlot">What the slot's chunks before it use.</param>

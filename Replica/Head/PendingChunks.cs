@@ -59,7 +59,11 @@ internal sealed class PendingChunks(BlockTree tree, L1Inbox inbox, IChainStorage
     {
         if (tree.Find(in hash) is { } block)
         {
-            return new ParentState(block.Header, block.Hash, block.State, block.Slot, block.UsedInSlot, tree.InHashOf(block));
+            return new ParentState(
+                block.Header, block.Hash, block.State, block.Slot, block.UsedInSlot, tree.InHashOf(block))
+            {
+                Data = block.Used.Data,
+            };
         }
 
         if (FindComplete(hash) is { IsBroken: false, Block: { } pending } open
@@ -72,7 +76,10 @@ internal sealed class PendingChunks(BlockTree tree, L1Inbox inbox, IChainStorage
                 state,
                 pending.Slot,
                 new ChunkLimits(below.Gas + pending.Used.Gas, below.Transactions + pending.Used.Transactions, below.Data + pending.Used.Data),
-                InHashOf(open));
+                InHashOf(open))
+            {
+                Data = pending.Used.Data,
+            };
         }
 
         return null;
@@ -212,7 +219,8 @@ internal sealed class PendingChunks(BlockTree tree, L1Inbox inbox, IChainStorage
 
         session.UsedBelow = parent.UsedInSlot(session.Slot);
         ChunkContext context = rules.ContextOf(
-            parent.Header, session.ParentHash, session.Slot, session.Chunk, session.Base.FeeRecipient, tree.HashesAbove(parent.Hash)) with
+            parent.Header, session.ParentHash, session.Slot, session.Chunk, session.Base.FeeRecipient,
+            tree.HashesAbove(parent.Hash), session.Base.ExtraData) with
         {
             Deposits = deposits is DepositOutcome.Expected expected ? expected.Transactions : [],
         };

@@ -381,7 +381,9 @@ internal sealed class ChunkExecutions(
         return new VerificationRequest
         {
             Parent = parent.State,
-            Context = rules.ContextOf(parent.Header, parent.Hash, header.Slot, header.Index, header.Block.FeeRecipient, tree.HashesAbove(parent.Hash)) with { Deposits = deposits },
+            Context = rules.ContextOf(
+                parent.Header, parent.Hash, header.Slot, header.Index, header.Block.FeeRecipient,
+                tree.HashesAbove(parent.Hash), header.Block.ExtraData) with { Deposits = deposits },
             Limits = rules.LimitsAfter(in used),
             Header = header.Block,
             TransactionHashes = header.Transactions,

@@ -9,6 +9,7 @@ using Cloud.Replica.Recovery;
 using Cloud.Replica.Statuses;
 using Cloud.Replica.Views;
 using Cloud.Replica.Work;
+using Cloud.Settlement.Fees;
 using Cloud.Storage.Journals;
 
 namespace Cloud.Replica.Node;
@@ -34,6 +35,7 @@ public sealed partial class ReplicaNode
     private readonly ChunkExecutions _chunks;
     private readonly FlashblockNews _news;
     private readonly ChainEngine _engine;
+    private readonly ProposerFees _fees;
     private readonly OwnChunks _own;
     private readonly EvmFaults _evmFaults;
     private readonly ProductionHandler _production;
@@ -98,7 +100,10 @@ public sealed partial class ReplicaNode
         _second.Progressed += _checkpoints.Answer;
 
         // Settling. Compaction keeps the flashblocks that this node may have signed.
-        _own = new OwnChunks(_tree, pending, inbox, _checkpoints, storage, Rules, timetable, options, genesis.Context);
+        Fees.Terms = () => services.Governance?.State?.Treasury?.Terms ?? FeeTerms.Default;
+        _fees = new ProposerFees(genesis, new HonestTarget(genesis, timetable.ChunksPerSlot), Fees, _view);
+        _own = new OwnChunks(
+            _tree, pending, inbox, _checkpoints, storage, Rules, _fees, timetable, options, genesis.Context);
         JournalCompaction compaction = new(
             _journal, _turns, _tree, pending, statuses, Batches, _own.IsIntended, options.CompactAfter,
             holdsLocks: options.Chain.Late is not null);

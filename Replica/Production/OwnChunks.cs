@@ -19,6 +19,7 @@ internal sealed class OwnChunks(
     CheckpointBook checkpoints,
     IChainStorage storage,
     BlockRules rules,
+    ProposerFees fees,
     Timetable timetable,
     ReplicaOptions options,
     SigningContext context)
@@ -71,6 +72,7 @@ internal sealed class OwnChunks(
         }
 
         Address feeRecipient = session?.Base.FeeRecipient ?? request.FeeRecipient;
+        Bytes extraData = session?.Base.ExtraData ?? fees.ExtraDataAfter(parent);
         ChunkLimits used = parent.UsedInSlot(request.Slot);
         DateTimeOffset earliest = request.Deadline - timetable.Consensus.Timing.Chunk;
         DateTimeOffset begun = emitted is null
@@ -79,7 +81,9 @@ internal sealed class OwnChunks(
         ChunkPlan chunk = new()
         {
             Parent = parent.State,
-            Context = rules.ContextOf(parent.Header, parent.Hash, request.Slot, request.Index, in feeRecipient, tree.HashesAbove(parent.Hash)) with { Deposits = deposits },
+            Context = rules.ContextOf(
+                parent.Header, parent.Hash, request.Slot, request.Index, in feeRecipient,
+                tree.HashesAbove(parent.Hash), extraData) with { Deposits = deposits },
             Limits = rules.ShareAfter(in used, request.ChunksLeft),
             Schedule = timetable.Flashblocks(begun > earliest ? begun : earliest, request.Deadline, request.Index == 0),
             MaxTransactionGas = options.MaxTransactionGas,

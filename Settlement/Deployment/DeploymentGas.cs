@@ -1,6 +1,7 @@
 using Cloud.Settlement.Contracts;
 using Cloud.Settlement.L1;
 using Cloud.Settlement.Publishing;
+using Cloud.Settlement.Vault;
 using Cloud.Silo.Rollups;
 
 namespace Cloud.Settlement.Deployment;
@@ -37,6 +38,9 @@ internal sealed record DeploymentGas(
     /// <summary>The delay, the owner, and four roles.</summary>
     private const ulong SlotsOfGovernor = 6;
 
+    /// <summary>The recipient, the fee terms, the number of payees, and two for each of three payees.</summary>
+    private const ulong SlotsOfTreasury = 9;
+
     private static readonly DeploymentGas Osaka =
         new(21_000, 60_000, 219, 22_500, 124_000, 156_000, 156_000, 135_000, 7_500);
 
@@ -51,6 +55,7 @@ internal sealed record DeploymentGas(
         DeploymentStep.FundDeposits => GasLimits.Transfer,
         DeploymentStep.Verifier =>
             For(ContractArtifact.AttestedVerifier) + ((1 + (ulong)plan.Safeguards.ProverCount) * NewSlot),
+        DeploymentStep.Treasury => For(TreasuryCalls.Artifact) + (SlotsOfTreasury * NewSlot),
         DeploymentStep.Create create => For(ContractArtifact.Of(create.Part)) + create.Part switch
         {
             // Its second contract needs no transaction of its own.

@@ -26,6 +26,9 @@ internal sealed record DeploymentRecord(ulong L1ChainId, Address Payer)
     /// <summary>Start of slot 0 in Unix seconds; null until a contract needs it.</summary>
     internal long? Genesis { get; init; }
 
+    /// <summary>Base fee of block 0 in wei, by L1's prices; null until a contract needs the block's hash.</summary>
+    internal ulong? InitialBaseFee { get; init; }
+
     /// <summary>
     /// Hash of the parameters, keys and deposits that were fixed together with <see cref="Genesis"/>.
     /// </summary>
@@ -53,6 +56,10 @@ internal sealed record DeploymentRecord(ulong L1ChainId, Address Payer)
                 MinedSteps = json.GetProperty("minedSteps").GetInt32(),
                 LastMined = Hash256.Parse(Text(json.GetProperty("lastMined"))),
                 Genesis = genesis.ValueKind == JsonValueKind.Null ? null : genesis.GetInt64(),
+                InitialBaseFee =
+                    json.TryGetProperty("initialBaseFee", out JsonElement fee) && fee.ValueKind != JsonValueKind.Null
+                        ? fee.GetUInt64()
+                        : null,
                 Plan = Hash256.Parse(Text(json.GetProperty("plan"))),
                 Registrations = [.. json.GetProperty("registrations").EnumerateArray().Select(Text)
                     .Select(hex => Bytes.FromHex(hex))],
@@ -97,6 +104,7 @@ internal sealed record DeploymentRecord(ulong L1ChainId, Address Payer)
             ["minedSteps"] = MinedSteps,
             ["lastMined"] = LastMined.ToString(),
             ["genesis"] = Genesis,
+            ["initialBaseFee"] = InitialBaseFee,
             ["plan"] = Plan.ToString(),
             ["registrations"] = new JsonArray([.. Registrations.Select(call => JsonValue.Create(call.ToString()))]),
         };

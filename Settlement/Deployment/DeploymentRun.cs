@@ -3,10 +3,12 @@ using Cloud.Protocol.Crypto;
 using Cloud.Protocol.Primitives;
 using Cloud.Replica.Genesis;
 using Cloud.Settlement.Contracts;
+using Cloud.Settlement.Fees;
 using Cloud.Settlement.Keys;
 using Cloud.Settlement.L1;
 using Cloud.Settlement.Publishing;
 using Cloud.Settlement.Rollups;
+using Cloud.Settlement.Vault;
 using Cloud.Silo.Rollups;
 
 namespace Cloud.Settlement.Deployment;
@@ -161,7 +163,7 @@ internal sealed class DeploymentRun(
     {
         SenderOutcome.NotSent? unprepared = step switch
         {
-            DeploymentStep.Create { Part: RollupPart.ValidatorModule } when Record.Genesis is null =>
+            DeploymentStep.Create { Part: RollupPart.ValidatorModule } when Record.InitialBaseFee is null =>
                 await FixGenesisAsync(cancellationToken).ConfigureAwait(false),
             DeploymentStep.Register { Index: var index } when index >= Record.Registrations.Length =>
                 await SignRegistrationAsync(keys.Signers[index], cancellationToken).ConfigureAwait(false),
@@ -181,6 +183,8 @@ internal sealed class DeploymentRun(
         DeploymentStep.Verifier => RollupDeployer.VerifierRequest(
             plan.Safeguards.Provers.IsEmpty ? [keys.Prover.Address] : plan.Safeguards.Provers,
             plan.Safeguards.NeededProvers),
+        DeploymentStep.Treasury => new(null, TreasuryCalls.Creation(
+            Contracts.Rollup, plan.FeeRecipient ?? plan.Owner ?? payer.Address, FeeTerms.Default, Payees())),
         DeploymentStep.Create create => RollupDeployer.PartRequest(Contracts, create.Part, ParametersOf(create.Part)),
         DeploymentStep.Register register => new(Contracts.Rollup, Record.Registrations[register.Index], register.Value),
         DeploymentStep.Warm warm => new(Contracts.Rollup, RollupCalls.WarmRing(warm.From, warm.To)),
@@ -188,6 +192,12 @@ internal sealed class DeploymentRun(
         DeploymentStep.Draw => new(Contracts.Rollup, RollupCalls.SetUpEpoch()),
         _ => throw new InvalidOperationException($"Unknown step {step}."),
     };
+
+    /// <summary>The treasury refills each key up to what the deployment gave it.</summary>
+    private IEnumerable<TreasuryPayee> Payees() => plan.KeyFunds.IsZero
+        ? []
+        : ((IL1Signer[])[keys.Publisher, keys.Keeper, keys.Prover])
+            .Select(key => TreasuryPayee.Of(key.Address, UInt256.Min(plan.KeyFunds, TreasuryPayee.MaxAmount)));
 
     /// <summary>Block 0 names the rollup's address and its start, so only the later parts can know its hash.</summary>
     private RollupParameters ParametersOf(RollupPart part)
@@ -198,7 +208,8 @@ internal sealed class DeploymentRun(
         }
 
         DateTimeOffset start = DateTimeOffset.FromUnixTimeSeconds(Record.Genesis!.Value);
-        _genesisHash ??= GenesisWorld.HashOf(RollupProvisioner.GenesisOf(plan, Contracts.Rollup, start));
+        _genesisHash ??= GenesisWorld.HashOf(
+            RollupProvisioner.GenesisOf(plan, Contracts.Rollup, Contracts.Treasury, start, Record.InitialBaseFee));
         return Parameters with { GenesisHash = _genesisHash.Value };
     }
 
@@ -208,6 +219,9 @@ internal sealed class DeploymentRun(
         {
             case DeploymentStep.Verifier:
                 Verifier = receipt.ContractAddress!.Value;
+                break;
+            case DeploymentStep.Treasury:
+                Contracts = Contracts with { Treasury = receipt.ContractAddress!.Value };
                 break;
             case DeploymentStep.Create create:
                 Contracts = Contracts.With(create.Part, receipt);
@@ -230,8 +244,9 @@ internal sealed class DeploymentRun(
         }
 
         int steps = RollupContracts.Order.Count(part => part >= RollupPart.ValidatorModule) + plan.CommitteeSize;
-        long genesis = (long)head.Timestamp + ((long)plan.L1Slot.TotalSeconds * 2 * (steps + 1));
-        Update(Record with { Genesis = genesis, Plan = HashOf(plan, keys, genesis) });
+        long genesis = Record.Genesis ?? ((long)head.Timestamp + ((long)plan.L1Slot.TotalSeconds * 2 * (steps + 1)));
+        ulong floor = FeeTerms.Default.FloorAt(L1Prices.AtReserve(head.BaseFeePerGas));
+        Update(Record with { Genesis = genesis, InitialBaseFee = floor, Plan = HashOf(plan, keys, genesis) });
         return null;
     }
 

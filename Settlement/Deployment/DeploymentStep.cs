@@ -27,7 +27,9 @@ internal abstract record DeploymentStep(string Name, UInt256 Value = default)
             new Fund("funding the keeper", plan.KeyFunds, keys => keys.Keeper.Address),
             new Fund("funding the prover", plan.KeyFunds, keys => keys.Prover.Address),
             new Verifier(),
-            .. RollupContracts.Order.Select(part => new Create(part)),
+            .. RollupContracts.Order.Where(part => part < RollupPart.Governor).Select(part => new Create(part)),
+            new Treasury(),
+            .. RollupContracts.Order.Where(part => part >= RollupPart.Governor).Select(part => new Create(part)),
             .. Enumerable.Range(0, plan.CommitteeSize).Select(index => new Register(index, parameters.Stake)),
             .. Warming(Math.Min(parameters.RingSize, MostWarm)),
             .. plan.Deposits.IsEmpty ? [] : (DeploymentStep[])[new FundDeposits(deposited)],
@@ -54,6 +56,9 @@ internal abstract record DeploymentStep(string Name, UInt256 Value = default)
     internal sealed record FundDeposits(UInt256 Value) : DeploymentStep("funding the deposits", Value);
 
     internal sealed record Verifier() : DeploymentStep("deploying AttestedVerifier");
+
+    /// <summary>It needs the rollup's address, and the governor and block 0 need its own.</summary>
+    internal sealed record Treasury() : DeploymentStep("deploying Treasury");
 
     internal sealed record Create(RollupPart Part) : DeploymentStep($"deploying {Part}");
 

@@ -9,6 +9,7 @@ using Cloud.Protocol.Crypto;
 using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Transactions;
 using Cloud.Replica.Genesis;
+using Cloud.Settlement.Contracts;
 using Cloud.Settlement.Withdrawals;
 
 namespace Cloud.Settlement.Deployment;
@@ -39,6 +40,7 @@ public static class Predeploys
     ];
 
     private static readonly Address Weth = Address.Parse("0x4200000000000000000000000000000000000006");
+    private static readonly Address GasPriceOracle = Address.Parse("0x420000000000000000000000000000000000000F");
     private static readonly Address SafeFactory = Address.Parse("0x914d7Fec6aaC8cd542e72Bca78B30650d45643d7");
 
     /// <summary>Multicall3, which is the same on every chain.</summary>
@@ -70,6 +72,7 @@ public static class Predeploys
             factory with { Address = SafeFactory },
             weth with { Address = Weth },
             Multicall3,
+            new(GasPriceOracle, UInt256.Zero, 1, ContractArtifact.Load(nameof(GasPriceOracle)).Code),
         ];
 
         StateChanges deployer = new();

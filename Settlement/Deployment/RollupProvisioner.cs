@@ -4,8 +4,10 @@ using Cloud.Protocol.Messages;
 using Cloud.Protocol.Primitives;
 using Cloud.Replica.Genesis;
 using Cloud.Settlement.Contracts;
+using Cloud.Settlement.Fees;
 using Cloud.Settlement.Keys;
 using Cloud.Settlement.L1;
+using Cloud.Settlement.Vault;
 using Cloud.Settlement.Withdrawals;
 using Cloud.Silo.Rollups;
 
@@ -52,7 +54,7 @@ public sealed class RollupProvisioner
     public static IReadOnlyList<string> CheckGenesis(RollupPlan plan)
     {
         ArgumentNullException.ThrowIfNull(plan);
-        GenesisConfig genesis = GenesisOf(plan, default, DateTimeOffset.UnixEpoch.AddDays(365));
+        GenesisConfig genesis = GenesisOf(plan, default, default, DateTimeOffset.UnixEpoch.AddDays(365));
 
         // The file has bounds of its own, and cannot hold every fault: it lists an account once.
         return GenesisFile.Parse(GenesisFile.Write(genesis)) is GenesisReading.Refused refused
@@ -66,7 +68,7 @@ public sealed class RollupProvisioner
     public static TimeSpan TimeFor(RollupPlan plan)
     {
         ArgumentNullException.ThrowIfNull(plan);
-        return plan.L1Slot * (2 * (plan.CommitteeSize + RollupContracts.Order.Length + 1));
+        return plan.L1Slot * (2 * (plan.CommitteeSize + RollupContracts.Order.Length + 2));
     }
 
     /// <summary>Deploys, and keeps no record: a call after a failure begins anew.</summary>
@@ -188,18 +190,21 @@ public sealed class RollupProvisioner
     }
 
     /// <summary>The genesis without what depends on the validators' keys.</summary>
-    internal static GenesisConfig GenesisOf(RollupPlan plan, Address rollup, DateTimeOffset start) =>
+    internal static GenesisConfig GenesisOf(
+        RollupPlan plan, Address rollup, Address treasury, DateTimeOffset start, ulong? initialBaseFee = null) =>
         plan.Capacity.ApplyTo(new GenesisConfig
         {
             Chain = new ChainConfig { ChainId = plan.ChainId, PragueTime = 0, OsakaTime = 0 },
             Rollup = rollup,
             Timing = plan.TimingFrom(start),
             Committee = plan.Committee,
+            Fees = FeeRules.ForNewRollup(initialBaseFee ?? FeeTerms.Default.MinFloor),
             Backlog = plan.Backlog.Rules,
             Accounts =
             [
                 .. plan.Accounts,
                 new GenesisAccount(Withdrawal.MessagePasser, UInt256.Zero, 1, ContractArtifact.MessagePasser.Code),
+                VaultContract.InGenesis(treasury),
                 .. (plan.WithPredeploys ? Predeploys.Create(plan.ChainId) : [])
                     .ExceptBy(plan.Accounts.Select(account => account.Address), account => account.Address),
             ],
@@ -235,7 +240,7 @@ public sealed class RollupProvisioner
         }
 
         DateTimeOffset start = DateTimeOffset.FromUnixTimeSeconds(run.Record.Genesis!.Value);
-        GenesisConfig config = GenesisOf(plan, rollup, start) with
+        GenesisConfig config = GenesisOf(plan, rollup, run.Contracts.Treasury, start, run.Record.InitialBaseFee) with
         {
             Validators = [.. keys.Signers.Select(validator => validator.Address)],
             Batches = plan.Batches is { } batches ? batches with { BlsKeys = [.. blsKeys] } : null,

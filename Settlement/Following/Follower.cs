@@ -518,7 +518,9 @@ public sealed class Follower
             transactions.Add(decoded.Transaction);
         }
 
-        ChunkContext context = _rules.ContextOf(parent, in parentHash, header.Slot, header.Index, header.Block.FeeRecipient, _hashes) with { Deposits = expected.Transactions };
+        ChunkContext context = _rules.ContextOf(
+            parent, in parentHash, header.Slot, header.Index, header.Block.FeeRecipient, _hashes,
+            header.Block.ExtraData) with { Deposits = expected.Transactions };
         using ChunkVerification session = _verifier.Open(new WorldStateLayer(layer, header.Block.Number), context, _rules.LimitsAfter(in used));
         VerificationResult result = session.Append(transactions.DrainToImmutable(), header.Block, _time.GetUtcNow() + _options.ChunkTimeout, cancellationToken);
         return result is VerificationResult.Valid valid

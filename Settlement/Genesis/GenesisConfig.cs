@@ -86,6 +86,9 @@ public sealed record GenesisConfig
         Rule(Fees.Denominator >= 1, $"{nameof(Fees)}.{nameof(FeeRules.Denominator)} must be at least 1, is {Fees.Denominator}.");
         Rule(Fees.InitialBaseFee >= Fees.MinBaseFee, $"{nameof(Fees)}.{nameof(FeeRules.InitialBaseFee)} must not be below {nameof(FeeRules.MinBaseFee)}.");
         Rule(
+            !Fees.HasTarget || Fees.InitialBaseFee.IsUInt64,
+            $"{nameof(Fees)}.{nameof(FeeRules.InitialBaseFee)} must be below 2^64 where proposers declare a target.");
+        Rule(
             MaxTransactionsPerChunk is >= 1 and <= MessageLimits.MaxTransactionsPerChunk,
             $"{nameof(MaxTransactionsPerChunk)} must be from 1 to {MessageLimits.MaxTransactionsPerChunk}, is {MaxTransactionsPerChunk}.");
         Rule(SlotLimits.Gas >= GasLimit, $"{nameof(SlotLimits)}.{nameof(SlotLimits.Gas)} must be at least the gas limit of a chunk, is {SlotLimits.Gas}.");

@@ -131,6 +131,16 @@ public static class GenesisFile
             file["backlog"] = new JsonObject { ["maxSlots"] = backlog.MaxSlots, ["forcedAfter"] = backlog.ForcedAfter };
         }
 
+        if (genesis.Fees.HasTarget)
+        {
+            file["fees"]!["target"] = true;
+        }
+
+        if (genesis.Fees.Vault is { } vault)
+        {
+            file["fees"]!["vault"] = vault.ToString();
+        }
+
         if (genesis.Batches is { } batches)
         {
             file["batches"] = new JsonObject
@@ -179,6 +189,10 @@ public static class GenesisFile
                     Optional(moved, "minBaseFee") is { } least ? Wei(least, "fees.minBaseFee") : defaults.Fees.MinBaseFee,
                     Number(moved, "elasticity", defaults.Fees.Elasticity),
                     Number(moved, "denominator", defaults.Fees.Denominator))
+                {
+                    HasTarget = Optional(moved, "target") is { } target && Flag(target, "fees.target"),
+                    Vault = Optional(moved, "vault") is { } vault ? AddressOf(vault, "fees.vault") : null,
+                }
                 : defaults.Fees,
             SlotLimits = limits is { } bound
                 ? new SlotLimits(
@@ -310,6 +324,11 @@ public static class GenesisFile
 
     private static string Text(JsonElement value, string name) =>
         value.ValueKind == JsonValueKind.String ? value.GetString()! : throw new FormatException($"{name} is no string.");
+
+    private static bool Flag(JsonElement value, string name) =>
+        value.ValueKind is JsonValueKind.True or JsonValueKind.False
+            ? value.GetBoolean()
+            : throw new FormatException($"{name} is {value.GetRawText()}, neither true nor false.");
 
     /// <summary>A fork that is named as null is never; one that is not named is in force from the start.</summary>
     private static ulong? Time(JsonElement parent, string name) =>

@@ -11,6 +11,9 @@ public sealed class BlobSchedule
     /// <summary>Execution gas whose price is the least that a blob is worth (EIP-7918).</summary>
     private const ulong BlobBaseCost = 8_192;
 
+    /// <summary>e to this power has more than 256 bits.</summary>
+    private const int MaxExponent = 178;
+
     private readonly ImmutableArray<BlobParameters> _forks;
 
     private BlobSchedule(ImmutableArray<BlobParameters> forks) => _forks = forks;
@@ -48,6 +51,12 @@ public sealed class BlobSchedule
     public UInt256 PriceOf(ulong excess, ulong timestamp)
     {
         BigInteger fraction = At(timestamp).UpdateFraction;
+        if (excess / fraction >= MaxExponent)
+        {
+            // The series has about as many terms as the exponent, and an endpoint can report any excess.
+            return UInt256.MaxValue;
+        }
+
         BigInteger sum = 0;
         BigInteger term = fraction;
         for (int i = 1; term > 0; i++)

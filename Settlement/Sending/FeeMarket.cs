@@ -35,7 +35,7 @@ internal sealed class FeeMarket(IL1Client client)
     }
 
     /// <summary>A fork may change only the blob parameters (EIP-7892), so the schedule is read again.</summary>
-    private async Task<L1Result<UInt256>> ReadBlobFeeAsync(
+    public async Task<L1Result<UInt256>> ReadBlobFeeAsync(
         L1Block head, ulong blockTime, CancellationToken cancellationToken)
     {
         if (head.Number >= _scheduleUntil)

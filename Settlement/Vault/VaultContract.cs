@@ -28,7 +28,7 @@ public static class VaultContract
     private const ulong GasOnL1 = 50_000;
 
     /// <summary>Where it is on an L2 that has one.</summary>
-    public static Address Address { get; } = Address.Parse("0x4200000000000000000000000000000000000019");
+    public static Address Address => FeeRules.VaultAddress;
 
     /// <summary>Sends its balance to the treasury.</summary>
     public static Bytes Withdraw => Artifact.Selector("withdraw");

@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using System.Diagnostics.Metrics;
+using System.Numerics;
 using Cloud.Gateway.Operators;
 using Cloud.Grains.Interfaces;
 using Cloud.Grains.Interfaces.Faults;
@@ -8,6 +9,7 @@ using Cloud.Protocol.Primitives;
 using Cloud.Replica.Node;
 using Cloud.Replica.Views;
 using Cloud.Settlement.Alarms;
+using Cloud.Settlement.Fees;
 using Cloud.Settlement.L1;
 using Cloud.Settlement.Rollups;
 using Cloud.Settlement.Watching;
@@ -26,6 +28,7 @@ internal sealed partial class NodeWatch(
     KeyBalances balances,
     Func<ulong?> publisherRunway,
     RollupL1 l1,
+    IL1Client client,
     RollupGrains grains,
     IMeterFactory meters,
     TimeProvider time,
@@ -36,6 +39,9 @@ internal sealed partial class NodeWatch(
 
     private readonly ChainRules _rules = new(clock, node.Alarms);
     private readonly MissedDuties _duties = new(node.Alarms);
+    private readonly L1PriceWatch _prices =
+        new(client, node.Replica.Fees, node.Alarms, node.Replica.Genesis.Timing.L1Slot);
+
     private DateTimeOffset _balancesDue = DateTimeOffset.MinValue;
     private ulong? _dutiesReadIn;
 
@@ -53,6 +59,7 @@ internal sealed partial class NodeWatch(
         // Separate loops: when L1 or a silo does not answer, the stall must still be noticed.
         return Task.WhenAll(
             PollAsync("chain", CheckChain, stoppingToken),
+            PollAsync("prices", ReadPricesAsync, stoppingToken),
             PollAsync("duties", ReadDutiesAsync, stoppingToken),
             PollAsync("balances", ReadBalancesAsync, stoppingToken));
     }
@@ -105,6 +112,11 @@ internal sealed partial class NodeWatch(
         || view.Pending is not null
         || view.Latest.Number > view.Tips.Attested.Number
         || ReplicaBacklog.HasExecutable(Replica);
+
+    private Task ReadPricesAsync(CancellationToken cancellationToken) =>
+        Replica.Genesis.Fees.HasTarget && l1.View is { } view
+            ? _prices.ObserveAsync(view.Head, cancellationToken)
+            : Task.CompletedTask;
 
     private async Task ReadDutiesAsync(CancellationToken cancellationToken)
     {
@@ -163,6 +175,10 @@ internal sealed partial class NodeWatch(
             "By",
             "Managed heap of the process after the last collection");
 
+        meter.CreateObservableGauge(
+            "preconf.fee.base", () => (double)(BigInteger)Replica.Pool.Head.BaseFeePerGas, "{wei}", "Next base fee");
+        meter.CreateObservableGauge("preconf.fee.floor", Floor, "{wei}", "Floor of the base fee, by L1's prices");
+
         // The label tells the replicas of one rollup from those of another.
         KeyValuePair<string, object?> rollup = new("rollup", Replica.Genesis.Rollup.ToString());
         meter.CreateObservableGauge(
@@ -173,6 +189,8 @@ internal sealed partial class NodeWatch(
 
         void Seconds(string name, string description, Func<TimeSpan> read) =>
             meter.CreateObservableGauge(name, () => read().TotalSeconds, "s", description);
+
+        IEnumerable<Measurement<double>> Floor() => Replica.FeeFloor is { } floor ? [new(floor)] : [];
 
         IEnumerable<Measurement<double>> Runway() => publisherRunway() is { } runway ? [new(runway)] : [];
     }

@@ -22,7 +22,8 @@ internal sealed record TransactionDocument(
     ImmutableArray<RungDocument> Rungs,
     DroppedDocument? Dropped,
     ImmutableArray<BrokenPromiseDocument> Broken,
-    L1CostDocument? L1Cost);
+    L1CostDocument? L1Cost,
+    WaitingDocument? Waiting);
 
 /// <summary>Schema TransactionState. In the order of the ladder.</summary>
 internal enum TransactionState

@@ -56,6 +56,9 @@ function transactionView(
   return html`<div class="title"><h1>Transaction</h1><span aria-live="polite">${badge(transaction.state)}</span>${receipt?.status === 'reverted' ? html`<span class="tone-warn">Reverted</span>` : nothing}</div>
     <p class="full-hash">${hex(transaction.hash, { full: true })}</p>
     ${transaction.dropped === null ? nothing : html`<div class="notice bad" role="alert"><strong>Dropped</strong> ${dayTime(transaction.dropped.at)}. ${transaction.dropped.reason}</div>`}
+    ${transaction.waiting
+      ? html`<div class="notice warn" role="status"><strong>Waiting.</strong> ${transaction.waiting.message}</div>`
+      : nothing}
     ${transaction.broken.map((promise) => html`<div class="notice bad" role="alert"><p><strong>A promise did not hold.</strong> It was ${promise.lost} and went back to ${promise.now} at ${dayTime(promise.at)}.</p><p>${reasonText(promise.reason)}</p>${promise.reason.evidence == null ? nothing : html`<p>Evidence: ${words(promise.reason.evidence.offence)} by ${addressLink(promise.reason.evidence.offender)} ${hex(promise.reason.evidence.encoded)}</p>`}${promise.reason.certificate === undefined ? nothing : html`<p>Certificate: ${hex(promise.reason.certificate)}</p>`}</div>`)}
     ${execution.value?.summary() ?? nothing}
     <div class="grid-tx">

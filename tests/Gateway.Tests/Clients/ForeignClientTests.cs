@@ -2,6 +2,8 @@ using System.Diagnostics;
 using System.Globalization;
 using Cloud.Gateway.Tests.Support;
 using Cloud.Testing;
+using Microsoft.AspNetCore.Hosting;
+using Microsoft.Extensions.DependencyInjection;
 
 namespace Cloud.Gateway.Tests.Clients;
 
@@ -31,6 +33,30 @@ public sealed class ForeignClientTests
 
     [Fact]
     public Task Hardhat_Ignition_works() => RunAsync("ignition");
+
+    [Fact]
+    public async Task Viem_ethers_and_forge_send_with_their_defaults_while_the_base_fee_rises_at_the_full_rate()
+    {
+        string? folder = FindFolder();
+        Assert.SkipWhen(folder is null, "tests/clients is not installed: run npm ci there, or ./test.sh");
+        using CancellationTokenSource limit =
+            CancellationTokenSource.CreateLinkedTokenSource(TestContext.Current.CancellationToken);
+        limit.CancelAfter(Limit);
+        await using RisingFeeChain chain = await RisingFeeChain.StartAsync(
+            static (builder, chain) => builder.Services.AddSingleton<IStartupFilter>(new MissedBlocks(chain)));
+
+        await RunAsync(
+            folder!, "rising-fee", chain.Address, chain.Address, TestChain.ChainId,
+            chain.Users.Select(key => $"0x{Convert.ToHexStringLower(key)}"),
+            Task.Delay(Timeout.Infinite, limit.Token), limit.Token);
+
+        // The first block, and two for each of seven transactions.
+        Assert.Equal(15UL, chain.Node.View.Latest.Number);
+        for (ulong block = 1; block < 15; block++)
+        {
+            Assert.Equal(chain.BaseFeeOf(block) * 17UL / 16UL, chain.BaseFeeOf(block + 1));
+        }
+    }
 
     private static string? FindFolder()
     {

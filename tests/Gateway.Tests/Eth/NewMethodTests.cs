@@ -21,6 +21,7 @@ public sealed class NewMethodTests
         JsonElement filled = await chain.ResultAsync("eth_fillTransaction", new { from, to = from, value = "0x1" });
         JsonElement transaction = filled.GetProperty("tx");
         Assert.Equal(("0x1", "0x5208", "0x2", $"0x{TestChain.ChainId:x}"), (Text("nonce"), Text("gas"), Text("type"), Text("chainId")));
+        Assert.Equal(JsonValueKind.Null, transaction.GetProperty("gasPrice").ValueKind);
         Transaction signed = new TransactionFields
         {
             ChainId = TestChain.ChainId,

@@ -40,7 +40,7 @@ internal sealed class NodeRollup
         Timetable = Timetable.Create(Genesis.Timing, LocalBudgets.Cluster).OrThrow();
     }
 
-    public GenesisConfig Genesis { get; }
+    public GenesisConfig Genesis { get; init; }
 
     public ImmutableArray<Address> Accounts { get; }
 

@@ -15,7 +15,7 @@ public sealed class BacklogPlanTests
     public void On_a_public_L1_the_bound_is_an_hour_and_the_genesis_file_has_it()
     {
         Assert.Equal((50U, 50U, 2U, 58U), PeriodsOf(Mainnet));
-        string file = GenesisFile.Write(RollupProvisioner.GenesisOf(Mainnet, default, Start));
+        string file = GenesisFile.Write(RollupProvisioner.GenesisOf(Mainnet, default, default, Start));
         Assert.Equal(
             new BacklogRules(50, 58), Assert.IsType<GenesisReading.Read>(GenesisFile.Parse(file)).Genesis.Backlog);
     }

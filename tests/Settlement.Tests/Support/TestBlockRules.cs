@@ -11,7 +11,14 @@ internal sealed class TestBlockRules(ulong genesisTime, uint slotDuration) : IBl
 {
     public static readonly ChainConfig Chain = new() { ChainId = TestRollup.L2ChainId };
 
-    public ChunkContext ContextOf(BlockHeader parent, in Hash256 parentHash, ulong slot, uint index, in Address feeRecipient, IBlockHashes? hashes) => new()
+    public ChunkContext ContextOf(
+        BlockHeader parent,
+        in Hash256 parentHash,
+        ulong slot,
+        uint index,
+        in Address feeRecipient,
+        IBlockHashes? hashes,
+        Bytes extraData = default) => new()
     {
         Chain = Chain,
         ParentHash = parentHash,

@@ -1,0 +1,21 @@
+using Cloud.Settlement.Fees;
+
+namespace Cloud.Replica.Node;
+
+// How this node's proposers steer the base fee.
+public sealed partial class ReplicaNode
+{
+    /// <summary>L1's prices and the terms. The process that follows L1 keeps them current.</summary>
+    public FeePolicy Fees { get; } = new();
+
+    /// <summary>Wei to which the base fee falls while blocks have room; null where proposers have no say.</summary>
+    public ulong? FeeFloor => _fees.Floor;
+
+    /// <summary>Bytes of a block above which the base fee rises; no bound where it follows gas alone.</summary>
+    public ulong DataTarget => _fees.DataTarget;
+
+    /// <summary>Whether a transaction pays the floor but not the base fee, so that empty blocks help it.</summary>
+    public bool AwaitsLowerBaseFee =>
+        FeeFloor is { } floor && Pool.Head.BaseFeePerGas is var baseFee && floor < baseFee
+        && Pool.HasNextWithFeeCap(floor, baseFee);
+}

@@ -1,0 +1,43 @@
+using Cloud.Protocol.Blocks;
+using Cloud.Protocol.Locks;
+using Cloud.Protocol.Primitives;
+using Cloud.Replica.Genesis;
+using Cloud.Settlement.Fees;
+
+namespace Cloud.Replica.Node;
+
+/// <summary>Gives <see cref="HonestTarget"/> what this node knows. Safe for several threads.</summary>
+internal sealed class ProposerFees(GenesisConfig genesis, HonestTarget target, FeePolicy policy, CurrentView view)
+{
+    // Stands in for L1's prices until there are any. It is read once: a target that fed on itself could only rise.
+    private readonly Lazy<UInt256> _inherited = new(() => TargetIn(view.Value.Latest.Header));
+
+    /// <summary>The base fee that this node steers to while blocks have room; null if no target is declared.</summary>
+    internal ulong? Floor
+    {
+        get
+        {
+            if (!genesis.Fees.HasTarget)
+            {
+                return null;
+            }
+
+            FeeTerms terms = policy.Terms();
+            ulong floor = policy.Prices is { } prices ? terms.FloorAt(prices) : terms.Clamp(_inherited.Value);
+            return target.WithBacklog(floor, (ulong)view.Value.Locks.Sum(FullBlobsOf), terms);
+        }
+    }
+
+    internal ulong DataTarget => genesis.Fees.HasTarget ? target.DataTarget : ulong.MaxValue;
+
+    /// <summary>The extraData of a new chunk.</summary>
+    internal Bytes ExtraDataAfter(ParentState parent) => Floor is { } floor
+        ? FeeTarget.Encode(target.For(floor, genesis.Fees.BaseFeeAfter(parent.Header), parent.Data))
+        : default;
+
+    /// <summary>A checkpoint's last blob may be nearly empty, so a quiet rollup that waits has no backlog.</summary>
+    private static int FullBlobsOf(LockCertificate locked) => (locked.Data?.Blobs.VersionedHashes.Length ?? 1) - 1;
+
+    private static UInt256 TargetIn(BlockHeader header) =>
+        FeeTarget.Decode(header.ExtraData) is { } declared ? declared : header.BaseFeePerGas;
+}

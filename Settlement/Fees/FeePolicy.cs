@@ -1,0 +1,25 @@
+using System.Collections.Immutable;
+
+namespace Cloud.Settlement.Fees;
+
+/// <summary>What local proposers know when they set the base fee. Thread-safe; it never waits for L1.</summary>
+public sealed class FeePolicy
+{
+    // A median ignores two wild blocks and lags by two, in which L1's base fee rises by at most 27 %.
+    private const int Window = 5;
+
+    private ImmutableArray<L1Prices> _recent = [];
+
+    /// <summary>Gives the terms in force. It is called for every chunk, and must not block.</summary>
+    public Func<FeeTerms> Terms { get; set; } = static () => FeeTerms.Default;
+
+    /// <summary>The median of the last five prices. It stands while L1 is away; null before the first.</summary>
+    public L1Prices? Prices => _recent is { IsEmpty: false } recent
+        ? recent.OrderBy(static prices => prices.PerByte).ElementAt(recent.Length / 2)
+        : null;
+
+    /// <summary>Adds the prices of a new L1 block.</summary>
+    /// <param name="prices">The prices.</param>
+    public void Add(L1Prices prices) =>
+        ImmutableInterlocked.Update(ref _recent, recent => [.. recent.TakeLast(Window - 1), prices]);
+}

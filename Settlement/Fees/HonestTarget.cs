@@ -1,0 +1,46 @@
+using Cloud.Execution.Building;
+using Cloud.Protocol.Primitives;
+using Cloud.Replica.Genesis;
+
+namespace Cloud.Settlement.Fees;
+
+/// <summary>The <see cref="FeeTarget"/> that an honest proposer declares. Pure; nobody verifies it.</summary>
+/// <param name="genesis">The rollup.</param>
+/// <param name="chunksPerSlot">How many chunks a full slot has, from 1.</param>
+public sealed class HonestTarget(GenesisConfig genesis, int chunksPerSlot)
+{
+    // Two slots' blobs are on their way to L1 when all is well. Each two more add one floor, up to 16 in all.
+    private const ulong FreeSlots = 2;
+    private const ulong SlotsPerFloor = 2;
+    private const ulong MaxFloors = 16;
+
+    /// <summary>Bytes of a chunk, as they land in blobs, at which the base fee stays.</summary>
+    public ulong DataTarget { get; } =
+        Math.Max(1, genesis.SlotLimits.DataBytes / (ulong)chunksPerSlot / genesis.Fees.Elasticity);
+
+    /// <summary>The floor with the surcharge for data that L1 has not taken.</summary>
+    /// <param name="floor">The floor by L1's prices, in wei.</param>
+    /// <param name="fullBlobs">Full blobs of locked checkpoints that are not on L1.</param>
+    /// <param name="terms">The terms, whose greatest floor bounds the result.</param>
+    /// <returns>Wei.</returns>
+    public ulong WithBacklog(ulong floor, ulong fullBlobs, FeeTerms terms)
+    {
+        ArgumentNullException.ThrowIfNull(terms);
+        ulong slot = (ulong)(genesis.SlotLimits.Blobs ?? Transactions.BlobSidecar.MaxBlobs);
+        ulong step = SlotsPerFloor * slot;
+        ulong excess = Math.Min(fullBlobs - Math.Min(fullBlobs, FreeSlots * slot), (MaxFloors - 1) * step);
+        return terms.Clamp((UInt256)floor * (step + excess) / step);
+    }
+
+    /// <summary>The target: the larger of the floor and of EIP-1559 applied to data.</summary>
+    /// <param name="floor">The floor with its surcharge, in wei.</param>
+    /// <param name="baseFee">Base fee of the block that declares the target, in wei.</param>
+    /// <param name="parentData">Bytes of its parent, as they land in blobs. Its own are not known yet.</param>
+    /// <returns>Wei.</returns>
+    public ulong For(ulong floor, in UInt256 baseFee, long parentData)
+    {
+        UInt256 byData = BaseFee.Next(
+            UInt256.Min(baseFee, ulong.MaxValue), (ulong)parentData, DataTarget, 1, genesis.Fees.Denominator);
+        return Math.Max(floor, (ulong)UInt256.Min(byData, ulong.MaxValue));
+    }
+}

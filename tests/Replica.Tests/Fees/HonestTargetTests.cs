@@ -1,0 +1,79 @@
+using Cloud.Protocol.Primitives;
+using Cloud.Replica.Genesis;
+using Cloud.Replica.Tests.Node;
+using Cloud.Settlement.Fees;
+
+namespace Cloud.Replica.Tests.Fees;
+
+public sealed class HonestTargetTests
+{
+    private const ulong Gwei = 1_000_000_000;
+
+    private static readonly HonestTarget Target = new(
+        new NodeRollup().Genesis with
+        {
+            Fees = FeeRules.ForNewRollup(Gwei),
+            SlotLimits = new(1_000_000_000, 1_200_000, 65_536) { Blobs = 10 },
+        },
+        chunksPerSlot: 6);
+
+    [Theory]
+    [InlineData(3 * Gwei, Gwei, 100_000_000, false)]
+    [InlineData(7, 1, 1_000_000, false)]
+    [InlineData(0, 100 * Gwei, 5 * Gwei, false)]
+    [InlineData(0, 101 * Gwei, 5 * Gwei, true)]
+    public void The_floor_makes_40_gas_pay_twice_for_a_byte_within_its_bounds(
+        ulong baseFee, ulong blobFee, ulong floor, bool isExceeded)
+    {
+        L1Prices prices = new(baseFee, blobFee);
+
+        Assert.Equal((floor, isExceeded), (FeeTerms.Default.FloorAt(prices), FeeTerms.Default.IsExceededAt(prices)));
+    }
+
+    [Fact]
+    public void Absurd_prices_and_terms_overflow_nothing()
+    {
+        L1Prices absurd = new(UInt256.MaxValue, UInt256.MaxValue);
+        FeeTerms widest = new(uint.MaxValue, 0, ulong.MaxValue);
+
+        Assert.Equal(5 * Gwei, FeeTerms.Default.FloorAt(absurd));
+        Assert.Equal(ulong.MaxValue, widest.FloorAt(absurd));
+        Assert.Equal(ulong.MaxValue, Target.WithBacklog(ulong.MaxValue, ulong.MaxValue, widest));
+        Assert.Equal(ulong.MaxValue, Target.For(0, UInt256.MaxValue, long.MaxValue));
+        Assert.Equal(5UL, new FeeTerms(0, 9, 5).FloorAt(absurd));
+    }
+
+    [Theory]
+    [InlineData(0, 0, 15_000)]
+    [InlineData(15_800, 0, 15_800)]
+    [InlineData(0, 100_000, 16_000)]
+    [InlineData(15_800, 200_000, 17_000)]
+    [InlineData(90_000, 200_000, 90_000)]
+    public void The_target_is_the_larger_of_the_floor_and_of_what_the_data_asks(ulong floor, long data, ulong target) =>
+        Assert.Equal(target, Target.For(floor, 16_000, data));
+
+    [Theory]
+    [InlineData(Gwei / 100, 20, Gwei / 100)]
+    [InlineData(Gwei / 100, 21, Gwei / 100 * 21 / 20)]
+    [InlineData(Gwei / 100, 40, Gwei / 100 * 2)]
+    [InlineData(Gwei / 100, 5_000, Gwei / 100 * 16)]
+    [InlineData(Gwei, 5_000, 5 * Gwei)]
+    public void A_backlog_beyond_two_slots_raises_the_floor_with_each_blob_up_to_a_bound(
+        ulong floor, ulong blobs, ulong raised) =>
+        Assert.Equal(raised, Target.WithBacklog(floor, blobs, FeeTerms.Default));
+
+    [Fact]
+    public void Two_wild_blocks_move_no_price_and_three_do()
+    {
+        FeePolicy policy = new();
+        Assert.Null(policy.Prices);
+        List<ulong> seen = [];
+        foreach (ulong fee in (ulong[])[30, 30, 30, ulong.MaxValue, ulong.MaxValue, 900, 60, 60, 60])
+        {
+            policy.Add(new L1Prices(fee, 1));
+            seen.Add((ulong)policy.Prices!.Value.BaseFee);
+        }
+
+        Assert.Equal([30, 30, 30, 30, 30, 900, 900, 900, 60], seen);
+    }
+}
