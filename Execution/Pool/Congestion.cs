@@ -6,7 +6,8 @@ namespace Cloud.Execution.Pool;
 /// <remarks>
 /// A pool that stays full makes everybody wait for all of it. So once it was full, clients get in only at the pace at which the chain has room, which spares them waiting for a flashblock's
 /// share; and only as far as is built within a tenth of a second, for where processors are what is short. Who pays more than most who wait always gets in.
-/// That ends when nobody was refused for a second. A burst that fits into the pool never meets it.
+/// That ends when nobody was refused for a second. Where settlement is behind, only a share of the room counts, and
+/// holding back begins when a second of that share is used up.
 /// </remarks>
 internal sealed class Congestion(TimeProvider time)
 {
@@ -28,6 +29,7 @@ internal sealed class Congestion(TimeProvider time)
     private int _room;
     private UInt256 _usualTip;
     private TimeSpan _roomEach;
+    private bool _hasLine;
 
     // How far what was taken is ahead of the chain's room, at that timestamp; negative for room that is unused.
     private TimeSpan _ahead;
@@ -39,10 +41,21 @@ internal sealed class Congestion(TimeProvider time)
     /// <summary>Whether it holds clients back.</summary>
     internal bool IsOn => _refusedAt is { } at && time.GetElapsedTime(at) < Calm;
 
+    /// <summary>The share of the chain's room that is admitted, above 0 and at most 1.</summary>
+    internal double Share { get; set; } = 1;
+
+    /// <summary>Whether a client's transaction may be refused.</summary>
+    internal bool MayRefuse => Share < 1 || IsOn;
+
+    /// <summary>The share of the chain's room that was built in the last second or so.</summary>
+    internal double Load =>
+        _builtEachSecond * Math.Exp(-time.GetElapsedTime(_builtAt).TotalSeconds) * _roomEach.TotalSeconds;
+
     /// <summary>How many may wait. Half more than the last flashblock had, too: where flashblocks are few, each would otherwise find less than the one before.</summary>
     private int Line => Math.Max(Math.Max(ShortestLine, _builtLast * 3 / 2), (int)(_builtEachSecond * LongestWait.TotalSeconds));
 
-    private TimeSpan Ahead => TimeSpan.FromTicks(Math.Max((_ahead - time.GetElapsedTime(_takenAt)).Ticks, -LongestWait.Ticks));
+    private TimeSpan Ahead => TimeSpan.FromTicks(
+        Math.Max((_ahead - time.GetElapsedTime(_takenAt)).Ticks, -(Share < 1 && !IsOn ? Calm : LongestWait).Ticks));
 
     /// <summary>The pool is full.</summary>
     internal void Begin() => _refusedAt = time.GetTimestamp();
@@ -67,7 +80,7 @@ internal sealed class Congestion(TimeProvider time)
             waiting += count;
         }
 
-        _room = Line - waiting;
+        (_room, _hasLine) = (Line - waiting, waiting > 0);
         senders.Sort(static (left, right) => left.Tip.CompareTo(right.Tip));
         for (int i = 0, below = 0; 2 * below < waiting; below += senders[i++].Count)
         {
@@ -75,24 +88,34 @@ internal sealed class Congestion(TimeProvider time)
         }
     }
 
-    /// <summary>Why a client's transaction is refused while it is on; null where it is not.</summary>
+    /// <summary>Why a client's transaction is refused while <see cref="MayRefuse"/>; null where it is not.</summary>
     internal PoolRefusal? Check(in UInt256 tip)
     {
-        PoolRefusal? refusal = tip > _usualTip ? null
-            : _room <= 0 ? new PoolRefusal.Congested(LongestWait)
-            : Ahead > TimeSpan.Zero ? new PoolRefusal.NoRoom()
-            : null;
-        _refusedAt = refusal is null ? _refusedAt : time.GetTimestamp();
+        // Higher tips go first, but cannot make settlement faster.
+        bool outbids = tip > _usualTip && (Share == 1 || Ahead < Calm / 2);
+        PoolRefusal? refusal = outbids ? null
+            : IsOn && _room <= 0 ? new PoolRefusal.Congested(LongestWait)
+            : Ahead <= TimeSpan.Zero ? null
+            : Share < 1 ? new PoolRefusal.SettlementBehind()
+            : new PoolRefusal.NoRoom();
+        if (refusal is not null)
+        {
+            _room = IsOn ? _room : Line;
+            _refusedAt = time.GetTimestamp();
+        }
+
         return refusal;
     }
 
     /// <summary>The pool took one.</summary>
-    internal void Taken()
+    /// <param name="tip">Its tip in wei.</param>
+    internal void Taken(in UInt256 tip)
     {
-        if (IsOn)
+        if (MayRefuse)
         {
+            _usualTip = Share < 1 && !(_hasLine && IsOn) ? tip : _usualTip;
             _room = Math.Max(0, _room - 1);
-            (_ahead, _takenAt) = (TimeSpan.FromTicks(Math.Min((Ahead + (_roomEach / Fill)).Ticks, Calm.Ticks)), time.GetTimestamp());
+            (_ahead, _takenAt) = (TimeSpan.FromTicks(Math.Min((Ahead + (_roomEach / (Fill * Share))).Ticks, Calm.Ticks)), time.GetTimestamp());
         }
     }
 }

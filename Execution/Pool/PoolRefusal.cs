@@ -148,6 +148,15 @@ public abstract record PoolRefusal
         public override string Message => "txpool is full: the chain takes no more than its limits of gas and data for a slot allow; try again in a second, or raise the tip";
     }
 
+    /// <summary>More is sent than blob proofs, L1 or the prover keep up with.</summary>
+    public sealed record SettlementBehind : PoolRefusal
+    {
+        /// <inheritdoc/>
+        public override string Message =>
+            "txpool is full: settlement on L1 is behind, and the chain takes no more than it settles; "
+            + "try again in a second, or raise the tip";
+    }
+
     /// <summary>The pool is full, and nothing in it may be evicted for a transaction that cannot run yet.</summary>
     public sealed record Full : PoolRefusal
     {

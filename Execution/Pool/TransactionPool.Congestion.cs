@@ -9,6 +9,30 @@ public sealed partial class TransactionPool
 {
     private readonly Congestion _congestion;
 
+    /// <summary>The share of the chain's gas and data that was built in the last second or so.</summary>
+    public double Load
+    {
+        get
+        {
+            lock (_gate)
+            {
+                return _congestion.Load;
+            }
+        }
+    }
+
+    /// <summary>Admits clients' transactions only for a share of the chain's gas and data.</summary>
+    /// <param name="share">Above 0; 1 for all of it.</param>
+    public void LimitAdmission(double share)
+    {
+        ArgumentOutOfRangeException.ThrowIfNegativeOrZero(share);
+        ArgumentOutOfRangeException.ThrowIfGreaterThan(share, 1);
+        lock (_gate)
+        {
+            _congestion.Share = share;
+        }
+    }
+
     /// <summary>Refuses a client's transaction for what needs no signature, also because the chain is congested. <see cref="Add(Transaction, Hash256?)"/> takes what passes.</summary>
     /// <param name="raw">The encoding.</param>
     /// <param name="transaction">What it says.</param>
@@ -21,7 +45,7 @@ public sealed partial class TransactionPool
     {
         lock (_gate)
         {
-            if (!_congestion.IsOn || _byHash.ContainsKey(transaction.Hash))
+            if (!_congestion.MayRefuse || _byHash.ContainsKey(transaction.Hash))
             {
                 return null;
             }

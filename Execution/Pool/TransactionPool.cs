@@ -382,7 +382,8 @@ public sealed partial class TransactionPool
         }
 
         Register(entry);
-        _congestion.Taken();
+        _ = EffectiveTip.TryGet(entry.Transaction, _head.BaseFeePerGas, out UInt256 tip);
+        _congestion.Taken(in tip);
         if (incumbent is not null)
         {
             Drop(incumbent, new DropReason.Replaced(entry.Transaction.Hash));

@@ -26,9 +26,8 @@ public sealed record RollupCapacity
     // As blocks count it.
     private const int BytesOfTransfer = 80;
 
-    // However small a chain is, one sender's longest line and those of a few more fit.
-    private const int LeastBacklog = 1024;
-
+    // However small a chain is, one sender's longest line fits.
+    private const int LeastBacklog = 257;
 
     /// <summary>Million gas a second that blocks aim at. They take twice as much at a price that rises. A transfer has 0.021, a swap about 0.1.</summary>
     public int MegagasPerSecond { get; init; } = 150;
@@ -39,14 +38,14 @@ public sealed record RollupCapacity
     /// <summary>Most blobs of a checkpoint; null for 9 for each block of L1 in a slot, and at most 54. More than 6 take several transactions.</summary>
     public int? Blobs { get; init; }
 
-    /// <summary>How many transactions may wait before a chain counts as congested: the transfers of half a slot, so that a burst is built within one.</summary>
+    /// <summary>How many transactions may wait before a chain counts as congested: the transfers of a second, so that a burst waits no longer.</summary>
     /// <param name="genesis">The rollup.</param>
     /// <returns>No bound for a rollup of format 1, whose clients count on the whole pool.</returns>
     public static int BacklogOf(GenesisConfig genesis)
     {
         ArgumentNullException.ThrowIfNull(genesis);
         SlotLimits slot = genesis.SlotLimits;
-        return slot.Blobs is null ? int.MaxValue : (int)Math.Clamp(Math.Min(slot.DataBytes / BytesOfTransfer, slot.Transactions) / 2, LeastBacklog, int.MaxValue);
+        return slot.Blobs is null ? int.MaxValue : (int)Math.Clamp(Math.Min(slot.DataBytes / BytesOfTransfer, slot.Transactions) / genesis.Timing.Slot.TotalSeconds, LeastBacklog, int.MaxValue);
     }
 
     /// <summary>The same with what somebody has asked for.</summary>

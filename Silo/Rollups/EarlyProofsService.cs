@@ -5,13 +5,16 @@ using Cloud.Replica.Node;
 using Cloud.Settlement.Blobs;
 using Cloud.Settlement.Publishing;
 using Cloud.Settlement.Work;
+using Cloud.Silo.Admission;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 
 namespace Cloud.Silo.Rollups;
 
 /// <summary>Gives the chunks of the chain to <see cref="EarlyProofs"/>, in the process that publishes.</summary>
-internal sealed partial class EarlyProofsService(ReplicaNode replica, Func<bool> isPublisher, TimeProvider time, ILogger<EarlyProofsService> logger) : BackgroundService
+internal sealed partial class EarlyProofsService(
+    ReplicaNode replica, ProofQueue queue, Func<bool> isPublisher, TimeProvider time, ILogger<EarlyProofsService> logger)
+    : BackgroundService
 {
     // Right after a chunk its committee signs and the next one begins: users wait for those.
     private static readonly TimeSpan Handover = TimeSpan.FromMilliseconds(100);
@@ -39,7 +42,8 @@ internal sealed partial class EarlyProofsService(ReplicaNode replica, Func<bool>
                 {
                     TimeSpan wait = happened.At + Handover - time.GetUtcNow();
                     await Task.Delay(wait > TimeSpan.Zero && wait <= Handover ? wait : TimeSpan.Zero, time, stoppingToken).ConfigureAwait(false);
-                    await BackgroundWork.RunAsync(() => proofs.Add(DataOf(header, block)), stoppingToken).ConfigureAwait(false);
+                    queue.Add(happened.At, await BackgroundWork
+                        .RunAsync(() => proofs.Add(DataOf(header, block)), stoppingToken).ConfigureAwait(false));
                 }
             }
         }

@@ -32,6 +32,7 @@ using Cloud.Settlement.Watching;
 using Cloud.Settlement.Withdrawals;
 using Cloud.Silo.Clustering;
 using Cloud.Silo.Governance;
+using Cloud.Silo.Admission;
 using Cloud.Silo.Health;
 using Cloud.Silo.Publishing;
 using Cloud.Silo.States.Version1;
@@ -279,10 +280,13 @@ public sealed class RollupNode : IAsyncDisposable
             services.AddHostedService(_ => new BlobPruning(new BlobPruner(local, archive), Alarms));
         }
 
+        ProofQueue proofs = new();
+        services.AddHostedService(services => ActivatorUtilities.CreateInstance<AdmissionService>(
+            services, proofs, () => services.GetService<L1Duties>()?.Followed, _time));
         if (_publisher is not null && _deployment.Genesis.SlotLimits.Blobs is not null)
         {
             services.AddHostedService(services => new EarlyProofsService(
-                Replica, IsPublisher(services.GetRequiredService<PublisherPresence>()), _time, services.GetRequiredService<ILogger<EarlyProofsService>>()));
+                Replica, proofs, IsPublisher(services.GetRequiredService<PublisherPresence>()), _time, services.GetRequiredService<ILogger<EarlyProofsService>>()));
         }
 
         builder.UseOrleans(host =>

@@ -62,9 +62,9 @@ internal static class LoadRun
             await Task.Delay(100, cancellationToken);
         }
 
-        // So does what has to get to L1: its own slot, and those of its inclusion window.
+        // So does what has to get to L1: its own slot, those of its inclusion window, and a backlog.
         long sent = Stopwatch.GetTimestamp();
-        while (cloud.Replica.View.Tips.Checkpointed.Number < last && Stopwatch.GetElapsedTime(sent).TotalSeconds < options.Slot * 4)
+        while (cloud.Replica.View.Tips.Checkpointed.Number < last && Stopwatch.GetElapsedTime(sent).TotalSeconds < options.Slot * (4 + options.Backlog))
         {
             await Task.Delay(100, cancellationToken);
         }
@@ -117,7 +117,7 @@ internal static class LoadRun
         return line is null ? 0 : long.Parse(line.AsSpan(Field.Length), CultureInfo.InvariantCulture);
     }
 
-    private sealed record Figures(
+    internal sealed record Figures(
         int Submitted, int Lost, int Broken, Percentiles PreconfirmedMs, Percentiles AttestedMs, Percentiles SealToQuorumMs, int Chunks, int Slots, double MaxSlotGapMs, double MaxFlashblockGapMs)
     {
         /// <summary>From a checkpoint's certificate to its lock.</summary>
@@ -185,7 +185,7 @@ internal static class LoadRun
         }
     }
 
-    private sealed class Recorder(Trace? trace) : ILoadWatch
+    internal sealed class Recorder(Trace? trace) : ILoadWatch
     {
         // Of each transaction only when it was sent, and only until it is attested: what the recorder keeps must not look like a leak of the chain's.
         private readonly ConcurrentDictionary<Hash256, Sent> _open = new();

@@ -149,6 +149,7 @@ command.Add(AgeCommand.Create());
 command.Add(TenantsCommand.Create(program, database, port, log));
 command.Add(CommitteeDrill.Create());
 command.Add(GovernanceDrill.Create());
+command.Add(OverloadDrill.Create(log));
 command.Add(child);
 IConfiguration variables = new ConfigurationBuilder().AddEnvironmentVariables().Build();
 

@@ -65,6 +65,34 @@ public sealed class CongestionTests
     }
 
     [Fact]
+    public void Where_settlement_is_behind_a_burst_of_a_second_gets_in_and_then_its_share_evenly()
+    {
+        Start(20_000, 1_000);
+        _roomEach = Step / Built;
+        for (int step = 0; step < 60; step++)
+        {
+            Send(Built / 2);
+            Build();
+        }
+
+        Assert.InRange(_fixture.Pool.Load, 0.45, 0.55);
+        _fixture.Pool.LimitAdmission(0.2);
+        int[] taken = new int[30];
+        for (int step = 0; step < taken.Length; step++)
+        {
+            taken[step] = Send(Built / 2);
+            Build();
+        }
+
+        Assert.Equal(Built / 2, taken[3]);
+        Assert.All(taken[10..], static count => Assert.InRange(count, 19, 20));
+        Send(Built);
+        PoolRefusal refusal = Assert.IsType<PoolAdmission.Refused>(Submit(Bidder.Send(0, tip: 1))).Reason;
+        Assert.Contains("settlement on L1 is behind", refusal.Message, StringComparison.Ordinal);
+        Assert.IsType<PoolAdmission.Added>(Submit(Bidder.Send(0, tip: 2)));
+    }
+
+    [Fact]
     public void A_second_after_the_last_refusal_a_burst_gets_in_whole()
     {
         Start(1_000, int.MaxValue);

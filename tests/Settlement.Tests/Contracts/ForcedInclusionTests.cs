@@ -117,25 +117,20 @@ public sealed class ForcedInclusionTests(Anvil anvil, ITestOutputHelper output)
     [Theory]
     [InlineData(2, false)]
     [InlineData(3, true)]
-    public async Task An_estimate_is_enough_also_behind_another_message_of_the_block_from_version_3_on(
+    public async Task An_estimate_in_the_block_of_another_message_is_enough_later_from_version_3_on(
         int version, bool isEnough)
     {
         TestRollup rollup = await TestRollup.DeployAsync(anvil, committee: 1, version: version);
         Bytes other = RollupCalls.Deposit(Anvil.Rich, 21_000, []);
-        await rollup.SendAsync(other);
         List<bool> outcomes = [];
         for (ulong gas = 200_000; gas < 200_040; gas += 5)
         {
-            await anvil.AskAsync("evm_mine");
+            await rollup.SendAsync(other);
             Bytes deposit = RollupCalls.Deposit(Anvil.Rich, gas, []);
             JsonObject call = new() { ["from"] = $"{Anvil.Rich}", ["to"] = $"{rollup.Address}", ["data"] = $"{deposit}" };
             ulong estimate = (ulong)UInt256.Parse((await anvil.AskAsync("eth_estimateGas", call)).GetString()!);
-            await anvil.AskAsync("evm_setAutomine", false);
-            await anvil.QueueAsync(rollup.Address, other, 1_000_000);
-            Hash256 sent = await anvil.QueueAsync(rollup.Address, deposit, estimate);
             await anvil.AskAsync("evm_mine");
-            await anvil.AskAsync("evm_setAutomine", true);
-            outcomes.Add((await anvil.ReceiptAsync(sent)).Succeeded);
+            outcomes.Add((await anvil.SendAsync(rollup.Address, deposit, gas: estimate)).Succeeded);
         }
 
         output.WriteLine(string.Join(' ', outcomes));
