@@ -59,6 +59,12 @@ public sealed class SiloOptions
     /// <summary>Whether this installation posts locked checkpoints on L1 also where their proposers, and those of the next slot, are not its own. It costs what posting costs; its own proposers always post what is missing before them.</summary>
     public bool PublishesForOthers { get; set; }
 
+    /// <summary>
+    /// How long locked checkpoints that have not paid for their posting wait for more. Null for three quarters of the
+    /// backlog's bound, which is the most, and for zero on a development chain.
+    /// </summary>
+    public TimeSpan? MaxPostDelay { get; set; }
+
     /// <summary>Whether this installation reports other parties' absent validators on L1, and removes them.</summary>
     public bool ReportsAbsent { get; set; } = true;
 

@@ -27,6 +27,8 @@ public sealed class SiloOptionsValidator : IValidateOptions<SiloOptions>
             nameof(options.ProbeInterval),
             "must be from 00:00:00.2 to 00:01:00");
         Require(failures, options.LongestRest >= TimeSpan.Zero && options.LongestRest <= TimeSpan.FromDays(1), nameof(options.LongestRest), "must be from 00:00:00 to 1.00:00:00");
+        Require(
+            failures, !(options.MaxPostDelay < TimeSpan.Zero), nameof(options.MaxPostDelay), "must not be negative");
         const int Least = Execution.State.WorldStateOptions.MinHistoryBlocks;
         Require(failures, options.BlockHistory is 0 or >= Least, nameof(options.BlockHistory), $"must be at least {Least}, or 0 for all");
         Require(failures, options.StateHistory >= Least, nameof(options.StateHistory), $"must be at least {Least}; Silo:Archive keeps all");

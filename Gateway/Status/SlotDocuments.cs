@@ -217,6 +217,10 @@ internal sealed class SlotDocuments(ReplicaNode node, StatusOptions options, Com
             return ended.End switch
             {
                 PublicationEnd.Landed => CheckpointState.Mined,
+
+                // A locked checkpoint does not need its window.
+                _ when node.Options.Chain.Late is not null && view.Locks.Any(held => held.Checkpoint.Hash == hash) =>
+                    CheckpointState.Publishing,
                 _ => CheckpointState.Expired,
             };
         }

@@ -230,8 +230,9 @@ internal sealed class StatusEndpoints(
 
     private static async Task<object> FindLatePublicationAsync(ILatePublications? source, CancellationToken cancellationToken) =>
         source is not null && await source.FindNextAsync(cancellationToken).ConfigureAwait(false) is { } next
-            ? new LatePublicationDocument(next.Checkpoint.Header.Slot, next.Checkpoint.Header.Hash, next.Encode())
-            : new LatePublicationDocument(null, null, null);
+            ? new LatePublicationDocument(
+                next.Checkpoint.Header.Slot, next.Checkpoint.Header.Hash, next.Encode(), source.LastSlot)
+            : new LatePublicationDocument(null, null, null, source?.LastSlot);
 
     private object TransactionAnswer(HttpContext context) =>
         !Hash256.TryParse(RouteText(context, "hash"), null, out Hash256 hash) ? Problems.Invalid("hash", "A transaction hash is expected: 0x and 64 hex digits.")

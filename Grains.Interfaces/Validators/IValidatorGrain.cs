@@ -100,6 +100,15 @@ public interface IValidatorGrain : IGrainWithStringKey
     [AlwaysInterleave]
     Task<SignReply> SignPublication(ulong slot, Hash256 payloadHash, Hash256 blobsHash);
 
+    /// <summary>Signs a batch of checkpoints that are locked in this silo's view, in blobs that it packs.</summary>
+    /// <param name="first">The hash of the first checkpoint's header.</param>
+    /// <param name="last">The hash of the last one's.</param>
+    /// <param name="blobsHash">The hash of the blobs that the caller has packed.</param>
+    /// <returns>The signature of <c>LockedBatch</c>, or why there is none.</returns>
+    [Alias("SignLockedBatch")]
+    [AlwaysInterleave]
+    Task<LockedBatchReply> SignLockedBatch(Hash256 first, Hash256 last, Hash256 blobsHash);
+
     /// <summary>What the validator's key has signed, in the interchange format.</summary>
     /// <returns>JSON in UTF-8.</returns>
     [Alias("ExportHistory")]

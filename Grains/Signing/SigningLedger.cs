@@ -61,6 +61,11 @@ internal sealed partial class SigningLedger(
         });
     }
 
+    /// <summary>Signs a batch of locked checkpoints. Two such signatures are no fault, so none is recorded.</summary>
+    public Task<LedgerOutcome> SignAsync(LockedBatch batch) => signer is null
+        ? Task.FromResult<LedgerOutcome>(new LedgerOutcome.Refused("This process does not have the validator's key."))
+        : SignWithKeyAsync(Duty.LockedData(batch.Last.Header.Slot), batch.MessageOf(_domains.Context));
+
     /// <summary>What the flashblocks of a slot say that were signed last and are kept; the same digests are signed again.</summary>
     public async Task<IReadOnlyList<FlashblockPayload>> FindFlashblocksAsync(ulong slot)
     {
@@ -265,11 +270,15 @@ internal sealed partial class SigningLedger(
             return new LedgerOutcome.Recorded();
         }
 
+        return await (request.LockedData is { } data
+            ? SignWithKeyAsync(Duty.LockedData(request.Duty.Slot), data)
+            : SignWithKeyAsync(request.Duty, request.Message));
+    }
+
+    private async Task<LedgerOutcome> SignWithKeyAsync(Duty duty, TypedMessage message)
+    {
         try
         {
-            (Duty duty, TypedMessage message) = request.LockedData is { } data
-                ? (Duty.LockedData(request.Duty.Slot), data)
-                : (request.Duty, request.Message);
             Signature signature = await signer!.SignAsync(duty, message);
             if (_domains.TryRecover(message.Digest, signature, out Address by) && by == signer.Address)
             {

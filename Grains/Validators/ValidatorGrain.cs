@@ -24,6 +24,8 @@ using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Proposing;
 using Cloud.Protocol.Signing;
 using Cloud.Settlement.Contracts;
+using Cloud.Settlement.LatePublishing;
+using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
 using Orleans.Concurrency;
 using Orleans.Placement;
@@ -221,6 +223,26 @@ internal sealed partial class ValidatorGrain(
             LedgerOutcome.Failed failed => new SignReply([], failed.Message),
             _ => throw new InvalidOperationException("An outcome of an unknown kind."),
         };
+    }
+
+    public async Task<LockedBatchReply> SignLockedBatch(Hash256 first, Hash256 last, Hash256 blobsHash)
+    {
+        if (!_hasKey || options.Mode == AttestationMode.Fisherman)
+        {
+            return new LockedBatchReply([], LockedBatchFault.NoKey);
+        }
+
+        BatchPacking packing = ServiceProvider.GetService<BatchPacker>() is { } packer
+            ? await packer.VerifyAsync(first, last, blobsHash)
+            : new BatchPacking.Refused(LockedBatchFault.NoBatches);
+        if (packing is not BatchPacking.Packed packed)
+        {
+            return new LockedBatchReply([], ((BatchPacking.Refused)packing).Fault);
+        }
+
+        return await _ledger!.SignAsync(packed.Batch) is LedgerOutcome.Signed signed
+            ? new LockedBatchReply(signed.Signature.ToArray(), LockedBatchFault.None)
+            : new LockedBatchReply([], LockedBatchFault.SignerFailed);
     }
 
     public async Task<byte[]> ExportHistory() =>

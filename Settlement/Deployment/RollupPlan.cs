@@ -155,7 +155,12 @@ public sealed record RollupPlan
     /// <summary>The plan with the default periods of an L1: seconds on a development chain, otherwise days.</summary>
     /// <param name="l1ChainId">L1's chain id; 31337 and 1337 are development chains.</param>
     /// <returns>The plan that a deployment there follows.</returns>
-    public RollupPlan For(ulong l1ChainId) => this with { IsOnPublicL1 = l1ChainId is not (31_337 or 1_337) };
+    public RollupPlan For(ulong l1ChainId) => this with { IsOnPublicL1 = !IsDevelopmentChain(l1ChainId) };
+
+    /// <summary>Whether an L1 is one for development, whose ETH is free.</summary>
+    /// <param name="l1ChainId">Its chain id.</param>
+    /// <returns>True for 31337 and 1337.</returns>
+    public static bool IsDevelopmentChain(ulong l1ChainId) => l1ChainId is 31_337 or 1_337;
 
     /// <summary>The timing values with a start.</summary>
     /// <param name="genesis">Start of slot 0, on a whole second.</param>

@@ -8,6 +8,7 @@ namespace Cloud.Settlement.LatePublishing;
 
 /// <summary>Posts locked checkpoints whose proposers have not: what is promised then comes later, and is not lost. L1 shows what is missing, so that nothing is posted twice and nothing need be remembered.
 /// Not safe for several threads.</summary>
+/// <remarks>A node uses it on contract version 2, whose locks name no blobs and which takes no batches.</remarks>
 /// <param name="poster">Signs and pays.</param>
 /// <param name="options">When.</param>
 /// <param name="time">The clock.</param>
@@ -43,9 +44,7 @@ public sealed class LatePublisher(LockedCheckpointPoster poster, LatePublisherOp
             return null;
         }
 
-        // On version 3 no other checkpoint can land before a called one, so whoever has it posts it.
-        bool isCalled = found.Data is not null && view.State.Reservation?.PayloadHash == found.Checkpoint.Hash;
-        if (!isCalled && !IsTurn(current, found.Checkpoint.Slot))
+        if (!options.IsTurn(current, found.Checkpoint.Slot))
         {
             return null;
         }
@@ -83,11 +82,6 @@ public sealed class LatePublisher(LockedCheckpointPoster poster, LatePublisherOp
                 throw new InvalidOperationException("An outcome of an unknown kind.");
         }
     }
-
-    /// <summary>Whether this process posts the checkpoint of a slot now: the proposers that come after it do so first.</summary>
-    /// <remarks>After an outage of L1 the current slot may have no proposer, so its own proposer posts it too.</remarks>
-    private bool IsTurn(ulong current, ulong slot) => current > slot
-        && (options.Proposes(current) || options.Proposes(slot) || (options.Patience is { } patience && current > slot + patience));
 
     private LateStep.Delayed Delay(ulong slot, string reason) => new(slot, reason, _retries.Failed());
 }

@@ -19,4 +19,9 @@ public sealed record LatePublisherOptions
 
     /// <summary>The longest wait between two attempts.</summary>
     public TimeSpan LongestRetry { get; init; } = TimeSpan.FromMinutes(5);
+
+    /// <summary>Whether this process posts the checkpoint of a slot now: the proposers after it do so first.</summary>
+    /// <remarks>After an outage of L1 the current slot may have no proposer, so its own proposer does too.</remarks>
+    internal bool IsTurn(ulong current, ulong slot) => current > slot
+        && (Proposes(current) || Proposes(slot) || (Patience is { } patience && current > slot + patience));
 }

@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using System.Runtime.InteropServices;
 using System.Text;
 using Cloud.Protocol.Crypto;
 using Cloud.Protocol.Primitives;
@@ -228,7 +229,27 @@ public static class PublicationLedgerCodec
             writer.Write(part.Checkpoint);
             writer.Write((ulong)part.Index);
         }
+
+        if (queued.Posting is { } posting)
+        {
+            int fields = writer.BeginList();
+            writer.Write(posting.Calldata);
+            writer.Write(MemoryMarshal.AsBytes(posting.Blobs.AsSpan()));
+            writer.Write(posting.ParentBlobsHash);
+            writer.Write(posting.Last);
+            writer.Write(posting.BlobsHash);
+            writer.Write((ulong)posting.Checkpoints);
+            writer.EndList(fields);
+        }
     }
+
+    private static LockedPosting? ReadPosting(ref RlpReader outer) =>
+        outer.TryReadList(out RlpReader fields) && fields.TryReadBytes(MaxData, out Bytes calldata)
+        && fields.TryReadString(out ReadOnlySpan<byte> blobs) && blobs.Length % Hash256.Length == 0
+        && fields.TryReadHash256(out Hash256 parent) && fields.TryReadHash256(out Hash256 last)
+        && fields.TryReadHash256(out Hash256 blobsHash) && fields.TryReadInt32(out int count) && fields.TryEnd()
+            ? new LockedPosting(calldata, [.. MemoryMarshal.Cast<byte, Hash256>(blobs)], parent, last, blobsHash, count)
+            : null;
 
     private static QueuedPublication? ReadQueued(ref RlpReader reader)
     {
@@ -238,8 +259,18 @@ public static class PublicationLedgerCodec
         }
 
         QueuedPublication queued = new(job, parent, notBefore, first);
+        if (!reader.IsAtEnd && !reader.IsNextList)
+        {
+            if (!reader.TryReadHash256(out Hash256 checkpoint) || !reader.TryReadInt32(out int index))
+            {
+                return null;
+            }
+
+            queued = queued with { Part = new PublicationPart(checkpoint, index) };
+        }
+
         return reader.IsAtEnd ? queued
-            : reader.TryReadHash256(out Hash256 checkpoint) && reader.TryReadInt32(out int index) ? queued with { Part = new PublicationPart(checkpoint, index) }
+            : ReadPosting(ref reader) is { } posting ? queued with { Posting = posting }
             : null;
     }
 

@@ -1,4 +1,7 @@
+using System.Collections.Immutable;
+using Cloud.Protocol.Crypto;
 using Cloud.Protocol.Primitives;
+using Cloud.Settlement.Contracts;
 using Cloud.Settlement.L1;
 
 namespace Cloud.Settlement.Publishing;
@@ -54,7 +57,7 @@ public sealed class PublicationQueue
                 return new EnqueueOutcome.Known();
             }
 
-            if (ledger.Queue.Count(queued => queued.Part is null) >= _options.MaxQueue)
+            if (ledger.Queue.Count(static queued => queued is { Part: null, Posting: null }) >= _options.MaxQueue)
             {
                 return new EnqueueOutcome.Full(_options.MaxQueue);
             }
@@ -142,6 +145,45 @@ public sealed class PublicationQueue
     {
         _payload = null;
         return _store.RemoveAsync(checkpoint, cancellationToken);
+    }
+
+    /// <summary>Queues the transactions that post locked checkpoints. They are durable on return.</summary>
+    /// <param name="posting">The transaction that posts them.</param>
+    /// <param name="parent">The hash of the checkpoint below.</param>
+    /// <param name="slot">The last checkpoint's slot.</param>
+    /// <param name="gasLimit">The least gas limit of that transaction.</param>
+    /// <param name="parts">The blobs of each transaction that goes before it.</param>
+    /// <param name="cancellationToken">Ends the wait; they may have been queued.</param>
+    internal async Task EnqueueAsync(
+        LockedPosting posting,
+        Hash256 parent,
+        ulong slot,
+        ulong gasLimit,
+        ImmutableArray<ImmutableArray<Hash256>> parts,
+        CancellationToken cancellationToken)
+    {
+        PublicationLedger ledger;
+        IEnumerable<QueuedPublication> transactions;
+        do
+        {
+            // An earlier attempt with the same content stays in its lane until L1 is final, so the id must differ.
+            ledger = await ReadAsync(cancellationToken);
+            Hash256 id = Keccak256.Hash([.. posting.Calldata.Span, .. BitConverter.GetBytes(ledger.Version)]);
+            transactions = parts
+                .Select((blobs, i) => Transaction(
+                    id, new(id, i + 1), posting with { Calldata = RollupCalls.PostBlobs(), Blobs = blobs }))
+                .Append(Transaction(id, null, posting));
+        }
+        while (await TryWriteAsync(ledger with { Queue = ledger.Queue.AddRange(transactions) }, cancellationToken)
+            is null);
+        Queued?.Invoke();
+
+        QueuedPublication Transaction(Hash256 id, PublicationPart? part, LockedPosting sent)
+        {
+            ulong gas = part is null ? gasLimit : _options.GasLimit;
+            PublicationJob job = new(part?.Id ?? id, slot, ulong.MaxValue, gas, sent.Blobs.Length);
+            return new QueuedPublication(job, parent, NotBefore: 0, Part: part) { Posting = sent };
+        }
     }
 
     /// <summary>The transactions of a checkpoint in the order in which they are sent: its own is the last.</summary>

@@ -14,7 +14,7 @@ namespace Cloud.Settlement.Publishing;
 /// The owner calls <see cref="TickAsync"/> at each new head, after a start before anything else, and after a publication was queued. Every intent is stored before it is signed and every hash
 /// before it is sent. Whatever a crash or an exception leaves undone is decided again at the next look.
 /// </remarks>
-public sealed class Publisher : IDisposable
+public sealed partial class Publisher : IDisposable
 {
     // Two checkpoints with the most blobs, each of them in 21 transactions.
     private const int MaxSidecars = 42;
@@ -94,7 +94,7 @@ public sealed class Publisher : IDisposable
     }
 
     /// <summary>One look at L1.</summary>
-    private sealed class Look(Publisher owner, WatcherView view, PublicationLedger ledger, CancellationToken cancellationToken) : ILaneOwner
+    private sealed partial class Look(Publisher owner, WatcherView view, PublicationLedger ledger, CancellationToken cancellationToken) : ILaneOwner
     {
         private readonly ImmutableArray<PublicationOutcome>.Builder _outcomes = ImmutableArray.CreateBuilder<PublicationOutcome>();
         private readonly ImmutableArray<LaneAlarm>.Builder _alarms = ImmutableArray.CreateBuilder<LaneAlarm>();
@@ -113,7 +113,8 @@ public sealed class Publisher : IDisposable
 
         public async Task<PublisherTick> RunAsync()
         {
-            if (await PrepareAsync().ConfigureAwait(false) && await SimulateAllAsync().ConfigureAwait(false))
+            if (await HandOverAsync().ConfigureAwait(false) && await PrepareAsync().ConfigureAwait(false)
+                && await SimulateAllAsync().ConfigureAwait(false) && await CheckPostingsAsync().ConfigureAwait(false))
             {
                 Dictionary<Address, ImmutableArray<PublicationJob>> shares = Share();
                 foreach (TransactionManager manager in owner._managers)
@@ -140,6 +141,7 @@ public sealed class Publisher : IDisposable
                 return false;
             }
 
+            owner._lastMarket = new(_market);
             foreach (TransactionManager manager in owner._managers)
             {
                 L1Result<UInt256> balance = await owner._client.GetBalanceAsync(manager.Address, BlockTag.Of(view.Head.Number), cancellationToken).ConfigureAwait(false);
@@ -159,12 +161,17 @@ public sealed class Publisher : IDisposable
         {
             HashSet<Hash256> included = [.. _ledger.Lanes.SelectMany(lane => lane.Items).Where(item => item.Inclusion is { Succeeded: true }).Select(item => item.Job.Checkpoint)];
             HashSet<Hash256> begun = Begun();
-            foreach (QueuedPublication queued in _ledger.Queue.Where(static queued => queued.Part is null))
+            HashSet<Hash256> held = [];
+            foreach (QueuedPublication queued in Timely.Where(static queued => queued.Part is null))
             {
                 Hash256 checkpoint = queued.Job.Checkpoint;
                 if (view.State.Find(checkpoint) is not null)
                 {
                     _posted.Add(checkpoint);
+                }
+                else if (await IsHeldBackAsync(queued).ConfigureAwait(false))
+                {
+                    held.Add(checkpoint);
                 }
                 else if (!included.Contains(checkpoint) && ParentOf(queued) is { } parent
                     && view.Head.Timestamp + Policy.L1BlockTime >= queued.NotBefore && !Policy.HasExpired(queued.Job, view.Head)
@@ -175,9 +182,16 @@ public sealed class Publisher : IDisposable
             }
 
             // Blobs ahead of their checkpoint are good for nothing else, and the contract takes them at any time.
-            foreach (QueuedPublication queued in _ledger.Queue.Where(static queued => queued.Part is not null))
+            foreach (QueuedPublication queued in Timely.Where(static queued => queued.Part is not null))
             {
-                _ = (_posted.Contains(queued.Checkpoint) ? _posted : _ready).Add(queued.Job.Checkpoint);
+                if (_posted.Contains(queued.Checkpoint))
+                {
+                    _posted.Add(queued.Job.Checkpoint);
+                }
+                else if (!held.Contains(queued.Checkpoint))
+                {
+                    _ready.Add(queued.Job.Checkpoint);
+                }
             }
 
             // All parts cost the same, so one estimate serves them.
@@ -296,12 +310,16 @@ public sealed class Publisher : IDisposable
                 load[manager.Address] = owner._keys[manager.Address].InFlight;
             }
 
+            // Only one key's nonces keep postings of locked checkpoints in their order.
+            Address? chainKey = _ledger.Lanes.FirstOrDefault(lane => lane.Items.Any(
+                item => Chain.Transactions.Any(queued => queued.Job.Checkpoint == item.Job.Checkpoint)))?.Publisher;
             FeeBid bid = Policy.Suggest(_market);
             foreach (QueuedPublication queued in _ledger.Queue.Where(queued => !begun.Contains(queued.Job.Checkpoint)))
             {
                 // What is over has to be reported, by whichever key.
                 bool isMoot = _posted.Contains(queued.Job.Checkpoint) || Policy.HasExpired(queued.Job, view.Head);
-                if (!isMoot && (!_ready.Contains(queued.Job.Checkpoint) || Waits(queued.Job)))
+                if (!isMoot && (!_ready.Contains(queued.Job.Checkpoint)
+                    || (queued.Posting is null && Waits(queued.Job))))
                 {
                     continue;
                 }
@@ -316,6 +334,7 @@ public sealed class Publisher : IDisposable
                     .ThenBy(address => load[address])
                     .ThenByDescending(address => owner._keys[address].Balance)
                     .First();
+                best = isMoot || queued.Posting is null ? best : chainKey ??= best;
                 shares[best] = shares[best].Add(job);
                 load[best]++;
             }
@@ -363,16 +382,18 @@ public sealed class Publisher : IDisposable
             _failure = step.Failure;
         }
 
-        /// <summary>Only for a lane with parts in flight. Where the node does not tell, they are sent again.</summary>
+        /// <summary>Only for a lane with parts or postings in flight. Where the node does not tell, they are sent again.</summary>
         private async Task<ulong> ReadPendingNonceAsync(LaneState lane, ulong next) =>
-            _ledger.Queue.Any(static queued => queued.Part is not null) && lane.Items.Any(item => item.Nonce >= next)
+            _ledger.Queue.Any(static queued => queued is not { Part: null, Posting: null })
+                && lane.Items.Any(item => item.Nonce >= next)
                 && (await owner._client.GetNonceAsync(lane.Publisher, BlockTag.Pending, cancellationToken).ConfigureAwait(false)).TryGet(out ulong pending, out _) ? pending : 0;
 
         public LaneState LaneOf(Address key) => _ledger.LaneOf(key);
 
         /// <summary>Until it is final, which takes a hundred blocks, the contract's event says what the receipt would.</summary>
         public Inclusion? KnownInclusion(LaneItem item, Hash256 attempt) =>
-            item.Inclusion is { Succeeded: true } && view.State.Find(item.Job.Checkpoint) is { } posted && posted.Transaction == attempt
+            item.Inclusion is { Succeeded: true } && view.State.Find(LastCheckpointOf(item)) is { } posted
+                && posted.Transaction == attempt
                 ? new Inclusion(posted.Block.Number, posted.Block.Hash, Succeeded: true)
                 : null;
 
@@ -396,7 +417,11 @@ public sealed class Publisher : IDisposable
                 _outcomes.Add(report.Outcome);
                 if (RecordOf(report.Outcome, before) is { } record)
                 {
-                    ended.Add(record);
+                    // A lock's calldata takes kilobytes, and the history is written with each change.
+                    ended.Add(PostingOf(checkpoint) is null ? record : record with
+                    {
+                        Attempts = [.. record.Attempts.Select(static attempt => attempt with { Data = default })],
+                    });
                 }
             }
 
@@ -415,10 +440,11 @@ public sealed class Publisher : IDisposable
             foreach (PublicationRecord record in ended)
             {
                 owner._sidecars.TryRemove(record.Job.Checkpoint, out _);
-                Hash256 checkpoint = former.Queue.First(queued => queued.Job.Checkpoint == record.Job.Checkpoint).Checkpoint;
-                if (!_ledger.Queue.Any(queued => queued.Checkpoint == checkpoint))
+                owner._withoutBlobs.TryRemove(record.Job.Checkpoint, out _);
+                QueuedPublication gone = former.Queue.First(queued => queued.Job.Checkpoint == record.Job.Checkpoint);
+                if (gone.Posting is null && !_ledger.Queue.Any(queued => queued.Checkpoint == gone.Checkpoint))
                 {
-                    await owner.Queue.RemoveAsync(checkpoint, cancellationToken).ConfigureAwait(false);
+                    await owner.Queue.RemoveAsync(gone.Checkpoint, cancellationToken).ConfigureAwait(false);
                 }
             }
 
@@ -460,6 +486,11 @@ public sealed class Publisher : IDisposable
         private async Task<L1Request?> RequestOfAsync(PublicationJob job, LaneItem? signed)
         {
             QueuedPublication? queued = _ledger.Queue.FirstOrDefault(queued => queued.Job.Checkpoint == job.Checkpoint);
+            if (queued?.Posting is { } posting)
+            {
+                return await RequestOfAsync(job.Checkpoint, posting).ConfigureAwait(false);
+            }
+
             if (await owner.Queue.FindAsync(job.Checkpoint, cancellationToken).ConfigureAwait(false) is not { } payload)
             {
                 _alarms.Add(new LaneAlarm.PayloadMissing(job.Slot));

@@ -30,6 +30,12 @@ public sealed record PublisherOptions
     /// <summary>Holds back what would skip a called checkpoint; null before contract version 3.</summary>
     public CallRule? Calls { get; init; }
 
+    /// <summary>The locked checkpoints that it also posts; null where it sends only timely publications.</summary>
+    public IBacklog? Backlog { get; init; }
+
+    /// <summary>How long checkpoints wait to save money, given a <see cref="Backlog"/>; null for never.</summary>
+    public WaitRule? Wait { get; init; }
+
     /// <summary>Checks the values.</summary>
     /// <returns>A sentence for each that breaks its rule; none where all are good.</returns>
     public IEnumerable<string> Check()

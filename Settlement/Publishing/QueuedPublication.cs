@@ -10,6 +10,10 @@ namespace Cloud.Settlement.Publishing;
 /// <param name="Part">Which blobs it posts ahead of their checkpoint; null for a checkpoint.</param>
 public sealed record QueuedPublication(PublicationJob Job, Hash256 Parent, ulong NotBefore, ulong? InvalidateFirst = null, PublicationPart? Part = null)
 {
+    /// <summary>What it sends if it posts locked checkpoints; null for a proposer's publication.</summary>
+    /// <remarks>The job then has an id of its own in place of a checkpoint's hash, and the last slot.</remarks>
+    public LockedPosting? Posting { get; init; }
+
     /// <summary>Hash of the checkpoint that it belongs to.</summary>
     public Hash256 Checkpoint => Part?.Checkpoint ?? Job.Checkpoint;
 }

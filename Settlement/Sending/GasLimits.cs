@@ -20,7 +20,17 @@ public sealed record GasLimits(ulong Checkpoint, ulong Invalidating, ulong PerPa
     public static GasLimits Osaka { get; } = new(200_000, 1_000_000, 30_000, 22_100);
 
     /// <summary>The table of Amsterdam, which also serves for later forks.</summary>
-    public static GasLimits Amsterdam { get; } = new(400_000, 2_500_000, 40_000, 110_020);
+    public static GasLimits Amsterdam { get; } = new(400_000, 2_500_000, 40_000, 110_020)
+    {
+        PerMember = 12_000,
+        PerBatched = 25_000,
+    };
+
+    /// <summary>Gas that a lock needs for each member of the committee: its address and its signature.</summary>
+    public ulong PerMember { get; init; } = 8_000;
+
+    /// <summary>Gas that a batch needs for each checkpoint but its last: its event and its messages.</summary>
+    public ulong PerBatched { get; init; } = 15_000;
 
     /// <summary>The table of a fork.</summary>
     /// <param name="fork">The fork.</param>
@@ -50,4 +60,9 @@ public sealed record GasLimits(ulong Checkpoint, ulong Invalidating, ulong PerPa
     /// <returns>Gas.</returns>
     public ulong ForCheckpoint(int parts, bool invalidates) =>
         (invalidates ? Invalidating : Checkpoint) + ((ulong)parts * PerPart);
+
+    /// <summary>The table's limit for locked checkpoints, which have no estimate before their parent lands.</summary>
+    internal ulong ForLocked(int checkpoints, int members, int parts) =>
+        ForCheckpoint(parts, invalidates: false) + (2 * NewSlot) + ((ulong)members * PerMember)
+        + ((ulong)(checkpoints - 1) * PerBatched);
 }

@@ -37,6 +37,12 @@ public sealed class WithholdingSender(ContractCaller caller, RollupClock clock, 
     /// </remarks>
     public Func<IReadOnlyCollection<Address>> OwnValidators { get; init; } = static () => [];
 
+    /// <summary>Slots that a locked checkpoint may stay off L1 on purpose. No call is made during them.</summary>
+    public ulong PostDelaySlots { get; init; }
+
+    /// <summary>Whether this installation's own posting of the missing checkpoint is in L1's mempool.</summary>
+    public Func<bool> IsPosting { get; init; } = static () => false;
+
     /// <summary>Does what is due next, and waits for its transaction.</summary>
     /// <param name="view">L1 as a watcher saw it last.</param>
     /// <param name="locks">What is locked.</param>
@@ -67,7 +73,10 @@ public sealed class WithholdingSender(ContractCaller caller, RollupClock clock, 
                 return await PunishAsync(skipped, skipper, evidence, cancellationToken).ConfigureAwait(false);
             }
 
-            return view.State.Committees.Values.LastOrDefault()?.Members.All(own.Contains) == false
+            // While a backlog drains, each new tip has an old child, and nobody withholds it.
+            bool isDraining = IsPosting()
+                || view.Head.Timestamp < view.State.Pending.Timestamp + (Patience * clock.SlotDuration);
+            return !isDraining && view.State.Committees.Values.LastOrDefault()?.Members.All(own.Contains) == false
                 ? await CallAsync(view, current, locks, cancellationToken).ConfigureAwait(false)
                 : null;
         }
@@ -129,7 +138,7 @@ public sealed class WithholdingSender(ContractCaller caller, RollupClock clock, 
     /// <summary>Calls for the checkpoint that has to come next.</summary>
     private async Task<WithholdingStep?> CallAsync(WatcherView view, ulong current, ILockedCheckpoints locks, CancellationToken cancellationToken)
     {
-        ulong wait = clock.InclusionWindow + Patience;
+        ulong wait = clock.InclusionWindow + Patience + PostDelaySlots;
         ulong provable = (ulong)clock.ProofWindow * clock.EpochSlots;
         return await locks.FindLockAfterAsync(view.State.Pending.Record.PayloadHash, cancellationToken).ConfigureAwait(false) is { Checkpoint: { } missing } locked
             && missing.Slot + wait <= current && missing.Slot + provable >= current && MayCall(view.State, locked)

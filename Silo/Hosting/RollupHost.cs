@@ -340,6 +340,7 @@ public sealed class RollupHost : IAsyncDisposable
         Alarms = Alarms,
         Prover = _prover,
         HoldsLocks = silo.HoldsLocks,
+        MaxPostDelay = PostDelay.Of(silo.MaxPostDelay, Deployment.Genesis, Deployment.L1ChainId),
         StartsWithoutL1 = _startsWithoutL1,
         Pipeline = RollupNodeOptions.DefaultPipeline with
         {

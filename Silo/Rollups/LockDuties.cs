@@ -9,8 +9,9 @@ using Microsoft.Extensions.Logging;
 namespace Cloud.Silo.Rollups;
 
 /// <summary>What somebody has to do on L1 for locked checkpoints that do not come: post them, call for them, and make those pay who withhold them.</summary>
+/// <remarks>From contract version 3 on <see cref="BacklogDuty"/> posts them, and there is no publisher here.</remarks>
 internal sealed partial class LockDuties(
-    LatePublisher publisher,
+    LatePublisher? publisher,
     CheckpointRepairer repairer,
     WithholdingSender? withholding,
     ReplicaLocks locks,
@@ -19,6 +20,8 @@ internal sealed partial class LockDuties(
     IMeterFactory meters,
     ILogger<LockDuties> logger)
 {
+    internal const string MeterName = "PreconfCloud.LockDuties";
+
     /// <summary>It has a lifetime because another process may take these duties over.</summary>
     private static readonly AlarmKind CalledCheckpointMissing = new(
         "called-checkpoint-missing",
@@ -29,7 +32,9 @@ internal sealed partial class LockDuties(
         Lifetime = TimeSpan.FromMinutes(5),
     };
 
-    private readonly Counter<long> _steps = meters.Create("PreconfCloud.LockDuties")
+    private readonly Counter<long> _steps = CreateCounter(meters.Create(MeterName));
+
+    internal static Counter<long> CreateCounter(Meter meter) => meter
         .CreateCounter<long>("preconf.locked.late", "{attempt}", "Locked checkpoints that were not posted in time, by what was done: posted, called, punished, useless or delayed");
 
     /// <summary>Does what is due next.</summary>
@@ -41,7 +46,7 @@ internal sealed partial class LockDuties(
         alarms.Update(CalledCheckpointMissing, cause);
         Task<LateStep?> step = await locks.FindDamagedAsync(view.State.Pending).ConfigureAwait(false) is { } damaged
             ? repairer.TickAsync(view, damaged, locks, cancellationToken)
-            : publisher.TickAsync(view, locks, cancellationToken);
+            : publisher?.TickAsync(view, locks, cancellationToken) ?? Task.FromResult<LateStep?>(null);
         switch (await step.ConfigureAwait(false))
         {
             case LateStep.Posted posted:

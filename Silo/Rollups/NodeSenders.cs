@@ -29,7 +29,7 @@ internal sealed class NodeSenders(
     /// <summary>For committees, prunes and outputs.</summary>
     public L1Sender Keeper => KeeperUpTo(UpkeepCeiling);
 
-    /// <summary>For late checkpoints, under the same ceilings as timely ones.</summary>
+    /// <summary>For repairs, and for late checkpoints on version 2, under the same ceilings as timely ones.</summary>
     public L1Sender LatePublisher => Sender(keys.Keeper, checkpoints.MaxFeeCap);
 
     /// <summary>

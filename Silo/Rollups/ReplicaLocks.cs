@@ -8,7 +8,6 @@ using Cloud.Protocol.Locks;
 using Cloud.Protocol.Messages;
 using Cloud.Protocol.Primitives;
 using Cloud.Replica.Node;
-using Cloud.Replica.Views;
 using Cloud.Settlement.BlobStores;
 using Cloud.Settlement.LatePublishing;
 using Cloud.Settlement.Publishing;
@@ -35,6 +34,11 @@ internal sealed class ReplicaLocks(
     bool needsData) : ILockedCheckpoints, ILatePublications
 {
     private volatile LockedCheckpoint? _last;
+
+    /// <inheritdoc/>
+    public ulong? LastSlot => l1.View is { } view && clock.SlotAt(view.Head.Timestamp) is { } current
+        ? replica.View.Locks.LastOrDefault(held => held.Checkpoint.Slot <= current && IsPostable(held))?.Checkpoint.Slot
+        : null;
 
     /// <inheritdoc/>
     public async Task<LatePublication?> FindNextAsync(CancellationToken cancellationToken = default) =>
@@ -89,9 +93,7 @@ internal sealed class ReplicaLocks(
 
         SlotView? tally = await grains.Slot(header.Slot).View().WaitAsync(cancellationToken).ConfigureAwait(false);
         CheckpointCertificate? certificate = tally?.Certificate;
-        ReplicaView view = replica.View;
-        ImmutableArray<ChunkProposal> chunks = [.. view.Recent.Where(block => block.Slot == header.Slot).Select(block => block.Proposal).OfType<ChunkProposal>().Take((int)header.Chunks).Select(view.Complete)];
-        return certificate?.CheckpointHash == header.Hash && header.CommitsTo([.. chunks.Select(chunk => chunk.Header.Hash)])
+        return certificate?.CheckpointHash == header.Hash && replica.View.FindChunks(header) is { } chunks
             && await l1.PackAsync(new CheckpointPublication(header, certificate, chunks, DateTimeOffset.MinValue, DateTimeOffset.MaxValue), cancellationToken).ConfigureAwait(false)
                 is PackingOutcome.Packed packed
             && (named is null || named.VersionedHashes.SequenceEqual(packed.VersionedHashes))

@@ -88,6 +88,9 @@ public sealed record RollupNodeOptions
     /// <summary>For how many blocks the state is kept; <see cref="WorldStateOptions.AllBlocks"/> in an archive.</summary>
     public int StateHistory { get; init; } = new WorldStateOptions().HistoryBlocks;
 
+    /// <summary>How long checkpoints wait to save money, as <see cref="PostDelay.Of"/> gives it.</summary>
+    public TimeSpan MaxPostDelay { get; init; }
+
     /// <summary>Whether what is locked holds, see <see cref="SiloOptions.HoldsLocks"/>.</summary>
     public bool HoldsLocks { get; init; }
 }

@@ -86,7 +86,7 @@ internal static class Program
         {
             await subject.RunAsync(run, cancellation);
         }
-        catch (NativeLibraryMissingException e)
+        catch (Exception e) when (e is NativeLibraryMissingException or GoalMissedException)
         {
             await Console.Error.WriteLineAsync($"error: {e.Message}");
             return 1;

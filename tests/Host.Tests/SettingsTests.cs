@@ -31,6 +31,7 @@ public sealed class SettingsTests : IDisposable
         ["--max-gas"] = "300",
         ["--max-data"] = "50",
         ["--max-blobs"] = "6",
+        ["--max-backlog"] = "10m",
         ["--ingest"] = "certified",
         ["--batch-interval"] = "100ms",
         ["--batch-signatures"] = "bls",
@@ -198,7 +199,7 @@ public sealed class SettingsTests : IDisposable
         : setting.Name == "Silo:Role" ? "Gateway"
         : setting.Name == "Silo:GrainStorage" ? "Azure"
         : setting.Name is "Silo:SiloPort" or "Silo:ClientPort" ? "1234"
-        : setting.Value.EndsWith("ms", StringComparison.Ordinal) ? "7s"
+        : setting.Name == "Silo:MaxPostDelay" || setting.Value.EndsWith("ms", StringComparison.Ordinal) ? "7s"
         : setting.Value.EndsWith('s') && int.TryParse(setting.Value[..^1], CultureInfo.InvariantCulture, out int seconds) ? string.Create(CultureInfo.InvariantCulture, $"{seconds + 1}s")
         : decimal.TryParse(setting.Value, CultureInfo.InvariantCulture, out decimal number) ? (number + 1).ToString(CultureInfo.InvariantCulture)
         : "other";

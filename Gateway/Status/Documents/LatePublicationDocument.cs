@@ -6,4 +6,5 @@ namespace Cloud.Gateway.Status.Documents;
 /// <param name="Slot">Slot of the locked checkpoint that has to come next on L1; null where none is missing.</param>
 /// <param name="Checkpoint">Its hash.</param>
 /// <param name="Publication">What posting it takes.</param>
-internal sealed record LatePublicationDocument(ulong? Slot, Hash256? Checkpoint, Bytes? Publication);
+/// <param name="LastSlot">Slot of the newest locked checkpoint that L1 lacks and could take; null for none.</param>
+internal sealed record LatePublicationDocument(ulong? Slot, Hash256? Checkpoint, Bytes? Publication, ulong? LastSlot);

@@ -188,7 +188,7 @@ public sealed class LatePublishingTests : IAsyncLifetime, ILockedCheckpoints
     }
 
     [Fact]
-    public async Task A_node_that_leaves_late_posting_to_others_answers_a_call()
+    public async Task A_member_calls_once_and_the_called_checkpoint_ends_the_reservation()
     {
         await StartAsync(committee: 4);
         await LockAsync(1, default);
@@ -204,7 +204,7 @@ public sealed class LatePublishingTests : IAsyncLifetime, ILockedCheckpoints
 
         await _rollup.GoToSlotAsync(7);
         Assert.Null(await member.TickAsync(await ViewAsync(), this, Cancel));
-        Assert.IsType<LateStep.Posted>(await node.TickAsync(await ViewAsync(), this, Cancel));
+        Assert.IsType<LateStep.Posted>(await node.PostAsync(_locked[1], await ViewAsync(), Cancel));
         Assert.Null((await ViewAsync()).State.Reservation);
         Assert.Null(await member.TickAsync(await ViewAsync(), this, Cancel));
     }

@@ -1,0 +1,216 @@
+using System.Collections.Immutable;
+using Cloud.Protocol.Committees;
+using Cloud.Protocol.Crypto;
+using Cloud.Protocol.Locks;
+using Cloud.Protocol.Messages;
+using Cloud.Protocol.Primitives;
+using Cloud.Settlement.Blobs;
+using Cloud.Settlement.Contracts;
+using Cloud.Settlement.Keys;
+using Cloud.Settlement.L1;
+using Cloud.Settlement.Publishing;
+using Cloud.Settlement.Rollups;
+using Cloud.Settlement.Watching;
+
+namespace Cloud.Settlement.LatePublishing;
+
+/// <summary>Puts together the transactions that post locked checkpoints, at the end of those in flight.</summary>
+/// <param name="publisher">Simulates.</param>
+/// <param name="checkpoints">Has their data.</param>
+/// <param name="packer">Packs batches.</param>
+/// <param name="voter">Asks a member to sign a batch.</param>
+/// <param name="signer">Signs a single checkpoint's publication, and so earns its reward. It pays nothing.</param>
+/// <param name="context">The rollup.</param>
+/// <param name="clock">The contract's time.</param>
+public sealed class PostingDrafter(
+    Publisher publisher,
+    ILockedCheckpoints checkpoints,
+    BatchPacker packer,
+    BatchVoter voter,
+    IL1Signer signer,
+    SigningContext context,
+    RollupClock clock)
+{
+    private const string NotOnL1 = "its committee, or messages that it consumes, are not on L1";
+    private const string PartMissing = "BlobsNotPosted";
+
+    private readonly SigningDomains _domains = new(context);
+
+    /// <summary>The length of a checkpoint's compressed data; null if its data is not here.</summary>
+    internal async Task<int?> MeasureAsync(LockCertificate locked, CancellationToken cancellationToken) =>
+        await checkpoints.CompleteAsync(locked, cancellationToken).ConfigureAwait(false) is { } complete
+        && BlobFrame.Decode(complete.Blobs).TryGet(out BlobFrame? frame, out _)
+            ? frame.Body.Length
+            : null;
+
+    /// <summary>One checkpoint with its own lock.</summary>
+    internal async Task<PostingDraft> DraftAsync(
+        LockCertificate locked, PostingChain chain, WatcherView view, CancellationToken cancellationToken)
+    {
+        if (await checkpoints.CompleteAsync(locked, cancellationToken).ConfigureAwait(false)
+            is not { Lock.Data.Blobs: { } named } complete)
+        {
+            return new PostingDraft.Failed("its data is not here");
+        }
+
+        if (LatePublication.Of(complete, view.State, clock) is not { Committee: { } committee } publication)
+        {
+            return new PostingDraft.Failed(NotOnL1);
+        }
+
+        CheckpointHeader header = locked.Checkpoint;
+        byte[] message =
+            RollupDigests.Publication(context.ChainId, context.Rollup, header.Slot, header.Hash, named.Hash);
+        SigningOutcome signing = await signer.SignAsync(message, cancellationToken).ConfigureAwait(false);
+        if (signing is not SigningOutcome.Signed signed)
+        {
+            return new PostingDraft.Failed(((SigningOutcome.Failed)signing).Message);
+        }
+
+        ImmutableArray<Hash256> own = PartLayout.Dense.Of(named.VersionedHashes, 0);
+        ImmutableArray<Hash256>[] parts =
+        [
+            .. Enumerable.Range(1, PartLayout.Dense.Parts(named.VersionedHashes.Length))
+                .Select(part => PartLayout.Dense.Of(named.VersionedHashes, part)),
+        ];
+
+        // The contract checks the parts before all else, so a call with one part tells whether L1 has it from an
+        // earlier attempt. It does not check those of slot 0. The parts go last first, as a proposer's do.
+        List<ImmutableArray<Hash256>> missing = [];
+        for (int i = parts.Length - 1; i >= 0; i--)
+        {
+            L1Result<CallOutcome> probe =
+                await publisher.SimulateAsync(CallWith([parts[i]]), own, view, cancellationToken).ConfigureAwait(false);
+            if (!probe.TryGet(out CallOutcome? outcome, out L1Failure? failure))
+            {
+                return new PostingDraft.Failed(failure.Message);
+            }
+
+            if (header.Slot == 0 || (outcome is CallOutcome.Reverted reverted
+                && ContractArtifact.Rollup.Explain(reverted.Data)?.Name is null or PartMissing))
+            {
+                missing.Add(parts[i]);
+            }
+        }
+
+        LockedPosting posting = new(CallWith(parts), own, chain.EndBlobsHash, header.Hash, named.Hash, 1);
+        ulong gas = GasLimits.Of(view.Head.Fork).ForLocked(1, committee.Members.Length, parts.Length);
+        return await CheckAsync(new(posting, gas, [.. missing]), chain, view, cancellationToken).ConfigureAwait(false);
+
+        Bytes CallWith(ImmutableArray<Hash256>[] ahead) => RollupCalls.ProposeWith(
+            chain.EndBlobsHash,
+            CompactSignature.From(signed.Signature),
+            header.Encode(),
+            publication.DepositCount,
+            new CommitteeTree(committee).ProposerProof(header.Slot),
+            [.. ahead.Select(static part => (IReadOnlyList<Hash256>)part)],
+            CheckpointLock.Of(complete.Lock, committee));
+    }
+
+    /// <summary>The checkpoints from one to another, under the signatures of the last one's committee.</summary>
+    internal async Task<PostingDraft> DraftAsync(
+        CheckpointHeader first,
+        CheckpointHeader last,
+        PostingChain chain,
+        WatcherView view,
+        CancellationToken cancellationToken)
+    {
+        if (!view.State.Committees.TryGetValue(clock.EpochOf(last.Slot), out Committee? committee))
+        {
+            return new PostingDraft.Failed(NotOnL1);
+        }
+
+        BatchPacking packing =
+            await packer.PackAsync(first.Hash, last.Hash).WaitAsync(cancellationToken).ConfigureAwait(false);
+        if (packing is not BatchPacking.Packed { Batch: { } batch })
+        {
+            LockedBatchFault fault = ((BatchPacking.Refused)packing).Fault;
+            return fault == LockedBatchFault.TooLarge
+                ? new PostingDraft.TooLarge()
+                : new PostingDraft.Failed($"its batch was not packed: {fault}");
+        }
+
+        (Dictionary<int, Signature> votes, List<LockedBatchFault> faults) =
+            await CollectAsync(batch, committee, cancellationToken).ConfigureAwait(false);
+        if (votes.Count < committee.Quorum)
+        {
+            IEnumerable<string> counts =
+                faults.Order().CountBy(static fault => fault).Select(static each => $"{each.Key} ({each.Value})");
+            return new PostingDraft.Failed(
+                $"{votes.Count} of the {committee.Quorum} members of a quorum have signed its batch; "
+                + $"the others: {string.Join(", ", counts)}");
+        }
+
+        CheckpointCertificate quorum = new(context, last.Slot, AttestationKind.Locked, last.Hash, SignerSet.Of(votes));
+        LockedPosting posting = new(
+            BatchCalls.ProposeBatch(chain.EndBlobsHash, batch, new(committee, BlobAttestations.From(quorum))),
+            batch.Blobs.VersionedHashes,
+            chain.EndBlobsHash,
+            last.Hash,
+            batch.Blobs.Hash,
+            batch.Checkpoints.Length);
+        ulong gas = GasLimits.Of(view.Head.Fork).ForLocked(posting.Checkpoints, committee.Members.Length, parts: 0);
+        return await CheckAsync(new(posting, gas, []), chain, view, cancellationToken).ConfigureAwait(false);
+    }
+
+    /// <summary>Asks all members at once, and returns as soon as a quorum has signed or all have answered.</summary>
+    private async Task<(Dictionary<int, Signature> Votes, List<LockedBatchFault> Faults)> CollectAsync(
+        LockedBatch batch, Committee committee, CancellationToken cancellationToken)
+    {
+        Hash256 digest = batch.MessageOf(context).Digest;
+        Dictionary<int, Signature> votes = [];
+        List<LockedBatchFault> faults = [];
+        Task<(int Place, BatchVote Vote)>[] answers =
+        [
+            .. committee.Members.Select(
+                async (member, place) => (place, await voter(member, batch).ConfigureAwait(false))),
+        ];
+        await foreach (var answer in Task.WhenEach(answers).WithCancellation(cancellationToken).ConfigureAwait(false))
+        {
+            (int place, BatchVote vote) = await answer.ConfigureAwait(false);
+            if (vote is BatchVote.Signed { Signature: var signature }
+                && _domains.TryRecover(digest, signature, out Address by) && by == committee.Members[place])
+            {
+                votes.Add(place, signature);
+            }
+            else
+            {
+                faults.Add((vote as BatchVote.Refused)?.Fault ?? LockedBatchFault.SignerFailed);
+            }
+
+            if (votes.Count == committee.Quorum)
+            {
+                break;
+            }
+        }
+
+        return (votes, faults);
+    }
+
+    /// <summary>Simulates a posting on L1's tip. One that builds on a posting in flight cannot be simulated.</summary>
+    private async Task<PostingDraft> CheckAsync(
+        PostingDraft.Ready draft, PostingChain chain, WatcherView view, CancellationToken cancellationToken)
+    {
+        // The publisher reads the blobs from there when it sends them, and so do readers on an L1 that keeps none.
+        foreach (ImmutableArray<Hash256> blobs in draft.Parts.Add(draft.Posting.Blobs))
+        {
+            if (await publisher.Options.Backlog!.Blobs.FindAsync(blobs, cancellationToken).ConfigureAwait(false)
+                is null)
+            {
+                return new PostingDraft.Failed("the blob store does not have its blobs; check the data folder's disk");
+            }
+        }
+
+        if (!chain.IsEmpty || !draft.Parts.IsEmpty)
+        {
+            return draft;
+        }
+
+        L1Result<CallOutcome> result = await publisher
+            .SimulateAsync(draft.Posting.Calldata, draft.Posting.Blobs, view, cancellationToken).ConfigureAwait(false);
+        string? obstacle = !result.TryGet(out CallOutcome? outcome, out L1Failure? failure) ? failure.Message
+            : outcome is not CallOutcome.Reverted reverted ? null
+            : ContractArtifact.Rollup.Explain(reverted.Data)?.ToString() ?? reverted.Message;
+        return obstacle is null ? draft : new PostingDraft.Failed(obstacle);
+    }
+}

@@ -1,0 +1,132 @@
+using System.Diagnostics.Metrics;
+using Cloud.Grains.Interfaces;
+using Cloud.Grains.Interfaces.Validators;
+using Cloud.Protocol.Crypto;
+using Cloud.Protocol.Locks;
+using Cloud.Settlement.Alarms;
+using Cloud.Settlement.LatePublishing;
+using Cloud.Settlement.Rollups;
+using Cloud.Settlement.Work;
+using Cloud.Silo.Adapters;
+using Cloud.Silo.Health;
+using Microsoft.Extensions.Hosting;
+using Microsoft.Extensions.Logging;
+
+namespace Cloud.Silo.Rollups;
+
+/// <summary>Runs the <see cref="BacklogPoster"/> in the process that publishes, and reports what it does.</summary>
+/// <remarks>It has a loop of its own, because the keeper's duties wait for their receipts.</remarks>
+internal sealed partial class BacklogDuty(
+    BacklogPoster poster,
+    Func<bool> isPublisher,
+    PollTimes polls,
+    RollupL1 l1,
+    AlarmRegistry alarms,
+    IMeterFactory meters,
+    ILogger<BacklogDuty> logger) : BackgroundService
+{
+    private const string Subject = "backlog";
+
+    private readonly Meter _meter = meters.Create(LockDuties.MeterName);
+
+    /// <summary>Asks the validators' grains. Orleans' response timeout bounds each call.</summary>
+    internal static BatchVoter VoterOf(RollupGrains grains) => async (member, batch) =>
+    {
+        try
+        {
+            LockedBatchReply reply = await grains.Validator(member)
+                .SignLockedBatch(batch.Checkpoints[0].Header.Hash, batch.Last.Header.Hash, batch.Blobs.Hash)
+                .ConfigureAwait(false);
+            return reply.Fault != LockedBatchFault.None ? new BatchVote.Refused(reply.Fault)
+                : Signature.Decode(reply.Signature, out Signature signature) == SignatureFault.None
+                    ? new BatchVote.Signed(signature)
+                    : new BatchVote.Refused(LockedBatchFault.SignerFailed);
+        }
+        catch (Exception exception) when (GrainCalls.IsRoutine(exception))
+        {
+            return new BatchVote.Refused(LockedBatchFault.NoAnswer);
+        }
+    };
+
+    /// <inheritdoc/>
+    protected override async Task ExecuteAsync(CancellationToken stoppingToken)
+    {
+        Instruments counts = new(
+            LockDuties.CreateCounter(_meter),
+            _meter.CreateCounter<long>(
+                "preconf.locked.batches", "{batch}", "Batches of locked checkpoints, by outcome: posted or failed"),
+            _meter.CreateCounter<long>("preconf.locked.batched", "{checkpoint}", "Checkpoints in posted batches"),
+            _meter.CreateCounter<long>("preconf.locked.batch.blobs", "{blob}", "Blobs of posted batches"));
+        while (!stoppingToken.IsCancellationRequested)
+        {
+            try
+            {
+                if (isPublisher() && l1.View is { } view)
+                {
+                    foreach (BacklogStep step in await poster.StepAsync(view, stoppingToken).ConfigureAwait(false))
+                    {
+                        Report(step, counts);
+                    }
+                }
+
+                alarms.Clear(NodeAlarms.L1DutiesFailed, Subject);
+            }
+            catch (Exception exception) when (!stoppingToken.IsCancellationRequested)
+            {
+                string cause = $"Posting locked checkpoints failed with {exception.GetType().Name}.";
+                alarms.Raise(NodeAlarms.L1DutiesFailed, cause, Subject, exception: exception);
+            }
+
+            await polls.NextAsync(stoppingToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        }
+    }
+
+    private static KeyValuePair<string, object?> Outcome(string outcome) => new("outcome", outcome);
+
+    private void Report(BacklogStep step, Instruments counts)
+    {
+        switch (step)
+        {
+            case BacklogStep.Queued queued:
+                LogQueued(queued.Checkpoints, queued.FirstSlot, queued.LastSlot);
+                break;
+            case BacklogStep.Posted posted:
+                LogPosted(posted.Checkpoints, posted.LastSlot);
+                counts.Late.Add(posted.Checkpoints, Outcome(nameof(posted)));
+                if (posted.Checkpoints > 1)
+                {
+                    counts.Batches.Add(1, Outcome(nameof(posted)));
+                    counts.Batched.Add(posted.Checkpoints);
+                    counts.Blobs.Add(posted.Blobs);
+                }
+
+                break;
+            case BacklogStep.Unbatched failed:
+                LogUnbatched(failed.FirstSlot, failed.LastSlot, failed.Reason);
+                counts.Batches.Add(1, Outcome(nameof(failed)));
+                break;
+            case BacklogStep.Delayed delayed:
+                LogDelayed(delayed.Slot, delayed.Reason, delayed.Wait);
+                counts.Late.Add(1, Outcome(nameof(delayed)));
+                break;
+            default:
+                throw new InvalidOperationException("A step of an unknown kind.");
+        }
+    }
+
+    [LoggerMessage(1, LogLevel.Information, "Queued {Count} locked checkpoints for L1, slots {First} to {Last}")]
+    private partial void LogQueued(int count, ulong first, ulong last);
+
+    [LoggerMessage(2, LogLevel.Information, "Posted {Count} locked checkpoints on L1, up to slot {Last}")]
+    private partial void LogPosted(int count, ulong last);
+
+    [LoggerMessage(3, LogLevel.Warning, "Posting slots {First} to {Last} one by one, which costs more: {Reason}")]
+    private partial void LogUnbatched(ulong first, ulong last, string reason);
+
+    [LoggerMessage(
+        4, LogLevel.Warning, "The locked checkpoint of slot {Slot} is not on L1 yet: {Reason}. Next attempt in {Wait}")]
+    private partial void LogDelayed(ulong slot, string reason, TimeSpan wait);
+
+    private sealed record Instruments(
+        Counter<long> Late, Counter<long> Batches, Counter<long> Batched, Counter<long> Blobs);
+}

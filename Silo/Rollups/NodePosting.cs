@@ -1,0 +1,72 @@
+using Cloud.Grains.Interfaces;
+using Cloud.Replica.Node;
+using Cloud.Settlement.BlobStores;
+using Cloud.Settlement.Keys;
+using Cloud.Settlement.LatePublishing;
+using Cloud.Settlement.Publishing;
+using Cloud.Settlement.Rollups;
+using Cloud.Settlement.Work;
+using Microsoft.Extensions.DependencyInjection;
+
+namespace Cloud.Silo.Rollups;
+
+/// <summary>Sets up a node's posting of locked checkpoints, and its signing of batches.</summary>
+internal sealed class NodePosting(
+    RollupDeployment deployment, RollupNodeOptions options, RollupClock clock, ReplicaNode replica, BlobArchive blobs)
+{
+    private readonly LockedBacklog _backlog = new(replica, blobs);
+
+    /// <summary>What the publisher posts besides timely publications; null where no poster runs.</summary>
+    public IBacklog? Backlog => HasBatches && options.DoesL1Duties ? _backlog : null;
+
+    /// <summary>How long checkpoints wait to save money.</summary>
+    public WaitRule Wait =>
+        PostDelay.RuleOf(Backlog is null ? TimeSpan.Zero : options.MaxPostDelay, deployment.Genesis.Timing, clock);
+
+    private bool HasBatches => deployment.Version >= 3 && options.HoldsLocks;
+
+    /// <summary>Lets the process's validators sign batches.</summary>
+    public void AddPackerTo(IServiceCollection services)
+    {
+        if (HasBatches)
+        {
+            services.AddSingleton(all => new BatchPacker(
+                _backlog, all.GetRequiredService<ReplicaLocks>(), () => all.GetRequiredService<RollupL1>().View));
+        }
+    }
+
+    /// <summary>Runs the poster, if there is a <see cref="Backlog"/>.</summary>
+    /// <param name="services">The host's services.</param>
+    /// <param name="signer">Signs the publication of a single checkpoint.</param>
+    /// <param name="turns">Whose turn it is.</param>
+    /// <param name="isPublisher">Whether this process publishes.</param>
+    /// <param name="time">The clock.</param>
+    public void AddPosterTo(
+        IServiceCollection services,
+        IL1Signer signer,
+        Func<IServiceProvider, LatePublisherOptions> turns,
+        Func<IServiceProvider, Func<bool>> isPublisher,
+        TimeProvider time)
+    {
+        if (Backlog is null)
+        {
+            return;
+        }
+
+        services.AddSingleton(all =>
+        {
+            Publisher publisher = all.GetRequiredService<Publisher>();
+            PostingDrafter drafter = new(
+                publisher,
+                all.GetRequiredService<ReplicaLocks>(),
+                all.GetRequiredService<BatchPacker>(),
+                BacklogDuty.VoterOf(all.GetRequiredService<RollupGrains>()),
+                signer,
+                deployment.Genesis.Context,
+                clock);
+            return new BacklogPoster(publisher, drafter, turns(all), time);
+        });
+        services.AddHostedService(all =>
+            ActivatorUtilities.CreateInstance<BacklogDuty>(all, isPublisher(all), new PollTimes(options.L1Poll, time)));
+    }
+}

@@ -1,0 +1,182 @@
+using Cloud.Protocol.Crypto;
+using Cloud.Protocol.Locks;
+using Cloud.Protocol.Primitives;
+using Cloud.Settlement.Deployment;
+using Cloud.Settlement.LatePublishing;
+using Cloud.Settlement.Publishing;
+using Cloud.Settlement.Slashing;
+using Cloud.Settlement.Tests.Support;
+
+namespace Cloud.Settlement.Tests.LatePublishing;
+
+/// <summary>Locked checkpoints on their way to a real L1, counted in its blocks and transactions.</summary>
+[Collection(OwnAnvilCollection.Name)]
+[Trait("Category", "EndToEnd")]
+public sealed class BacklogPosterTests
+{
+    private static readonly Earnings Plenty = new(1_000_000_000_000_000_000UL, 21_000);
+
+    private static CancellationToken Cancel => TestContext.Current.CancellationToken;
+
+    [Fact]
+    public async Task A_backlog_of_mixed_sizes_drains_as_fast_as_L1_takes_blobs_and_the_proposer_takes_over()
+    {
+        await using BacklogScene scene = await BacklogScene.StartAsync(committee: 48);
+        await scene.LockAllAsync(1, 1, 1, 10, 1, 1, 4, 1);
+
+        // 17 blobs, 9 to a block, in transactions of 1, 1, 3, 6, 1, 4 and 1. The last waits for more to join it.
+        Assert.InRange(await scene.DrainAsync(8), 2, 4);
+        Assert.Equal([3, 1, 2, 1, 1], scene.Steps.OfType<BacklogStep.Posted>().Select(static one => one.Checkpoints));
+        Assert.Equal(Enumerable.Repeat(true, 7), scene.Mined);
+
+        await scene.ProposeAsync(scene.Lock(scene.Build(9)));
+        Assert.Equal(1, await scene.DrainAsync(9));
+        Assert.Equal(5, scene.Steps.OfType<BacklogStep.Queued>().Count());
+        Assert.Empty(scene.Alarms);
+    }
+
+    [Fact]
+    public async Task A_fee_ceiling_a_restart_and_a_reorganisation_cost_no_transaction()
+    {
+        await using BacklogScene scene = await BacklogScene.StartAsync();
+        scene.Restart(maxFee: 10_000_000_000);
+        await scene.Anvil.AskAsync("anvil_setNextBlockBaseFeePerGas", "0x174876e800");
+        await scene.LockAllAsync(1, 1, 4);
+        await scene.WorkAsync();
+        await scene.MineAsync();
+        Assert.Empty(scene.Mined);
+        Assert.Contains(scene.Alarms, static alarm => alarm is LaneAlarm.FeeCeiling);
+
+        scene.Restart();
+        await scene.WorkAsync();
+        scene.Restart();
+        Assert.Equal(1, await scene.DrainAsync(3));
+        await scene.Anvil.AskAsync("anvil_rollback", 1);
+        await scene.MineAsync();
+        Assert.Equal(0UL, scene.View.State.Pending.Number);
+        await scene.DrainAsync(3);
+
+        Assert.Equal(2, scene.Steps.OfType<BacklogStep.Queued>().Count());
+        Assert.Equal([0UL, 1UL], (await scene.LedgerAsync()).Lanes.Single().Items.Select(static item => item.Nonce));
+        Assert.DoesNotContain(false, scene.Mined);
+    }
+
+    [Fact]
+    public async Task A_lost_race_and_a_silo_without_the_blobs_each_cost_a_cancel()
+    {
+        await using BacklogScene scene = await BacklogScene.StartAsync();
+        LockedCheckpoint[] locked = await scene.LockAllAsync(1, 1, 1);
+        await scene.WorkAsync();
+        LatePublication first = LatePublication.Of(locked[0], scene.View.State, scene.Clock)!;
+        await scene.AsStrangerAsync(async caller => Assert.IsType<ContractCallOutcome.Mined>(
+            await new LockedCheckpointPoster(caller, TestKeys.Signer("stranger"), scene.Rollup.Context)
+                .PostAsync(first, Cancel)));
+        await scene.WorkAsync();
+
+        await scene.AsStrangerAsync(static _ => Task.CompletedTask);
+        scene.Restart(losesBlobs: true);
+        await scene.MineAsync();
+        await scene.DrainAsync(3);
+
+        Assert.Equal([3, 2, 2], scene.Steps.OfType<BacklogStep.Queued>().Select(static one => one.Checkpoints));
+        Assert.Equal([true, true, true], scene.Mined);
+    }
+
+    [Fact]
+    public async Task Without_a_quorum_for_a_batch_its_checkpoints_go_singly_and_the_refusals_are_named()
+    {
+        await using BacklogScene scene = await BacklogScene.StartAsync();
+        LockedCheckpoint[] locked = await scene.LockAllAsync(1, 1, 1);
+        (Hash256 first, Hash256 last) = (locked[0].Header.Hash, locked[2].Header.Hash);
+        Hash256 unlocked = scene.Build(4).Header.Hash;
+        Assert.Equal(LockedBatchFault.NotLocked, await FaultAsync(first, unlocked));
+        Assert.Equal(LockedBatchFault.NotLocked, await FaultAsync(last, first));
+        Assert.Equal(LockedBatchFault.NotLocked, await FaultAsync(first, first));
+        Assert.Equal(LockedBatchFault.OtherBlobs, await FaultAsync(first, last));
+        Assert.Same(await scene.Packer.PackAsync(first, last), await scene.Packer.PackAsync(first, last));
+
+        scene.Answers[0] = new BatchVote.Refused(LockedBatchFault.OtherBlobs);
+        scene.Answers[3] = new BatchVote.Signed(Secp256k1.Sign(Anvil.RichKey, first));
+        await scene.DrainAsync(3);
+
+        Assert.Equal(
+            "2 of the 3 members of a quorum have signed its batch; the others: OtherBlobs (1), SignerFailed (1)",
+            Assert.Single(scene.Steps.OfType<BacklogStep.Unbatched>()).Reason);
+        Assert.Equal([true, true, true], scene.Mined);
+        Assert.Single(scene.View.State.Checkpoints.Skip(1).DistinctBy(static posted => posted.Block));
+
+        async Task<LockedBatchFault> FaultAsync(Hash256 from, Hash256 to) =>
+            Assert.IsType<BatchPacking.Refused>(await scene.Packer.VerifyAsync(from, to, default)).Fault;
+    }
+
+    [Fact]
+    public async Task Checkpoints_wait_until_they_are_old_have_paid_or_hold_up_one_without_a_lock()
+    {
+        await using BacklogScene scene = await BacklogScene.StartAsync();
+        scene.Restart(maxDelay: 9 * BacklogScene.Slot / 2);
+        for (ulong slot = 1; slot <= 4; slot++)
+        {
+            LockedCheckpoint quiet = scene.Build(slot);
+            await scene.ProposeAsync(quiet);
+            await scene.GoToSlotAsync(slot);
+            await scene.WorkAsync();
+            scene.Lock(quiet);
+            await scene.WorkAsync();
+            Assert.Empty((await scene.LedgerAsync()).Queue);
+        }
+
+        // The first began to be built with slot 0, and the delay ends in the middle of slot 4.
+        Assert.Equal(3, await scene.DrainAsync(4));
+        Assert.Equal([true], scene.Mined);
+
+        scene.Lock(scene.Build(5));
+        await scene.ProposeAsync(scene.Build(6));
+        scene.FirstUnlockedSlot = 6;
+        await scene.GoToSlotAsync(6);
+        Assert.Equal(4, await scene.DrainAsync(6));
+
+        (scene.FirstUnlockedSlot, scene.Earned) = (null, Plenty);
+        await scene.ProposeAsync(scene.Lock(scene.Build(7)));
+        await scene.GoToSlotAsync(7);
+        Assert.Equal(1, await scene.DrainAsync(7));
+        Assert.Equal([4, 1], scene.Steps.OfType<BacklogStep.Posted>().Select(static one => one.Checkpoints));
+        Assert.Empty(scene.Alarms);
+    }
+
+    [Fact]
+    public async Task Blobs_that_went_ahead_of_a_missed_window_are_not_paid_for_again_and_none_go_ahead_of_a_backlog()
+    {
+        await using BacklogScene scene = await BacklogScene.StartAsync();
+        await scene.ProposeAsync(scene.Lock(scene.Build(1, blobs: 9)));
+        await scene.ProposeAsync(scene.Lock(scene.Build(2, blobs: 8)));
+        await scene.WorkAsync();
+        await scene.GoToSlotAsync(4);
+        Assert.Equal([true], scene.Mined);
+
+        await scene.DrainAsync(2);
+        Assert.Equal([true, true, true, true], scene.Mined);
+        Assert.Empty(scene.Alarms);
+    }
+
+    [Fact]
+    public async Task Nobody_calls_for_a_checkpoint_that_waits_on_purpose_and_a_call_is_answered_at_once()
+    {
+        await using BacklogScene scene = await BacklogScene.StartAsync();
+        scene.Restart(maxDelay: 20 * BacklogScene.Slot, isOurTurn: false);
+        scene.Lock(scene.Build(1));
+        await scene.GoToSlotAsync(6);
+        await scene.WorkAsync();
+        Assert.Empty(scene.Steps);
+
+        EvidenceSenderOptions options = new() { Rollup = scene.Rollup.Address };
+        await scene.AsStrangerAsync(async caller =>
+        {
+            WithholdingSender own = new(caller, scene.Clock, options, TimeProvider.System) { PostDelaySlots = 20 };
+            Assert.Null(await own.TickAsync(scene.View, scene, Cancel));
+            WithholdingSender other = new(caller, scene.Clock, options, TimeProvider.System);
+            Assert.IsType<WithholdingStep.Called>(await other.TickAsync(scene.View, scene, Cancel));
+        });
+        Assert.Equal(1, await scene.DrainAsync(1));
+        Assert.Null(scene.View.State.Reservation);
+    }
+}
