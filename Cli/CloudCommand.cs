@@ -44,6 +44,7 @@ internal static class CloudCommand
             ClaimCommand.Create(terminal),
             ValidatorCommand.Create(terminal),
             GovernCommand.Create(terminal),
+            new VaultCommand(terminal).Create(),
             BackupCommand.CreateBackup(terminal),
             BackupCommand.CreateRestore(terminal),
             SnapshotCommand.Create(terminal),

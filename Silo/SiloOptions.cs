@@ -65,6 +65,9 @@ public sealed class SiloOptions
     /// </summary>
     public TimeSpan? MaxPostDelay { get; set; }
 
+    /// <summary>Whether the keeper brings the vault's fees to L1 and has the treasury pay them out.</summary>
+    public bool CollectsFees { get; set; } = true;
+
     /// <summary>Whether this installation reports other parties' absent validators on L1, and removes them.</summary>
     public bool ReportsAbsent { get; set; } = true;
 

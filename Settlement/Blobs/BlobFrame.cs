@@ -189,6 +189,9 @@ public sealed record BlobFrame(BlobAttestations Attestations, Bytes Body, int Bo
         return new BlobResult<BlobFrame>.Ok(new BlobFrame(new BlobAttestations(kind, signers, list.MoveToImmutable()), body, (int)length, compression));
     }
 
+    /// <summary>Whether a first blob says that it begins a batch.</summary>
+    internal static bool IsBatch(ReadOnlySpan<byte> first) => first[CompressionAt] == (byte)BodyCompression.BrotliBatch;
+
     /// <summary>Makes a blob that holds nothing but a piece of a body.</summary>
     /// <param name="piece">As many bytes as <see cref="BlobCapacity"/>.</param>
     /// <returns>The blob.</returns>

@@ -23,12 +23,19 @@ public static class BatchCalls
             .EncodeCall(ContractArtifact.Rollup.Selector("proposeBatch").Span);
     }
 
-    /// <summary>The parent that calldata gives a checkpoint inside a batch; null where it does not list it.</summary>
-    internal static Hash256? FindParent(ReadOnlySpan<byte> calldata, CheckpointRecord record)
+    /// <summary>The parents that calldata gives a checkpoint inside a batch; none where it does not list it.</summary>
+    /// <remarks>Whoever sends the batch can add bytes that look like the list, so there may be several.</remarks>
+    internal static List<Hash256> FindParents(ReadOnlySpan<byte> calldata, CheckpointRecord record)
     {
         Span<byte> entry = stackalloc byte[LockedBatch.EntryLength];
         LockedBatch.WriteEntry(entry, record.Slot, record.DepositCount, record.PayloadHash);
-        int at = calldata.IndexOf(entry);
-        return at < Hash256.Length ? (Hash256?)null : new Hash256(calldata[(at - Hash256.Length)..at]);
+        List<Hash256> parents = [];
+        for (int at = calldata.LastIndexOf(entry); at >= Hash256.Length; at = calldata.LastIndexOf(entry))
+        {
+            parents.Add(new Hash256(calldata[(at - Hash256.Length)..at]));
+            calldata = calldata[..(at + entry.Length - 1)];
+        }
+
+        return parents;
     }
 }

@@ -145,6 +145,14 @@ public sealed class CheckpointReader(IL1Client client, IBlobSource blobs, Signin
             return new CheckpointReading.Invalid(fault, accusation, HeaderSearch.Find(transaction.Input.Span, posted.Record.PayloadHash));
         }
 
+        // Contracts before version 3 take no batch, and their older readers do not know its frame.
+        if (!parent.Record.IsInsideBatch && BlobFrame.IsBatch(first))
+        {
+            return new CheckpointReading.Unreadable(
+                new BlobRefusal.BadFrame("of a batch, not of one checkpoint"),
+                HeaderSearch.Find(transaction.Input.Span, posted.Record.PayloadHash));
+        }
+
         return !wantsChunks && HeaderSearch.Find(transaction.Input.Span, posted.Record.PayloadHash) is { } header ? new CheckpointReading.Attested(header) : Read(posted, transaction, blobs);
     }
 

@@ -105,7 +105,10 @@ public sealed class BacklogPoster(
             return false;
         }
 
-        List<PostingPlan.Item> items = await SummarizeAsync(waiting, cancellationToken).ConfigureAwait(false);
+        ulong next = !chain.IsEmpty ? chain.Transactions[^1].Job.Slot + 1
+            : view.State.Pending is { Number: > 0 } tip ? tip.Record.Slot + 1
+            : 0;
+        List<PostingPlan.Item> items = await SummarizeAsync(waiting, next, cancellationToken).ConfigureAwait(false);
         (int count, bool isFull) =
             first.Slot <= _singlyThrough ? (1, true) : PostingPlan.Next(CollectionsMarshal.AsSpan(items));
 
@@ -212,8 +215,9 @@ public sealed class BacklogPoster(
     }
 
     /// <summary>Reads each checkpoint once. The list ends with the first one whose data is missing.</summary>
+    /// <remarks>The contract takes no checkpoint that skips a slot in a batch.</remarks>
     private async Task<List<PostingPlan.Item>> SummarizeAsync(
-        List<LockCertificate> waiting, CancellationToken cancellationToken)
+        List<LockCertificate> waiting, ulong nextSlot, CancellationToken cancellationToken)
     {
         List<PostingPlan.Item> items = [];
         Dictionary<Hash256, PostingPlan.Item> known = [];
@@ -232,7 +236,9 @@ public sealed class BacklogPoster(
                 }
             }
 
-            items.Add(known[held.Checkpoint.Hash] = item);
+            known[held.Checkpoint.Hash] = item;
+            items.Add(held.Checkpoint.Slot == nextSlot ? item : item with { Bytes = null });
+            nextSlot = held.Checkpoint.Slot + 1;
         }
 
         _items = known;

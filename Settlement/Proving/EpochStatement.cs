@@ -1,5 +1,7 @@
 using System.Collections.Immutable;
+using System.Runtime.InteropServices;
 using Cloud.Protocol.Crypto;
+using Cloud.Protocol.Locks;
 using Cloud.Protocol.Primitives;
 using Cloud.Settlement.Contracts;
 using Cloud.Settlement.Following;
@@ -64,6 +66,8 @@ public sealed record EpochStatement(ulong Proven, ulong To, CheckpointRecord Las
         ulong l1ChainId, in Address rollup, ulong proven, ulong to, Func<ulong, PostedCheckpoint?> find)
     {
         List<byte> hashes = [];
+        List<byte> list = [];
+        byte[] entry = new byte[LockedBatch.EntryLength];
         CheckpointRecord? last = null;
         for (ulong number = proven; number <= to; number++)
         {
@@ -72,7 +76,22 @@ public sealed record EpochStatement(ulong Proven, ulong To, CheckpointRecord Las
                 return null;
             }
 
-            hashes.AddRange((last.IsInsideBatch ? default(Hash256) : last.Hash()).ToArray());
+            if (last.IsInsideBatch)
+            {
+                LockedBatch.WriteEntry(entry, last.Slot, last.DepositCount, last.PayloadHash);
+                list.AddRange(entry);
+                hashes.AddRange(new byte[Hash256.Length]);
+                continue;
+            }
+
+            // The hash of a batch's list stands in the place before its last checkpoint.
+            if (list.Count > Hash256.Length)
+            {
+                Keccak256.Hash([.. list]).CopyTo(CollectionsMarshal.AsSpan(hashes)[^Hash256.Length..]);
+            }
+
+            list = [.. last.PayloadHash.ToArray()];
+            hashes.AddRange(last.Hash().ToArray());
         }
 
         AbiTuple fields = new AbiTuple().Add(l1ChainId).Add(rollup).Add(proven).Add(to);

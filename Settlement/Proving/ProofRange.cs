@@ -24,6 +24,18 @@ public static class ProofRange
     /// <param name="timestamp">That of the newest L1 block.</param>
     internal static int? FindEnd(IReadOnlyList<FollowedCheckpoint> chain, int from, RollupClock clock, ulong timestamp)
     {
+        // A follower that has stopped inside a batch still proves what came before it.
+        int count = chain.Count;
+        while (count > from + 1 && chain[count - 1].Posted.Record.IsInsideBatch)
+        {
+            count--;
+        }
+
+        if (count == from + 1)
+        {
+            return null;
+        }
+
         ulong first = clock.EpochOf(chain[from + 1].Posted.Record.Slot);
         ulong last = first + QuietEpochs(clock) - 1;
 
@@ -33,13 +45,13 @@ public static class ProofRange
         int to = from;
         for (ulong epoch = first; ; epoch++)
         {
-            while (to + 1 < chain.Count
+            while (to + 1 < count
                 && (clock.EpochOf(chain[to + 1].Posted.Record.Slot) <= epoch || chain[to].Posted.Record.IsInsideBatch))
             {
                 hasWithdrawals |= chain[++to].MayHaveWithdrawals;
             }
 
-            if (chain[to].Posted.Record.IsInsideBatch || (to + 1 == chain.Count && !IsOver(epoch)))
+            if (to + 1 == count && !IsOver(epoch))
             {
                 return null;
             }

@@ -138,14 +138,16 @@ public sealed record RollupInspection(
             ImmutableArray<(ulong, Hash256)>.Builder ring = ImmutableArray.CreateBuilder<(ulong, Hash256)>();
             for (ulong number = tips.PendingNumber; number > 0 && ring.Count < checkpoints; number--)
             {
-                // The contract answers zero below the proven checkpoint.
+                // The contract answers zero below the proven checkpoint, and inside a batch.
                 Hash256 hash = await WordAsync(RollupCalls.Query("checkpointHash", number)).ConfigureAwait(false);
-                if (hash == default)
+                if (hash != default)
+                {
+                    ring.Add((number, hash));
+                }
+                else if (number < tips.ProvenNumber)
                 {
                     break;
                 }
-
-                ring.Add((number, hash));
             }
 
             return ring.ToImmutable();

@@ -59,7 +59,7 @@ internal sealed class EarlierEvents(IL1Client l1, StoredWatcher watcher, LogArch
         }
 
         if (!(await FindParentAsync(gap, origin, token).ConfigureAwait(false))
-            .TryGet(out Hash256 parent, out L1Failure? failure))
+            .TryGet(out List<Hash256>? parents, out L1Failure? failure))
         {
             return new L1Result<bool>.Failed(failure);
         }
@@ -91,7 +91,7 @@ internal sealed class EarlierEvents(IL1Client l1, StoredWatcher watcher, LogArch
             return Refuse($"gives an old block the hash of L1 block {newer.Header.Number}");
         }
 
-        return LogPartCheck.FindFault(part, stayed, origin, parent) is { } fault
+        return LogPartCheck.FindFault(part, stayed, origin, parents) is { } fault
             ? Refuse(fault)
             : Store(part, stayed, gap);
 
@@ -100,21 +100,22 @@ internal sealed class EarlierEvents(IL1Client l1, StoredWatcher watcher, LogArch
             + refusal.Message));
     }
 
-    /// <summary>The hash of the gap's last checkpoint, from the header above it; zero if the origin has it.</summary>
-    private async Task<L1Result<Hash256>> FindParentAsync(LogGap gap, RollupState origin, CancellationToken token)
+    /// <summary>The hash of the gap's last checkpoint, from the header above it; none if the origin has it.</summary>
+    private async Task<L1Result<List<Hash256>>> FindParentAsync(
+        LogGap gap, RollupState origin, CancellationToken token)
     {
         if (origin.At(gap.Checkpoint) is not null)
         {
-            return new L1Result<Hash256>.Ok(default);
+            return new L1Result<List<Hash256>>.Ok([]);
         }
 
         ulong number = gap.Checkpoint + 1;
         return watcher.Find(log => log.FindCheckpoint(number)) is { } child
             && await watcher.Client.GetTransactionAsync(child.Transaction, child.Block.Hash, token)
                 .ConfigureAwait(false) is L1Result<L1TransactionData?>.Ok { Value: { } transaction }
-            && child.FindParent(transaction) is { } parent
-                ? new L1Result<Hash256>.Ok(parent)
-                : new L1Result<Hash256>.Failed(
+            && child.FindParents(transaction) is { Count: > 0 } parents
+                ? new L1Result<List<Hash256>>.Ok(parents)
+                : new L1Result<List<Hash256>>.Failed(
                     new L1Failure.Unavailable($"L1 does not give the header of checkpoint {number}."));
     }
 

@@ -15,14 +15,15 @@ internal static class LogPartCheck
     /// <param name="part">The part.</param>
     /// <param name="stayed">Its checkpoints that the contract had not removed at the origin, newest first.</param>
     /// <param name="origin">The contract at the log's origin, from L1.</param>
-    /// <param name="parent">The parent in the header of the checkpoint above them, unless the origin has them.</param>
+    /// <param name="parents">What the checkpoint above them names as its parent, unless the origin has them.</param>
     /// <returns>The rest of a sentence about the file; null for no fault.</returns>
-    public static string? FindFault(LogPart part, List<PostedCheckpoint> stayed, RollupState origin, Hash256 parent)
+    public static string? FindFault(
+        LogPart part, List<PostedCheckpoint> stayed, RollupState origin, List<Hash256> parents)
     {
         ILookup<Hash256, L1TransactionData> transactions = part.Transactions.ToLookup(static one => one.Hash);
         foreach (PostedCheckpoint posted in stayed)
         {
-            if (origin.At(posted.Number) is { } known ? known != posted : posted.Record.PayloadHash != parent)
+            if (origin.At(posted.Number) is { } known ? known != posted : !parents.Contains(posted.Record.PayloadHash))
             {
                 return $"has another checkpoint {posted.Number} than the one that L1 has proven";
             }
@@ -38,7 +39,7 @@ internal static class LogPartCheck
                 return $"has another slot for checkpoint {posted.Number} than its header";
             }
 
-            parent = posted.FindParent(transaction)!.Value;
+            parents = posted.FindParents(transaction);
         }
 
         // Such a proof would take the place of the one that L1 has.

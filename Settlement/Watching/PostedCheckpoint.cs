@@ -30,10 +30,10 @@ public sealed record PostedCheckpoint(ulong Number, CheckpointRecord Record, L1B
     internal bool IsPostedBy(L1TransactionData transaction) =>
         transaction.Hash == Transaction
         && PostedBlobs.PartsOf(transaction, Record.BlobsHash) is not null
-        && FindParent(transaction) is not null;
+        && FindParents(transaction).Count > 0;
 
-    /// <summary>The parent that the calldata names. Inside a batch only the blobs have the header.</summary>
-    internal Hash256? FindParent(L1TransactionData transaction) => Record.IsInsideBatch
-        ? BatchCalls.FindParent(transaction.Input.Span, Record)
-        : HeaderSearch.Find(transaction.Input.Span, Record.PayloadHash)?.Parent;
+    /// <summary>The parents that the calldata names. Inside a batch only the blobs have the header.</summary>
+    internal List<Hash256> FindParents(L1TransactionData transaction) => Record.IsInsideBatch
+        ? BatchCalls.FindParents(transaction.Input.Span, Record)
+        : HeaderSearch.Find(transaction.Input.Span, Record.PayloadHash) is { } header ? [header.Parent] : [];
 }

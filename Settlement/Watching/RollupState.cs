@@ -137,7 +137,10 @@ public sealed record RollupState
                     IsReserved = false,
 
                     // Two at a time, so that the locked checkpoints after a late one still find theirs.
-                    Committees = Newest(Committees, Math.Max(CommitteesKept, Committees.Count - 2)),
+                    // A batch has many events, and its last one needs its committee.
+                    Committees = proposed.Record.IsInsideBatch
+                        ? Committees
+                        : Newest(Committees, Math.Max(CommitteesKept, Committees.Count - 2)),
                 }, null),
             RollupEvent.CheckpointInvalidated invalidated => At(invalidated.Number) is null || invalidated.Number == Proven.Number
                 ? (this, $"checkpoint {invalidated.Number} is invalidated, which is not pending")

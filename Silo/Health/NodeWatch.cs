@@ -160,6 +160,8 @@ internal sealed partial class NodeWatch(
     {
         Seconds("preconf.slot.duration", "Length of a slot", () => Replica.Genesis.Timing.Slot);
         Seconds("preconf.idle.limit", "Longest time that the chain may idle", () => Replica.Options.LongestRest);
+        Seconds(
+            "preconf.post.delay", "Longest wait to save money", () => TimeSpan.FromSeconds(node.Posting.Wait.MaxDelay));
         Seconds("preconf.proof.age", "Time since the end of the oldest unproven epoch", () => ProofAge);
         Seconds("preconf.proof.window", "Proof age at which checkpoints are dropped", () => _rules.ProofWindow);
         meter.CreateObservableGauge("preconf.key.balance", () => balances.Balances, "{ether}", "L1 balance by role");

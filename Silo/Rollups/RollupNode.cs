@@ -38,6 +38,7 @@ using Cloud.Silo.Publishing;
 using Cloud.Silo.States.Version1;
 using Cloud.Silo.Tenants;
 using Cloud.Silo.Transports;
+using Cloud.Silo.Vault;
 using Cloud.Storage;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
@@ -108,6 +109,10 @@ public sealed class RollupNode : IAsyncDisposable
             (uint)genesis.Committee.ValidatorSetLag,
             deployment.ProofWindow);
         ulong l1Slot = (ulong)genesis.Timing.L1Slot.TotalSeconds;
+        _beacon = options.Beacon is { } beacon ? new BeaconBlobSource(new BeaconOptions { Endpoint = beacon, BlockId = BeaconBlockId.Detected, SecondsPerSlot = l1Slot }, time) : null;
+        FileBlobStore own = new(Path.Combine(options.DataFolder, BlobsFolder));
+        _blobs = new BlobArchive(options.BlobStore is { } shared ? new BlobStorePair(own, shared) : own, _beacon);
+        Posting = new NodePosting(deployment, options, _clock, replica, _blobs);
         L1Policy = new PublishingPolicy
         {
             L1BlockTime = l1Slot,
@@ -118,8 +123,10 @@ public sealed class RollupNode : IAsyncDisposable
             MaxFeeCap = options.MaxFeeCap,
             MaxBlobFeeCap = options.MaxBlobFeeCap,
 
-            // A checkpoint of many blobs is in several transactions.
-            MaxInFlight = genesis.SlotLimits.Blobs > BlobSidecar.MaxBlobs ? 12 : new PublishingPolicy().MaxInFlight,
+            // A checkpoint of many blobs is in several transactions, and so is a backlog.
+            MaxInFlight = genesis.SlotLimits.Blobs > BlobSidecar.MaxBlobs || Posting.Backlog is not null
+                ? 12
+                : new PublishingPolicy().MaxInFlight,
         };
         _publisher = keys is null || publications is null ? null : new Publisher(
             _paying,
@@ -130,11 +137,10 @@ public sealed class RollupNode : IAsyncDisposable
                 ChainId = deployment.L1ChainId,
                 Rollup = genesis.Rollup,
                 Policy = L1Policy,
+                Backlog = Posting.Backlog,
+                Wait = Posting.Wait,
                 Calls = Calls,
             });
-        _beacon = options.Beacon is { } beacon ? new BeaconBlobSource(new BeaconOptions { Endpoint = beacon, BlockId = BeaconBlockId.Detected, SecondsPerSlot = l1Slot }, time) : null;
-        FileBlobStore own = new(Path.Combine(options.DataFolder, BlobsFolder));
-        _blobs = new BlobArchive(options.BlobStore is { } shared ? new BlobStorePair(own, shared) : own, _beacon);
     }
 
     /// <summary>The process's replica.</summary>
@@ -152,6 +158,9 @@ public sealed class RollupNode : IAsyncDisposable
 
     /// <summary>What this process pays on L1.</summary>
     internal PublishingPolicy L1Policy { get; }
+
+    /// <summary>How this process posts locked checkpoints.</summary>
+    internal NodePosting Posting { get; }
 
     private CallRule? Calls => _deployment.Version >= 3 ? new CallRule(_clock) : null;
 
@@ -260,6 +269,7 @@ public sealed class RollupNode : IAsyncDisposable
             _blobs,
             needsData: _deployment.Version >= 3));
         services.AddSingleton<ILatePublications>(static services => services.GetRequiredService<ReplicaLocks>());
+        Posting.AddPackerTo(services);
 
         // L1 is followed before the silo starts, and until it has stopped.
         services.AddHostedService<RollupL1Service>();
@@ -313,6 +323,18 @@ public sealed class RollupNode : IAsyncDisposable
         {
             NodeSenders senders = new(_keys, _paying, _deployment.L1ChainId, L1Policy, _options.L1Poll, _time, Alarms);
             services.AddSingleton(services => OpenDuties(services, silo, senders));
+            if (silo.CollectsFees)
+            {
+                VaultService.AddTo(
+                    services, _deployment, senders.Keeper, all => IsPublisher(all.GetRequiredService<PublisherPresence>()));
+            }
+
+            Posting.AddPosterTo(
+                services,
+                _keys.Keeper,
+                all => TurnsOf(all, silo),
+                all => IsPublisher(all.GetRequiredService<PublisherPresence>()),
+                _time);
             if (_deployment.Version >= 3)
             {
                 services.AddHostedService(services => OpenRollCall(services, silo, senders));
@@ -453,17 +475,7 @@ public sealed class RollupNode : IAsyncDisposable
 
         GenesisConfig genesis = _deployment.Genesis;
         IL1Signer key = _keys!.Keeper;
-        RollupL1 l1 = services.GetRequiredService<RollupL1>();
-        LatePublisherOptions options = new()
-        {
-            Clock = _clock,
-            Proposes = slot => l1.View?.State.Committees.GetValueOrDefault(_clock.EpochOf(slot)) is { } committee && Validators.Contains(committee.ProposerAt(slot)),
-            Patience = silo.PublishesForOthers ? 1 : null,
-
-            // The chain waits for it, and an attempt that fails costs nothing: once in each block of L1.
-            FirstRetry = genesis.Timing.L1Slot / 2,
-            LongestRetry = genesis.Timing.L1Slot,
-        };
+        LatePublisherOptions options = TurnsOf(services, silo);
         ReplicaLocks locks = services.GetRequiredService<ReplicaLocks>();
         L1Sender payer = senders.LatePublisher;
         LockedCheckpointPoster poster = new(new ContractCaller(payer, _client, genesis.Rollup), key, genesis.Context);
@@ -474,9 +486,11 @@ public sealed class RollupNode : IAsyncDisposable
             _time)
         {
             OwnValidators = () => Validators,
+            PostDelaySlots = Posting.Wait.MaxDelaySlots,
+            IsPosting = () => services.GetService<BacklogPoster>()?.IsSending == true,
         };
         return new LockDuties(
-            new LatePublisher(poster, options, _time),
+            _deployment.Version >= 3 ? null : new LatePublisher(poster, options, _time),
             new CheckpointRepairer(
                 poster, (late, blobs, token) => locks.SignAsync(Validators, late, blobs, token), options, _time),
             silo.EvidenceMaxGwei == 0 ? null : withholding,
@@ -485,6 +499,22 @@ public sealed class RollupNode : IAsyncDisposable
             Alarms,
             services.GetRequiredService<IMeterFactory>(),
             services.GetRequiredService<ILogger<LockDuties>>());
+    }
+
+    private LatePublisherOptions TurnsOf(IServiceProvider services, SiloOptions silo)
+    {
+        GenesisConfig genesis = _deployment.Genesis;
+        RollupL1 l1 = services.GetRequiredService<RollupL1>();
+        return new()
+        {
+            Clock = _clock,
+            Proposes = slot => l1.View?.State.Committees.GetValueOrDefault(_clock.EpochOf(slot)) is { } committee && Validators.Contains(committee.ProposerAt(slot)),
+            Patience = silo.PublishesForOthers ? 1 + Posting.Wait.MaxDelaySlots : null,
+
+            // The chain waits for it, and an attempt that fails costs nothing: once in each block of L1.
+            FirstRetry = genesis.Timing.L1Slot / 2,
+            LongestRetry = genesis.Timing.L1Slot,
+        };
     }
 
     private RewardCollector? OpenRewards(SiloOptions silo, NodeSenders senders, UInt256 feeCap, IL1Client stored)

@@ -150,6 +150,7 @@ command.Add(TenantsCommand.Create(program, database, port, log));
 command.Add(CommitteeDrill.Create());
 command.Add(GovernanceDrill.Create());
 command.Add(OverloadDrill.Create(log));
+command.Add(QuietDrill.Create());
 command.Add(child);
 IConfiguration variables = new ConfigurationBuilder().AddEnvironmentVariables().Build();
 

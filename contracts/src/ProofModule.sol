@@ -53,7 +53,7 @@ contract ProofModule is Module, Challenges {
         uint256 epoch = _epochOf(tips_ >> 160);
         if (_currentEpoch() > epoch + _proofWindow) revert ProofWindowClosed(epoch);
         _checkCheckpoint(to, last);
-        // The slots inside a batch are not kept, so its proof window runs from the earliest that it can have.
+        // A batch skips no slot.
         uint256 oldest = uint256(last.slot) + 1;
         if (to < pending && _kept(to + 1) != 0) {
             _checkCheckpoint(to + 1, next);
@@ -153,14 +153,18 @@ contract ProofModule is Module, Challenges {
     }
 
     /// What a proof up to a number shows: that every checkpoint after the proven one follows from the one before it by
-    /// execution of its blobs' data, and has a quorum of its committee's attestations. The last checkpoint of a batch
-    /// stands for all of it.
+    /// execution of its blobs' data, and has a quorum of its committee's attestations. The hash of a batch's list
+    /// stands in the place before its last checkpoint, and zeros in the others.
     function proofStatement(uint256 to) public view returns (bytes32) {
         uint256 proven = (_tips >> 120) & FIELD_MASK;
         if (to <= proven || to > _tips & FIELD_MASK) revert NotPending(to, proven, _tips & FIELD_MASK);
         bytes32[] memory hashes = new bytes32[](to - proven + 1);
         for (uint256 number = proven; number <= to; ++number) {
-            hashes[number - proven] = _kept(number);
+            uint256 place = number - proven;
+            hashes[place] = _kept(number);
+            if (hashes[place] != 0 && place != 0 && hashes[place - 1] == 0) {
+                hashes[place - 1] = _ring[(number - 1) & (_ringSize - 1)];
+            }
         }
 
         return keccak256(abi.encode(block.chainid, address(this), proven, to, keccak256(abi.encodePacked(hashes))));

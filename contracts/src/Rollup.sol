@@ -100,7 +100,7 @@ contract Rollup is CheckpointChain, Router {
         _append(h, parentBlobsHash, blobsHash, _word(tail, 0) >> 192, proposer);
     }
 
-    /// Posts consecutive locked checkpoints whose data share the transaction's blobs. Anyone may send it. Only the last
+    /// Posts the locked checkpoints of the slots right after the tip in shared blobs, by anyone. Only the last
     /// one gets a place in the ring, so the others cost little more than their events. The blobsHash of those events
     /// has the last 20 bytes of the batch's, behind zeros.
     /// @param earlier The payload hash of the pending tip; then for each checkpoint but the last its slot and its count
@@ -125,6 +125,7 @@ contract Rollup is CheckpointChain, Router {
         if (h.chunks > _maxChunks) revert TooManyChunks(h.chunks, _maxChunks);
         uint256 deposits = _word(tail, 0) >> 192;
         _checkFollows(tips_, h.slot, deposits, h.inHash);
+        _ring[tips_ & FIELD_MASK & (_ringSize - 1)] = keccak256(earlier);
         _store(tips_, h, blobsHash, deposits);
     }
 
@@ -172,10 +173,9 @@ contract Rollup is CheckpointChain, Router {
                 if (_currentEpoch() > _epochOf(h.slot) + _proofWindow) revert SlotClosed(h.slot, _currentSlot());
                 _checkNext(tips_, h, parentBlobsHash, deposits);
                 if (_called != 0) _endCall(h, address(0));
-            } else {
-                _checkFollows(tips_, h.slot, deposits, h.inHash);
             }
 
+            _checkFollows(tips_, h.slot, deposits, h.inHash);
             tips_ = _announce(tips_, h, mark, deposits);
             _insideBatch[(tips_ & FIELD_MASK) >> 8] |= 1 << (tips_ & 255);
         }
@@ -230,10 +230,11 @@ contract Rollup is CheckpointChain, Router {
         emit CheckpointInvalidated(number, tip.payloadHash, Fault.Replaced, address(0));
     }
 
-    /// Refuses a checkpoint of a batch that cannot follow the one before it.
+    /// Refuses a checkpoint of a batch that cannot follow the one before it. It may skip no slot: evidence about a
+    /// skipped slot needs the checkpoints on both sides in the ring.
     function _checkFollows(uint256 tips_, uint256 slot, uint256 deposits, bytes32 inHash) private view {
         uint256 tipSlot = (tips_ >> 40) & FIELD_MASK;
-        if (slot <= tipSlot) revert SlotNotAfterTip(slot, tipSlot);
+        if (slot != (tips_ & FIELD_MASK == 0 ? 0 : tipSlot + 1)) revert MalformedBatch();
         _checkMessages(tipSlot, (tips_ >> 80) & FIELD_MASK, deposits, inHash);
     }
 

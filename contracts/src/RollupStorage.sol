@@ -146,6 +146,6 @@ abstract contract RollupStorage {
     Fork[] internal _forks;
 
     /// One bit for each checkpoint number, 256 to a word. It is set for the checkpoints of a batch but its last. Their
-    /// places in the ring are not written, and may hold what was there before.
+    /// places in the ring may hold what was there before, except that the last of them has the hash of the list.
     mapping(uint256 => uint256) internal _insideBatch;
 }

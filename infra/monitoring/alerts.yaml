@@ -79,7 +79,9 @@ groups:
   - name: preconf-cloud-node
     rules:
       - alert: CheckpointsLate
-        expr: preconf_checkpoint_age_seconds > preconf_idle_limit_seconds + 5 * preconf_slot_duration_seconds
+        expr: >-
+          preconf_checkpoint_age_seconds
+          > preconf_idle_limit_seconds + preconf_post_delay_seconds + 5 * preconf_slot_duration_seconds
         for: 2m
         labels: { severity: page }
         annotations:

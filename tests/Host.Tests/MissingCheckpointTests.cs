@@ -40,7 +40,7 @@ public sealed class MissingCheckpointTests : IDisposable
         CheckpointHeader missed;
         await using (RollupHost host = await StartAsync(holdsLocks: false))
         {
-            await DrainAsync(host, Keys.Publisher.Address);
+            await SetBalanceAsync(host, Keys.Publisher.Address, "0x0");
             ulong unsent = host.Replica.Timetable.Consensus.BuildingSlotAt(host.Clock.GetUtcNow()) ?? 0;
             LockCertificate locked = await FindAsync(
                 () => host.Replica.View.Locks.FirstOrDefault(held => held.Checkpoint.Slot >= unsent));
@@ -55,10 +55,11 @@ public sealed class MissingCheckpointTests : IDisposable
             clock, BitConverter.GetBytes(stopped + (5 * TimeSpan.TicksPerMinute)), _limit.Token);
         await using RollupHost restarted = await StartAsync(holdsLocks: true);
         RollupL1 l1 = restarted.Services.GetRequiredService<RollupL1>();
+        await SetBalanceAsync(restarted, Keys.Publisher.Address, "0x8ac7230489e80000");
         await FindAsync(() => l1.View?.State.Find(missed.Hash));
 
-        // The keeper could post the next checkpoint before the call.
-        await DrainAsync(restarted, Keys.Keeper.Address);
+        // The publisher could post the next checkpoint before the call.
+        await SetBalanceAsync(restarted, Keys.Publisher.Address, "0x0");
         while (!await CallForUnknownAsync(restarted, l1.View!.State))
         {
             await PollAsync();
@@ -91,10 +92,10 @@ public sealed class MissingCheckpointTests : IDisposable
             is ContractCallOutcome.Mined;
     }
 
-    private async Task DrainAsync(RollupHost host, Address account)
+    private async Task SetBalanceAsync(RollupHost host, Address account, string wei)
     {
         using HttpClient http = new();
-        string[] balance = [account.ToString(), "0x0"];
+        string[] balance = [account.ToString(), wei];
         object request = new { jsonrpc = "2.0", id = 1, method = "anvil_setBalance", @params = balance };
         using HttpResponseMessage response = await http.PostAsJsonAsync(host.L1Address, request, _limit.Token);
         response.EnsureSuccessStatusCode();

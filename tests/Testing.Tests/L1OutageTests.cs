@@ -61,12 +61,12 @@ public sealed class L1OutageTests : IAsyncLifetime
         ulong before = await PostedAsync();
         await AdvanceAsync(TimeSpan.FromSeconds(28));
 
-        // The first block takes the publisher's transaction, too late. Each further one waits for the keeper's key.
+        // The first block takes the publisher's transaction, too late. Each further one waits for its next.
         await L1.MineAsync(Cancel);
         Assert.Equal(before, await PostedAsync());
         for (int block = 2; block <= 3 && await PostedAsync() == before; block++)
         {
-            await UntilAsync(() => HasPendingAsync(_keys.Keeper.Address));
+            await UntilAsync(() => HasPendingAsync(_keys.Publisher.Address));
             await L1.MineAsync(Cancel);
         }
 

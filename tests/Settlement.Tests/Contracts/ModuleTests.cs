@@ -40,7 +40,7 @@ public sealed class ModuleTests(Anvil anvil)
         string[] present = [.. Entries(Artifact(RollupPart.Rollup)).Select(Describe)];
         string[] released = [.. Entries(ReleasedContracts.Artifact("Rollup", 2)).Select(Describe)];
         Assert.Equal(
-            ["NotPostedInTime", "NotWithheld", .. Changed],
+            ["EpochMismatch", "NotPostedInTime", "NotWithheld", .. Changed],
             released.Except(present).Select(entry => entry.Split(' ')[0]).Order(StringComparer.Ordinal));
     }
 

@@ -16,9 +16,9 @@ public sealed class ProposeBatchTests(Anvil anvil, ITestOutputHelper output)
     public async Task A_batch_over_two_epochs_has_an_event_for_each_checkpoint_and_is_proven_as_a_whole()
     {
         TestRollup rollup = await TestRollup.StartAsync(anvil);
-        await rollup.ProposeInAsync(0);
+        await rollup.ProposeInAsync(1);
         await rollup.SetUpAtAsync(6);
-        L1Receipt receipt = await PostAsync(rollup, 1, 3, 4);
+        L1Receipt receipt = await PostAsync(rollup, 2, 3, 4);
         Assert.Equal(
             rollup.Records.Index().Skip(2)
                 .Select(one => new RollupEvent.CheckpointProposed((ulong)one.Index, one.Item)),
@@ -60,8 +60,9 @@ public sealed class ProposeBatchTests(Anvil anvil, ITestOutputHelper output)
         await rollup.ProposeInAsync(0);
         await rollup.SetUpAtAsync(5);
         Assert.Equal("SlotNotAfterTip", await ErrorOfAsync(0, 1));
-        Assert.Equal("SlotNotAfterTip", await ErrorOfAsync(1, 1, 2));
-        Assert.Equal("SlotNotAfterTip", await ErrorOfAsync(2, 1));
+        Assert.Equal("MalformedBatch", await ErrorOfAsync(1, 1, 2));
+        Assert.Equal("MalformedBatch", await ErrorOfAsync(2, 3));
+        Assert.Equal("MalformedBatch", await ErrorOfAsync(1, 3));
         Assert.Equal("SlotNotOpen", await ErrorOfAsync(1, 6));
         Assert.Equal("MessageLeftBehind", await ErrorOfAsync(1, 2, 3));
         Assert.Equal("ParentMismatch", await ErrorAsync(
@@ -71,7 +72,7 @@ public sealed class ProposeBatchTests(Anvil anvil, ITestOutputHelper output)
         ImmutableArray<LockedBatch.Entry> late = BatchOf(rollup, 1, 2, 3).Checkpoints;
         Hash256 inHash = new((await rollup.QueryAsync("inHashOf", 1)).Span);
         LockedBatch Taking(int after) => new(
-            [.. late[..after], new(rollup.Header(4, late[after - 1].Header.Hash, inHash), 1)],
+            [.. late[..after], new(rollup.Header((ulong)after + 1, late[after - 1].Header.Hash, inHash), 1)],
             new LockedBlobs(Sidecars.One.VersionedHashes));
         Assert.Equal("MessageLeftBehind", await ErrorAsync(rollup, rollup.ProposeBatch(Taking(3))));
         await rollup.ProposeBatchAsync(Taking(2), Sidecars.One);
@@ -85,8 +86,7 @@ public sealed class ProposeBatchTests(Anvil anvil, ITestOutputHelper output)
     {
         TestRollup rollup = await TestRollup.StartAsync(anvil);
         await rollup.SetUpAtAsync(8);
-        Assert.Equal("SlotClosed", await ErrorAsync(rollup, rollup.ProposeBatch(BatchOf(rollup, 3, 8))));
-        await PostAsync(rollup, 4, 8);
+        Assert.Equal("SlotClosed", await ErrorAsync(rollup, rollup.ProposeBatch(BatchOf(rollup, 0, 1, 2, 3, 4))));
     }
 
     [Fact]
@@ -95,13 +95,16 @@ public sealed class ProposeBatchTests(Anvil anvil, ITestOutputHelper output)
         TestRollup rollup = await TestRollup.StartAsync(anvil);
         await rollup.ProposeInAsync(0);
         await rollup.ProposeInAsync(1);
-        await rollup.SetUpAtAsync(10);
-        rollup.Records.RemoveRange(1, 2);
-        await PostAsync(rollup, 8, 9, 10);
-        await rollup.SendAsync(await ProofAsync(rollup, 3));
-        Assert.True((await rollup.NumberAsync("provenHash", 1)).IsZero);
+        await rollup.ProposeInAsync(2);
+        await rollup.SetUpAtAsync(8);
+        rollup.Records.RemoveRange(1, 3);
+        await rollup.ProposeInAsync(8);
+        await rollup.GoToSlotAsync(11);
+        await PostAsync(rollup, 9, 10, 11);
+        await rollup.SendAsync(await ProofAsync(rollup, 4));
         Assert.True((await rollup.NumberAsync("provenHash", 2)).IsZero);
-        Assert.Equal(rollup.Tip.Hash(), new Hash256((await rollup.QueryAsync("provenHash", 3)).Span));
+        Assert.True((await rollup.NumberAsync("provenHash", 3)).IsZero);
+        Assert.Equal(rollup.Tip.Hash(), new Hash256((await rollup.QueryAsync("provenHash", 4)).Span));
     }
 
     [Fact]

@@ -36,6 +36,17 @@ public sealed class BacklogPosterTests
     }
 
     [Fact]
+    public async Task A_checkpoint_that_skips_a_slot_goes_alone_between_batches()
+    {
+        await using BacklogScene scene = await BacklogScene.StartAsync();
+        Array.ForEach<ulong>([0, 1, 3, 4, 5], slot => scene.Lock(scene.Build(slot)));
+        await scene.GoToSlotAsync(7);
+        await scene.DrainAsync(5);
+        Assert.Equal([2, 1, 2], scene.Steps.OfType<BacklogStep.Posted>().Select(static one => one.Checkpoints));
+        Assert.Equal([true, true, true], scene.Mined);
+    }
+
+    [Fact]
     public async Task A_fee_ceiling_a_restart_and_a_reorganisation_cost_no_transaction()
     {
         await using BacklogScene scene = await BacklogScene.StartAsync();
@@ -114,7 +125,7 @@ public sealed class BacklogPosterTests
     {
         await using BacklogScene scene = await BacklogScene.StartAsync();
         scene.Restart(maxDelay: 9 * BacklogScene.Slot / 2);
-        for (ulong slot = 1; slot <= 4; slot++)
+        for (ulong slot = 0; slot <= 3; slot++)
         {
             LockedCheckpoint quiet = scene.Build(slot);
             await scene.ProposeAsync(quiet);
@@ -125,19 +136,19 @@ public sealed class BacklogPosterTests
             Assert.Empty((await scene.LedgerAsync()).Queue);
         }
 
-        // The first began to be built with slot 0, and the delay ends in the middle of slot 4.
+        // The first began to be built a slot ahead, and the delay ends in the middle of slot 3.
         Assert.Equal(3, await scene.DrainAsync(4));
         Assert.Equal([true], scene.Mined);
 
-        scene.Lock(scene.Build(5));
-        await scene.ProposeAsync(scene.Build(6));
-        scene.FirstUnlockedSlot = 6;
-        await scene.GoToSlotAsync(6);
+        scene.Lock(scene.Build(4));
+        await scene.ProposeAsync(scene.Build(5));
+        scene.FirstUnlockedSlot = 5;
+        await scene.GoToSlotAsync(5);
         Assert.Equal(4, await scene.DrainAsync(6));
 
         (scene.FirstUnlockedSlot, scene.Earned) = (null, Plenty);
-        await scene.ProposeAsync(scene.Lock(scene.Build(7)));
-        await scene.GoToSlotAsync(7);
+        await scene.ProposeAsync(scene.Lock(scene.Build(6)));
+        await scene.GoToSlotAsync(6);
         Assert.Equal(1, await scene.DrainAsync(7));
         Assert.Equal([4, 1], scene.Steps.OfType<BacklogStep.Posted>().Select(static one => one.Checkpoints));
         Assert.Empty(scene.Alarms);

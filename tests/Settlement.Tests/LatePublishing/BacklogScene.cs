@@ -146,10 +146,10 @@ internal sealed class BacklogScene : IAsyncDisposable, IBacklog, ILockedCheckpoi
         return checkpoint;
     }
 
-    /// <summary>Locks one checkpoint in each slot from 1 on, and goes to the slot after them.</summary>
+    /// <summary>Locks one checkpoint in each slot from 0 on, and goes to a later slot.</summary>
     public async Task<LockedCheckpoint[]> LockAllAsync(params int[] blobs)
     {
-        LockedCheckpoint[] locked = [.. blobs.Select((count, i) => Lock(Build((ulong)i + 1, count)))];
+        LockedCheckpoint[] locked = [.. blobs.Select((count, i) => Lock(Build((ulong)i, count)))];
         await GoToSlotAsync((ulong)blobs.Length + 1);
         return locked;
     }

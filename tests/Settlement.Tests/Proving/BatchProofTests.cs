@@ -19,7 +19,7 @@ public sealed class BatchProofTests(Anvil anvil) : IClassFixture<Anvil>
         Prover first = scene.Open(0);
         Assert.Null((await StepAsync(first)).Statement);
 
-        await scene.PostBatchAsync([3, 5, 8]);
+        await scene.PostBatchAsync([3, 4, 5]);
         await scene.Rollup.GoToSlotAsync(9);
         Assert.Equal(6UL, (await StepAsync(first)).Statement?.To);
         Assert.Equal(scene.Rollup.Tip, first.Follower.Tip.Posted.Record);

@@ -1,0 +1,116 @@
+using Cloud.Replica.Node;
+using Cloud.Settlement.Alarms;
+using Cloud.Settlement.Deployment;
+using Cloud.Settlement.Governance;
+using Cloud.Settlement.L1;
+using Cloud.Settlement.Rollups;
+using Cloud.Settlement.Vault;
+using Cloud.Silo.Health;
+using Cloud.Silo.Rollups;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Hosting;
+using Microsoft.Extensions.Logging;
+
+namespace Cloud.Silo.Vault;
+
+/// <summary>Runs the <see cref="VaultKeeper"/> once in each slot, on the silo that has the duties on L1.</summary>
+internal sealed partial class VaultService(
+    VaultKeeper keeper,
+    Func<bool> isDuty,
+    ReplicaNode replica,
+    RollupL1 l1,
+    GovernanceWatch governance,
+    AlarmRegistry alarms,
+    TimeProvider time,
+    ILogger<VaultService> logger) : BackgroundService
+{
+    private const string Subject = "vault";
+
+    /// <summary>
+    /// Adds the service where the rollup has a vault. Fees that were paid with unbacked ether would take users'
+    /// deposits out of the portal, so such a rollup gets none.
+    /// </summary>
+    public static void AddTo(
+        IServiceCollection services,
+        RollupDeployment deployment,
+        L1Sender sender,
+        Func<IServiceProvider, Func<bool>> isDuty)
+    {
+        if (deployment is { Portal: { } portal, Genesis: { UnbackedEther.IsZero: true } genesis }
+            && VaultContract.TreasuryOf(genesis) is not null)
+        {
+            services.AddHostedService(all =>
+            {
+                ReplicaL2Reader l2 = new(all.GetRequiredService<ReplicaNode>());
+                VaultReader reader = new(all.GetRequiredService<IL1Client>(), l2, genesis.Rollup, portal);
+                return ActivatorUtilities.CreateInstance<VaultService>(
+                    all, new VaultKeeper(sender, reader), isDuty(all));
+            });
+        }
+    }
+
+    /// <inheritdoc/>
+    protected override async Task ExecuteAsync(CancellationToken stoppingToken)
+    {
+        while (!stoppingToken.IsCancellationRequested)
+        {
+            try
+            {
+                await StepAsync(stoppingToken);
+                alarms.Clear(NodeAlarms.L1DutiesFailed, Subject);
+            }
+            catch (Exception) when (stoppingToken.IsCancellationRequested)
+            {
+                return;
+            }
+            catch (Exception exception)
+            {
+                string cause = $"Collecting the vault's fees failed with {exception.GetType().Name}.";
+                alarms.Raise(NodeAlarms.L1DutiesFailed, cause, Subject, exception: exception);
+            }
+
+            await Task.Delay(replica.Genesis.Timing.Slot, time, stoppingToken)
+                .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        }
+    }
+
+    private async Task StepAsync(CancellationToken cancellationToken)
+    {
+        // A replica that is behind L1 would show a balance that is withdrawn already.
+        if (!isDuty() || l1.View is not { } view || governance.State?.Treasury is not { } treasury
+            || replica.View.Checkpoints < view.State.Pending.Number)
+        {
+            return;
+        }
+
+        if (!(await keeper.TickAsync(view, treasury, cancellationToken))
+            .TryGet(out IReadOnlyList<(VaultStep, SenderOutcome)>? tried, out L1Failure? failure))
+        {
+            LogUnread(failure.Message);
+            return;
+        }
+
+        foreach ((VaultStep step, SenderOutcome outcome) in tried)
+        {
+            string what = step.Describe();
+            if (outcome is SenderOutcome.Mined)
+            {
+                LogMined(what);
+            }
+            else
+            {
+                LogFailed(what, outcome);
+            }
+        }
+    }
+
+    [LoggerMessage(1, LogLevel.Information, "Mined on L1: {Step}")]
+    private partial void LogMined(string step);
+
+    [LoggerMessage(2, LogLevel.Warning, "Not mined on L1: {Step}: {Outcome}")]
+    private partial void LogFailed(string step, SenderOutcome outcome);
+
+    // L1 has alarms of its own.
+    [LoggerMessage(3, LogLevel.Debug, "The vault's withdrawals cannot be read: {Reason}")]
+    private partial void LogUnread(string reason);
+}
