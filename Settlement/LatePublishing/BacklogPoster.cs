@@ -141,6 +141,11 @@ public sealed class BacklogPoster(
             return true;
         }
 
+        if (draft is PostingDraft.Unchecked { Reason: var outage })
+        {
+            return Delay(outage);
+        }
+
         string reason = ((PostingDraft.Failed)draft).Reason;
         if (count == 1 || ++_failedBatches < BatchAttempts)
         {

@@ -8,7 +8,7 @@ namespace Cloud.Settlement.LatePublishing;
 
 /// <summary>Posts locked checkpoints whose proposers have not: what is promised then comes later, and is not lost. L1 shows what is missing, so that nothing is posted twice and nothing need be remembered.
 /// Not safe for several threads.</summary>
-/// <remarks>A node uses it on contract version 2, whose locks name no blobs and which takes no batches.</remarks>
+/// <remarks>A node uses it where it posts no batches: on contract version 2, or without binding locks.</remarks>
 /// <param name="poster">Signs and pays.</param>
 /// <param name="options">When.</param>
 /// <param name="time">The clock.</param>
@@ -44,7 +44,9 @@ public sealed class LatePublisher(LockedCheckpointPoster poster, LatePublisherOp
             return null;
         }
 
-        if (!options.IsTurn(current, found.Checkpoint.Slot))
+        // On version 3 no other checkpoint can land before a called one, so whoever has it posts it.
+        bool isCalled = found.Data is not null && view.State.Reservation?.PayloadHash == found.Checkpoint.Hash;
+        if (!isCalled && !options.IsTurn(current, found.Checkpoint.Slot))
         {
             return null;
         }

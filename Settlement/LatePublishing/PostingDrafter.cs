@@ -208,9 +208,11 @@ public sealed class PostingDrafter(
 
         L1Result<CallOutcome> result = await publisher
             .SimulateAsync(draft.Posting.Calldata, draft.Posting.Blobs, view, cancellationToken).ConfigureAwait(false);
-        string? obstacle = !result.TryGet(out CallOutcome? outcome, out L1Failure? failure) ? failure.Message
-            : outcome is not CallOutcome.Reverted reverted ? null
-            : ContractArtifact.Rollup.Explain(reverted.Data)?.ToString() ?? reverted.Message;
-        return obstacle is null ? draft : new PostingDraft.Failed(obstacle);
+        return !result.TryGet(out CallOutcome? outcome, out L1Failure? failure)
+            ? new PostingDraft.Unchecked(failure.Message)
+            : outcome is CallOutcome.Reverted reverted
+                ? new PostingDraft.Failed(
+                    ContractArtifact.Rollup.Explain(reverted.Data)?.ToString() ?? reverted.Message)
+                : draft;
     }
 }

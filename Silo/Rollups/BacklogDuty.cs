@@ -46,6 +46,11 @@ internal sealed partial class BacklogDuty(
         {
             return new BatchVote.Refused(LockedBatchFault.NoAnswer);
         }
+        catch (Exception exception) when (exception is not OperationCanceledException)
+        {
+            // One member's fault must not keep the others' signatures, or single postings, from L1.
+            return new BatchVote.Refused(LockedBatchFault.SignerFailed);
+        }
     };
 
     /// <inheritdoc/>

@@ -490,7 +490,7 @@ public sealed class RollupNode : IAsyncDisposable
             IsPosting = () => services.GetService<BacklogPoster>()?.IsSending == true,
         };
         return new LockDuties(
-            _deployment.Version >= 3 ? null : new LatePublisher(poster, options, _time),
+            Posting.Backlog is not null ? null : new LatePublisher(poster, options, _time),
             new CheckpointRepairer(
                 poster, (late, blobs, token) => locks.SignAsync(Validators, late, blobs, token), options, _time),
             silo.EvidenceMaxGwei == 0 ? null : withholding,
