@@ -203,6 +203,7 @@ public sealed class PreconfCloud : IAsyncDisposable
     private async Task<Uri> AddFaultsAsync(Uri l1, CancellationToken cancellationToken)
     {
         L1Faults = await L1FaultProxy.StartAsync(new L1FaultProxyOptions { Target = l1 }, cancellationToken).ConfigureAwait(false);
+        L1Faults.BlobBaseFee = _options.L1BlobBaseFee;
         return L1Faults.Address;
     }
 }

@@ -1,3 +1,4 @@
+using Cloud.Protocol.Primitives;
 using Cloud.Settlement.Keys;
 using Cloud.Silo.Rollups;
 using Cloud.Testing.L1;
@@ -53,6 +54,9 @@ public sealed record PreconfCloudOptions
 
     /// <summary>Whether requests to <see cref="PreconfCloud.L1"/> go through a proxy that can fail them.</summary>
     public bool WithL1Faults { get; init; }
+
+    /// <summary>With <see cref="WithL1Faults"/>: the first value of <see cref="L1FaultProxy.BlobBaseFee"/>.</summary>
+    public UInt256? L1BlobBaseFee { get; init; }
 
     /// <summary>What is logged to the console at least.</summary>
     public LogLevel LogLevel { get; init; } = LogLevel.Warning;

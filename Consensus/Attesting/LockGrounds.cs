@@ -116,12 +116,13 @@ internal sealed class LockGrounds(
 
     /// <summary>
     /// Whether a member loses nothing by leaving the slots before one: no checkpoint of them can still be proposed, and
-    /// none that was can still be certified or locked.
+    /// none that was can still be certified or locked. The backlog has all the votes that it needs.
     /// </summary>
     internal async Task<bool> IsLeftAsync(ulong slot, ISigningLedger member) =>
         slot == 0
             || (time.GetUtcNow() > rollup.Timetable.Consensus.ReceiveDeadline(slot - 1)
-            && await FindLockableAsync(0, slot, member, isAttestable: true) is null);
+            && await FindLockableAsync(replica.Node.RunAhead?.FirstUnlockedSlot ?? 0, slot, member, isAttestable: true)
+                is null);
 
     /// <summary>
     /// Finds a slot whose checkpoint a quorum has attested, and whose lock can still come: what passes it by has to

@@ -244,10 +244,23 @@ internal sealed partial class SiloAttester(
         }
 
         SigningRound<CheckpointAttestation> round = new(residents, header.Slot, logger);
+        bool isHeldUp = false;
         await duties.RetryAsync(DutyKind.Attest, header.Slot, new RetryPolicy(deadline), TryAsync, stopped);
 
         async Task<bool> TryAsync(int attempt)
         {
+            // Lock votes need no such check: an honest member has made it for every certified checkpoint.
+            if (round.Given.IsEmpty && await replica.Node.CheckRunAheadAsync(header) is { } stop)
+            {
+                if (!isHeldUp)
+                {
+                    isHeldUp = true;
+                    LogCheckpointNotAttested(logger, header.Slot, stop.GetType().Name, stop.Cause);
+                }
+
+                return certificates.Has(header.Hash);
+            }
+
             await round.AskAsync(async validator => await HasExecuted(validator, header)
                 ? await requests.Ask(validator.Attest(proposal))
                 : null);

@@ -1,9 +1,11 @@
 using Cloud.Consensus.Members;
 using Cloud.Consensus.Ports;
 using Cloud.Consensus.Settings;
+using Cloud.Protocol.Messages;
 using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Proposing;
 using Cloud.Replica.Node;
+using Cloud.Replica.Views;
 using Cloud.Settlement.L1Events;
 
 namespace Cloud.Consensus.Feed;
@@ -28,10 +30,16 @@ internal sealed class L1Follower(Residents residents, IL1 l1, RollupSettings rol
         }
     }
 
-    /// <summary>What L1 has before a slot; null until that is clear.</summary>
-    internal async Task<ParentStanding?> FindStanding(ulong slot, Hash256 parent)
+    /// <summary>What L1 has before a proposer's checkpoint; null until that is clear.</summary>
+    internal async Task<ParentStanding?> FindStanding(CheckpointHeader own, Hash256 parent, DateTimeOffset now)
     {
+        ulong slot = own.Slot;
         L1Tip tip = await replica.Node.FindL1TipAsync();
+        if (IsBacklogged(own, now))
+        {
+            return new ParentStanding.Backlogged();
+        }
+
         if (parent.IsZero && tip.Checkpoint is null)
         {
             // The first checkpoint waits for no other; what is bad goes in its transaction.
@@ -61,5 +69,16 @@ internal sealed class L1Follower(Residents residents, IL1 l1, RollupSettings rol
         return tip.IsBad ? new ParentStanding.InvalidAttestations()
             : tip.Checkpoint is { } landed ? new ParentStanding.Landed(landed)
             : new ParentStanding.Nothing();
+    }
+
+    /// <summary>Whether a checkpoint is on L1 already, or is locked and too late for its proposer to post it.</summary>
+    private bool IsBacklogged(CheckpointHeader own, DateTimeOffset now)
+    {
+        ReplicaView view = replica.Node.View;
+        ulong last = own.FirstBlock + own.Chunks - 1;
+        return replica.Node.RunAhead is not null
+            && (last <= view.Tips.Checkpointed.Number
+                || (last <= view.Tips.Locked.Number && now >= rollup.Timetable.Consensus.AttestationDeadline(own.Slot)))
+            && view.FindHeader(last)?.ComputeHash() == own.BlockHash;
     }
 }

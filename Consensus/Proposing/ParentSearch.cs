@@ -48,7 +48,11 @@ internal sealed partial class ParentSearch(
                     break;
                 case ParentChoice.TooDeep deep when !isHeldUp && time.GetUtcNow() >= patience:
                     isHeldUp = true;
-                    LogHeldUp(logger, slot, deep.Unpublished);
+                    LogHeldUp(logger, slot, deep.Unpublished, replica.Node.RunAhead is null ? "on L1" : "locked");
+                    break;
+                case ParentChoice.WaitsForL1 waits when !isHeldUp && time.GetUtcNow() >= patience:
+                    isHeldUp = true;
+                    LogWaitsForL1(logger, slot, waits.Stop.Cause);
                     break;
                 default:
                     break;
@@ -85,6 +89,9 @@ internal sealed partial class ParentSearch(
     [LoggerMessage(2, LogLevel.Warning, "Slot {Slot} is not built: the chain has chunks of slot {Taken}")]
     private static partial void LogTaken(ILogger logger, ulong slot, ulong taken);
 
-    [LoggerMessage(3, LogLevel.Warning, "Slot {Slot} waits: {Unpublished} slots below it are not on L1")]
-    private static partial void LogHeldUp(ILogger logger, ulong slot, int unpublished);
+    [LoggerMessage(3, LogLevel.Warning, "Slot {Slot} waits: {Unpublished} slots below it are not {Status}")]
+    private static partial void LogHeldUp(ILogger logger, ulong slot, int unpublished, string status);
+
+    [LoggerMessage(4, LogLevel.Warning, "Slot {Slot} waits for L1. {Cause}")]
+    private static partial void LogWaitsForL1(ILogger logger, ulong slot, string cause);
 }

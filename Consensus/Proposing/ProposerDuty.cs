@@ -51,6 +51,7 @@ internal sealed partial class ProposerDuty(
     private readonly List<ChunkProposal> _chunks = [];
     private Hash256 _parent;
     private Hash256 _parentCheckpoint;
+    private CheckpointHeader? _proposed;
     private DateTimeOffset? _wake;
     private int _available = -1;
     private bool _mayRest;
@@ -272,10 +273,14 @@ internal sealed partial class ProposerDuty(
                 Run(DutyKind.Store, effect, () => Store(store.Proposal));
                 break;
             case ProposerEffect.SendCheckpoint send:
+                _proposed = send.Proposal.Header;
                 Run(DutyKind.Broadcast, effect, () => messages.Send(send.Proposal, stopped));
                 break;
             case ProposerEffect.RequestPublish publish:
                 Run(DutyKind.Publish, effect, () => Publish(publish));
+                break;
+            case ProposerEffect.LeaveToBacklog:
+                residents.Leave(this);
                 break;
             case ProposerEffect.WakeAt wake:
                 Run(DutyKind.Propose, effect, () => Wake(wake.At));
@@ -445,7 +450,7 @@ internal sealed partial class ProposerDuty(
                 return true;
             }
 
-            if (await l1.FindStanding(Slot, _parentCheckpoint) is not { } standing)
+            if (await l1.FindStanding(_proposed!, _parentCheckpoint, time.GetUtcNow()) is not { } standing)
             {
                 return false;
             }

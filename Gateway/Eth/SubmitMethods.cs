@@ -36,6 +36,9 @@ internal sealed class SubmitMethods(
         SubmitOutcome.Refused refused => RpcError.Server(refused.Reason.Message),
         SubmitOutcome.AnchorUnknown unknown => RpcError.Server($"anchor not in the chain: {unknown.Anchor}"),
         SubmitOutcome.Overloaded overloaded => RpcError.Limit($"server busy: {overloaded.Limit} is reached"),
+        SubmitOutcome.WaitsForL1 waits => RpcError.Limit(
+            $"the chain waits for L1: {waits.Stop.Cause}. It resumes when L1 catches up; send the transaction again "
+            + "then"),
         SubmitOutcome.StorageFailed failed => new RpcError(RpcErrorCode.Internal, $"the node cannot store transactions: {failed.Message}"),
         _ => throw new InvalidOperationException("Not a known outcome."),
     };

@@ -139,7 +139,10 @@ internal sealed partial class StatusBook
                 _metrics.Rate(now),
                 publishers,
                 health,
-                [.. _incidents.NewestReorgs]);
+                [.. _incidents.NewestReorgs],
+                _node.RunAhead is { } ahead
+                    ? new(ahead.Slots, ahead.Bounds.MaxSlots, ahead.OldestSlot, ahead.FindStop() is not null)
+                    : null);
         }
     }
 

@@ -16,6 +16,11 @@ public abstract record ParentStanding
     /// <param name="PayloadHash">Hash of its header.</param>
     public sealed record Landed(Hash256 PayloadHash) : ParentStanding;
 
+    /// <summary>
+    /// It no longer matters: the slot's own checkpoint is locked, and goes to L1 with the backlog or has gone there.
+    /// </summary>
+    public sealed record Backlogged : ParentStanding;
+
     /// <summary>The last checkpoint has bad attestations, or stands on one that has.</summary>
     public sealed record InvalidAttestations : ParentStanding;
 }

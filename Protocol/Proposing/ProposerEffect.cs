@@ -63,6 +63,9 @@ public abstract record ProposerEffect
     /// <param name="Expires">The last useful one.</param>
     public sealed record RequestPublish(CheckpointHeader Header, CheckpointCertificate Certificate, DateTimeOffset NotBefore, DateTimeOffset Expires) : ProposerEffect;
 
+    /// <summary>End the slot without a publication: whoever posts the backlog posts its locked checkpoint.</summary>
+    public sealed record LeaveToBacklog : ProposerEffect;
+
     /// <summary>Give the slot up.</summary>
     /// <param name="Reason">Why.</param>
     public sealed record Abandon(AbandonReason Reason) : ProposerEffect;

@@ -389,6 +389,13 @@ public sealed class ProposerMachine
             return;
         }
 
+        if (_standing is ParentStanding.Backlogged)
+        {
+            State = ProposerState.Done;
+            _effects.Add(new ProposerEffect.LeaveToBacklog());
+            return;
+        }
+
         DateTimeOffset attested = _timetable.Consensus.AttestationDeadline(Slot);
         DateTimeOffset end = _timetable.Consensus.InclusionEnd(Slot);
         AbandonReason? reason = _standing switch

@@ -30,7 +30,7 @@ public enum ProposerState
     /// <summary>A quorum, and the parent on L1.</summary>
     Collecting,
 
-    /// <summary>Nothing: publication was requested.</summary>
+    /// <summary>Nothing: publication was requested, or the checkpoint is in the backlog.</summary>
     Done,
 
     /// <summary>Nothing: the slot was given up.</summary>

@@ -2,6 +2,7 @@ using System.Collections.Immutable;
 using Cloud.Protocol.Deposits;
 using Cloud.Protocol.Flashblocks;
 using Cloud.Protocol.Primitives;
+using Cloud.Protocol.Proposing;
 using Cloud.Protocol.Transactions;
 using Cloud.Settlement.L1Events;
 
@@ -9,12 +10,21 @@ namespace Cloud.Replica.Node;
 
 /// <summary>Messages from L1 as far as its newest blocks are known here. Not journaled: L1 tells them again.</summary>
 /// <param name="depth">L1 blocks on top of a message before an own slot consumes it.</param>
-internal sealed class L1Inbox(ulong depth)
+/// <param name="l1Slot">L1's block time.</param>
+/// <param name="rule">Has the rule of forced inclusion; null where the chain does not run ahead of L1.</param>
+internal sealed class L1Inbox(ulong depth, TimeSpan l1Slot, RunAheadRule? rule)
 {
     internal static readonly DepositOutcome Nothing = new DepositOutcome.Expected([], 0);
 
     // The inbox after each of the newest L1 blocks, oldest first.
-    private readonly List<(L1BlockRef Block, Inbox Inbox)> _blocks = [];
+    private readonly List<(L1BlockRef Block, Inbox Inbox, DateTimeOffset At)> _blocks = [];
+    private long _seenUntil;
+
+    /// <summary>
+    /// Every message that L1 has queued before this time is known, unless more blocks than the depth are
+    /// reorganised. Thread-safe.
+    /// </summary>
+    internal DateTimeOffset SeenUntil => new(Interlocked.Read(ref _seenUntil), TimeSpan.Zero);
 
     /// <summary>The inbox with what the newest L1 block has brought.</summary>
     internal Inbox Known => _blocks.Count == 0 ? Inbox.Empty : _blocks[^1].Inbox;
@@ -44,12 +54,16 @@ internal sealed class L1Inbox(ulong depth)
         {
             case L1Update.Block block:
                 _blocks.RemoveAll(known => known.Block.Number >= block.Id.Number);
-                _blocks.Add((block.Id, block.Inbox));
+                _blocks.Add((block.Id, block.Inbox, block.Timestamp));
                 while (_blocks.Count > 1 && _blocks[1].Block.Number + depth <= block.Id.Number)
                 {
                     _blocks.RemoveAt(0);
                 }
 
+                // After a start or a reorganisation the block at that depth is not here, and its time is estimated.
+                ulong missing = depth - Math.Min(depth, block.Id.Number - _blocks[0].Block.Number);
+                long estimate = _blocks[0].At.UtcTicks - (l1Slot.Ticks * (long)missing);
+                Interlocked.Exchange(ref _seenUntil, Math.Max(0, estimate));
                 return true;
             case L1Update.Reorged reorged:
                 _blocks.RemoveAll(known => known.Block.Number > reorged.Ancestor.Number);
@@ -79,6 +93,10 @@ internal sealed class L1Inbox(ulong depth)
     /// <summary>What a chunk has to begin with. A slot that consumes nothing can be told without the inbox.</summary>
     internal DepositOutcome Expect(in Hash256 before, uint index, in Hash256 inHash) =>
         inHash == before ? Nothing : DepositRule.Expect(Known, before, index, inHash, DepositLimits.Default);
+
+    /// <summary>The message that a slot leaves out although it is due; null for none that is known here.</summary>
+    internal RunAheadStop? FindLeftBehind(ulong? parentSlot, in Hash256 before, in Hash256 inHash) =>
+        rule?.CheckMessages(Known, parentSlot ?? 0, in before, in inHash) as RunAheadStop.MessageLeftBehind;
 
     /// <summary>The running hash after some messages on top of another one; null where they are not known here.</summary>
     internal Hash256? HashAfter(in Hash256 before, int deposits) =>

@@ -148,6 +148,13 @@ internal sealed class ChunkExecutions(
             return new ChunkStep.Reject(ChunkVerdict.InHashMismatch, outcome.ToString());
         }
 
+        // Validators would refuse its checkpoint, so the next proposer must not build on it.
+        if (header.Index == 0 && !isChecked && !work.IsFromL1
+            && inbox.FindLeftBehind(position.Slot, tree.InHashOf(parent), header.InHash) is { } censored)
+        {
+            return new ChunkStep.Reject(ChunkVerdict.InHashMismatch, censored.Cause);
+        }
+
         ChunkStep? known = pending.Find(header.Slot, header.Index) switch
         {
             null => AwaitFlashblocks(work, now),

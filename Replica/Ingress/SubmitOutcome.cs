@@ -1,5 +1,6 @@
 using Cloud.Execution.Pool;
 using Cloud.Protocol.Primitives;
+using Cloud.Protocol.Proposing;
 
 namespace Cloud.Replica.Node;
 
@@ -26,6 +27,10 @@ public abstract record SubmitOutcome
     /// <summary>More waits than the node can handle.</summary>
     /// <param name="Limit">Name of the option.</param>
     public sealed record Overloaded(string Limit) : SubmitOutcome;
+
+    /// <summary>The chain is as far ahead of L1 as it may be, and builds nothing until L1 catches up.</summary>
+    /// <param name="Stop">Which bound is reached.</param>
+    public sealed record WaitsForL1(RunAheadStop Stop) : SubmitOutcome;
 
     /// <summary>The node cannot store anything any more.</summary>
     /// <param name="Message">Why.</param>

@@ -14,7 +14,8 @@ internal sealed class TransactionIngress(
     TurnQueue turns,
     NodeJournal journal,
     TransactionStatuses statuses,
-    CurrentView view)
+    CurrentView view,
+    RunAheadGuard? runAhead)
 {
     /// <summary>Submits a transaction of a client or of another node. Thread-safe.</summary>
     /// <returns>Completes when the transaction is durable or rejected.</returns>
@@ -33,6 +34,11 @@ internal sealed class TransactionIngress(
         }
         else if (pool.TryScreen(raw.Span, out Transaction? transaction, out PoolRefusal? refusal))
         {
+            if (runAhead?.Reject() is { } stop)
+            {
+                return new SubmitOutcome.WaitsForL1(stop);
+            }
+
             intake.Take(transaction, submission);
         }
         else

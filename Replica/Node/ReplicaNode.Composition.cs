@@ -1,5 +1,6 @@
 using Cloud.Execution.Pool;
 using Cloud.Execution.Verification;
+using Cloud.Protocol.Proposing;
 using Cloud.Protocol.Time;
 using Cloud.Replica.Batches;
 using Cloud.Replica.Chains;
@@ -85,11 +86,14 @@ public sealed partial class ReplicaNode
             Order = Batches,
         };
         PoolFollower poolFollower = new(Pool, genesis, Rules, timetable, _journal);
-        L1Inbox inbox = new(options.DepositDepth);
+        RunAheadRule? runAhead =
+            genesis.Backlog is { } bounds && options.Chain.Late is not null ? new(bounds, consensus) : null;
+        L1Inbox inbox = new(options.DepositDepth, consensus.Timing.L1Slot, runAhead);
         PendingChunks pending = new(_tree, inbox, storage, Rules, _verifier, _journal);
         _proofs = new ProofBook();
         AttestedFlashblocks attested = new(_proofs);
         _view = new CurrentView(storage, _tree, pending, inbox, _journal);
+        RunAhead = runAhead is null ? null : new RunAheadGuard(runAhead, consensus, _tree, _view, inbox, time);
         _reports = new TransactionReports(_view, _histories, _proofs, storage, Pool);
 
         // Attestation has its own lane, so that the quorum does not wait while settled blocks go to disk.
@@ -103,7 +107,7 @@ public sealed partial class ReplicaNode
         Fees.Terms = () => services.Governance?.State?.Treasury?.Terms ?? FeeTerms.Default;
         _fees = new ProposerFees(genesis, new HonestTarget(genesis, timetable.ChunksPerSlot), Fees, _view);
         _own = new OwnChunks(
-            _tree, pending, inbox, _checkpoints, storage, Rules, _fees, timetable, options, genesis.Context);
+            _tree, pending, inbox, _checkpoints, storage, Rules, _fees, timetable, options, genesis.Context, RunAhead);
         JournalCompaction compaction = new(
             _journal, _turns, _tree, pending, statuses, Batches, _own.IsIntended, options.CompactAfter,
             holdsLocks: options.Chain.Late is not null);
@@ -127,7 +131,7 @@ public sealed partial class ReplicaNode
 
         // Ingress.
         Intake intake = new(Senders, _turns);
-        _ingress = new TransactionIngress(Pool, intake, _turns, _journal, statuses, _view);
+        _ingress = new TransactionIngress(Pool, intake, _turns, _journal, statuses, _view, RunAhead);
         _storedBatches = Batches is { } store
             ? new StoredBatches(store, _journal, statuses, Pool, _tree, storage)
             : null;

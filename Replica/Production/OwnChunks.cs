@@ -22,7 +22,8 @@ internal sealed class OwnChunks(
     ProposerFees fees,
     Timetable timetable,
     ReplicaOptions options,
-    SigningContext context)
+    SigningContext context,
+    RunAheadGuard? runAhead)
 {
     private static readonly int MaxFlashblocks = ProposalLimits.Default.MaxFlashblocksPerChunk;
 
@@ -168,6 +169,15 @@ internal sealed class OwnChunks(
     /// <summary>Chooses the block that a slot is built on, where the chain is known well enough.</summary>
     internal ParentChoice ChooseParent(ulong slot, DateTimeOffset now)
     {
+        ParentChoice choice = FindParent(slot, now);
+        return choice is ParentChoice.Chosen chosen
+            && runAhead?.CheckOwn(slot, chosen.Slot, pending.FindParent(chosen.Block.Hash)?.InHash) is { } stop
+                ? new ParentChoice.WaitsForL1(stop)
+                : choice;
+    }
+
+    private ParentChoice FindParent(ulong slot, DateTimeOffset now)
+    {
         ExecutedBlock head = tree.Head;
         ulong? headSlot = head.Slot ?? tree.Tips.Restart.Slot;
         if (headSlot >= slot)
@@ -180,12 +190,16 @@ internal sealed class OwnChunks(
             return new ParentChoice.NotSynced(obstacle);
         }
 
-        // What is below the new slot and not on L1: the slot before may be, since it is published while this one is built. No more than that, however wide the
-        // inclusion window is: a chain that L1 does not keep up with waits for it, and a slot that is lost takes only one other with it.
+        // Only the slot before may still be lost, so that a lost slot takes at most one other with it. Where the
+        // chain runs ahead of L1, a lock is as good as L1.
         int limit = timetable.Consensus.Timing.Profile == TimingProfile.Sequential ? 0 : 1;
-        if (tree.Tips.UnpublishedSlots > limit)
+        ulong locked = tree.Tips.Tips.Locked.Number;
+        int openSlots = runAhead is null
+            ? tree.Tips.UnpublishedSlots
+            : tree.Chain.Where(block => block.Number > locked).Select(static block => block.Slot).Distinct().Count();
+        if (openSlots > limit)
         {
-            return new ParentChoice.TooDeep(tree.Tips.UnpublishedSlots, limit);
+            return new ParentChoice.TooDeep(openSlots, limit);
         }
 
         // The newest chunk may be complete by its flashblocks, and still on its way; but not for ever, or a producer that died before it signed the chunk would stop all who come after.
@@ -198,9 +212,9 @@ internal sealed class OwnChunks(
             }
 
             // Beside it nothing is built either: what its flashblocks promised would be broken.
-            return open.Slot == headSlot || tree.Tips.UnpublishedSlots < limit
+            return open.Slot == headSlot || openSlots < limit
                 ? new ParentChoice.Chosen(new BlockId(open.Number, open.Hash), open.Slot, CheckpointEndingWith(open, head), true, tree.Tips.FirstSkipped)
-                : new ParentChoice.TooDeep(tree.Tips.UnpublishedSlots + 1, limit);
+                : new ParentChoice.TooDeep(openSlots + 1, limit);
         }
 
         // What was about to be signed when the process ended may be signed: its slot comes first, and goes on with it.

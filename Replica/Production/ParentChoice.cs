@@ -1,4 +1,5 @@
 using Cloud.Protocol.Primitives;
+using Cloud.Protocol.Proposing;
 using Cloud.Replica.Chain;
 
 namespace Cloud.Replica.Node;
@@ -22,6 +23,10 @@ public abstract record ParentChoice
     /// <param name="Unpublished">How many are unpublished.</param>
     /// <param name="Limit">How many may be below a new slot.</param>
     public sealed record TooDeep(int Unpublished, int Limit) : ParentChoice;
+
+    /// <summary>The chain runs ahead of L1, and may not go further.</summary>
+    /// <param name="Stop">Why.</param>
+    public sealed record WaitsForL1(RunAheadStop Stop) : ParentChoice;
 
     /// <summary>A chunk of a slot before is under construction, and its producer may still complete it: to build beside it would break what its flashblocks promised.</summary>
     /// <param name="Slot">Its slot.</param>

@@ -146,7 +146,15 @@ internal sealed class OriginSearch(IL1Client client, WatcherOptions options)
         RollupState state = RollupState.Restore(Inbox.After(_messagesBelow, inHash), checkpoints, [], [], []);
         foreach ((RollupEvent read, L1Log log) in Enumerable.Reverse(_others))
         {
-            (state, string? fault) = state.Apply(last, log, read);
+            // The deadline of forced inclusion counts from a message's own block.
+            L1Block? block = last;
+            if (read is RollupEvent.DepositQueued queued && queued.Index > state.Proven.Record.DepositCount
+                && !(await ReadBlockAsync(log.BlockNumber, token).ConfigureAwait(false)).TryGet(out block, out failure))
+            {
+                return new L1Result<RollupState>.Failed(failure);
+            }
+
+            (state, string? fault) = state.Apply(block, log, read);
             if (fault is not null)
             {
                 return Lie(fault);

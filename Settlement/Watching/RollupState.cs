@@ -152,7 +152,7 @@ public sealed record RollupState
                 ? (this, $"checkpoint {proven.To} is proven, which is not pending")
                 : (this with { Checkpoints = Checkpoints.RemoveRange(0, (int)(proven.To - Proven.Number)) }, null),
             RollupEvent.CommitteeDrawn drawn => Draw(drawn),
-            RollupEvent.DepositQueued queued => Queue(queued, log),
+            RollupEvent.DepositQueued queued => Queue(queued, block, log),
             RollupEvent.EquivocationProven proven => (this with
             {
                 Punishments = Punishments.Add(new Punishment(proven.Validator, proven.Kind, proven.Slot, new L1BlockRef(block.Number, block.Hash), log.TransactionHash, default, default)),
@@ -206,7 +206,7 @@ public sealed record RollupState
         ImmutableSortedDictionary<ulong, Committee> committees, int count) =>
         committees.RemoveRange(committees.Keys.Take(committees.Count - count));
 
-    private (RollupState State, string? Fault) Queue(RollupEvent.DepositQueued queued, L1Log log)
+    private (RollupState State, string? Fault) Queue(RollupEvent.DepositQueued queued, L1Block block, L1Log log)
     {
         if (queued.Index != Inbox.Count + 1)
         {
@@ -214,7 +214,7 @@ public sealed record RollupState
         }
 
         InboxMessage message = new(queued.Index, queued.Sender, queued.To, queued.Value, queued.GasLimit, queued.Data);
-        Inbox inbox = Inbox.Add(message.QueuedAt(log.BlockHash, log.Index));
+        Inbox inbox = Inbox.Add(message.QueuedAt(log.BlockHash, log.Index) with { Timestamp = block.Timestamp });
         return inbox.InHash != queued.InHash ? (this, $"message {queued.Index} does not give its running hash") : (this with { Inbox = inbox }, null);
     }
 }

@@ -106,6 +106,8 @@ internal static class WatchCodec
         {
             writer.WriteHash(alias);
         }
+
+        writer.Write(message.Timestamp);
     });
 
     internal static InboxMessage DecodeMessage(byte[] value) => RecordFields.Decode(
@@ -118,7 +120,11 @@ internal static class WatchCodec
             reader.ReadUInt64(),
             reader.ReadData())
         {
-            Alias = reader.BaseStream.Position < reader.BaseStream.Length ? reader.ReadHash() : (Hash256?)null,
+            // Both are optional, and the length of the rest tells them apart.
+            Alias = reader.BaseStream.Length - reader.BaseStream.Position >= Hash256.Length
+                ? reader.ReadHash()
+                : (Hash256?)null,
+            Timestamp = reader.BaseStream.Position < reader.BaseStream.Length ? reader.ReadUInt64() : 0,
         });
 
     internal static byte[] Encode(L1TransactionData transaction) => RecordFields.Encode(writer =>

@@ -5,7 +5,9 @@ using Cloud.Gateway.Operators;
 using Cloud.Grains.Interfaces;
 using Cloud.Grains.Interfaces.Faults;
 using Cloud.Protocol.Crypto;
+using Cloud.Protocol.Faults;
 using Cloud.Protocol.Primitives;
+using Cloud.Protocol.Proposing;
 using Cloud.Replica.Node;
 using Cloud.Replica.Views;
 using Cloud.Settlement.Alarms;
@@ -42,6 +44,11 @@ internal sealed partial class NodeWatch(
     private readonly L1PriceWatch _prices =
         new(client, node.Replica.Fees, node.Alarms, node.Replica.Genesis.Timing.L1Slot);
 
+    private readonly BacklogAlarms? _backlog =
+        node.Replica.RunAhead is { } guard ? new(guard.Bounds.MaxSlots, node.Alarms) : null;
+
+    // The first slot after the last one in which the chain waited for L1.
+    private ulong _runsFrom;
     private DateTimeOffset _balancesDue = DateTimeOffset.MinValue;
     private ulong? _dutiesReadIn;
 
@@ -101,6 +108,12 @@ internal sealed partial class NodeWatch(
             bool? hasCommittee = l1.View?.State.Committees.ContainsKey(clock.EpochOf(slot));
             _rules.Observe(new ChainObservation(
                 slot, view.Tips.Attested.Number, IsBlockDue(view), hasCommittee, ProofAge, view.MissingLocked?.Slot));
+            RunAheadStop? stop = Replica.RunAhead?.FindStop();
+            _backlog?.Observe(slot, Replica.RunAhead!.Slots, stop);
+            if (stop is not null)
+            {
+                Volatile.Write(ref _runsFrom, slot + 1);
+            }
         }
 
         return Task.CompletedTask;
@@ -138,7 +151,10 @@ internal sealed partial class NodeWatch(
             return;
         }
 
-        foreach (SlotReport report in reports)
+        // A proposer that waits for L1 misses no duty.
+        ulong runsFrom = Volatile.Read(ref _runsFrom);
+        foreach (SlotReport report in reports.Where(
+            report => report.Result != SlotResult.ChunksMissed || report.Slot >= runsFrom))
         {
             _duties.Add(report, node.Validators);
         }
@@ -180,6 +196,16 @@ internal sealed partial class NodeWatch(
         meter.CreateObservableGauge(
             "preconf.fee.base", () => (double)(BigInteger)Replica.Pool.Head.BaseFeePerGas, "{wei}", "Next base fee");
         meter.CreateObservableGauge("preconf.fee.floor", Floor, "{wei}", "Floor of the base fee, by L1's prices");
+
+        if (Replica.RunAhead is { } ahead)
+        {
+            meter.CreateObservableGauge(
+                "preconf.backlog.slots", () => (double)ahead.Slots, "{slot}", "How far the chain is ahead of L1");
+            meter.CreateObservableGauge(
+                "preconf.backlog.bound", () => (double)ahead.Bounds.MaxSlots, "{slot}", "Where the chain stops");
+            meter.CreateObservableCounter(
+                "preconf.backlog.rejected", () => ahead.Rejected, "{transaction}", "Rejected while it had stopped");
+        }
 
         // The label tells the replicas of one rollup from those of another.
         KeyValuePair<string, object?> rollup = new("rollup", Replica.Genesis.Rollup.ToString());

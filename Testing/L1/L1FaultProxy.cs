@@ -55,6 +55,33 @@ public sealed class L1FaultProxy : IAsyncDisposable
     /// <summary>While true every connection breaks: the endpoint is dead.</summary>
     public bool IsDead { get; set; }
 
+    /// <summary>While true every request gets HTTP 503, as from a provider that is down.</summary>
+    public bool IsUnavailable { get; set; }
+
+    /// <summary>The blob base fee in wei that the proxy shows and demands; null for the node's own.</summary>
+    /// <remarks>
+    /// Anvil cannot set that price. While it is set, the proxy serves no eth_config, so that clients ask for the price
+    /// and do not compute it from headers. Set it before the first client connects.
+    /// </remarks>
+    public UInt256? BlobBaseFee
+    {
+        get
+        {
+            lock (_lock)
+            {
+                return field;
+            }
+        }
+
+        set
+        {
+            lock (_lock)
+            {
+                field = value;
+            }
+        }
+    }
+
     /// <summary>While true no request meets a fault by chance.</summary>
     public bool IsHealthy { get; set; }
 
@@ -153,7 +180,9 @@ public sealed class L1FaultProxy : IAsyncDisposable
                 return;
             }
 
-            (L1Fault fault, TimeSpan delay) = IsDead ? (L1Fault.Disconnect, default) : Choose(method);
+            (L1Fault fault, TimeSpan delay) = IsDead ? (L1Fault.Disconnect, default)
+                : IsUnavailable ? (L1Fault.ServerError, default)
+                : Choose(method);
             _met.AddOrUpdate(fault, 1, (_, count) => count + 1);
             switch (fault)
             {
@@ -254,6 +283,18 @@ public sealed class L1FaultProxy : IAsyncDisposable
 
     private async Task<string> ForwardAsync(string method, JsonObject request, string body, L1Fault fault, CancellationToken cancellationToken)
     {
+        if (method is "eth_config" or "eth_blobBaseFee" && BlobBaseFee is { } price)
+        {
+            return method == "eth_config"
+                ? Error(request, -32601, "the method eth_config does not exist")
+                : new JsonObject
+                {
+                    ["jsonrpc"] = "2.0",
+                    ["id"] = request["id"]!.DeepClone(),
+                    ["result"] = price.ToQuantity(),
+                }.ToJsonString();
+        }
+
         if (method == "eth_sendRawTransaction"
             && request["params"] is JsonArray { Count: 1 } parameters
             && Hex.TryDecode(parameters[0]!.GetValue<string>(), out byte[] raw)
@@ -267,7 +308,7 @@ public sealed class L1FaultProxy : IAsyncDisposable
 
     private async Task<string> SendAsync(PooledTransaction transaction, JsonObject request, string body, L1Fault fault, CancellationToken cancellationToken)
     {
-        if (fault == L1Fault.Underprice)
+        if (fault == L1Fault.Underprice || (transaction.HasBlobs && transaction.BlobFeeCap < BlobBaseFee))
         {
             return Error(request, -32000, "transaction underpriced");
         }

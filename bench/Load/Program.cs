@@ -151,6 +151,7 @@ command.Add(CommitteeDrill.Create());
 command.Add(GovernanceDrill.Create());
 command.Add(OverloadDrill.Create(log));
 command.Add(QuietDrill.Create());
+command.Add(OutageDrill.Create());
 command.Add(child);
 IConfiguration variables = new ConfigurationBuilder().AddEnvironmentVariables().Build();
 

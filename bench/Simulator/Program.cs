@@ -7,8 +7,14 @@ using Cloud.Simulator;
 Option<string> seeds = new("--seeds") { Description = "Seeds A..B, both included", DefaultValueFactory = _ => "1..100" };
 Option<int> slots = new("--slots") { Description = "Slots with faults for each seed", DefaultValueFactory = _ => 50 };
 Option<string> faults = new("--faults") { Description = "all, or none", DefaultValueFactory = _ => "all" };
+Option<string> outages = new("--outages")
+{
+    Description = "short, or long: every seed runs ahead, and L1 often fails for up to twice the bound",
+    DefaultValueFactory = _ => "short",
+};
+outages.AcceptOnlyFromAmong("short", "long");
 Option<int> load = new("--transactions") { Description = "Transactions that users send in a slot", DefaultValueFactory = _ => 1 };
-Option<string> defect = new("--defect") { Description = "Defect to plant, to check that it is detected: none, sign-before-storing, quorum-one-short, reorg-loses-transactions, restore-signs-on, ignores-calls", DefaultValueFactory = _ => "none" };
+Option<string> defect = new("--defect") { Description = "Defect to plant, to check that it is detected: none, sign-before-storing, quorum-one-short, reorg-loses-transactions, restore-signs-on, ignores-calls, ignores-forced-inclusion", DefaultValueFactory = _ => "none" };
 Option<IngestMode> ingest = new("--ingest") { Description = "Who accepts transactions: the proposer or every validator (default: leader)" };
 Option<SimulatedTransport> transport = new("--transport")
 {
@@ -18,7 +24,7 @@ Option<FileInfo?> json = new("--json") { Description = "File for the figures" };
 Option<long> steps = new("--max-steps") { Description = "Step limit per seed", DefaultValueFactory = _ => 20_000_000 };
 Option<bool> log = new("--log") { Description = "Print the silos' logs of a failing seed" };
 Command command = ScriptCommand.Create("./sim.sh", "Simulates the slot pipeline: prints the first broken invariant with its seed.");
-foreach (Option option in (Option[])[seeds, slots, faults, load, ingest, transport, defect, json, steps, log])
+foreach (Option option in (Option[])[seeds, slots, faults, outages, load, ingest, transport, defect, json, steps, log])
 {
     command.Add(option);
 }
@@ -27,6 +33,7 @@ command.SetAction(arguments => SeededRuns.Run(
     arguments.GetRequiredValue(seeds),
     arguments.GetRequiredValue(slots),
     arguments.GetRequiredValue(faults),
+    arguments.GetRequiredValue(outages) == "long",
     arguments.GetRequiredValue(load),
     arguments.GetValue(ingest),
     arguments.GetValue(transport),

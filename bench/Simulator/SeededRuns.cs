@@ -19,6 +19,7 @@ internal static class SeededRuns
         string seeds,
         int slots,
         string faults,
+        bool hasLongOutages,
         int load,
         IngestMode ingest,
         SimulatedTransport transport,
@@ -45,6 +46,7 @@ internal static class SeededRuns
             PipelineSetup.ForSeeds().On(transport) with { Defect = planted, KeepsLog = log, MaxSteps = maxSteps };
         setup = ingest == IngestMode.Certified ? setup with { Batches = new BatchRules { Lifetime = setup.Slot * 3 } } : setup;
         setup = faults == "all" ? setup.WithAllFaults() : setup;
+        setup = hasLongOutages ? setup.WithLongOutages() : setup;
         Stopwatch watch = Stopwatch.StartNew();
         Lock gate = new();
         int violations = 0;

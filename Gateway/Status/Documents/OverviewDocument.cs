@@ -18,7 +18,11 @@ internal sealed record OverviewDocument(
     double TransactionsPerSecond,
     ImmutableArray<PublisherDocument> Publishers,
     HealthDocument Health,
-    ImmutableArray<ReorgDocument> Reorgs);
+    ImmutableArray<ReorgDocument> Reorgs,
+    BacklogDocument? Backlog);
+
+/// <summary>How far the chain is ahead of L1.</summary>
+internal sealed record BacklogDocument(ulong Slots, ulong MaxSlots, ulong? OldestSlot, bool IsStopped);
 
 /// <summary>Schema Percentiles.</summary>
 internal sealed record PercentilesDocument(long Count, double? P50, double? P95, double? P99);

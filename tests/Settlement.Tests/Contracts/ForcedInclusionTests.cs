@@ -1,8 +1,11 @@
 using System.Text.Json.Nodes;
+using Cloud.Protocol.Deposits;
 using Cloud.Protocol.Primitives;
+using Cloud.Protocol.Time;
 using Cloud.Settlement.Contracts;
 using Cloud.Settlement.L1;
 using Cloud.Settlement.Tests.Support;
+using Cloud.Settlement.Watching;
 
 namespace Cloud.Settlement.Tests.Contracts;
 
@@ -34,6 +37,38 @@ public sealed class ForcedInclusionTests(Anvil anvil, ITestOutputHelper output)
         await rollup.ProposeInAsync(6);
         Assert.Equal("MessageLeftBehind(index: 1, queuedInSlot: 1)", await ErrorAsync(rollup, 7, 0));
         await ProposeAsync(rollup, 7, 1);
+    }
+
+    [Fact]
+    public async Task The_validators_rule_refuses_exactly_what_the_contract_refuses()
+    {
+        TestRollup rollup = await StartAsync();
+        await rollup.GoToSlotAsync(1);
+        for (int i = 0; i < 10; i++)
+        {
+            await rollup.SendAsync(RollupCalls.Deposit(Anvil.Rich, 1_000_000, []));
+        }
+
+        Inbox inbox = await WatchInboxAsync(rollup);
+        TimeSpan slot = TimeSpan.FromSeconds(rollup.Parameters.SlotDuration);
+        DateTimeOffset genesis = DateTimeOffset.FromUnixTimeSeconds((long)rollup.Parameters.GenesisTime);
+        ConsensusTiming timing =
+            ConsensusTiming.WithDefaults(TimingProfile.Continuous, genesis, slot, slot / 10, slot / 10);
+        ForcedInclusion rule = new(ConsensusTimetable.Create(timing).OrThrow(), rollup.Parameters.ForcedAfter);
+
+        await rollup.ProposeInAsync(3);
+        await rollup.SetUpAtAsync(4);
+        Assert.Null(rule.FindLeftBehind(inbox, parentSlot: 3, 0, 0));
+        await rollup.ProposeInAsync(4);
+        foreach (ulong count in (ulong[])[0, 7])
+        {
+            Assert.Equal(
+                $"MessageLeftBehind(index: {rule.FindLeftBehind(inbox, 4, 0, count)?.Index}, queuedInSlot: 1)",
+                await ErrorAsync(rollup, 5, count));
+        }
+
+        Assert.Null(rule.FindLeftBehind(inbox, parentSlot: 4, 0, 8));
+        await ProposeAsync(rollup, 5, 8);
     }
 
     [Fact]
@@ -148,6 +183,18 @@ public sealed class ForcedInclusionTests(Anvil anvil, ITestOutputHelper output)
             ["tracer"] = "callTracer",
         })).GetProperty("output").GetString()!;
         Assert.Equal("TooLittleGasToBurn", ContractArtifact.Rollup.Explain(Hex.Decode(answer))?.Name);
+    }
+
+    private async Task<Inbox> WatchInboxAsync(TestRollup rollup)
+    {
+        RollupWatcher watcher = new(
+            anvil.Client, new WatcherOptions { Rollup = rollup.Address, GenesisHash = rollup.Parameters.GenesisHash });
+        do
+        {
+            (await watcher.PollAsync(TestContext.Current.CancellationToken)).Require();
+        }
+        while (watcher.Behind > 0);
+        return watcher.State.Inbox;
     }
 
     private Task<TestRollup> StartAsync() => TestRollup.StartAsync(anvil, change: p => p with { ForcedAfter = 2, InclusionWindow = 1 });

@@ -61,7 +61,8 @@ public sealed class WatchLogTests
         List<L1Log> logs = [];
         while (inbox.Count < block.Number * PerBlock)
         {
-            inbox = inbox.Add(new InboxMessage(inbox.Count + 1, default, default, 1, 21_000, default));
+            InboxMessage message = new(inbox.Count + 1, default, default, 1, 21_000, default);
+            inbox = inbox.Add(message with { Timestamp = block.Timestamp });
             AbiTuple data = new AbiTuple().Add(1UL).Add(21_000UL).AddBytes([]).Add(inbox.InHash);
             Add("DepositQueued", [Word(inbox.Count), default, default], data);
         }

@@ -142,8 +142,19 @@ public sealed class SimulatedL1
     /// <summary>Sends a deposit. It gets the next index of the inbox when it is mined.</summary>
     /// <param name="to">Who receives it.</param>
     /// <param name="value">Wei.</param>
-    public void Deposit(Address to, UInt256 value) =>
-        _pool.Add(new Pending(null, default) { Deposit = new InboxMessage(0, to, to, value, 100_000, default) });
+    /// <param name="gas">Its gas limit on the L2.</param>
+    public void Deposit(Address to, UInt256 value, ulong gas = 100_000) =>
+        _pool.Add(new Pending(null, default) { Deposit = new InboxMessage(0, to, to, value, gas, default) });
+
+    /// <summary>The message for which the contract refuses a checkpoint, whenever it is posted.</summary>
+    /// <param name="header">The checkpoint.</param>
+    /// <param name="parent">Its parent; null for genesis.</param>
+    /// <returns>Its index; null for none.</returns>
+    public ulong? FindLeftBehind(CheckpointHeader header, CheckpointHeader? parent)
+    {
+        ArgumentNullException.ThrowIfNull(header);
+        return FindLeftBehind(State.Inbox, header, parent);
+    }
 
     /// <summary>Puts other blocks at the times of the newest ones. Their deposits are lost.</summary>
     /// <param name="depth">How many blocks; none of them is final.</param>
@@ -221,7 +232,6 @@ public sealed class SimulatedL1
         BinaryPrimitives.WriteUInt32BigEndian(name[8..], _fork);
         BinaryPrimitives.WriteInt32BigEndian(name[12..], _options.Seed);
         L1BlockRef id = new(number, Keccak256.Hash(name));
-        ulong slot = _timetable.SlotAt(at) ?? 0;
         Contract contract = State;
         List<Pending> mined = [];
         List<Pending> dropped = [];
@@ -233,7 +243,7 @@ public sealed class SimulatedL1
                 continue;
             }
 
-            switch (Execute(pending, slot, ref contract, changes))
+            switch (Execute(pending, at, ref contract, changes))
             {
                 case Execution.Done:
                     mined.Add(pending);
@@ -259,8 +269,10 @@ public sealed class SimulatedL1
             new L1Update.Block(id, parent?.Hash ?? Hash256.Zero, at, changes.ToImmutable()) { Inbox = contract.Inbox });
     }
 
-    private Execution Execute(Pending pending, ulong slot, ref Contract contract, ImmutableArray<RollupChange>.Builder changes)
+    private Execution Execute(
+        Pending pending, DateTimeOffset at, ref Contract contract, ImmutableArray<RollupChange>.Builder changes)
     {
+        ulong slot = _timetable.SlotAt(at) ?? 0;
         if (pending.Invalidate is { } invalid)
         {
             if (contract.Landed.Find(landed => landed.Number == invalid && landed.Verdict != AttestationVerdict.Valid) is not { } bad || invalid <= contract.Proven)
@@ -275,7 +287,8 @@ public sealed class SimulatedL1
 
         if (pending.Deposit is { } deposit)
         {
-            contract = contract with { Inbox = contract.Inbox.Add(deposit with { Index = contract.Inbox.Count + 1 }) };
+            deposit = deposit with { Index = contract.Inbox.Count + 1, Timestamp = (ulong)at.ToUnixTimeSeconds() };
+            contract = contract with { Inbox = contract.Inbox.Add(deposit) };
             return Execution.Done;
         }
 
@@ -301,6 +314,11 @@ public sealed class SimulatedL1
         if (!Extends(contract, header))
         {
             return Execution.NotYet;
+        }
+
+        if (FindLeftBehind(contract.Inbox, header, tip?.Header) is not null)
+        {
+            return Execution.Never;
         }
 
         // Rollup.sol, _endCall.
@@ -337,6 +355,25 @@ public sealed class SimulatedL1
 
         contract = contract with { Call = (called, slot + _options.CallWindow), Calls = contract.Calls + 1 };
         return Execution.Done;
+    }
+
+    /// <summary>InboxChecks.sol, _checkMessages. It shares no code with the rule that the nodes apply.</summary>
+    private ulong? FindLeftBehind(Inbox inbox, CheckpointHeader header, CheckpointHeader? parent)
+    {
+        if (_options.ForcedAfter is not { } forcedAfter || inbox.CountAt(header.InHash) is not { } count
+            || inbox.CountAt(parent?.InHash ?? default) is not { } before || count == inbox.Count || count < before)
+        {
+            return null;
+        }
+
+        ulong next = (_timetable.SlotAt(DateTimeOffset.FromUnixTimeSeconds((long)inbox[count + 1].Timestamp)) ?? 0) + 1;
+        ulong gas = 0;
+        for (ulong index = before + 1; index <= count + 1; index++)
+        {
+            gas += inbox[index].GasLimit;
+        }
+
+        return (parent?.Slot ?? 0) < next + forcedAfter || count - before >= 64 || gas > 8_000_000 ? null : count + 1;
     }
 
     private bool Extends(Contract contract, CheckpointHeader header) =>

@@ -55,6 +55,9 @@ public sealed class SimulatedL1Adapter(SimulatedL1 l1, ConsensusTimetable timeta
     /// <summary>A planted defect: a checkpoint is packed and sent although it skips a called one.</summary>
     public bool IgnoresCalls { get; init; }
 
+    /// <summary>Most locked checkpoints that are offered for one block; more than 1 stands for a batch.</summary>
+    public int BatchSize { get; init; } = 1;
+
     /// <summary>How often data of a checkpoint was read back.</summary>
     public int Reads { get; private set; }
 
@@ -294,8 +297,16 @@ public sealed class SimulatedL1Adapter(SimulatedL1 l1, ConsensusTimetable timeta
             }
 
             ulong current = timetable.SlotAt(time.GetUtcNow()) ?? 0;
-            if (locks.FirstOrDefault(held => held.Checkpoint.Parent == (l1.Tip?.PayloadHash ?? default) && held.Checkpoint.Slot < current) is { } next && complete(next) is { } publication)
+            Hash256 tip = l1.Tip?.PayloadHash ?? default;
+            for (int sent = 0; sent < BatchSize; sent++)
             {
+                if (locks.FirstOrDefault(held => held.Checkpoint.Parent == tip && held.Checkpoint.Slot < current)
+                    is not { } next || complete(next) is not { } publication)
+                {
+                    return;
+                }
+
+                tip = next.Checkpoint.Hash;
                 _data[publication.Header.Hash] = publication.Chunks;
                 l1.SendLocked(publication);
             }

@@ -32,6 +32,9 @@ public sealed record SimulatedL1Options
     /// <summary>Slots for which a call reserves the next place for a locked checkpoint.</summary>
     public ulong CallWindow { get; init; } = 2;
 
+    /// <summary>Slots after which a message must be consumed; null for an L1 without forced inclusion.</summary>
+    public ulong? ForcedAfter { get; init; }
+
     /// <summary>Most blocks that are taken back at a time, at least 1.</summary>
     public int MaxReorgDepth { get; init; } = 3;
 

@@ -1,7 +1,5 @@
 using System.Collections.Concurrent;
-using System.Collections.Immutable;
 using Cloud.Protocol.Locks;
-using Cloud.Protocol.Messages;
 using Cloud.Protocol.Primitives;
 using Cloud.Replica.Views;
 using Cloud.Settlement.Publishing;
@@ -43,14 +41,9 @@ internal sealed class SimulatedPublisher(
         }
     }
 
-    private CheckpointPublication? Complete(LockCertificate held)
-    {
-        CheckpointHeader header = held.Checkpoint;
-        ReplicaView now = view();
-        ImmutableArray<ChunkProposal> chunks =
-            [.. now.Recent.Where(block => block.Slot == header.Slot).Select(block => block.Proposal).OfType<ChunkProposal>().Take((int)header.Chunks).Select(now.Complete)];
-        return header.CommitsTo([.. chunks.Select(chunk => chunk.Header.Hash)]) ? new CheckpointPublication(header, null, chunks, default, DateTimeOffset.MaxValue) : null;
-    }
+    private CheckpointPublication? Complete(LockCertificate held) => view().FindChunks(held.Checkpoint) is { } chunks
+        ? new CheckpointPublication(held.Checkpoint, null, chunks, default, DateTimeOffset.MaxValue)
+        : null;
 
     private async Task Look()
     {

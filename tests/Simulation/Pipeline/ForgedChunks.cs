@@ -1,5 +1,6 @@
 using Cloud.Execution.Building;
 using Cloud.Protocol.Blocks;
+using Cloud.Protocol.Checkpoints;
 using Cloud.Protocol.Messages;
 using Cloud.Protocol.Primitives;
 using Cloud.Replica.Chains;
@@ -15,8 +16,16 @@ internal static class ForgedChunks
         On(pipeline.Replica(0).View.Recent[^1], pipeline, slot, change, signer, index, isLast);
 
     /// <summary>The same on any block that is in memory.</summary>
+    /// <remarks>It consumes no message from L1 if the running hash is that of its parent.</remarks>
     internal static ChunkProposal On(
-        ExecutedBlock parent, SimulatedPipeline pipeline, ulong slot, Func<BlockHeader, BlockHeader> change, Address? signer = null, uint index = 0, bool isLast = false)
+        ExecutedBlock parent,
+        SimulatedPipeline pipeline,
+        ulong slot,
+        Func<BlockHeader, BlockHeader> change,
+        Address? signer = null,
+        uint index = 0,
+        bool isLast = false,
+        Hash256 inHash = default)
     {
         Address producer = pipeline.ProposerOf(slot);
         BlockRules rules = new(pipeline.Genesis, pipeline.Timetable);
@@ -24,7 +33,25 @@ internal static class ForgedChunks
         // Executed, so that nothing but what is changed is wrong.
         using ChunkExecution execution = new(parent.State, rules.ContextOf(parent.Header, parent.Hash, slot, index, in producer, null));
         BlockHeader header = change(execution.Close().Header);
-        ChunkHeader chunk = new(slot, producer, index, isLast, Hash256.Zero, header, []);
+        ChunkHeader chunk = new(slot, producer, index, isLast, inHash, header, []);
         return new ChunkProposal(pipeline.Genesis.Context, chunk, pipeline.Sign(signer ?? producer, chunk.Statement), []);
+    }
+
+    /// <summary>A whole slot of one empty chunk, which leaves out every message from L1 that waits.</summary>
+    /// <param name="parent">The last block of the checkpoint below.</param>
+    /// <param name="below">That checkpoint; null for genesis.</param>
+    /// <param name="pipeline">The cluster.</param>
+    /// <param name="slot">The slot.</param>
+    internal static CheckpointProposal SlotOn(
+        ExecutedBlock parent, CheckpointHeader? below, SimulatedPipeline pipeline, ulong slot)
+    {
+        ChunkProposal chunk = On(
+            parent, pipeline, slot, static header => header, isLast: true, inHash: below?.InHash ?? default);
+        CheckpointHeader header = CheckpointAssembly.HeaderOf(
+            pipeline.Timetable,
+            below?.Hash ?? default,
+            [new CandidateChunk(chunk.Header, chunk.Header.Block.ComputeHash(), ChunkStanding.Certified)],
+            Hash256.Zero);
+        return new(pipeline.Genesis.Context, header, pipeline.Sign(chunk.Header.Producer, header.Statement), chunk);
     }
 }

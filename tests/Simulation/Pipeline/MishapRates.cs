@@ -15,6 +15,7 @@ public sealed record MishapRates
         FeeSpike = 0.015,
         L1Outage = 0.015,
         Call = 0.5,
+        Deposits = 0.1,
     };
 
     /// <summary>One key, all keys, or all keys with every disk are restored.</summary>
@@ -26,12 +27,18 @@ public sealed record MishapRates
     /// <summary>A validator joins: one that has exited, or one more than a committee has.</summary>
     public double Join { get; init; }
 
-    /// <summary>No publication lands for 1 to 12 slots.</summary>
+    /// <summary>No publication lands for 1 to <see cref="LongestSlots"/> slots.</summary>
     public double FeeSpike { get; init; }
 
-    /// <summary>For 1 to 12 slots L1 makes no blocks, or the nodes cannot reach it.</summary>
+    /// <summary>For as long, L1 makes no blocks, or the nodes cannot reach it.</summary>
     public double L1Outage { get; init; }
 
     /// <summary>While a locked checkpoint is missing from L1: an outsider calls for it.</summary>
     public double Call { get; init; }
+
+    /// <summary>Where the chain runs ahead: deposits are made on L1, at times more than a slot has room for.</summary>
+    public double Deposits { get; init; }
+
+    /// <summary>The longest fee spike and the longest outage, in slots.</summary>
+    public int LongestSlots { get; init; } = 12;
 }

@@ -10,7 +10,9 @@ namespace Cloud.Simulation.Pipeline;
 /// <summary>What operators, outsiders and L1 do to a rollup over slots, as the seed says.</summary>
 internal sealed class Mishaps(SimulatedPipeline pipeline)
 {
-    private const int LongestSlots = 12;
+    // Eight of these deposits fill a slot.
+    private const ulong DepositGas = 1_000_000;
+    private const int MostDeposits = 20;
 
     // A restored key sits out, and then waits until L1 has settled the windows of those slots.
     private const ulong RestoreSlots = 6;
@@ -19,6 +21,8 @@ internal sealed class Mishaps(SimulatedPipeline pipeline)
     private (int Keys, int All, int Machines) _restores;
     private (int Exits, int Joins, int Spikes, int Outages) _count;
     private (LockCertificate Lock, CheckpointPublication Data)? _called;
+    private int _stoppedSlots;
+    private int _longBacklogSlots;
     private ulong _slot;
     private ulong _spikeEnds;
     private ulong _outageEnds;
@@ -39,6 +43,10 @@ internal sealed class Mishaps(SimulatedPipeline pipeline)
         ("slots of a smaller committee", SmallSlots()),
         ("fee spikes", _count.Spikes),
         ("L1 outages", _count.Outages),
+        ("slots with a backlog above 2", _longBacklogSlots),
+        ("slots at the bound", _stoppedSlots),
+        ("deposits", (long)pipeline.Chain.Inbox.Count),
+        ("forged slots that censor", pipeline.Invariants.Censoring),
         ("calls", pipeline.Chain.Calls),
         ("signatures", pipeline.Invariants.Signatures),
         ("judged pairs", pipeline.Invariants.Judge.Pairs),
@@ -53,6 +61,7 @@ internal sealed class Mishaps(SimulatedPipeline pipeline)
             ChangeSet();
             DisturbL1();
             Call();
+            Deposit();
             if (Occurs(FaultKind.Restore, Rates.Restore))
             {
                 await RestoreAsync();
@@ -101,7 +110,7 @@ internal sealed class Mishaps(SimulatedPipeline pipeline)
         if (_slot >= _spikeEnds && (pipeline.Chain.IsCongested = Occurs(FaultKind.FeeSpike, Rates.FeeSpike)))
         {
             _count.Spikes++;
-            _spikeEnds = _slot + (ulong)_random.Next(1, LongestSlots + 1);
+            _spikeEnds = _slot + (ulong)_random.Next(1, Rates.LongestSlots + 1);
         }
 
         if (_slot < _outageEnds)
@@ -113,9 +122,26 @@ internal sealed class Mishaps(SimulatedPipeline pipeline)
         if (Occurs(FaultKind.L1Outage, Rates.L1Outage))
         {
             _count.Outages++;
-            _outageEnds = _slot + (ulong)_random.Next(1, LongestSlots + 1);
+            _outageEnds = _slot + (ulong)_random.Next(1, Rates.LongestSlots + 1);
             pipeline.Chain.IsHalted = _random.Next(2) == 0;
             pipeline.L1.IsUnreachable = !pipeline.Chain.IsHalted;
+        }
+    }
+
+    /// <summary>All deposits are alike, so a reorganisation delays them and never displaces one.</summary>
+    private void Deposit()
+    {
+        if (pipeline.Replica(0).RunAhead is not { } ahead)
+        {
+            return;
+        }
+
+        _longBacklogSlots += ahead.Slots > 2 ? 1 : 0;
+        _stoppedSlots += ahead.Slots >= ahead.Bounds.MaxSlots ? 1 : 0;
+        int count = _random.NextDouble() < Rates.Deposits ? OneOf<int>([1, 1, 2, MostDeposits]) : 0;
+        for (int i = 0; i < count; i++)
+        {
+            pipeline.Chain.Deposit(pipeline.Depositor, 1, DepositGas);
         }
     }
 

@@ -24,6 +24,7 @@ public sealed class PipelineInvariants
     private readonly Dictionary<ulong, Hash256> _final = [];
     private readonly HashSet<Hash256> _landed = [];
     private readonly Dictionary<ulong, CheckpointHeader> _locked = [];
+    private readonly Dictionary<Hash256, CheckpointHeader> _parents = [];
     private readonly Dictionary<int, List<ReplicaEvent>> _events = [];
     private ulong? _forgottenThrough;
     private string? _broken;
@@ -53,6 +54,9 @@ public sealed class PipelineInvariants
     public ISet<Address> Misbehaving { get; } = new HashSet<Address>();
 
     internal EvidenceJudge Judge { get; }
+
+    /// <summary>How many forged checkpoints leave out a message that is due.</summary>
+    internal int Censoring { get; set; }
 
     /// <summary>Whether no lock may break. A forgotten checkpoint can land until L1 has a later one for good.</summary>
     private bool LocksHold => _pipeline.Setup.L1.Late is not null && _forgottenThrough is null;
@@ -260,10 +264,15 @@ public sealed class PipelineInvariants
                     _locked[locked.Slot] = locked;
                 }
 
+                _parents[locked.Hash] = locked;
+                CheckPostable(locked);
                 break;
             case ReplicaEvent.CheckpointLanded { Skipped: null, Header: var landed }
                 when _locked.TryGetValue(landed.Slot, out CheckpointHeader? held) && held != landed:
                 Break($"8: L1 has {landed.Hash} of slot {landed.Slot}, where {held.Hash} is locked");
+                break;
+            case ReplicaEvent.CheckpointLanded { Header: var landed }:
+                _parents[landed.Hash] = landed;
                 break;
             case ReplicaEvent.ChunkExecuted executed:
                 Executed++;
@@ -388,10 +397,21 @@ public sealed class PipelineInvariants
         // Rule 8: L1 passes nothing by that a quorum has locked.
         foreach ((ulong slot, CheckpointHeader locked) in _locked)
         {
+            CheckPostable(locked);
             if (slot < newest && !landed.Contains(locked.Hash) && LocksHold && !LacksDeposits(locked))
             {
                 Break($"8: the checkpoint of slot {slot} was locked, and L1 has gone on without it to slot {newest}");
             }
+        }
+    }
+
+    /// <summary>Rule 8: the rule of forced inclusion keeps nothing from L1 that is locked.</summary>
+    private void CheckPostable(CheckpointHeader locked)
+    {
+        if (_parents.TryGetValue(locked.Parent, out CheckpointHeader? parent)
+            && _pipeline.Chain.FindLeftBehind(locked, parent) is { } message)
+        {
+            Break($"8: the locked checkpoint of slot {locked.Slot} is unpostable: it omits forced message {message}");
         }
     }
 

@@ -1,6 +1,7 @@
 using Cloud.Execution.Building;
 using Cloud.Grains.Hosting;
 using Cloud.Protocol.Batches;
+using Cloud.Protocol.Locks;
 using Cloud.Protocol.Time;
 using Cloud.Replica.Node;
 using Cloud.Simulation.Doubles;
@@ -79,6 +80,9 @@ public sealed record PipelineSetup
     /// version 2, or version 1 if L1 takes nothing late.
     /// </summary>
     public Func<ulong, bool> HasVersion3 { get; init; } = static _ => false;
+
+    /// <summary>How far the seeds of version 3 run ahead of L1, which then forces inclusion; null for not.</summary>
+    public BacklogRules? Backlog { get; init; }
 
     /// <summary>Faults of the operators and of L1 that last for slots.</summary>
     public MishapRates Mishaps { get; init; } = MishapRates.None;
@@ -192,6 +196,7 @@ public sealed record PipelineSetup
         // A change of the set takes two epochs. Runs with long epochs end before that, and are spared the extra key.
         Mishaps = EpochSlots > 8 ? MishapRates.All with { Exit = 0, Join = 0 } : MishapRates.All,
         HasVersion3 = static seed => seed % 2 == 1,
+        Backlog = new BacklogRules(6, 8),
         L1 = new SimulatedL1Options
         {
             MissedBlocks = 0.05,
@@ -201,5 +206,14 @@ public sealed record PipelineSetup
             Reorgs = 0.03,
             Rewrites = 0.5,
         },
+    };
+
+    /// <summary>Frequent outages and fee spikes of up to twice the bound, on version 3, with deposits.</summary>
+    /// <returns>A copy, with the other faults as they were.</returns>
+    public PipelineSetup WithLongOutages() => this with
+    {
+        HasVersion3 = static _ => true,
+        Backlog = new BacklogRules(12, 14),
+        Mishaps = Mishaps with { FeeSpike = 0.03, L1Outage = 0.08, LongestSlots = 24, Deposits = 0.2 },
     };
 }

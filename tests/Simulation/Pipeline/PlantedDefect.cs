@@ -20,4 +20,7 @@ public enum PlantedDefect
 
     /// <summary>Proposers publish a checkpoint in the place of one that was called for.</summary>
     IgnoresCalls,
+
+    /// <summary>The nodes know no deadline of forced inclusion, and no bound that keeps them within it.</summary>
+    IgnoresForcedInclusion,
 }

@@ -12,6 +12,7 @@ using Cloud.Grains.Interfaces.Feed;
 using Cloud.Grains.State;
 using Cloud.Protocol.Committees;
 using Cloud.Protocol.Crypto;
+using Cloud.Protocol.Locks;
 using Cloud.Protocol.Messages;
 using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Time;
@@ -40,6 +41,8 @@ public sealed class SimulatedPipeline
 {
     private const string InnerStorage = "inner";
     private const int FirstUser = 1_000_000;
+    private const int BatchSize = 6;
+    private const int HistoryBlocks = 256;
     private static readonly ConcurrentDictionary<(int User, ulong Nonce), Bytes> Transfers = new();
     private static readonly SenderCache Senders = new();
 
@@ -75,6 +78,9 @@ public sealed class SimulatedPipeline
             Committee = new CommitteeRules(setup.EpochSlots, setup.Validators, 2, 2),
             Validators = Validators,
             Batches = setup.Batches,
+            Backlog = Bounds is not null && setup.Defect == PlantedDefect.IgnoresForcedInclusion
+                ? new BacklogRules(100, 108)
+                : Bounds,
             Randao = Keccak256.Hash(BitConverter.GetBytes(seed)),
             Accounts = [.. Enumerable.Range(0, setup.Users).Select(user => new GenesisAccount(AddressOf(KeyOf(user)), UInt256.Parse("1000000000000000000000")))],
         };
@@ -191,6 +197,12 @@ public sealed class SimulatedPipeline
 
     /// <summary>Signatures in the order in which they left validators' keys, where the setup keeps a log.</summary>
     public IReadOnlyList<(Address Validator, Duty Duty, DateTimeOffset At)> Signed => _signed;
+
+    /// <summary>Who makes deposits. It is no user, because a deposit uses up a nonce of its sender.</summary>
+    internal Address Depositor => AddressOf(Setup.Users);
+
+    /// <summary>The bounds of the contract; null where the chain does not run ahead.</summary>
+    internal BacklogRules? Bounds => Setup.HasVersion3(Seed) ? Setup.Backlog : null;
 
     internal SimulatedKeys Keys { get; }
 
@@ -386,6 +398,9 @@ public sealed class SimulatedPipeline
 
         ulong from = Math.Max(Timetable.BuildingSlotAt(Now) ?? 0, Mishaps.FeltUntil);
         await UntilSlot(from + 2);
+
+        // A backlog drains first, so that the checkpoints that count are built after the faults.
+        await Until(() => Bounds is null || Chain.Tip?.Slot >= from, Setup.Slot * slots, "the backlog draining");
         ulong before = Replica(0).View.Tips.Checkpointed.Number;
         await Until(
             () => Enumerable.Range(0, Setup.Silos).All(silo => Replica(silo).View.Tips.Checkpointed.Number > before),
@@ -530,10 +545,14 @@ public sealed class SimulatedPipeline
     private SimulatedL1Adapter OpenL1(IServiceProvider services)
     {
         _context ??= services.GetRequiredService<SimulationContext>();
-        _chain ??= new SimulatedL1(Timetable, Hash256.Zero, Setup.L1 with { Seed = (int)(Seed & 0x7fffffff) });
+        _chain ??= new SimulatedL1(
+            Timetable,
+            Hash256.Zero,
+            Setup.L1 with { Seed = (int)(Seed & 0x7fffffff), ForcedAfter = Bounds?.ForcedAfter });
         return _l1 ??= new SimulatedL1Adapter(_chain, Timetable, _context.Time, Invariants.OnPublished)
         {
             IgnoresCalls = Setup.Defect == PlantedDefect.IgnoresCalls,
+            BatchSize = Bounds is null ? 1 : BatchSize,
         };
     }
 
@@ -546,7 +565,8 @@ public sealed class SimulatedPipeline
 
         if (!_disks.TryGetValue(silo, out (MemoryChainStorage Chain, MemoryJournal Journal) disk))
         {
-            MemoryChainStorage chain = new()
+            int backlogBlocks = (int)(Genesis.Backlog?.MaxSlots ?? 0) * Genesis.Timing.MaxChunksPerSlot;
+            MemoryChainStorage chain = new(HistoryBlocks + backlogBlocks)
             {
                 LosesChange = address => LosesChange?.Invoke(address) == true,
                 WrapState = Setup.WrapState,

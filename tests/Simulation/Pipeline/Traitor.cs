@@ -2,7 +2,6 @@ using System.Collections.Immutable;
 using Cloud.Grains.Interfaces.Chunks;
 using Cloud.Grains.Interfaces.Feed;
 using Cloud.Grains.Interfaces.Slots;
-using Cloud.Protocol.Checkpoints;
 using Cloud.Protocol.Locks;
 using Cloud.Protocol.Messages;
 using Cloud.Protocol.Primitives;
@@ -43,7 +42,7 @@ internal sealed class Traitor(SimulatedPipeline pipeline, Address self)
         }
     }
 
-    /// <summary>Builds a slot of one chunk on a block that is not the newest.</summary>
+    /// <summary>Builds a slot without deposits, on a block that need not be the newest.</summary>
     private async Task Forge(ulong slot)
     {
         Random random = pipeline.Context.Random;
@@ -61,18 +60,15 @@ internal sealed class Traitor(SimulatedPipeline pipeline, Address self)
         }
 
         ExecutedBlock parent = ends[random.Next(ends.Length)];
-        if (await FindCheckpoint(parent) is not { } below)
+        CheckpointHeader? below = parent.Number == 0 ? null : await FindCheckpoint(parent);
+        if (below is null && parent.Number > 0)
         {
             return;
         }
 
-        ChunkProposal chunk = ForgedChunks.On(parent, pipeline, slot, static header => header, isLast: true);
-        CheckpointHeader header = CheckpointAssembly.HeaderOf(
-            pipeline.Timetable,
-            below,
-            [new CandidateChunk(chunk.Header, chunk.Header.Block.ComputeHash(), ChunkStanding.Certified)],
-            Hash256.Zero);
-        _forged[slot] = (new CheckpointProposal(pipeline.Genesis.Context, header, pipeline.Sign(self, header.Statement), chunk), chunk);
+        CheckpointProposal forged = ForgedChunks.SlotOn(parent, below, pipeline, slot);
+        _forged[slot] = (forged, forged.LastChunk!);
+        pipeline.Invariants.Censoring += pipeline.Chain.FindLeftBehind(forged.Header, below) is null ? 0 : 1;
 
         // With its own grain it contradicts itself; without it, it looks as honest as any.
         if (random.Next(2) == 0)
@@ -82,20 +78,15 @@ internal sealed class Traitor(SimulatedPipeline pipeline, Address self)
     }
 
     /// <summary>The checkpoint that ends with a block: as it was proposed, or as L1 has it.</summary>
-    private async Task<Hash256?> FindCheckpoint(ExecutedBlock block)
+    private async Task<CheckpointHeader?> FindCheckpoint(ExecutedBlock block)
     {
-        if (block.Number == 0)
-        {
-            return Hash256.Zero;
-        }
-
         if (pipeline.L1.Blocks.SelectMany(mined => mined.Changes).OfType<RollupChange.CheckpointLanded>().FirstOrDefault(landed => landed.Header.BlockHash == block.Hash) is { } landed)
         {
-            return landed.Header.Hash;
+            return landed.Header;
         }
 
         SlotView? view = block.Slot is { } slot ? await pipeline.Ask(pipeline.Grains.Slot(slot).View()) : null;
-        return view?.Proposal?.Header is { } header && header.BlockHash == block.Hash ? header.Hash : null;
+        return view?.Proposal?.Header is { } header && header.BlockHash == block.Hash ? header : null;
     }
 
     private async Task SignAll(ulong slot)
