@@ -129,7 +129,7 @@ public sealed class BacklogPosterTests
         {
             LockedCheckpoint quiet = scene.Build(slot);
             await scene.ProposeAsync(quiet);
-            await scene.GoToSlotAsync(slot);
+            await (slot > 0 ? scene.GoToSlotAsync(slot) : scene.MineAsync());
             await scene.WorkAsync();
             scene.Lock(quiet);
             await scene.WorkAsync();

@@ -23,10 +23,7 @@ public sealed class BatchProofTests(Anvil anvil) : IClassFixture<Anvil>
         await scene.Rollup.GoToSlotAsync(9);
         Assert.Equal(6UL, (await StepAsync(first)).Statement?.To);
         Assert.Equal(scene.Rollup.Tip, first.Follower.Tip.Posted.Record);
-        Prover second = scene.Open(1);
-        await StepAsync(second);
-        scene.PassTurn();
-        Assert.IsType<SenderOutcome.Mined>((await StepAsync(second)).Submitted);
+        Assert.IsType<SenderOutcome.Mined>((await StepAsync(scene.Open(1))).Submitted);
         Assert.Equal(6UL, (await scene.Rollup.TipsAsync()).ProvenNumber);
 
         // A restart resumes at the end of the batch, and a late prover confirms the same statement.
