@@ -37,8 +37,8 @@ internal static class QuietDrill
             },
             Accounts = 2,
             FundThroughInbox = true,
-            Configure = static builder => builder.Configuration["Silo:MaxPostDelay"] = "00:00:24",
         };
+        Environment.SetEnvironmentVariable("Silo__MaxPostDelay", "00:00:24");
         await using DrillChain chain = new(await PreconfCloud.StartAsync(options, token), token);
         PreconfCloud cloud = chain.Cloud;
         RollupL1 l1 = cloud.Services.GetRequiredService<RollupL1>();
