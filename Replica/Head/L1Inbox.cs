@@ -67,6 +67,12 @@ internal sealed class L1Inbox(ulong depth, TimeSpan l1Slot, RunAheadRule? rule)
                 return true;
             case L1Update.Reorged reorged:
                 _blocks.RemoveAll(known => known.Block.Number > reorged.Ancestor.Number);
+                if (_blocks.Count == 0)
+                {
+                    // Without a block the inbox looks empty, which must not vouch for any time.
+                    Interlocked.Exchange(ref _seenUntil, 0);
+                }
+
                 return false;
             default:
                 return false;

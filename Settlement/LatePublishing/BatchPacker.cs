@@ -41,14 +41,14 @@ public sealed class BatchPacker(IBacklog backlog, ILockedCheckpoints checkpoints
         if (run.Length < 2
             || run.Zip(run.Skip(1)).Any(static pair => pair.Second.Checkpoint.Parent != pair.First.Checkpoint.Hash))
         {
-            return Task.FromResult(Refuse(LockedBatchFault.NotLocked));
+            return Task.FromResult<BatchPacking>(Refuse(LockedBatchFault.NotLocked));
         }
 
         if (run.Length > LockedBatch.MaxCheckpoints
             || run.Sum(static held => Math.Max(0, (held.Data?.Blobs.VersionedHashes.Length ?? 0) - 1))
                 > BlobSidecar.MaxBlobs)
         {
-            return Task.FromResult(Refuse(LockedBatchFault.TooLarge));
+            return Task.FromResult<BatchPacking>(Refuse(LockedBatchFault.TooLarge));
         }
 
         lock (_gate)
@@ -64,7 +64,7 @@ public sealed class BatchPacker(IBacklog backlog, ILockedCheckpoints checkpoints
         }
     }
 
-    private static BatchPacking Refuse(LockedBatchFault fault) => new BatchPacking.Refused(fault);
+    private static BatchPacking.Refused Refuse(LockedBatchFault fault) => new(fault);
 
     private async Task<BatchPacking> PackAsync(LockCertificate[] run)
     {

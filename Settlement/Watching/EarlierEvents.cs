@@ -1,6 +1,5 @@
 using System.Collections.Immutable;
 using Cloud.Protocol.Primitives;
-using Cloud.Settlement.Following;
 using Cloud.Settlement.L1;
 
 namespace Cloud.Settlement.Watching;

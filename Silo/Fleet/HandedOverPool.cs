@@ -84,8 +84,18 @@ internal sealed record HandedOverPool(ulong Block, IReadOnlyList<PooledTransacti
         foreach (PooledTransaction transaction in Transactions)
         {
             Hash256? anchor = transaction.Anchor is { } bytes ? new Hash256(bytes) : null;
-            SubmitOutcome outcome =
-                await replica.SubmitAsync(transaction.Raw, anchor).WaitAsync(cancellationToken).ConfigureAwait(false);
+
+            // The former host has accepted it, so neither congestion nor a full backlog may turn it away.
+            SubmitOutcome outcome;
+            while ((outcome = await replica.SubmitAsync(transaction.Raw, anchor).WaitAsync(cancellationToken)
+                .ConfigureAwait(false)) is SubmitOutcome.WaitsForL1 or SubmitOutcome.Refused
+                {
+                    Reason: PoolRefusal.Congested or PoolRefusal.NoRoom or PoolRefusal.SettlementBehind,
+                })
+            {
+                await Task.Delay(Poll, cancellationToken).ConfigureAwait(false);
+            }
+
             accepted += outcome is SubmitOutcome.Accepted ? 1 : 0;
         }
 

@@ -57,7 +57,7 @@ internal static class QuietDrill
             "L1 has a batch", () => l1.View?.State.Checkpoints.Any(static one => one.Record.IsInsideBatch) == true);
         await cloud.WaitForAsync<TransactionStatus.Finalized>(fees.Hash, token);
         JsonElement status = await chain.GetAsync($"transactions/{fees.Hash}");
-        DrillChain.Check(status.GetProperty("status").GetString() == "finalized", "a transaction of a batch is final");
+        DrillChain.Check(status.GetProperty("state").GetString() == "finalized", "a transaction of a batch is final");
 
         await chain.UntilAsync("the recipient has most of the fees on L1", async () =>
             (await cloud.L1Client.GetBalanceAsync(Recipient, BlockTag.Latest, token)).Require() > Ether * 10UL);
