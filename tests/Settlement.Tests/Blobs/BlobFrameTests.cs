@@ -136,7 +136,7 @@ public sealed class BlobFrameTests
         Assert.IsType<BlobRefusal.BadFrame>(Refusal([good[0]]));
         Assert.IsType<BlobRefusal.BadFrame>(Refusal([With(good[0], 1, 2), good[1]]));
         Assert.IsType<BlobRefusal.BadFrame>(Refusal([With(good[0], 0, 1), good[1]]));
-        Assert.IsType<BlobRefusal.BadFrame>(Refusal([With(good[0], 12, 3), good[1]]));
+        Assert.IsType<BlobRefusal.BadFrame>(Refusal([With(good[0], 12, 4), good[1]]));
         Assert.Equal(new BlobRefusal.StrayBits(0, 0), Refusal([With(good[0], 14, 1), good[1]]));
         Assert.IsType<BlobRefusal.TooLarge>(Refusal([With(good[0], 4, 1), good[1]]));
         Assert.IsType<BlobRefusal.TooLarge>(Refusal([With(good[0], 8, 4), good[1]]));
