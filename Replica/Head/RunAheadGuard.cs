@@ -58,6 +58,12 @@ public sealed class RunAheadGuard
     /// <returns>Null while it runs.</returns>
     public RunAheadStop? FindStop()
     {
+        // Such a chain gets no further than one without a bound, and keeps transactions waiting as that one does.
+        if (Bounds.MaxSlots <= GraceSlots)
+        {
+            return null;
+        }
+
         ReplicaView view = _view.Value;
         ulong slot = BuildingSlot;
         ulong? newest = view.Pending?.Slot ?? view.Latest.Slot ?? view.CheckpointedSlot;
