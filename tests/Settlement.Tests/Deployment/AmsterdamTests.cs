@@ -138,8 +138,16 @@ public sealed class AmsterdamTests
         await rollup.GoToSlotAsync(12);
         await PostLateAsync(rollup, rollup.Header(11));
 
+        // A batch behind a posting in flight cannot.
+        await rollup.GoToSlotAsync(13);
+        CheckpointHeader first = rollup.Header(12);
+        LockedBatch batch =
+            new([new(first, 0), new(rollup.Header(13, first.Hash), 0)], new(Sidecars.One.VersionedHashes));
+        _table[(await rollup.ProposeBatchAsync(batch, Sidecars.One)).TransactionHash] =
+            GasLimits.Amsterdam.ForLocked(checkpoints: 2, members: 128, parts: 0);
+
         Replayed[] tabled = [.. (await ReplayAsync(anvil)).Where(transaction => _table.ContainsKey(transaction.Hash))];
-        Assert.Equal(5, tabled.Length);
+        Assert.Equal(6, tabled.Length);
         Assert.All(tabled, transaction => Assert.InRange(transaction.Estimate * 5 / 4, 1UL, transaction.Limit));
     }
 
@@ -177,9 +185,10 @@ public sealed class AmsterdamTests
         await chains.L1.GoToAsync((await chains.L1.HeadAsync()).Timestamp + rollup.Parameters.ExitDelay);
         await rollup.SendAsync(RollupCalls.WithdrawStake(Anvil.AddressOf(rollup.ValidatorKeys[0])));
 
-        // The test of the table has these two.
+        // The test of the table has these three.
         IEnumerable<string> sent = (await ReplayAsync(chains.L1)).Select(NameOf);
-        Assert.Equal(["postBlobs", "multicall"], Functions.Select(function => function.Name).Except(sent));
+        Assert.Equal(
+            ["postBlobs", "multicall", "proposeBatch"], Functions.Select(function => function.Name).Except(sent));
     }
 
     /// <summary>Opens the token bridge, and takes ether and tokens to the L2 and back.</summary>
