@@ -1,6 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 pragma solidity 0.8.37;
 
+// The names are those that tools for the OP stack call.
+/* solhint-disable const-name-snakecase */
+
 /// Lives on the L2 at 0x420000000000000000000000000000000000000F, where wallets ask an OP stack chain what a
 /// transaction pays besides gas. This chain charges for data inside the base fee, so every such fee is zero.
 contract GasPriceOracle {
