@@ -6,6 +6,9 @@ internal sealed class ProofQueue
     private readonly Lock _gate = new();
     private readonly List<(DateTimeOffset Since, Task Done)> _blobs = [];
 
+    // The first proof of a process builds tables for seconds, which says nothing about the load.
+    private DateTimeOffset? _firstDoneAt;
+
     internal void Add(DateTimeOffset since, IEnumerable<Task> proofs)
     {
         lock (_gate)
@@ -19,8 +22,14 @@ internal sealed class ProofQueue
     {
         lock (_gate)
         {
-            _blobs.RemoveAll(static blob => blob.Done.IsCompleted);
-            return (_blobs.Count, _blobs.Count > 0 ? now - _blobs[0].Since : TimeSpan.Zero);
+            if (_blobs.RemoveAll(static blob => blob.Done.IsCompleted) > 0)
+            {
+                _firstDoneAt ??= now;
+            }
+
+            return _blobs.Count > 0 && _firstDoneAt is { } first
+                ? (_blobs.Count, now - (_blobs[0].Since > first ? _blobs[0].Since : first))
+                : (_blobs.Count, TimeSpan.Zero);
         }
     }
 }

@@ -83,6 +83,19 @@ public sealed class AdmissionPaceTests
         }
     }
 
+    [Fact]
+    public void Blobs_count_as_waiting_only_from_the_first_proof_of_the_process_on()
+    {
+        ProofQueue queue = new();
+        DateTimeOffset start = DateTimeOffset.UnixEpoch;
+        (TaskCompletionSource first, TaskCompletionSource second) = (new(), new());
+        queue.Add(start, [first.Task, second.Task]);
+        Assert.Equal((2, TimeSpan.Zero), queue.At(start + Slot));
+        first.SetResult();
+        Assert.Equal((1, TimeSpan.Zero), queue.At(start + (Slot * 2)));
+        Assert.Equal((1, Slot), queue.At(start + (Slot * 3)));
+    }
+
     private static List<(double Load, int Unposted)> RunOnL1(int count, double offered, Func<int, double> takes)
     {
         AdmissionPace pace = new(Slot, 50);
