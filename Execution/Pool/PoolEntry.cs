@@ -18,7 +18,7 @@ internal sealed class PoolEntry(Transaction transaction, Address sender, in UInt
     public ImmutableArray<Address> Authorities { get; } = transaction.RecoverAuthorities();
 
     /// <summary>The block or state that it was made against; null for any.</summary>
-    public Hash256? Anchor { get; init; }
+    public Hash256? Anchor { get; set; }
 
     public ulong Nonce => Transaction.Nonce;
 

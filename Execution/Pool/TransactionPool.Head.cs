@@ -13,6 +13,10 @@ public sealed partial class TransactionPool
     private int _lastFlashblock = -1;
     private int _committed;
 
+    /// <summary>Finds the anchor of a transaction that comes from a block or a flashblock; null for none.</summary>
+    /// <remarks>It runs on the thread that moves the head.</remarks>
+    public Func<Hash256, Hash256?>? FindAnchor { get; init; }
+
     /// <summary>A flashblock of the chunk on top of the head has been emitted: its transactions are no longer offered, and senders are judged by the state after it.</summary>
     /// <param name="flashblock">The flashblock.</param>
     /// <returns>False where it belongs to another block, or is not newer than the last one: then nothing changes.</returns>
@@ -96,7 +100,7 @@ public sealed partial class TransactionPool
             {
                 if (transaction.Type != TransactionType.Deposit && !included.Contains(transaction.Hash) && _senderCache.TryGetSender(transaction, out Address sender))
                 {
-                    returning.Add(NewEntry(transaction, in sender));
+                    returning.Add(NewEntry(transaction, in sender, FindAnchor?.Invoke(transaction.Hash)));
                 }
             }
         }
@@ -184,7 +188,7 @@ public sealed partial class TransactionPool
         else
         {
             // It came to another node; remembered here too, it waits again if the chunk is discarded.
-            entry = NewEntry(transaction, in sender);
+            entry = NewEntry(transaction, in sender, FindAnchor?.Invoke(transaction.Hash));
             entry.Sequence = _nextSequence++;
             Register(entry);
         }

@@ -163,6 +163,20 @@ public sealed partial class TransactionPool
         }
     }
 
+    /// <summary>Gives an anchor to a transaction that came with a block, and so without one.</summary>
+    /// <param name="hash">The transaction. Nothing happens where the pool lacks it, or it has an anchor.</param>
+    /// <param name="anchor">Hash of a block, or root of a state.</param>
+    public void AddAnchor(in Hash256 hash, in Hash256 anchor)
+    {
+        lock (_gate)
+        {
+            if (_byHash.TryGetValue(hash, out PoolEntry? entry))
+            {
+                entry.Anchor ??= anchor;
+            }
+        }
+    }
+
     /// <summary>The nonce that an account's next transaction should have: after its flashblocks and its pending transactions.</summary>
     /// <param name="address">The account.</param>
     /// <returns>The first free nonce.</returns>

@@ -11,23 +11,27 @@ using Cloud.Replica.Statuses;
 namespace Cloud.Replica.Node;
 
 /// <summary>Keeps the pool at the head of the chain and at what is shown above it.</summary>
-internal sealed class PoolFollower(TransactionPool pool, GenesisConfig genesis, BlockRules rules, Timetable timetable, NodeJournal journal)
+internal sealed class PoolFollower(
+    TransactionPool pool,
+    GenesisConfig genesis,
+    BlockRules rules,
+    Timetable timetable,
+    NodeJournal journal,
+    TransactionAnchors anchors)
 {
     internal static PoolHead HeadOf(ExecutedBlock block, GenesisConfig genesis, BlockRules rules) =>
         new(block.Number, block.Hash, block.State, rules.BaseFeeAfter(block.Header), genesis.GasLimit, rules.Chain.ForkAt(block.Header.Timestamp));
 
-    internal void MoveHead(ExecutedBlock head, List<ExecutedBlock> removed, List<ExecutedBlock> added)
+    internal void MoveHead(BlockTree tree, List<ExecutedBlock> removed, List<ExecutedBlock> added)
     {
+        anchors.OnHeadMoved(removed, tree.Chain);
         if (!journal.IsReplaying)
         {
-            HashSet<Hash256>? lost = null;
-            if (removed.Count > 0)
-            {
-                lost = [.. removed.SelectMany(AnchorsOf)];
-                lost.ExceptWith(added.SelectMany(AnchorsOf));
-            }
-
-            pool.SetHead(HeadOf(head, genesis, rules), [.. removed.Select(PoolBlockOf)], [.. added.Select(PoolBlockOf)], lost);
+            pool.SetHead(
+                HeadOf(tree.Head, genesis, rules),
+                [.. removed.Select(PoolBlockOf)],
+                [.. added.Select(PoolBlockOf)],
+                removed.Count > 0 ? anchors.Lost : null);
         }
     }
 
@@ -56,26 +60,28 @@ internal sealed class PoolFollower(TransactionPool pool, GenesisConfig genesis, 
 
     /// <summary>Fills the pool after a restart.</summary>
     /// <returns>Those that it does not take any more, and why.</returns>
-    internal List<(Hash256 Transaction, string Reason)> Refill(BlockTree tree, TransactionStatuses statuses, List<(Transaction Transaction, Hash256? Anchor)> submitted)
+    internal List<(Hash256 Transaction, string Reason)> Refill(
+        BlockTree tree, TransactionStatuses statuses, List<Transaction> submitted)
     {
         pool.SetHead(HeadOf(tree.Head, genesis, rules), [], []);
         HashSet<Hash256> inChain = [.. tree.Chain.SelectMany(block => block.Transactions).Select(transaction => transaction.Hash)];
 
         // An anchor that memory does not know is below it, and stays.
-        HashSet<Hash256> lost = [.. tree.Blocks.SelectMany(AnchorsOf)];
-        lost.ExceptWith(tree.Chain.SelectMany(AnchorsOf));
+        HashSet<Hash256> lost = [.. anchors.Lost, .. tree.Blocks.SelectMany(TransactionAnchors.Of)];
+        lost.ExceptWith(tree.Chain.SelectMany(TransactionAnchors.Of));
 
         // Bodies of chunks that left the chain: they came with the chunk, perhaps from nowhere else.
-        IEnumerable<(Transaction, Hash256?)> left = tree.Blocks.SelectMany(block => block.Transactions).Where(transaction => transaction.Type != TransactionType.Deposit)
-            .Select(transaction => (transaction, (Hash256?)null));
+        IEnumerable<Transaction> left = tree.Blocks.SelectMany(block => block.Transactions)
+            .Where(transaction => transaction.Type != TransactionType.Deposit);
         List<(Hash256, string)> refused = [];
-        foreach ((Transaction transaction, Hash256? anchor) in submitted.Concat(left))
+        foreach (Transaction transaction in submitted.Concat(left))
         {
             if (inChain.Contains(transaction.Hash) || statuses.Find(transaction.Hash) is not { Status: TransactionStatus.Pending or TransactionStatus.Stored or TransactionStatus.Preconfirmed })
             {
                 continue;
             }
 
+            Hash256? anchor = anchors.Find(transaction.Hash);
             if (anchor is { } named && lost.Contains(named))
             {
                 refused.Add((transaction.Hash, new DropReason.AnchorLost(named).Message));
@@ -96,8 +102,6 @@ internal sealed class PoolFollower(TransactionPool pool, GenesisConfig genesis, 
         double share = Math.Max(Math.Max(used.Gas / (slot.Gas + 1.0), used.Data / (slot.DataBytes + 1.0)), used.Transactions / (slot.Transactions + 1.0));
         return genesis.Timing.Chunk * (timetable.ChunksPerSlot * Math.Min(1, share) / Math.Max(1, used.Transactions));
     }
-
-    private static Hash256[] AnchorsOf(ExecutedBlock block) => [block.Hash, block.Header.StateRoot];
 
     private static PoolBlock PoolBlockOf(ExecutedBlock block) =>
         new(block.Number, block.Hash, block.Transactions, block.Changes is { } changes ? changes : null);

@@ -403,7 +403,7 @@ internal sealed class ChainEngine
     {
         _tree.MoveHead(removed, added);
         ExecutedBlock head = _tree.Head;
-        _poolFollower.MoveHead(head, removed, added);
+        _poolFollower.MoveHead(_tree, removed, added);
         PendingSession[] before = _pending.ToArray();
         Follow(_flashblocks.HeadMoved(head.Number, head.Hash, now), now);
         _pending.Seal(before, head.Number);

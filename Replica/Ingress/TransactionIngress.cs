@@ -1,9 +1,11 @@
 using Cloud.Execution.Pool;
 using Cloud.Protocol.Batches;
+using Cloud.Protocol.Crypto;
 using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Transactions;
 using Cloud.Replica.Events;
 using Cloud.Replica.Statuses;
+using Cloud.Replica.Views;
 
 namespace Cloud.Replica.Node;
 
@@ -14,6 +16,8 @@ internal sealed class TransactionIngress(
     TurnQueue turns,
     NodeJournal journal,
     TransactionStatuses statuses,
+    TransactionHistories histories,
+    TransactionAnchors anchors,
     CurrentView view,
     RunAheadGuard? runAhead)
 {
@@ -23,6 +27,11 @@ internal sealed class TransactionIngress(
     {
         if (anchor is { } named && view.Value.FindAnchor(in named) is null)
         {
+            if (!isOwn)
+            {
+                await KeepAnchorAsync(raw.ToArray(), named);
+            }
+
             return new SubmitOutcome.AnchorUnknown(named);
         }
 
@@ -30,7 +39,13 @@ internal sealed class TransactionIngress(
         SubmittedTransaction submission = new(pool, turns, this, anchor, isOwn);
         if (!isOwn)
         {
-            submission.Follow(pool.Add(raw.Span, anchor));
+            PoolAdmission admission = pool.Add(raw.Span, anchor);
+            submission.Follow(admission);
+            if (anchor is { } late
+                && admission is PoolAdmission.Refused { Reason: PoolRefusal.AlreadyKnown or PoolRefusal.NonceTooLow })
+            {
+                await KeepAnchorAsync(raw.ToArray(), late);
+            }
         }
         else if (pool.TryScreen(raw.Span, out Transaction? transaction, out PoolRefusal? refusal))
         {
@@ -59,7 +74,8 @@ internal sealed class TransactionIngress(
     {
         for (int i = 0; i < batch.Transactions.Length; i++)
         {
-            if (!pool.TryGet(batch.Hashes[i], out _))
+            if (!pool.TryGet(batch.Hashes[i], out _)
+                || (batch.AnchorAt(i) is not null && pool.AnchorOf(batch.Hashes[i]) is null))
             {
                 _ = SubmitAsync(batch.Transactions[i].Memory, batch.AnchorAt(i), isOwn: false);
             }
@@ -95,6 +111,7 @@ internal sealed class TransactionIngress(
         PoolAdmission.Added added, Hash256? anchor, bool isOwn, DateTimeOffset now)
     {
         Hash256 hash = added.Transaction.Hash;
+        anchors.Set(in hash, anchor);
         journal.Record(new NodeRecord.Submitted(now, added.Transaction.Raw, hash, isOwn, anchor));
         journal.Raise(new ReplicaEvent.TransactionAccepted(added.Transaction, added.Sender, isOwn, anchor), now);
         journal.Raise(statuses.Accepted(in hash, now).Changes, now);
@@ -110,6 +127,33 @@ internal sealed class TransactionIngress(
         {
             journal.Record(new NodeRecord.Dropped(now, hash, reason));
             journal.Raise(statuses.Dropped(in hash, reason, now).Changes, now);
+        }
+    }
+
+    /// <summary>Keeps the anchor of another node's transaction that this one gets, or has got, in a block.</summary>
+    private Task<bool> KeepAnchorAsync(byte[] raw, Hash256 anchor)
+    {
+        Hash256 hash = Keccak256.Hash(raw);
+        return turns.AskAsync(Keep, static () => false);
+
+        bool Keep(DateTimeOffset now)
+        {
+            // No signature covers an anchor, so a peer must not change what was submitted here.
+            TransactionStatus? status = statuses.Find(in hash)?.Status;
+            if (anchors.Find(hash) is not null || raw is [(byte)TransactionType.Deposit, ..]
+                || (histories.Find(in hash).First?.Status ?? status) is TransactionStatus.Pending)
+            {
+                return false;
+            }
+
+            anchors.Set(in hash, anchor);
+            if (status is not (null or TransactionStatus.Dropped))
+            {
+                pool.AddAnchor(in hash, in anchor);
+                journal.Record(new NodeRecord.Submitted(now, raw, hash, IsOwn: false, anchor));
+            }
+
+            return true;
         }
     }
 }

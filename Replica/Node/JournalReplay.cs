@@ -32,9 +32,10 @@ internal sealed class JournalReplay(
     TransactionIngress ingress,
     StoredBatches? batches,
     LostPromises promises,
-    ReplicaDriver driver)
+    ReplicaDriver driver,
+    TransactionAnchors anchors)
 {
-    private readonly List<(Transaction, Hash256?)> _submitted = [];
+    private readonly List<Transaction> _submitted = [];
     private bool _hasBase;
 
     /// <param name="isWhole">Whether the journal must account for every stored block.</param>
@@ -83,7 +84,8 @@ internal sealed class JournalReplay(
                 if (Transaction.Decode(transaction.Raw.Span, PendingChunks.BodyRules) is TransactionDecoding.Decoded decoded
                     && senders.TryGetSender(decoded.Transaction, out Address sender))
                 {
-                    _submitted.Add((decoded.Transaction, transaction.Anchor));
+                    _submitted.Add(decoded.Transaction);
+                    anchors.Set(decoded.Transaction.Hash, transaction.Anchor);
                     journal.Record(record);
                     journal.Raise(new ReplicaEvent.TransactionAccepted(decoded.Transaction, sender, transaction.IsOwn, transaction.Anchor), at);
                     journal.Raise(statuses.Accepted(decoded.Transaction.Hash, at).Changes, at);

@@ -80,12 +80,14 @@ public sealed partial class ReplicaNode
         // The head of the chain, and the mempool.
         _tree = new BlockTree(storage, timetable, options.Chain);
         Batches = genesis.Batches is { } batchRules ? new BatchStore(batchRules, consensus) : null;
+        TransactionAnchors anchors = new(statuses);
         Pool = new TransactionPool(
             options.Pool, genesis.Chain.ChainId, PoolFollower.HeadOf(_tree.Head, genesis, Rules), Senders, time)
         {
             Order = Batches,
+            FindAnchor = anchors.Find,
         };
-        PoolFollower poolFollower = new(Pool, genesis, Rules, timetable, _journal);
+        PoolFollower poolFollower = new(Pool, genesis, Rules, timetable, _journal, anchors);
         RunAheadRule? runAhead =
             genesis.Backlog is { } bounds && options.Chain.Late is not null ? new(bounds, consensus) : null;
         L1Inbox inbox = new(options.DepositDepth, consensus.Timing.L1Slot, runAhead);
@@ -131,7 +133,7 @@ public sealed partial class ReplicaNode
 
         // Ingress.
         Intake intake = new(Senders, _turns);
-        _ingress = new TransactionIngress(Pool, intake, _turns, _journal, statuses, _view, RunAhead);
+        _ingress = new TransactionIngress(Pool, intake, _turns, _journal, statuses, _histories, anchors, _view, RunAhead);
         _storedBatches = Batches is { } store
             ? new StoredBatches(store, _journal, statuses, Pool, _tree, storage)
             : null;
@@ -144,7 +146,7 @@ public sealed partial class ReplicaNode
             intake, _storedBatches);
         _newReplay = () => new JournalReplay(
             options.DataFolder, storage, _turns, _journal, _tree, pending, _view, poolFollower, statuses, Senders,
-            _engine, _news, _own, _production, _ingress, _storedBatches, _promises, _driver);
+            _engine, _news, _own, _production, _ingress, _storedBatches, _promises, _driver, anchors);
         _turns.Attach(_driver);
         _view.Show();
     }

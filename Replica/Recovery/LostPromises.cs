@@ -63,12 +63,19 @@ internal sealed class LostPromises(
     {
         Dictionary<Hash256, ulong> missing = await turns.AskAsync(_ => new Dictionary<Hash256, ulong>(_missing));
         List<Promise> promises = [];
+        Dictionary<Hash256, Hash256?> anchors = [];
+        foreach (NodeRecord.Submitted submitted in salvaged.OfType<NodeRecord.Submitted>())
+        {
+            anchors[submitted.Hash] = submitted.Anchor;
+        }
+
         foreach (Block block in reverted)
         {
             foreach (Transaction transaction in block.Transactions)
             {
                 missing.Remove(transaction.Hash);
-                promises.Add(new(transaction.Hash, block.Header.Number, transaction.Raw, null));
+                Hash256? anchor = anchors.GetValueOrDefault(transaction.Hash);
+                promises.Add(new(transaction.Hash, block.Header.Number, transaction.Raw, anchor));
             }
         }
 
