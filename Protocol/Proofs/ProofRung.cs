@@ -76,6 +76,14 @@ public abstract record ProofRung
     {
         /// <inheritdoc/>
         public override string Status => "locked";
+
+        /// <summary>The lock with the signatures of its blobs, which a call on L1 needs; null for none.</summary>
+        /// <remarks>Verifiers do not check it. The contract does.</remarks>
+        public LockCertificate? WholeLock { get; init; }
+
+        /// <summary>The checkpoint's first certificate; null for none.</summary>
+        /// <remarks>Verifiers do not check it. It contradicts the blobs of another checkpoint of the slot.</remarks>
+        public CheckpointCertificate? Attestations { get; init; }
     }
 
     /// <summary>The chunk is part of a checkpoint on L1.</summary>

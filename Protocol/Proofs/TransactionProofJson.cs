@@ -155,6 +155,16 @@ public static class TransactionProofJson
                 // Released verifiers reject a lock with the signatures of its blobs, which only L1 needs.
                 writer.WriteString("certificate"u8, Hex.Encode((locked.Certificate with { Data = null }).Encode()));
                 WriteHashes(writer, "chunks"u8, locked.Chunks);
+                if (locked.WholeLock is { } whole)
+                {
+                    writer.WriteString("wholeLock"u8, Hex.Encode(whole.Encode()));
+                }
+
+                if (locked.Attestations is { } attestations)
+                {
+                    writer.WriteString("attestations"u8, Hex.Encode(attestations.Encode()));
+                }
+
                 break;
             case ProofRung.Checkpointed checkpointed:
                 writer.WriteString("header"u8, Hex.Encode(checkpointed.Header.Encode()));
@@ -318,6 +328,14 @@ public static class TransactionProofJson
                 "attested" => Message<ChunkCertificate>(element, "certificate") is { } certificate ? new ProofRung.Attested(certificate) : null,
                 "locked" => Message<LockCertificate>(element, "certificate") is { } votes
                     ? new ProofRung.Locked(votes, Hashes(element, "chunks", MessageLimits.MaxTransactionsPerChunk))
+                    {
+                        WholeLock = element.TryGetProperty("wholeLock", out _)
+                            ? Message<LockCertificate>(element, "wholeLock")
+                            : null,
+                        Attestations = element.TryGetProperty("attestations", out _)
+                            ? Message<CheckpointCertificate>(element, "attestations")
+                            : null,
+                    }
                     : null,
                 "checkpointed" => ParseCheckpointed(element),
                 "proven" => new ProofRung.Proven(ParseAnchor(element)),

@@ -43,6 +43,19 @@ public sealed class ContractCaller(L1Sender sender, IL1Client client, Address co
             : null;
     }
 
+    /// <summary>Finds the gas of a call on the newest block, or why it would not be mined.</summary>
+    internal async Task<(ulong Gas, ContractCallOutcome? Obstacle)> EstimateAsync(
+        Bytes data, CancellationToken cancellationToken)
+    {
+        L1Call call = new L1Request(contract, data).ToCall(sender.Address);
+        return await FindObstacleAsync(data, null, cancellationToken).ConfigureAwait(false) is { } obstacle
+            ? (0, obstacle)
+            : (await client.EstimateGasAsync(call, cancellationToken).ConfigureAwait(false))
+                .TryGet(out ulong gas, out L1Failure? failure)
+                ? (gas, null)
+                : (0, new ContractCallOutcome.Delayed(failure.Message));
+    }
+
     private async Task<ContractCallOutcome> SendAsync(L1Request request, CancellationToken cancellationToken) =>
         await FindObstacleAsync(request.Data, request.Sidecar, cancellationToken).ConfigureAwait(false)
         ?? await sender.SendAsync(request, cancellationToken).ConfigureAwait(false) switch

@@ -46,7 +46,9 @@ public sealed class LatePublisher(LockedCheckpointPoster poster, LatePublisherOp
 
         // On version 3 no other checkpoint can land before a called one, so whoever has it posts it.
         bool isCalled = found.Data is not null && view.State.Reservation?.PayloadHash == found.Checkpoint.Hash;
-        if (!isCalled && !options.IsTurn(current, found.Checkpoint.Slot))
+        bool yields = options.YieldsToOthers && view.State.Pending.Block.Number != _minedIn
+            && Drain.IsUnderWay(view, options.Clock);
+        if (!isCalled && (yields || !options.IsTurn(current, found.Checkpoint.Slot)))
         {
             return null;
         }

@@ -14,6 +14,9 @@ public sealed record LatePublisherOptions
     /// <summary>Slots that it leaves to the proposers before it posts, from 1; null for a process that posts only in its own slots.</summary>
     public ulong? Patience { get; init; } = 1;
 
+    /// <summary>Whether it leaves a backlog to somebody who is posting it, whose batches it would break.</summary>
+    public bool YieldsToOthers { get; init; }
+
     /// <summary>Wait after the first attempt that failed; it doubles with each further one.</summary>
     public TimeSpan FirstRetry { get; init; } = TimeSpan.FromSeconds(4);
 

@@ -25,13 +25,36 @@ internal sealed class EvidenceCalls(IL1Client client, Address rollup, ulong depl
         _ => true,
     };
 
+    /// <summary>Makes the call for evidence that is ripe, unless it can cost nothing.</summary>
+    internal async Task<EvidenceCall> PrepareAsync(
+        Address offender, Evidence evidence, WatcherView view, CancellationToken cancellationToken)
+    {
+        if (!(await RegisteredValidator.ReadAsync(client, rollup, offender, cancellationToken).ConfigureAwait(false))
+            .TryGet(out RegisteredValidator? validator, out L1Failure? failure))
+        {
+            return new EvidenceCall.Unknown(failure.Message);
+        }
+
+        if (validator.Stake.IsZero)
+        {
+            return new EvidenceCall.Useless("nothing is left of its stake");
+        }
+
+        return !(await MakeAsync(offender, evidence, view, cancellationToken).ConfigureAwait(false))
+                .TryGet(out Bytes? call, out failure) ? new EvidenceCall.Unknown(failure.Message)
+            : call is { } data ? new EvidenceCall.Ready(data, validator)
+            : new EvidenceCall.Useless(evidence is Evidence.FalseEntry
+                ? "the chain has not skipped the slot of the denied vote"
+                : "the checkpoint that it conflicts with did not reach L1");
+    }
+
     /// <summary>Makes the call.</summary>
     /// <param name="offender">Who committed the fault.</param>
     /// <param name="evidence">What <see cref="ContractFault.Of"/> knows.</param>
     /// <param name="view">L1.</param>
     /// <param name="cancellationToken">Ends the wait.</param>
     /// <returns>Calldata; null where L1 has nothing that was passed by.</returns>
-    internal async Task<L1Result<Bytes?>> MakeAsync(Address offender, Evidence evidence, WatcherView view, CancellationToken cancellationToken) => evidence switch
+    private async Task<L1Result<Bytes?>> MakeAsync(Address offender, Evidence evidence, WatcherView view, CancellationToken cancellationToken) => evidence switch
     {
         Evidence.Equivocation equivocation => Of(RollupCalls.SlashEquivocation(
             EquivocationPosition.Of(equivocation.Duty),

@@ -81,27 +81,18 @@ public sealed class EvidenceSender
     private async Task<EvidenceStep> SendAsync(Address offender, Entry entry, WatcherView view, CancellationToken cancellationToken)
     {
         Duty position = entry.Evidence.Position;
-        L1Call stake = new(_options.Rollup, RollupCalls.Query("validators", offender));
-        if (!(await _client.CallAsync(stake, BlockTag.Latest, cancellationToken).ConfigureAwait(false)).TryGet(out CallOutcome? outcome, out L1Failure? failure))
+        EvidenceCall call =
+            await _calls.PrepareAsync(offender, entry.Evidence, view, cancellationToken).ConfigureAwait(false);
+        if (call is not EvidenceCall.Ready(Bytes evidence, RegisteredValidator validator))
         {
-            return Delay(offender, entry, failure.Message);
+            return call is EvidenceCall.Useless useless
+                ? Forget(offender, entry, useless.Reason)
+                : Delay(offender, entry, ((EvidenceCall.Unknown)call).Reason);
         }
 
-        if (outcome is CallOutcome.Returned returned && StakeOf(returned.Data).IsZero)
+        if (await FindLossAsync(validator, evidence, view, cancellationToken).ConfigureAwait(false) is { } loss)
         {
-            return Forget(offender, entry, "nothing is left of its stake");
-        }
-
-        if (!(await _calls.MakeAsync(offender, entry.Evidence, view, cancellationToken).ConfigureAwait(false)).TryGet(out Bytes? call, out failure))
-        {
-            return Delay(offender, entry, failure.Message);
-        }
-
-        if (call is not { } evidence)
-        {
-            return Forget(offender, entry, entry.Evidence is Evidence.FalseEntry
-                ? "the chain has not skipped the slot of the denied vote"
-                : "the checkpoint that it conflicts with did not reach L1");
+            return Delay(offender, entry, loss);
         }
 
         switch (await _caller.SendAsync(evidence, cancellationToken: cancellationToken).ConfigureAwait(false))
@@ -126,14 +117,33 @@ public sealed class EvidenceSender
         }
     }
 
-    private static UInt256 StakeOf(Bytes validator)
+    /// <summary>Why evidence would cost its sender more than the offender; null if it is worth sending.</summary>
+    /// <remarks>
+    /// The first penalty ejects a validator, which is worth any fee. Afterwards it can still sign faults for each
+    /// slot of its committees, and with a small penalty these would drain the sender's key.
+    /// </remarks>
+    private async Task<string?> FindLossAsync(
+        RegisteredValidator offender, Bytes evidence, WatcherView view, CancellationToken cancellationToken)
     {
-        AbiReader reader = new(validator.Span);
-        _ = reader.Address();
-        UInt256 stake = reader.UInt256();
+        if (offender.Status != RegistrationStatus.Exiting)
+        {
+            return null;
+        }
 
-        // What cannot be read is left to the call that follows, which names its reason.
-        return reader.Failed ? UInt256.One : stake;
+        if (!(await Penalties.ReadAsync(_client, _options.Rollup, cancellationToken).ConfigureAwait(false))
+            .TryGet(out Penalties? penalties, out L1Failure? failure))
+        {
+            return failure.Message;
+        }
+
+        // A refusal shows again when the evidence is sent, and is handled there.
+        (ulong gas, ContractCallOutcome? obstacle) =
+            await _caller.EstimateAsync(evidence, cancellationToken).ConfigureAwait(false);
+        UInt256 penalty = penalties.Of(penalties.Equivocation, offender.Stake);
+        return obstacle is ContractCallOutcome.Delayed delayed ? delayed.Reason
+            : obstacle is null && penalty <= view.Head.BaseFeePerGas * gas
+                ? $"it is ejected already, and the gas costs more than its penalty of {penalty} wei"
+            : null;
     }
 
     private static EvidenceStep.Delayed Delay(in Address offender, Entry entry, string reason)

@@ -1,5 +1,3 @@
-using Cloud.Protocol.Committees;
-using Cloud.Protocol.Crypto;
 using Cloud.Protocol.Locks;
 using Cloud.Protocol.Messages;
 using Cloud.Protocol.Primitives;
@@ -23,6 +21,7 @@ public sealed class WithholdingSender(ContractCaller caller, RollupClock clock, 
     private const ulong Patience = 2;
 
     private readonly HashSet<(Hash256 Checkpoint, Address Proposer)> _useless = [];
+    private readonly WithholdingCalls _calls = new(clock, options.Version);
     private readonly Retries _retries = new(options.FirstRetry, options.LongestRetry, time);
     private ulong _minedIn;
 
@@ -65,55 +64,20 @@ public sealed class WithholdingSender(ContractCaller caller, RollupClock clock, 
         }
 
         IReadOnlyCollection<Address> own = OwnValidators();
-        if (options.Version >= 3)
+        foreach ((CalledCheckpoint call, Address proposer, Bytes evidence) in
+            _calls.FindDebtors(view.State, current, _called))
         {
-            if (FindSkipper(view.State) is var (skipped, skipper, signature) && MayPunish(skipped, skipper, own))
+            if (!own.Contains(proposer) && !_useless.Contains((call.PayloadHash, proposer)))
             {
-                Bytes evidence = SlashingCalls.SlashWithholding(skipped.PayloadHash, CompactSignature.From(signature));
-                return await PunishAsync(skipped, skipper, evidence, cancellationToken).ConfigureAwait(false);
-            }
-
-            // While a backlog drains, each new tip has an old child, and nobody withholds it.
-            bool isDraining = IsPosting()
-                || view.Head.Timestamp < view.State.Pending.Timestamp + (Patience * clock.SlotDuration);
-            return !isDraining && view.State.Committees.Values.LastOrDefault()?.Members.All(own.Contains) == false
-                ? await CallAsync(view, current, locks, cancellationToken).ConfigureAwait(false)
-                : null;
-        }
-
-        foreach (CalledCheckpoint call in view.State.Calls)
-        {
-            for (ulong slot = call.FirstSlot; current > call.LastSlot && slot <= call.LastSlot; slot++)
-            {
-                if (view.State.Committees.TryGetValue(clock.EpochOf(slot), out Committee? committee) && committee.ProposerAt(slot) is var proposer
-                    && MayPunish(call, proposer, own))
-                {
-                    Bytes evidence = RollupCalls.SlashWithholding(call.PayloadHash, slot, committee);
-                    return await PunishAsync(call, proposer, evidence, cancellationToken).ConfigureAwait(false);
-                }
+                return await PunishAsync(call, proposer, evidence, cancellationToken).ConfigureAwait(false);
             }
         }
 
-        return own.Count > 0 ? null : await CallAsync(view, current, locks, cancellationToken).ConfigureAwait(false);
-    }
-
-    private bool MayPunish(CalledCheckpoint call, Address proposer, IReadOnlyCollection<Address> own) =>
-        !own.Contains(proposer) && !call.Paid.Contains(proposer) && !_useless.Contains((call.PayloadHash, proposer));
-
-    /// <summary>The proposer that has taken the called checkpoint's place, if the lock has its signature.</summary>
-    private (CalledCheckpoint Call, Address Proposer, Signature LockedData)? FindSkipper(RollupState state)
-    {
-        if (_called is not { Checkpoint: { } header, Data: { } data }
-            || state.Calls.FindLast(made => made.PayloadHash == header.Hash) is not { } call
-            || state.Find(header.Parent) is not { } parent || state.At(parent.Number + 1)?.Record is not { } instead
-            || !state.Committees.TryGetValue(clock.EpochOf(instead.Slot), out Committee? proposers)
-            || !state.Committees.TryGetValue(clock.EpochOf(header.Slot), out Committee? voters))
-        {
-            return null;
-        }
-
-        Address proposer = proposers.ProposerAt(instead.Slot);
-        return data.Signers.Find(voters.IndexOf(proposer)) is { } signature ? (call, proposer, signature) : null;
+        bool calls = options.Version >= 3
+            ? !IsPosting() && !Drain.IsUnderWay(view, clock)
+                && view.State.Committees.Values.LastOrDefault()?.Members.All(own.Contains) == false
+            : own.Count == 0;
+        return calls ? await CallAsync(view, current, locks, cancellationToken).ConfigureAwait(false) : null;
     }
 
     private async Task<WithholdingStep> PunishAsync(
@@ -141,28 +105,19 @@ public sealed class WithholdingSender(ContractCaller caller, RollupClock clock, 
         ulong wait = clock.InclusionWindow + Patience + PostDelaySlots;
         ulong provable = (ulong)clock.ProofWindow * clock.EpochSlots;
         return await locks.FindLockAfterAsync(view.State.Pending.Record.PayloadHash, cancellationToken).ConfigureAwait(false) is { Checkpoint: { } missing } locked
-            && missing.Slot + wait <= current && missing.Slot + provable >= current && MayCall(view.State, locked)
+            && missing.Slot + wait <= current && missing.Slot + provable >= current && _calls.MayCall(view.State, locked)
                 ? await CallAsync(locked, view, cancellationToken).ConfigureAwait(false)
                 : null;
     }
 
-    /// <summary>On version 3 a call ends when its parent is removed or replaced, and can be made again.</summary>
-    private bool MayCall(RollupState state, LockCertificate locked) => options.Version >= 3
-        ? locked.Data is not null && state.Reservation is null
-        : !state.Calls.Exists(call => call.PayloadHash == locked.Checkpoint.Hash);
-
     private async Task<WithholdingStep?> CallAsync(LockCertificate locked, WatcherView view, CancellationToken cancellationToken)
     {
         CheckpointHeader header = locked.Checkpoint;
-        if (!view.State.Committees.TryGetValue(clock.EpochOf(header.Slot), out Committee? committee) || view.State.Inbox.CountAt(header.InHash) is not { } deposits)
+        if (_calls.CallFor(view.State, locked) is not { } data)
         {
             return null;
         }
 
-        Hash256 parent = view.State.Pending.Record.BlobsHash;
-        Bytes data = options.Version >= 3
-            ? SlashingCalls.CallForCheckpoint(parent, deposits, locked, committee)
-            : RollupCalls.CallForCheckpoint(parent, header.Encode(), deposits, CheckpointLock.Of(locked, committee));
         switch (await caller.SendAsync(data, cancellationToken: cancellationToken).ConfigureAwait(false))
         {
             case ContractCallOutcome.Mined { Receipt: { } receipt }:

@@ -196,6 +196,21 @@ public sealed class EvidenceSenderTests : IAsyncLifetime
         Assert.Null(await sender.TickAsync(await ViewAsync(), Cancel));
     }
 
+    [Fact]
+    public async Task An_ejected_validator_cannot_drain_the_sender_by_faults_that_cost_less_than_their_gas()
+    {
+        Follow(await TestRollup.DeployAsync(_anvil, change: p => p with { EquivocationPenalty = 1 }));
+        EvidenceSender sender = await SenderAsync();
+        await PriceAsync("0x2540be400");
+        sender.Learn(Offender, TwoChunks(7, 0));
+        Assert.IsType<EvidenceStep.Punished>(await sender.TickAsync(await ViewAsync(), Cancel));
+
+        sender.Learn(Offender, TwoChunks(8, 0));
+        EvidenceStep? second = await sender.TickAsync(await ViewAsync(), Cancel);
+        Assert.Contains("ejected", Assert.IsType<EvidenceStep.Delayed>(second).Reason, StringComparison.Ordinal);
+        Assert.Single((await ViewAsync()).State.Punishments);
+    }
+
     private UInt256 Penalty => _rollup.Parameters.Stake * _rollup.Parameters.EquivocationPenalty / 10_000UL;
 
     private Evidence.Equivocation TwoChunks(ulong slot, uint index, string signer = "validator 0")

@@ -1,0 +1,46 @@
+using Cloud.Protocol.Locks;
+using Cloud.Protocol.Messages;
+using Cloud.Protocol.Proofs;
+using Cloud.Settlement.Blobs;
+
+namespace Cloud.Settlement.Promises;
+
+/// <summary>A proof that promises a transaction a place in a chunk.</summary>
+/// <param name="Proof">The proof.</param>
+/// <param name="Slot">The chunk's slot.</param>
+/// <param name="Chunk">Its index in the slot.</param>
+public sealed record SignedPromise(TransactionProof Proof, ulong Slot, uint Chunk)
+{
+    /// <summary>The highest status that it shows.</summary>
+    public string Status => Proof.Rungs[^1].Status;
+
+    /// <summary>Its lock, with the signatures of the blobs if the proof has them; null if it shows none.</summary>
+    public LockCertificate? Lock => Proof.Rungs.OfType<ProofRung.Locked>().FirstOrDefault() is { } locked
+        ? locked.WholeLock?.Checkpoint == locked.Certificate.Checkpoint ? locked.WholeLock : locked.Certificate
+        : null;
+
+    /// <summary>Finds the promise in a valid proof.</summary>
+    /// <param name="proof">The proof.</param>
+    /// <returns>Null for a proof of <c>stored</c>, which promises no place.</returns>
+    public static SignedPromise? Of(TransactionProof proof)
+    {
+        ArgumentNullException.ThrowIfNull(proof);
+        return proof.Rungs.FirstOrDefault() switch
+        {
+            ProofRung.Preconfirmed { Flashblock.Payload: var shown } => new(proof, shown.Slot, shown.Chunk),
+            ProofRung.Proposed { Chunk.Header: var chunk } => new(proof, chunk.Slot, chunk.Index),
+            ProofRung.AttestedFlashblock { Certificate: var early } => new(proof, early.Slot, early.Chunk),
+            ProofRung.Checkpointed { UnsignedChunk.Chunk.Header: { } chunk } => new(proof, chunk.Slot, chunk.Index),
+            _ => null,
+        };
+    }
+
+    /// <summary>Whether a checkpoint of the slot has the promised chunk, or for a flashblock the transaction.</summary>
+    internal bool IsKeptBy(CheckpointData checkpoint)
+    {
+        ChunkHeader? posted = checkpoint.Chunks.ElementAtOrDefault((int)Math.Min(Chunk, int.MaxValue))?.Header;
+        return Proof.Rungs.OfType<ProofRung.Proposed>().FirstOrDefault() is { } proposed
+            ? posted?.Hash == proposed.Chunk.Header.Hash
+            : posted?.Transactions.Contains(Proof.Transaction) == true;
+    }
+}

@@ -1,0 +1,198 @@
+using System.Collections.Immutable;
+using Cloud.Protocol.Messages;
+using Cloud.Protocol.Primitives;
+using Cloud.Settlement.BlobStores;
+using Cloud.Settlement.Following;
+using Cloud.Settlement.L1;
+using Cloud.Settlement.Rollups;
+using Cloud.Settlement.Slashing;
+using Cloud.Settlement.Watching;
+
+namespace Cloud.Settlement.Promises;
+
+/// <summary>What L1 alone shows about one slot of a rollup.</summary>
+public sealed class SlotOnL1
+{
+    /// <summary>A slot is built up to two slots before it begins, and its faults can be reported at once.</summary>
+    private const ulong SlotsAhead = 3;
+
+    /// <summary>Seconds before genesis at which the search for events ends, if the deployment is not known.</summary>
+    private const ulong BeforeGenesis = 7 * 24 * 3600;
+
+    private readonly List<PostedCheckpoint> _posted = [];
+    private readonly List<SignedStatement> _signatures = [];
+    private readonly ulong _slot;
+
+    private SlotOnL1(DeployedRollup deployed, ulong slot) => (Deployed, _slot) = (deployed, slot);
+
+    /// <summary>Whether L1's newest checkpoint is of an earlier slot.</summary>
+    public bool IsAwaited => IsBefore(View.State);
+
+    internal DeployedRollup Deployed { get; }
+
+    internal ulong DeploymentBlock { get; private set; }
+
+    internal WatcherView View { get; private set; } = null!;
+
+    internal Penalties Penalties { get; private set; } = null!;
+
+    /// <summary>Wei for a unit of gas, at present.</summary>
+    internal UInt256 GasPrice { get; private set; }
+
+    /// <summary>The slot's checkpoint in L1's chain; null for none.</summary>
+    internal PostedCheckpoint? Standing { get; private set; }
+
+    /// <summary>What the blobs of <see cref="Standing"/> hold.</summary>
+    internal CheckpointReading? Reading { get; private set; }
+
+    /// <summary>The contract when its chain reached or passed the slot; null until then.</summary>
+    internal RollupState? WhenPassed { get; private set; }
+
+    /// <summary>The attestations in the blobs of all checkpoints that were posted for the slot.</summary>
+    internal IReadOnlyList<SignedStatement> Signatures => _signatures;
+
+    /// <summary>Reads the contract's events from shortly before a slot on.</summary>
+    /// <param name="client">L1.</param>
+    /// <param name="blobs">L1's blobs.</param>
+    /// <param name="context">The rollup.</param>
+    /// <param name="deployed">What its deployment fixed.</param>
+    /// <param name="deploymentBlock">The L1 block of its deployment; null if it is not known.</param>
+    /// <param name="slot">The slot.</param>
+    /// <param name="cancellationToken">Ends the wait.</param>
+    /// <returns>What L1 shows, or why it gave no answer. Blobs that are missing are no failure.</returns>
+    public static async Task<L1Result<SlotOnL1>> ReadAsync(
+        IL1Client client,
+        IBlobSource blobs,
+        SigningContext context,
+        DeployedRollup deployed,
+        ulong? deploymentBlock,
+        ulong slot,
+        CancellationToken cancellationToken = default)
+    {
+        ArgumentNullException.ThrowIfNull(client);
+        ArgumentNullException.ThrowIfNull(deployed);
+        SlotOnL1 found = new(deployed, slot);
+        if ((await found.WatchAsync(client, context.Rollup, deploymentBlock, cancellationToken).ConfigureAwait(false)
+            ?? await found.ReadPricesAsync(client, context.Rollup, cancellationToken).ConfigureAwait(false))
+            is { } failure)
+        {
+            return new L1Result<SlotOnL1>.Failed(failure);
+        }
+
+        CheckpointReader reader = new(client, blobs, new SigningDomains(context), deployed.Clock.EpochSlots);
+        foreach (PostedCheckpoint posted in found._posted)
+        {
+            // Whoever uses a signature recovers its key, so the attestations need no check here.
+            CheckpointReading reading = await reader.ReadProvenAsync(posted, cancellationToken).ConfigureAwait(false);
+            found.Reading = posted == found.Standing ? reading : found.Reading;
+            if (reading is CheckpointReading.Readable { Attestations: { } quorum, Data.Header: var header })
+            {
+                found._signatures.AddRange(SignedStatement.In(quorum.ToCertificate(context, header)));
+            }
+        }
+
+        return new L1Result<SlotOnL1>.Ok(found);
+    }
+
+    /// <summary>The last block before a time, or block 0. An endpoint may have dropped old blocks.</summary>
+    private static async Task<L1Result<ulong>> FindBlockAsync(
+        IL1Client client, ulong timestamp, ulong head, CancellationToken cancellationToken)
+    {
+        (ulong low, ulong high) = (0, head);
+        while (low < high)
+        {
+            ulong middle = high - ((high - low) / 2);
+            if (!(await client.GetBlockAsync(BlockTag.Of(middle), cancellationToken).ConfigureAwait(false))
+                .TryGet(out L1Block? block, out L1Failure? failure))
+            {
+                return new L1Result<ulong>.Failed(failure);
+            }
+
+            (low, high) = block is null || block.Timestamp < timestamp ? (middle, high) : (low, middle - 1);
+        }
+
+        return new L1Result<ulong>.Ok(low);
+    }
+
+    private async Task<L1Failure?> WatchAsync(
+        IL1Client client, Address rollup, ulong? deploymentBlock, CancellationToken token)
+    {
+        if (!(await client.GetBlockAsync(BlockTag.Latest, token).ConfigureAwait(false))
+            .TryGet(out L1Block? head, out L1Failure? failure) || head is null)
+        {
+            return failure ?? new L1Failure.Unavailable("L1 has no newest block. Wait until the node is in sync.");
+        }
+
+        RollupClock clock = Deployed.Clock;
+        ulong earliest = clock.GenesisTime - Math.Min(clock.GenesisTime, BeforeGenesis);
+        ulong from = clock.StartOf(_slot) - Math.Min(clock.StartOf(_slot), SlotsAhead * clock.SlotDuration);
+        L1Result<ulong> origin = deploymentBlock is { } known
+            ? new L1Result<ulong>.Ok(known)
+            : await FindBlockAsync(client, earliest, head.Number, token).ConfigureAwait(false);
+        if (!origin.TryGet(out ulong deployment, out failure)
+            || !(await FindBlockAsync(client, from, head.Number, token).ConfigureAwait(false))
+                .TryGet(out ulong first, out failure))
+        {
+            return failure;
+        }
+
+        Hash256 firstParent = Deployed.Version < 3 ? Deployed.GenesisHash : default;
+        WatcherOptions options = new() { Rollup = rollup, GenesisHash = firstParent, DeploymentBlock = deployment };
+        first = Math.Min(first, head.Number - Math.Min(head.Number, (ulong)options.ReorgDepth));
+        RollupWatcher watcher = new(client, options with { FirstBlock = first });
+        do
+        {
+            if (!(await watcher.PollAsync(token).ConfigureAwait(false))
+                .TryGet(out ImmutableArray<WatchStep> steps, out failure))
+            {
+                return failure;
+            }
+
+            foreach (WatchStep.Added added in steps.OfType<WatchStep.Added>())
+            {
+                Observe(added.Block);
+            }
+        }
+        while (watcher.View is null || watcher.Behind > 0);
+
+        (DeploymentBlock, View) = (deployment, watcher.View);
+        if (Standing is { } last && last.Number > View.State.Proven.Number && View.State.At(last.Number) != last)
+        {
+            Standing = null;
+        }
+
+        return null;
+    }
+
+    private async Task<L1Failure?> ReadPricesAsync(IL1Client client, Address rollup, CancellationToken token)
+    {
+        if (!(await Penalties.ReadAsync(client, rollup, token).ConfigureAwait(false))
+                .TryGet(out Penalties? penalties, out L1Failure? failure)
+            || !(await client.GetPriorityFeeAsync(token).ConfigureAwait(false)).TryGet(out UInt256 tip, out failure))
+        {
+            return failure;
+        }
+
+        (Penalties, GasPrice) = (penalties, View.Head.BaseFeePerGas + tip);
+        return null;
+    }
+
+    private void Observe(WatchedBlock block)
+    {
+        WhenPassed = IsBefore(block.Before) && !IsBefore(block.After) ? block.After : WhenPassed;
+        foreach (PostedCheckpoint posted in PostedCheckpoint.In(block.Header, block.Events.Select(static e => e.Log)))
+        {
+            if (posted.Record.Slot == _slot)
+            {
+                _posted.Add(Standing = posted);
+            }
+            else if (posted.Number <= Standing?.Number)
+            {
+                Standing = null;
+            }
+        }
+    }
+
+    // Checkpoint 0 has slot 0 without taking it.
+    private bool IsBefore(RollupState state) => state.Pending.Number == 0 || state.Pending.Record.Slot < _slot;
+}

@@ -1,0 +1,64 @@
+using Cloud.Protocol.Primitives;
+using Cloud.Settlement.Contracts;
+using Cloud.Settlement.L1;
+
+namespace Cloud.Settlement.Slashing;
+
+/// <summary>What the contract takes for faults (contracts/src/Stakes.sol).</summary>
+/// <remarks>
+/// A penalty is a share of the validator's deposit. Version 3 does not show deposits, so the present stake stands in.
+/// That is exact until the validator's first penalty, and too low afterwards.
+/// </remarks>
+/// <param name="Equivocation">For two contradicting signatures, in basis points.</param>
+/// <param name="Withholding">For skipping a called checkpoint, in basis points.</param>
+/// <param name="Reward">The reporter's share of a penalty, in basis points.</param>
+/// <param name="Deposit">Wei that each validator has deposited; null from version 3, where it can differ.</param>
+public sealed record Penalties(ulong Equivocation, ulong Withholding, ulong Reward, UInt256? Deposit = null)
+{
+    private const ulong BasisPoints = 10_000;
+
+    private static readonly string[] Functions =
+        ["VERSION", "equivocationPenalty", "withholdingPenalty", "reporterReward", "requiredStake"];
+
+    /// <summary>Reads them from L1's newest block. Governance can change them.</summary>
+    /// <param name="client">L1.</param>
+    /// <param name="rollup">The rollup contract.</param>
+    /// <param name="cancellationToken">Ends the wait.</param>
+    /// <returns>The penalties, or why L1 gave none.</returns>
+    public static async Task<L1Result<Penalties>> ReadAsync(
+        IL1Client client, Address rollup, CancellationToken cancellationToken = default)
+    {
+        ArgumentNullException.ThrowIfNull(client);
+        UInt256[] words = new UInt256[Functions.Length];
+        for (int i = 0; i < words.Length; i++)
+        {
+            L1Result<Hash256?> read = await ContractWord
+                .ReadAsync(client, rollup, RollupCalls.Query(Functions[i]), cancellationToken).ConfigureAwait(false);
+            if (!read.TryGet(out Hash256? word, out L1Failure? failure))
+            {
+                return new L1Result<Penalties>.Failed(failure);
+            }
+
+            // Version 1 has no penalty for withholding.
+            words[i] = word is { } value ? UInt256.FromBigEndian(value.ToArray()) : default;
+        }
+
+        return new L1Result<Penalties>.Ok(new Penalties(
+            Share(words[1]), Share(words[2]), Share(words[3]), words[0] < 3UL ? words[4] : (UInt256?)null));
+
+        static ulong Share(in UInt256 word) => (ulong)UInt256.Min(word, BasisPoints);
+    }
+
+    /// <summary>What one more fault takes from a validator.</summary>
+    /// <param name="share"><see cref="Equivocation"/> or <see cref="Withholding"/>.</param>
+    /// <param name="stake">Its stake on L1, in wei.</param>
+    /// <param name="taken">Wei that other faults take from that stake first.</param>
+    /// <returns>Wei.</returns>
+    public UInt256 Of(ulong share, UInt256 stake, UInt256 taken = default) =>
+        UInt256.Min((Deposit ?? stake) * share / BasisPoints, stake - UInt256.Min(stake, taken));
+
+    /// <summary>What the reporter gets of a penalty. The rest stays locked in the contract.</summary>
+    /// <param name="penalty">Wei.</param>
+    /// <returns>Wei.</returns>
+    public UInt256 RewardOf(UInt256 penalty) => penalty * Reward / BasisPoints;
+}
