@@ -151,6 +151,7 @@ internal sealed class ChainReader
         JsonRpc.BlockTag.Pending => NodeTag.Pending,
         JsonRpc.BlockTag.Latest => NodeTag.Latest,
         JsonRpc.BlockTag.Attested => NodeTag.Attested,
+        JsonRpc.BlockTag.Locked => NodeTag.Locked,
         JsonRpc.BlockTag.Proven => NodeTag.Proven,
         JsonRpc.BlockTag.Safe => NodeTag.Safe,
         JsonRpc.BlockTag.Finalized => NodeTag.Finalized,

@@ -1,6 +1,6 @@
 namespace Cloud.Gateway.JsonRpc;
 
-/// <summary>The names that blocks go by (execution-apis, and two of this chain's own).</summary>
+/// <summary>The names that blocks go by (execution-apis, and three of this chain's own).</summary>
 internal enum BlockTag
 {
     /// <summary>The oldest block.</summary>
@@ -14,6 +14,9 @@ internal enum BlockTag
 
     /// <summary>The newest block that is proven on L1.</summary>
     Proven,
+
+    /// <summary>The newest block that is locked or on L1.</summary>
+    Locked,
 
     /// <summary>The newest block with the signatures of a quorum.</summary>
     Attested,

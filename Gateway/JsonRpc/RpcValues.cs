@@ -168,6 +168,9 @@ internal static class RpcValues
             case "attested":
                 value = new BlockReference.Tagged(BlockTag.Attested);
                 return null;
+            case "locked":
+                value = new BlockReference.Tagged(BlockTag.Locked);
+                return null;
             case "proven":
                 value = new BlockReference.Tagged(BlockTag.Proven);
                 return null;

@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using Cloud.Protocol.Blocks;
+using Cloud.Protocol.Crypto;
 using Cloud.Protocol.Flashblocks;
 using Cloud.Protocol.Messages;
 using Cloud.Protocol.Primitives;
@@ -29,6 +30,13 @@ internal sealed class ChunkProofs
 
     /// <summary>About how many bytes they take.</summary>
     public long Bytes { get; private set; }
+
+    /// <summary>What the producer signed with each flashblock.</summary>
+    public IEnumerable<(Statement Statement, Signature Signature)> FlashblockSignatures =>
+        from kept in _flashblocks
+        let payload = kept.Flashblock.Payload
+        let duty = Duty.Flashblock(payload.Slot, payload.Chunk, payload.Index)
+        select (new Statement(duty, kept.Hash), kept.Flashblock.Signature);
 
     /// <summary>Keeps a flashblock.</summary>
     /// <param name="flashblock">The flashblock.</param>

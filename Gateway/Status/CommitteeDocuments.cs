@@ -33,6 +33,7 @@ internal sealed class CommitteeDocuments(
         ReplicaView view = node.View;
         List<SlotAttendanceDocument> attendance = [];
         List<ValidatorRecord> records = [.. committee.Members.Select(_ => default(ValidatorRecord))];
+        List<double>[] delays = [.. committee.Members.Select(_ => new List<double>())];
         ulong newest = epoch is null ? building : Math.Min(building, last);
         ulong oldest = Math.Max(slots.Oldest, newest + 1 > (ulong)count ? newest + 1 - (ulong)count : 0);
         for (ulong slot = oldest; slot <= newest; slot++)
@@ -46,6 +47,10 @@ internal sealed class CommitteeDocuments(
                 Attendance? attended = AttendanceOf(record, its, committee.Members[i]);
                 letters[i] = its is null || its.IndexOf(committee.Members[i]) < 0 ? '-' : LetterOf(attended);
                 records[i] = attended is { } known ? records[i].With(known, IsGood(summary.Result)) : records[i];
+                if (record?.AfterSealMs(committee.Members[i]) is { } delay)
+                {
+                    delays[i].Add(delay);
+                }
             }
 
             int proposer = summary.Proposer is { } address ? committee.IndexOf(address) : -1;
@@ -63,7 +68,8 @@ internal sealed class CommitteeDocuments(
             last,
             committee.Size,
             committee.Quorum,
-            [.. committee.Members.Select((member, i) => new MemberDocument(member, records[i], null, Hosted.Contains(member)))],
+            [.. committee.Members.Select((member, i) =>
+                new MemberDocument(member, records[i], SlotRecord.Median(delays[i]), Hosted.Contains(member)))],
             [.. attendance]);
     }
 
@@ -149,9 +155,9 @@ internal sealed class CommitteeDocuments(
     /// <returns>Null where it is not known.</returns>
     private static Attendance? AttendanceOf(SlotRecord? record, Committee? committee, in Address member)
     {
-        if (record?.Attendance?.TryGetValue(member, out Attendance reported) == true)
+        if (record?.Attendance?.TryGetValue(member, out MemberAttendance reported) == true)
         {
-            return reported;
+            return reported.Attendance;
         }
 
         int position = committee?.IndexOf(member) ?? -1;

@@ -4,6 +4,7 @@ using Cloud.Settlement.Following;
 using Cloud.Settlement.L1;
 using Cloud.Settlement.Publishing;
 using Cloud.Settlement.Rollups;
+using Cloud.Settlement.Slashing;
 using Cloud.Settlement.Watching;
 using Microsoft.Extensions.DependencyInjection;
 
@@ -93,6 +94,9 @@ internal sealed class SettlementBook
 
     /// <summary>Chain id of L1; 0 until it is known.</summary>
     public ulong L1ChainId => Volatile.Read(ref _l1ChainId);
+
+    /// <summary>The least that L1 takes for a contradiction of a promise, in wei; null if it is not known.</summary>
+    public UInt256? SlashableOf(Liability? liability) => Stakes.SlashableOf(liability, Present.View?.State);
 
     /// <summary>Reads what is new.</summary>
     /// <param name="cancellationToken">Gives up.</param>

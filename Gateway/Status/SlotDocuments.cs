@@ -2,6 +2,7 @@ using System.Collections.Immutable;
 using Cloud.Gateway.Status.Documents;
 using Cloud.Protocol.Committees;
 using Cloud.Protocol.Faults;
+using Cloud.Protocol.Locks;
 using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Tallies;
 using Cloud.Protocol.Time;
@@ -11,6 +12,7 @@ using Cloud.Replica.Views;
 using Cloud.Settlement.Blobs;
 using Cloud.Settlement.L1Events;
 using Cloud.Settlement.Publishing;
+using Cloud.Settlement.Slashing;
 using Cloud.Settlement.Watching;
 
 namespace Cloud.Gateway.Status;
@@ -271,7 +273,13 @@ internal sealed class SlotDocuments(ReplicaNode node, StatusOptions options, Com
             committee?.Quorum ?? Quorum.Of(node.Genesis.Committee.CommitteeSize),
             record.ProposedAt,
             record.AttestedAt,
-            record.Lock is var (votes, lockedAt) ? new LockDocument(lockedAt, votes.Signers.Count, settlement.Stakes.SumOf(committee, votes.Signers)) : null,
+            record.Lock is var (votes, lockedAt)
+                ? new LockDocument(
+                    lockedAt,
+                    votes.Signers.Count,
+                    settlement.Stakes.SumOf(committee, votes.Signers),
+                    SlashableOf(votes))
+                : null,
             posted is { Timestamp: > 0 } ? DateTimeOffset.FromUnixTimeSeconds((long)Math.Min(posted.Timestamp, 253_402_300_799)) : record.LandedAt,
             posted?.Block ?? record.LandedIn,
             posted is { Transaction.IsZero: false } ? posted.Transaction : null,
@@ -284,6 +292,11 @@ internal sealed class SlotDocuments(ReplicaNode node, StatusOptions options, Com
             record.Skipped,
             node.Timetable.Deadlines(record.Header.Slot).PublishBy);
     }
+
+    /// <summary>The least that L1 takes for a second lock of the slot, in wei; null if it is not known.</summary>
+    public UInt256? SlashableOf(LockCertificate votes) => committees.OfSlot(votes.Checkpoint.Slot) is { } committee
+        ? settlement.SlashableOf(Liability.OfLock(votes.Checkpoint.Slot, committee, votes.Signers.Bitmap))
+        : null;
 
     private static ImmutableArray<BlobDocument> BlobsOf(L1Posting posting, SlotRecord? slot, bool isStreamed)
     {

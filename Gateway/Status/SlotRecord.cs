@@ -32,7 +32,7 @@ internal sealed class SlotRecord(ulong slot)
     public bool IsReorged { get; set; }
 
     /// <summary>What the members did, by address; null where only certificates tell.</summary>
-    public ImmutableDictionary<Address, Attendance>? Attendance { get; set; }
+    public ImmutableDictionary<Address, MemberAttendance>? Attendance { get; set; }
 
     /// <summary>The summary that was told last.</summary>
     public SlotSummaryDocument? Told { get; set; }
@@ -56,7 +56,14 @@ internal sealed class SlotRecord(ulong slot)
 
     public double? AttestedMs() => Median([.. Chunks.Where(chunk => chunk is { CertifiedAt: not null, SealedAt: not null }).Select(chunk => (chunk.CertifiedAt - chunk.SealedAt)!.Value.TotalMilliseconds)]);
 
-    private static double? Median(List<double> values)
+    /// <summary>From the seal of the checkpoint's last chunk until a member's attestation of it arrived.</summary>
+    public double? AfterSealMs(in Address member) =>
+        Attendance?.GetValueOrDefault(member).At is { } at && Checkpoint is { Header.Chunks: var count }
+        && Chunks.FindLast(chunk => chunk.Index == count - 1)?.SealedAt is { } sealedAt
+            ? Math.Max(0, (at - sealedAt).TotalMilliseconds)
+            : null;
+
+    public static double? Median(List<double> values)
     {
         if (values.Count == 0)
         {

@@ -4,6 +4,8 @@ using Cloud.Protocol.Messages;
 using Cloud.Protocol.Primitives;
 using Cloud.Settlement.Contracts;
 using Cloud.Settlement.L1;
+using Cloud.Settlement.Slashing;
+using Cloud.Settlement.Watching;
 
 namespace Cloud.Gateway.Status;
 
@@ -14,6 +16,21 @@ internal sealed class StakeBook(IL1Client? client, TimeProvider time)
     private static readonly TimeSpan Life = TimeSpan.FromMinutes(1);
 
     private ImmutableDictionary<Address, (UInt256 Stake, DateTimeOffset At)> _stakes = ImmutableDictionary<Address, (UInt256, DateTimeOffset)>.Empty;
+    private volatile Penalties? _penalties;
+    private DateTimeOffset _penaltiesAt = DateTimeOffset.MinValue;
+
+    /// <summary>The least that L1 takes for a contradiction of a promise, in wei.</summary>
+    /// <param name="liability">Who pays for it; null if that is not known.</param>
+    /// <param name="state">The contract, which has the faults that are paid for; null if it is not read yet.</param>
+    /// <returns>Null where the penalties or a stake are not known yet, or nobody reads L1 here.</returns>
+    public UInt256? SlashableOf(Liability? liability, RollupState? state)
+    {
+        ImmutableDictionary<Address, (UInt256 Stake, DateTimeOffset At)> stakes = Volatile.Read(ref _stakes);
+        return _penalties is not { } penalties ? null : liability?.Least(
+            penalties,
+            member => stakes.TryGetValue(member, out (UInt256 Stake, DateTimeOffset At) known) ? known.Stake : null,
+            (member, fault) => state?.FindPunishment(member, fault.Kind, fault.Slot) is not null);
+    }
 
     /// <summary>What the signers of a certificate have at stake together, in wei.</summary>
     /// <param name="committee">Their committee.</param>
@@ -58,6 +75,12 @@ internal sealed class StakeBook(IL1Client? client, TimeProvider time)
         }
 
         DateTimeOffset old = time.GetUtcNow() - Life;
+        if (_penaltiesAt <= old && (await Penalties.ReadAsync(client, rollup, cancellationToken).ConfigureAwait(false))
+            .TryGet(out Penalties? penalties, out _))
+        {
+            (_penalties, _penaltiesAt) = (penalties, time.GetUtcNow());
+        }
+
         ImmutableDictionary<Address, (UInt256 Stake, DateTimeOffset At)> stakes = _stakes.RemoveRange(_stakes.Keys.Except(members));
         foreach (Address member in members.Where(member => !(_stakes.TryGetValue(member, out (UInt256 Stake, DateTimeOffset At) known) && known.At > old)).Take(ReadsPerRefresh))
         {

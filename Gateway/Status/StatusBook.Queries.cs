@@ -203,6 +203,15 @@ internal sealed partial class StatusBook
         }
     }
 
+    /// <summary>The signatures about a chunk position; null where the slot is not remembered.</summary>
+    public SignaturesDocument? Signatures(ulong slot, uint index)
+    {
+        lock (_gate)
+        {
+            return _slots.Find(slot) is { } record ? ChunkSignatures.Of(record, index) : null;
+        }
+    }
+
     /// <summary>The chunk at a height.</summary>
     public ChunkDetailDocument? Chunk(ulong number)
     {

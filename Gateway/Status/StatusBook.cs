@@ -235,7 +235,7 @@ internal sealed partial class StatusBook : IDisposable
             {
                 if (_slots.Find(slot.Slot) is { } record)
                 {
-                    record.Attendance = slot.Members.ToImmutableDictionary(member => member.Member, member => member.Attendance);
+                    record.Attendance = slot.Members.ToImmutableDictionary(member => member.Member);
                 }
             }
         }

@@ -61,7 +61,8 @@ internal sealed class StatusEndpoints(
         Get(application, "tips", _ => Answer(StatusBook.TipsOf(node.View)));
         Get(application, "slots", context => Numbered(context, book.Slots));
         Get(application, "slots/{slot}", SlotAnswer);
-        Get(application, "slots/{slot}/chunks/{chunk}", ChunkAnswer);
+        Get(application, "slots/{slot}/chunks/{chunk}", context => ChunkAnswer(context, book.Chunk));
+        Get(application, "slots/{slot}/chunks/{chunk}/signatures", context => ChunkAnswer(context, book.Signatures));
         Get(application, "blocks/{block}", BlockAnswer);
         Get(application, "transactions/{hash}", TransactionAnswer);
         Get(application, "transactions/{hash}/proof", ProofAnswer);
@@ -180,7 +181,7 @@ internal sealed class StatusEndpoints(
         : isPruned ? Problems.Pruned($"Slot {slot} is no longer retained.")
         : Problems.NotFound($"Slot {slot} has not begun.");
 
-    private object ChunkAnswer(HttpContext context)
+    private object ChunkAnswer(HttpContext context, Func<ulong, uint, object?> find)
     {
         if (!TryNumber(RouteText(context, "slot"), out ulong slot))
         {
@@ -188,7 +189,7 @@ internal sealed class StatusEndpoints(
         }
 
         return !TryNumber(RouteText(context, "chunk"), out ulong chunk) || chunk > 1023 ? Problems.Invalid("chunk", "An index from 0 to 1023 is expected.") with { Limit = 1023 }
-            : book.Chunk(slot, (uint)chunk) is { } document ? document
+            : find(slot, (uint)chunk) is { } document ? document
             : book.Slot(slot, out bool isPruned) is null && isPruned ? Problems.Pruned($"Slot {slot} is no longer retained.")
             : Problems.NotFound($"Slot {slot} has no chunk {chunk}.");
     }
@@ -201,13 +202,17 @@ internal sealed class StatusEndpoints(
         {
             "pending" => view.NumberOf(BlockTag.Pending),
             "latest" => view.NumberOf(BlockTag.Latest),
+            "attested" => view.NumberOf(BlockTag.Attested),
+            "locked" => view.NumberOf(BlockTag.Locked),
             "safe" => view.NumberOf(BlockTag.Safe),
+            "proven" => view.NumberOf(BlockTag.Proven),
             "finalized" => view.NumberOf(BlockTag.Finalized),
             _ when TryNumber(text, out ulong height) => height,
             _ when Hash256.TryParse(text, null, out Hash256 hash) => view.FindBlock(in hash)?.Number ?? view.FindPrunedBlock(in hash) ?? ulong.MaxValue,
             _ => null,
         };
-        return number is not { } wanted ? Problems.Invalid("block", "A height, a hash, or one of pending, latest, safe, finalized is expected.")
+        const string Tags = "pending, latest, attested, locked, safe, proven, finalized";
+        return number is not { } wanted ? Problems.Invalid("block", $"A height, a hash, or one of {Tags} is expected.")
             : book.Chunk(wanted) is { } document ? document
             : wanted <= view.Latest.Number ? Problems.Pruned($"The chunk of block {wanted} is no longer retained; JSON-RPC may still have the block.")
             : Problems.NotFound("There is no such block.");
@@ -278,6 +283,20 @@ internal sealed class StatusEndpoints(
                     "The transaction has not reached that status, or its proof is not kept any more. From checkpointed "
                     + "on, a gateway that can read the checkpoint's blobs has a proof.")
                 : Problems.NoTransaction(node.View, in hash);
+        }
+
+        if (proof.Rungs[^1] is ProofRung.Locked locked)
+        {
+            // With these the user can go to L1 without this gateway.
+            ProofRung whole = locked with
+            {
+                WholeLock = locked.Certificate.Data is null ? null : locked.Certificate,
+                Attestations = services.GetService<ICertificateSource>() is { } source
+                    ? await source.FindAsync(locked.Certificate.Checkpoint, context.RequestAborted)
+                        .ConfigureAwait(false)
+                    : null,
+            };
+            proof = proof with { Rungs = proof.Rungs.SetItem(proof.Rungs.Length - 1, whole) };
         }
 
         context.Response.Headers.ContentDisposition = $"attachment; filename=\"{hash.ToString()[..12]}-{proof.Rungs[^1].Status}.proof.json\"";

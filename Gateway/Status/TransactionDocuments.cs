@@ -14,6 +14,7 @@ using Cloud.Replica.Node;
 using Cloud.Replica.Statuses;
 using Cloud.Replica.Views;
 using Cloud.Settlement.L1Events;
+using Cloud.Settlement.Slashing;
 using Cloud.Settlement.Watching;
 
 namespace Cloud.Gateway.Status;
@@ -305,10 +306,13 @@ internal sealed class TransactionDocuments(
                         Flashblock = preconfirmed.Flashblock,
                         PayloadHash = preconfirmed.PayloadHash,
                         Producer = opened?.Producer,
+                        Slashable = SlashableOf(opened, Liability.OfFlashblock),
                     },
                     opened?.Proofs?.HasFlashblock(preconfirmed.PayloadHash) == true);
             case TransactionStatus.Proposed { Place: var place }:
-                return (PlaceDetail(place), RecordOf(place) is { Proofs.HasProposal: true, Signature.R.IsZero: false });
+                return (
+                    PlaceDetail(place) with { Slashable = SlashableOf(RecordOf(place), Liability.OfChunk) },
+                    RecordOf(place) is { Proofs.HasProposal: true, Signature.R.IsZero: false });
             case TransactionStatus.Attested { Flashblock: { } flashblock, Place: var part }:
                 ChunkRecord? building = slots.Find(part.Slot)?.Chunks.FindLast(record => record.Index == part.Chunk);
                 return (
@@ -320,6 +324,7 @@ internal sealed class TransactionDocuments(
                         Producer = building?.Producer,
                         Quorum = committees.OfSlot(part.Slot)?.Quorum,
                         CommitteeSize = committees.OfSlot(part.Slot)?.Size,
+                        Slashable = SlashableOf(building, Liability.OfFlashblock),
                     },
                     building?.Proofs is { } kept && (kept.Certificate is not null || kept.EarlyCertificate is not null));
             case TransactionStatus.Attested { Place: var place }:
@@ -331,6 +336,9 @@ internal sealed class TransactionDocuments(
                         Attestations = chunk?.Attestations,
                         Quorum = committee?.Quorum,
                         CommitteeSize = committee?.Size,
+                        Slashable = chunk?.Signers is { } signers && committee is not null
+                            ? SlashableOf(chunk, (slot, by) => Liability.OfCertificate(slot, by, committee, signers))
+                            : null,
                     },
                     chunk?.Proofs?.Certificate is not null);
             case TransactionStatus.Locked { Place: var place }:
@@ -345,6 +353,9 @@ internal sealed class TransactionDocuments(
                 return (new RungDetailDocument(), false);
         }
     }
+
+    private UInt256? SlashableOf(ChunkRecord? chunk, Func<ulong, Address, Liability> liability) =>
+        chunk is null ? null : settlement.SlashableOf(liability(chunk.Slot, chunk.Producer));
 
     private static RungDetailDocument L1Detail(L1Proof proof) =>
         proof.PayloadHash.IsZero ? new RungDetailDocument() : new RungDetailDocument { Checkpoint = proof.Number, L1Block = proof.Block };
@@ -370,6 +381,7 @@ internal sealed class TransactionDocuments(
                 Quorum = committee?.Quorum,
                 CommitteeSize = committee?.Size,
                 Stake = votes is null ? null : settlement.Stakes.SumOf(committee, votes.Signers),
+                Slashable = votes is null ? null : documents.SlashableOf(votes),
             },
             parked is not null || (votes is not null && HasChunks(place)));
     }

@@ -23,4 +23,7 @@ public enum BlockTag
 
     /// <summary>The oldest block that is kept.</summary>
     Earliest,
+
+    /// <summary>The newest chunk that is locked or on L1.</summary>
+    Locked,
 }

@@ -193,6 +193,7 @@ public sealed class ReplicaView
         BlockTag.Pending => Pending?.Number ?? Latest.Number,
         BlockTag.Latest => Latest.Number,
         BlockTag.Attested => Tips[Tip.Attested].Number,
+        BlockTag.Locked => Tips.Locked.Number,
         BlockTag.Safe => Tips.Checkpointed.Number,
         BlockTag.Proven => Tips[Tip.Proven].Number,
         BlockTag.Finalized => Tips.Finalized.Number,

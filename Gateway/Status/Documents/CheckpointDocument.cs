@@ -36,7 +36,7 @@ internal sealed record CheckpointDocument(
     DateTimeOffset? Expires);
 
 /// <summary>Schema Lock.</summary>
-internal sealed record LockDocument(DateTimeOffset At, int Votes, UInt256? Stake);
+internal sealed record LockDocument(DateTimeOffset At, int Votes, UInt256? Stake, UInt256? Slashable);
 
 /// <summary>Schema CheckpointState.</summary>
 internal enum CheckpointState

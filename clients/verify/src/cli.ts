@@ -29,6 +29,13 @@ try {
     for (const rung of verdict.rungs) {
       console.log(`${rung.fault === null ? 'right' : 'WRONG'}  ${rung.status.padEnd(13)} ${rung.fault === null ? '' : `${rung.fault}: `}${rung.detail}`);
     }
+    const liable = verdict.isValid ? verdict.rungs.at(-1)!.liable : null;
+    if (liable !== null) {
+      const signers = `at least ${liable.members} of the signers`;
+      const quorum = liable.producer ? `the producer and ${signers}` : signers;
+      const who = liable.members === 0 ? 'only the producer' : quorum;
+      console.log(`note   slashable     a contradicting proof costs ${who} a penalty, not the whole stake`);
+    }
     if (verdict.committee === null && trust.committee !== undefined) {
       console.log('note   committee     not checked: the proof shows none');
     }

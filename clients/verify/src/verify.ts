@@ -25,10 +25,19 @@ export interface L1Anchor {
   blobHashes: string[];
 }
 
+/** Whom L1 can slash if a proof of the same status contradicts this one. Each loses a penalty, not its whole stake. */
+export interface Liability {
+  producer: boolean;
+  /** How many of the signers a second quorum must include. */
+  members: number;
+}
+
 export interface RungVerdict {
   status: string;
   fault: string | null;
   detail: string;
+  /** Null for a status that does not rest on signatures which can be contradicted. */
+  liable: Liability | null;
   toConfirm: L1Anchor | null;
 }
 
@@ -109,9 +118,9 @@ export function verify(document: unknown, trust: Trust = {}): Verdict {
       if ((trust.chainId !== undefined && trust.chainId !== chainId) || (trust.rollup !== undefined && trust.rollup.toLowerCase() !== rollup)) {
         throw new Fault('other-rollup', `the proof is of chain ${chainId}, rollup ${rollup}`);
       }
-      return { status, fault: null, ...walk.check(status, rung) };
+      return { status, fault: null, ...walk.check(status, rung), liable: walk.liable(status, rung) };
     } catch (error) {
-      return { status, fault: error instanceof Fault ? error.fault : 'malformed', detail: error instanceof Error ? error.message : String(error), toConfirm: null };
+      return { status, fault: error instanceof Fault ? error.fault : 'malformed', detail: error instanceof Error ? error.message : String(error), liable: null, toConfirm: null };
     }
   });
   const firstBad = rungs.findIndex((rung) => rung.fault !== null);
@@ -127,6 +136,7 @@ class Walk {
   #checkpoint: string | null = null;
   #landed: L1Anchor | null = null;
   #proven: L1Anchor | null = null;
+  #overlap = 0;
 
   constructor(
     private readonly chainId: bigint, private readonly rollup: string, private readonly transaction: string, private readonly committee: Committee | null, private readonly trust: Trust,
@@ -141,6 +151,17 @@ class Walk {
       case 'attested': return { detail: rung['header'] === undefined ? this.#attested(rung) : this.#attestedFlashblock(rung), toConfirm: null };
       case 'checkpointed': return this.#checkpointed(rung);
       default: return this.#anchored(status, rung);
+    }
+  }
+
+  /** For the rung that was checked last. The contract takes no attestations of flashblocks as evidence. */
+  liable(status: string, rung: Record<string, unknown>): Liability | null {
+    switch (status) {
+      case 'preconfirmed':
+      case 'proposed': return { producer: true, members: 0 };
+      case 'attested': return { producer: true, members: rung['header'] === undefined ? this.#overlap : 0 };
+      case 'locked': return { producer: false, members: this.#overlap };
+      default: return null;
     }
   }
 
@@ -417,6 +438,7 @@ class Walk {
     if (signers.length < committee.quorum) {
       throw new Fault('no-quorum', `${signers.length} signed, the quorum is ${committee.quorum}`);
     }
+    this.#overlap = signers.length + committee.quorum - committee.members.length;
     return { signers, words: `${signers.length} of ${committee.members.length} members of the committee (quorum ${committee.quorum})` };
   }
 }

@@ -46,6 +46,15 @@ test('a quorum that signed the chunk while it was built is shown by the header t
   assert.equal(faultOf(elsewhere, 'attested'), 'transaction-missing');
 });
 
+test('each status names whom a contradiction costs stake', () => {
+  const liable = (name: string) => {
+    const proof: unknown = JSON.parse(readFileSync(new URL(`./sample-proof-${name}.json`, import.meta.url), 'utf8'));
+    return verify(proof).rungs.map((rung) => [rung.liable?.producer, rung.liable?.members]);
+  };
+  assert.deepEqual(liable('locked'), [[true, 0], [true, 0], [true, 2], [false, 2]]);
+  assert.deepEqual(liable('early'), [[true, 0], [true, 0]]);
+});
+
 test('a lock is shown by the votes of a quorum over a checkpoint with the chunk', () => {
   const locked = () => JSON.parse(readFileSync(fileURLToPath(new URL('./sample-proof-locked.json', import.meta.url)), 'utf8')) as Sample;
   const verdict = verify(locked());

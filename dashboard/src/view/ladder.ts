@@ -77,6 +77,9 @@ function detail({ detail: d, rung }: RungInfo, network: Network): View {
   if (d.stake !== undefined) {
     entries.push(['Stake of the voters', ether(d.stake)]);
   }
+  if (d.slashable !== undefined) {
+    entries.push(['Slashable', html`${ether(d.slashable)} <span class="quiet">at least, if contradicted</span>`]);
+  }
   if (rung === 'checkpointed' || rung === 'proven' || rung === 'finalized') {
     if (d.checkpoint !== undefined) {
       entries.push(['Checkpoint', html`<a class="num" href=${rooted(`/checkpoints/${d.checkpoint}`)}>#${count(d.checkpoint)}</a>`]);

@@ -405,7 +405,8 @@ export class Scenario {
       this.#checkpointEvent(slot, checkpoint);
     }
     if (inFrame === 1000) {
-      checkpoint.lock = { at: this.#iso(), votes: quorum, stake: String(BigInt(quorum) * 10n ** 18n) };
+      const slashable = String(BigInt(2 * quorum - this.members.length) * 17n * 10n ** 16n);
+      checkpoint.lock = { at: this.#iso(), votes: quorum, stake: String(BigInt(quorum) * 10n ** 18n), slashable };
       for (const chunk of slot.items) {
         chunk.state = 'locked';
         this.#chunkEvent(chunk);
@@ -584,7 +585,8 @@ export class Scenario {
       add('attested', chunk.certifiedAt, { ...place, chunkHash: chunk.hash, block, attestations: chunk.attestations, quorum }, 'certificate');
       const checkpoint = this.checkpoints.get(sent.slot);
       if (checkpoint !== undefined && checkpoint.lock !== null) {
-        add('locked', checkpoint.lock.at, { ...place, chunkHash: chunk.hash, block, payloadHash: checkpoint.hash, attestations: checkpoint.lock.votes, quorum, ...(checkpoint.lock.stake === null ? {} : { stake: checkpoint.lock.stake }) }, 'lock');
+        add('locked', checkpoint.lock.at, { ...place, chunkHash: chunk.hash, block, payloadHash: checkpoint.hash, attestations: checkpoint.lock.votes, quorum, ...(checkpoint.lock.stake === null ? {} : { stake: checkpoint.lock.stake }),
+          ...(checkpoint.lock.slashable === null ? {} : { slashable: checkpoint.lock.slashable }) }, 'lock');
       }
       if (checkpoint?.number != null && checkpoint.l1Block !== null && checkpoint.l1Transaction !== null) {
         const depth = this.#tips.l1Head!.number - checkpoint.l1Block.number + 1;

@@ -73,7 +73,7 @@ public sealed class ArgumentTests
     {
         await using TestChain chain = await TestChain.StartAsync();
         await chain.SealAsync();
-        foreach ((string tag, string number) in ((string, string)[])[("latest", "0x1"), ("attested", "0x0"), ("safe", "0x0"), ("proven", "0x0"), ("finalized", "0x0"), ("earliest", "0x0")])
+        foreach ((string tag, string number) in ((string, string)[])[("latest", "0x1"), ("attested", "0x0"), ("locked", "0x0"), ("safe", "0x0"), ("proven", "0x0"), ("finalized", "0x0"), ("earliest", "0x0")])
         {
             Assert.Equal(number, (await chain.ResultAsync("eth_getBlockByNumber", tag, false)).GetProperty("number").GetString());
             Assert.Equal("0x21e19e0c9bab2400000", (await chain.ResultAsync("eth_getBalance", chain.User(3).ToString(), tag)).GetString());

@@ -1,0 +1,88 @@
+using System.Collections.Immutable;
+using System.Text.Json;
+using Cloud.Gateway.Status;
+using Cloud.Protocol.Locks;
+using Cloud.Protocol.Messages;
+using Cloud.Protocol.Primitives;
+using Cloud.Protocol.Tallies;
+using Microsoft.Extensions.DependencyInjection;
+
+namespace Cloud.Gateway.Tests.Status;
+
+public sealed class LockedStatusTests
+{
+    [Fact]
+    public async Task The_tag_locked_names_the_newest_locked_block_wherever_tags_are_taken()
+    {
+        await using StatusChain chain = await StatusChain.StartAsync();
+        Hash256 hash = await LockAsync(chain);
+        await chain.SendAsync(chain.Transfer(0, 1));
+        await chain.SealAsync();
+
+        JsonElement block = await chain.ResultAsync("eth_getBlockByNumber", "locked", false);
+        Assert.Equal(hash.ToString(), block.GetProperty("transactions")[0].GetString());
+        foreach ((string tag, string nonce) in new[] { ("safe", "0x0"), ("locked", "0x1"), ("latest", "0x2") })
+        {
+            JsonElement count = await chain.ResultAsync("eth_getTransactionCount", chain.User(0).ToString(), tag);
+            Assert.Equal(nonce, count.GetString());
+        }
+
+        JsonElement logs = await chain.ResultAsync("eth_getLogs", new { fromBlock = "safe", toBlock = "locked" });
+        Assert.Equal(JsonValueKind.Array, logs.ValueKind);
+        JsonElement filter = await chain.ResultAsync("eth_newFilter", new { fromBlock = "locked" });
+        Assert.Equal(JsonValueKind.String, filter.ValueKind);
+        JsonElement chunk = await chain.GetAsync("/api/v1/blocks/locked");
+        Assert.Equal(hash.ToString(), chunk.GetProperty("transactionHashes")[0].GetString());
+    }
+
+    [Fact]
+    public async Task A_chunk_lists_each_signature_that_can_be_evidence()
+    {
+        await using StatusChain chain = await StatusChain.StartAsync();
+        await LockAsync(chain);
+        ChunkProposal chunk = chain.Node.View.Latest.Proposal!;
+        JsonElement answer = await chain.GetUntilAsync(
+            $"/api/v1/slots/{chunk.Header.Slot}/chunks/0/signatures",
+            static shown => shown.GetRawText().Contains("checkpoint-attestation", StringComparison.Ordinal));
+        ILookup<string, JsonElement> items =
+            answer.GetProperty("items").EnumerateArray().ToLookup(item => item.GetProperty("message").GetString()!);
+        Assert.Equal(
+            ["flashblock", "chunk-proposal", "chunk-attestation", "checkpoint-attestation"],
+            items.Select(group => group.Key));
+        foreach (JsonElement item in items["flashblock"])
+        {
+            Duty duty = Duty.Flashblock(chunk.Header.Slot, 0, item.GetProperty("flashblock").GetUInt32());
+            Statement signed = new(duty, Hash256.Parse(item.GetProperty("payloadHash").GetString()!));
+            Assert.Equal(Hex.Encode(chain.Sign(signed).ToArray()), item.GetProperty("signatures")[0].GetString());
+        }
+    }
+
+    [Fact]
+    public async Task A_member_shows_how_long_after_the_seal_its_attestation_came()
+    {
+        await using StatusChain chain = await StatusChain.StartAsync();
+        await LockAsync(chain);
+        ulong slot = chain.Node.View.Latest.Slot!.Value;
+        JsonElement chunk = await chain.GetAsync($"/api/v1/slots/{slot}/chunks/0");
+        DateTimeOffset at = chunk.GetProperty("sealedAt").GetDateTimeOffset().AddMilliseconds(75);
+        ImmutableArray<MemberAttendance> members = [new(chain.Validator, Attendance.Sent, at)];
+        chain.Services.GetRequiredService<StatusBook>().Note([new SlotAttendance(slot, members)]);
+        JsonElement member = (await chain.GetAsync("/api/v1/committee")).GetProperty("members")[0];
+        Assert.InRange(member.GetProperty("medianAfterSealMs").GetDouble(), 74, 75);
+    }
+
+    private static async Task<Hash256> LockAsync(StatusChain chain)
+    {
+        Hash256 hash = await chain.SendAsync(chain.Transfer(0, 0));
+        await chain.ShowAsync(hash);
+        await chain.SealAsync();
+        await chain.CertifyAsync();
+        CheckpointHeader header = await chain.ProposeCheckpointAsync();
+        Statement vote = new(Duty.CheckpointAttestation(header.Slot, AttestationKind.Locked), header.Hash);
+        SignerSet votes = SignerSet.Of([KeyValuePair.Create(0, chain.Sign(vote))]);
+        await chain.Node.LockArrivedAsync(new LockCertificate(chain.Genesis.Context, header, votes));
+        await chain.GetUntilAsync(
+            $"/api/v1/transactions/{hash}", static shown => shown.GetProperty("state").GetString() == "locked");
+        return hash;
+    }
+}
