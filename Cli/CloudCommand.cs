@@ -39,6 +39,7 @@ internal static class CloudCommand
             DepositCommand.Create(terminal),
             ForceCommand.Create(terminal),
             PublishCommand.Create(terminal),
+            new ChallengeCommand(terminal).Create(),
             RewardCommand.Create(terminal),
             WithdrawCommand.Create(terminal),
             ClaimCommand.Create(terminal),

@@ -21,11 +21,14 @@ internal sealed class BacklogDrain(Terminal terminal, GatewayClient gateway, Pay
     private readonly List<Posted> _posted = [];
     private LockedCheckpointPoster? _poster;
 
+    /// <summary>The transactions that have posted a checkpoint, by its slot.</summary>
+    public SortedDictionary<ulong, L1Receipt> Receipts { get; } = [];
+
     /// <summary>Posts and reports.</summary>
     /// <returns>The exit code.</returns>
     public async Task<int> RunAsync(CancellationToken cancellationToken)
     {
-        int code = await PostAllAsync(cancellationToken).ConfigureAwait(false);
+        int code = await PostAllAsync(null, cancellationToken).ConfigureAwait(false);
         if (isJson && _posted is [var first, ..])
         {
             terminal.Json(new { first.Slot, first.Checkpoint, first.Transaction, first.GasUsed, posted = _posted });
@@ -38,13 +41,12 @@ internal sealed class BacklogDrain(Terminal terminal, GatewayClient gateway, Pay
         return code == CloudCommand.Unusable && _posted.Count > 0 ? CloudCommand.Wrong : code;
     }
 
-    private static ulong? SlotOf(JsonElement answer, string name) =>
-        answer.TryGetProperty(name, out JsonElement slot) && slot.ValueKind == JsonValueKind.Number
-        && slot.TryGetUInt64(out ulong value) ? value : null;
-
-    private async Task<int> PostAllAsync(CancellationToken cancellationToken)
+    /// <summary>Posts, and reports only failures if the output is JSON.</summary>
+    /// <param name="end">The last slot to post; null for the last one that the gateway has now.</param>
+    /// <param name="cancellationToken">Ends the wait.</param>
+    /// <returns>The exit code.</returns>
+    public async Task<int> PostAllAsync(ulong? end, CancellationToken cancellationToken)
     {
-        ulong? end = null;
         for (int polls = 0; polls < MaxPolls; polls++)
         {
             (JsonElement? document, string? refusal) =
@@ -86,6 +88,10 @@ internal sealed class BacklogDrain(Terminal terminal, GatewayClient gateway, Pay
         return CloudCommand.Unusable;
     }
 
+    private static ulong? SlotOf(JsonElement answer, string name) =>
+        answer.TryGetProperty(name, out JsonElement slot) && slot.ValueKind == JsonValueKind.Number
+        && slot.TryGetUInt64(out ulong value) ? value : null;
+
     private async Task<int> PostAsync(string encoded, CancellationToken cancellationToken)
     {
         if (!Hex.TryDecode(encoded, out byte[] bytes) || LatePublication.Decode(bytes) is not { } publication
@@ -113,6 +119,7 @@ internal sealed class BacklogDrain(Terminal terminal, GatewayClient gateway, Pay
         switch (await _poster.PostAsync(publication, cancellationToken).ConfigureAwait(false))
         {
             case ContractCallOutcome.Mined { Receipt: { } receipt }:
+                Receipts[header.Slot] = receipt;
                 _posted.Add(
                     new(header.Slot, header.Hash.ToString(), receipt.TransactionHash.ToString(), receipt.GasUsed));
                 if (!isJson)

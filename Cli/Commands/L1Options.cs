@@ -28,6 +28,10 @@ internal static class L1Options
         Description = $"L1's JSON-RPC URL; a comma-separated list is tried in order (default: the variable {L1Variable})", Arity = ArgumentArity.ExactlyOne, CustomParser = OptionValues.Servers,
     };
 
+    /// <summary>The addresses that the option or the variable names; null for none.</summary>
+    public static IReadOnlyList<Uri>? Servers(IReadOnlyList<Uri>? named) =>
+        named ?? OptionValues.TryReadServers(Environment.GetEnvironmentVariable(L1Variable));
+
     /// <summary>A client of the L1 that the option or the variable names.</summary>
     /// <param name="terminal">Where a refusal goes.</param>
     /// <param name="named">What <see cref="L1"/> gave.</param>
@@ -35,7 +39,7 @@ internal static class L1Options
     public static FailoverJsonRpc? Connect(Terminal terminal, IReadOnlyList<Uri>? named)
     {
         string? variable = Environment.GetEnvironmentVariable(L1Variable);
-        if ((named ?? OptionValues.TryReadServers(variable)) is { } servers)
+        if (Servers(named) is { } servers)
         {
             return FailoverJsonRpc.Connect(servers, terminal.Time, Patient);
         }

@@ -16,7 +16,7 @@ internal static class PublishCommand
         Option<bool> json = CommonOptions.Json();
         Command command = new(
             "publish",
-            $"Posts the locked checkpoints that L1 lacks, one by one. Anybody can do this. The data comes from a gateway and is verified first. The key that signs and pays comes from --keystore or {L1Options.PayerVariable}. Exit code 1: one was not posted; 2: nothing was sent.")
+            $"Posts the locked checkpoints that L1 lacks, one by one. Anybody can do this. The data comes from a gateway or a follower, and is verified first. The key that signs and pays comes from --keystore or {L1Options.PayerVariable}. Exit code 1: one was not posted; 2: nothing was sent.")
         {
             url, payer.L1, rollup, data, payer.Keystore, payer.Password, json,
         };

@@ -2,6 +2,7 @@ using System.CommandLine;
 using System.Text.Json;
 using System.Text.Json.Nodes;
 using Cloud.Cli.Funds;
+using Cloud.Protocol.Inputs;
 using Cloud.Protocol.Primitives;
 using Cloud.Settlement.JsonRpc;
 using Spectre.Console;
@@ -17,14 +18,23 @@ internal static class TransactionCommand
         Argument<string> hash = new("hash") { Description = "The transaction's hash" };
         Option<string> url = CommonOptions.Url();
         Option<FileInfo?> proof = new("--proof") { Description = "Write the proof of the highest status reached to this file" };
+        Option<string?> rung = new("--rung") { Description = "The status to prove instead, such as locked" };
         Option<bool> json = CommonOptions.Json();
-        Command command = new("tx", "Shows a transaction's status and, if it failed, the reason. Exit code 0: it is known; 1: it is not; 2: the gateway cannot be reached, or a bad argument.") { hash, url, proof, json };
+        Command command = new("tx", "Shows a transaction's status and, if it failed, the reason. Exit code 0: it is known; 1: it is not; 2: the gateway cannot be reached, or a bad argument.") { hash, url, proof, rung, json };
         command.SetAction((arguments, cancellationToken) => RunAsync(
-            terminal, arguments.GetRequiredValue(hash), arguments.GetRequiredValue(url), arguments.GetValue(proof), arguments.GetValue(json), cancellationToken));
+            terminal, arguments.GetRequiredValue(hash), arguments.GetRequiredValue(url), arguments.GetValue(proof),
+            arguments.GetValue(rung), arguments.GetValue(json), cancellationToken));
         return command;
     }
 
-    private static async Task<int> RunAsync(Terminal terminal, string text, string url, FileInfo? file, bool isJson, CancellationToken cancellationToken)
+    private static async Task<int> RunAsync(
+        Terminal terminal,
+        string text,
+        string url,
+        FileInfo? file,
+        string? status,
+        bool isJson,
+        CancellationToken cancellationToken)
     {
         if (!Hash256.TryParse(text, null, out Hash256 hash))
         {
@@ -47,10 +57,12 @@ internal static class TransactionCommand
 
         if (file is not null)
         {
-            (byte[]? proof, string? noProof) = await client.GetBytesAsync($"transactions/{hash}/proof", cancellationToken).ConfigureAwait(false);
+            string path = $"transactions/{hash}/proof?rung={Uri.EscapeDataString(status ?? "")}";
+            (byte[]? proof, string? noProof) =
+                await client.GetBytesAsync(path, cancellationToken).ConfigureAwait(false);
             if (proof is null)
             {
-                terminal.Fail(noProof!, "wait until it is in a flashblock");
+                terminal.Fail(noProof!, status is null ? "wait until it is in a flashblock" : "check --rung, or wait");
                 return CloudCommand.Wrong;
             }
 
@@ -77,7 +89,7 @@ internal static class TransactionCommand
             : transaction.Field("waiting").Text("message") is { } wait ? $": {wait}"
             : "";
         terminal.Say($"{hash} is {transaction.Text("state")}{ending}");
-        Table table = new Table().Border(TableBorder.Simple).AddColumns("rung", "at", "after ms", "proof");
+        Table table = new Table().Border(TableBorder.Simple).AddColumns("rung", "at", "after ms", "proof", "slashable");
         foreach (JsonElement rung in transaction.GetProperty("rungs").EnumerateArray())
         {
             JsonElement proof = rung.GetProperty("proof");
@@ -85,7 +97,8 @@ internal static class TransactionCommand
                 rung.GetProperty("rung").GetString()!,
                 rung.GetProperty("at").GetString()!,
                 rung.GetProperty("sincePreviousMs").ToString(),
-                proof.ValueKind == JsonValueKind.Null ? "" : proof.GetProperty("kind").GetString()!);
+                proof.ValueKind == JsonValueKind.Null ? "" : proof.GetProperty("kind").GetString()!,
+                rung.Field("detail").Text("slashable") is { } wei ? EtherAmount.Text(UInt256.Parse(wei)) : "");
         }
 
         terminal.Console.Write(table);

@@ -4,6 +4,7 @@ using Cloud.Cli.CommandLine;
 using Cloud.Protocol.Messages;
 using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Proofs;
+using Cloud.Settlement.Slashing;
 using Spectre.Console;
 
 namespace Cloud.Cli.Commands;
@@ -39,12 +40,6 @@ internal static class VerifyCommand
     private static async Task<int> RunAsync(
         Terminal terminal, FileInfo file, ulong? chain, string? rollup, string? committee, int? slots, bool isJson, CancellationToken cancellationToken)
     {
-        if (!file.Exists)
-        {
-            terminal.Fail($"there is no file {file.FullName}", "download the proof from a transaction's page, or with: cloud tx HASH --proof FILE");
-            return CloudCommand.Unusable;
-        }
-
         Address contract = default;
         Hash256 commitment = default;
         if ((rollup is not null && !Address.TryParse(rollup, null, out contract)) || (committee is not null && !Hash256.TryParse(committee, null, out commitment)) || slots < 1)
@@ -53,10 +48,8 @@ internal static class VerifyCommand
             return CloudCommand.Unusable;
         }
 
-        byte[] text = await File.ReadAllBytesAsync(file.FullName, cancellationToken).ConfigureAwait(false);
-        if (TransactionProofJson.Read(text) is not ProofReading.Ok { Proof: { } proof })
+        if (await ProofFile.ReadAsync(terminal, file, cancellationToken).ConfigureAwait(false) is not { } proof)
         {
-            terminal.Fail($"{file.Name} is no proof: {((ProofReading.Refused)TransactionProofJson.Read(text)).Reason}", "download it again");
             return CloudCommand.Unusable;
         }
 
@@ -78,12 +71,15 @@ internal static class VerifyCommand
                 rollup = proof.Context.Rollup.ToString(),
                 committee = verdict.Committee?.ToString(),
                 verdict.Succeeded,
-                rungs = verdict.Rungs.Select(rung => new
+                rungs = verdict.Rungs.Select((rung, i) => new
                 {
                     rung.Status,
                     rung.IsValid,
                     fault = rung.IsValid ? null : rung.Fault.ToString(),
                     rung.Detail,
+                    liable = LiabilityOf(proof, verdict, i) is { } liable
+                        ? new { producer = liable.Producer is not null, members = liable.Members }
+                        : null,
                     toConfirm = rung.ToConfirm is { } anchor
                         ? new { anchor.Checkpoint, payloadHash = anchor.PayloadHash.ToString(), anchor.BlockNumber, blockHash = anchor.BlockHash.ToString(), transaction = anchor.Transaction?.ToString() }
                         : null,
@@ -96,6 +92,23 @@ internal static class VerifyCommand
         }
 
         return verdict.IsValid ? CloudCommand.Right : CloudCommand.Wrong;
+    }
+
+    private static Liability? LiabilityOf(TransactionProof proof, ProofVerdict verdict, int rung) =>
+        verdict.Rungs[rung].IsValid ? Liability.Of(proof.Rungs[rung], proof.Committee) : null;
+
+    /// <summary>The sum needs L1, so an offline check names only who pays.</summary>
+    private static void ShowLiability(Terminal terminal, TransactionProof proof, ProofVerdict verdict)
+    {
+        if (verdict.IsValid && LiabilityOf(proof, verdict, verdict.Rungs.Length - 1) is { } liable)
+        {
+            string signers = string.Create(CultureInfo.InvariantCulture, $"at least {liable.Members} of the signers");
+            string who = liable.Members == 0 ? "only the producer"
+                : liable.Producer is null ? signers
+                : $"the producer and {signers}";
+            terminal.Console.MarkupLineInterpolated(
+                $"[yellow]note[/]   slashable     a contradicting proof costs {who} a penalty, not the whole stake");
+        }
     }
 
     private static void Show(Terminal terminal, TransactionProof proof, ProofVerdict verdict, ProofTrust trust)
@@ -113,6 +126,7 @@ internal static class VerifyCommand
             }
         }
 
+        ShowLiability(terminal, proof, verdict);
         if (verdict.Committee is { } committee && trust.CommitteeCommitment is null)
         {
             terminal.Console.MarkupLineInterpolated($"[yellow]check[/]  committee     the rollup contract has the commitment {committee} for the epoch");

@@ -29,6 +29,7 @@ public sealed class CloudCommandTests : IDisposable
     [InlineData("keys import")]
     [InlineData("keys list")]
     [InlineData("deploy")]
+    [InlineData("challenge")]
     [InlineData("inspect")]
     [InlineData("load")]
     [InlineData("relay")]
@@ -72,6 +73,43 @@ public sealed class CloudCommandTests : IDisposable
         (code, output, _) = await RunAsync("verify", Sample);
         Assert.Equal(0, code);
         Assert.Contains("valid: finalized", output, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task A_proof_says_whom_a_contradiction_of_each_status_costs_stake()
+    {
+        (_, string output, _) = await RunAsync("verify", Sample, "--json");
+        IEnumerable<string> liable = JsonElement.Parse(output).GetProperty("rungs").EnumerateArray()
+            .Select(static rung => rung.GetProperty("liable"))
+            .Select(static who => who.ValueKind == JsonValueKind.Null
+                ? "nobody"
+                : $"{who.GetProperty("producer")} {who.GetProperty("members")}");
+        Assert.Equal(["True 0", "True 0", "True 2", "nobody", "nobody", "nobody"], liable);
+    }
+
+    [Fact]
+    public async Task A_challenge_refuses_what_is_no_valid_proof_before_it_asks_anybody()
+    {
+        using ClosedPort down = new();
+        string file = Path.GetTempFileName();
+        try
+        {
+            string text = await File.ReadAllTextAsync(Sample, TestContext.Current.CancellationToken);
+            string hash = JsonElement.Parse(text).GetProperty("transaction").GetString()!;
+            string forged = text.Replace(hash, $"0x{new string('1', 64)}", StringComparison.Ordinal);
+            foreach ((string content, string cause) in new[] { ("{}", "is no proof"), (forged, "not a valid") })
+            {
+                await File.WriteAllTextAsync(file, content, TestContext.Current.CancellationToken);
+                (int code, string output, string errors) =
+                    await RunAsync("challenge", file, "--dry-run", "--url", down.Url, "--l1", down.Url);
+                Assert.Equal((2, ""), (code, output));
+                Assert.Contains(cause, errors, StringComparison.Ordinal);
+            }
+        }
+        finally
+        {
+            File.Delete(file);
+        }
     }
 
     [Fact]
