@@ -133,7 +133,8 @@ public sealed partial class ReplicaNode
 
         // Ingress.
         Intake intake = new(Senders, _turns);
-        _ingress = new TransactionIngress(Pool, intake, _turns, _journal, statuses, _histories, anchors, _view, RunAhead);
+        _ingress = new TransactionIngress(
+            Pool, intake, _turns, _journal, statuses, _histories, anchors, _view, RunAhead);
         _storedBatches = Batches is { } store
             ? new StoredBatches(store, _journal, statuses, Pool, _tree, storage)
             : null;
