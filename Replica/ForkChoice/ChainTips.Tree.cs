@@ -541,8 +541,8 @@ public sealed partial class ChainTips
             return (synced, new BreakReason.CheckpointNotSynced(slot, header.Hash, synced));
         }
 
-        DateTimeOffset orphaned = _timetable.Deadlines(slot).Orphaned;
-        return (orphaned, new BreakReason.CheckpointMissing(slot, orphaned));
+        BreakReason.CheckpointMissing missing = Orphaned(slot);
+        return (missing.Deadline, missing);
     }
 
     private bool IsOverdue(ChainChunk chunk, DateTimeOffset now) => now > GiveUpAfter(chunk.Slot).Deadline && !IsCovered(chunk);

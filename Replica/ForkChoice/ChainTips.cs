@@ -146,7 +146,7 @@ public sealed partial class ChainTips
     public ChunkParent? FindParent(in Hash256 blockHash) =>
         _nodes.TryGetValue(blockHash, out ChainNode? node) ? new ChunkParent(node.Block.Number, node.Block.Hash, node.Slot ?? _rootSlot, node.Chunk?.Header) : null;
 
-    /// <summary>When <see cref="Tick"/> has something to do at the earliest, strictly after it.</summary>
+    /// <summary>When <see cref="Tick(DateTimeOffset)"/> has something to do at the earliest, strictly after it.</summary>
     /// <returns>Null where nothing can become overdue.</returns>
     public DateTimeOffset? NextDeadline()
     {
@@ -300,23 +300,6 @@ public sealed partial class ChainTips
         L1Update.Finalized final => Observe(final),
         _ => throw new ArgumentOutOfRangeException(nameof(update)),
     };
-
-    /// <summary>Gives up chunks that no checkpoint proposal covers in time, by the clock, so that it works while L1 is quiet.</summary>
-    /// <param name="now">The present.</param>
-    /// <returns>What was done, and what follows.</returns>
-    public ChainStep Tick(DateTimeOffset now)
-    {
-        bool isDue = false;
-        while (LowestOverdue(now) is { } node)
-        {
-            isDue = true;
-            BreakReason reason = GiveUpAfter(node.Chunk!.Slot).Reason;
-            Remove(node);
-            Choose(reason);
-        }
-
-        return Step(isDue ? ChainOutcome.Accepted.Instance : new ChainOutcome.Ignored(ChainIgnoreReason.NothingDue));
-    }
 
     private ChainStep Observe(L1Update.Block block)
     {

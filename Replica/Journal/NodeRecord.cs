@@ -55,7 +55,8 @@ internal abstract record NodeRecord(DateTimeOffset At)
 
     internal sealed record L1Moved(DateTimeOffset At, L1Update Update) : NodeRecord(At);
 
-    internal sealed record GaveUp(DateTimeOffset At) : NodeRecord(At);
+    /// <summary>The blocks were given up with their descendants. Records of formats 1 to 3 name none.</summary>
+    internal sealed record GaveUp(DateTimeOffset At, ImmutableArray<Hash256> Blocks) : NodeRecord(At);
 
     internal sealed record Dropped(DateTimeOffset At, Hash256 Transaction, string Reason) : NodeRecord(At);
 

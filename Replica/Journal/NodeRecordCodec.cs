@@ -77,6 +77,13 @@ internal static class NodeRecordCodec
             case Outlined { Outline: var outline }:
                 Write(writer, outline, distanceTo);
                 break;
+            case GaveUp gaveUp:
+                foreach (Hash256 block in gaveUp.Blocks)
+                {
+                    writer.Write(block);
+                }
+
+                break;
             case Parked parked:
                 writer.Write(parked.Slot);
                 break;
@@ -151,7 +158,7 @@ internal static class NodeRecordCodec
             6 => Message<ChunkCertificate>(ref fields) is { } certificate ? new Certified(at, certificate) : null,
             7 => Message<CheckpointProposal>(ref fields) is { } checkpoint ? new CheckpointProposed(at, checkpoint) : null,
             8 => L1UpdateCodec.Read(ref fields) is { } update ? new L1Moved(at, update) : null,
-            9 => new GaveUp(at),
+            9 => ReadGaveUp(at, ref fields),
             10 => fields.TryReadHash256(out Hash256 hash) && fields.TryReadString(out ReadOnlySpan<byte> reason)
                 ? new Dropped(at, hash, System.Text.Encoding.UTF8.GetString(reason))
                 : null,
@@ -270,6 +277,22 @@ internal static class NodeRecordCodec
         }
 
         return transactions.MoveToImmutable();
+    }
+
+    private static GaveUp? ReadGaveUp(DateTimeOffset at, ref RlpReader fields)
+    {
+        List<Hash256> blocks = [];
+        while (!fields.IsAtEnd)
+        {
+            if (!fields.TryReadHash256(out Hash256 block))
+            {
+                return null;
+            }
+
+            blocks.Add(block);
+        }
+
+        return new GaveUp(at, [.. blocks]);
     }
 
     private static Rebase? ReadRebase(DateTimeOffset at, ref RlpReader fields)

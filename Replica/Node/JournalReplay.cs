@@ -148,9 +148,9 @@ internal sealed class JournalReplay(
             case NodeRecord.L1Moved moved:
                 driver.HandleL1(moved.Update, at);
                 break;
-            case NodeRecord.GaveUp:
+            case NodeRecord.GaveUp { Blocks: var blocks }:
                 journal.Record(record);
-                engine.Apply(tree.Tips.Tick(at).Effects, at);
+                engine.Apply((blocks.IsEmpty ? tree.Tips.Tick(at) : tree.Tips.GiveUpAgain(blocks, at)).Effects, at);
                 break;
             case NodeRecord.PromiseLost lost:
                 promises.Break(lost.Transaction, at);

@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using Cloud.Execution.Pool;
 using Cloud.Protocol.Locks;
 using Cloud.Protocol.Messages;
@@ -76,10 +77,10 @@ internal sealed class ReplicaDriver(
         if (now >= _mayGiveUpFrom)
         {
             batches?.Expire(now);
-            ChainStep step = _tree.Tips.Tick(now);
+            ChainStep step = _tree.Tips.Tick(now, out ImmutableArray<Hash256> blocks);
             if (step.Outcome is ChainOutcome.Accepted)
             {
-                _journal.Record(new NodeRecord.GaveUp(now));
+                _journal.Record(new NodeRecord.GaveUp(now, blocks));
                 engine.Apply(step.Effects, now);
             }
         }

@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using Cloud.Protocol.Attesting;
 using Cloud.Protocol.Messages;
+using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Tests.Support;
 using Cloud.Replica.Chain;
 using Cloud.Settlement.L1Events;
@@ -433,6 +434,27 @@ public sealed class ChainTipsTests
         Assert.Equal(0UL, _d.Tips.Tips.Proposed.Number);
         Assert.Equal(isProposed, Assert.Single(_d.Pruned).Reason is BreakReason.CheckpointNotSynced);
         Assert.Null(_d.Tips.NextDeadline());
+    }
+
+    [Fact]
+    public void A_replay_without_the_rival_that_a_checkpoint_names_gives_up_the_same_chunks()
+    {
+        ChainDriver replay = new();
+        ImmutableArray<ChainChunk> own = _d.Slot(1, 1);
+        ImmutableArray<ChainChunk> rival = _d.Slot(1, 1, variant: "rival");
+        _d.Execute(own[0], rival[0]);
+        replay.Execute(own[0]);
+        _d.Propose(rival.AsSpan());
+        replay.Propose(rival.AsSpan());
+        DateTimeOffset at = _d.Rollup.Timetable.Deadlines(1).Orphaned.AddTicks(1);
+
+        ImmutableArray<Hash256> blocks = [];
+        _d.Apply(tips => tips.Tick(at, out blocks));
+        Assert.IsType<ChainOutcome.Ignored>(replay.Apply(tips => tips.Tick(at)));
+        replay.Apply(tips => tips.GiveUpAgain(blocks, at));
+
+        Assert.Equal(own[0].Block, Assert.Single(Assert.Single(replay.Pruned).Chunks).Block);
+        Assert.Equal(Assert.Single(_d.Pruned).Reason, replay.Pruned.Single().Reason);
     }
 
     [Fact]
