@@ -13,6 +13,7 @@ namespace Cloud.Replica.Recovery;
 /// <summary>Finds promises that the node's data no longer holds, and reports each as broken.</summary>
 internal sealed class LostPromises(
     IChainStorage storage,
+    BlockTree tree,
     TurnQueue turns,
     NodeJournal journal,
     TransactionStatuses statuses,
@@ -159,8 +160,18 @@ internal sealed class LostPromises(
     {
         _isWriteDue = false;
         _log!.Write();
-        if (_log.Count > (EntriesPerStatus * ((long)statuses.Count + _missing.Count)) + SpareEntries)
+        if (_log.Count > SpareEntries
+            && _log.Count > (EntriesPerStatus * (statuses.Count + _missing.Count + CountParked())) + SpareEntries)
         {
+            // Parked transactions have no status in memory, and L1 cannot bring them back.
+            foreach (ParkedChunk parked in tree.Parked.Where(static parked => parked.Transactions > 0))
+            {
+                foreach (Transaction transaction in storage.TryGetBlock(parked.Block.Number)!.Transactions)
+                {
+                    _log.Add(transaction.Hash, parked.Block.Number);
+                }
+            }
+
             foreach ((Hash256 hash, ulong block) in statuses.Blocks.Concat(_missing))
             {
                 _log.Add(in hash, block);
@@ -169,6 +180,8 @@ internal sealed class LostPromises(
             _log.Replace();
         }
     }
+
+    private long CountParked() => tree.Parked.Sum(static parked => (long)parked.Transactions);
 
     /// <summary>A transaction with its promised block, and with its bytes where they are known.</summary>
     private sealed record Promise(Hash256 Transaction, ulong Block, Bytes Raw, Hash256? Anchor);

@@ -218,6 +218,22 @@ public sealed class BacklogStorageTests : IDisposable
         Assert.Equal(slotsBeyondWindow, node.Node.View.Parked.IsEmpty ? null : _locks.Count - 1 - window);
     });
 
+    [Fact]
+    public void A_rewritten_log_of_promises_still_has_those_of_the_backlog() => VirtualRun.Run(_time, async () =>
+    {
+        string file = Path.Combine(_folder.Path, "promises");
+        TestNode node = await OpenAsync();
+        await GrowAsync(node, 10);
+        await File.WriteAllBytesAsync(file, new byte[3_000_000]);
+        await node.Node.BeginSyncAsync(file);
+        await node.SubmitAsync(_rollup.Send(_rollup.Accounts[1], 0));
+        await node.Node.DisposeAsync();
+        Assert.InRange(new FileInfo(file).Length, 1, 10_000);
+
+        await using ReplicaNode empty = (await OpenAsync()).Node;
+        Assert.Equal(_sent.Count + 1, await empty.BeginSyncAsync(file));
+    });
+
     private static StatusChange[] Changes(TestNode node) =>
         [.. node.Events().OfType<ReplicaEvent.StatusChanged>().Select(static changed => changed.Change)];
 
