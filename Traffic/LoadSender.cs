@@ -68,6 +68,7 @@ public sealed class LoadSender(ILoadTarget target, ulong chainId, IReadOnlyList<
     private async Task SendAsync(int place, SemaphoreSlim due, Func<LoadAccount, long, TransactionFields> next, CancellationToken over)
     {
         LoadAccount account = accounts[place];
+        (TransactionFields Fields, Transaction Signed)? last = null;
         for (long number = place; !over.IsCancellationRequested; number += accounts.Count)
         {
             try
@@ -87,7 +88,12 @@ public sealed class LoadSender(ILoadTarget target, ulong chainId, IReadOnlyList<
             }
 
             TransactionFields fields = next(account, number) with { ChainId = chainId, Nonce = nonce };
-            Transaction transaction = fields.Sign(account.Key);
+
+            // Under overload most are refused. Signing each again would take the CPU from a node on this machine.
+            Transaction transaction = last is { } again && again.Fields == fields
+                ? again.Signed
+                : fields.Sign(account.Key);
+            last = (fields, transaction);
             watch?.Sending(transaction.Hash);
             long start = time.GetTimestamp();
             Submission submission = await target.SubmitAsync(transaction).ConfigureAwait(false);

@@ -12,7 +12,10 @@ internal sealed class OverloadDrill(PreconfCloud cloud, CancellationToken cancel
 {
     private const int SlotSeconds = 12;
     private const int BacklogSlots = 10;
-    private const double Stair = 1.2;
+    private const double Stair = 1.1;
+
+    // Blob proofs may lag for half a slot unnoticed, which hides an excess of an eighth for this many slots.
+    private const int StairSlots = 4;
 
     // The base fee rises for as long as blocks are above their target.
     private const ulong FeeCap = 10_000_000_000_000;
@@ -71,14 +74,14 @@ internal sealed class OverloadDrill(PreconfCloud cloud, CancellationToken cancel
         static string Text(FormattableString text) => text.ToString(CultureInfo.InvariantCulture);
     }
 
-    /// <summary>Raises the rate every two slots, until transactions are refused or a slot has to wait.</summary>
+    /// <summary>Raises the rate in stairs, until transactions are refused or a slot has to wait.</summary>
     /// <remarks>A stair hides a backlog that grows slowly, so the result is rather too high than too low.</remarks>
     private async Task<double> SearchAsync(int from)
     {
         int? best = null;
         for (int rate = from; ; rate = (int)Math.Ceiling(rate * Stair))
         {
-            Phase stair = await OfferAsync("search", rate, Slot * 2);
+            Phase stair = await OfferAsync("search", rate, Slot * StairSlots);
             if (stair.Accepted < 0.99 * rate || stair.GapMs > 1000)
             {
                 DrillChain.Check(best is not null, "the machine sustains the rate of --from");
@@ -97,7 +100,11 @@ internal sealed class OverloadDrill(PreconfCloud cloud, CancellationToken cancel
         LoadSender sender = Transfers.Of(cloud.Accounts, new ReplicaTarget(cloud.Replica), cloud.ChainId, recorder);
         recorder.Start();
         long begin = TimeProvider.System.GetTimestamp();
-        await sender.RunAsync(rate, duration, Next, cancellationToken);
+        using (name == "twice" ? new SlotLines(cloud, sender, Slot) : null)
+        {
+            await sender.RunAsync(rate, duration, Next, cancellationToken);
+        }
+
         double seconds = TimeProvider.System.GetElapsedTime(begin).TotalSeconds;
         recorder.Stop();
         await UntilAsync(() => recorder.Open == 0, Slot * 3);
