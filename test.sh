@@ -4,7 +4,7 @@
 
 usage() {
   cat <<'TEXT'
-Usage: ./test.sh [unit|lint|conformance|sim|e2e|all] [--filter CLASS_OR_METHOD] [--no-build]
+Usage: ./test.sh [unit|lint|conformance|sim|e2e|all|long] [--filter CLASS_OR_METHOD] [--no-build]
 
   unit          the fast tests of every library, type checkers, and linters except ESLint; it starts no anvil
   lint          all linters and type checkers
@@ -13,6 +13,7 @@ Usage: ./test.sh [unit|lint|conformance|sim|e2e|all] [--filter CLASS_OR_METHOD] 
   sim           the deterministic simulator
   e2e           tests with real processes: contracts on anvil, whole systems, a browser; the contracts' invariants
   all           everything that CI runs (default)
+  long          whole-system tests that take minutes each; the other groups have them only with --filter
 
   --filter TEXT xunit's method filter with wildcards, such as '*Timetable*'; only projects that match are built and run
   --no-build    run what the last build left
@@ -22,7 +23,7 @@ TEXT
 group=all filter='' build=yes
 while [ $# -gt 0 ]; do
   case $1 in
-    unit|lint|conformance|sim|e2e|all) group=$1 ;;
+    unit|lint|conformance|sim|e2e|all|long) group=$1 ;;
     --filter) [ $# -ge 2 ] || fail "--filter needs a value" "see ./test.sh --help"; filter=$2; shift ;;
     --no-build) build=no ;;
     -h|--help) usage; exit 0 ;;
@@ -49,7 +50,7 @@ done
 if [ $build = yes ]; then
   install_all
   if [ -z "$filter" ]; then
-    case $group in e2e|all) install_test_tools ;; esac
+    case $group in e2e|all|long) install_test_tools ;; esac
     case $group in unit|lint|all) install_linters ;; esac
     build_solution
   else
@@ -67,9 +68,12 @@ case $group in
   conformance) traits=(-trait Category=Conformance) ;;
   sim) traits=(-trait Category=Simulation) ;;
   e2e) traits=(-trait Category=EndToEnd) ;;
+  long) traits=(-trait Category=Long) ;;
   lint|all) traits=() ;;
 esac
-[ -z "$filter" ] || traits+=(-method "$filter")
+if [ -n "$filter" ]; then traits+=(-method "$filter")
+elif [ "$group" != long ]; then traits+=(-trait- Category=Long)
+fi
 
 results="$root/artifacts/test-results"
 rm -rf "$results"

@@ -16,6 +16,7 @@ public sealed class ForkedL1Tests(ITestOutputHelper output) : IDisposable
     public void Dispose() => Directory.Delete(_folder, recursive: true);
 
     [Fact]
+    [Trait("Category", "Long")]
     public async Task All_is_posted_and_proven_through_Amsterdam_and_an_unknown_fork_which_raises_an_alarm()
     {
         bool isFull = Environment.GetEnvironmentVariable("FORK_RUN") == "full";

@@ -14,6 +14,7 @@ public sealed class SurroundingsTests : IDisposable
     public void Dispose() => Directory.Delete(_data, recursive: true);
 
     [Fact]
+    [Trait("Category", "Long")]
     public async Task A_full_disk_ends_the_program_with_the_remedy_and_with_room_it_goes_on()
     {
         // A file system of a few megabytes in a mount namespace of its own, for all but the local L1; the script gives it more once the program has ended.
@@ -36,6 +37,7 @@ public sealed class SurroundingsTests : IDisposable
     }
 
     [Fact]
+    [Trait("Category", "Long")]
     public async Task A_second_start_needs_no_network()
     {
         string? root = Tools.Root;
@@ -50,6 +52,7 @@ public sealed class SurroundingsTests : IDisposable
     [Theory]
     [InlineData("Silo")]
     [InlineData("Gateway")]
+    [Trait("Category", "Long")]
     public async Task A_database_that_does_not_answer_is_named_with_the_remedy_before_any_stack_trace(string role)
     {
         await using AnvilProcess l1 = await AnvilProcess.StartAsync(["--block-time", "1"], TestContext.Current.CancellationToken);

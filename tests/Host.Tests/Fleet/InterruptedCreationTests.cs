@@ -25,6 +25,7 @@ public sealed class InterruptedCreationTests : IDisposable
     }
 
     [Fact]
+    [Trait("Category", "Long")]
     public async Task Two_creations_survive_a_kill_at_every_step_pay_once_and_get_chain_ids_of_their_own()
     {
         await using LocalL1 l1 =

@@ -98,6 +98,7 @@ public sealed class AmsterdamTests
     }
 
     [Fact]
+    [Trait("Category", "Long")]
     public async Task Checkpoints_of_the_largest_committee_fit_the_table_with_a_quarter_to_spare()
     {
         await using Anvil anvil = await Anvil.StartAsync();

@@ -49,6 +49,7 @@ public sealed class RestoreTests(ITestOutputHelper output) : IAsyncLifetime
 
     [Theory]
     [MemberData(nameof(Lengths))]
+    [Trait("Category", "Long")]
     public async Task An_empty_folder_is_rebuilt_to_the_same_tip_and_root_with_none_some_and_all_checkpoints_proven(int checkpoints)
     {
         // L1's clock goes on by a second with each step, and has to stay in the slot.

@@ -8,6 +8,7 @@ public sealed class SimulatedClusterTests
     private const int Seeds = 1000;
 
     [Fact]
+    [Trait("Category", "Long")]
     public void A_sound_protocol_keeps_its_invariants_over_a_thousand_seeds_with_all_faults_and_the_same_seed_gives_the_same_run()
     {
         HashSet<FaultKind> kinds = [];
