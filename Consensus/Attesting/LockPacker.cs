@@ -24,7 +24,7 @@ internal sealed partial class LockPacker(
 {
     /// <summary>The blobs of a checkpoint; null while they cannot be packed.</summary>
     /// <param name="header">The checkpoint.</param>
-    /// <param name="certificate">The valid certificate that the slot's tally has stored.</param>
+    /// <param name="certificate">The valid certificate that was chosen for the slot.</param>
     internal async Task<LockedBlobs?> PackAsync(CheckpointHeader header, CheckpointCertificate certificate)
     {
         // The slots of all rollups of a process end together, and so would their blob commitments.

@@ -146,6 +146,7 @@ internal sealed partial class LockVoter(
         CheckpointProposal? proposal = null;
         bool isCompared = false;
         CheckpointCertificate? stored = null;
+        CheckpointCertificate? packed = null;
         LockedBlobs? blobs = null;
         RetryPolicy policy = new(deadline) { RetriesExceptions = rollup.LocksNameBlobs };
         await duties.RetryAsync(DutyKind.Attest, slot, policy, TryAsync, stopped);
@@ -169,11 +170,13 @@ internal sealed partial class LockVoter(
             // A vote binds its member. If a crash then lost the certificate, nobody could complete or publish the lock.
             stored ??= await requests.Ask(slotTallies.Keep(slot, certificate));
 
-            // Members may have seen different quorums. All pack the stored certificate, and so name the same blobs.
-            if (rollup.LocksNameBlobs && blobs is null && stored is not null && proposal is not null
-                && residents.Validators.Count > 0 && await IsAlikeAsync(stored, certificate))
+            // Members may have seen different quorums. All pack one certificate, and so name the same blobs.
+            if (rollup.LocksNameBlobs && stored is not null && proposal is not null && residents.Validators.Count > 0
+                && (packed is not null || await IsAlikeAsync(stored, certificate))
+                && await slotTallies.Choose(stored, mayWait: packed is null) is var chosen && chosen != packed
+                && await packer.PackAsync(proposal.Header, chosen) is { } named)
             {
-                blobs = await packer.PackAsync(proposal.Header, stored);
+                (packed, blobs, round) = (chosen, named, new(residents, slot, logger));
             }
 
             // What is locked must be able to land, also late: it stands on what is locked, or deep in L1.

@@ -13,4 +13,7 @@ internal enum FeedTopic
     Batches,
     Chunks,
     Checkpoints,
+
+    /// <summary>Frames of the protocol between installations, for a cluster whose silos share their links.</summary>
+    Peers,
 }

@@ -21,6 +21,11 @@ internal interface ISlotTallies
     /// <summary>Stores a certificate unless there is one. Returns the stored one, or null on failure.</summary>
     Task<CheckpointCertificate?> Keep(ulong slot, CheckpointCertificate certificate);
 
+    /// <summary>The certificate for the blobs that lock votes name. It can change until the slot is locked.</summary>
+    /// <param name="stored">The valid certificate that <see cref="Keep"/> has returned.</param>
+    /// <param name="mayWait">Whether to wait briefly for another installation's choice.</param>
+    ValueTask<CheckpointCertificate> Choose(CheckpointCertificate stored, bool mayWait);
+
     /// <summary>Gives a tally back what it may have lost and needs to count lock votes.</summary>
     Task Remind(ulong slot, CheckpointProposal proposal, CheckpointCertificate certificate);
 

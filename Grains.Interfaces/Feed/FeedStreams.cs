@@ -26,6 +26,9 @@ public static class FeedStreams
     /// <summary>Checkpoint proposals.</summary>
     public const string Checkpoints = "checkpoints";
 
+    /// <summary>Frames of the protocol between installations. They go by direct call.</summary>
+    public const string Peers = "peers";
+
     /// <summary>A stream of the rollup.</summary>
     /// <param name="name">One of the names above.</param>
     /// <param name="rollup">The rollup's contract.</param>

@@ -12,6 +12,7 @@ using Cloud.Protocol.Messages;
 using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Tallies;
 using Cloud.Protocol.Validation;
+using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
 
 namespace Cloud.Grains.Faults;
@@ -188,6 +189,7 @@ internal sealed partial class SlasherGrain(
         }
 
         LogRecorded(logger, fault.Offence, fault.Offender, fault.Position.ToString());
+        ServiceProvider.GetService<IEvidenceListener>()?.OnRecorded(fault.Evidence);
         return MessageReply.Accepted;
     }
 

@@ -59,4 +59,7 @@ public enum MessageKind : byte
 
     /// <summary>What a member signs with its lock vote to name the blobs. It travels inside that vote.</summary>
     LockedData = 19,
+
+    /// <summary>A <see cref="Messages.PeerNote"/>.</summary>
+    PeerNote = 40,
 }

@@ -17,8 +17,11 @@ namespace Cloud.Protocol.Tallies;
 public sealed class SlotTally(SigningContext context, ulong slot, Address proposer, Committee committee, PoolCaps? caps = null, DateTimeOffset? deadline = null)
     : Tally<CheckpointProposal, CheckpointAttestation, CheckpointCertificate>(context, proposer, committee, caps, deadline)
 {
-    // Each member's newest one. A member that packs again after an upgrade may get other blobs, which is no fault.
-    private readonly Dictionary<int, (Hash256 Checkpoint, DataVote Vote)> _data = [];
+    private const int BlobsPerMember = 32;
+
+    // A member that packs again may name other blobs, which is no fault. All of its votes count, because they can
+    // arrive in any order.
+    private readonly List<(int Member, Hash256 Checkpoint, DataVote Vote)> _data = [];
 
     /// <summary>The slot.</summary>
     public ulong Slot => slot;
@@ -45,7 +48,13 @@ public sealed class SlotTally(SigningContext context, ulong slot, Address propos
     {
         if (LocksNameBlobs && attestation is { Attestation: AttestationKind.Locked, Data: { } vote })
         {
-            _data[position] = (attestation.CheckpointHash, vote);
+            _data.RemoveAll(known => known.Member == position && known.Vote.Blobs == vote.Blobs);
+            if (_data.Count(known => known.Member == position) == BlobsPerMember)
+            {
+                _data.RemoveAt(_data.FindIndex(known => known.Member == position));
+            }
+
+            _data.Add((position, attestation.CheckpointHash, vote));
         }
     }
 
@@ -53,10 +62,10 @@ public sealed class SlotTally(SigningContext context, ulong slot, Address propos
         !LocksNameBlobs || kind != AttestationKind.Locked || FindData(payload) is not null;
 
     private DataCertificate? FindData(Hash256 checkpoint) => _data
-        .Where(member => member.Value.Checkpoint == checkpoint)
+        .Where(member => member.Checkpoint == checkpoint)
         .GroupBy(
-            static member => member.Value.Vote.Blobs,
-            static member => KeyValuePair.Create(member.Key, member.Value.Vote.Signature))
+            static member => member.Vote.Blobs,
+            static member => KeyValuePair.Create(member.Member, member.Vote.Signature))
         .Where(voters => voters.Count() >= Committee.Quorum)
         .Select(voters => new DataCertificate(voters.Key, SignerSet.Of(voters, Committee.Quorum)))
         .FirstOrDefault();

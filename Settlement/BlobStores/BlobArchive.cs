@@ -42,6 +42,14 @@ public sealed class BlobArchive(IBlobStore store, IBlobSource? l1) : IBlobSource
         ImmutableArray<Hash256> versionedHashes, CancellationToken cancellationToken = default) =>
         (await ReadStoreAsync(versionedHashes, cancellationToken).ConfigureAwait(false)).Blobs;
 
+    /// <summary>Reads one blob from the store for somebody who checks it, which saves the commitment here.</summary>
+    /// <param name="versionedHash">Its hash.</param>
+    /// <param name="cancellationToken">Ends the wait.</param>
+    /// <returns>The store's content; null if it has none.</returns>
+    /// <exception cref="IOException">The store cannot be read.</exception>
+    public Task<Bytes?> FindUncheckedAsync(Hash256 versionedHash, CancellationToken cancellationToken = default) =>
+        store.GetAsync(versionedHash, Kzg.BlobLength, cancellationToken);
+
     /// <summary>Puts blobs into the store.</summary>
     /// <param name="versionedHashes">Their hashes.</param>
     /// <param name="blobs">The blobs.</param>

@@ -36,6 +36,7 @@ internal static class GrainCalls
         FeedTopic.Batches => FeedStreams.Batches,
         FeedTopic.Chunks => FeedStreams.Chunks,
         FeedTopic.Checkpoints => FeedStreams.Checkpoints,
+        FeedTopic.Peers => FeedStreams.Peers,
         _ => throw new ArgumentOutOfRangeException(nameof(topic)),
     };
 }

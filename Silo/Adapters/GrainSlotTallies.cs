@@ -27,6 +27,8 @@ internal sealed class GrainSlotTallies(RollupGrains grains, ILocalSiloDetails si
     public Task<CheckpointCertificate?> Keep(ulong slot, CheckpointCertificate certificate) =>
         grains.Slot(slot).Keep(certificate);
 
+    public ValueTask<CheckpointCertificate> Choose(CheckpointCertificate stored, bool mayWait) => new(stored);
+
     public Task Remind(ulong slot, CheckpointProposal proposal, CheckpointCertificate certificate) =>
         grains.Slot(slot).Remind(proposal, certificate);
 

@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using Cloud.Consensus.Feed;
+using Cloud.Consensus.Peering;
 using Cloud.Consensus.Ports;
 using Cloud.Grains.Chunks;
 using Cloud.Grains.Interfaces.Feed;
@@ -11,7 +12,7 @@ using Cloud.Protocol.Primitives;
 namespace Cloud.Silo.Adapters;
 
 /// <summary>Passes the direct calls of grains and peers to the silo's receiver.</summary>
-internal sealed class SiloFeed(FeedReceiver receiver, LocalReplica replica) : ISiloFeed
+internal sealed class SiloFeed(FeedReceiver receiver, LocalReplica replica, PeerRouter? peers) : ISiloFeed
 {
     public Task Take(string feed, FeedItem item) => feed switch
     {
@@ -19,6 +20,7 @@ internal sealed class SiloFeed(FeedReceiver receiver, LocalReplica replica) : IS
         FeedStreams.Flashblocks => receiver.TakeFlashblocks(item.Messages),
         FeedStreams.ListedFlashblocks when receiver.HasBatches => receiver.TakeListed(item.Messages),
         FeedStreams.Batches when receiver.HasBatches => receiver.TakeBatch(item.Messages),
+        FeedStreams.Peers when peers is not null => peers.ReceiveFromSilosAsync(item.Messages),
         _ => Task.CompletedTask,
     };
 

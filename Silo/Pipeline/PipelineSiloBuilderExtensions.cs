@@ -70,7 +70,6 @@ public static class PipelineSiloBuilderExtensions
         services.AddSingleton(keys);
         services.AddSingleton(replica);
         services.AddSingleton(l1);
-        transport.AddTo(services);
         services.TryAddSingleton(TimeProvider.System);
         services.TryAddSingleton<IWorkRunner>(static _ => new ThreadPoolWorkRunner());
         services.TryAddSingleton<AlarmRegistry>();
@@ -79,6 +78,7 @@ public static class PipelineSiloBuilderExtensions
         services.AddSingleton<IReexecution, SiloReexecution>();
         services.TryAddSingleton<PublisherPresence>();
         AddAdapters(services);
+        transport.AddTo(services);
         services.AddSingleton<PublicationSender>();
         services.AddSingleton<LocalReplica>();
         services.AddSingleton<Residents>();

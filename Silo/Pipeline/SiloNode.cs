@@ -1,6 +1,7 @@
 using System.Diagnostics.Metrics;
 using Cloud.Consensus.Duties;
 using Cloud.Consensus.Node;
+using Cloud.Consensus.Peering;
 using Cloud.Consensus.Ports;
 using Cloud.Grains.Interfaces;
 using Cloud.Grains.Interfaces.Feed;
@@ -32,7 +33,7 @@ public sealed partial class SiloNode : ILifecycleParticipant<ISiloLifecycle>, IA
         Name = services.GetRequiredService<ILocalSiloDetails>().Name;
         Grains = services.GetRequiredService<RollupGrains>();
         Duties = services.GetRequiredService<SiloDuties>();
-        _feed = new SiloFeed(Duties.Receiver, Duties.Local);
+        _feed = new SiloFeed(Duties.Receiver, Duties.Local, services.GetService<PeerNetwork>()?.Router);
         Meter? meter = services.GetService<IMeterFactory>()?.Create(MeterName);
         meter?.CreateObservableGauge(
             "preconf.validators.awake",

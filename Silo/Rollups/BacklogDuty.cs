@@ -1,8 +1,6 @@
 using System.Diagnostics.Metrics;
+using Cloud.Consensus.Peering;
 using Cloud.Grains.Interfaces;
-using Cloud.Grains.Interfaces.Validators;
-using Cloud.Protocol.Crypto;
-using Cloud.Protocol.Locks;
 using Cloud.Settlement.Alarms;
 using Cloud.Settlement.LatePublishing;
 using Cloud.Settlement.Rollups;
@@ -29,29 +27,11 @@ internal sealed partial class BacklogDuty(
 
     private readonly Meter _meter = meters.Create(LockDuties.MeterName);
 
-    /// <summary>Asks the validators' grains. Orleans' response timeout bounds each call.</summary>
-    internal static BatchVoter VoterOf(RollupGrains grains) => async (member, batch) =>
-    {
-        try
-        {
-            LockedBatchReply reply = await grains.Validator(member)
-                .SignLockedBatch(batch.Checkpoints[0].Header.Hash, batch.Last.Header.Hash, batch.Blobs.Hash)
-                .ConfigureAwait(false);
-            return reply.Fault != LockedBatchFault.None ? new BatchVote.Refused(reply.Fault)
-                : Signature.Decode(reply.Signature, out Signature signature) == SignatureFault.None
-                    ? new BatchVote.Signed(signature)
-                    : new BatchVote.Refused(LockedBatchFault.SignerFailed);
-        }
-        catch (Exception exception) when (GrainCalls.IsRoutine(exception))
-        {
-            return new BatchVote.Refused(LockedBatchFault.NoAnswer);
-        }
-        catch (Exception exception) when (exception is not OperationCanceledException)
-        {
-            // One member's fault must not keep the others' signatures, or single postings, from L1.
-            return new BatchVote.Refused(LockedBatchFault.SignerFailed);
-        }
-    };
+    /// <summary>Asks the validators' grains, and the members of other installations over the links.</summary>
+    internal static BatchVoter VoterOf(RollupGrains grains, PeerNetwork? peers = null) => peers is not null
+        ? peers.BatchVotes.VoteAsync
+        : (member, batch) => new GrainBatchSigners(grains)
+            .SignAsync(member, batch.Checkpoints[0].Header.Hash, batch.Last.Header.Hash, batch.Blobs.Hash);
 
     /// <inheritdoc/>
     protected override async Task ExecuteAsync(CancellationToken stoppingToken)

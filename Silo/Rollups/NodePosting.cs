@@ -1,3 +1,5 @@
+using Cloud.Consensus.Peering;
+using Cloud.Consensus.Ports;
 using Cloud.Grains.Interfaces;
 using Cloud.Replica.Node;
 using Cloud.Settlement.BlobStores;
@@ -6,6 +8,7 @@ using Cloud.Settlement.LatePublishing;
 using Cloud.Settlement.Publishing;
 using Cloud.Settlement.Rollups;
 using Cloud.Settlement.Work;
+using Cloud.Silo.Adapters;
 using Microsoft.Extensions.DependencyInjection;
 
 namespace Cloud.Silo.Rollups;
@@ -25,9 +28,10 @@ internal sealed class NodePosting(
 
     private bool HasBatches => deployment.Version >= 3 && options.HoldsLocks;
 
-    /// <summary>Lets the process's validators sign batches.</summary>
+    /// <summary>Lets the process's validators sign batches, and its peers exchange the blobs of locks.</summary>
     public void AddPackerTo(IServiceCollection services)
     {
+        services.AddSingleton<IBlobShelf>(new ArchivedBlobs(blobs));
         if (HasBatches)
         {
             services.AddSingleton(all => new BatchPacker(
@@ -60,7 +64,7 @@ internal sealed class NodePosting(
                 publisher,
                 all.GetRequiredService<ReplicaLocks>(),
                 all.GetRequiredService<BatchPacker>(),
-                BacklogDuty.VoterOf(all.GetRequiredService<RollupGrains>()),
+                BacklogDuty.VoterOf(all.GetRequiredService<RollupGrains>(), all.GetService<PeerNetwork>()),
                 signer,
                 deployment.Genesis.Context,
                 clock);

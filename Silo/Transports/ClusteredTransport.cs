@@ -75,6 +75,9 @@ internal sealed class ClusteredTransport : ITransport
         }
     }
 
+    /// <summary>Gossip to the other silos.</summary>
+    internal IFeedSender Silos => _streams;
+
     public bool HasCaughtUp => _hasCaughtUp;
 
     public bool HasPeers => _peers.All.Any();

@@ -33,7 +33,7 @@ internal sealed class FeedSender(
             _sequences[topic] = sequence = _sequences.GetValueOrDefault(topic) + 1;
         }
 
-        if (topic is FeedTopic.Transactions or FeedTopic.Flashblocks or FeedTopic.ListedFlashblocks)
+        if (topic is FeedTopic.Transactions or FeedTopic.Flashblocks or FeedTopic.ListedFlashblocks or FeedTopic.Peers)
         {
             // A stream polls, and stands still for seconds when the silo dies that hosts its queue.
             peers.Send(topic, sequence, messages);

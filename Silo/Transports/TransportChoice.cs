@@ -1,5 +1,6 @@
 using Cloud.Consensus.Cluster;
 using Cloud.Consensus.Ports;
+using Cloud.Consensus.Settings;
 using Cloud.Grains.Hosting;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.DependencyInjection.Extensions;
@@ -13,14 +14,14 @@ internal sealed class TransportChoice
     private static readonly TimeSpan DefaultResend = TimeSpan.FromSeconds(3);
 
     private readonly PipelineOptions _options;
-    private readonly Action<IServiceCollection> _add;
+    private readonly Func<IServiceCollection, Type> _add;
+    private readonly PeerOptions? _peers;
 
-    private TransportChoice(PipelineOptions options, Action<IServiceCollection> add) =>
-        (_options, _add) = (options, add);
+    private TransportChoice(PipelineOptions options, Func<IServiceCollection, Type> add, PeerOptions? peers = null) =>
+        (_options, _add, _peers) = (options, add, peers);
 
-    /// <summary>One process holds the whole committee.</summary>
-    internal static TransportChoice Local(PipelineOptions options) =>
-        new(options, static services => services.AddSingleton<ITransport, LocalTransport>());
+    /// <summary>One process holds all validators of the installation.</summary>
+    internal static TransportChoice Local(PipelineOptions options) => new(options, static _ => typeof(LocalTransport));
 
     /// <summary>The silos of one operator share grain storage, and take over each other's validators.</summary>
     internal static TransportChoice Clustered(PipelineOptions options) => new(
@@ -37,15 +38,29 @@ internal sealed class TransportChoice
         _ => new(options, AddCluster),
     };
 
-    /// <summary>Adds the <see cref="ITransport"/> and the <see cref="PipelineOptions"/>.</summary>
-    internal void AddTo(IServiceCollection services) => _add(services.AddSingleton(_options));
+    /// <summary>The same, as one installation among others. It adds an <see cref="IPeerRouter"/> for links.</summary>
+    internal TransportChoice WithPeers(PeerOptions peers) => new(_options, _add, peers);
 
-    private static void AddCluster(IServiceCollection services)
+    /// <summary>Adds the <see cref="ITransport"/> and the <see cref="PipelineOptions"/>, after the ports.</summary>
+    internal void AddTo(IServiceCollection services)
     {
-        services.TryAddSingleton<IDeathNotices, OrleansDeathNotices>();
-        services.AddSingleton<ITransport, ClusteredTransport>();
+        Type own = _add(services.AddSingleton(_options));
+        if (_peers is null)
+        {
+            services.AddSingleton(typeof(ITransport), own);
+            return;
+        }
+
+        services.AddSingleton(own).AddPeers(_peers);
+        services.AddSingleton(all => PeerServices.Wrap((ITransport)all.GetRequiredService(own), all));
     }
 
-    private static void AddSpreadingCluster(IServiceCollection services) =>
+    private static Type AddCluster(IServiceCollection services)
+    {
+        services.TryAddSingleton<IDeathNotices, OrleansDeathNotices>();
+        return typeof(ClusteredTransport);
+    }
+
+    private static Type AddSpreadingCluster(IServiceCollection services) =>
         AddCluster(services.AddSingleton<ValidatorSpread>());
 }

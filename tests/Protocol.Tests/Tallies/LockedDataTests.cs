@@ -35,6 +35,14 @@ public sealed class LockedDataTests
     }
 
     [Fact]
+    public void An_older_vote_that_arrives_late_does_not_displace_the_newer_one()
+    {
+        SlotTally tally = NewTally();
+        Assert.Empty(Add(tally, Vote(0, Blobs), Vote(0, Others), Vote(1, Blobs)).Certificates);
+        Assert.Equal(Blobs, Assert.Single(Add(tally, Vote(2, Blobs)).Certificates).Data!.Blobs);
+    }
+
+    [Fact]
     public void A_vote_counts_for_nothing_if_its_blobs_are_not_signed_by_its_voter()
     {
         CheckpointAttestation borrowed = Vote(0, Blobs) with { Data = Vote(1, Blobs).Data };

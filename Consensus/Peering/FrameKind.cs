@@ -1,0 +1,14 @@
+namespace Cloud.Consensus.Peering;
+
+/// <summary>The frames between installations. docs/peers.md has their fields.</summary>
+internal enum FrameKind : byte
+{
+    Hello = 1,
+    Proof = 2,
+    Goodbye = 3,
+    Status = 4,
+    Gossip = 5,
+    Transactions = 6,
+    Request = 7,
+    Answer = 8,
+}

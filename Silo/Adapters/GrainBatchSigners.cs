@@ -1,0 +1,34 @@
+using Cloud.Consensus.Ports;
+using Cloud.Grains.Interfaces;
+using Cloud.Grains.Interfaces.Validators;
+using Cloud.Protocol.Crypto;
+using Cloud.Protocol.Locks;
+using Cloud.Protocol.Primitives;
+using Cloud.Settlement.LatePublishing;
+
+namespace Cloud.Silo.Adapters;
+
+/// <summary>Asks the validators' grains to sign a batch. Orleans' response timeout bounds each call.</summary>
+internal sealed class GrainBatchSigners(RollupGrains grains) : ILockedBatchSigners
+{
+    public async Task<BatchVote> SignAsync(Address member, Hash256 first, Hash256 last, Hash256 blobsHash)
+    {
+        try
+        {
+            LockedBatchReply reply = await grains.Validator(member).SignLockedBatch(first, last, blobsHash);
+            return reply.Fault != LockedBatchFault.None ? new BatchVote.Refused(reply.Fault)
+                : Signature.Decode(reply.Signature, out Signature signature) == SignatureFault.None
+                    ? new BatchVote.Signed(signature)
+                    : new BatchVote.Refused(LockedBatchFault.SignerFailed);
+        }
+        catch (Exception exception) when (GrainCalls.IsRoutine(exception))
+        {
+            return new BatchVote.Refused(LockedBatchFault.NoAnswer);
+        }
+        catch (Exception exception) when (exception is not OperationCanceledException)
+        {
+            // One member's fault must not keep the others' signatures, or single postings, from L1.
+            return new BatchVote.Refused(LockedBatchFault.SignerFailed);
+        }
+    }
+}

@@ -1,0 +1,71 @@
+using System.Diagnostics.Metrics;
+using Cloud.Consensus.Duties;
+using Cloud.Consensus.Node;
+using Cloud.Consensus.Peering;
+using Cloud.Consensus.Ports;
+using Cloud.Consensus.Settings;
+using Cloud.Consensus.Signing;
+using Cloud.Grains.Feed;
+using Cloud.Grains.Hosting;
+using Cloud.Grains.Interfaces;
+using Cloud.Settlement.Alarms;
+using Cloud.Settlement.L1Events;
+using Cloud.Silo.Adapters;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Logging;
+
+namespace Cloud.Silo.Transports;
+
+/// <summary>Puts the protocol between installations in front of a silo's transport and ports.</summary>
+internal static class PeerServices
+{
+    /// <summary>Replaces the ports that were added before. The host adds an <see cref="IBlobShelf"/>.</summary>
+    internal static void AddPeers(this IServiceCollection services, PeerOptions options)
+    {
+        services.AddSingleton(all => Create(all, options));
+        services.AddSingleton<IPeerRouter>(static all => NetworkOf(all).Router);
+        services.AddSingleton<IEvidenceListener>(static all => NetworkOf(all).Gossip);
+        services.AddSingleton<IValidators>(static all => NetworkOf(all).Validators);
+        services.AddSingleton<IChunkTallies>(static all => NetworkOf(all).ChunkTallies);
+        services.AddSingleton<ISlotTallies>(static all => NetworkOf(all).SlotTallies);
+        services.AddSingleton<IArchive>(static all => NetworkOf(all).Archive);
+    }
+
+    internal static ITransport Wrap(ITransport inner, IServiceProvider all) => new PeerTransport(
+        inner,
+        (inner as ClusteredTransport)?.Silos,
+        () => all.GetRequiredService<SiloDuties>().Receiver,
+        NetworkOf(all),
+        all.GetRequiredService<LocalReplica>(),
+        all.GetRequiredService<TimeProvider>());
+
+    private static PeerNetwork NetworkOf(IServiceProvider all) => all.GetRequiredService<PeerNetwork>();
+
+    private static PeerNetwork Create(IServiceProvider all, PeerOptions options)
+    {
+        RollupGrains grains = all.GetRequiredService<RollupGrains>();
+        OwnPorts own = new(
+            new GrainValidators(grains),
+            new GrainChunkTallies(grains),
+            all.GetRequiredService<GrainSlotTallies>(),
+            ActivatorUtilities.CreateInstance<GrainArchive>(all),
+            all.GetRequiredService<ISlasher>(),
+            new GrainBatchSigners(grains),
+            all.GetRequiredService<IBlobShelf>());
+        return new PeerNetwork(
+            options,
+            own,
+            all.GetRequiredService<RollupSettings>(),
+            all.GetRequiredService<PipelineOptions>(),
+            all.GetRequiredService<LocalReplica>(),
+            all.GetRequiredService<IValidatorKeys>(),
+            all.GetRequiredService<ICommittees>(),
+            all.GetRequiredService<IL1>(),
+            all.GetRequiredService<SiloTurns>(),
+            all.GetRequiredService<DutyRunner>(),
+            all.GetRequiredService<AlarmRegistry>(),
+            all.GetService<IMeterFactory>()?.Create(SiloNode.MeterName),
+            all.GetRequiredService<TimeProvider>(),
+            all.GetRequiredService<ILogger<PeerNetwork>>());
+    }
+}
