@@ -18,7 +18,7 @@ Option<string> defect = new("--defect") { Description = "Defect to plant, to che
 Option<IngestMode> ingest = new("--ingest") { Description = "Who accepts transactions: the proposer or every validator (default: leader)" };
 Option<SimulatedTransport> transport = new("--transport")
 {
-    Description = "Three silos with their failure detector, or one process (default: clustered)",
+    Description = "Three silos with their failure detector, one process, or four installations (default: clustered)",
 };
 Option<FileInfo?> json = new("--json") { Description = "File for the figures" };
 Option<long> steps = new("--max-steps") { Description = "Step limit per seed", DefaultValueFactory = _ => 20_000_000 };

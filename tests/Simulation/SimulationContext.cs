@@ -1,7 +1,6 @@
 using Cloud.Simulation.Faults;
 using Cloud.Simulation.Runtime;
 using Cloud.Simulation.Scheduling;
-using Cloud.Simulation.Storage;
 
 namespace Cloud.Simulation;
 
@@ -42,11 +41,11 @@ public sealed class SimulationContext
     /// <summary>Which requests and events are lost, those within a silo included; null for none but those that faults choose. Who sent a lost request waits for its time-out.</summary>
     public Func<SimulatedMessage, bool>? Lose
     {
-        get => _run.Network.Lose;
-        set => _run.Network.Lose = value;
+        get => Clusters[0].Network.Lose;
+        set => Clusters.ToList().ForEach(cluster => cluster.Network.Lose = value);
     }
 
-    internal GrainRecords Records => _run.Records;
+    internal IReadOnlyList<Cluster> Clusters => _run.Clusters;
 
     /// <summary>Waits in simulated time.</summary>
     /// <param name="time">How long.</param>
@@ -60,7 +59,8 @@ public sealed class SimulationContext
     public void Invariant(string name, Func<string?> check) => _run.AddInvariant(name, check);
 
     /// <summary>Shows every request and event to an invariant.</summary>
-    internal void Observe(Action<SimulatedMessage> observer) => _run.Network.Observe += observer;
+    internal void Observe(Action<SimulatedMessage> observer) =>
+        Clusters.ToList().ForEach(cluster => cluster.Network.Observe += observer);
 
     /// <summary>Ends the run: an invariant is broken.</summary>
     /// <param name="invariant">Its name.</param>
@@ -76,6 +76,9 @@ public sealed class SimulationContext
     /// <param name="body">The code.</param>
     /// <returns>Its end.</returns>
     public Task Start(string name, Func<Task> body) => _run.Start(name, body);
+
+    /// <summary>The same for code whose calls go to the grains of another cluster than the first.</summary>
+    internal Task Start(string name, int cluster, Func<Task> body) => _run.Start(name, body, cluster);
 
     /// <summary>An occasion for a fault of the caller's own making, such as a storage that is no grain storage.</summary>
     /// <param name="kind">The kind.</param>

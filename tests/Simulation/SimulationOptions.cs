@@ -8,6 +8,9 @@ public sealed class SimulationOptions
     /// <summary>How many silos, at least 1. Default 3.</summary>
     public int Silos { get; set; } = 3;
 
+    /// <summary>Each silo's cluster, from 0. Clusters share no grain, record or stream. Default one for all.</summary>
+    public Func<int, int> ClusterOf { get; set; } = static _ => 0;
+
     /// <summary>How likely faults are. Default none.</summary>
     public SimulationFaults Faults { get; set; } = SimulationFaults.None;
 

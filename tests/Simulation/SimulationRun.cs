@@ -18,11 +18,11 @@ internal sealed class SimulationRun
     private readonly SimulationOptions _options;
     private readonly RunRecord _record;
     private readonly SimulatedScheduler _scheduler;
-    private readonly Cluster _cluster;
-    private readonly SiloFailures _failures;
+    private readonly Cluster[] _clusters;
+    private readonly SiloFailures[] _failures;
     private readonly SimulatedProcess _clock;
     private readonly SimulatedSilo[] _silos;
-    private readonly OutsideClient _client;
+    private readonly OutsideClient[] _clients;
     private readonly SimulationContext _context;
     private readonly List<(string Name, Func<string?> Check)> _invariants = [];
     private (string Invariant, string Detail)? _broken;
@@ -35,11 +35,15 @@ internal sealed class SimulationRun
         _scheduler = new SimulatedScheduler(seed, options.RandomOrder, _record);
         Faults = new FaultPlan(seed, options.Faults, options.OnlyFaults, _record);
         Time = new SimulatedTime(_scheduler, options.Start, TimeSpan.Zero);
-        _cluster = new Cluster(seed, options, _scheduler, Faults, _record);
-        _failures = new SiloFailures(_cluster, Note, RestartEvicted);
+        _clusters =
+        [
+            .. Enumerable.Range(0, Enumerable.Range(0, options.Silos).Max(options.ClusterOf) + 1)
+                .Select(number => new Cluster(seed + ((ulong)number << 48), options, _scheduler, Faults, _record)),
+        ];
+        _failures = Array.ConvertAll(_clusters, cluster => new SiloFailures(cluster, Note, RestartEvicted));
         _clock = NewProcess("clock");
         _silos = [.. Enumerable.Range(0, options.Silos).Select(static number => new SimulatedSilo(number))];
-        _client = new OutsideClient(_cluster, ClientServices());
+        _clients = Array.ConvertAll(_clusters, cluster => new OutsideClient(cluster, ClientServices(cluster)));
         _context = new SimulationContext(this, _silos);
     }
 
@@ -49,11 +53,9 @@ internal sealed class SimulationRun
 
     public TimeProvider Time { get; }
 
-    public IClusterClient Client => _client.GrainFactory;
+    public IClusterClient Client => _clients[0].GrainFactory;
 
-    public SimulatedNetwork Network => _cluster.Network;
-
-    public GrainRecords Records => _cluster.Records;
+    public IReadOnlyList<Cluster> Clusters => _clusters;
 
     public SimulationOutcome Run(Func<SimulationContext, Task> scenario)
     {
@@ -94,7 +96,7 @@ internal sealed class SimulationRun
         return outcome;
     }
 
-    public Task Start(string name, Func<Task> body) => NewProcess(name).Start(body);
+    public Task Start(string name, Func<Task> body, int cluster = 0) => NewProcess(name, cluster).Start(body);
 
     public void AddInvariant(string name, Func<string?> check) => _invariants.Add((name, check));
 
@@ -102,10 +104,11 @@ internal sealed class SimulationRun
 
     public void Note(string text) => _record.Add(RecordKind.Note, text);
 
-    public Activation? FindActivation(GrainId grain) => _cluster.Directory.Find(grain);
+    public Activation? FindActivation(GrainId grain) =>
+        _clusters.Select(cluster => cluster.Directory.Find(grain)).FirstOrDefault(static found => found is not null);
 
     /// <summary>The directory forgets an activation, which lives on.</summary>
-    public void Split(Activation activation) => _cluster.Directory.Lose(activation, Faults.Rates.SplitTime);
+    public void Split(Activation activation) => activation.Silo.Cluster.Directory.Lose(activation, Faults.Rates.SplitTime);
 
     public void KillSilo(SimulatedSilo silo)
     {
@@ -114,7 +117,7 @@ internal sealed class SimulationRun
             silo.IsAlive = false;
             if (_options.DetectsFailures && !silo.IsDeclaredDead)
             {
-                _failures.Crash(silo.Runtime!);
+                FailuresOf(silo).Crash(silo.Runtime!);
             }
             else
             {
@@ -123,7 +126,7 @@ internal sealed class SimulationRun
         }
     }
 
-    public void PauseSilo(SimulatedSilo silo, TimeSpan time) => _failures.Pause(silo.Runtime!, time);
+    public void PauseSilo(SimulatedSilo silo, TimeSpan time) => FailuresOf(silo).Pause(silo.Runtime!, time);
 
     public Task StartSilo(SimulatedSilo silo)
     {
@@ -164,7 +167,7 @@ internal sealed class SimulationRun
     {
         if (silo.Runtime is { HasCrashed: true } crashed)
         {
-            _failures.DeclareDead(crashed);
+            FailuresOf(silo).DeclareDead(crashed);
         }
     }
 
@@ -177,16 +180,19 @@ internal sealed class SimulationRun
         }
     }
 
-    private SimulatedProcess NewProcess(string name) => new(_scheduler, name, () => _client!, Fail);
+    private SiloFailures FailuresOf(SimulatedSilo silo) => _failures[_options.ClusterOf(silo.Number)];
+
+    private SimulatedProcess NewProcess(string name, int cluster = 0) =>
+        new(_scheduler, name, () => _clients[cluster], Fail);
 
     private void Fail(Exception exception) => _failure ??= exception;
 
-    private ServiceProvider ClientServices()
+    private ServiceProvider ClientServices(Cluster cluster)
     {
         ServiceCollection services = new();
         services.AddLogging();
         services.AddSingleton(Time);
-        services.AddKeyedSingleton<IStreamProvider>(KeyedService.AnyKey, (_, name) => new SimulatedStreamProvider((string)name!, _cluster));
+        services.AddKeyedSingleton<IStreamProvider>(KeyedService.AnyKey, (_, name) => new SimulatedStreamProvider((string)name!, cluster));
         return services.BuildServiceProvider();
     }
 
@@ -197,7 +203,8 @@ internal sealed class SimulationRun
         services.AddOptions();
         services.AddSingleton<TimeProvider>(new SimulatedTime(_scheduler, _options.Start, silo.ClockSkew));
         services.AddSingleton(_context);
-        services.AddSingleton(provider => new SiloRuntime(_cluster, provider, silo.Number));
+        Cluster cluster = _clusters[_options.ClusterOf(silo.Number)];
+        services.AddSingleton(provider => new SiloRuntime(cluster, provider, silo.Number));
         services.AddSingleton<ILocalSiloDetails>(static provider => provider.GetRequiredService<SiloRuntime>());
         services.AddSingleton<IGrainFactory>(static provider => new GrainFactory(provider));
         services.AddSingleton<GrainRuntime>();
@@ -205,7 +212,7 @@ internal sealed class SimulationRun
         services.AddSingleton<ITimerRegistry>(static provider => provider.GetRequiredService<GrainRuntime>());
         if (_options.DetectsFailures)
         {
-            services.AddSingleton(_failures).AddSingleton<SiloMembership>();
+            services.AddSingleton(FailuresOf(silo)).AddSingleton<SiloMembership>();
             services.AddSingleton<IDepartures>(static provider => provider.GetRequiredService<SiloMembership>());
             services.AddSingleton<IDeathNotices>(static provider => provider.GetRequiredService<SiloMembership>());
         }

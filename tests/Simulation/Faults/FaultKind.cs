@@ -56,4 +56,10 @@ public enum FaultKind
 
     /// <summary>An outsider calls for a locked checkpoint that has missed its window.</summary>
     Call,
+
+    /// <summary>Links between installations break or stall for a while.</summary>
+    CutLinks,
+
+    /// <summary>A frame between installations takes longer.</summary>
+    DelayFrame,
 }

@@ -41,6 +41,7 @@ internal sealed class Mishaps(SimulatedPipeline pipeline)
         ("exits", _count.Exits),
         ("joins", _count.Joins),
         ("slots of a smaller committee", SmallSlots()),
+        ("cuts of links", pipeline.Setup.Peers is null ? 0 : pipeline.Links.Cuts),
         ("fee spikes", _count.Spikes),
         ("L1 outages", _count.Outages),
         ("slots with a backlog above 2", _longBacklogSlots),

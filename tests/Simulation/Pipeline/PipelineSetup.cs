@@ -6,6 +6,7 @@ using Cloud.Protocol.Time;
 using Cloud.Replica.Node;
 using Cloud.Simulation.Doubles;
 using Cloud.Simulation.Faults;
+using Cloud.Simulation.Peering;
 using Orleans.Storage;
 
 namespace Cloud.Simulation.Pipeline;
@@ -22,7 +23,7 @@ public sealed record PipelineSetup
     /// <summary>How many silos, each with a replica of its own.</summary>
     public int Silos { get; init; } = 3;
 
-    /// <summary>The silos' transport. <see cref="On"/> sets it together with what belongs to it.</summary>
+    /// <summary>The silos' transport. <see cref="On(SimulatedTransport)"/> sets it together with what belongs to it.</summary>
     public SimulatedTransport Transport { get; private init; }
 
     /// <summary>
@@ -30,6 +31,12 @@ public sealed record PipelineSetup
     /// runtime knows of a death at once and validators stay where they are, which a scenario can rely on.
     /// </summary>
     public bool DetectsFailures { get; private init; }
+
+    /// <summary>The installations and their links; null where the silos are one installation.</summary>
+    public PeerLayout? Peers { get; private init; }
+
+    /// <summary>Whether the silos would accept links, as deployed ones do.</summary>
+    public bool AcceptsPeers { get; private init; }
 
     /// <summary>The timing profile.</summary>
     public TimingProfile Profile { get; init; } = TimingProfile.Continuous;
@@ -151,25 +158,48 @@ public sealed record PipelineSetup
         MaxTime = TimeSpan.FromDays(1),
     };
 
-    /// <summary>A deployment of a transport: one process, or a cluster with its failure detector.</summary>
+    /// <summary>A deployment of a transport: one process, a cluster with its failure detector, or peers.</summary>
     /// <param name="transport">The transport.</param>
     /// <returns>A copy, to which <see cref="WithAllFaults"/> adds the faults that fit it.</returns>
-    public PipelineSetup On(SimulatedTransport transport) => transport == SimulatedTransport.Local
-        ? this with { Transport = transport, Silos = 1, DetectsFailures = false }
-        : this with
+    public PipelineSetup On(SimulatedTransport transport) => transport switch
+    {
+        SimulatedTransport.Local =>
+            this with { Transport = transport, Silos = 1, DetectsFailures = false, AcceptsPeers = true },
+        SimulatedTransport.Peers => On(new PeerLayout()),
+        _ => this with
         {
             Transport = transport,
             DetectsFailures = true,
+            AcceptsPeers = true,
 
             // Slower than the default by about as much as the heartbeat, and above the longest delay of a message.
             Options = Options.WithPatience(TimeSpan.FromSeconds(1.5)),
+        },
+    };
+
+    /// <summary>Installations that have only links between them, with budgets for a network.</summary>
+    /// <param name="layout">The installations and their links.</param>
+    /// <returns>A copy.</returns>
+    public PipelineSetup On(PeerLayout layout)
+    {
+        ArgumentNullException.ThrowIfNull(layout);
+        return this with
+        {
+            Transport = SimulatedTransport.Peers,
+            Peers = layout,
+            AcceptsPeers = true,
+            Silos = layout.Installations.Length,
+            DetectsFailures = false,
+            Budgets = Budgets with { Propagation = TimeSpan.FromMilliseconds(300) },
         };
+    }
 
     /// <summary>All kinds of faults, at rates at which the chain still moves.</summary>
     /// <returns>A copy with faults.</returns>
     public PipelineSetup WithAllFaults() => this with
     {
         Traitors = (Validators - 1) / 3,
+        Peers = Peers is null ? null : Peers with { CutRate = 0.01, DelayRate = 0.002 },
         Faults = new SimulationFaults
         {
             DelayMessage = 0.02,
@@ -180,10 +210,12 @@ public sealed record PipelineSetup
             KillActivation = Slot.TotalSeconds > 6 ? 0.0002 : 0.0006,
 
             // One process has one directory, and far fewer steps in a slot.
-            SplitActivation = Transport == SimulatedTransport.Local ? 0 : Slot.TotalSeconds > 6 ? 0.0001 : 0.0003,
-            KillSilo = Transport == SimulatedTransport.Local ? 0.0005 : Slot.TotalSeconds > 6 ? 0.00003 : 0.0001,
+            SplitActivation = Transport != SimulatedTransport.Clustered ? 0 : Slot.TotalSeconds > 6 ? 0.0001 : 0.0003,
+            KillSilo = Transport == SimulatedTransport.Local ? 0.0005
+                : Slot.TotalSeconds > 6 || Peers is not null ? 0.00003 : 0.0001,
             KillsLastSilo = Transport == SimulatedTransport.Local,
-            PauseSilo = Transport == SimulatedTransport.Local || DetectsFailures ? 0.0001 : 0,
+            PauseSilo = Peers is not null ? 0.00002
+                : Transport == SimulatedTransport.Local || DetectsFailures ? 0.0001 : 0,
             MaxSiloPause = Slot * 1.25,
             MaxSiloDownTime = Slot * 1.25,
             FailStorage = 0.01,

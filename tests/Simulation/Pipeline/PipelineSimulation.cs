@@ -17,6 +17,7 @@ public static class PipelineSimulation
         SimulationOptions options = new()
         {
             Silos = setup.Silos,
+            ClusterOf = silo => setup.Peers?.Installations[silo] ?? 0,
             Faults = setup.Faults,
             DetectsFailures = setup.DetectsFailures,
             MaxSteps = setup.MaxSteps,

@@ -25,7 +25,7 @@ internal sealed class Restores(SimulatedPipeline pipeline)
 
     internal void Backup() => _backups.Add(pipeline.Keys.Validators.ToDictionary(
         static key => key,
-        key => pipeline.Context.Records.Find(GrainStates.Storage, GrainStates.Ledger, IdOf(key))?.Data));
+        key => RecordsOf(key).Find(GrainStates.Storage, GrainStates.Ledger, IdOf(key))?.Data));
 
     /// <summary>Restores one key while the others go on.</summary>
     /// <remarks>A process sits out with all of its keys, so this key gets the same watermarks in its record.</remarks>
@@ -78,8 +78,10 @@ internal sealed class Restores(SimulatedPipeline pipeline)
         return true;
     }
 
+    private GrainRecords RecordsOf(Address key) => pipeline.Context.Clusters[pipeline.HomeOf(key)].Records;
+
     private GrainId IdOf(Address key) => pipeline.Grains.Validator(key).GetGrainId();
 
-    private void Put(Address key, byte[]? data) => pipeline.Context.Records.Put(
+    private void Put(Address key, byte[]? data) => RecordsOf(key).Put(
         GrainStates.Storage, GrainStates.Ledger, IdOf(key), new GrainRecord(data, $"restored {++_writes}"));
 }

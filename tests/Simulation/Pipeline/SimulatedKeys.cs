@@ -21,6 +21,9 @@ internal sealed class SimulatedKeys : IValidatorKeys
 
     public ImmutableArray<Address> Validators { get; }
 
+    /// <summary>Validators whose installation signs no notes for its peers.</summary>
+    internal HashSet<Address> WithoutNotes { get; } = [];
+
     internal Func<Address, Duty, bool>? Refuse { get; set; }
 
     internal Func<Address, Address>? Impersonate { get; set; }
@@ -49,7 +52,16 @@ internal sealed class SimulatedKeys : IValidatorKeys
                 await keys._delay(wait);
             }
 
-            signed(address, duty, message.Digest);
+            // A note for peers has no position, and is no evidence.
+            if (duty != default)
+            {
+                signed(address, duty, message.Digest);
+            }
+            else if (keys.WithoutNotes.Contains(address))
+            {
+                throw new TimeoutException("The signer does not answer.");
+            }
+
             return SimulatedSignatures.Sign(keys.Impersonate?.Invoke(address) ?? address, message.Digest);
         }
     }

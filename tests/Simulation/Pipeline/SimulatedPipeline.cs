@@ -37,7 +37,7 @@ namespace Cloud.Simulation.Pipeline;
 
 /// <summary>A simulated cluster as a scenario works with it: start, wait for slots, break things, look.</summary>
 /// <remarks>Disks of silos (replica's storage and journal, grain storage) and L1 outlive the silos. Everything runs on the simulation's one thread.</remarks>
-public sealed class SimulatedPipeline
+public sealed partial class SimulatedPipeline
 {
     private const string InnerStorage = "inner";
     private const int FirstUser = 1_000_000;
@@ -383,6 +383,7 @@ public sealed class SimulatedPipeline
         _isSettling = true;
         Context.FaultsEnabled = false;
         EndL1Faults();
+        _links?.Heal();
         Lose = null;
         RefuseToSign = null;
         SignsAfter = null;
@@ -423,6 +424,7 @@ public sealed class SimulatedPipeline
     public void LoseDisk(int silo)
     {
         _disks.Remove(silo);
+        _blobs.Remove(silo);
         Invariants.Unwatch(silo);
     }
 
@@ -431,7 +433,7 @@ public sealed class SimulatedPipeline
     {
         _machine++;
         Invariants.ForgetPromises();
-        Context.Records.Clear();
+        Context.Clusters.ToList().ForEach(static cluster => cluster.Records.Clear());
         for (int silo = 0; silo < Setup.Silos; silo++)
         {
             LoseDisk(silo);
@@ -464,7 +466,7 @@ public sealed class SimulatedPipeline
 
     internal void ConfigureSilo(int number, ISiloBuilder silo)
     {
-        bool isLocal = Setup.Transport == SimulatedTransport.Local;
+        bool isLocal = Setup.Transport == SimulatedTransport.Local || Setup.Peers?.IsAlone(number) == true;
         silo.AddSimulatedGrainStorage(GrainStates.Storage);
         if (!isLocal)
         {
@@ -488,15 +490,10 @@ public sealed class SimulatedPipeline
 
         PipelineOptions options = Setup.OptionsOf?.Invoke(number) ?? Setup.Options;
         options = options with { SignFrom = Math.Max(options.SignFrom, Restores.SignFrom) };
-        silo.AddPipeline(
-            Settings,
-            Registry,
-            Keys,
-            (services, _) => OpenReplica(number, services),
-            OpenL1,
-            isLocal ? TransportChoice.Local(options)
+        TransportChoice transport = isLocal ? TransportChoice.Local(options)
             : Setup.DetectsFailures ? TransportChoice.Clustered(options)
-            : TransportChoice.Of(options));
+            : TransportChoice.Of(options);
+        AddInstallation(number, silo, transport);
         silo.AddSimulatedPublisher(Genesis.Rollup, OpenL1, isOnlyProcess: isLocal);
         if (Setup.HasMetrics)
         {
@@ -525,8 +522,10 @@ public sealed class SimulatedPipeline
         foreach (Address traitor in Validators.Skip((int)(Seed % (ulong)Setup.Validators)).Concat(Validators).Take(Setup.Traitors))
         {
             Invariants.Misbehaving.Add(traitor);
-            _ = context.Start($"traitor {traitor}", () => new Traitor(this, traitor).RunAsync(() => _isSettling));
+            StartTraitor(traitor);
         }
+
+        StartLinks();
 
         if (Setup.Mishaps != MishapRates.None)
         {

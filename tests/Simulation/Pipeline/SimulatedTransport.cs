@@ -8,4 +8,7 @@ public enum SimulatedTransport
 
     /// <summary>One process with the whole committee.</summary>
     Local,
+
+    /// <summary>Installations with keys, grains and disks of their own, which have only links between them.</summary>
+    Peers,
 }

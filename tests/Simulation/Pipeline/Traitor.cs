@@ -12,7 +12,7 @@ using Cloud.Settlement.Publishing;
 namespace Cloud.Simulation.Pipeline;
 
 /// <summary>A validator whose key signs anything: it attests whatever is proposed and votes to lock it, contradictions included, and in its own slots it passes the newest checkpoints by.</summary>
-internal sealed class Traitor(SimulatedPipeline pipeline, Address self)
+internal sealed class Traitor(SimulatedPipeline pipeline, Address self, Action<object>? spread = null)
 {
     private static readonly TimeSpan Pause = TimeSpan.FromSeconds(1);
 
@@ -95,6 +95,8 @@ internal sealed class Traitor(SimulatedPipeline pipeline, Address self)
         {
             await pipeline.Ask(pipeline.Grains.Chunk(slot, 0).Propose(forged.Chunk));
             await pipeline.Ask(pipeline.Grains.Slot(slot).Propose(forged.Checkpoint));
+            spread?.Invoke(forged.Chunk);
+            spread?.Invoke(forged.Checkpoint.WithoutLastChunk());
         }
 
         if (await pipeline.Ask(pipeline.Grains.Slot(slot).View()) is not { } view)
@@ -121,6 +123,7 @@ internal sealed class Traitor(SimulatedPipeline pipeline, Address self)
         // One kind at a time, as the tally answers for the first.
         foreach (CheckpointAttestation vote in votes)
         {
+            spread?.Invoke(vote);
             await pipeline.Ask(pipeline.Grains.Slot(slot).Attest([vote]));
         }
 
@@ -150,8 +153,11 @@ internal sealed class Traitor(SimulatedPipeline pipeline, Address self)
         {
             ChunkHeader header = proposal.Header;
             Statement statement = new(Duty.ChunkAttestation(header.Slot, header.Producer, header.Index, AttestationKind.Executed), header.Hash);
-            await pipeline.Ask(grain.Attest(
-                [new ChunkAttestation(pipeline.Genesis.Context, header.Slot, header.Producer, header.Index, AttestationKind.Executed, header.Hash, pipeline.Sign(self, statement), proposal.Signature)]));
+            ChunkAttestation vote = new(
+                pipeline.Genesis.Context, header.Slot, header.Producer, header.Index, AttestationKind.Executed,
+                header.Hash, pipeline.Sign(self, statement), proposal.Signature);
+            spread?.Invoke(vote);
+            await pipeline.Ask(grain.Attest([vote]));
         }
     }
 

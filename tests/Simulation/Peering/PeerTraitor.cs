@@ -1,0 +1,112 @@
+using Cloud.Consensus.Peering;
+using Cloud.Consensus.Ports;
+using Cloud.Protocol.Committees;
+using Cloud.Protocol.Crypto;
+using Cloud.Protocol.Locks;
+using Cloud.Protocol.Messages;
+using Cloud.Protocol.Primitives;
+using Cloud.Simulation.Pipeline;
+using Microsoft.Extensions.DependencyInjection;
+
+namespace Cloud.Simulation.Peering;
+
+/// <summary>What a <see cref="Traitor"/> does on links, beside its own installation.</summary>
+/// <remarks>
+/// It sends each forgery to one silo, names wrong blobs, chooses another certificate for each silo, declares every
+/// slot timed out, denies its locks in view changes, and leaves every pull unanswered.
+/// </remarks>
+internal sealed class PeerTraitor(SimulatedPipeline pipeline, Address self)
+{
+    private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(500);
+
+    private readonly ScriptedPeer?[] _peers = new ScriptedPeer?[pipeline.Setup.Silos];
+    private readonly HashSet<Hash256> _sent = [];
+    private readonly HashSet<(int Silo, ulong Slot)> _chosen = [];
+
+    private Random Random => pipeline.Context.Random;
+
+    internal async Task RunAsync(Func<bool> hasEnded)
+    {
+        for (ulong next = 0; !hasEnded(); await pipeline.Delay(Pause))
+        {
+            await ConnectAsync();
+            ulong building = pipeline.Timetable.BuildingSlotAt(pipeline.Now) ?? 0;
+            if (building >= next)
+            {
+                next = building + 1;
+                BeginSlot(building);
+            }
+
+            for (ulong slot = building - Math.Min(building, 2); slot <= building; slot++)
+            {
+                Choose(slot);
+            }
+        }
+
+        pipeline.Keys.WithoutNotes.Remove(self);
+    }
+
+    /// <summary>Sends a message to one silo, unless it was sent before.</summary>
+    internal void Spread(object message)
+    {
+        // A committee that lacks its key would only close the link.
+        GossipItem item = GossipItem.Of(message);
+        if (pipeline.CommitteeOf(item.Key.Slot).IndexOf(self) < 0
+            || _peers[Random.Next(_peers.Length)] is not { IsOpen: true } peer
+            || !_sent.Add(Keccak256.Hash(item.Encode())))
+        {
+            return;
+        }
+
+        peer.Gossip(message);
+        if (message is CheckpointAttestation { Data: not null } vote && Random.Next(2) == 0)
+        {
+            LockedBlobs wrong = new([Keccak256.Hash(vote.Encode())]);
+            Hash256 digest = wrong.MessageOf(vote.Context, vote.Slot, vote.CheckpointHash).Digest;
+            peer.Gossip(vote with { Data = new DataVote(wrong, SimulatedSignatures.Sign(self, digest)) });
+        }
+    }
+
+    private async Task ConnectAsync()
+    {
+        for (int silo = 0; silo < _peers.Length; silo++)
+        {
+            if (_peers[silo] is not { IsOpen: true, IsAdmitted: true }
+                && pipeline.Context.Silos[silo] is { IsAlive: true, Runtime: { IsActive: true, IsPaused: false } })
+            {
+                _peers[silo] = await ScriptedPeer.ConnectAsync(pipeline, silo, self);
+            }
+        }
+    }
+
+    private void BeginSlot(ulong slot)
+    {
+        // While its installation signs no notes, only the lies below are heard.
+        _ = Random.Next(2) == 0 ? pipeline.Keys.WithoutNotes.Add(self) : pipeline.Keys.WithoutNotes.Remove(self);
+        Spread(Note(GossipTopic.Timeout, slot, 0, Bytes.Empty));
+        Spread(Note(GossipTopic.ViewChange, slot, 0, NoteBodies.Write(new EntryAnswer(0, [], "", IsUnsigned: true))));
+    }
+
+    /// <summary>Gives each silo its own certificate back as the choice, so that all pack other blobs.</summary>
+    private void Choose(ulong slot)
+    {
+        Committee committee = pipeline.CommitteeOf(slot);
+        for (int silo = 0; committee.ProposerAt(slot) == self && silo < _peers.Length; silo++)
+        {
+            if (_peers[silo] is { IsOpen: true } peer
+                && pipeline.Context.Silos[silo].Services.GetRequiredService<PeerNetwork>().Pool
+                    .At<CheckpointCertificate>(GossipKey.CertificateOf(slot)) is [var certificate]
+                && _chosen.Add((silo, slot)))
+            {
+                peer.Gossip(Note(GossipTopic.Choice, slot, 0, certificate.Encode()));
+            }
+        }
+    }
+
+    private PeerNote Note(GossipTopic topic, ulong slot, uint round, Bytes body)
+    {
+        ulong epoch = pipeline.Genesis.Committee.EpochOf(slot);
+        PeerNote note = new(pipeline.Genesis.Context, (byte)topic, slot, epoch, round, body);
+        return note with { Signature = SimulatedSignatures.Sign(self, note.ToMessage().Digest) };
+    }
+}

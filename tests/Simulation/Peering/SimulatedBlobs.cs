@@ -1,0 +1,47 @@
+using System.Collections.Immutable;
+using Cloud.Consensus.Ports;
+using Cloud.Protocol.Crypto;
+using Cloud.Protocol.Messages;
+using Cloud.Protocol.Primitives;
+using Cloud.Settlement.L1Events;
+using Cloud.Settlement.Publishing;
+
+namespace Cloud.Simulation.Peering;
+
+/// <summary>L1 as one silo uses it, with the silo's own blob store. The store keeps what the silo packs.</summary>
+/// <remarks>All data of a checkpoint stands for one blob, and its Keccak-256 for the versioned hash.</remarks>
+internal sealed class SimulatedBlobs(IL1 l1, Dictionary<Hash256, Bytes> disk) : IL1, IBlobShelf
+{
+    public IAsyncEnumerable<L1Update> FollowAsync(L1BlockRef? after, CancellationToken cancellationToken = default) =>
+        l1.FollowAsync(after, cancellationToken);
+
+    public Task<ImmutableArray<ChunkProposal>?> ReadAsync(
+        ulong number, CheckpointHeader header, CancellationToken cancellationToken = default) =>
+        l1.ReadAsync(number, header, cancellationToken);
+
+    public async Task<PackingOutcome> PackAsync(
+        CheckpointPublication publication, CancellationToken cancellationToken = default)
+    {
+        PackingOutcome outcome = await l1.PackAsync(publication, cancellationToken);
+        if (outcome is PackingOutcome.Packed { VersionedHashes: [var hash], Request.Payload.Blobs: var parts })
+        {
+            disk[hash] = parts.SelectMany(static part => part.ToArray()).ToArray();
+        }
+
+        return outcome;
+    }
+
+    public Task<Bytes?> FindAsync(Hash256 versionedHash, CancellationToken cancellationToken) =>
+        Task.FromResult(disk.TryGetValue(versionedHash, out Bytes blob) ? blob : (Bytes?)null);
+
+    public Task<bool> AddAsync(Hash256 versionedHash, Bytes blob, CancellationToken cancellationToken)
+    {
+        bool isIt = Keccak256.Hash(blob.Span) == versionedHash;
+        if (isIt)
+        {
+            disk[versionedHash] = blob;
+        }
+
+        return Task.FromResult(isIt);
+    }
+}
