@@ -5,7 +5,7 @@ using Cloud.Protocol.Rlp;
 
 namespace Cloud.Consensus.Peering;
 
-/// <summary>The valid messages of recent slots: what is not relayed twice, and what a peer gets that lacks it.</summary>
+/// <summary>The valid messages of recent slots. None is relayed twice, and a peer gets those it lacks.</summary>
 /// <remarks>Thread-safe. Positions and their capacities bound its size, whatever members sign.</remarks>
 internal sealed class GossipPool(TimeProvider time)
 {

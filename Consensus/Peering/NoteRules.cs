@@ -11,7 +11,7 @@ namespace Cloud.Consensus.Peering;
 /// <summary>Who may sign which note, and when. Thread-safe.</summary>
 internal sealed class NoteRules(RollupSettings rollup, ICommittees committees, TimeProvider time)
 {
-    /// <summary>How many batches one member may ask signatures for in a slot. Each costs the others a packing.</summary>
+    /// <summary>How many batches one member may ask signatures for in a slot. Each costs a packing.</summary>
     internal const uint BatchRequestsPerSlot = 16;
 
     /// <summary>How far back a committee may be that still hands over, or signs a batch of its backlog.</summary>

@@ -10,7 +10,7 @@ using Cloud.Replica.Node;
 
 namespace Cloud.Consensus.Peering;
 
-/// <summary>Floods transactions with their anchors. A node relays one only if its mempool has it. Thread-safe.</summary>
+/// <summary>Floods transactions with their anchors. A node relays only what its mempool has. Thread-safe.</summary>
 internal sealed class TransactionRelay(PeerRouter router, LocalReplica replica, DutyRunner duties, TimeProvider time)
     : IFeedSender
 {
