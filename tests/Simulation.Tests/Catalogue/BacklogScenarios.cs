@@ -131,6 +131,33 @@ public sealed class BacklogScenarios
         Short);
 
     [Theory]
+    [InlineData(0)]
+    [InlineData(1)]
+    [InlineData(2)]
+    public void The_backlog_outlives_a_silo_and_reaches_a_new_one_with_an_empty_disk(int silo) => PipelineTest.Run(
+        async pipeline =>
+        {
+            pipeline.Load(perSlot: 4);
+            await pipeline.UntilSlot(4);
+            Begin(pipeline, Outage.BlobFeesAboveTheCeiling);
+            await pipeline.UntilSlot(9, pipeline.Setup.Slot / 2);
+            pipeline.Kill(silo);
+            pipeline.LoseDisk(silo);
+            await pipeline.UntilSlot(11);
+            await pipeline.Restart(silo);
+            await pipeline.UntilSlot(14, pipeline.Setup.Slot / 2);
+            Assert.All(
+                pipeline.Replicas.Values,
+                static node => Assert.Equal(
+                    Enumerable.Range(4, 10).Select(static slot => (ulong)slot),
+                    node.View.Locks.Select(static held => held.Checkpoint.Slot).Where(slot => slot >= 4)));
+
+            await pipeline.SettleAsync();
+            Assert.Equal(0, pipeline.Invariants.Broken);
+        },
+        Short.On(SimulatedTransport.Clustered));
+
+    [Theory]
     [InlineData(6)]
     [InlineData(7)]
     [InlineData(8)]
