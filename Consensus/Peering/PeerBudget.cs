@@ -6,6 +6,9 @@ namespace Cloud.Consensus.Peering;
 /// <summary>What one peer may cost. Thread-safe.</summary>
 internal sealed class PeerBudget
 {
+    /// <summary>So many new transactions count as one message.</summary>
+    internal const int TransactionsPerMessage = 4;
+
     private const int BurstSeconds = 4;
     private const int RequestsPerSecond = 200;
 

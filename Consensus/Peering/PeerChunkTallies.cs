@@ -43,9 +43,10 @@ internal sealed class PeerChunkTallies(
 
         async Task<Delivery> SendAsync()
         {
+            Task<Delivery> counting = inner.Attest(slot, chunk, index, blockHash, signatures);
             await gossip.PublishAsync(
                 signatures.Select(vote => new FlashblockVote(slot, chunk, index, blockHash, vote)));
-            return await inner.Attest(slot, chunk, index, blockHash, signatures);
+            return await counting;
         }
     }
 
@@ -84,8 +85,10 @@ internal sealed class PeerChunkTallies(
 
     private async Task<TallyAnswer> AttestAsync(ulong slot, uint chunk, ImmutableArray<ChunkAttestation> own)
     {
+        // The tally comes first: a follower must not slow down a node that has a quorum by itself.
+        Task<TallyAnswer> counting = inner.Attest(slot, chunk, own);
         bool isNew = await gossip.PublishAsync(own);
-        TallyAnswer answer = await inner.Attest(slot, chunk, own);
+        TallyAnswer answer = await counting;
         if (isNew || answer.IsCertified || committees.Known(slot) is not SlotCommittee.Known { Committee: var known })
         {
             return answer;

@@ -127,7 +127,8 @@ internal sealed partial class PeerRouter(
         foreach (ImmutableArray<byte[]> part in PeerFrame.Split(items))
         {
             byte[] frame = new PeerFrame(kind, [], part).Encode();
-            foreach (PeerSession peer in audience.Where(peer => peer != source))
+            foreach (PeerSession peer in audience.Where(
+                peer => peer != source && (source is null || peer.MayRelay(kind, part.Length, frame.Length))))
             {
                 peer.Send(frame);
             }

@@ -18,6 +18,10 @@ internal sealed class PeerSession(
     DutyRunner duties,
     TimeProvider time) : IPeerSession
 {
+    // Relayed gossip and relayed transactions may each use a third of the budget that the peer gives this node.
+    private const int RelayShares = 3;
+
+    private (PeerBudget Gossip, PeerBudget Transactions) _relayed;
     private byte[]? _peerNonce;
     private Address? _ownKey;
     private volatile bool _isEstablished;
@@ -133,6 +137,15 @@ internal sealed class PeerSession(
         return !IsClosed;
     }
 
+    /// <summary>Whether another peer's frame may be passed on. A flood must not cost this node its links.</summary>
+    /// <remarks>What is dropped comes again: by the next status, by a pull, or from its origin.</remarks>
+    internal bool MayRelay(FrameKind kind, int items, int bytes)
+    {
+        PeerBudget share = kind == FrameKind.Transactions ? _relayed.Transactions : _relayed.Gossip;
+        return IsSilos || (share.Received.TryTake((double)bytes * RelayShares)
+            && share.Messages.TryTake(RelayShares * (1 + (items / PeerBudget.TransactionsPerMessage))));
+    }
+
     internal void Penalize(Validity.Rejected rejected)
     {
         if (!Budget.Tolerates(rejected.Penalty))
@@ -199,6 +212,8 @@ internal sealed class PeerSession(
             await ProveAsync(peerNonce);
         }
 
+        bool isTrustedThere = _ownKey is not null || !link.IsDialed;
+        _relayed = (new PeerBudget(options, isTrustedThere, time), new PeerBudget(options, isTrustedThere, time));
         (Budget, Since) = (new PeerBudget(options, IsTrusted, time), time.GetUtcNow());
         Volatile.Write(ref _heardAt, time.GetTimestamp());
         _isEstablished = true;

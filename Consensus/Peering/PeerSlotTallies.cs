@@ -51,8 +51,9 @@ internal sealed class PeerSlotTallies(
 
     private async Task<TallyAnswer> AttestAsync(ulong slot, ImmutableArray<CheckpointAttestation> own)
     {
+        Task<TallyAnswer> counting = inner.Attest(slot, own);
         bool isNew = await gossip.PublishAsync(own);
-        TallyAnswer answer = await inner.Attest(slot, own);
+        TallyAnswer answer = await counting;
         if (isNew || answer.IsCertified || committees.Known(slot) is not SlotCommittee.Known { Committee: var known })
         {
             return answer;

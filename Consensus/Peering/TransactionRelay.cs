@@ -38,7 +38,7 @@ internal sealed class TransactionRelay(PeerRouter router, LocalReplica replica, 
     internal void Receive(PeerSession peer, ImmutableArray<byte[]> messages)
     {
         List<byte[]> fresh = Unseen(messages);
-        if (fresh.Count > 0 && peer.TryCharge(fresh.Count / 4))
+        if (fresh.Count > 0 && peer.TryCharge(fresh.Count / PeerBudget.TransactionsPerMessage))
         {
             duties.Start(DutyKind.Import, null, () => SubmitAsync(peer, fresh));
         }
@@ -50,14 +50,18 @@ internal sealed class TransactionRelay(PeerRouter router, LocalReplica replica, 
             .Select(decoded => replica.Node.TransactionArrivedAsync(decoded.Raw, decoded.Anchor)));
         router.Broadcast(
             FrameKind.Transactions,
-            messages.Where((_, i) =>
-                outcomes[i] is SubmitOutcome.Accepted or SubmitOutcome.Refused { Reason: PoolRefusal.AlreadyKnown }),
+            messages.Where((message, i) => outcomes[i] is SubmitOutcome.Accepted
+                || (outcomes[i] is SubmitOutcome.Refused { Reason: PoolRefusal.AlreadyKnown } && IsPooled(message))),
             peer);
         if (outcomes.Any(static outcome => outcome is SubmitOutcome.Refused { Reason: PoolRefusal.Invalid }))
         {
             peer.Penalize(Invalid);
         }
     }
+
+    /// <summary>An anchor is not signed. By changing it, anybody could make any number of messages.</summary>
+    private bool IsPooled(byte[] message) => AnchoredTransaction.Decode(message) is var (raw, anchor)
+        && replica.Node.Pool.AnchorOf(Keccak256.Hash(raw.Span)) == anchor;
 
     private List<byte[]> Unseen(ImmutableArray<byte[]> messages)
     {
