@@ -33,8 +33,13 @@ public sealed class SeededRunTests
     public void No_invariant_breaks_on_a_transport_with_the_faults_that_fit_it(SimulatedTransport transport) =>
         Assert.Empty(Failures(1, 6, PipelineSetup.ForSeeds().On(transport).WithAllFaults(), 1, slots: 25));
 
+    [Fact]
+    public void No_invariant_breaks_between_installations_with_cuts_and_a_member_that_signs_anything() =>
+        Assert.Empty(Failures(1, 4, PipelineSetup.ForSeeds().On(SimulatedTransport.Peers).WithAllFaults(), 1, 12));
+
     [Theory]
     [InlineData(null)]
+    [InlineData(SimulatedTransport.Peers)]
     [InlineData(SimulatedTransport.Local)]
     [InlineData(SimulatedTransport.Clustered)]
     public void The_same_seed_gives_the_same_run(SimulatedTransport? transport)

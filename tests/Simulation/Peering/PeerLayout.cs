@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using Cloud.Consensus.Settings;
 
 namespace Cloud.Simulation.Peering;
 
@@ -22,6 +23,9 @@ public sealed record PeerLayout
 
     /// <summary>The probability that a frame, and those behind it, are up to a second late.</summary>
     public double DelayRate { get; init; }
+
+    /// <summary>The limits of every silo.</summary>
+    internal PeerOptions Options { get; init; } = new();
 
     internal IEnumerable<(int Dialer, int Dialed)> AllLinks => !Links.IsEmpty ? Links
         : from dialer in Enumerable.Range(0, Installations.Length)

@@ -35,6 +35,7 @@ internal sealed class Mishaps(SimulatedPipeline pipeline)
     /// <summary>What has happened in the run.</summary>
     internal (string Name, long Count)[] Count() =>
     [
+        ("checkpoints on L1", (long)(pipeline.Chain.Tip?.Number ?? 0)),
         ("restores of one key", _restores.Keys),
         ("of all keys", _restores.All),
         ("of all keys and disks", _restores.Machines),

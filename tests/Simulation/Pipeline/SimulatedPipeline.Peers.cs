@@ -32,7 +32,7 @@ public sealed partial class SimulatedPipeline
         int installation = Setup.Peers?.Installations[number] ?? 0;
         IValidatorKeys keys = new LocalValidatorKeys(
             Keys.Validators.Where(key => HomeOf(key) == installation).Select(key => Keys.Find(key)!));
-        PeerOptions options = new()
+        PeerOptions options = (Setup.Peers?.Options ?? new()) with
         {
             Dials = Setup.Peers?.AllLinks.Any(link => link.Dialer == number) == true,
             IsRegistered = (key, _) => new(Keys.Validators.Contains(key)),

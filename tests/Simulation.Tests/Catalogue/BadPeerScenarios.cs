@@ -1,0 +1,293 @@
+using Cloud.Consensus.Feed;
+using Cloud.Consensus.Peering;
+using Cloud.Consensus.Ports;
+using Cloud.Consensus.Settings;
+using Cloud.Protocol.Crypto;
+using Cloud.Protocol.Messages;
+using Cloud.Protocol.Primitives;
+using Cloud.Replica.Events;
+using Cloud.Simulation.Peering;
+using Cloud.Simulation.Pipeline;
+using Cloud.Simulation.Tests.Support;
+
+namespace Cloud.Simulation.Tests.Catalogue;
+
+/// <summary>A peer misbehaves towards a node that has all keys and an honest follower.</summary>
+/// <remarks>Each scenario ends with a check that the follower has kept its link, and has the chain.</remarks>
+[Trait("Category", "Simulation")]
+public sealed class BadPeerScenarios
+{
+    private const int Followers = 12;
+
+    private static readonly Address Stranger = Address.Parse(new string('9', 40));
+
+    private static readonly PeerOptions Limits =
+        new() { MaxFollowers = Followers, MaxLinksPerMember = 2, FollowerFrames = 100, MemberFrames = 200 };
+
+    [Fact]
+    public void A_hello_of_another_version_rollup_or_time_is_refused_by_name() => Run(async pipeline =>
+    {
+        await Refuse(PeerFault.OtherVersion, "version 2", static hello => new(FrameKind.Hello, [2], []));
+        await Refuse(PeerFault.OtherRollup, "chain 5", static hello => WithNumber(hello, 1, 5));
+        await Refuse(PeerFault.OtherRollup, $"{Stranger}", static hello =>
+            hello with { Items = hello.Items.SetItem(0, Address.AsSpan(Stranger).ToArray()) });
+        await Refuse(PeerFault.OtherRollup, "genesis.json", static hello =>
+            hello with { Items = hello.Items.SetItem(1, Keccak256.Hash("another"u8).ToArray()) });
+        await Refuse(PeerFault.ClockSkew, "6.0 s", static hello => WithNumber(hello, 2, hello.Numbers[2] + 6000));
+        await Refuse(PeerFault.ClockSkew, "6.0 s", static hello => WithNumber(hello, 2, hello.Numbers[2] - 6000));
+        await Refuse(PeerFault.ClockSkew, "NTP", static hello => WithNumber(hello, 2, ulong.MaxValue));
+        await Refuse(PeerFault.BadHandshake, "no hello", static _ => new(FrameKind.Gossip, [], []));
+
+        static PeerFrame WithNumber(PeerFrame hello, int place, ulong number) =>
+            hello with { Numbers = hello.Numbers.SetItem(place, number) };
+
+        async Task Refuse(PeerFault fault, string words, Func<PeerFrame, PeerFrame> change)
+        {
+            ScriptedPeer peer = new(pipeline, 0);
+            await peer.SendAsync(change(peer.Hello));
+            AssertRefused(peer, fault, words);
+        }
+    });
+
+    [Fact]
+    public void A_key_that_is_not_registered_and_a_proof_of_another_link_are_refused() => Run(async pipeline =>
+    {
+        AssertRefused(await ScriptedPeer.ConnectAsync(pipeline, 0, Stranger), PeerFault.UnknownKey, $"{Stranger}");
+
+        ScriptedPeer member = await ScriptedPeer.ConnectAsync(pipeline, 0, pipeline.Validators[0]);
+        Assert.Contains(pipeline.Network(0).Router.Peers, peer => peer.Member == pipeline.Validators[0]);
+        ScriptedPeer replaying = new(pipeline, 0);
+        await replaying.SendAsync(member.Hello);
+        await replaying.SendAsync(member.ProofOf(pipeline.Validators[0]));
+        AssertRefused(replaying, PeerFault.BadHandshake, "nonces");
+    });
+
+    [Fact]
+    public void Huge_and_undecodable_frames_close_the_link() => Run(async pipeline =>
+    {
+        ScriptedPeer early = new(pipeline, 0);
+        await early.SendAsync(new PeerFrame(FrameKind.Hello, [], [new byte[PeerFrame.MaxHandshakeBytes]]));
+        AssertRefused(early, PeerFault.TooLarge, "the limit is 512");
+
+        await Refuse(PeerFault.TooLarge, new byte[PeerFrame.MaxBytes + 1]);
+        await Refuse(PeerFault.Undecodable, []);
+        await Refuse(PeerFault.Undecodable, [0xff, 0xff]);
+        await Refuse(PeerFault.Undecodable, new PeerFrame((FrameKind)99, [], []).Encode());
+        await Refuse(PeerFault.Undecodable, new PeerFrame(FrameKind.Proof, [], []).Encode());
+        await Refuse(PeerFault.Undecodable, new PeerFrame(FrameKind.Status, [0, 0, 0, 0], [[1, 2, 3]]).Encode());
+        await Refuse(PeerFault.Undecodable, new PeerFrame(FrameKind.Request, [1], []).Encode());
+        await Refuse(PeerFault.Undecodable, Gossip(Enumerable.Repeat<byte[]>([], PeerFrame.MaxItems + 1)));
+        await Refuse(PeerFault.InvalidMessages, Gossip([[], [1, 0xc0]]));
+
+        async Task Refuse(PeerFault fault, byte[] frame)
+        {
+            ScriptedPeer peer = await ScriptedPeer.ConnectAsync(pipeline, 0);
+            peer.Send(frame);
+            await pipeline.Delay(TimeSpan.FromMilliseconds(10));
+            AssertRefused(peer, fault);
+        }
+    });
+
+    [Fact]
+    public void No_change_of_one_byte_in_an_honest_frame_throws() => Run(async pipeline =>
+    {
+        Dictionary<(FrameKind, byte), PeerFrame> samples = [];
+        ScriptedPeer peer = await ScriptedPeer.ConnectAsync(pipeline, 0);
+        peer.OnFrame = frame => samples.TryAdd(
+            (frame.Kind, frame.Kind == FrameKind.Gossip ? frame.Items[0][0] : default),
+            frame with { Items = [.. frame.Items.Take(1)] });
+        await peer.SendAsync(new PeerFrame(FrameKind.Status, [0, 0, 0, 0], [[]]));
+        await pipeline.Submit(user: 0, silo: 0);
+        await pipeline.UntilSlot(2, TimeSpan.FromSeconds(0.5));
+        peer.OnFrame = null;
+        samples[(FrameKind.Request, 0)] = new PeerRequest(RequestKind.Bodies, 1) { Hashes = [HashOf(0)] }.ToFrame(1);
+        Assert.True(samples.Count >= 10, string.Join(", ", samples.Keys));
+
+        Random random = pipeline.Context.Random;
+        foreach (byte[] frame in samples.Values.SelectMany(static one => Enumerable.Repeat(one, 100))
+            .Select(static one => one.Encode()))
+        {
+            // Positions and lengths come first.
+            frame[random.Next(random.Next(2) == 0 ? Math.Min(80, frame.Length) : frame.Length)] ^=
+                (byte)(1 << random.Next(8));
+            peer = peer.IsOpen ? peer : await ScriptedPeer.ConnectAsync(pipeline, 0);
+            peer.Send(frame);
+            await pipeline.Delay(TimeSpan.FromMilliseconds(1));
+        }
+    });
+
+    [Fact]
+    public void Forgeries_close_the_link_and_slots_far_ahead_take_no_room() => Run(async pipeline =>
+    {
+        ScriptedPeer peer = await ScriptedPeer.ConnectAsync(pipeline, 0);
+        int pooled = pipeline.Network(0).Pool.Count;
+        peer.Gossip([.. ((ulong[])[5, 1_000_000, ulong.MaxValue]).Select(slot => Vote(pipeline, slot, 0))]);
+        await peer.SendAsync(new PeerRequest(RequestKind.Chunk, ulong.MaxValue, int.MaxValue).ToFrame(1));
+        Assert.True(peer.IsOpen);
+
+        peer.Gossip([.. Enumerable.Range(0, 50).Select(number => Vote(pipeline, 1, number, Stranger))]);
+        await pipeline.Delay(TimeSpan.FromMilliseconds(10));
+        AssertRefused(peer, PeerFault.InvalidMessages, "invalid messages");
+        Assert.Equal(pooled, pipeline.Network(0).Pool.Count);
+    });
+
+    [Fact]
+    public void A_member_that_signs_without_end_fills_two_places_and_loses_its_link() => Run(async pipeline =>
+    {
+        Address bad = pipeline.ProposerOf(1);
+        pipeline.Invariants.Misbehaving.Add(bad);
+        ScriptedPeer peer = await ScriptedPeer.ConnectAsync(pipeline, 0, bad);
+        peer.Gossip([.. Enumerable.Range(0, 300).Select(number => Vote(pipeline, 1, number))]);
+        await pipeline.Delay(TimeSpan.FromMilliseconds(100));
+
+        AssertRefused(peer, PeerFault.Flooding, "200 messages a second");
+        Assert.Equal(2, pipeline.Network(0).Pool.Find(GossipTopic.CheckpointVote, 1).Length);
+        Assert.Equal(2, pipeline.Network(1).Pool.Find(GossipTopic.CheckpointVote, 1).Length);
+    });
+
+    [Fact]
+    public void Replays_are_not_relayed_and_a_flood_of_them_closes_the_link() => Run(async pipeline =>
+    {
+        ScriptedPeer listener = await ScriptedPeer.ConnectAsync(pipeline, 0);
+        int relayed = 0;
+        listener.OnFrame = frame => relayed += frame.Kind == FrameKind.Gossip ? 1 : 0;
+        byte[] replay = Gossip(pipeline.Network(0).Pool.FindMissing([], pipeline.Now).Select(one => one.Encode()));
+        Assert.True(replay.Length > 1000);
+
+        ScriptedPeer peer = await ScriptedPeer.ConnectAsync(pipeline, 0);
+        Enumerable.Repeat(replay, 500).ToList().ForEach(peer.Send);
+        await pipeline.Delay(TimeSpan.FromMilliseconds(10));
+        AssertRefused(peer, PeerFault.Flooding, "100 messages a second");
+        Assert.Equal(0, relayed);
+    });
+
+    [Fact]
+    public void A_transaction_is_not_relayed_again_with_each_anchor_that_a_peer_makes_up() => Run(async pipeline =>
+    {
+        ScriptedPeer listener = await ScriptedPeer.ConnectAsync(pipeline, 0);
+        int relayed = 0;
+        listener.OnFrame = frame => relayed += frame.Kind == FrameKind.Transactions ? frame.Items.Length : 0;
+        ScriptedPeer peer = await ScriptedPeer.ConnectAsync(pipeline, 0);
+        Bytes queued = SimulatedPipeline.Transfer(pipeline.Genesis.Chain.ChainId, user: 0, nonce: 1);
+        await peer.SendAsync(new PeerFrame(FrameKind.Transactions, [], [queued.ToArray()]));
+        await peer.SendAsync(new PeerFrame(FrameKind.Transactions, [], [
+            .. Enumerable.Range(0, 20).Select(number => AnchoredTransaction.Encode(queued, HashOf(number)))]));
+        Assert.InRange(relayed, 1, 2);
+    });
+
+    [Fact]
+    public void Many_peers_within_their_budgets_do_not_make_a_node_flood_its_own_peers() => PipelineTest.Run(
+        async pipeline =>
+        {
+            // The follower gets 80 transactions in one frame each, and its own peer accepts 40 frames at once.
+            await pipeline.UntilSlot(0);
+            for (int user = 0; user < 8; user++)
+            {
+                ScriptedPeer peer = await ScriptedPeer.ConnectAsync(pipeline, 1);
+                for (ulong nonce = 0; nonce < 10; nonce++)
+                {
+                    Bytes raw = SimulatedPipeline.Transfer(pipeline.Genesis.Chain.ChainId, user, nonce);
+                    peer.Send(new PeerFrame(FrameKind.Transactions, [], [raw.ToArray()]).Encode());
+                }
+            }
+
+            await pipeline.Delay(TimeSpan.FromSeconds(1));
+            Assert.Equal(80, pipeline.Events(1).Count(static seen => seen is ReplicaEvent.TransactionAccepted));
+            Assert.Contains(pipeline.Events(0), static seen => seen is ReplicaEvent.TransactionAccepted);
+            Assert.Empty(pipeline.Links.Refusals);
+        },
+        SetupOf(Limits with { FollowerFrames = 10 }));
+
+    [Fact]
+    public void Followers_and_open_handshakes_cannot_crowd_out_a_member() => Run(async pipeline =>
+    {
+        for (int i = 1; i < Followers; i++)
+        {
+            Assert.True((await ScriptedPeer.ConnectAsync(pipeline, 0)).IsAdmitted);
+        }
+
+        AssertRefused(await ScriptedPeer.ConnectAsync(pipeline, 0), PeerFault.TooManyPeers, "12 links of followers");
+        ScriptedPeer[] idle = [.. Enumerable.Range(0, 2 * Followers).Select(_ => new ScriptedPeer(pipeline, 0))];
+        Address key = pipeline.Validators[0];
+        Assert.True((await ScriptedPeer.ConnectAsync(pipeline, 0, key)).IsAdmitted);
+        Assert.True((await ScriptedPeer.ConnectAsync(pipeline, 0, key)).IsAdmitted);
+        AssertRefused(await ScriptedPeer.ConnectAsync(pipeline, 0, key), PeerFault.TooManyPeers, $"2 links of {key}");
+        Assert.InRange(idle.Count(static peer => peer.IsOpen), 1, Followers);
+    });
+
+    [Fact]
+    public void A_peer_that_is_silent_or_does_not_read_loses_its_link() => Run(async pipeline =>
+    {
+        ScriptedPeer mute = new(pipeline, 0);
+        ScriptedPeer silent = await ScriptedPeer.ConnectAsync(pipeline, 0);
+        ScriptedPeer stuck = await ScriptedPeer.ConnectAsync(pipeline, 0);
+        stuck.IsStuck = true;
+        await pipeline.Until(() => !mute.IsOpen && !silent.IsOpen, pipeline.Setup.Slot * 1.5);
+        AssertRefused(mute, PeerFault.Silent, "not shaken hands");
+        AssertRefused(silent, PeerFault.Silent, "sent nothing");
+        Assert.Equal(PeerFault.TooSlow, stuck.Refusal?.Fault);
+    });
+
+    [Fact]
+    public void A_peer_that_lies_in_its_answers_decides_no_pull() => Run(async pipeline =>
+    {
+        ScriptedPeer liar = await ScriptedPeer.ConnectAsync(pipeline, 1, pipeline.Validators[0]);
+        byte[] lie = GossipItem.Of(ForgedChunks.OnHead(pipeline, 0, static header => header, Stranger)).Encode();
+        liar.OnFrame = frame =>
+        {
+            if (frame.Kind == FrameKind.Request)
+            {
+                liar.Send(new PeerFrame(FrameKind.Answer, [frame.Numbers[0]], [lie]).Encode());
+            }
+        };
+        for (int i = 0; liar.IsOpen && i < 20; i++)
+        {
+            ChunkPosition? found = null;
+            await pipeline.Context.Start(
+                "a pull", 1, async () => found = await pipeline.Network(1).Archive.Find(HashOf(i)));
+            Assert.Null(found);
+        }
+
+        AssertRefused(liar, PeerFault.InvalidMessages);
+    });
+
+    private static PipelineSetup SetupOf(PeerOptions options) =>
+        Installations.Of(new PeerLayout { Installations = [0, 1], Members = 1, Options = options });
+
+    /// <summary>Runs a scenario in a quiet moment of slot 1.</summary>
+    private static void Run(Func<SimulatedPipeline, Task> scenario) => PipelineTest.Run(
+        async pipeline =>
+        {
+            await pipeline.UntilSlot(1, TimeSpan.FromSeconds(0.5));
+            await scenario(pipeline);
+            await pipeline.UntilAllHave(1);
+            Assert.Contains(pipeline.Landed(), static landed => landed.Header.Slot == 1);
+            Assert.Empty(pipeline.Links.Refusals);
+            Assert.DoesNotContain(pipeline.Log, static line => line.Contains("Exception", StringComparison.Ordinal));
+        },
+        SetupOf(Limits));
+
+    private static void AssertRefused(ScriptedPeer peer, PeerFault fault, string words = "")
+    {
+        Assert.Equal((fault, fault), (peer.Refusal?.Fault, peer.Goodbye));
+        Assert.Contains(words, peer.Refusal!.Detail, StringComparison.Ordinal);
+    }
+
+    private static byte[] Gossip(IEnumerable<byte[]> items) => new PeerFrame(FrameKind.Gossip, [], [.. items]).Encode();
+
+    private static Hash256 HashOf(int number) => Keccak256.Hash(BitConverter.GetBytes(number));
+
+    /// <summary>A vote for a checkpoint that the proposer of slot 1 has made up. That key signs, or another.</summary>
+    private static CheckpointAttestation Vote(SimulatedPipeline pipeline, ulong slot, int number, Address? voter = null)
+    {
+        (Address proposer, Hash256 hash) = (pipeline.ProposerOf(1), HashOf(number));
+        Statement vote = new(Duty.CheckpointAttestation(slot, AttestationKind.Executed), hash);
+        return new CheckpointAttestation(
+            pipeline.Genesis.Context,
+            slot,
+            AttestationKind.Executed,
+            hash,
+            pipeline.Sign(voter ?? proposer, vote),
+            pipeline.Sign(proposer, new Statement(Duty.CheckpointProposal(slot), hash)));
+    }
+}
