@@ -11,13 +11,16 @@ namespace Cloud.Settlement.Publishing;
 /// <param name="LockTimeout">Seconds after its slot's start for which a checkpoint may wait for its lock.</param>
 public sealed record WaitRule(RollupClock Clock, ulong MaxDelay, ulong LockTimeout)
 {
+    /// <summary>The longest wait, of the backlog's bound. The rest is for the posting, and for a slow L1.</summary>
+    public const double ShareOfBound = 0.75;
+
     /// <summary>The least gas that a sender pays for a byte of packed data, on average (EIP-7623).</summary>
     private const ulong GasPerByte = 38;
 
     /// <summary>Slots that a locked checkpoint may wait, rounded up.</summary>
     public ulong MaxDelaySlots => (MaxDelay + Clock.SlotDuration - 1) / Clock.SlotDuration;
 
-    /// <summary>Whether checkpoints have paid for their posting, and their data costs no more than was paid.</summary>
+    /// <summary>Whether checkpoints have paid for their posting, and no block's data costs more than it paid.</summary>
     /// <param name="earned">Their base fees.</param>
     /// <param name="gas">Gas of the transactions that would post them.</param>
     /// <param name="blobs">Blobs of these transactions.</param>
@@ -27,7 +30,9 @@ public sealed record WaitRule(RollupClock Clock, ulong MaxDelay, ulong LockTimeo
         UInt256 cost = ((market.BaseFee + market.Tip) * gas)
             + (market.BlobBaseFee * (BlobSidecar.GasPerBlob * (ulong)blobs));
         UInt256 byteOnL1 = new L1Prices(market.BaseFee, market.BlobBaseFee).PerByte;
-        return earned.Wei >= cost && earned.Wei * GasPerByte >= byteOnL1 * earned.Gas;
+
+        // Not the average: after a spike, dear blocks would carry the data from before it to L1 at a loss.
+        return earned.Wei >= cost && (earned.LeastBaseFee is not { } least || least * GasPerByte >= byteOnL1);
     }
 
     /// <summary>Whether a locked checkpoint has waited enough. Its building began a slot before its own.</summary>

@@ -39,7 +39,7 @@ internal sealed class LockedBacklog(ReplicaNode replica, BlobArchive blobs) : IB
                 return null;
             }
 
-            earned = earned.Add(new Earnings(block.BaseFeePerGas * block.GasUsed, block.GasUsed));
+            earned = earned.Add(Earnings.Of(block.GasUsed, block.BaseFeePerGas));
         }
 
         return earned;

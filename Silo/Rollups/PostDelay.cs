@@ -10,9 +10,6 @@ namespace Cloud.Silo.Rollups;
 /// <summary>How long a rollup's checkpoints wait to save money, see <see cref="SiloOptions.MaxPostDelay"/>.</summary>
 public static class PostDelay
 {
-    /// <summary>The rest of the bound is for the posting, and for an L1 that is slow just then.</summary>
-    private const double ShareOfBound = 0.75;
-
     /// <summary>Gives the setting its default, and checks it.</summary>
     /// <param name="setting">The setting; null for the default.</param>
     /// <param name="genesis">The rollup.</param>
@@ -28,7 +25,7 @@ public static class PostDelay
         }
 
         TimeSpan bound = genesis.Timing.Slot * backlog.MaxSlots;
-        TimeSpan most = bound * ShareOfBound;
+        TimeSpan most = bound * WaitRule.ShareOfBound;
         return setting > most
             ? throw new RollupStartException(
                 Invariant($"Silo:MaxPostDelay is {setting:c}, above three quarters of the rollup's bound, {bound:c}"),

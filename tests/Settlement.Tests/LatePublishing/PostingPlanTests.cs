@@ -47,6 +47,15 @@ public sealed class PostingPlanTests
     }
 
     [Fact]
+    public void Data_from_before_a_spike_waits_for_its_own_price_whatever_later_blocks_have_paid()
+    {
+        Item before = new(1, 100_000, Earned(70_000_000, Gwei / 50).Add(Earned(0, 1)));
+        Item during = before with { Earned = Earned(70_000_000, 2 * Gwei) };
+        Assert.False(PostingPlan.HasPaid([before, during], new MarketFees(20 * Gwei, 0, 20 * Gwei / 16)));
+        Assert.True(PostingPlan.HasPaid([before, during], new MarketFees(Gwei, 0, Gwei / 16)));
+    }
+
+    [Fact]
     public void Quiet_checkpoints_go_with_a_later_one_that_pays_for_all()
     {
         Item[] quiet = [.. Enumerable.Repeat(Quiet, 37)];
@@ -74,5 +83,5 @@ public sealed class PostingPlanTests
         Assert.Equal(38UL, rule.MaxDelaySlots);
     }
 
-    private static Earnings Earned(ulong gas, ulong baseFee) => new(gas * baseFee, gas);
+    private static Earnings Earned(ulong gas, ulong baseFee) => Earnings.Of(gas, baseFee);
 }
