@@ -25,6 +25,9 @@ public sealed class BenchRun
     /// <summary>About how long one rate is measured.</summary>
     public TimeSpan Budget => _budget;
 
+    /// <summary>A subject with cells runs only those whose name contains this text.</summary>
+    public string Cell { get; init; } = "";
+
     /// <summary>What was measured so far.</summary>
     public IReadOnlyList<Measurement> Measurements => _measurements;
 

@@ -41,6 +41,7 @@ internal static class Program
         Option<FileInfo?> json = new("--json") { Description = "Write the measurements to this file as an array of {name, ours, peer, ratio, unit}" };
         Option<double> seconds = new("--seconds") { Description = "Approximate duration of each measurement", DefaultValueFactory = _ => 0.5 };
         Option<bool> precise = new("--precise") { Description = "Run the subject's BenchmarkDotNet benchmarks instead; takes minutes" };
+        Option<string?> cell = new("--cell") { Description = "For economics: run only cells with this in their name" };
         name.Validators.Add(result =>
         {
             string given = result.GetValueOrDefault<string>();
@@ -69,19 +70,24 @@ internal static class Program
         command.Add(json);
         command.Add(seconds);
         command.Add(precise);
+        command.Add(cell);
         command.SetAction((parsed, cancellation) =>
         {
             ISubject subject = subjects.Single(subject => subject.Name == parsed.GetValue(name));
+            TimeSpan budget = TimeSpan.FromSeconds(parsed.GetValue(seconds));
             return parsed.GetValue(precise)
                 ? Task.FromResult(RunPrecisely(subject))
-                : RunAsync(subject, TimeSpan.FromSeconds(parsed.GetValue(seconds)), parsed.GetValue(json), cancellation);
+                : RunAsync(
+                    subject,
+                    new(budget, Console.Out) { Cell = parsed.GetValue(cell) ?? "" },
+                    parsed.GetValue(json),
+                    cancellation);
         });
         return ScriptCommand.RunAsync(command, arguments);
     }
 
-    private static async Task<int> RunAsync(ISubject subject, TimeSpan budget, FileInfo? json, CancellationToken cancellation)
+    private static async Task<int> RunAsync(ISubject subject, BenchRun run, FileInfo? json, CancellationToken cancellation)
     {
-        BenchRun run = new(budget, Console.Out);
         try
         {
             await subject.RunAsync(run, cancellation);

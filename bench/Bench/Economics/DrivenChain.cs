@@ -14,47 +14,51 @@ using Cloud.Replica.Chains;
 using Cloud.Replica.Genesis;
 using Cloud.Settlement.Blobs;
 using Cloud.Settlement.BlobStores;
+using Cloud.Settlement.Fees;
 using Cloud.Settlement.LatePublishing;
 using Cloud.Settlement.Publishing;
 using Cloud.Settlement.Transactions;
 using Cloud.Settlement.Watching;
 using Cloud.Silo.Rollups;
-using Cloud.Testing;
+using Cloud.Testing.Load;
 
 namespace Cloud.Bench.Economics;
 
-/// <summary>A rollup's blocks with one transfer a minute, built and locked slot by slot without waiting.</summary>
-internal sealed class QuietChain : IBacklog, ILockedCheckpoints, IDisposable
+/// <summary>A rollup's blocks, built by the product's builder and fee rule and locked, without waiting.</summary>
+internal sealed class DrivenChain : IBacklog, ILockedCheckpoints, IDisposable
 {
-    private const ulong SecondsPerTransfer = 60;
-
     private readonly GenesisConfig _genesis;
     private readonly BlockRules _rules;
+    private readonly HonestTarget _target;
     private readonly WorldState _world;
     private readonly SigningDomains _domains;
     private readonly Dictionary<Address, byte[]> _validators;
-    private readonly SenderCache _senders = new();
     private readonly List<LockedCheckpoint> _locked = [];
     private readonly Dictionary<ulong, Earnings> _earned = [];
+    private readonly List<ChunkData> _chunks = [];
+    private readonly Dictionary<Address, ulong> _nonces = [];
     private BlockHeader _head;
     private StateLayer _state;
     private Hash256 _parent;
-    private ulong _lastTransfer;
+    private long _headData;
 
-    public QuietChain(RollupDeployment deployment, IEnumerable<byte[]> validators, string folder)
+    public DrivenChain(RollupDeployment deployment, IEnumerable<byte[]> validators, string folder)
     {
         _genesis = deployment.Genesis;
         _rules = new BlockRules(_genesis, ConsensusTimetable.Create(_genesis.Timing).OrThrow());
+        _target = new HonestTarget(_genesis, _genesis.Timing.MaxChunksPerSlot);
         _world = RebuiltRollup.OpenWorld(Path.Combine(folder, "built"), _genesis);
         _domains = new SigningDomains(_genesis.Context);
         _validators =
             validators.ToDictionary(static key => Secp256k1.TryGetAddress(key, out Address own) ? own : default);
         (_head, _state) = (GenesisBlock.HeaderOf(_genesis, deployment.GenesisStateRoot), _world.Flattened);
-        _lastTransfer = (ulong)_genesis.Timing.Genesis.ToUnixTimeSeconds();
         Blobs = new BlobArchive(new FileBlobStore(Path.Combine(folder, "blobs")), null);
     }
 
-    public ulong Transfers { get; private set; }
+    /// <summary>L1's prices as the proposers know them.</summary>
+    public FeePolicy Fees { get; } = new();
+
+    public SenderCache Senders { get; } = new();
 
     public BlobArchive Blobs { get; }
 
@@ -76,14 +80,15 @@ internal sealed class QuietChain : IBacklog, ILockedCheckpoints, IDisposable
     /// <summary>Drops the locks of what L1 has.</summary>
     public void Follow(RollupState state) => _locked.RemoveAll(one => one.Header.Slot <= state.Pending.Record.Slot);
 
-    /// <summary>Builds all chunks of a slot, and has a quorum certify and lock them.</summary>
+    /// <summary>Has a quorum certify and lock the chunks that were built since the last call.</summary>
     public async Task<LockedCheckpoint> LockAsync(ulong slot, Committee committee, CancellationToken cancellation)
     {
         Address proposer = committee.ProposerAt(slot);
-        ChunkData[] chunks =
-            [.. Enumerable.Range(0, _genesis.Timing.MaxChunksPerSlot).Select(i => Build(slot, (uint)i, proposer))];
-        Earnings earned = _earned[slot] = chunks.Select(static chunk => chunk.Header.Block).Aggregate(
-            default(Earnings), static (sum, block) => sum.Add(new(block.BaseFeePerGas * block.GasUsed, block.GasUsed)));
+        ChunkData[] chunks = [.. _chunks];
+        _chunks.Clear();
+        BlockHeader[] blocks = [.. chunks.Select(static chunk => chunk.Header.Block)];
+        _earned[slot] = blocks.Aggregate(
+            default(Earnings), static (sum, block) => sum.Add(Earnings.Of(block.GasUsed, block.BaseFeePerGas)));
         CheckpointHeader header = new(
             slot,
             _parent,
@@ -96,7 +101,7 @@ internal sealed class QuietChain : IBacklog, ILockedCheckpoints, IDisposable
             default,
             chunks[0].Header.Block.Timestamp,
             proposer,
-            earned.Gas);
+            (ulong)blocks.Sum(static block => (long)block.GasUsed));
         _parent = header.Hash;
         CheckpointCertificate certificate =
             new(_genesis.Context, slot, AttestationKind.Executed, header.Hash, Vote(AttestationKind.Executed));
@@ -120,25 +125,22 @@ internal sealed class QuietChain : IBacklog, ILockedCheckpoints, IDisposable
 
     public void Dispose() => _world.Dispose();
 
-    private ChunkData Build(ulong slot, uint index, Address proposer)
+    /// <summary>Builds a slot's next chunk. Its transactions have no tip, and all of them must succeed.</summary>
+    /// <param name="slot">The slot.</param>
+    /// <param name="committee">Its committee.</param>
+    /// <param name="traffic">Gives the transactions for the block's timestamp.</param>
+    public BuiltChunk Build(ulong slot, Committee committee, Func<ulong, IEnumerable<DemoCall>> traffic)
     {
-        Hash256 parentHash = _head.ComputeHash();
-        ChunkContext context = _rules.ContextOf(_head, parentHash, slot, index, proposer, null);
+        (Address proposer, uint index, Hash256 parentHash) =
+            (committee.ProposerAt(slot), (uint)_chunks.Count, _head.ComputeHash());
+        ChunkContext context = _rules.ContextOf(_head, parentHash, slot, index, proposer, null, NextTarget());
         WorldStateLayer parent = new(_state, context.Number);
         PoolHead head = new(_head.Number, parentHash, parent, context.BaseFeePerGas, context.GasLimit, context.Fork);
-        TransactionPool pool = new(new PoolOptions(), _genesis.Chain.ChainId, head, _senders, TimeProvider.System);
-        if (context.Timestamp >= _lastTransfer + SecondsPerTransfer)
+        TransactionPool pool = new(new PoolOptions(), _genesis.Chain.ChainId, head, Senders, TimeProvider.System);
+        DemoCall[] calls = [.. traffic(context.Timestamp)];
+        foreach (DemoCall call in calls)
         {
-            _lastTransfer += SecondsPerTransfer;
-            _ = pool.Add(TestAccount.Of(0).Sign(new TransactionFields
-            {
-                ChainId = _genesis.Chain.ChainId,
-                Nonce = Transfers,
-                MaxFeePerGas = context.BaseFeePerGas * 2UL,
-                GasLimit = 21_000,
-                To = new Address(Keccak256.Hash(BitConverter.GetBytes(Transfers)).ToArray().AsSpan(12)),
-                Value = 1_000_003 * (Transfers + 1),
-            }));
+            _ = pool.Add(Sign(call, context.BaseFeePerGas));
         }
 
         DateTimeOffset now = TimeProvider.System.GetUtcNow();
@@ -153,17 +155,59 @@ internal sealed class QuietChain : IBacklog, ILockedCheckpoints, IDisposable
         builder.Fill(CancellationToken.None);
         builder.Close(FillOutcome.ChunkFull);
         builder.Confirm();
-        ImmutableArray<Transaction> transactions = builder.Chunk!.Block.Transactions;
-        Transfers += (ulong)transactions.Length;
-        (_head, _state) = (builder.Chunk.Block.Header, ((WorldStateLayer)builder.Chunk.State).Layer);
+        BuiltChunk built = builder.Chunk!;
+        if (built.Receipts.Count(static receipt => receipt.Succeeded) is var done && done != calls.Length)
+        {
+            throw new InvalidOperationException($"Only {done} of {calls.Length} transactions succeeded.");
+        }
+
+        (_head, _state, _headData) = (built.Block.Header, ((WorldStateLayer)built.State).Layer, built.Used.Data);
         bool isLast = index == _genesis.Timing.MaxChunksPerSlot - 1;
         if (isLast && _world.TryFlatten(_state, _head.ComputeHash()))
         {
             _state = _world.Flattened;
         }
 
-        return new ChunkData(
+        ImmutableArray<Transaction> transactions = built.Block.Transactions;
+        _chunks.Add(new ChunkData(
             new ChunkHeader(slot, proposer, index, isLast, default, _head, [.. transactions.Select(one => one.Hash)]),
-            [.. transactions.Select(static one => one.Raw)]);
+            [.. transactions.Select(static one => one.Raw)]));
+        return built;
+    }
+
+    public Address SenderOf(Transaction transaction) => Senders.TryGetSender(transaction, out Address sender)
+        ? sender
+        : throw new InvalidOperationException($"Transaction {transaction.Hash} has no sender.");
+
+    /// <summary>What the vault has after the last block.</summary>
+    public UInt256 ReadVault() =>
+        new WorldStateLayer(_state, _head.Number + 1).TryGetAccount(FeeRules.VaultAddress, out Account vault)
+            ? vault.Balance
+            : default;
+
+    private Bytes NextTarget()
+    {
+        FeeTerms terms = Fees.Terms();
+        ulong fullBlobs = (ulong)_locked.Sum(static one => one.Blobs.Length - 1);
+        ulong floor = _target.WithBacklog(terms.FloorAt(Fees.Prices!.Value), fullBlobs, terms);
+        return FeeTarget.Encode(_target.For(floor, _rules.BaseFeeAfter(_head), _headData));
+    }
+
+    private Transaction Sign(DemoCall call, UInt256 baseFee)
+    {
+        ulong nonce = _nonces.GetValueOrDefault(call.From.Address);
+        _nonces[call.From.Address] = nonce + 1;
+        return call.From.Sign(new TransactionFields
+        {
+            ChainId = _genesis.Chain.ChainId,
+            Nonce = nonce,
+            MaxFeePerGas = baseFee * 2UL,
+            GasLimit = call.Gas,
+            To = call.To,
+            Data = call.Data,
+
+            // A call without data is a transfer.
+            Value = call.Data.Length == 0 ? (ulong)Random.Shared.NextInt64(1L << 48) : 0,
+        });
     }
 }
