@@ -25,6 +25,7 @@ internal static class DeployDryRun
             return L1Options.Fail(terminal, failure);
         }
 
+        OperatingCost operation = quote.Operation!;
         if (isJson)
         {
             terminal.Json(new
@@ -42,6 +43,13 @@ internal static class DeployDryRun
                 feesWei = quote.Fees.ToString(),
                 valueWei = quote.Value.ToString(),
                 totalWei = (quote.Fees + quote.Value).ToString(),
+                operation = new
+                {
+                    floorWei = operation.Floor.ToString(CultureInfo.InvariantCulture),
+                    quiet = DocumentOf(operation.Quiet),
+                    everySlot = DocumentOf(operation.EverySlot),
+                    breakEvenTps = operation.BreakEven,
+                },
             });
             return CloudCommand.Right;
         }
@@ -60,9 +68,21 @@ internal static class DeployDryRun
         terminal.Console.WriteLine(
             $"{quote.Steps.Length} transactions cost about {Ether(quote.Fees + quote.Value)} ETH at "
             + $"{Scaled(quote.GasPrice, WeiPerGwei)} gwei, under {rules}'s gas rules");
+        terminal.Console.WriteLine(
+            $"a day on L1 costs about {Ether(operation.Quiet.Wei)} ETH while the rollup is quiet, and "
+            + $"{Ether(operation.EverySlot.Wei)} ETH with a posting in every slot");
+        string floor = Scaled(operation.Floor, WeiPerGwei);
+        terminal.Console.WriteLine(operation.BreakEven is { } rate
+            ? $"it breaks even at {Rate(rate)} transfers a second, at a base fee of {floor} gwei"
+            : $"no load breaks even: the base fee's greatest floor, {floor} gwei, does not pay for a transfer's data");
         terminal.Console.WriteLine("nothing was sent");
         return CloudCommand.Right;
     }
+
+    private static object DocumentOf(OperatingCost.Day day) =>
+        new { gas = day.Gas, blobs = day.Blobs, costWei = day.Wei.ToString() };
+
+    private static string Rate(double perSecond) => perSecond.ToString("0.##", CultureInfo.InvariantCulture);
 
     private static string Ether(UInt256 wei) => Scaled(wei, WeiPerEther);
 

@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using Cloud.Protocol.Primitives;
+using Cloud.Settlement.Fees;
 using Cloud.Settlement.L1;
 using Cloud.Settlement.Publishing;
 using Cloud.Silo.Rollups;
@@ -12,6 +13,9 @@ namespace Cloud.Settlement.Deployment;
 /// <param name="Steps">The transactions that are still to be paid for, in order.</param>
 public sealed record DeploymentQuote(L1Fork Fork, UInt256 GasPrice, ImmutableArray<DeploymentQuote.Line> Steps)
 {
+    /// <summary>What the rollup costs once it runs; null in a quote that was not read from L1.</summary>
+    public OperatingCost? Operation { get; init; }
+
     /// <summary>Gas of all steps.</summary>
     public ulong Gas => Steps.Aggregate(0UL, (sum, step) => sum + step.Gas);
 
@@ -48,10 +52,19 @@ public sealed record DeploymentQuote(L1Fork Fork, UInt256 GasPrice, ImmutableArr
         DeploymentGas gas = DeploymentGas.Of(head.Fork);
         ImmutableArray<DeploymentStep> steps = DeploymentStep.Of(plan.For(l1ChainId));
         int done = DeploymentRecord.Load(dataFolder)?.MinedSteps ?? 0;
+
+        // A deployment needs no blobs, so an endpoint that does not name their price is no obstacle.
+        UInt256 blobFee = (await client.GetBlobBaseFeeAsync(cancellationToken).ConfigureAwait(false))
+            .TryGet(out UInt256 named, out _) ? named : L1Prices.AtReserve(head.BaseFeePerGas).BlobBaseFee;
+        MarketFees market = new(head.BaseFeePerGas, tip, blobFee);
+        market = market with { Tip = new PublishingPolicy().TipFor(market) };
         return new L1Result<DeploymentQuote>.Ok(new DeploymentQuote(
             head.Fork,
-            head.BaseFeePerGas + new PublishingPolicy().TipFor(new MarketFees(head.BaseFeePerGas, tip, default)),
-            [.. steps.Skip(done).Select(step => new Line(step.Name, gas.For(step, plan), step.Value))]));
+            market.BaseFee + market.Tip,
+            [.. steps.Skip(done).Select(step => new Line(step.Name, gas.For(step, plan), step.Value))])
+        {
+            Operation = OperatingCost.Of(plan, l1ChainId, head.Fork, market),
+        });
     }
 
     /// <summary>One transaction.</summary>

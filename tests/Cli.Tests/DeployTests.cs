@@ -34,6 +34,9 @@ public sealed class DeployTests : IDisposable
         string[] where = ["--l1", l1.Address.ToString(), "--data", Data];
         JsonElement quote = await CloudProcess.JsonAsync(Keyless, ["deploy", .. where, "--dry-run"]);
         Assert.Equal("Amsterdam", quote.GetProperty("fork").GetString());
+        JsonElement operation = quote.GetProperty("operation");
+        Assert.Equal(1_200, operation.GetProperty("everySlot").GetProperty("blobs").GetInt32());
+        Assert.True(operation.GetProperty("breakEvenTps").GetDouble() > 0);
         int steps = quote.GetProperty("steps").GetArrayLength();
 
         // Hardhat mines a block for each transaction. The last step waits for a block after genesis.
