@@ -187,6 +187,7 @@ public sealed class PreconfCloud : IAsyncDisposable
                 KeyPassword = _options.KeyPassword,
                 FlashblockInterval = _options.FlashblockInterval,
                 LogLevel = _options.LogLevel,
+                Overrides = _options.Settings,
                 Configure = _options.Configure,
                 Progress = _options.Progress,
             },

@@ -61,6 +61,9 @@ public sealed record PreconfCloudOptions
     /// <summary>What is logged to the console at least.</summary>
     public LogLevel LogLevel { get; init; } = LogLevel.Warning;
 
+    /// <summary>The node's settings by name, such as <c>Silo:CollectsFees</c>; null for the defaults.</summary>
+    public IReadOnlyDictionary<string, string?>? Settings { get; init; }
+
     /// <summary>Changes the host before it is built; null for nothing.</summary>
     public Action<WebApplicationBuilder>? Configure { get; init; }
 

@@ -56,6 +56,7 @@ public sealed class CheckedTransferTests(BridgeFixture bridge) : IClassFixture<B
         await user.RefusedAsync(
             $"validator register --withdrawer {closed}", "never get the stake back", "--withdrawer");
         await user.RefusedAsync("reward offer 1 --pay-in 101", "the fund needs 101 ETH", "fund the account");
+        await user.RefusedAsync("vault --collect", "ether that nothing backs", "leave out --collect");
     }
 
     [Fact]

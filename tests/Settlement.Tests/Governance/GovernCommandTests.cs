@@ -1,9 +1,11 @@
 using System.Diagnostics;
 using System.Text.Json;
 using Cloud.Protocol.Primitives;
+using Cloud.Settlement.Fees;
 using Cloud.Settlement.Governance;
 using Cloud.Settlement.L1;
 using Cloud.Settlement.Tests.Support;
+using Cloud.Settlement.Vault;
 
 namespace Cloud.Settlement.Tests.Governance;
 
@@ -80,9 +82,36 @@ public sealed class GovernCommandTests(Anvil anvil) : IClassFixture<Anvil>
         await RefusedAsync("schedule renounce", "of a version without governance");
     }
 
-    private async Task<Governing> StartAsync()
+    [Fact]
+    public async Task The_owner_changes_the_treasurys_payees_recipient_and_fee_terms()
     {
-        _rollup = await TestRollup.DeployAsync(anvil, 1, change: p => p with { Owner = Owner, Guardian = Owner });
+        Governing governing = await StartAsync(async rollup => (await anvil.SendAsync(
+            null, TreasuryCalls.Creation(rollup, Anvil.Rich, FeeTerms.Default, [TreasuryPayee.Of(Anvil.Rich, 8UL)])))
+            .ContractAddress!.Value);
+        await JsonAsync($"schedule payee {Owner} --target 2 --daily-limit 0.25");
+        await JsonAsync($"schedule no-payee {Anvil.Rich}");
+        await JsonAsync($"schedule recipient {Owner}");
+        await JsonAsync("schedule fees --margin 150 --min-floor 0.002 --max-floor 7");
+        await RefusedAsync("schedule fees --margin 99 --min-floor 0.002 --max-floor 7", "margin");
+
+        ScheduledChange[] changes = [.. (await governing.StateAsync()).Scheduled];
+        await anvil.GoToAsync(changes.Max(static change => change.ReadyAt));
+        foreach (ScheduledChange change in changes)
+        {
+            await governing.SendAsync(governing.Execution(change));
+        }
+
+        TreasuryState treasury = (await governing.StateAsync()).Treasury!;
+        Assert.Equal((Owner, new FeeTerms(150, 2_000_000, 7_000_000_000)), (treasury.Recipient, treasury.Terms));
+        Assert.Equal(
+            new TreasuryPayee(Owner, 2_000_000_000_000_000_000UL, 250_000_000_000_000_000UL),
+            treasury.Payees.Single().Payee);
+    }
+
+    private async Task<Governing> StartAsync(Func<Address, Task<Address>>? treasury = null)
+    {
+        _rollup = await TestRollup.DeployAsync(
+            anvil, 1, change: p => p with { Owner = Owner, Guardian = Owner }, treasury: treasury);
         Governing governing = await Governing.OfAsync(_rollup);
         await governing.FundAsync(OwnerKey);
         return governing;
