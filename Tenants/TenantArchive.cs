@@ -12,6 +12,9 @@ internal sealed record TenantArchive(
     TenantArchive.Copy<WebhookQueue> Queue,
     ImmutableArray<EventPage> Pages)
 {
+    /// <summary>The books. Files of earlier releases have none.</summary>
+    public Copy<RollupBooks> Books { get; init; } = new(0, RollupBooks.Empty);
+
     /// <summary>How files have the tenants' state. A missing or null field is an error, not a default.</summary>
     public static JsonSerializerOptions Json { get; } = new()
     {
@@ -36,7 +39,10 @@ internal sealed record TenantArchive(
             await CopyAsync<TenantUsage>(),
             await CopyAsync<TenantAudit>(),
             withBacklog ? queue : queue with { State = queue.State with { Pages = [] } },
-            [.. pages]);
+            [.. pages])
+        {
+            Books = await CopyAsync<RollupBooks>(),
+        };
 
         async Task<Copy<T>> CopyAsync<T>()
             where T : class, ITenantState<T>
@@ -51,11 +57,12 @@ internal sealed record TenantArchive(
     public static TenantArchive Parse(string json) =>
         JsonSerializer.Deserialize<TenantArchive>(json, Json) is
         { Config.State: not null, Usage.State: not null, Audit.State: not null, Queue.State: not null } archive
+        && archive.Books.State is not null
             ? archive
             : throw new JsonException("A part is missing.");
 
     /// <summary>How many changes all its parts have had.</summary>
-    public long Changes() => Config.Version + Usage.Version + Audit.Version + Queue.Version;
+    public long Changes() => Config.Version + Usage.Version + Audit.Version + Queue.Version + Books.Version;
 
     /// <summary>Puts into a store each part that is newer here. Repeating it changes nothing.</summary>
     public async Task RestoreAsync(ITenantStore store, CancellationToken token)
@@ -69,7 +76,7 @@ internal sealed record TenantArchive(
         }
 
         // The keys come last, so that none works without its usage.
-        RestorePart[] parts = [Queue.Restore(), Audit.Restore(), Usage.Restore(), Config.Restore()];
+        RestorePart[] parts = [Books.Restore(), Queue.Restore(), Audit.Restore(), Usage.Restore(), Config.Restore()];
         foreach (RestorePart part in parts)
         {
             await store.ExecuteAsync(part, token);

@@ -76,7 +76,7 @@ internal sealed record RetainUsage(ImmutableArray<string> Accounts) : ITenantCom
 [GenerateSerializer, Immutable, Alias("BookL1Cost")]
 internal sealed record BookL1Cost(string Transaction, DateTimeOffset MinedAt, decimal Wei) : ITenantCommand<TenantUsage>
 {
-    /// <summary>A sender asks for a receipt until the block is final: some dozen transactions later at most.</summary>
+    /// <summary>More than one round of bookkeeping has, which is repeated after a failure.</summary>
     public const int Remembered = 256;
 
     /// <inheritdoc/>

@@ -3,6 +3,7 @@ using System.Globalization;
 using Cloud.Gateway.Status.Documents;
 using Cloud.Protocol.Primitives;
 using Cloud.Replica.Node;
+using Cloud.Settlement.Costs;
 using Cloud.Settlement.Publishing;
 
 namespace Cloud.Gateway.Status;
@@ -27,8 +28,8 @@ internal sealed class PublisherDocuments(ReplicaNode node, SettlementBook settle
             {
                 if (CostOf(record, present) is { } cost)
                 {
-                    spent += cost.Wei;
-                    count++;
+                    spent += cost.Whole.Wei;
+                    count += (ulong)cost.Checkpoints.Length;
                 }
             }
 
@@ -51,13 +52,13 @@ internal sealed class PublisherDocuments(ReplicaNode node, SettlementBook settle
         return documents.ToImmutable();
     }
 
-    private static L1CostDocument? CostOf(PublicationRecord record, SettlementSnapshot present)
+    private static PostingCost? CostOf(PublicationRecord record, SettlementSnapshot present)
     {
         foreach (LaneAttempt attempt in record.Attempts)
         {
             if (attempt.Hash is { } hash && present.Postings.TryGetValue(hash, out L1Posting? posting))
             {
-                return SlotDocuments.CostOf(posting);
+                return posting.Cost;
             }
         }
 

@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using Cloud.Protocol.Primitives;
-using Cloud.Settlement.Following;
+using Cloud.Replica.Node;
+using Cloud.Settlement.Costs;
 using Cloud.Settlement.L1;
 using Cloud.Settlement.Publishing;
 using Cloud.Settlement.Rollups;
@@ -23,13 +24,13 @@ internal sealed class SettlementBook
     private readonly Publisher? _publisher;
     private readonly IPublisherSource? _cluster;
     private readonly IL1Client? _client;
+    private readonly L1CostReader? _costs;
     private readonly TimeProvider _time;
     private readonly Queue<Hash256> _order = [];
     private ImmutableArray<(DateTimeOffset At, LaneAlarm Alarm)> _alarms = [];
     private L1Failure? _failure;
     private Hash256 _toldHead;
     private SettlementSnapshot _present = SettlementSnapshot.Empty;
-    private BlobSchedule? _schedule;
     private ulong _l1ChainId;
 
     /// <summary>Makes an empty book.</summary>
@@ -45,6 +46,7 @@ internal sealed class SettlementBook
         Stakes = new StakeBook(_client, time);
         if (_l1 is not null)
         {
+            _costs = new L1CostReader(_l1.Watcher.Client, services.GetRequiredService<ReplicaNode>().Genesis.Rollup);
             _l1.Alarmed += Note;
             _l1.Failed += failure => Volatile.Write(ref _failure, failure);
         }
@@ -154,14 +156,14 @@ internal sealed class SettlementBook
             }
 
             read++;
-            if (!(await _client!.GetTransactionAsync(hash, cancellationToken).ConfigureAwait(false)).TryGet(out L1TransactionData? transaction, out _) || transaction is null
-                || !(await _client.GetReceiptAsync(hash, cancellationToken).ConfigureAwait(false)).TryGet(out L1Receipt? receipt, out _) || receipt is null)
+            PostedCheckpoint posted = view.State.Checkpoints[i];
+            if (!(await _costs!.ReadAsync(posted, cancellationToken).ConfigureAwait(false))
+                .TryGet(out PostingCost? cost, out _))
             {
                 continue;
             }
 
-            ImmutableArray<ImmutableArray<Hash256>> parts = PostedBlobs.PartsOf(transaction, view.State.Checkpoints[i].Record.BlobsHash) ?? [];
-            postings = postings.SetItem(hash, new L1Posting(view.State.Checkpoints[i].Block, [.. transaction.BlobHashes, .. parts.SelectMany(static part => part)], receipt, await BlobPriceAsync(receipt, cancellationToken).ConfigureAwait(false)));
+            postings = postings.SetItem(hash, new L1Posting(posted.Block, cost));
             _order.Enqueue(hash);
             while (_order.Count > MaxPostings)
             {
@@ -170,23 +172,6 @@ internal sealed class SettlementBook
         }
 
         return postings;
-    }
-
-    /// <summary>What a blob's gas cost in the receipt's block.</summary>
-    private async Task<UInt256> BlobPriceAsync(L1Receipt receipt, CancellationToken cancellationToken)
-    {
-        if (receipt.BlobGasUsed == 0
-            || !(await _client!.GetBlockAsync(receipt.BlockHash, cancellationToken).ConfigureAwait(false)).TryGet(out L1Block? block, out _) || block is null)
-        {
-            return default;
-        }
-
-        if (_schedule is null && (await _client.GetBlobScheduleAsync(cancellationToken).ConfigureAwait(false)).TryGet(out BlobSchedule? schedule, out _))
-        {
-            _schedule = schedule;
-        }
-
-        return _schedule?.PriceOf(block.ExcessBlobGas, block.Timestamp) ?? default;
     }
 
     private async Task<MarketFees?> ReadMarketAsync(WatcherView view, CancellationToken cancellationToken) =>

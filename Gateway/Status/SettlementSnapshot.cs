@@ -1,6 +1,6 @@
 using System.Collections.Immutable;
 using Cloud.Protocol.Primitives;
-using Cloud.Settlement.L1;
+using Cloud.Settlement.Costs;
 using Cloud.Settlement.L1Events;
 using Cloud.Settlement.Publishing;
 using Cloud.Settlement.Watching;
@@ -25,7 +25,9 @@ internal sealed record SettlementSnapshot(
 
 /// <summary>An L1 transaction that carries a checkpoint.</summary>
 /// <param name="Block">Where it was mined.</param>
-/// <param name="Blobs">Versioned hashes.</param>
-/// <param name="Receipt">Its receipt.</param>
-/// <param name="BlobPrice">Wei per blob gas.</param>
-internal sealed record L1Posting(L1BlockRef Block, ImmutableArray<Hash256> Blobs, L1Receipt Receipt, UInt256 BlobPrice);
+/// <param name="Cost">What it cost, and for which checkpoints.</param>
+internal sealed record L1Posting(L1BlockRef Block, PostingCost Cost)
+{
+    /// <summary>Versioned hashes.</summary>
+    public ImmutableArray<Hash256> Blobs => Cost.Blobs;
+}

@@ -10,6 +10,7 @@ using Cloud.Replica.Chain;
 using Cloud.Replica.Node;
 using Cloud.Replica.Views;
 using Cloud.Settlement.Blobs;
+using Cloud.Settlement.Costs;
 using Cloud.Settlement.L1Events;
 using Cloud.Settlement.Publishing;
 using Cloud.Settlement.Slashing;
@@ -286,7 +287,7 @@ internal sealed class SlotDocuments(ReplicaNode node, StatusOptions options, Com
             DepthOf(record, view),
             posting is null ? [] : BlobsOf(posting, slot, node.Genesis.SlotLimits.Blobs is not null),
             AttemptsOf(record.Header.Hash, present.Ledger),
-            posting is null ? null : CostOf(posting),
+            posting is null ? null : CostOf(posting, posted!),
             record.ProvenAt,
             record.ProvenIn,
             record.Skipped,
@@ -307,10 +308,11 @@ internal sealed class SlotDocuments(ReplicaNode node, StatusOptions options, Com
         return [.. posting.Blobs.Select((hash, i) => new BlobDocument(hash, i != end ? capacity : Math.Clamp(body - ((posting.Blobs.Length - 1L) * capacity), 0, capacity), capacity))];
     }
 
-    public static L1CostDocument CostOf(L1Posting posting)
+    /// <summary>A checkpoint's share of its posting's cost.</summary>
+    public static L1CostDocument CostOf(L1Posting posting, PostedCheckpoint checkpoint)
     {
-        UInt256 blob = posting.BlobPrice * (UInt256)posting.Receipt.BlobGasUsed;
-        return new L1CostDocument(posting.Receipt.GasUsed, (posting.Receipt.EffectiveGasPrice * (UInt256)posting.Receipt.GasUsed) + blob, posting.Receipt.BlobGasUsed, blob);
+        L1Cost share = posting.Cost.ShareOf(checkpoint.Number);
+        return new L1CostDocument(share.Gas, share.Wei, share.BlobGas, share.BlobWei);
     }
 
     private static ImmutableArray<AttemptDocument> AttemptsOf(Hash256 checkpoint, PublicationLedger ledger)

@@ -13,6 +13,7 @@ using Cloud.Settlement.Alarms;
 using Cloud.Settlement.LatePublishing;
 using Cloud.Settlement.Proving;
 using Cloud.Storage;
+using Cloud.Tenants;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Routing;
@@ -42,6 +43,7 @@ internal sealed class StatusEndpoints(
     private const int MaxSlots = 256;
     private const int MaxQuery = 80;
     private const int MaxAddressTransactions = 50;
+    private const int DefaultDays = 31;
     private const double Cost = 5;
 
     private static readonly Lazy<byte[]> OpenApi = new(static () =>
@@ -51,6 +53,8 @@ internal sealed class StatusEndpoints(
         stream.CopyTo(copy);
         return copy.ToArray();
     });
+
+    private readonly BooksCache _books = new(services.GetRequiredService<ITenantStore>());
 
     /// <summary>Maps the resources.</summary>
     /// <param name="application">The host.</param>
@@ -72,6 +76,8 @@ internal sealed class StatusEndpoints(
         Get(application, "late-publication", LatePublicationAnswer);
         Get(application, "proving", _ => ProvingAnswer());
         Get(application, "publishers", _ => Answer(book.Publishers(settlement.Alarms)));
+        Get(application, "books", BooksAnswer);
+        Get(application, "books/checkpoints", BookedCheckpointsAnswer);
         Get(application, "governance", GovernanceAnswer);
         Get(application, "committee", CommitteeAnswer);
         Get(application, "validators/{address}", ValidatorAnswer);
@@ -174,6 +180,15 @@ internal sealed class StatusEndpoints(
             : before.Length > 64 ? Problems.Invalid("before", "A cursor from next of the page before is expected.")
             : page(before.Length > 0 ? before : null, limit);
     }
+
+    private object BooksAnswer(HttpContext context) =>
+        TryCount(context, "days", RollupBooks.MaxDays, DefaultDays, out int days) is { } fault
+            ? fault
+            : _books.AnswerAsync(books => BooksDocument.Of(books, days), context.RequestAborted);
+
+    private Task<object> BookedCheckpointsAnswer(HttpContext context) => _books.AnswerAsync(
+        books => Numbered(context, (before, limit) => BooksDocument.CheckpointsOf(books, before, limit)),
+        context.RequestAborted);
 
     private object SlotAnswer(HttpContext context) =>
         !TryNumber(RouteText(context, "slot"), out ulong slot) ? Problems.Invalid("slot", "A slot number is expected.")

@@ -460,7 +460,7 @@ internal sealed class TransactionDocuments(
         }
 
         long transactions = slot.Chunks.Where(record => record.IsLive).Sum(record => (long)record.Transactions);
-        L1CostDocument whole = SlotDocuments.CostOf(posting);
+        L1CostDocument whole = SlotDocuments.CostOf(posting, posted);
         return transactions == 0
             ? whole
             : new L1CostDocument(

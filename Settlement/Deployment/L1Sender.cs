@@ -67,6 +67,9 @@ public sealed class L1Sender
     /// <summary>Told while a transaction cannot be sent or is stuck; null for nobody.</summary>
     public AlarmRegistry? Alarms { get; init; }
 
+    /// <summary>Told before each time that a transaction is sent; null for nobody. It must not block.</summary>
+    public Action<SentTransaction>? Sending { get => _manager.Sending; init => _manager.Sending = value; }
+
     private PublishingPolicy Bounds => FeeCap is { } ceiling ? Policy with { MaxFeeCap = ceiling } : Policy;
 
     /// <summary>The gas that a transaction may have at present, so that no node finds that it could cost too much.</summary>

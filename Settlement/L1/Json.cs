@@ -86,7 +86,10 @@ internal static class Json
         Quantity(Field(receipt, "effectiveGasPrice")),
         Optional(receipt, "blobGasUsed") is { } used ? ULong(used) : 0,
         Optional(receipt, "contractAddress") is { } contract ? Account(contract) : null,
-        Logs(Field(receipt, "logs")));
+        Logs(Field(receipt, "logs")))
+    {
+        BlobGasPrice = Optional(receipt, "blobGasPrice") is { } price ? Quantity(price) : default,
+    };
 
     public static ImmutableArray<L1Log> Logs(JsonElement logs) =>
         logs.ValueKind == JsonValueKind.Array ? [.. logs.EnumerateArray().Select(Log)] : throw new FormatException("The logs are not an array.");

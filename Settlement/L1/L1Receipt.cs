@@ -13,7 +13,6 @@ namespace Cloud.Settlement.L1;
 /// <param name="BlobGasUsed">Blob gas; 0 without blobs.</param>
 /// <param name="ContractAddress">The contract that it created.</param>
 /// <param name="Logs">Its events in order.</param>
-/// <remarks>The price of blob gas is left out: anvil reports a wrong one; compute it from the block's excess blob gas.</remarks>
 public sealed record L1Receipt(
     Hash256 TransactionHash,
     bool Succeeded,
@@ -23,4 +22,8 @@ public sealed record L1Receipt(
     UInt256 EffectiveGasPrice,
     ulong BlobGasUsed,
     Address? ContractAddress,
-    ImmutableArray<L1Log> Logs);
+    ImmutableArray<L1Log> Logs)
+{
+    /// <summary>Wei for a unit of blob gas, as the node says. Anvil's is wrong, so prefer the blob schedule.</summary>
+    public UInt256 BlobGasPrice { get; init; }
+}

@@ -44,7 +44,8 @@ public sealed partial class Publisher : IDisposable
         Queue = new PublicationQueue(store, options);
         _client = client;
         _market = new FeeMarket(client);
-        _managers = [.. signers.Select(signer => new TransactionManager(client, signer, options.ChainId))];
+        _managers = [.. signers.Select(
+            signer => new TransactionManager(client, signer, options.ChainId) { Sending = options.Sending })];
         ArgumentOutOfRangeException.ThrowIfZero(_managers.Length, nameof(signers));
         _options = options;
     }

@@ -36,6 +36,9 @@ public sealed record PublisherOptions
     /// <summary>How long checkpoints wait to save money, given a <see cref="Backlog"/>; null for never.</summary>
     public WaitRule? Wait { get; init; }
 
+    /// <summary>Told before each time that a transaction is sent; null for nobody. It must not block.</summary>
+    public Action<SentTransaction>? Sending { get; init; }
+
     /// <summary>Checks the values.</summary>
     /// <returns>A sentence for each that breaks its rule; none where all are good.</returns>
     public IEnumerable<string> Check()

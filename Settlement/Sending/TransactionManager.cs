@@ -21,6 +21,9 @@ internal sealed class TransactionManager(IL1Client client, IL1Signer signer, ulo
     /// <summary>Who pays.</summary>
     public Address Address => signer.Address;
 
+    /// <summary>Told before each time that a transaction is sent; null for nobody. It must not block.</summary>
+    public Action<SentTransaction>? Sending { get; set; }
+
     /// <summary>Simulates a request and gives its gas limit. A revert is a failure with the revert data.</summary>
     public async Task<L1Result<ulong>> EstimateAsync(
         L1Request request, L1Block head, CancellationToken cancellationToken) =>
@@ -44,7 +47,7 @@ internal sealed class TransactionManager(IL1Client client, IL1Signer signer, ulo
         }
 
         LaneDecision decision = PublicationLane.Decide(lane, view with { Included = included }, policy);
-        Run run = new(client, signer, chainId, owner, view, cancellationToken);
+        Run run = new(client, signer, chainId, owner, view, Sending, cancellationToken);
         bool goesOn = await owner.StoreAsync(decision).ConfigureAwait(false);
         for (int i = 0; goesOn && i < decision.Actions.Length; i++)
         {
@@ -94,6 +97,7 @@ internal sealed class TransactionManager(IL1Client client, IL1Signer signer, ulo
         ulong chainId,
         ILaneOwner owner,
         LaneView view,
+        Action<SentTransaction>? sending,
         CancellationToken cancellationToken)
     {
         public List<LaneAlarm> Alarms { get; } = [];
@@ -149,6 +153,7 @@ internal sealed class TransactionManager(IL1Client client, IL1Signer signer, ulo
                 return true;
             }
 
+            sending?.Invoke(new SentTransaction(signer.Address, item.Nonce, hash));
             L1Result<SendOutcome> result = await SendRawAsync(transaction).ConfigureAwait(false);
 
             // Nodes word a bad proof in many ways. The signature does not cover the proofs, so the hash stays the same.

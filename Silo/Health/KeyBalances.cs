@@ -30,6 +30,12 @@ internal sealed class KeyBalances(
     /// <summary>The least that each key should hold, in ETH, by role.</summary>
     public IEnumerable<Measurement<double>> Reserves => _read.Select(static key => Of(key.Key, key.Value.Reserve));
 
+    /// <summary>A role's key with its balance in wei; null before it was read.</summary>
+    public (Address Key, UInt256 Balance)? Find(string role) =>
+        _read.TryGetValue(role, out (UInt256 Balance, UInt256 Reserve) read)
+            ? (keys.First(key => key.Role == role).Key, read.Balance)
+            : null;
+
     /// <summary>Reads the balances. If L1 does not answer, which the check of L1 reports, the last ones stay.</summary>
     /// <param name="baseFee">L1's base fee in wei.</param>
     /// <param name="payer">The key that pays for hosted validators; null while there are none.</param>

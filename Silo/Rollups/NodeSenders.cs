@@ -4,6 +4,8 @@ using Cloud.Settlement.Deployment;
 using Cloud.Settlement.Keys;
 using Cloud.Settlement.L1;
 using Cloud.Settlement.Publishing;
+using Cloud.Silo.Books;
+using Cloud.Tenants;
 
 namespace Cloud.Silo.Rollups;
 
@@ -19,7 +21,8 @@ internal sealed class NodeSenders(
     PublishingPolicy checkpoints,
     TimeSpan poll,
     TimeProvider time,
-    AlarmRegistry alarms)
+    AlarmRegistry alarms,
+    SentTransactions books)
 {
     /// <summary>L1 blocks after which a duty makes way for the key's other duties.</summary>
     private const int TimeoutBlocks = 10;
@@ -49,12 +52,14 @@ internal sealed class NodeSenders(
     {
         _journals.TryAdd(key.Address, new SendJournal());
         TimeSpan timeout = TimeSpan.FromSeconds(checkpoints.L1BlockTime * TimeoutBlocks);
+        PayerRole role = key.Address == keys.Keeper.Address ? PayerRole.Keeper : PayerRole.Prover;
         return new L1Sender(client, key, chainId, timeout, poll, time)
         {
             Policy = checkpoints with { MaxFeeCap = ceiling },
             Journal = _journals[key.Address],
             OwnsKey = true,
             Fallback = fallback,
+            Sending = sent => books.Add(role, sent),
 
             // A ceiling of zero turns the duty off, which is no fault.
             Alarms = ceiling.IsZero ? null : alarms,

@@ -30,6 +30,7 @@ using Cloud.Settlement.Slashing;
 using Cloud.Settlement.Transactions;
 using Cloud.Settlement.Watching;
 using Cloud.Settlement.Withdrawals;
+using Cloud.Silo.Books;
 using Cloud.Silo.Clustering;
 using Cloud.Silo.Governance;
 using Cloud.Silo.Admission;
@@ -40,6 +41,7 @@ using Cloud.Silo.Tenants;
 using Cloud.Silo.Transports;
 using Cloud.Silo.Vault;
 using Cloud.Storage;
+using Cloud.Tenants;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
@@ -62,7 +64,7 @@ public sealed class RollupNode : IAsyncDisposable
     private readonly RollupKeys? _keys;
     private readonly SiloValidatorKeys _validators;
     private readonly IL1Client _client;
-    private readonly PayingL1Client _paying;
+    private readonly SentTransactions _sent = new();
     private readonly RollupNodeOptions _options;
     private readonly TimeProvider _time;
     private readonly RollupSettings _settings;
@@ -88,7 +90,6 @@ public sealed class RollupNode : IAsyncDisposable
         _keys = keys;
         _validators = new SiloValidatorKeys(keys, deployment.Genesis.Batches?.BlsKeys ?? []);
         _client = client;
-        _paying = new PayingL1Client(client);
         _options = options;
         _time = time;
         Replica = replica;
@@ -129,7 +130,7 @@ public sealed class RollupNode : IAsyncDisposable
                 : new PublishingPolicy().MaxInFlight,
         };
         _publisher = keys is null || publications is null ? null : new Publisher(
-            _paying,
+            client,
             [keys.Publisher],
             publications,
             new PublisherOptions
@@ -139,6 +140,7 @@ public sealed class RollupNode : IAsyncDisposable
                 Policy = L1Policy,
                 Backlog = Posting.Backlog,
                 Wait = Posting.Wait,
+                Sending = sent => _sent.Add(PayerRole.Publisher, sent),
                 Calls = Calls,
             });
     }
@@ -315,13 +317,16 @@ public sealed class RollupNode : IAsyncDisposable
                 static services => services.GetRequiredService<RollupL1>(),
                 ChooseTransport(silo));
         });
-        services.AddTenants(_options.DataFolder, silo.IsClustered, _paying);
-        services.AddHostedService(OpenWatch);
+        services.AddTenants(_options.DataFolder, silo.IsClustered);
+        KeyBalances balances = OpenBalances();
+        services.AddBooks(_sent, balances, all => IsPublisher(all.GetRequiredService<PublisherPresence>()));
+        services.AddHostedService(services => OpenWatch(services, balances));
         services.AddSingleton(Replica.Rules.Governance!).AddHostedService<GovernanceService>();
         _proving.AddWatchTo(services);
         if (_options.DoesL1Duties && _keys is not null)
         {
-            NodeSenders senders = new(_keys, _paying, _deployment.L1ChainId, L1Policy, _options.L1Poll, _time, Alarms);
+            NodeSenders senders =
+                new(_keys, _client, _deployment.L1ChainId, L1Policy, _options.L1Poll, _time, Alarms, _sent);
             services.AddSingleton(services => OpenDuties(services, silo, senders));
             if (silo.CollectsFees)
             {
@@ -405,7 +410,7 @@ public sealed class RollupNode : IAsyncDisposable
     /// <summary>Whether this process does what has to be done once on L1.</summary>
     private Func<bool> IsPublisher(PublisherPresence presence) => () => !_options.SharesStorage || presence.IsHere;
 
-    private NodeWatch OpenWatch(IServiceProvider services)
+    private KeyBalances OpenBalances()
     {
         (string, Address)[] payers = _keys is not { } keys ? []
             : [
@@ -413,10 +418,14 @@ public sealed class RollupNode : IAsyncDisposable
                 ("keeper", keys.Keeper.Address),
                 ("prover", (_options.Prover ?? keys.Prover).Address),
             ];
+        return new KeyBalances(payers, _client, Alarms);
+    }
+
+    private NodeWatch OpenWatch(IServiceProvider services, KeyBalances balances)
+    {
         Func<bool> isPublisher = IsPublisher(services.GetRequiredService<PublisherPresence>());
         Func<ulong?> runway = () => isPublisher() ? _publisher?.Keys.Min(static key => key.Runway) : null;
-        return ActivatorUtilities.CreateInstance<NodeWatch>(
-            services, this, _clock, new KeyBalances(payers, _client, Alarms), runway);
+        return ActivatorUtilities.CreateInstance<NodeWatch>(services, this, _clock, balances, runway);
     }
 
     private RollCallService OpenRollCall(IServiceProvider services, SiloOptions silo, NodeSenders senders)

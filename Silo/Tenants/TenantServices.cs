@@ -11,7 +11,7 @@ namespace Cloud.Silo.Tenants;
 internal static class TenantServices
 {
     /// <summary>Call it after the silo is added and before the gateway: services stop in reverse order.</summary>
-    public static void AddTenants(this IServiceCollection services, string folder, bool isClustered, PayingL1Client l1)
+    public static void AddTenants(this IServiceCollection services, string folder, bool isClustered)
     {
         services.AddSingleton<ITenantStore>(all => new GrainTenantStore(
             all.GetRequiredService<RollupGrains>(),
@@ -19,6 +19,5 @@ internal static class TenantServices
         string file = Path.Combine(folder, RollupBackup.TenantsFile);
         services.AddSingleton(all => ActivatorUtilities.CreateInstance<TenantBackup>(all, file));
         services.AddHostedService(static all => all.GetRequiredService<TenantBackup>());
-        services.AddHostedService(all => ActivatorUtilities.CreateInstance<L1Costs>(all, l1.Receipts));
     }
 }

@@ -5,6 +5,7 @@ import type { StreamEvent } from './api/types.js';
 import { duration } from './format.js';
 import { bridgePage } from './pages/bridge.js';
 import { committeePage } from './pages/committee.js';
+import { booksPage } from './pages/books.js';
 import { governancePage } from './pages/governance.js';
 import { addressPage, healthPage, incidentsPage, missingPage, searchPage } from './pages/misc.js';
 import { overviewPage } from './pages/overview.js';
@@ -23,7 +24,7 @@ const retryMs = 3000;
 const snapshotEveryMs = 15_000;
 const navigation = [
   ['/', 'Now'], ['/slots', 'Slots'], ['/checkpoints', 'Checkpoints'], ['/committee', 'Committee'], ['/validators', 'Validators'], ['/incidents', 'Incidents'], ['/publishers', 'Publishers'], ['/health', 'Health'],
-  ['/governance', 'Governance'], ['/bridge', 'Bridge'],
+  ['/books', 'Books'], ['/governance', 'Governance'], ['/bridge', 'Bridge'],
 ] as const;
 
 /** The shell: one model, one event stream, one page at a time. */
@@ -196,6 +197,7 @@ export class App {
       case 'bridge': return bridgePage(context, route.withdrawal);
       case 'incidents': return incidentsPage(context);
       case 'publishers': return publishersPage(context);
+      case 'books': return booksPage(context);
       case 'governance': return governancePage(context);
       case 'health': return healthPage(context);
       case 'search': return searchPage(context, route.query, (path, replace) => this.#go(path, replace));

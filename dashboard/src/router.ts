@@ -14,6 +14,7 @@ export type Route =
   | { page: 'bridge'; withdrawal: string | null }
   | { page: 'incidents' }
   | { page: 'publishers' }
+  | { page: 'books' }
   | { page: 'governance' }
   | { page: 'health' }
   | { page: 'search'; query: string }
@@ -39,6 +40,7 @@ export function parseRoute(path: string, query = ''): Route {
       case 'validators':
       case 'incidents':
       case 'publishers':
+      case 'books':
       case 'governance':
       case 'health':
         return { page: first };

@@ -1,10 +1,12 @@
 using System.Diagnostics;
 using System.Text.Json;
 using System.Text.Json.Nodes;
+using Cloud.Execution.State;
 using Cloud.Gateway.Tests.Status;
 using Cloud.Protocol.Batches;
 using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Proofs;
+using Cloud.Replica.Genesis;
 using Cloud.Replica.Statuses;
 using Cloud.Settlement.L1;
 using Cloud.Settlement.Rollups;
@@ -106,6 +108,8 @@ public sealed class StatusTests : IDisposable
         Assert.InRange(attempts.GetArrayLength(), 1, 100);
         Assert.All(attempts.EnumerateArray(), attempt => Assert.NotEqual(default, Address.Parse(attempt.GetProperty("publisher").GetString()!, null)));
 
+        await TheBooksAgreeWithTheVaultAndTheKeysAsync(cloud, checkpoint);
+
         // What every member did, not only those whom a certificate names.
         JsonElement attendance = await UntilAsync(cloud, "/api/v1/committee?slots=64", shown => shown.GetProperty("slots").EnumerateArray().Any(
             one => one.GetProperty("slot").GetRawText() == slot && one.GetProperty("attendance").GetString()!.All(letter => letter is 's' or 'l' or 'm')));
@@ -148,6 +152,46 @@ public sealed class StatusTests : IDisposable
         (int code, string said) = await RunAsync(
             Path.Combine(root!, "dashboard"), ["--import", "tsx", "tests/gateway/ladder.ts", cloud.Address.ToString(), hash.ToString(), Path.Combine(root!, "artifacts/dashboard/gateway")]);
         Assert.True(code == 0, said);
+    }
+
+    /// <summary>The checkpoint has the chain's only transaction.</summary>
+    private async Task TheBooksAgreeWithTheVaultAndTheKeysAsync(PreconfCloud cloud, JsonElement checkpoint)
+    {
+        JsonElement books = await UntilAsync(cloud, "/api/v1/books", static shown =>
+            shown.GetProperty("keys").GetArrayLength() == 3 && ((string[])["income", "publisher", "keeper", "prover"])
+                .All(name => !shown.GetProperty("total").GetProperty(name).ValueEquals("0")));
+        _schemas.Answers("/api/v1/books", books);
+        Assert.True(cloud.Replica.View.Latest.State.TryGetAccount(FeeRules.VaultAddress, out Account vault));
+        Assert.Equal($"{vault.Balance}", books.GetProperty("total").GetProperty("income").GetString());
+
+        // The deployment gave each key the same. Some block since then shows it with exactly the booked cost less.
+        foreach (JsonElement key in books.GetProperty("keys").EnumerateArray())
+        {
+            UInt256 paid = UInt256.Parse($"{books.GetProperty("total").GetProperty($"{key.GetProperty("role")}")}");
+            Address address = Address.Parse($"{key.GetProperty("address")}");
+            ulong block = cloud.Services.GetRequiredService<RollupL1>().View!.Head.Number;
+            UInt256 left;
+            do
+            {
+                left = (await cloud.L1Client.GetBalanceAsync(address, BlockTag.Of(block--), _limit.Token)).Require();
+            }
+            while (left + paid < PreconfCloudOptions.Quick.KeyFunds);
+            Assert.Equal(PreconfCloudOptions.Quick.KeyFunds, left + paid);
+            Assert.True(key.GetProperty("runwayMs").GetDouble() > 0);
+        }
+
+        JsonElement page = await UntilAsync(cloud, "/api/v1/books/checkpoints", static _ => true);
+        _schemas.Answers("/api/v1/books/checkpoints", page);
+        JsonElement booked = page.GetProperty("items").EnumerateArray()
+            .Single(one => one.GetProperty("number").GetUInt64() == checkpoint.GetProperty("number").GetUInt64());
+        Assert.Equal(
+            ($"{vault.Balance}", $"{checkpoint.GetProperty("cost").GetProperty("wei")}"),
+            ($"{booked.GetProperty("income")}", $"{booked.GetProperty("cost")}"));
+
+        string text = await _http.GetStringAsync(new Uri(cloud.Address, "/metrics"), _limit.Token);
+        Assert.All(
+            ["preconf_books_income_total", "preconf_books_cost_total", "preconf_books_margin"],
+            name => Assert.Contains($"\n{name}{{", text, StringComparison.Ordinal));
     }
 
     private async Task VerifyInTypeScriptAsync(byte[] proof, string? rung)

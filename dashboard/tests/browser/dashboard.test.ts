@@ -229,12 +229,21 @@ test('the governance page shows the pause, a scheduled change and a fork that th
   await page.context().close();
 });
 
+test('the books page shows a loss, a runway and a checkpoint', async () => {
+  const page = await desk.page();
+  await open('/books', page);
+  await page.getByRole('row', { name: /2027-01-01.*−0\.015/ }).waitFor();
+  await page.getByRole('row', { name: /Publisher.*0\.3.*0\.1.*3\sd/ }).waitFor();
+  await page.getByRole('row', { name: /^7 .*0\.003.*0\.001.*0\.002/ }).waitFor();
+  await page.context().close();
+});
+
 test('every page has one heading, a title, and fits a phone', async () => {
   const page = await desk.page({ viewport: { width: 360, height: 800 }, hasTouch: true });
   const { scenario } = desk.api;
   const hash = scenario.chunkDetail(60, 2)!.transactionHashes[1]!;
   for (const path of ['/', '/slots', '/slots/41', '/slots/60/chunks/2', '/blocks/latest', `/tx/${hash}`, '/checkpoints', '/checkpoints/12', '/committee', '/validators', `/address/${scenario.members[19]!}`, '/incidents', '/publishers', '/health',
-    '/governance', '/bridge', '/search', '/no/such/page']) {
+    '/books', '/governance', '/bridge', '/search', '/no/such/page']) {
     await open(path, page);
     await page.locator('main h1').waitFor({ state: 'attached' });
     await page.waitForFunction(() => document.querySelector('[aria-busy="true"]') === null);

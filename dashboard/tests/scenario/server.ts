@@ -5,6 +5,7 @@ import type { AddressInfo } from 'node:net';
 import { json } from 'node:stream/consumers';
 import { Scenario } from './scenario.js';
 import type { StreamEvent } from '../../src/api/types.js';
+import { bookedCheckpoints, books } from './books.js';
 import { governance } from './governance.js';
 
 /** Answers the status API for a scenario. Returns false for paths that are not its own. */
@@ -73,6 +74,7 @@ export class ScenarioApi {
       case 'tips': return scenario.tips();
       case 'health': return scenario.health();
       case 'publishers': return scenario.publishers();
+      case 'books': return second === '' ? books : page(bookedCheckpoints);
       case 'governance': return governance;
       case 'committee': return scenario.committee(Number(query.get('slots') ?? 64));
       case 'reorgs': return page(scenario.reorgs);

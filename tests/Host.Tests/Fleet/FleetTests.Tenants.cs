@@ -107,12 +107,17 @@ public sealed partial class FleetTests
 
     private async Task TheHostExportsUsageAndCostsAsync(RollupFleet fleet)
     {
-        using HttpRequestMessage request = Operator(HttpMethod.Get, new Uri(fleet.Address, "operator/v1/usage"));
-        using HttpResponseMessage response = await _http.SendAsync(request, _token);
-        JsonElement[] months = (await response.Content.ReadFromJsonAsync<JsonElement[]>(_token))!;
+        // A fee is booked when its L1 block is final.
+        JsonElement[] months = [];
+        await UntilAsync(async () =>
+        {
+            using HttpRequestMessage request = Operator(HttpMethod.Get, new Uri(fleet.Address, "operator/v1/usage"));
+            using HttpResponseMessage response = await _http.SendAsync(request, _token);
+            months = (await response.Content.ReadFromJsonAsync<JsonElement[]>(_token))!;
+            return months.Any(month => !month.GetProperty("l1CostWei").ValueEquals("0"));
+        });
         Assert.All(months, month => Assert.Equal("bakery", month.GetProperty("rollup").GetString()));
         Assert.InRange(months.Sum(month => month.GetProperty("requests").GetInt32()), 2, int.MaxValue);
-        Assert.Contains(months, month => !month.GetProperty("l1CostWei").ValueEquals("0"));
     }
 
     private void AnArchiveThatWasPackedAgainKeepsItsKeys(RollupFleet fleet)

@@ -39,6 +39,10 @@ public sealed class TenantGrainTests : IDisposable
             await store.ExecuteAsync(new ImportConfig([key], [hook]), Token);
             Assert.Equal(1, (await pushed)!.Version);
             await store.ExecuteAsync(new BookL1Cost("0x01", at, 7), Token);
+            UnbookedTransaction sent = new(PayerRole.Keeper, "0x0a", 0, "0x01");
+            await store.ExecuteAsync(new RecordSent([sent, sent with { Nonce = 1, Hash = "0x02" }]), Token);
+            BookFinal final = new(at, [new(sent, at, 7)], [new(1, 1, at, 9, 5)], 2, [new(sent.Role, sent.From, 70)]);
+            await store.ExecuteAsync(final, Token);
             await store.ExecuteAsync(new AppendAudit(new(at, "app", "::1", "drain", "", 403)), Token);
             await store.ExecuteAsync(new LeadWebhooks("one", [hook.Instance()], 1, [], null, false), Token);
 
@@ -60,6 +64,7 @@ public sealed class TenantGrainTests : IDisposable
         // A backup fills an empty store, and brings no deleted key back to one that has moved on.
         await TenantArchive.Parse(before).RestoreAsync(other, Token);
         Assert.Equal(before, await DescribeAsync(other));
+        Assert.Equal(2, (await TenantArchive.ReadAsync(other, true, Token)).Books.State.Total.Margin());
         await other.ExecuteAsync(new RemoveKey(key.Hash), Token);
         await TenantArchive.Parse(before).RestoreAsync(other, Token);
         Assert.Empty((await TenantArchive.ReadAsync(other, true, Token)).Config.State.Keys);

@@ -1,11 +1,13 @@
 using Cloud.Protocol.Crypto;
 using Cloud.Protocol.Locks;
 using Cloud.Protocol.Primitives;
+using Cloud.Settlement.Costs;
 using Cloud.Settlement.Deployment;
 using Cloud.Settlement.LatePublishing;
 using Cloud.Settlement.Publishing;
 using Cloud.Settlement.Slashing;
 using Cloud.Settlement.Tests.Support;
+using Cloud.Settlement.Watching;
 
 namespace Cloud.Settlement.Tests.LatePublishing;
 
@@ -14,7 +16,7 @@ namespace Cloud.Settlement.Tests.LatePublishing;
 [Trait("Category", "EndToEnd")]
 public sealed class BacklogPosterTests
 {
-    private static readonly Earnings Plenty = new(1_000_000_000_000_000_000UL, 21_000);
+    private static readonly Earnings Plenty = Earnings.Of(21_000, 50_000_000_000_000UL);
 
     private static CancellationToken Cancel => TestContext.Current.CancellationToken;
 
@@ -28,6 +30,18 @@ public sealed class BacklogPosterTests
         Assert.InRange(await scene.DrainAsync(8), 2, 4);
         Assert.Equal([3, 1, 2, 1, 1], scene.Steps.OfType<BacklogStep.Posted>().Select(static one => one.Checkpoints));
         Assert.Equal(Enumerable.Repeat(true, 7), scene.Mined);
+
+        // Batches share their cost, and a checkpoint of several transactions bears all of them.
+        L1CostReader costs = new(scene.Anvil.Client, scene.Rollup.Address);
+        List<L1Cost> shares = [];
+        foreach (PostedCheckpoint posted in scene.View.State.Checkpoints.Skip(1))
+        {
+            shares.Add((await costs.ReadAsync(posted, Cancel)).Require().ShareOf(posted.Number));
+        }
+
+        Assert.Equal(
+            [43_690UL, 43_690UL, 43_692UL, 1_310_720UL, 65_536UL, 65_536UL, 524_288UL, 131_072UL],
+            shares.Select(static share => share.BlobGas));
 
         await scene.ProposeAsync(scene.Lock(scene.Build(9)));
         Assert.Equal(1, await scene.DrainAsync(9));

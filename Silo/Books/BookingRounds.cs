@@ -1,0 +1,81 @@
+using System.Collections.Immutable;
+using Cloud.Replica.Node;
+using Cloud.Settlement.Costs;
+using Cloud.Settlement.L1;
+using Cloud.Settlement.Rollups;
+using Cloud.Settlement.Watching;
+using Cloud.Silo.Health;
+using Cloud.Tenants;
+
+namespace Cloud.Silo.Books;
+
+/// <summary>Writes what has become final on L1 into the books and the monthly usage. Not thread-safe.</summary>
+internal sealed class BookingRounds
+{
+    /// <summary>
+    /// While L1 finalizes nothing, blocks count as final at this depth, which is 3.4 hours on Ethereum. That bounds
+    /// the list of unbooked transactions.
+    /// </summary>
+    private const ulong MaxDepth = 1_024;
+
+    private readonly RollupL1 _l1;
+    private readonly ITenantStore _store;
+    private readonly KeyBalances _balances;
+    private readonly FinalPayments _payments;
+    private readonly FinalCheckpoints _checkpoints;
+    private ulong? _doneAt;
+
+    public BookingRounds(ReplicaNode replica, RollupL1 l1, ITenantStore store, KeyBalances balances)
+    {
+        (_l1, _store, _balances) = (l1, store, balances);
+        L1CostReader costs = new(l1.Watcher.Client, replica.Genesis.Rollup);
+        _payments = new FinalPayments(l1.Watcher.Client, costs);
+        _checkpoints = new FinalCheckpoints(replica, l1.Watcher, costs);
+    }
+
+    /// <summary>Books what is due. It asks L1 only when another block has become final.</summary>
+    /// <returns>What L1 did not give; null for nothing.</returns>
+    public async Task<L1Failure?> RunAsync(RollupBooks books, CancellationToken token)
+    {
+        if (_l1.View is not { } view || FinalIn(view) == _doneAt)
+        {
+            return null;
+        }
+
+        // The books of an older rollup begin with what is not proven yet.
+        (ulong final, ulong proven) = (FinalIn(view), view.State.Proven.Number);
+        ulong next = books.OpenedAt is null ? proven + 1 : books.NextCheckpoint;
+        if (!(await _payments.ReadAsync(books.Unbooked, final, token))
+                .TryGet(out ImmutableArray<FinalPayment> payments, out L1Failure? failure)
+            || !(await _checkpoints.ReadAsync(next, proven, final, token))
+                .TryGet(out FinalCheckpoints.Page? page, out failure))
+        {
+            return failure;
+        }
+
+        foreach (FinalPayment payment in payments)
+        {
+            await _store.ExecuteAsync(new BookL1Cost(payment.Transaction.Hash, payment.At, payment.Wei), token);
+        }
+
+        DateTimeOffset at = BookedValues.TimeOf(view.Head.Timestamp);
+        await _store.ExecuteAsync(new BookFinal(at, payments, page.Checkpoints, page.Next, [.. ReadKeys()]), token);
+        bool hasMore = payments.Length == FinalPayments.MaxPerRound || page.Next - next == FinalCheckpoints.MaxPerRound;
+        _doneAt = hasMore ? null : final;
+        return null;
+    }
+
+    private static ulong FinalIn(WatcherView view) =>
+        Math.Max(view.FinalizedNumber, view.Head.Number - Math.Min(view.Head.Number, MaxDepth));
+
+    private IEnumerable<PayerKey> ReadKeys()
+    {
+        foreach (PayerRole role in Enum.GetValues<PayerRole>())
+        {
+            if (_balances.Find(BooksMetrics.NameOf(role)) is var (key, balance))
+            {
+                yield return new PayerKey(role, key.ToString(), BookedValues.WeiOf(balance));
+            }
+        }
+    }
+}

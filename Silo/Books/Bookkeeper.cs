@@ -1,0 +1,88 @@
+using System.Diagnostics.Metrics;
+using Cloud.Settlement.Alarms;
+using Cloud.Tenants;
+using Microsoft.Extensions.Hosting;
+using Microsoft.Extensions.Logging;
+
+namespace Cloud.Silo.Books;
+
+/// <summary>Stores what this process sends to L1, and reads the books. The publisher's process also books.</summary>
+internal sealed partial class Bookkeeper(
+    SentTransactions sent,
+    BookingRounds rounds,
+    Func<bool> isPublisher,
+    TimeSpan poll,
+    ITenantStore store,
+    AlarmRegistry alarms,
+    IMeterFactory meters,
+    ILogger<Bookkeeper> logger) : BackgroundService
+{
+    private static readonly TimeSpan StopTimeout = TimeSpan.FromSeconds(3);
+
+    // L1 and the store have alarms of their own, which come sooner.
+    private static readonly TimeSpan AlarmDelay = TimeSpan.FromMinutes(15);
+
+    private static readonly AlarmKind Behind = new(
+        "books-behind", AlarmSeverity.Degraded, "Check L1's endpoint and the database. The books catch up afterwards.");
+
+    private volatile TenantRecord? _record;
+
+    private static TimeProvider Time => TimeProvider.System;
+
+    /// <inheritdoc/>
+    public override async Task StopAsync(CancellationToken cancellationToken)
+    {
+        await base.StopAsync(cancellationToken);
+        using CancellationTokenSource limit = new(StopTimeout, Time);
+        try
+        {
+            await sent.StoreAsync(store, limit.Token);
+        }
+        catch (Exception exception) when (exception is TenantStoreException or OperationCanceledException)
+        {
+            LogUnstored(exception.Message);
+        }
+    }
+
+    /// <inheritdoc/>
+    protected override async Task ExecuteAsync(CancellationToken stoppingToken)
+    {
+        BooksMetrics.AddTo(meters.Create("PreconfCloud.Node"), () => _record?.As<RollupBooks>());
+        long workedAt = Time.GetTimestamp();
+        try
+        {
+            while (true)
+            {
+                Task added = sent.Added;
+                string? failure = await TryStepAsync(stoppingToken);
+                workedAt = failure is null ? Time.GetTimestamp() : workedAt;
+                bool isLate = Time.GetElapsedTime(workedAt) >= AlarmDelay;
+                alarms.Update(Behind, isLate ? $"The books are not updated: {failure}" : null);
+                await Pulse.WaitAsync(added, poll, Time, stoppingToken);
+            }
+        }
+        catch (OperationCanceledException) when (stoppingToken.IsCancellationRequested)
+        {
+            // StopAsync stores the rest.
+        }
+    }
+
+    /// <returns>Why the step failed; null if it did not.</returns>
+    private async Task<string?> TryStepAsync(CancellationToken token)
+    {
+        try
+        {
+            await sent.StoreAsync(store, token);
+            TenantRecord? newer = await store.WatchAsync(RollupBooks.Part, _record?.Version ?? -1, default, token);
+            _record = newer ?? _record;
+            return isPublisher() ? (await rounds.RunAsync(_record!.As<RollupBooks>(), token))?.Message : null;
+        }
+        catch (IOException exception)
+        {
+            return exception.Message;
+        }
+    }
+
+    [LoggerMessage(LogLevel.Warning, "The fees of the last L1 transactions will be missing from the books: {Reason}")]
+    private partial void LogUnstored(string reason);
+}

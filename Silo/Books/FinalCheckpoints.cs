@@ -1,0 +1,63 @@
+using System.Collections.Immutable;
+using Cloud.Protocol.Primitives;
+using Cloud.Protocol.Time;
+using Cloud.Replica.Node;
+using Cloud.Settlement.Costs;
+using Cloud.Settlement.L1;
+using Cloud.Settlement.Watching;
+using Cloud.Tenants;
+
+namespace Cloud.Silo.Books;
+
+/// <summary>Reads income and cost of the checkpoints whose proof is final: L1 can drop any other one.</summary>
+internal sealed class FinalCheckpoints(ReplicaNode replica, StoredWatcher watcher, L1CostReader costs)
+{
+    /// <summary>Bounds the time of a round.</summary>
+    public const int MaxPerRound = 256;
+
+    /// <summary>Reads the next checkpoints. It leaves out those whose blocks or receipts have been pruned.</summary>
+    /// <param name="next">The number of the first.</param>
+    /// <param name="proven">The number of the newest proven one.</param>
+    /// <param name="final">The height of L1's final block.</param>
+    /// <param name="token">Ends the wait.</param>
+    public async Task<L1Result<Page>> ReadAsync(ulong next, ulong proven, ulong final, CancellationToken token)
+    {
+        ConsensusTimetable timetable = replica.Timetable.Consensus;
+        SlotIncome income = new(replica.View, timetable);
+        List<BookedCheckpoint> found = [];
+        PostingCost? posting = null;
+        for (ulong last = Math.Min(proven, next + MaxPerRound - 1); next <= last; next++)
+        {
+            // After a start from a snapshot, the watcher fills in the older checkpoints over time.
+            if (watcher.FindCheckpoint(next) is not { Posted: var posted, ProvenIn: { } proof }
+                || proof.Number > final || !income.HasProven(posted.Record.Slot))
+            {
+                break;
+            }
+
+            if (posting?.Checkpoints.Contains(next) != true
+                && !(await costs.ReadAsync(posted, token)).TryGet(out posting, out L1Failure? failure)
+                && failure is not L1Failure.Refused { IsPruned: true })
+            {
+                return new L1Result<Page>.Failed(failure);
+            }
+
+            ulong slot = posted.Record.Slot;
+            bool hasDeposits =
+                watcher.FindCheckpoint(next - 1)?.Posted.Record.DepositCount != posted.Record.DepositCount;
+
+            // Without a vault the base fee is burned.
+            UInt256? earned = replica.Genesis.Fees.Vault is null ? UInt256.Zero : income.Read(slot, hasDeposits);
+            if (posting is not null && earned is { } wei)
+            {
+                DateTimeOffset at = BookedValues.TimeOf(timetable.ChunkTimestamp(slot, 0));
+                found.Add(new(next, slot, at, BookedValues.WeiOf(wei), BookedValues.WeiOf(posting.ShareOf(next).Wei)));
+            }
+        }
+
+        return new L1Result<Page>.Ok(new Page([.. found], next));
+    }
+
+    /// <summary>Checkpoints, oldest first, and the number at which the next reading begins.</summary>
+    internal sealed record Page(ImmutableArray<BookedCheckpoint> Checkpoints, ulong Next);
+}

@@ -1,0 +1,36 @@
+namespace Cloud.Tenants;
+
+/// <summary>Whose key pays for a transaction on L1. It is stored by number: add new ones last.</summary>
+[GenerateSerializer, Alias("PayerRole")]
+internal enum PayerRole
+{
+    Publisher,
+    Keeper,
+    Prover,
+}
+
+/// <summary>Income and costs of some time, in wei. A decimal is exact up to 7.9e28 wei.</summary>
+[GenerateSerializer, Immutable, Alias("BookedSums")]
+internal sealed record BookedSums(decimal Income, decimal Publisher, decimal Keeper, decimal Prover)
+{
+    /// <summary>Nothing.</summary>
+    public static BookedSums None { get; } = new(0, 0, 0, 0);
+
+    /// <summary>What one key has paid.</summary>
+    public decimal CostOf(PayerRole role) =>
+        role switch { PayerRole.Publisher => Publisher, PayerRole.Keeper => Keeper, _ => Prover };
+
+    /// <summary>What all keys have paid.</summary>
+    public decimal Cost() => Publisher + Keeper + Prover;
+
+    /// <summary>Income less cost.</summary>
+    public decimal Margin() => Income - Cost();
+
+    /// <summary>With one more payment.</summary>
+    public BookedSums Plus(PayerRole role, decimal wei) => role switch
+    {
+        PayerRole.Publisher => this with { Publisher = Publisher + wei },
+        PayerRole.Keeper => this with { Keeper = Keeper + wei },
+        _ => this with { Prover = Prover + wei },
+    };
+}
