@@ -181,7 +181,7 @@ internal sealed partial class LockVoter(
 
             // What is locked must be able to land, also late: it stands on what is locked, or deep in L1.
             if (stored is not null && proposal is not null && (blobs is not null || !rollup.LocksNameBlobs)
-                && await replica.Node.IsHeldAsync(proposal.Header.Parent))
+                && await replica.Node.IsHeldAsync(proposal.Header.Parent) && await slotTallies.MayVote(slot))
             {
                 await round.AskAsync(validator => requests.Ask(validator.Lock(proposal, blobs))!);
                 if (!round.Given.IsEmpty

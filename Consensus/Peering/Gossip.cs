@@ -23,7 +23,7 @@ internal sealed class Gossip(
 
     public void OnRecorded(Evidence evidence)
     {
-        if (evidence is Evidence.Equivocation or Evidence.FalseEntry or Evidence.LockPassedBy)
+        if (GossipRules.Travels(evidence))
         {
             duties.Start(DutyKind.Evidence, null, () => PublishAsync([evidence]));
         }

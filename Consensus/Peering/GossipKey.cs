@@ -32,10 +32,10 @@ internal readonly record struct GossipKey(
     /// <summary>The position of the message after which a peer needs this one no more; null for none.</summary>
     internal GossipKey? SupersededBy => Topic switch
     {
-        _ when IsLockVote => new GossipKey(GossipTopic.Lock, Slot),
+        _ when IsLockVote || Topic == GossipTopic.Timeout => new GossipKey(GossipTopic.Lock, Slot),
 
         // Until then the proposer may need a chunk's votes, for the certificate of a prefix.
-        GossipTopic.ChunkVote or GossipTopic.CheckpointVote or GossipTopic.Timeout => CertificateOf(Slot),
+        GossipTopic.ChunkVote or GossipTopic.CheckpointVote => CertificateOf(Slot),
         _ => null,
     };
 

@@ -19,12 +19,14 @@ internal sealed class GossipRules(RollupSettings rollup, ICommittees committees,
 
     private ConsensusTimetable Timetable => rollup.Timetable.Consensus;
 
+    /// <summary>Whether two signatures are all the proof. Each node finds other faults in its own chain.</summary>
+    internal static bool Travels(Evidence evidence) => evidence is Evidence.Equivocation or Evidence.FalseEntry;
+
     /// <summary>After this instant a message is neither accepted nor kept. Its slot must be near.</summary>
     internal DateTimeOffset ExpiryOf(GossipKey key) => key.Topic switch
     {
-        _ when key.IsLockVote => Timetable.LockWindow(key.Slot).End,
         GossipTopic.Flashblock or GossipTopic.FlashblockVote => Timetable.ReceiveDeadline(key.Slot),
-        GossipTopic.ChunkVote or GossipTopic.CheckpointVote or GossipTopic.ViewChange or GossipTopic.CertifiedBatch =>
+        GossipTopic.ChunkVote or GossipTopic.ViewChange or GossipTopic.CertifiedBatch =>
             Timetable.AttestationDeadline(key.Slot),
         GossipTopic.Chunk or GossipTopic.BatchRequest or GossipTopic.BatchAnswer =>
             Timetable.AttestationDeadline(key.Slot + 1),
@@ -34,6 +36,10 @@ internal sealed class GossipRules(RollupSettings rollup, ICommittees committees,
 
     internal bool IsCurrent(GossipKey key) =>
         rollup.IsNear(key.Slot, time.GetUtcNow()) && time.GetUtcNow() <= ExpiryOf(key);
+
+    /// <summary>Whether a block belongs at its chunk's position. A proposer can sign any block into its slot.</summary>
+    internal bool IsInPlace(ChunkHeader chunk) =>
+        chunk.Block.Timestamp == Timetable.ChunkTimestamp(chunk.Slot, chunk.Index);
 
     /// <summary>Checks a message's signatures and form, however old it is.</summary>
     /// <returns>The message with its signer if it is valid. Neither that nor a fault if nobody is to blame.</returns>
@@ -47,7 +53,7 @@ internal sealed class GossipRules(RollupSettings rollup, ICommittees committees,
         Validity? validity = item.Message switch
         {
             PeerNote note => await notes.VerifyAsync(note, committee),
-            Evidence evidence => await VerifyAsync(evidence, committee),
+            Evidence evidence => Verify(evidence, committee),
             _ => Verify(item.Message, committee),
         };
         return validity switch
@@ -75,12 +81,7 @@ internal sealed class GossipRules(RollupSettings rollup, ICommittees committees,
     private static GossipItem OfOffence(GossipItem item)
     {
         Evidence evidence = (Evidence)item.Message;
-        uint kind = evidence switch
-        {
-            Evidence.FalseEntry => 1,
-            Evidence.LockPassedBy => 2,
-            _ => 0,
-        };
+        uint kind = evidence is Evidence.FalseEntry ? 1u : 0;
         return item with { Key = item.Key with { Chunk = kind, Index = (uint)evidence.Position.Kind } };
     }
 
@@ -99,7 +100,11 @@ internal sealed class GossipRules(RollupSettings rollup, ICommittees committees,
             FlashblockVote it => Verify(it, committee),
             ChunkAttestation { Attestation: AttestationKind.Executed } it when it.Index < chunks =>
                 validator.Validate(it, known, time.GetUtcNow()),
-            CheckpointAttestation it => validator.Validate(it, known, time.GetUtcNow()),
+            CheckpointAttestation { Attestation: AttestationKind.Locked } it =>
+                validator.Validate(it, known, time.GetUtcNow()),
+
+            // No tally counts a late one, but it shows that a certificate may exist.
+            CheckpointAttestation it => validator.Validate(it, known, InTime(it.Slot)),
             ChunkCertificate { Attestation: AttestationKind.Executed } it => Of(it.Check(rollup.Domains, committee)),
             CheckpointCertificate { Attestation: not AttestationKind.Locked } it =>
                 Of(it.Check(rollup.Domains, committee)),
@@ -132,22 +137,9 @@ internal sealed class GossipRules(RollupSettings rollup, ICommittees committees,
                 : Reject(RejectReason.InvalidSignature);
     }
 
-    /// <summary>Only signatures travel as evidence. Each node re-executes a chunk, and so finds the rest.</summary>
-    private async ValueTask<Validity?> VerifyAsync(Evidence evidence, Committee committee)
-    {
-        if (evidence.Verify(rollup.Domains) is not EvidenceVerdict.Proven { Offender: var offender }
-            || committee.IndexOf(offender) < 0)
-        {
-            return Reject(RejectReason.InvalidSignature);
-        }
-
-        if (evidence is not Evidence.LockPassedBy { Lock: var held })
-        {
-            return new Validity.Accepted(offender);
-        }
-
-        return await committees.OfSlot(held.Checkpoint.Slot) is not { } voters ? null
-            : held.Check(rollup.Domains, voters) is CertificateCheck.Valid ? new Validity.Accepted(offender)
+    private Validity Verify(Evidence evidence, Committee committee) => Travels(evidence)
+        && evidence.Verify(rollup.Domains) is EvidenceVerdict.Proven { Offender: var offender }
+        && committee.IndexOf(offender) >= 0
+            ? new Validity.Accepted(offender)
             : Reject(RejectReason.InvalidSignature);
-    }
 }

@@ -17,8 +17,8 @@ internal sealed class NoteRules(RollupSettings rollup, ICommittees committees, T
     /// <summary>How far back a committee may be that still hands over, or signs a batch of its backlog.</summary>
     internal const ulong EpochsBack = 32;
 
-    // Twice the longest wait between two attempts to vote: one for the chooser, and one for the others.
-    private static readonly TimeSpan ShortestRound = TimeSpan.FromSeconds(4);
+    /// <summary>Twice the longest wait between two attempts to vote: one for a sender, one for the others.</summary>
+    internal static readonly TimeSpan ShortestRound = TimeSpan.FromSeconds(4);
 
     private static readonly Validity.Rejected Malformed = new(RejectReason.Inconsistent, PeerPenalty.MidTolerance);
 

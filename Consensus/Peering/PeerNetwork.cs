@@ -30,6 +30,7 @@ internal sealed class PeerNetwork : IFrameHandler
     private readonly TimeProvider _time;
     private readonly PullClient _client;
     private readonly PullServer _server;
+    private readonly PeerPulls _pulls;
     private readonly PeerSync _sync;
     private readonly SlotTimeouts _timeouts;
     private readonly TransactionRelay _relay;
@@ -71,8 +72,8 @@ internal sealed class PeerNetwork : IFrameHandler
         NoteSigner notes = new(Gossip, Pool, keys, rollup, duties.Failures, stopped);
         _sync = new PeerSync(Router, Pool, options, replica, time);
         _client = new PullClient(Router, pipeline, time, stopped);
-        _server = new PullServer(Router, Pool, replica, own.Blobs, stopped);
-        PeerPulls pulls = new(_client, rules, own.Blobs, stopped);
+        _server = new PullServer(Router, Pool, replica, own.Blobs, time, stopped);
+        PeerPulls pulls = _pulls = new(_client, rules, own.Blobs, stopped);
 
         _timeouts = new SlotTimeouts(
             Pool, notes, Gossip, keys, rollup, replica, committees, own.SlotTallies, requests, time);
@@ -82,11 +83,13 @@ internal sealed class PeerNetwork : IFrameHandler
         Validators = new PeerValidators(
             own.Validators, Router, Pool, notes, keys, rollup, pipeline, committees, requests, stopped);
         ChunkTallies = new PeerChunkTallies(own.ChunkTallies, Router, Gossip, Pool, pulls, rollup, committees, time);
+        LateVotes lateVotes = new(Pool, rollup.Timetable.Consensus, time);
         SlotTallies = new PeerSlotTallies(
-            own.SlotTallies, Router, Gossip, Pool, rules, pulls, _timeouts, choice, keys, options, committees);
+            own.SlotTallies, Router, Gossip, Pool, rules, pulls, _timeouts, lateVotes, choice, keys, options,
+            committees);
         Archive = new PeerArchive(own.Archive, Router, pulls);
 
-        _relay = new TransactionRelay(Router, replica, duties, time);
+        _relay = new TransactionRelay(Router, replica, duties, time, stopped);
         PipelineOptions resending = pipeline.ResendTransactionsAfter > ShortestResend
             ? pipeline
             : pipeline with { ResendTransactionsAfter = ShortestResend };
@@ -118,7 +121,7 @@ internal sealed class PeerNetwork : IFrameHandler
 
     internal PeerArchive Archive { get; }
 
-    internal bool HasCaughtUp => !_options.Dials || _sync.HasCaughtUp;
+    internal bool HasCaughtUp => _sync.HasCaughtUp;
 
     public void OnActive()
     {
@@ -151,7 +154,7 @@ internal sealed class PeerNetwork : IFrameHandler
                 _delivery!.Deliver(await Gossip.ReceiveAsync(peer, frame.Items), isTallied: peer.IsSilos);
                 break;
             case { Kind: FrameKind.Transactions }:
-                _relay.Receive(peer, frame.Items);
+                await _relay.ReceiveAsync(peer, frame.Items);
                 break;
             case { Kind: FrameKind.Status } when _sync.OnStatus(peer, frame):
                 break;
@@ -227,5 +230,27 @@ internal sealed class PeerNetwork : IFrameHandler
         }
     }
 
-    private Task KeepLockedDataAsync() => Router.IsActive ? _keeper.KeepAsync(_turns.Stopped) : Task.CompletedTask;
+    private async Task KeepLockedDataAsync()
+    {
+        if (Router.IsActive)
+        {
+            await PullNewestLocksAsync();
+            await _keeper.KeepAsync(_turns.Stopped);
+        }
+    }
+
+    /// <summary>Gossip forgets a lock, and a pull can miss it. The replica notices all but the newest one.</summary>
+    private async Task PullNewestLocksAsync()
+    {
+        foreach (ulong before in _sync.Statuses.Select(static peer => peer.LockedBefore).Distinct())
+        {
+            ReplicaView view = _replica.Node.View;
+            ulong? known = view.Locks is [.., var newest] ? newest.Checkpoint.Slot : view.CheckpointedSlot;
+            if (before > (known + 1 ?? 0) && await _replica.Node.FindLockAsync(before - 1) is null
+                && await _pulls.PullLockAsync(before - 1) is ({ } held, _))
+            {
+                _delivery!.Deliver([GossipItem.Of(held)], isTallied: true);
+            }
+        }
+    }
 }

@@ -49,7 +49,8 @@ internal sealed class PeerPulls(PullClient client, GossipRules rules, IBlobShelf
 
     internal async Task<ChunkPosition?> FindBlockAsync(Hash256 block) =>
         await PullOneAsync<ChunkProposal>(
-            new(RequestKind.Block) { Hashes = [block] }, chunk => chunk.Header.Block.ComputeHash() == block)
+            new(RequestKind.Block) { Hashes = [block] },
+            chunk => chunk.Header.Block.ComputeHash() == block && rules.IsInPlace(chunk.Header))
             is ({ Header: var header }, _)
             ? new ChunkPosition(header.Slot, header.Index)
             : null;

@@ -151,17 +151,23 @@ internal sealed partial class PeerRouter(
     internal PeerRefusal? Admit(PeerSession peer)
     {
         int limit = peer.Member is null ? options.MaxFollowers : options.MaxLinksPerMember;
+        PeerSession[] others;
         lock (_gate)
         {
-            peer.IsAdmitted = peer.Link.IsDialed
-                || _sessions.Count(other => other.IsAdmitted && !other.Link.IsDialed && other.Member == peer.Member)
-                    < limit;
+            others = Array.FindAll(
+                _sessions, other => other.IsAdmitted && !other.Link.IsDialed && other.Member == peer.Member);
+            peer.IsAdmitted = peer.Link.IsDialed || peer.Member is not null || others.Length < limit;
         }
 
-        string whose = peer.Member is { } member ? $"of {member}" : "of followers";
+        // A node that a member has dialed can pass its proof on, and must not be able to lock the member out.
+        if (!peer.Link.IsDialed && peer.Member is { } member && others.Length >= limit)
+        {
+            others[0].Refuse(PeerFault.TooManyPeers, Invariant($"The node keeps {limit} links of {member}."));
+        }
+
         return peer.IsAdmitted
             ? null
-            : Refusals.Of(PeerFault.TooManyPeers, Invariant($"The node accepts {limit} links {whose}."));
+            : Refusals.Of(PeerFault.TooManyPeers, Invariant($"The node accepts {limit} links of followers."));
     }
 
     internal void OnEstablished(PeerSession peer)

@@ -57,6 +57,12 @@ internal sealed class PeerSession(
 
     internal RoundTrips RoundTrips { get; } = new(time);
 
+    /// <summary>Its newest status; null before the first.</summary>
+    internal PeerStatus? Status { get; set; }
+
+    /// <summary>Its transactions that the replica is still working on, oldest first. Only its reader uses it.</summary>
+    internal Queue<(Task Done, int Count)> Submissions { get; } = new();
+
     /// <summary>When it last left a request unanswered; null for never.</summary>
     internal long? MissedAt { get; set; }
 

@@ -18,6 +18,7 @@ internal sealed class PeerSlotTallies(
     GossipRules rules,
     PeerPulls pulls,
     SlotTimeouts timeouts,
+    LateVotes lateVotes,
     CertificateChoice choice,
     IValidatorKeys keys,
     PeerOptions options,
@@ -39,6 +40,9 @@ internal sealed class PeerSlotTallies(
     public ValueTask<CheckpointCertificate> Choose(CheckpointCertificate stored, bool mayWait) =>
         choice.ChooseAsync(stored, mayWait);
 
+    public async ValueTask<bool> MayVote(ulong slot) =>
+        !LacksQuorum(slot) || (await committees.OfSlot(slot) is { } committee && MayVote(slot, committee));
+
     public Task Remind(ulong slot, CheckpointProposal proposal, CheckpointCertificate certificate) =>
         inner.Remind(slot, proposal, certificate);
 
@@ -48,6 +52,11 @@ internal sealed class PeerSlotTallies(
     private bool LacksQuorum(ulong slot) => !keys.Validators.IsEmpty
         && (committees.Known(slot) is not SlotCommittee.Known { Committee: var committee }
             || committee.Members.Count(member => keys.Find(member) is not null) < committee.Quorum);
+
+    /// <summary>A member that has voted is bound, and must be able to name other blobs.</summary>
+    private bool MayVote(ulong slot, Committee committee) => lateVotes.MayVote(slot, committee)
+        || keys.Validators.Any(
+            key => pool.Has(new(GossipTopic.CheckpointVote, slot, 0, (uint)AttestationKind.Locked, key)));
 
     private async Task<TallyAnswer> AttestAsync(ulong slot, ImmutableArray<CheckpointAttestation> own)
     {
@@ -94,8 +103,12 @@ internal sealed class PeerSlotTallies(
 
         if (rules.IsCurrent(new(GossipTopic.Lock, slot)))
         {
-            return certified is not null || !LacksQuorum(slot)
-                || (certificate is null && timeouts.HasTimedOut(slot, committee)) ? view : null;
+            // A certificate that has come too late for votes must not keep the members from skipping its slot.
+            return !LacksQuorum(slot) ? view
+                : certificate is not null && MayVote(slot, committee) ? (certified is null ? null : view)
+                : timeouts.HasTimedOut(slot, committee) && !lateVotes.MayArrive(slot, committee)
+                    ? view with { Certificate = null }
+                : null;
         }
 
         (LockCertificate? held, bool isAnswered) = await pulls.PullLockAsync(slot);

@@ -2,6 +2,7 @@ using System.Buffers.Binary;
 using System.Collections.Immutable;
 using Cloud.Consensus.Ports;
 using Cloud.Consensus.Settings;
+using Cloud.Replica.Views;
 
 namespace Cloud.Consensus.Peering;
 
@@ -15,10 +16,17 @@ internal sealed class PeerSync(
     // In requests: a status costs a walk through the pool.
     private const int StatusCost = 40;
 
-    private volatile bool _hasCaughtUp;
+    // In sync intervals. When all nodes start together, none has caught up, and they go by each other.
+    private const int StartUp = 5;
 
-    /// <summary>Whether the replica has been, once since the start, about as far as one of its peers.</summary>
+    private volatile bool _hasCaughtUp = !options.Dials;
+
+    /// <summary>Whether the replica has been, once since the start, about as far as half of its peers.</summary>
     internal bool HasCaughtUp => _hasCaughtUp;
+
+    /// <summary>The statuses of members and dialed peers.</summary>
+    internal PeerStatus[] Statuses =>
+        [.. from peer in router.Audience where peer is { IsTrusted: true, Status: not null } select peer.Status!];
 
     internal void SendStatus(IEnumerable<PeerSession> peers)
     {
@@ -29,19 +37,27 @@ internal sealed class PeerSync(
             BinaryPrimitives.WriteUInt64BigEndian(ids.AsSpan(i * sizeof(ulong)), inventory[i]);
         }
 
-        ulong head = replica.Node.View.Tips.Proposed.Number;
+        ReplicaView view = replica.Node.View;
+        ImmutableArray<ulong> chain =
+        [
+            view.Tips.Proposed.Number,
+            router.HasLinks ? 1u : 0,
+            _hasCaughtUp ? 1u : 0,
+            view.Locks is [.., var newest] ? newest.Checkpoint.Slot + 1 : 0,
+        ];
         foreach (PeerSession peer in peers)
         {
             (ulong stamp, ulong echo) = peer.RoundTrips.Next();
-            peer.Send(new PeerFrame(FrameKind.Status, [head, router.HasLinks ? 1u : 0, stamp, echo], [ids]));
+            peer.Send(new PeerFrame(FrameKind.Status, [.. chain, stamp, echo], [ids]));
         }
     }
 
     /// <returns>False if the frame is no status.</returns>
     internal bool OnStatus(PeerSession peer, PeerFrame status)
     {
-        if (status is not { Numbers: [var head, var hasLinks, var stamp, var echo], Items: [var ids] }
-            || ids.Length > MaxIds * sizeof(ulong) || ids.Length % sizeof(ulong) != 0)
+        if (status.Numbers is not [var head, var hasLinks, var hasCaughtUp, var lockedBefore, var stamp, var echo]
+            || status.Items is not [var ids] || ids.Length > MaxIds * sizeof(ulong)
+            || ids.Length % sizeof(ulong) != 0)
         {
             return false;
         }
@@ -52,10 +68,13 @@ internal sealed class PeerSync(
             router.OnSilosLinked();
         }
 
-        // The newest chunk may be on its way.
-        if (peer.IsTrusted && hasLinks != 0 && head <= replica.Node.View.Tips.Proposed.Number + 1)
+        if (peer.IsTrusted && hasLinks != 0)
         {
-            _hasCaughtUp = true;
+            peer.Status = new PeerStatus(head, hasCaughtUp != 0, lockedBefore);
+            if (!_hasCaughtUp && IsLevel(isStarting: time.GetUtcNow() - peer.Since < options.SyncInterval * StartUp))
+            {
+                _hasCaughtUp = true;
+            }
         }
 
         if (peer.IsSilos || peer.Budget.Requests.TryTake(StatusCost))
@@ -64,6 +83,17 @@ internal sealed class PeerSync(
         }
 
         return true;
+    }
+
+    private bool IsLevel(bool isStarting)
+    {
+        PeerStatus[] all = Statuses;
+        PeerStatus[] ready = Array.FindAll(all, static peer => peer.HasCaughtUp);
+        PeerStatus[] counted = ready.Length > 0 || isStarting ? ready : all;
+
+        // The newest chunk may be on its way.
+        ulong next = replica.Node.View.Tips.Proposed.Number + 1;
+        return counted.Length > 0 && 2 * counted.Count(peer => peer.Head <= next) >= counted.Length;
     }
 
     private void SendMissing(PeerSession peer, byte[] ids)

@@ -26,7 +26,7 @@ internal sealed class PullClient(
     /// <summary>Asks until an answer is enough, all peers have answered, or the time is over.</summary>
     /// <param name="request">The request.</param>
     /// <param name="take">Checks one answer, and keeps what is valid. It is not called concurrently.</param>
-    /// <returns>Whether a peer has answered.</returns>
+    /// <returns>Whether a member or a dialed peer has given a valid answer, or anybody one that is enough.</returns>
     internal async Task<bool> AskAsync(PeerRequest request, Func<ImmutableArray<byte[]>, ValueTask<AnswerUse>> take)
     {
         ulong id = (ulong)Interlocked.Increment(ref _lastId);
@@ -61,12 +61,14 @@ internal sealed class PullClient(
         List<PeerSession> waiting = [];
         long start = time.GetTimestamp();
         TimeSpan nextAt = TimeSpan.Zero;
+
+        // Anybody can connect and stay silent, so only members and dialed peers get all the time.
+        TimeSpan graceEnd = TimeSpan.Zero;
         bool isAnswered = false;
         while (true)
         {
             while (call.Answers.TryDequeue(out (PeerSession Peer, ImmutableArray<byte[]> Items) answer))
             {
-                isAnswered = true;
                 waiting.Remove(answer.Peer);
                 AnswerUse use = await take(answer.Items);
                 if (use == AnswerUse.Enough)
@@ -74,6 +76,7 @@ internal sealed class PullClient(
                     return true;
                 }
 
+                isAnswered |= use == AnswerUse.Partial && answer.Peer.IsTrusted;
                 if (use == AnswerUse.Invalid)
                 {
                     answer.Peer.Penalize(WrongAnswer);
@@ -81,7 +84,7 @@ internal sealed class PullClient(
             }
 
             TimeSpan elapsed = time.GetElapsedTime(start);
-            bool isAwaited = waiting.Exists(IsResponsive);
+            bool isAwaited = waiting.Exists(peer => IsResponsive(peer) && (peer.IsTrusted || elapsed < graceEnd));
             if (elapsed >= limit)
             {
                 waiting.ForEach(peer => peer.MissedAt = time.GetTimestamp());
@@ -95,14 +98,17 @@ internal sealed class PullClient(
                 call.Open[peer] = true;
                 peer.Send(frame);
                 nextAt = elapsed + stagger;
+                graceEnd = peer.IsTrusted ? graceEnd : elapsed + (limit / 4);
             }
-            else if (left.Count == 0 && (waiting.Count == 0 || (isAnswered && !isAwaited)))
+            else if (left.Count == 0 && !isAwaited
+                && (isAnswered || !waiting.Exists(static peer => peer.IsTrusted && !peer.IsClosed)))
             {
                 return isAnswered;
             }
             else
             {
                 TimeSpan until = left.Count > 0 && nextAt < limit ? nextAt : limit;
+                until = elapsed < graceEnd && graceEnd < until ? graceEnd : until;
                 await call.Changed.WaitAsync(() => !call.Answers.IsEmpty, until - elapsed, stopped);
             }
         }

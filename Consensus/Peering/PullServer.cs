@@ -10,10 +10,18 @@ namespace Cloud.Consensus.Peering;
 /// <summary>Answers pulls from the pool, the replica and the blob store. Thread-safe.</summary>
 /// <remarks>It asks no grain, because a stranger could then activate one for each slot that there ever was.</remarks>
 internal sealed class PullServer(
-    PeerRouter router, GossipPool pool, LocalReplica replica, IBlobShelf blobs, CancellationToken stopped)
+    PeerRouter router,
+    GossipPool pool,
+    LocalReplica replica,
+    IBlobShelf blobs,
+    TimeProvider time,
+    CancellationToken stopped)
 {
     // In requests. A blob is read from the disk.
     private const int BlobCost = 8;
+
+    // Requests of all followers together. Each gets a new budget of its own by dialing again.
+    private readonly TokenBucket _followers = new(rate: 1000, capacity: 2000, time);
 
     internal async Task AnswerAsync(PeerSession peer, ulong id, PeerRequest request)
     {
@@ -23,8 +31,9 @@ internal sealed class PullServer(
             return;
         }
 
+        int cost = request.Kind == RequestKind.Blob ? BlobCost : 1;
         ImmutableArray<byte[]> items =
-            peer.IsSilos || peer.Budget.Requests.TryTake(request.Kind == RequestKind.Blob ? BlobCost : 1)
+            peer.IsSilos || (peer.Budget.Requests.TryTake(cost) && (peer.IsTrusted || _followers.TryTake(cost)))
                 ? PeerFrame.Split(await FindAsync(request)).FirstOrDefault([])
                 : [];
         bool isServed = peer.IsSilos || peer.Budget.Served.TryTake(items.Sum(static item => item.Length));

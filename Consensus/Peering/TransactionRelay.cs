@@ -11,10 +11,18 @@ using Cloud.Replica.Node;
 namespace Cloud.Consensus.Peering;
 
 /// <summary>Floods transactions with their anchors. A node relays only what its mempool has. Thread-safe.</summary>
-internal sealed class TransactionRelay(PeerRouter router, LocalReplica replica, DutyRunner duties, TimeProvider time)
+internal sealed class TransactionRelay(
+    PeerRouter router, LocalReplica replica, DutyRunner duties, TimeProvider time, CancellationToken stopped)
     : IFeedSender
 {
     private const int MaxSeen = 100_000;
+
+    // Transactions of one link that may wait for the replica. Those of all followers fill half of its inbox.
+    private const int FollowerInFlight = 128;
+    private const int MemberInFlight = 2048;
+
+    // An anchored transaction can overtake the flashblock that it names.
+    private static readonly TimeSpan AnchorWait = TimeSpan.FromMilliseconds(250);
 
     // One is remembered for up to twice this time. Its origin's rebroadcast comes later, and must get through.
     private static readonly TimeSpan Generation = TimeSpan.FromSeconds(1);
@@ -30,32 +38,72 @@ internal sealed class TransactionRelay(PeerRouter router, LocalReplica replica, 
     /// <summary>Sends transactions that were submitted here.</summary>
     public void Publish(FeedTopic topic, params ImmutableArray<byte[]> messages)
     {
-        _ = Unseen(messages);
+        _ = Unseen([.. messages]);
         router.Broadcast(FrameKind.Transactions, messages);
     }
 
-    /// <summary>They are in the mempool, in this order, when this returns. The link waits for no fsync.</summary>
-    internal void Receive(PeerSession peer, ImmutableArray<byte[]> messages)
+    /// <summary>Submits a peer's transactions in order. The link waits only while too many are not durable.</summary>
+    internal async ValueTask ReceiveAsync(PeerSession peer, ImmutableArray<byte[]> messages)
     {
-        List<byte[]> fresh = Unseen(messages);
-        if (fresh.Count > 0 && peer.TryCharge(fresh.Count / PeerBudget.TransactionsPerMessage))
+        if (!peer.TryCharge(messages.Length / PeerBudget.TransactionsPerMessage))
         {
-            duties.Start(DutyKind.Import, null, () => SubmitAsync(peer, fresh));
+            return;
+        }
+
+        int limit = peer.IsTrusted ? MemberInFlight : FollowerInFlight;
+        foreach (byte[][] part in messages.Chunk(limit / 2).TakeWhile(_ => !peer.IsClosed))
+        {
+            if (Unseen(part) is not [_, ..] fresh)
+            {
+                continue;
+            }
+
+            Task done = duties.RunAsync(DutyKind.Import, null, () => SubmitAsync(peer, fresh, mayWait: true));
+
+            // The other silos' frames come concurrently, and their own links have paced them.
+            if (!peer.IsSilos)
+            {
+                Queue<(Task Done, int Count)> open = peer.Submissions;
+                open.Enqueue((done, fresh.Count));
+                while (open.TryPeek(out (Task Done, int) oldest)
+                    && (oldest.Done.IsCompleted || open.Sum(static one => one.Count) > limit / 2))
+                {
+                    await open.Dequeue().Done;
+                }
+            }
         }
     }
 
-    private async Task SubmitAsync(PeerSession peer, List<byte[]> messages)
+    private async Task SubmitAsync(PeerSession peer, List<byte[]> messages, bool mayWait)
     {
         SubmitOutcome[] outcomes = await Task.WhenAll(messages.Select(AnchoredTransaction.Decode)
             .Select(decoded => replica.Node.TransactionArrivedAsync(decoded.Raw, decoded.Anchor)));
-        router.Broadcast(
-            FrameKind.Transactions,
-            messages.Where((message, i) => outcomes[i] is SubmitOutcome.Accepted
-                || (outcomes[i] is SubmitOutcome.Refused { Reason: PoolRefusal.AlreadyKnown } && IsPooled(message))),
-            peer);
-        if (outcomes.Any(static outcome => outcome is SubmitOutcome.Refused { Reason: PoolRefusal.Invalid }))
+        List<byte[]> relayed = [];
+        List<byte[]> early = [];
+        foreach ((byte[] message, SubmitOutcome outcome) in messages.Zip(outcomes))
         {
-            peer.Penalize(Invalid);
+            switch (outcome)
+            {
+                case SubmitOutcome.Accepted:
+                case SubmitOutcome.Refused { Reason: PoolRefusal.AlreadyKnown } when IsPooled(message):
+                    relayed.Add(message);
+                    break;
+                case SubmitOutcome.Refused { Reason: PoolRefusal.Invalid }:
+                    peer.Penalize(Invalid);
+                    break;
+                case SubmitOutcome.AnchorUnknown when mayWait:
+                    early.Add(message);
+                    break;
+                default:
+                    break;
+            }
+        }
+
+        router.Broadcast(FrameKind.Transactions, relayed, peer);
+        if (early.Count > 0)
+        {
+            await Task.Delay(AnchorWait, time, stopped);
+            await SubmitAsync(peer, early, mayWait: false);
         }
     }
 
@@ -63,7 +111,7 @@ internal sealed class TransactionRelay(PeerRouter router, LocalReplica replica, 
     private bool IsPooled(byte[] message) => AnchoredTransaction.Decode(message) is var (raw, anchor)
         && replica.Node.Pool.AnchorOf(Keccak256.Hash(raw.Span)) == anchor;
 
-    private List<byte[]> Unseen(ImmutableArray<byte[]> messages)
+    private List<byte[]> Unseen(byte[][] messages)
     {
         Hash256[] hashes = [.. messages.Select(static message => Keccak256.Hash(message))];
         lock (_gate)

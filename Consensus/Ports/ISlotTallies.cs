@@ -26,6 +26,9 @@ internal interface ISlotTallies
     /// <param name="mayWait">Whether to wait briefly for another installation's choice.</param>
     ValueTask<CheckpointCertificate> Choose(CheckpointCertificate stored, bool mayWait);
 
+    /// <summary>Whether a lock vote is safe now from leaving the committee split between voters and others.</summary>
+    ValueTask<bool> MayVote(ulong slot);
+
     /// <summary>Gives a tally back what it may have lost and needs to count lock votes.</summary>
     Task Remind(ulong slot, CheckpointProposal proposal, CheckpointCertificate certificate);
 

@@ -29,6 +29,8 @@ internal sealed class GrainSlotTallies(RollupGrains grains, ILocalSiloDetails si
 
     public ValueTask<CheckpointCertificate> Choose(CheckpointCertificate stored, bool mayWait) => new(stored);
 
+    public ValueTask<bool> MayVote(ulong slot) => new(true);
+
     public Task Remind(ulong slot, CheckpointProposal proposal, CheckpointCertificate certificate) =>
         grains.Slot(slot).Remind(proposal, certificate);
 

@@ -74,7 +74,7 @@ public sealed class BadPeerScenarios
         await Refuse(PeerFault.Undecodable, [0xff, 0xff]);
         await Refuse(PeerFault.Undecodable, new PeerFrame((FrameKind)99, [], []).Encode());
         await Refuse(PeerFault.Undecodable, new PeerFrame(FrameKind.Proof, [], []).Encode());
-        await Refuse(PeerFault.Undecodable, new PeerFrame(FrameKind.Status, [0, 0, 0, 0], [[1, 2, 3]]).Encode());
+        await Refuse(PeerFault.Undecodable, new PeerFrame(FrameKind.Status, [0, 0, 0, 0, 0, 0], [[1, 2, 3]]).Encode());
         await Refuse(PeerFault.Undecodable, new PeerFrame(FrameKind.Request, [1], []).Encode());
         await Refuse(PeerFault.Undecodable, Gossip(Enumerable.Repeat<byte[]>([], PeerFrame.MaxItems + 1)));
         await Refuse(PeerFault.InvalidMessages, Gossip([[], [1, 0xc0]]));
@@ -96,7 +96,7 @@ public sealed class BadPeerScenarios
         peer.OnFrame = frame => samples.TryAdd(
             (frame.Kind, frame.Kind == FrameKind.Gossip ? frame.Items[0][0] : default),
             frame with { Items = [.. frame.Items.Take(1)] });
-        await peer.SendAsync(new PeerFrame(FrameKind.Status, [0, 0, 0, 0], [[]]));
+        await peer.SendAsync(new PeerFrame(FrameKind.Status, [0, 0, 0, 0, 0, 0], [[]]));
         await pipeline.Submit(user: 0, silo: 0);
         await pipeline.UntilSlot(2, TimeSpan.FromSeconds(0.5));
         peer.OnFrame = null;
@@ -176,6 +176,50 @@ public sealed class BadPeerScenarios
     });
 
     [Fact]
+    public void Garbage_behind_unknown_anchors_waits_on_its_own_link() => Run(async pipeline =>
+    {
+        ScriptedPeer peer = await ScriptedPeer.ConnectAsync(pipeline, 0);
+        bool isAnswered = false;
+        peer.OnFrame = frame => isAnswered |= frame.Kind == FrameKind.Answer;
+        await peer.SendAsync(new PeerFrame(FrameKind.Transactions, [], [
+            .. Enumerable.Range(0, 1000).Select(one => AnchoredTransaction.Encode(new byte[99], HashOf(one)))]));
+        peer.Send(new PeerRequest(RequestKind.Lock).ToFrame(1).Encode());
+        await pipeline.Delay(TimeSpan.FromSeconds(1));
+        Assert.False(isAnswered);
+        await pipeline.Until(() => isAnswered, TimeSpan.FromSeconds(5));
+
+        await peer.SendAsync(new PeerFrame(FrameKind.Transactions, [], [
+            .. Enumerable.Range(0, 60).Select(static one => HashOf(one).ToArray())]));
+        await pipeline.Delay(TimeSpan.FromSeconds(1));
+        AssertRefused(peer, PeerFault.InvalidMessages);
+    });
+
+    [Fact]
+    public void A_silent_follower_holds_up_a_pull_only_briefly() => Run(async pipeline =>
+    {
+        await ScriptedPeer.ConnectAsync(pipeline, 0);
+        DateTimeOffset start = pipeline.Now;
+        Assert.Null(await pipeline.Network(0).Archive.Find(HashOf(0)));
+        Assert.InRange(pipeline.Now - start, TimeSpan.Zero, TimeSpan.FromMilliseconds(250));
+    });
+
+    [Fact]
+    public void A_proposer_cannot_claim_another_slots_block_for_its_own() => Run(async pipeline =>
+    {
+        ChunkProposal real = ForgedChunks.OnHead(pipeline, 1, static header => header);
+        ChunkProposal moved = ForgedChunks.OnHead(pipeline, 0, _ => real.Header.Block);
+        ScriptedPeer liar = await ScriptedPeer.ConnectAsync(pipeline, 0, pipeline.ProposerOf(0));
+        Assert.Equal(new ChunkPosition(1, 0), await FindWith(real));
+        Assert.Null(await FindWith(moved));
+
+        Task<ChunkPosition?> FindWith(ChunkProposal answer)
+        {
+            liar.Answer = [GossipItem.Of(answer).Encode()];
+            return pipeline.Network(0).Archive.Find(real.Header.Block.ComputeHash());
+        }
+    });
+
+    [Fact]
     public void Many_peers_within_their_budgets_do_not_make_a_node_flood_its_own_peers() => PipelineTest.Run(
         async pipeline =>
         {
@@ -209,9 +253,10 @@ public sealed class BadPeerScenarios
         AssertRefused(await ScriptedPeer.ConnectAsync(pipeline, 0), PeerFault.TooManyPeers, "12 links of followers");
         ScriptedPeer[] idle = [.. Enumerable.Range(0, 2 * Followers).Select(_ => new ScriptedPeer(pipeline, 0))];
         Address key = pipeline.Validators[0];
+        ScriptedPeer oldest = await ScriptedPeer.ConnectAsync(pipeline, 0, key);
         Assert.True((await ScriptedPeer.ConnectAsync(pipeline, 0, key)).IsAdmitted);
         Assert.True((await ScriptedPeer.ConnectAsync(pipeline, 0, key)).IsAdmitted);
-        AssertRefused(await ScriptedPeer.ConnectAsync(pipeline, 0, key), PeerFault.TooManyPeers, $"2 links of {key}");
+        AssertRefused(oldest, PeerFault.TooManyPeers, $"2 links of {key}");
         Assert.InRange(idle.Count(static peer => peer.IsOpen), 1, Followers);
     });
 
@@ -232,14 +277,7 @@ public sealed class BadPeerScenarios
     public void A_peer_that_lies_in_its_answers_decides_no_pull() => Run(async pipeline =>
     {
         ScriptedPeer liar = await ScriptedPeer.ConnectAsync(pipeline, 1, pipeline.Validators[0]);
-        byte[] lie = GossipItem.Of(ForgedChunks.OnHead(pipeline, 0, static header => header, Stranger)).Encode();
-        liar.OnFrame = frame =>
-        {
-            if (frame.Kind == FrameKind.Request)
-            {
-                liar.Send(new PeerFrame(FrameKind.Answer, [frame.Numbers[0]], [lie]).Encode());
-            }
-        };
+        liar.Answer = [GossipItem.Of(ForgedChunks.OnHead(pipeline, 0, static header => header, Stranger)).Encode()];
         for (int i = 0; liar.IsOpen && i < 20; i++)
         {
             ChunkPosition? found = null;

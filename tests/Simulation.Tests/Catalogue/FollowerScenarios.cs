@@ -92,6 +92,39 @@ public sealed class FollowerScenarios
         Line with { Backlog = new BacklogRules(20, 22) });
 
     [Fact]
+    public void The_newest_lock_reaches_a_follower_that_was_once_told_there_is_none() => PipelineTest.Run(
+        async pipeline =>
+        {
+            pipeline.Chain.IsCongested = true;
+            pipeline.Kill(Last);
+            await pipeline.UntilSlot(1, TimeSpan.FromSeconds(1));
+            pipeline.Kill(0);
+            await pipeline.UntilSlot(12);
+            pipeline.Links.Change = static (_, _, bytes) => PeerFrame.Decode(bytes) is { Kind: FrameKind.Answer } frame
+                ? (frame with { Items = [] }).Encode()
+                : bytes;
+            await pipeline.Restart(Last);
+            await pipeline.UntilSlot(13);
+            Assert.Empty(pipeline.Replica(Last).View.Locks);
+
+            pipeline.Links.Change = null;
+            await pipeline.Until(() => pipeline.Replica(Last).View.Locks.Length == 1, pipeline.Setup.Slot);
+        },
+        Line);
+
+    [Fact]
+    public void Two_new_followers_do_not_take_each_other_for_the_chain() => PipelineTest.Run(
+        async pipeline =>
+        {
+            pipeline.Links.Separate(TimeSpan.FromSeconds(4), 0);
+            await pipeline.Delay(TimeSpan.FromSeconds(3));
+            Assert.Single(pipeline.Network(Last).Router.Peers);
+            Assert.False(pipeline.Node(1).HasCaughtUp || pipeline.Node(Last).HasCaughtUp);
+            await pipeline.Until(() => pipeline.Node(Last).HasCaughtUp, TimeSpan.FromSeconds(4));
+        },
+        Line);
+
+    [Fact]
     public void A_follower_without_a_peer_raises_an_alarm_until_it_has_one() => PipelineTest.Run(
         async pipeline =>
         {

@@ -27,6 +27,9 @@ internal sealed class ScriptedPeer
     /// <summary>Gets the silo's frames, in the silo's turns.</summary>
     internal Action<PeerFrame>? OnFrame { get; set; }
 
+    /// <summary>What it answers to every pull; null for nothing at all.</summary>
+    internal byte[][]? Answer { get; set; }
+
     /// <summary>Whether its queue is full from now on.</summary>
     internal bool IsStuck { get; set; }
 
@@ -88,6 +91,11 @@ internal sealed class ScriptedPeer
         IsAdmitted |= frame.Kind == FrameKind.Proof;
         Goodbye = frame.Kind == FrameKind.Goodbye ? (PeerFault)frame.Numbers[0] : Goodbye;
         OnFrame?.Invoke(frame);
+        if (frame.Kind == FrameKind.Request && Answer is { } items)
+        {
+            Send(new PeerFrame(FrameKind.Answer, [frame.Numbers[0]], [.. items]).Encode());
+        }
+
         return true;
     }
 }
