@@ -14,7 +14,7 @@ public sealed partial class TransactionPool
     private int _committed;
 
     /// <summary>Finds the anchor of a transaction that comes from a block or a flashblock; null for none.</summary>
-    /// <remarks>It runs on the thread that moves the head.</remarks>
+    /// <remarks>It must be thread-safe: it runs on any thread that moves the head or commits a flashblock.</remarks>
     public Func<Hash256, Hash256?>? FindAnchor { get; init; }
 
     /// <summary>A flashblock of the chunk on top of the head has been emitted: its transactions are no longer offered, and senders are judged by the state after it.</summary>

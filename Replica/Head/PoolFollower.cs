@@ -17,6 +17,7 @@ internal sealed class PoolFollower(
     BlockRules rules,
     Timetable timetable,
     NodeJournal journal,
+    TurnQueue turns,
     TransactionAnchors anchors)
 {
     internal static PoolHead HeadOf(ExecutedBlock block, GenesisConfig genesis, BlockRules rules) =>
@@ -25,6 +26,11 @@ internal sealed class PoolFollower(
     internal void MoveHead(BlockTree tree, List<ExecutedBlock> removed, List<ExecutedBlock> added)
     {
         anchors.OnHeadMoved(removed, tree.Chain);
+        if (anchors.HasEarly)
+        {
+            JournalEarlyAnchors([.. added.SelectMany(static block => block.Transactions)]);
+        }
+
         if (!journal.IsReplaying)
         {
             pool.SetHead(
@@ -39,6 +45,11 @@ internal sealed class PoolFollower(
     internal void Commit(PendingSession session, int first)
     {
         PendingBlock block = session.Block!;
+        if (anchors.HasEarly)
+        {
+            JournalEarlyAnchors([.. block.Transactions.AsSpan()[first..]]);
+        }
+
         if (!journal.IsReplaying && block.Number == pool.Head.Number + 1 && session.ParentHash == pool.Head.Hash)
         {
             pool.Commit(new PoolFlashblock(
@@ -94,6 +105,19 @@ internal sealed class PoolFollower(
 
         return refused;
     }
+
+    /// <summary>Journals the anchors that came ahead of these transactions, in the flush of their status.</summary>
+    /// <remarks>It waits for the turn's end, because the events that follow belong to the current record.</remarks>
+    private void JournalEarlyAnchors(Transaction[] transactions) => turns.BeforeFlush(now =>
+    {
+        foreach (Transaction transaction in transactions)
+        {
+            if (anchors.TakeEarly(transaction.Hash) is { } anchor)
+            {
+                journal.Record(new NodeRecord.Submitted(now, transaction.Raw, transaction.Hash, IsOwn: false, anchor));
+            }
+        }
+    });
 
     /// <summary>A slot's room comes evenly over the time in which it is built.</summary>
     private TimeSpan RoomEachOf(in ChunkLimits used)

@@ -146,9 +146,14 @@ internal sealed class TransactionIngress(
                 return false;
             }
 
-            anchors.Set(in hash, anchor);
-            if (status is not (null or TransactionStatus.Dropped))
+            if (status is null or TransactionStatus.Dropped)
             {
+                // A record now would put the transaction into the mempool after a restart.
+                anchors.SetEarly(in hash, anchor);
+            }
+            else
+            {
+                anchors.Set(in hash, anchor);
                 pool.AddAnchor(in hash, in anchor);
                 journal.Record(new NodeRecord.Submitted(now, raw, hash, IsOwn: false, anchor));
             }

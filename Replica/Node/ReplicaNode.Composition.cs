@@ -87,7 +87,7 @@ public sealed partial class ReplicaNode
             Order = Batches,
             FindAnchor = anchors.Find,
         };
-        PoolFollower poolFollower = new(Pool, genesis, Rules, timetable, _journal, anchors);
+        PoolFollower poolFollower = new(Pool, genesis, Rules, timetable, _journal, _turns, anchors);
         RunAheadRule? runAhead =
             genesis.Backlog is { } bounds && options.Chain.Late is not null ? new(bounds, consensus) : null;
         L1Inbox inbox = new(options.DepositDepth, consensus.Timing.L1Slot, runAhead);

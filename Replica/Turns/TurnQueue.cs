@@ -13,6 +13,7 @@ internal sealed class TurnQueue(IWorkRunner work, TimeProvider time, int maxInbo
     private readonly Lock _gate = new();
     private readonly Queue<ITurnInput> _inbox = [];
     private readonly List<ITurnInput> _turn = [];
+    private readonly Queue<Action<DateTimeOffset>> _beforeFlush = [];
     private readonly List<Action> _afterwards = [];
     private readonly TaskCompletionSource _completion = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private bool _isPumping;
@@ -106,6 +107,9 @@ internal sealed class TurnQueue(IWorkRunner work, TimeProvider time, int maxInbo
     /// <summary>Handles something that the node caused itself.</summary>
     internal void Tell(Action<DateTimeOffset> handle) => TryEnqueue(new Notice(handle), isBounded: false, isUrgent: false);
 
+    /// <summary>Runs an action in the present turn, after its last input. Called in turns only.</summary>
+    internal void BeforeFlush(Action<DateTimeOffset> action) => _beforeFlush.Enqueue(action);
+
     /// <summary>Runs an action when the present turn is durable and shown. Called in turns only.</summary>
     internal void Afterwards(Action action) => _afterwards.Add(action);
 
@@ -172,6 +176,11 @@ internal sealed class TurnQueue(IWorkRunner work, TimeProvider time, int maxInbo
                 foreach (ITurnInput input in _turn)
                 {
                     input.Handle(now);
+                }
+
+                while (_beforeFlush.TryDequeue(out Action<DateTimeOffset>? action))
+                {
+                    action(now);
                 }
 
                 if (journal.HasRecords)

@@ -1,3 +1,4 @@
+using Cloud.Protocol.Flashblocks;
 using Cloud.Protocol.Messages;
 using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Transactions;
@@ -41,6 +42,7 @@ public sealed class AnchorTests
     [InlineData(false, false)]
     [InlineData(true, false)]
     [InlineData(false, true)]
+    [InlineData(true, true)]
     public void Another_replica_keeps_an_anchor_that_comes_apart_from_the_block(bool isEarly, bool restarts) =>
         VirtualRun.Run(_time, async () =>
         {
@@ -64,6 +66,35 @@ public sealed class AnchorTests
             await LoseSlotAsync(other);
             await AssertAnchorsHoldAsync(other);
         });
+
+    [Fact]
+    public void An_early_anchor_is_journaled_with_the_flashblock_of_its_transaction() =>
+        VirtualRun.Run(_time, async () =>
+        {
+            TestNode proposer = await BuildAsync();
+            TestNode other = await TestNode.OpenAsync(_rollup, _time);
+            await other.Node.TransactionArrivedAsync(_onLost.Raw.Memory, _lost);
+            await other.Node.ChunkArrivedAsync(NodeRollup.Valid(_chunks[0]));
+            await other.Node.WaitForVerdictAsync(_chunks[0].Header.Hash);
+            foreach (Flashblock shown in proposer.Emitted.Where(static shown => shown.Payload.Chunk == 1))
+            {
+                await other.Node.FlashblockArrivedAsync(NodeRollup.Valid(shown));
+            }
+
+            other = await other.RestartAsync();
+            Assert.IsType<TransactionStatus.Preconfirmed>(other.StatusOf(_onLost.Hash));
+            Assert.Equal(_lost, other.Node.Pool.AnchorOf(_onLost.Hash));
+        });
+
+    [Fact]
+    public void An_early_anchor_alone_brings_no_transaction_after_a_restart() => VirtualRun.Run(_time, async () =>
+    {
+        await BuildAsync();
+        TestNode other = await TestNode.OpenAsync(_rollup, _time);
+        await other.Node.TransactionArrivedAsync(_onLost.Raw.Memory, _lost);
+        other = await other.RestartAsync();
+        Assert.False(other.Node.Pool.TryGet(_onLost.Hash, out _));
+    });
 
     [Fact]
     public void A_peer_cannot_give_an_anchor_to_what_was_submitted_here() => VirtualRun.Run(_time, async () =>

@@ -1,0 +1,37 @@
+using Cloud.Protocol.Crypto;
+using Cloud.Protocol.Primitives;
+using Cloud.Replica.Node;
+using Cloud.Replica.Statuses;
+
+namespace Cloud.Replica.Tests.Node;
+
+public sealed class TransactionAnchorsTests
+{
+    [Fact]
+    public async Task The_builder_finds_an_anchor_while_turns_add_and_sweep_others()
+    {
+        (Hash256 transaction, Hash256 anchor) = (HashOf(-1), HashOf(-2));
+        Hash256[] others = [.. Enumerable.Range(0, 5_000).Select(HashOf)];
+        for (int round = 0; round < 50; round++)
+        {
+            // A new table in each round, because a reader goes wrong while the table grows.
+            TransactionStatuses statuses = new();
+            _ = statuses.Accepted(in transaction, DateTimeOffset.UnixEpoch);
+            TransactionAnchors anchors = new(statuses);
+            anchors.Set(in transaction, anchor);
+            Task turns = Task.Run(
+                () => Array.ForEach(others, other => anchors.Set(in other, other)),
+                TestContext.Current.CancellationToken);
+            do
+            {
+                Assert.Equal(anchor, anchors.Find(transaction));
+            }
+            while (!turns.IsCompleted);
+
+            await turns;
+            Assert.Null(anchors.Find(others[0]));
+        }
+    }
+
+    private static Hash256 HashOf(int number) => Keccak256.Hash(BitConverter.GetBytes(number));
+}
