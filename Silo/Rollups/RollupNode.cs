@@ -271,6 +271,7 @@ public sealed class RollupNode : IAsyncDisposable
             _blobs,
             needsData: _deployment.Version >= 3));
         services.AddSingleton<ILatePublications>(static services => services.GetRequiredService<ReplicaLocks>());
+        services.AddSingleton<ICertificateSource, TallyCertificates>();
         Posting.AddPackerTo(services);
 
         // L1 is followed before the silo starts, and until it has stopped.
