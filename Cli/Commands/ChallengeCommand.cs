@@ -165,6 +165,7 @@ internal sealed class ChallengeCommand(Terminal terminal)
         async Task<bool> PostAsync()
         {
             bool hasPosted = false;
+            bool hasFailed = false;
             foreach (GatewayWitness witness in witnesses)
             {
                 if (await witness.FindMissingAsync(cancellationToken).ConfigureAwait(false) is not { } missing)
@@ -185,7 +186,8 @@ internal sealed class ChallengeCommand(Terminal terminal)
                 }
 
                 BacklogDrain drain = new(terminal, witness.Gateway, payer, rollup.Address, isJson: true);
-                _ = await drain.PostAllAsync(promise.Slot, cancellationToken).ConfigureAwait(false);
+                int code = await drain.PostAllAsync(promise.Slot, cancellationToken).ConfigureAwait(false);
+                hasFailed |= code != CloudCommand.Right;
                 foreach ((ulong posted, L1Receipt receipt) in drain.Receipts)
                 {
                     report.Add(new ChallengeStep.Posted(posted, L1Expense.Of(receipt)));
@@ -197,12 +199,13 @@ internal sealed class ChallengeCommand(Terminal terminal)
                 }
             }
 
-            // A call would be built on the tip from before these postings.
-            if (hasPosted)
+            if (hasPosted || hasFailed)
             {
-                report.Add(new ChallengeStep.Failed($"the checkpoint of slot {promise.Slot} is not on L1 yet"));
+                string cause = hasFailed ? ": a posting failed" : "";
+                report.Add(new ChallengeStep.Failed($"the checkpoint of slot {promise.Slot} is not on L1 yet{cause}"));
             }
 
+            // A call would be built on the tip from before these postings.
             return hasPosted;
         }
     }

@@ -1,10 +1,15 @@
 using System.Net.Http.Json;
+using System.Text.Json;
+using Cloud.Host.Tests.Fleet;
 using Cloud.Protocol.Committees;
 using Cloud.Protocol.Crypto;
 using Cloud.Protocol.Messages;
 using Cloud.Protocol.Primitives;
+using Cloud.Protocol.Proofs;
+using Cloud.Protocol.Transactions;
 using Cloud.Replica.Chain;
 using Cloud.Replica.Events;
+using Cloud.Replica.Node;
 using Cloud.Settlement.Contracts;
 using Cloud.Settlement.Deployment;
 using Cloud.Settlement.LatePublishing;
@@ -24,6 +29,9 @@ public sealed class DamagedCheckpointTests : IDisposable
 {
     private const string RichKey = "0xac0974bec39a17e36ba4a6b4d238ff944bacb478cbed5efcae784d7bf4f2ff80";
 
+    private const string PoorKey = "0x1111111111111111111111111111111111111111111111111111111111111111";
+
+    private static readonly string Cli = Path.Combine(AppContext.BaseDirectory, "cloud.dll");
     private static readonly Address FeeRecipient = Address.Parse("0x00000000000000000000000000000000000fee01");
 
     private readonly string _folder = Directory.CreateTempSubdirectory("damaged-").FullName;
@@ -53,6 +61,9 @@ public sealed class DamagedCheckpointTests : IDisposable
         drained.EnsureSuccessStatusCode();
 
         ILatePublications locked = host.Services.GetRequiredService<ILatePublications>();
+        string proof = await SaveLockedProofAsync(host, http);
+        await AssertFailedPostingFailsChallengeAsync(host, locked, proof);
+
         LatePublication? target;
         while ((target = await locked.FindNextAsync(_limit.Token)) is null || !await PostDamagedAsync(host, target))
         {
@@ -92,13 +103,61 @@ public sealed class DamagedCheckpointTests : IDisposable
         Assert.True(host.Replica.IsolatedExecutions >= 3 * header.Chunks);
     }
 
+    /// <summary>Gets a transaction locked. Its served proof must have the first round's attestations.</summary>
+    /// <returns>The proof's file.</returns>
+    private async Task<string> SaveLockedProofAsync(RollupHost host, HttpClient http)
+    {
+        Transaction transfer = HostApi.Transfer(TestAccount.Of(0), host.ChainId);
+        while (await host.Replica.SubmitAsync(transfer.Raw.Memory) is not SubmitOutcome.Accepted)
+        {
+            await PollAsync();
+        }
+
+        Uri address = new(host.Address, $"/api/v1/transactions/{transfer.Hash}/proof?rung=locked");
+        byte[]? served = null;
+        while (served is null)
+        {
+            await PollAsync();
+            using HttpResponseMessage answer = await http.GetAsync(address, _limit.Token);
+            served = answer.IsSuccessStatusCode ? await answer.Content.ReadAsByteArrayAsync(_limit.Token) : null;
+        }
+
+        TransactionProof proof = Assert.IsType<ProofReading.Ok>(TransactionProofJson.Read(served)).Proof;
+        ProofRung.Locked rung = Assert.IsType<ProofRung.Locked>(proof.Rungs[^1]);
+        CheckpointCertificate first = Assert.IsType<CheckpointCertificate>(rung.Attestations);
+        Assert.Equal(AttestationKind.Executed, first.Attestation);
+        Assert.Equal(rung.Certificate.Checkpoint.Hash, first.CheckpointHash);
+        Assert.IsType<CertificateCheck.Valid>(first.Check(new SigningDomains(proof.Context), proof.Committee!));
+
+        string file = Path.Combine(_folder, "locked.proof.json");
+        await File.WriteAllBytesAsync(file, served, _limit.Token);
+        return file;
+    }
+
+    /// <summary>Runs <c>cloud challenge</c> with a key that has no ETH, which leaves L1 as it is.</summary>
+    private async Task AssertFailedPostingFailsChallengeAsync(RollupHost host, ILatePublications locked, string proof)
+    {
+        while (await locked.FindNextAsync(_limit.Token) is not { Checkpoint.Header.Slot: var slot }
+            || host.Clock.GetUtcNow() < host.Replica.Timetable.Consensus.SlotStart(slot))
+        {
+            await PollAsync();
+        }
+
+        Dictionary<string, string?> key = new() { ["PRECONF_L1_KEY"] = PoorKey };
+        string[] words = [Cli, "challenge", proof, "--url", $"{host.Address}", "--l1", $"{host.L1Address}", "--json"];
+        (int code, string output, string errors) = await Command.RunAsync(_folder, key, "dotnet", words);
+        Assert.True(code == 2 && output.Length > 0, $"exit code {code}: {errors}{output}");
+        Assert.Contains(
+            JsonElement.Parse(output).GetProperty("failures").EnumerateArray(),
+            static failure => failure.GetString()!.EndsWith("a posting failed", StringComparison.Ordinal));
+    }
+
     /// <summary>Runs <c>cloud publish</c>, again while L1 has no block of the checkpoint's slot.</summary>
     private async Task<string> PublishAsync(RollupHost host)
     {
-        string program = Path.Combine(AppContext.BaseDirectory, "cloud.dll");
         Dictionary<string, string?> key = new() { ["PRECONF_L1_KEY"] = RichKey };
         string[] words =
-            [program, "publish", "--url", $"{host.Address}", "--l1", $"{host.L1Address}", "--data", _folder, "--json"];
+            [Cli, "publish", "--url", $"{host.Address}", "--l1", $"{host.L1Address}", "--data", _folder, "--json"];
         while (true)
         {
             (int code, string output, string errors) = await Command.RunAsync(_folder, key, "dotnet", words);
@@ -165,7 +224,8 @@ public sealed class DamagedCheckpointTests : IDisposable
 
             // The window is long enough for the test to post in, and the node posts nothing late meanwhile. A slot that
             // misses its lock on a busy machine holds the chain for that long, which the test's limit allows for.
-            Plan = PreconfCloudOptions.Quick with { CommitteeSize = 4, InclusionWindow = 10 },
+            Plan = FundedAccounts.AddTo(
+                PreconfCloudOptions.Quick with { CommitteeSize = 4, InclusionWindow = 10 }, 1, throughInbox: false),
             Payer = LocalL1.Rich,
             OwnL1 = new DevNetL1(static _ => { }),
             Listen = "http://127.0.0.1:0",
