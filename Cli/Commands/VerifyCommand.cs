@@ -107,7 +107,9 @@ internal static class VerifyCommand
                 : liable.Producer is null ? signers
                 : $"the producer and {signers}";
             terminal.Console.MarkupLineInterpolated(
-                $"[yellow]note[/]   slashable     a contradicting proof costs {who} a penalty, not the whole stake");
+                $"[yellow]note[/]   slashable     signing twice costs {who} a penalty, not the whole stake");
+            terminal.Console.MarkupLine(
+                "                     only a second message of the same kind at the same slot and position counts");
         }
     }
 

@@ -6,7 +6,7 @@ using Cloud.Protocol.Proofs;
 
 namespace Cloud.Settlement.Slashing;
 
-/// <summary>Whom L1 can slash if a promise is contradicted by another one of the same status.</summary>
+/// <summary>Whom L1 can slash for a second signed message of the same kind at the same slot and position.</summary>
 /// <remarks>
 /// Only signatures that the contract takes as evidence count. A second quorum need not share more members with the
 /// first one than the committee's size forces.

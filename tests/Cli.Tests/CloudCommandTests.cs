@@ -88,6 +88,18 @@ public sealed class CloudCommandTests : IDisposable
     }
 
     [Fact]
+    public async Task The_note_on_slashing_names_the_only_fault_that_costs_the_penalty()
+    {
+        string locked = Path.Combine(
+            AppContext.BaseDirectory, "../../../../clients/verify/tests/sample-proof-locked.json");
+        (_, string output, _) = await RunAsync("verify", locked);
+        Assert.Contains(
+            "only a second message of the same kind at the same slot and position counts",
+            string.Join(' ', output.Split((char[]?)null, StringSplitOptions.RemoveEmptyEntries)),
+            StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task A_challenge_refuses_what_is_no_valid_proof_before_it_asks_anybody()
     {
         using ClosedPort down = new();

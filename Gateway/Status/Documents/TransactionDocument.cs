@@ -110,6 +110,7 @@ internal sealed record RungDetailDocument
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public UInt256? Stake { get; init; }
 
+    /// <summary>Wei lost only by a second signed message of the same kind at the same slot and position.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public UInt256? Slashable { get; init; }
 

@@ -34,7 +34,8 @@ try {
       const signers = `at least ${liable.members} of the signers`;
       const quorum = liable.producer ? `the producer and ${signers}` : signers;
       const who = liable.members === 0 ? 'only the producer' : quorum;
-      console.log(`note   slashable     a contradicting proof costs ${who} a penalty, not the whole stake`);
+      console.log(`note   slashable     signing twice costs ${who} a penalty, not the whole stake`);
+      console.log('                     only a second message of the same kind at the same slot and position counts');
     }
     if (verdict.committee === null && trust.committee !== undefined) {
       console.log('note   committee     not checked: the proof shows none');

@@ -25,7 +25,7 @@ export interface L1Anchor {
   blobHashes: string[];
 }
 
-/** Whom L1 can slash if a proof of the same status contradicts this one. Each loses a penalty, not its whole stake. */
+/** Who pays a penalty on L1 for a second signed message of the same kind at the same slot and position. */
 export interface Liability {
   producer: boolean;
   /** How many of the signers a second quorum must include. */

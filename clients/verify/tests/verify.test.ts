@@ -172,6 +172,8 @@ test('the command tells by its exit code', () => {
   const good = run(file);
   assert.equal(good.status, 0, good.stderr);
   assert.match(good.stdout, /valid: finalized/);
+  const locked = run('tests/sample-proof-locked.json');
+  assert.match(locked.stdout, /only a second message of the same kind at the same slot and position counts/);
   assert.equal(run(file, '--chain', '1').status, 1);
   const missing = run('nothing.json');
   assert.equal(missing.status, 2);

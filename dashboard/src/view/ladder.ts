@@ -78,7 +78,8 @@ function detail({ detail: d, rung }: RungInfo, network: Network): View {
     entries.push(['Stake of the voters', ether(d.stake)]);
   }
   if (d.slashable !== undefined) {
-    entries.push(['Slashable', html`${ether(d.slashable)} <span class="quiet">at least, if contradicted</span>`]);
+    const when = 'only for a second signed message of the same kind at the same slot and position';
+    entries.push(['Slashable', html`${ether(d.slashable)} <span class="quiet">${when}</span>`]);
   }
   if (rung === 'checkpointed' || rung === 'proven' || rung === 'finalized') {
     if (d.checkpoint !== undefined) {
