@@ -19,7 +19,13 @@ export const books: Books = {
   total: sums(910, 125),
   days: [{ date: '2027-01-01', sums: sums(10, 20) }, { date: '2026-12-31', sums: sums(900, 100) }],
   keys: [
-    { role: 'publisher', address: `0x${'a'.repeat(40)}`, balance: milli(300), dailyCost: milli(100), runwayMs: 2.6e8 },
+    {
+      role: 'publisher',
+      address: `0x${'a'.repeat(40)}`,
+      balance: milli(300),
+      dailyCost: milli(100),
+      runwayMs: 3 * 86_400_000,
+    },
     { role: 'keeper', address: `0x${'b'.repeat(40)}`, balance: milli(9000), dailyCost: null, runwayMs: null },
   ],
 };
