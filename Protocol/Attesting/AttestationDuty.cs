@@ -120,6 +120,15 @@ public sealed class AttestationDuty(Address member, ConsensusTimetable timetable
         return new DutyDecision.Attest(new Statement(Duty.CheckpointAttestation(checkpoint.Slot, kind), checkpoint.Hash));
     }
 
+    /// <summary>Whether it has decided to sign every chunk of a checkpoint in its newest slot.</summary>
+    /// <param name="checkpoint">The checkpoint.</param>
+    /// <returns>False also for chunks from before its start.</returns>
+    public bool HasSignedChunksOf(CheckpointHeader checkpoint)
+    {
+        ArgumentNullException.ThrowIfNull(checkpoint);
+        return checkpoint.Slot == _newest && _signed.Count(index => index < checkpoint.Chunks) == checkpoint.Chunks;
+    }
+
     /// <summary>A block is on L1, or was given up by the rules of the chain: it binds no longer.</summary>
     /// <param name="blockHash">Hash of the block.</param>
     public void Release(in Hash256 blockHash)

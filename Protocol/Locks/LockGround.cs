@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using Cloud.Protocol.Messages;
 
 namespace Cloud.Protocol.Locks;
 
@@ -36,4 +37,10 @@ public sealed record LockGround(ulong Slot, ImmutableArray<LockStep> Below)
 
     /// <summary>Whether it is a checkpoint, which may get to L1 as soon as a quorum attests it.</summary>
     public bool IsCheckpoint { get; init; }
+
+    /// <summary>Whether it is a prefix. That can get to L1 like a checkpoint, and is never locked.</summary>
+    public bool IsPrefix { get; init; }
+
+    /// <summary>Of a sealed chunk: the checkpoint that ends with it, if the node lets members attest that.</summary>
+    public CheckpointHeader? Prefix { get; init; }
 }

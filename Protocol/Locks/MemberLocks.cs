@@ -67,12 +67,21 @@ public readonly record struct MemberLocks(ulong? Attested, ulong? Locked, Hash25
             }
         }
 
+        // A slot has many prefixes, and the lock that this one has to respect is forgotten with the next vote.
+        if (ground.IsPrefix && Locked >= ground.Slot)
+        {
+            return LockRefusal.SlotLeft;
+        }
+
         // A lock obliges in later slots.
         MemberLocks before = Locked >= ground.Slot ? this with { Locked = null } : this;
-        foreach ((LockPoint point, bool isCertified) in ground.Below)
+        foreach (LockStep step in ground.Below)
         {
-            if (isCertified || (point.Rank.Slot == before.Locked && domains.Digest(VoteFor(point)) == LockedRoot))
+            bool isOwn = (!step.IsCertified || step.IsReplaceable)
+                && step.Point.Rank.Slot == before.Locked && domains.Digest(VoteFor(step.Point)) == LockedRoot;
+            if (step.IsCertified || isOwn)
             {
+                LockPoint point = isOwn ? step.Point : step.AmongLocks;
                 LockProposal proposal = new(
                     At(ground.Slot), point.Hash, point, ground.Entries.AddRange(ground.HandOvers));
                 return LockRules.Attest(

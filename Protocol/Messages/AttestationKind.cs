@@ -1,6 +1,7 @@
 namespace Cloud.Protocol.Messages;
 
 /// <summary>What a committee member's signature says.</summary>
+/// <remarks>Values from 128 on are <see cref="PrefixKinds"/>.</remarks>
 public enum AttestationKind : byte
 {
     /// <summary>The member has the data and will serve it. Says nothing about validity.</summary>

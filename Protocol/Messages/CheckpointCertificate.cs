@@ -55,7 +55,7 @@ public sealed record CheckpointCertificate(
         FieldReader fields = outer.Message(Kind, out SigningContext context);
         FieldReader position = fields.List("payload");
         ulong slot = position.UInt64("slot");
-        AttestationKind kind = position.AttestationKind("attestation");
+        AttestationKind kind = position.AttestationKind("attestation", mayBePrefix: true);
         Hash256 hash = position.Hash("checkpointHash");
         position.End("payload");
         SignerSet? signers = SignerSet.Read(ref fields);

@@ -29,6 +29,9 @@ public sealed record ChunkAttestation(
     /// <inheritdoc/>
     public static int MaxLength => MessageLimits.MaxAttestationLength;
 
+    /// <summary>The attestation of the slot's checkpoint up to this chunk; null where the member gives none.</summary>
+    public PrefixAttestation? Prefix { get; init; }
+
     /// <summary>What the member signs.</summary>
     public Statement Statement => new(Duty.ChunkAttestation(Slot, Producer, Index, Attestation), ChunkHash);
 
@@ -53,8 +56,11 @@ public sealed record ChunkAttestation(
         position.End("payload");
         Signature signature = fields.Signature("signature");
         Signature proposal = fields.Signature("proposalSignature");
+        PrefixAttestation? prefix = index < PrefixKinds.MaxChunks ? PrefixAttestation.ReadIfPresent(ref fields) : null;
         fields.End("message");
-        return fields.Failed ? null : new ChunkAttestation(context, slot, producer, index, kind, hash, signature, proposal);
+        return fields.Failed
+            ? null
+            : new ChunkAttestation(context, slot, producer, index, kind, hash, signature, proposal) { Prefix = prefix };
     }
 
     internal void Write(RlpWriter writer)
@@ -69,6 +75,7 @@ public sealed record ChunkAttestation(
         writer.EndList(position);
         writer.Write(Signature);
         writer.Write(ProposalSignature);
+        Prefix?.Write(writer);
         writer.EndList(message);
     }
 }

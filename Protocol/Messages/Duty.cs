@@ -102,6 +102,8 @@ public readonly record struct Duty : IComparable<Duty>
         MessageKind.ChunkProposal => $"ChunkProposal of slot {Slot}, chunk {Chunk}",
         MessageKind.CheckpointProposal => $"CheckpointProposal of slot {Slot}",
         MessageKind.ChunkAttestation => $"ChunkAttestation ({Attestation}) of slot {Slot}, producer {Producer}, chunk {Chunk}",
+        MessageKind.CheckpointAttestation when Attestation.IsPrefix() =>
+            $"CheckpointAttestation (prefix) of slot {Slot}, up to chunk {Attestation.LastChunk()}",
         MessageKind.CheckpointAttestation => $"CheckpointAttestation ({Attestation}) of slot {Slot}",
         MessageKind.CheckpointPublication => $"CheckpointPublication of slot {Slot}",
         MessageKind.FlashblockAttestation => $"FlashblockAttestation of slot {Slot}, producer {Producer}, chunk {Chunk}, index {Index}",

@@ -182,7 +182,7 @@ public abstract record Evidence : IMessage<Evidence>
                     duty = Duty.ChunkAttestation(slot, producer, index, position.AttestationKind("attestation"));
                     break;
                 case MessageKind.CheckpointAttestation:
-                    duty = Duty.CheckpointAttestation(slot, position.AttestationKind("attestation"));
+                    duty = Duty.CheckpointAttestation(slot, position.AttestationKind("attestation", mayBePrefix: true));
                     break;
                 default:
                     position.Refuse(new DecodeRefusal.OutOfRange("kind", kind));

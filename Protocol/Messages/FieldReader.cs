@@ -219,10 +219,12 @@ internal ref struct FieldReader
         return Failed ? Blocks.Bloom.Empty : Blocks.Bloom.FromBytes(bits);
     }
 
-    internal AttestationKind AttestationKind(string field)
+    internal AttestationKind AttestationKind(string field, bool mayBePrefix = false)
     {
         ulong value = UInt64(field);
-        if (!Failed && value is < (ulong)Messages.AttestationKind.Stored or > (ulong)Messages.AttestationKind.Locked)
+        bool isPrefix = mayBePrefix && value <= byte.MaxValue && ((AttestationKind)value).IsPrefix();
+        if (!Failed && !isPrefix
+            && value is < (ulong)Messages.AttestationKind.Stored or > (ulong)Messages.AttestationKind.Locked)
         {
             Refuse(new DecodeRefusal.OutOfRange(field, value));
         }

@@ -63,6 +63,10 @@ public abstract record ProposerEffect
     /// <param name="Expires">The last useful one.</param>
     public sealed record RequestPublish(CheckpointHeader Header, CheckpointCertificate Certificate, DateTimeOffset NotBefore, DateTimeOffset Expires) : ProposerEffect;
 
+    /// <summary>Look for the first with a certificate; answer <see cref="ProposerInput.PrefixCertified"/>.</summary>
+    /// <param name="Prefixes">The checkpoints of the slot's first chunks, the longest first.</param>
+    public sealed record FindPrefix(ImmutableArray<CheckpointHeader> Prefixes) : ProposerEffect;
+
     /// <summary>End the slot without a publication: whoever posts the backlog posts its locked checkpoint.</summary>
     public sealed record LeaveToBacklog : ProposerEffect;
 

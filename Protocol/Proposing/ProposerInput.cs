@@ -67,6 +67,11 @@ public abstract record ProposerInput
     /// <param name="Certificate">The certificate, checked.</param>
     public sealed record CheckpointCertified(CheckpointCertificate Certificate) : ProposerInput;
 
+    /// <summary>The answer to <see cref="ProposerEffect.FindPrefix"/>.</summary>
+    /// <param name="Header">One of the prefixes.</param>
+    /// <param name="Certificate">Its certificate, checked.</param>
+    public sealed record PrefixCertified(CheckpointHeader Header, CheckpointCertificate Certificate) : ProposerInput;
+
     /// <summary>The checkpoint that ends with the parent block is another one than was expected when the slot began. Has no effect once the slot's own is made.</summary>
     /// <param name="Checkpoint">Hash of its header.</param>
     public sealed record ParentCheckpointChanged(Hash256 Checkpoint) : ProposerInput;

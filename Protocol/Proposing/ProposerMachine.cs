@@ -29,6 +29,7 @@ public sealed class ProposerMachine
     private bool _isResumed;
     private bool _hasTurnedLast;
     private bool _isLastHeld;
+    private bool _seeksPrefix;
     private ProposerInput.ChunkBuilt? _built;
     private ChunkProposal? _held;
     private CheckpointHeader? _header;
@@ -59,6 +60,9 @@ public sealed class ProposerMachine
 
     /// <summary>Chunks that are sealed and stored.</summary>
     public int Chunks => _chunks.Count;
+
+    /// <summary>Whether members attest prefixes, so that one can stand in for a checkpoint without a quorum.</summary>
+    public bool PublishesPrefixes { get; init; }
 
     /// <summary>Takes an input.</summary>
     /// <param name="input">What happened.</param>
@@ -140,6 +144,9 @@ public sealed class ProposerMachine
             case ProposerInput.CheckpointCertified certified when State == ProposerState.Collecting && certified.Certificate.CheckpointHash == _checkpoint!.Header.Hash:
                 _certificate = certified.Certificate;
                 Publish(now);
+                break;
+            case ProposerInput.PrefixCertified prefix when State == ProposerState.Collecting && _seeksPrefix:
+                RequestPublish(prefix.Header, prefix.Certificate);
                 break;
             case ProposerInput.ParentCheckpointChanged changed when _header is null && _parent is not null:
                 _parentCheckpoint = changed.Checkpoint;
@@ -414,13 +421,51 @@ public sealed class ProposerMachine
         }
         else if (_certificate is not null && _standing is not null)
         {
-            State = ProposerState.Done;
-            _effects.Add(new ProposerEffect.RequestPublish(_checkpoint!.Header, _certificate, _timetable.Consensus.EarliestL1Send(Slot), attested));
+            RequestPublish(_checkpoint!.Header, _certificate);
         }
         else
         {
             _effects.Add(new ProposerEffect.WakeAt((_certificate is null ? attested : end).AddTicks(1)));
+            SeekPrefix(now);
         }
+    }
+
+    /// <summary>A prefix is the last resort: it may have fewer chunks, and it is never locked.</summary>
+    private void SeekPrefix(DateTimeOffset now)
+    {
+        if (!PublishesPrefixes || _seeksPrefix || _standing is null)
+        {
+            return;
+        }
+
+        DateTimeOffset from = _timetable.Consensus.PrefixDeadline(Slot);
+        if (now < from)
+        {
+            _effects.Add(new ProposerEffect.WakeAt(from));
+            return;
+        }
+
+        // Chunks that the proposal leaves out are abandoned, even if they have a certificate by now.
+        CheckpointHeader proposed = _checkpoint!.Header;
+        CandidateChunk[] chunks =
+        [
+            .. _chunks.Take((int)Math.Min(proposed.Chunks, PrefixKinds.MaxChunks))
+                .Select(chunk => new CandidateChunk(chunk.Proposal.Header, chunk.BlockHash, ChunkStanding.Expected)),
+        ];
+        _seeksPrefix = true;
+        _effects.Add(new ProposerEffect.FindPrefix(
+        [
+            .. Enumerable.Range(1, chunks.Length).Reverse().Select(count =>
+                CheckpointAssembly.HeaderOf(_timetable.Consensus, proposed.Parent, chunks.AsSpan(0, count), default)),
+        ]));
+    }
+
+    private void RequestPublish(CheckpointHeader header, CheckpointCertificate certificate)
+    {
+        ConsensusTimetable times = _timetable.Consensus;
+        State = ProposerState.Done;
+        _effects.Add(new ProposerEffect.RequestPublish(
+            header, certificate, times.EarliestL1Send(Slot), times.AttestationDeadline(Slot)));
     }
 
     /// <summary>Goes on where the journal ends. What was sent is sent again: receivers ignore it.</summary>

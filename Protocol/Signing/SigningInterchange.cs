@@ -23,6 +23,7 @@ namespace Cloud.Protocol.Signing;
 ///               "signed_flashblock_attestations": [ { "slot": "12", "producer": "0x...", "chunk": "3", "index": "0", "signing_root": "0x..." } ] } ] }
 /// </code>
 /// <para>As in EIP-3076, numbers are decimal strings and <c>signing_root</c> may be missing: then nothing else may be signed at the position. Lists may be missing, too, and a watermark is then 0.</para>
+/// <para>A checkpoint attestation of the kind <c>prefix</c> names its last <c>chunk</c>.</para>
 /// </remarks>
 public static class SigningInterchange
 {
@@ -198,6 +199,11 @@ public static class SigningInterchange
             writer.WriteString("kind"u8, NameOf(duty.Attestation));
         }
 
+        if (duty.Attestation.IsPrefix())
+        {
+            Write(writer, "chunk", duty.Attestation.LastChunk());
+        }
+
         if (signed.SigningRoot is { } root)
         {
             writer.WriteString("signing_root"u8, root.ToString());
@@ -214,6 +220,7 @@ public static class SigningInterchange
     {
         AttestationKind.Stored => "stored",
         AttestationKind.Executed => "executed",
+        _ when kind.IsPrefix() => "prefix",
         _ => "locked",
     };
 
@@ -379,7 +386,18 @@ public static class SigningInterchange
             return ("index", "a decimal number below 2^32 in a string");
         }
 
-        if (kind is MessageKind.ChunkAttestation or MessageKind.CheckpointAttestation && !TryKind(item, out attestation))
+        if (kind is MessageKind.CheckpointAttestation
+            && Has(item, "kind", JsonValueKind.String, out JsonElement name) && name.ValueEquals("prefix"u8))
+        {
+            if (!TryNumber(item, "chunk", PrefixKinds.MaxChunks - 1, out chunk))
+            {
+                return ("chunk", $"a decimal number below {PrefixKinds.MaxChunks} in a string");
+            }
+
+            attestation = PrefixKinds.EndingWith((uint)chunk);
+        }
+        else if (kind is MessageKind.ChunkAttestation or MessageKind.CheckpointAttestation
+            && !TryKind(item, out attestation))
         {
             return ("kind", "stored, executed or locked");
         }

@@ -22,8 +22,8 @@ public sealed class SlashingProtection(
 
     private readonly Dictionary<Duty, Hash256?> _signed = [];
 
-    // Flashblocks, their attestations and batch rounds are signed in order. The newest index of a series rules out all
-    // earlier ones, which therefore need no records. The key is the duty at index 0.
+    // Flashblocks, their attestations, prefixes and batch rounds are signed in order. The newest index of a series
+    // rules out all earlier ones, which therefore need no records. The key is the duty at index 0.
     private readonly Dictionary<Duty, uint> _newest = [];
 
     // See UnknownPast.MaySignEntry. It outlives Load, which only reads the same database again.
@@ -113,7 +113,8 @@ public sealed class SlashingProtection(
 
         // Contract version 2 slashes a key that voted for a checkpoint which L1 has in time, and signed one that skips
         // it. What other members say does not protect the key from that. Chunks are no evidence.
-        return (ground.IsCheckpoint || ground.IsLockVote) && !ground.Skipped.HaveLapsedBelow(UnvotedFrom(ground.Slot))
+        return (ground.IsCheckpoint || ground.IsPrefix || ground.IsLockVote)
+            && !ground.Skipped.HaveLapsedBelow(UnvotedFrom(ground.Slot))
             ? LockRefusal.PassesOpenSlot
             : null;
     }
@@ -192,10 +193,17 @@ public sealed class SlashingProtection(
         MessageKind.FlashblockAttestation => Duty.FlashblockAttestation(duty.Slot, duty.Producer, duty.Chunk, index),
         MessageKind.ChunkAttestation when duty.Attestation == AttestationKind.Stored =>
             Duty.ChunkAttestation(duty.Slot, duty.Producer, index, AttestationKind.Stored),
+        MessageKind.CheckpointAttestation when duty.Attestation.IsPrefix() =>
+            Duty.CheckpointAttestation(duty.Slot, PrefixKinds.EndingWith(index)),
         _ => null,
     };
 
-    private static uint IndexOf(in Duty duty) => duty.Kind == MessageKind.ChunkAttestation ? duty.Chunk : duty.Index;
+    private static uint IndexOf(in Duty duty) => duty.Kind switch
+    {
+        MessageKind.ChunkAttestation => duty.Chunk,
+        MessageKind.CheckpointAttestation => duty.Attestation.LastChunk(),
+        _ => duty.Index,
+    };
 
     /// <summary>The first slot from which the key has certainly not voted, up to another slot.</summary>
     /// <remarks>Only a key with a lock has had records of votes that its watermark can have removed.</remarks>

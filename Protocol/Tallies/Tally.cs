@@ -158,6 +158,10 @@ public abstract class Tally<TProposal, TAttestation, TCertificate>
     {
     }
 
+    /// <summary>Counts the prefix that comes with a member's attestation.</summary>
+    /// <returns>Evidence if the member has signed another one of that length.</returns>
+    private protected virtual Evidence? CountPrefix(TAttestation attestation, int position) => null;
+
     /// <summary>Whether a quorum's attestations are all that a certificate still needs.</summary>
     private protected virtual bool MayCertify(AttestationKind kind, Hash256 payload) => true;
 
@@ -251,6 +255,10 @@ public abstract class Tally<TProposal, TAttestation, TCertificate>
         else if (outcome is not AttestationOutcome.OverCap)
         {
             OnCounted(attestation.Message, position);
+            if (CountPrefix(attestation.Message, position) is { } twice)
+            {
+                evidence.Add(twice);
+            }
         }
 
         return outcome;

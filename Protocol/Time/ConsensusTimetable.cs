@@ -160,6 +160,15 @@ public sealed class ConsensusTimetable
     /// <returns>The instant.</returns>
     public DateTimeOffset AttestationDeadline(ulong slot) => At(slot, AttestationDeadlineOffset);
 
+    /// <summary>When a proposer whose checkpoint has no certificate turns to a certified prefix.</summary>
+    /// <param name="slot">The slot.</param>
+    /// <returns>Three L1 blocks before the attestation deadline, but no earlier than half way to it.</returns>
+    public DateTimeOffset PrefixDeadline(ulong slot)
+    {
+        DateTimeOffset last = AttestationDeadline(slot);
+        return last - TimeSpan.FromTicks(Math.Min(3 * Timing.L1Slot.Ticks, (last - ReceiveDeadline(slot)).Ticks / 2));
+    }
+
     /// <summary>The first instant at which a checkpoint may be sent to L1: earlier, it could be mined before its slot and fail.</summary>
     /// <param name="slot">Any slot number.</param>
     /// <returns>The instant.</returns>

@@ -87,6 +87,7 @@ public sealed class MessageValidator
             ?? CheckWindow(_timetable.ChunkAttestationWindow(attestation.Slot, attestation.Index), now)
             ?? CheckAttestation(attestation.Statement, attestation.Signature, attestation.ProposalStatement, attestation.ProposalSignature, committee, out Address attester)
             ?? (ProposerOf(attestation.Slot, committee) != attestation.Producer ? Reject(RejectReason.WrongProposer, PeerPenalty.HighTolerance) : null)
+            ?? CheckPrefix(attestation, attester)
             ?? (Validity)new Validity.Accepted(attester);
     }
 
@@ -168,6 +169,15 @@ public sealed class MessageValidator
             ? null
             : Reject(RejectReason.InvalidSignature, PeerPenalty.MidTolerance);
     }
+
+    private Validity.Rejected? CheckPrefix(ChunkAttestation attestation, Address attester) =>
+        attestation.Prefix is not { } prefix
+            || (attestation.Index < PrefixKinds.MaxChunks
+                && _domains.TryRecover(
+                    prefix.StatementAt(attestation.Slot, attestation.Index), prefix.Signature, out Address signer)
+                && signer == attester)
+            ? null
+            : Reject(RejectReason.InvalidSignature, PeerPenalty.MidTolerance);
 
     private Validity.Rejected? CheckChunkIndex(uint index) =>
         index < _timetable.Timing.MaxChunksPerSlot ? null : Reject(RejectReason.ChunkIndexTooHigh, PeerPenalty.MidTolerance);
