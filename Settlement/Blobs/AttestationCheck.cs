@@ -24,7 +24,8 @@ public static class AttestationCheck
         ArgumentNullException.ThrowIfNull(checkpoint);
         ArgumentOutOfRangeException.ThrowIfNotEqual(blob.Length, Kzg.BlobLength, nameof(blob));
         UInt128 signers = BinaryPrimitives.ReadUInt128BigEndian(blob[16..]);
-        if (blob[0] != 0 || blob[1] != BlobFrame.Version || blob[2] != (byte)AttestationKind.Executed
+        AttestationKind kind = BlobFrame.KindOf(blob);
+        if (blob[0] != 0 || blob[1] != BlobFrame.Version || !(kind == AttestationKind.Executed || kind.IsPrefix())
             || (committee.Size < BlobAttestations.MaxCommittee && signers >> committee.Size != 0))
         {
             return new AttestationFault.MalformedFrame();
@@ -36,7 +37,8 @@ public static class AttestationCheck
             return new AttestationFault.TooFew(count, committee.Quorum);
         }
 
-        Hash256 digest = domains.Digest(new Statement(Duty.CheckpointAttestation(checkpoint.Slot, AttestationKind.Executed), checkpoint.PayloadHash));
+        Hash256 digest =
+            domains.Digest(new Statement(Duty.CheckpointAttestation(checkpoint.Slot, kind), checkpoint.PayloadHash));
         Span<byte> area = stackalloc byte[4 * Kzg.FieldElementLength];
         for (int place = 0; place < count; place++, signers &= signers - 1)
         {

@@ -202,6 +202,9 @@ public sealed record BlobFrame(BlobAttestations Attestations, Bytes Body, int Bo
         return blob;
     }
 
+    /// <summary>The kind of the attestations in a first blob.</summary>
+    internal static AttestationKind KindOf(ReadOnlySpan<byte> blob) => (AttestationKind)blob[2];
+
     private static BlobResult<BlobFrame>.Refused Refuse(BlobRefusal reason) => new(reason);
 
     /// <summary>Which blob has a part of the body: the first part, the second, and so on.</summary>
@@ -214,7 +217,7 @@ public sealed record BlobFrame(BlobAttestations Attestations, Bytes Body, int Bo
     private static BlobRefusal? ReadHead(
         ReadOnlySpan<byte> blob, out AttestationKind kind, out int count, out uint stored, out uint length, out BodyCompression compression, out UInt128 signers)
     {
-        kind = (AttestationKind)blob[2];
+        kind = KindOf(blob);
         count = blob[3];
         stored = BinaryPrimitives.ReadUInt32BigEndian(blob[4..]);
         length = BinaryPrimitives.ReadUInt32BigEndian(blob[8..]);

@@ -149,8 +149,9 @@ public static class RollupCalls
         ArgumentNullException.ThrowIfNull(last);
         ArgumentNullException.ThrowIfNull(committee);
         ArgumentNullException.ThrowIfNull(attestations);
+        AbiTuple head = new AbiTuple().Add(committee.Seed).Add((byte)attestations.Kind);
         AbiTuple certificate = CheckpointLock.AddQuorum(
-            new AbiTuple().Add(committee.Seed), committee.Members, attestations.Signers, attestations.Signatures);
+            head, committee.Members, attestations.Signers, attestations.Signatures);
         return Call("submitProof", ProofOf(to, last, next, proof).Add(certificate));
     }
 

@@ -153,7 +153,9 @@ public sealed class CheckpointReader(IL1Client client, IBlobSource blobs, Signin
                 HeaderSearch.Find(transaction.Input.Span, posted.Record.PayloadHash));
         }
 
-        return !wantsChunks && HeaderSearch.Find(transaction.Input.Span, posted.Record.PayloadHash) is { } header ? new CheckpointReading.Attested(header) : Read(posted, transaction, blobs);
+        return !wantsChunks && HeaderSearch.Find(transaction.Input.Span, posted.Record.PayloadHash) is { } header
+            ? new CheckpointReading.Attested(header) { IsPrefix = BlobFrame.KindOf(first).IsPrefix() }
+            : Read(posted, transaction, blobs);
     }
 
     private CheckpointReading Read(PostedCheckpoint posted, L1TransactionData transaction, ImmutableArray<Bytes> blobs)

@@ -22,7 +22,11 @@ public abstract record CheckpointReading
 
     /// <summary>Its committee has attested it; its chunks were not asked for.</summary>
     /// <param name="Header">What was posted.</param>
-    public sealed record Attested(CheckpointHeader Header) : CheckpointReading;
+    public sealed record Attested(CheckpointHeader Header) : CheckpointReading
+    {
+        /// <summary>Whether the attestations are those of a prefix.</summary>
+        public bool IsPrefix { get; init; }
+    }
 
     /// <summary>Its attestations are bad: anyone may remove it with the accusation.</summary>
     /// <param name="Fault">What is wrong with them.</param>

@@ -14,7 +14,12 @@ public abstract record RollupChange
     /// <param name="Number">Its number: one more than the contract's last one.</param>
     /// <param name="Header">Its header, from the calldata.</param>
     /// <param name="Verdict">Whether its attestations hold.</param>
-    public sealed record CheckpointLanded(ulong Number, CheckpointHeader Header, AttestationVerdict Verdict) : RollupChange;
+    public sealed record CheckpointLanded(ulong Number, CheckpointHeader Header, AttestationVerdict Verdict)
+        : RollupChange
+    {
+        /// <summary>Whether it came with a prefix certificate, so that its slot may have another one locked.</summary>
+        public bool IsPrefix { get; init; }
+    }
 
     /// <summary>A checkpoint was posted whose header is neither in the calldata nor in the blobs: nobody can build on it, and it goes with an invalidation or a prune.</summary>
     /// <param name="Number">Its number.</param>

@@ -7,7 +7,7 @@ using Cloud.Settlement.Work;
 
 namespace Cloud.Settlement.LatePublishing;
 
-/// <summary>Posts the right blobs of a locked checkpoint that is L1's tip with wrong ones. Not thread-safe.</summary>
+/// <summary>Puts a locked checkpoint in the place of L1's tip: wrong blobs, or a prefix. Not thread-safe.</summary>
 /// <remarks>
 /// The contract allows it only while the checkpoint is the tip. Version 3 takes the blobs that the lock names from any
 /// key. Version 2 wants a key without stake to have signed the wrong blobs, and a validator to sign the right ones. In
@@ -26,10 +26,10 @@ public sealed class CheckpointRepairer(
 
     /// <summary>Replaces the tip, if an attempt is due.</summary>
     /// <param name="view">L1 as a watcher saw it last.</param>
-    /// <param name="damaged">The lock of a checkpoint that was found on L1 with wrong blobs.</param>
+    /// <param name="damaged">The lock of the checkpoint that belongs in the tip's place.</param>
     /// <param name="locks">Has its data.</param>
     /// <param name="cancellationToken">Ends the wait.</param>
-    /// <returns>What became of it; null if it is not the tip, or nothing was due.</returns>
+    /// <returns>What became of it; null if that place is not the tip's, or nothing was due.</returns>
     public async Task<LateStep?> TickAsync(
         WatcherView view,
         LockCertificate damaged,
@@ -45,7 +45,7 @@ public sealed class CheckpointRepairer(
             (_damagedBy, _retries) = (tip.Transaction, new Retries(options.FirstRetry, options.LongestRetry, time));
         }
 
-        if (tip.Record.PayloadHash != damaged.Checkpoint.Hash || view.State.At(tip.Number - 1) is not { } below
+        if (view.State.At(tip.Number - 1) is not { } below || !Replaces(damaged, tip.Record, below.Record)
             || view.Head.Number < _minedIn || !_retries.IsDue)
         {
             return null;
@@ -76,4 +76,11 @@ public sealed class CheckpointRepairer(
                 throw new InvalidOperationException("An outcome of an unknown kind.");
         }
     }
+
+    /// <summary>Only version 3, whose locks name blobs, takes another checkpoint than the tip's own.</summary>
+    private static bool Replaces(LockCertificate locked, CheckpointRecord tip, CheckpointRecord below) =>
+        locked.Data is not { } data
+            ? locked.Checkpoint.Hash == tip.PayloadHash
+            : locked.Checkpoint.Parent == below.PayloadHash && locked.Checkpoint.Slot >= tip.Slot
+                && data.Blobs.Hash != tip.BlobsHash;
 }

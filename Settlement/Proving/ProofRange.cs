@@ -1,3 +1,4 @@
+using Cloud.Protocol.Messages;
 using Cloud.Settlement.Following;
 using Cloud.Settlement.Rollups;
 
@@ -27,6 +28,13 @@ public static class ProofRange
         // A follower that has stopped inside a batch still proves what came before it.
         int count = chain.Count;
         while (count > from + 1 && chain[count - 1].Posted.Record.IsInsideBatch)
+        {
+            count--;
+        }
+
+        // A proof would make it final, and provers know no locks. Whoever has one gets time to replace a prefix.
+        if (count > from + 1 && chain[count - 1] is var tip && tip.Attestations?.Kind.IsPrefix() == true
+            && !IsOver(clock.EpochOf(tip.Posted.Record.Slot) + (clock.ProofWindow / 4)))
         {
             count--;
         }

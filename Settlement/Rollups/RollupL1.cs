@@ -417,9 +417,16 @@ public sealed class RollupL1 : IL1, IDisposable
             switch (await reading.ConfigureAwait(false))
             {
                 case CheckpointReading.Attested attested:
-                    return new RollupChange.CheckpointLanded(posted.Number, attested.Header, AttestationVerdict.Valid);
+                    return new RollupChange.CheckpointLanded(posted.Number, attested.Header, AttestationVerdict.Valid)
+                    {
+                        IsPrefix = attested.IsPrefix,
+                    };
                 case CheckpointReading.Readable readable:
-                    return new RollupChange.CheckpointLanded(posted.Number, readable.Data.Header, AttestationVerdict.Valid);
+                    return new RollupChange.CheckpointLanded(
+                        posted.Number, readable.Data.Header, AttestationVerdict.Valid)
+                    {
+                        IsPrefix = readable.Attestations?.Kind.IsPrefix() == true,
+                    };
                 case CheckpointReading.Invalid { Header: { } header } invalid:
                     return new RollupChange.CheckpointLanded(posted.Number, header, invalid.Verdict);
                 case CheckpointReading.Invalid invalid:

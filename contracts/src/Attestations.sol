@@ -31,6 +31,8 @@ abstract contract Attestations {
     struct Certificate {
         /// Of the epoch's committee.
         bytes32 seed;
+        /// The kind of the attestations.
+        uint8 kind;
         /// All members in the order drawn.
         address[] committee;
         /// Who signed, by place.
@@ -47,9 +49,9 @@ abstract contract Attestations {
         uint256 signers;
         /// 64 bytes each (EIP-2098), in that order.
         bytes signatures;
-        /// Where the checkpoint takes the place of the pending tip: the tip's header in RLP, with 41 bytes more; otherwise empty.
+        /// Not read. Version 2 has the replaced tip's header here, and both versions take the same calldata.
         bytes replaced;
-        /// In that case the tip and the checkpoint below it.
+        /// Where the checkpoint takes the place of the pending tip: the tip and the checkpoint below it. Else empty.
         Checkpoint[] records;
     }
 
@@ -57,7 +59,7 @@ abstract contract Attestations {
         MalformedFrame,
         TooFewAttestations,
         BadAttestation,
-        /// Nothing is wrong with it, but a better one of its slot is locked.
+        /// Nothing is wrong with it, but another one in its place is locked.
         Replaced
     }
 
@@ -67,4 +69,5 @@ abstract contract Attestations {
     error BadOpening(uint256 element);
     error TooFewVotes(uint256 votes, uint256 quorum);
     error BadVote(uint256 member);
+    error NotExecuted(uint256 kind);
 }

@@ -212,8 +212,8 @@ contract Rollup is CheckpointChain, Router {
         _called = 0;
     }
 
-    /// Takes the pending tip away for a locked checkpoint of its slot: one with more chunks, or the same one where the
-    /// proposer published other blobs than the quorum locked.
+    /// Takes a pending tip that came without a lock away for a locked checkpoint on the same parent, of its slot or a
+    /// later one. A proposer alone chooses which certified prefix it publishes, and which data its blobs have.
     function _replace(Header memory h, bytes32 blobsHash, Lock calldata lock) private {
         uint256 tips_ = _tips;
         uint256 number = tips_ & FIELD_MASK;
@@ -221,11 +221,11 @@ contract Rollup is CheckpointChain, Router {
         Checkpoint calldata tip = lock.records[0];
         _checkCheckpoint(number, tip);
         _checkCheckpoint(number - 1, lock.records[1]);
-        (Header memory old, ) = _readHeader(lock.replaced);
-        bool isBetter = h.hash == tip.payloadHash
-            ? blobsHash != tip.blobsHash && _latePublishers[_ring[number & (_ringSize - 1)]] == address(0)
-            : h.chunks > old.chunks;
-        if (old.hash != tip.payloadHash || old.slot != h.slot || !isBetter) revert NotBetter(number);
+        if (
+            h.slot < tip.slot ||
+            (h.hash == tip.payloadHash && blobsHash == tip.blobsHash) ||
+            _latePublishers[_ring[number & (_ringSize - 1)]] != address(0)
+        ) revert NotBetter(number);
         _removeFrom(number, tips_, lock.records[1]);
         emit CheckpointInvalidated(number, tip.payloadHash, Fault.Replaced, address(0));
     }

@@ -56,16 +56,15 @@ abstract contract ChainActions is Consensus {
         _post(_recent(_proposals.length, 3));
     }
 
-    /// Posts a checkpoint with its lock votes, on the tip or in place of a tip of the same slot.
+    /// Posts a checkpoint with its lock votes, on the tip or in place of the tip.
     function postLate(bytes32 seed) external action(seed) {
         uint256 id = _oneIn(6) ? _recent(_proposals.length, 4) : _locked;
         Proposal storage p = _proposals[id];
         if (id == 0 || (_isOnChain(id) && _chain[p.number].blobs == Blobs.Locked && !_oneIn(8))) return;
         Blobs blobs = _oneIn(8) ? Blobs.Malformed : Blobs.Locked;
         Attestations.Lock memory lock = _lockOf(id);
-        bool replaces = p.number == _pending && _proposals[_chain[_pending].id].slot == p.slot;
+        bool replaces = p.number == _pending && _pending == _tip();
         if (replaces) {
-            lock.replaced = bytes.concat(_header(_chain[_pending].id), new bytes(41));
             lock.records = new Checkpoint[](2);
             (lock.records[0], lock.records[1]) = (_checkpoint(_pending), _checkpoint(_pending - 1));
         }
@@ -73,6 +72,11 @@ abstract contract ChainActions is Consensus {
         if (!_try(_rollup, _lateCall(id, blobs, lock))) return;
         _check(_popCount(p.voters) >= QUORUM, "a checkpoint came late without a lock");
         _check(blobs == Blobs.Locked, "a checkpoint came late in blobs that nobody had locked");
+        if (replaces) {
+            _check(!_chain[_pending].isLate, "a checkpoint replaced one that came with its lock");
+            _check(_proposals[_chain[_pending].id].slot <= p.slot, "a checkpoint replaced one of a later slot");
+        }
+
         _addToChain(id, blobs, true);
         _count(replaces ? bytes32("replacements") : bytes32("late checkpoints"));
     }

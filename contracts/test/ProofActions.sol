@@ -238,6 +238,7 @@ abstract contract ProofActions is ChainActions {
     function _certificate(uint256 to, uint256 attesters) private returns (Attestations.Certificate memory c) {
         uint256 slot = _proposalAt(to).slot;
         c.seed = _committeeOf(slot).seed;
+        c.kind = EXECUTED;
         c.committee = _accountsOf(_committeeOf(slot).members);
         bytes32 domain = _domain(keccak256("CheckpointAttestation"));
         (c.signers, c.signatures) = _gather(slot, attesters, domain, _attestation(_chain[to].id, EXECUTED));

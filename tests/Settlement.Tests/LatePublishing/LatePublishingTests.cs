@@ -166,6 +166,29 @@ public sealed class LatePublishingTests : IAsyncLifetime, ILockedCheckpoints
         Assert.Equal((1UL, _locked[1].Lock.Data!.Blobs.Hash), (tip.Number, tip.Record.BlobsHash));
     }
 
+    [Theory]
+    [InlineData(1UL)]
+    [InlineData(2UL)]
+    public async Task The_repairer_puts_a_lock_of_its_slot_or_a_later_one_in_the_place_of_a_prefix(ulong slot)
+    {
+        await StartAsync(committee: 4);
+        await _rollup.GoToSlotAsync(1);
+        CheckpointHeader prefix = _rollup.Header(1, chunks: 1);
+        await _rollup.ProposeAsync(prefix, Sidecars.With(_rollup.AttestPrefix(prefix)));
+        CheckpointData data = await LockAsync(slot, prefix.Parent);
+        CheckpointRepairer repairer = new(
+            Poster("stranger"),
+            static (_, _, _) => Task.FromResult<Signature?>(null),
+            new LatePublisherOptions { Clock = Clock },
+            _time);
+
+        Assert.IsType<LateStep.Posted>(await repairer.TickAsync(await ViewAsync(), _locked[slot].Lock, this, Cancel));
+
+        PostedCheckpoint tip = (await ViewAsync()).State.Pending;
+        Assert.Equal((1UL, data.Header.Hash), (tip.Number, tip.Record.PayloadHash));
+        Assert.Null(await repairer.TickAsync(await ViewAsync(), _locked[slot].Lock, this, Cancel));
+    }
+
     [Fact]
     public async Task On_version_2_blobs_that_a_validator_signs_replace_a_strangers_wrong_ones()
     {

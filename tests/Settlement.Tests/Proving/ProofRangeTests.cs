@@ -1,4 +1,5 @@
 using Cloud.Protocol.Crypto;
+using Cloud.Protocol.Messages;
 using Cloud.Protocol.Primitives;
 using Cloud.Settlement.Contracts;
 using Cloud.Settlement.Following;
@@ -12,7 +13,7 @@ public sealed class ProofRangeTests
 {
     private static readonly RollupClock Clock = new(0, 1, EpochSlots: 10, InclusionWindow: 2, 2, ProofWindow: 48);
 
-    /// <param name="chain">Slots; + is inside a batch, w has a withdrawal, and from d on a deposit is consumed.</param>
+    /// <param name="chain">Slots; + is inside a batch, p a prefix, w has a withdrawal, d consumes a deposit.</param>
     /// <param name="now">The slot on L1.</param>
     /// <param name="end">The slot at which the proof ends; null for no proof.</param>
     [Theory]
@@ -30,6 +31,10 @@ public sealed class ProofRangeTests
     [InlineData("1+ 8 12+w 15", 21, 15)]
     [InlineData("1+w 8 12+ 15", 41, 15)]
     [InlineData("1+ 8 11 12 21", 21, 12)]
+    [InlineData("1 2p", 11, 1)]
+    [InlineData("1 2p 10", 11, 2)]
+    [InlineData("2p", 130, null)]
+    [InlineData("2p", 131, 2)]
     public void A_proof_ends_with_an_epoch_or_its_last_batch_and_waits_while_the_chain_is_quiet(
         string chain, ulong now, int? end)
     {
@@ -42,9 +47,13 @@ public sealed class ProofRangeTests
             CheckpointRecord record = new(
                 default,
                 word.Contains('+', StringComparison.Ordinal) ? CheckpointRecord.MarkOf(blobs) : blobs,
-                ulong.Parse(word.TrimEnd('+', 'w', 'd'), null),
+                ulong.Parse(word.TrimEnd('+', 'w', 'd', 'p'), null),
                 deposits);
-            followed.Add(Of(record) with { MayHaveWithdrawals = word.Contains('w', StringComparison.Ordinal) });
+            followed.Add(Of(record) with
+            {
+                MayHaveWithdrawals = word.Contains('w', StringComparison.Ordinal),
+                Attestations = word.EndsWith('p') ? new(PrefixKinds.EndingWith(0), 0, []) : null,
+            });
         }
 
         int? place = ProofRange.FindEnd(followed, 0, Clock, now);

@@ -66,11 +66,13 @@ public sealed class RollupL1Tests : IAsyncLifetime
         await _anvil.DisposeAsync();
     }
 
-    [Fact]
-    public async Task A_checkpoint_is_published_seen_by_followers_and_read_back_from_its_blobs()
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task A_checkpoint_is_published_seen_by_followers_and_read_back_from_its_blobs(bool isPrefix)
     {
         await _rollup.GoToSlotAsync(1);
-        CheckpointPublication publication = Publication(1, default, 2);
+        CheckpointPublication publication = Publication(1, default, 2, isPrefix);
         PostedCheckpoint? posted = await PublishAsync(publication);
         Assert.Equal(1UL, posted?.Number);
         Assert.Equal(posted, await PublishAsync(publication));
@@ -80,6 +82,7 @@ public sealed class RollupL1Tests : IAsyncLifetime
 
         RollupChange.CheckpointLanded landed = await FirstAsync<RollupChange.CheckpointLanded>(null);
         Assert.Equal((1UL, publication.Header, AttestationVerdict.Valid), (landed.Number, landed.Header, landed.Verdict));
+        Assert.Equal(isPrefix, landed.IsPrefix);
         Assert.NotEmpty(Directory.GetFiles(_folder.Path, "*", SearchOption.AllDirectories));
     }
 
@@ -227,14 +230,15 @@ public sealed class RollupL1Tests : IAsyncLifetime
 
     private Address Proposer(ulong slot) => _rollup.CommitteeOf(slot).ProposerAt(slot);
 
-    private CheckpointPublication Publication(ulong slot, Hash256 parent, int chunks)
+    private CheckpointPublication Publication(ulong slot, Hash256 parent, int chunks, bool isPrefix = false)
     {
         CheckpointData data = _chain.Build(slot, parent, Proposer(slot), chunks, 2);
         Committee committee = _rollup.CommitteeOf(slot);
-        Statement statement = new(Duty.CheckpointAttestation(slot, AttestationKind.Executed), data.Header.Hash);
+        AttestationKind kind = isPrefix ? PrefixKinds.EndingWith((uint)chunks - 1) : AttestationKind.Executed;
+        Statement statement = new(Duty.CheckpointAttestation(slot, kind), data.Header.Hash);
         SignerSet signers = SignerSet.Of([.. Enumerable.Range(0, committee.Quorum)
             .Select(i => new KeyValuePair<int, Signature>(i, Secp256k1.Sign(_rollup.KeyOf(committee.Members[i]), _rollup.Domains.Digest(statement))))]);
-        CheckpointCertificate certificate = new(_rollup.Context, slot, AttestationKind.Executed, data.Header.Hash, signers);
+        CheckpointCertificate certificate = new(_rollup.Context, slot, kind, data.Header.Hash, signers);
         return new CheckpointPublication(
             data.Header,
             certificate,

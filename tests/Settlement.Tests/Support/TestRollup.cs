@@ -230,14 +230,18 @@ public sealed class TestRollup
     public BlobAttestations Attest(CheckpointHeader header, int? signers = null) =>
         Attest(header.Slot, header.Hash, signers);
 
-    public BlobAttestations Attest(ulong slot, Hash256 payloadHash, int? signers = null)
+    /// <summary>The same for a header as a prefix of its slot.</summary>
+    public BlobAttestations AttestPrefix(CheckpointHeader header) =>
+        Attest(header.Slot, header.Hash, kind: PrefixKinds.EndingWith(header.Chunks - 1));
+
+    public BlobAttestations Attest(
+        ulong slot, Hash256 payloadHash, int? signers = null, AttestationKind kind = AttestationKind.Executed)
     {
         Committee committee = CommitteeOf(slot);
-        Hash256 digest =
-            Domains.Digest(new Statement(Duty.CheckpointAttestation(slot, AttestationKind.Executed), payloadHash));
+        Hash256 digest = Domains.Digest(new Statement(Duty.CheckpointAttestation(slot, kind), payloadHash));
         int count = signers ?? committee.Quorum;
         return new BlobAttestations(
-            AttestationKind.Executed,
+            kind,
             (UInt128.One << count) - 1,
             [.. committee.Members.Take(count).Select(member => CompactSignature.From(Secp256k1.Sign(KeyOf(member), digest)))]);
     }
