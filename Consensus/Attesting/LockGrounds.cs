@@ -6,6 +6,7 @@ using Cloud.Consensus.Signing;
 using Cloud.Protocol.Committees;
 using Cloud.Protocol.Crypto;
 using Cloud.Protocol.Locks;
+using Cloud.Protocol.Messages;
 using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Time;
 
@@ -34,15 +35,17 @@ internal sealed class LockGrounds(
     /// <param name="block">The last block that counts; those of the slot itself are passed over.</param>
     /// <param name="isCheckpoint">Whether the slot's checkpoint is to be attested.</param>
     /// <param name="member">The ledger of the member that asks.</param>
+    /// <param name="chunk">The block of a sealed chunk whose prefix is to be attested too; null for none.</param>
     /// <returns>Null where L1 takes nothing late, so that a lock obliges to nothing.</returns>
-    internal async Task<LockGround?> FindAsync(ulong slot, Hash256 block, bool isCheckpoint, ISigningLedger member)
+    internal async Task<LockGround?> FindAsync(
+        ulong slot, Hash256 block, bool isCheckpoint, ISigningLedger member, Hash256? chunk = null)
     {
         if (replica.Node.Options.Chain.Late is not { } late)
         {
             return null;
         }
 
-        LockGround ground = await replica.Node.FindGroundAsync(slot, block);
+        LockGround ground = await replica.Node.FindGroundAsync(slot, block, chunk);
         CommitteeRules rules = rollup.Committees;
 
         // Whoever is locked on what can never get to L1 is free again: the lock has expired, or is void.
@@ -53,17 +56,21 @@ internal sealed class LockGrounds(
             Below =
             [
                 .. ground.Below.Select(
-                    step => StepOf(step.Point, step.IsCertified || certificates.Has(step.Point.Hash))),
+                    step => Raised(step with { IsCertified = step.IsCertified || certificates.Has(step.Point.Hash) })),
             ],
             OpenFrom = rules.EpochOf(slot),
             IsCheckpoint = isCheckpoint,
         };
+        ulong epoch = rules.EpochOf(slot);
+        ulong begin = epoch * (ulong)rules.SlotsPerEpoch;
         if (!isCheckpoint || ground.Below is not [var parent, ..])
         {
-            return ground;
+            // A chunk's attestation does not wait for the old committee.
+            return NeedsHandOver(ground.AfterParent) ? ground with { Prefix = null } : ground;
         }
 
-        ulong first = ground.AfterParent;
+        // What builds on a prefix skips any other checkpoint of that slot.
+        ulong first = parent.IsReplaceable ? parent.Point.Rank.Slot : ground.AfterParent;
         if (first >= slot || !parent.IsCertified)
         {
             return ground;
@@ -71,31 +78,33 @@ internal sealed class LockGrounds(
 
         if (await FindLockableAsync(first, slot, member) is { } lockable)
         {
-            return ground with { LandsFrom = Math.Min(ground.LandsFrom, lockable) };
+            return lockable < ground.AfterParent
+                ? ground with { Below = [parent with { IsCertified = false }] }
+                : ground with { LandsFrom = Math.Min(ground.LandsFrom, lockable) };
         }
 
         // A quorum that has signed nothing in between frees the others to go on, at once and whatever they are locked
         // on. Where an epoch begins in between, the old committee answers once more; one that is gone is not waited for
         // for ever.
-        ulong epoch = rules.EpochOf(slot);
-        ulong begin = epoch * (ulong)rules.SlotsPerEpoch;
         ground = ground with
         {
-            Entries = [(await AskAsync(slot, slot, parent.Point.Rank)).Entries],
-            OpenFrom = first < begin && slot - begin < ConsensusTimetable.LateSlots && epoch > 0 ? epoch - 1 : epoch,
+            Entries = [(await AskAsync(slot, slot, parent)).Entries],
+            OpenFrom = NeedsHandOver(first) ? epoch - 1 : epoch,
         };
         ulong asked = Math.Min(ground.FirstOpen, Math.Max(first, ground.OpenFrom * (ulong)rules.SlotsPerEpoch));
         for (ulong old = rules.EpochOf(asked); old < epoch; old++)
         {
             (SlotEntries entries, SlotEntries votes) =
-                await AskAsync(old * (ulong)rules.SlotsPerEpoch, slot, parent.Point.Rank);
+                await AskAsync(old * (ulong)rules.SlotsPerEpoch, slot, parent);
             ground = ground with { Entries = ground.Entries.Add(entries), HandOvers = ground.HandOvers.Add(votes) };
         }
 
         return ground;
 
-        LockStep StepOf(in LockPoint point, bool isCertified) =>
-            new(isCertified && point.Rank < open ? point with { Rank = open } : point, isCertified);
+        bool NeedsHandOver(ulong skippedFrom) => skippedFrom < begin && slot - begin < ConsensusTimetable.LateSlots;
+
+        LockStep Raised(LockStep step) =>
+            step.IsCertified && step.Point.Rank < open ? new(step.Point with { Rank = open }, true) : step;
     }
 
     /// <summary>Finds what a checkpoint skips that a member is to vote for.</summary>
@@ -131,8 +140,8 @@ internal sealed class LockGrounds(
     private async Task<ulong?> FindLockableAsync(
         ulong from, ulong before, ISigningLedger member, bool isAttestable = false)
     {
-        ulong oldest = Math.Max(
-            replica.Node.View.CheckpointedSlot + 1 ?? 0, before - Math.Min(before, ConsensusTimetable.LateSlots));
+        CheckpointHeader? prefix = replica.Node.ReplaceablePrefix;
+        ulong oldest = Math.Max(replica.Node.LockableFrom, before - Math.Min(before, ConsensusTimetable.LateSlots));
         for (ulong slot = Math.Max(from, oldest); slot < before; slot++)
         {
             if (await committees.IsSkipped(slot))
@@ -152,7 +161,7 @@ internal sealed class LockGrounds(
                 return slot;
             }
 
-            if (view is { Certificate: { } certificate, Proposal: { } proposal }
+            if (view is { Certificate: { } certificate, Proposal: { } proposal } && proposal.Header != prefix
                 && await replica.Node.IsHeldAsync(proposal.Header.Parent)
                 && !await replica.Node.IsVoidAsync(proposal.Header.Hash))
             {
@@ -160,7 +169,7 @@ internal sealed class LockGrounds(
 
                 // A member that has left the slot has no vote to lose. If all have, waiting would only stop the chain.
                 if (view.Lock is not null || !member.HasLeft(slot)
-                    || !(await replica.Node.FindLapsedSlotsAsync()).Contains(slot))
+                    || (slot != prefix?.Slot && !(await replica.Node.FindLapsedSlotsAsync()).Contains(slot)))
                 {
                     return slot;
                 }
@@ -193,7 +202,7 @@ internal sealed class LockGrounds(
     /// The entries, and the same by lock votes alone. A hand-over needs only the latter, so it does not wait until an
     /// attestation has lapsed.
     /// </returns>
-    private async Task<(SlotEntries Entries, SlotEntries Votes)> AskAsync(ulong of, ulong slot, LockRank parent)
+    private async Task<(SlotEntries Entries, SlotEntries Votes)> AskAsync(ulong of, ulong slot, LockStep parent)
     {
         ulong epoch = rollup.Committees.EpochOf(of);
         if (await committees.OfSlot(of) is not Committee committee)
@@ -220,13 +229,15 @@ internal sealed class LockGrounds(
 
         // Any quorum will do. Who has signed above the parent counts as one who does not answer: else a proposer that
         // attested its own checkpoint alone would hold up all others.
-        return (By(static reply => reply.UnlockedFrom), By(static reply => reply.VotedBefore ?? reply.UnlockedFrom));
+        return (
+            By(static reply => reply.UnlockedFrom, parent.Point.Rank),
+            By(static reply => reply.VotedBefore ?? reply.UnlockedFrom, parent.AmongLocks.Rank));
 
-        SlotEntries By(Func<EntryAnswer, ulong> said) => new(epoch, committee.Quorum,
+        SlotEntries By(Func<EntryAnswer, ulong> said, LockRank most) => new(epoch, committee.Quorum,
         [
             .. _entries.Where(entry => (entry.Key.Epoch, entry.Key.Slot) == (epoch, slot))
                 .Select(entry => new SlotEntry(entry.Key.Member, slot, Below(said(entry.Value))))
-                .Where(entry => entry.High.Rank <= parent),
+                .Where(entry => entry.High.Rank <= most),
         ]);
 
         static LockPoint Below(ulong from) => from == 0 ? default : new LockPoint(new LockRank(from - 1, 1), default);

@@ -23,7 +23,11 @@ internal sealed class Member(
     DutyRunner duties,
     TimeProvider time)
 {
-    private readonly MemberMachine _machine = new(self, rollup.Timetable.Consensus, options.Mode, time.GetUtcNow());
+    private readonly MemberMachine _machine = new(self, rollup.Timetable.Consensus, options.Mode, time.GetUtcNow())
+    {
+        AttestsPrefixes = rollup.HasPrefixes,
+        IsIsolated = options.Isolated,
+    };
 
     // Requests that have not ended, by number. The value is made when another request joins.
     private readonly Dictionary<long, TaskCompletionSource<MemberOutcome>?> _running = [];
@@ -37,7 +41,10 @@ internal sealed class Member(
             await RunAsync(new MemberRequest.Chunk(proposal, blockHash, verdict)),
             signed => new ChunkAttestation(
                 rollup.Context, header.Slot, header.Producer, header.Index, signed.Kind, header.Hash,
-                signed.Signature, proposal.Signature));
+                signed.Signature, proposal.Signature)
+            {
+                Prefix = signed.Prefix,
+            });
     }
 
     internal async Task<MemberAnswer<CheckpointAttestation>> Attest(CheckpointProposal proposal, bool isValid) =>
@@ -135,7 +142,8 @@ internal sealed class Member(
             case MemberEffect.FindCommittee find:
                 return new MemberInput.CommitteeFound(await committees.OfSlot(find.Slot));
             case MemberEffect.FindGround find:
-                LockGround? ground = await grounds.FindAsync(find.Slot, find.Block, find.IsCheckpoint, ledger);
+                LockGround? ground =
+                    await grounds.FindAsync(find.Slot, find.Block, find.IsCheckpoint, ledger, find.Chunk);
                 return new MemberInput.GroundFound(ground, ledger.Refuse(ground));
             case MemberEffect.FindSkipped find:
                 LockGround? skipped = await grounds.FindSkippedAsync(find.Slot, find.Parent);
@@ -148,10 +156,7 @@ internal sealed class Member(
             case MemberEffect.CheckEarlierSlots check:
                 return new MemberInput.EarlierSlotsChecked(await grounds.IsLeftAsync(check.Slot, ledger));
             case MemberEffect.Sign sign:
-                (Duty duty, TypedMessage message) = (sign.Statement.Duty, rollup.Domains.MessageOf(sign.Statement));
-                return new MemberInput.LedgerAnswered(await (sign.RetryUntil is { } deadline
-                    ? ledger.SignBefore(duties, deadline, duty, message, ground: sign.Ground)
-                    : ledger.SignAsync(duty, message, ground: sign.Ground)));
+                return await SignAsync(sign);
             case MemberEffect.SignEntry entry:
                 (LedgerOutcome outcome, ulong unlockedFrom) =
                     await ledger.EnterAsync(entry.Slot, await replica.Node.FindLapsedSlotsAsync());
@@ -159,5 +164,24 @@ internal sealed class Member(
             default:
                 throw new InvalidOperationException($"{effect.GetType().Name} is no step.");
         }
+    }
+
+    /// <summary>Asks for a chunk and its prefix in one turn, so that they share the ledger's write.</summary>
+    private async Task<MemberInput> SignAsync(MemberEffect.Sign sign)
+    {
+        (Duty duty, TypedMessage message) = (sign.Statement.Duty, rollup.Domains.MessageOf(sign.Statement));
+        Task<LedgerOutcome> signing = sign.RetryUntil is { } deadline
+            ? ledger.SignBefore(duties, deadline, duty, message, ground: sign.Ground)
+            : ledger.SignAsync(duty, message, ground: sign.Ground);
+        if (sign.Prefix is not { } prefix)
+        {
+            return new MemberInput.LedgerAnswered(await signing);
+        }
+
+        LockGround ground = sign.Ground! with { IsPrefix = true };
+        LedgerOutcome? outcome = ledger.Refuse(ground) is null
+            ? await ledger.SignAsync(prefix.Duty, rollup.Domains.MessageOf(prefix), ground: ground)
+            : null;
+        return new MemberInput.LedgerAnswered(await signing) { Prefix = outcome };
     }
 }

@@ -15,7 +15,11 @@ internal abstract record MemberEffect
     public sealed record FindCommittee(ulong Slot) : MemberEffect;
 
     /// <summary>Answered by <see cref="MemberInput.GroundFound"/>.</summary>
-    public sealed record FindGround(ulong Slot, Hash256 Block, bool IsCheckpoint = false) : MemberEffect;
+    public sealed record FindGround(ulong Slot, Hash256 Block, bool IsCheckpoint = false) : MemberEffect
+    {
+        /// <summary>The block of a sealed chunk whose prefix is wanted too.</summary>
+        public Hash256? Chunk { get; init; }
+    }
 
     /// <summary>The ground of a lock vote. Answered by <see cref="MemberInput.GroundFound"/>.</summary>
     public sealed record FindSkipped(ulong Slot, Hash256 Parent) : MemberEffect;
@@ -33,7 +37,11 @@ internal abstract record MemberEffect
     /// <param name="Statement">What to sign.</param>
     /// <param name="Ground">The ledger checks it against the lock again when it records the signature.</param>
     /// <param name="RetryUntil">How long a failing ledger is asked again; null for one attempt.</param>
-    public sealed record Sign(Statement Statement, LockGround? Ground, DateTimeOffset? RetryUntil) : MemberEffect;
+    public sealed record Sign(Statement Statement, LockGround? Ground, DateTimeOffset? RetryUntil) : MemberEffect
+    {
+        /// <summary>A prefix to sign in the same write, if the lock allows it.</summary>
+        public Statement? Prefix { get; init; }
+    }
 
     /// <summary>Signs a view-change message. Answered by <see cref="MemberInput.LedgerAnswered"/>.</summary>
     public sealed record SignEntry(ulong Slot) : MemberEffect;

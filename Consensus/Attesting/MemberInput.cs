@@ -31,7 +31,11 @@ internal abstract record MemberInput
     public sealed record EarlierSlotsChecked(bool AreOver) : MemberInput;
 
     /// <summary>What the ledger said. Only a view-change message has <paramref name="UnlockedFrom"/>.</summary>
-    public sealed record LedgerAnswered(LedgerOutcome Outcome, ulong UnlockedFrom = 0) : MemberInput;
+    public sealed record LedgerAnswered(LedgerOutcome Outcome, ulong UnlockedFrom = 0) : MemberInput
+    {
+        /// <summary>What it said about the prefix; null if it was not asked.</summary>
+        public LedgerOutcome? Prefix { get; init; }
+    }
 
     /// <summary>The effect threw an exception.</summary>
     public sealed record Faulted : MemberInput;

@@ -22,6 +22,12 @@ internal sealed class MemberMachine(
     private readonly MemberAnswers _checkpoints = new(timetable);
     private readonly Dictionary<long, Progress> _running = [];
 
+    /// <summary>Whether it attests with each chunk the checkpoint that ends with it.</summary>
+    public bool AttestsPrefixes { get; init; }
+
+    /// <summary>Whether only its own executions count, and not those of its process.</summary>
+    public bool IsIsolated { get; init; }
+
     /// <summary>Takes an input.</summary>
     /// <param name="id">The request: a new number with <see cref="MemberInput.Asked"/>.</param>
     /// <param name="input">The request, or the result of its last effect.</param>
@@ -83,7 +89,12 @@ internal sealed class MemberMachine(
         (progress.Effect, answer.Outcome) switch
         {
             (MemberEffect.Sign sign, LedgerOutcome.Signed signed) =>
-                new MemberOutcome.Signed(sign.Statement.Duty.Attestation, signed.Signature),
+                new MemberOutcome.Signed(sign.Statement.Duty.Attestation, signed.Signature)
+                {
+                    Prefix = (sign.Prefix, answer.Prefix) is ({ } prefix, LedgerOutcome.Signed too)
+                        ? new PrefixAttestation(prefix.PayloadHash, too.Signature)
+                        : null,
+                },
             (MemberEffect.SignEntry, LedgerOutcome.Signed signed) =>
                 new MemberOutcome.Entered(answer.UnlockedFrom, signed.Signature),
             (MemberEffect.SignEntry, LedgerOutcome.Recorded) => new MemberOutcome.Entered(answer.UnlockedFrom, null),
@@ -135,7 +146,10 @@ internal sealed class MemberMachine(
         ulong slot = progress.Request.Slot;
         return progress.Request switch
         {
-            MemberRequest.Chunk chunk => new MemberEffect.FindGround(slot, chunk.Proposal.Header.Block.ParentHash),
+            MemberRequest.Chunk chunk => new MemberEffect.FindGround(slot, chunk.Proposal.Header.Block.ParentHash)
+            {
+                Chunk = AttestsPrefixes ? chunk.BlockHash : null,
+            },
             MemberRequest.Checkpoint checkpoint =>
                 new MemberEffect.FindGround(slot, checkpoint.Proposal.Header.BlockHash, IsCheckpoint: true),
             MemberRequest.Flashblock flashblock => committee.ProposerAt(slot) == flashblock.Prefix.Producer
@@ -214,7 +228,12 @@ internal sealed class MemberMachine(
         DateTimeOffset? retryUntil = progress.Request is MemberRequest.Flashblock
             ? null
             : timetable.AttestationDeadline(progress.Request.Slot);
-        return new MemberEffect.Sign(((DutyDecision.Attest)decision).Statement, progress.Ground, retryUntil);
+        return new MemberEffect.Sign(((DutyDecision.Attest)decision).Statement, progress.Ground, retryUntil)
+        {
+            Prefix = progress.Ground?.Prefix is { } prefix && (!IsIsolated || _attesting.HasSignedChunksOf(prefix))
+                ? PrefixKinds.StatementOf(prefix)
+                : null,
+        };
     }
 
     /// <summary>A running request, and what its steps have found.</summary>

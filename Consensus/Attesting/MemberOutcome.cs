@@ -14,7 +14,11 @@ internal abstract record MemberOutcome
     }
 
     /// <summary>An attestation or a lock vote. Its record is durable.</summary>
-    public sealed record Signed(AttestationKind Kind, Signature Signature) : MemberOutcome;
+    public sealed record Signed(AttestationKind Kind, Signature Signature) : MemberOutcome
+    {
+        /// <summary>The attestation of the prefix that ends with an attested chunk.</summary>
+        public PrefixAttestation? Prefix { get; init; }
+    }
 
     /// <summary>A view-change message. It has no signature if an unknown past could contradict it.</summary>
     public sealed record Entered(ulong UnlockedFrom, Signature? Signature) : MemberOutcome;

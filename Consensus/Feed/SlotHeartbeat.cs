@@ -78,7 +78,7 @@ internal sealed class SlotHeartbeat(
 
             // A slot that is not on L1 may have been locked without this silo hearing of it.
             ulong missing = Math.Max(
-                replica.Node.View.CheckpointedSlot + 1 ?? 0, slot - Math.Min(slot, ConsensusTimetable.LateSlots));
+                replica.Node.LockableFrom, slot - Math.Min(slot, ConsensusTimetable.LateSlots));
             missing = Math.Max(missing, replica.Node.RunAhead?.FirstUnlockedSlot ?? 0);
             for (ulong late = missing; replica.Node.Options.Chain.Late is not null && late < oldest; late++)
             {

@@ -174,8 +174,9 @@ internal sealed class SiloDuties : ITransportInbox
         SlotPublication publication =
             new(ledger, _sender, slot, _rollup, _options, Local, _chunkTallies, _slotTallies, _duties, _time);
         ParentSearch parentSearch = new(slot, _rollup, Local, _time, _logger);
+        PrefixSearch prefixSearch = new(slot, _rollup, _options, _committees, _chunkTallies, _duties, _time);
         return new ProposerDuty(
-            slot, self, ledger, messages, publication, _transport, parentSearch, Residents, _attester, _certificates,
-            _follower, _l1, _rollup, _options, Local, _duties, _time, _logger, Turns.Stopped);
+            slot, self, ledger, messages, publication, _transport, parentSearch, prefixSearch, Residents, _attester,
+            _certificates, _follower, _l1, _rollup, _options, Local, _duties, _time, _logger, Turns.Stopped);
     }
 }

@@ -28,6 +28,7 @@ internal sealed partial class ProposerDuty(
     SlotPublication publication,
     ITransport transport,
     ParentSearch parentSearch,
+    PrefixSearch prefixSearch,
     Residents residents,
     SiloAttester attester,
     CertificateBook certificates,
@@ -166,7 +167,9 @@ internal sealed partial class ProposerDuty(
                 is { } parent)
         {
             (_parent, _parentCheckpoint) = (parent.Block.Hash, parent.Checkpoint);
-            _mayRest = MayRestOn(parent.Block.Number);
+
+            // A prefix is settled and proven only with a checkpoint on top of it.
+            _mayRest = MayRestOn(parent.Block.Number) && replica.Node.ReplaceablePrefix is null;
             Apply(new ProposerInput.ParentChosen(_parent, _parentCheckpoint, _mayRest));
         }
     }
@@ -214,7 +217,10 @@ internal sealed partial class ProposerDuty(
     private static ProposerMachine NewMachine(RollupSettings rollup, PipelineOptions options, ulong slot)
     {
         bool expects = options.Proposer.ExpectsCertificates && options.Mode == AttestationMode.PerChunk;
-        return new(rollup.Context, rollup.Timetable, slot, options.Proposer with { ExpectsCertificates = expects });
+        return new(rollup.Context, rollup.Timetable, slot, options.Proposer with { ExpectsCertificates = expects })
+        {
+            PublishesPrefixes = rollup.HasPrefixes,
+        };
     }
 
     private static async Task<T> Unwrap<T>(Task<Task<T>> task) => await await task;
@@ -278,6 +284,9 @@ internal sealed partial class ProposerDuty(
                 break;
             case ProposerEffect.RequestPublish publish:
                 Run(DutyKind.Publish, effect, () => Publish(publish));
+                break;
+            case ProposerEffect.FindPrefix find:
+                Run(DutyKind.Publish, effect, () => FindPrefix(find));
                 break;
             case ProposerEffect.LeaveToBacklog:
                 residents.Leave(this);
@@ -460,6 +469,17 @@ internal sealed partial class ProposerDuty(
         }
     }
 
+    private async Task FindPrefix(ProposerEffect.FindPrefix find)
+    {
+        if (await prefixSearch.FindAsync(find.Prefixes, IsWanted, _ended.Token) is { } found && IsWanted())
+        {
+            LogPrefix(logger, Slot, found.Header.Chunks);
+            Apply(found);
+        }
+
+        bool IsWanted() => _machine.State == ProposerState.Collecting;
+    }
+
     private async Task Publish(ProposerEffect.RequestPublish publish)
     {
         await publication.SendAsync(publish, [.. _chunks.Take((int)publish.Header.Chunks)], _ended.Token);
@@ -468,6 +488,9 @@ internal sealed partial class ProposerDuty(
 
     [LoggerMessage(1, LogLevel.Information, "Slot {Slot} goes on with {Chunks} chunks; one is open: {IsOpen}")]
     private static partial void LogResumed(ILogger logger, ulong slot, int chunks, bool isOpen);
+
+    [LoggerMessage(2, LogLevel.Warning, "Slot {Slot} lacks a quorum: only its first {Chunks} chunks are published")]
+    private static partial void LogPrefix(ILogger logger, ulong slot, uint chunks);
 
     [LoggerMessage(4, LogLevel.Warning, "Slot {Slot} is given up: {Reason}")]
     private static partial void LogAbandoned(ILogger logger, ulong slot, AbandonReason reason);

@@ -35,7 +35,8 @@ internal sealed class SlotPublication(
             await Task.Delay(options.Stagger, time, cancellationToken);
         }
 
-        CheckpointCertificate? certificate = null;
+        // The slot's tally keeps the certificate that lock votes name. A prefix gets no votes.
+        CheckpointCertificate? certificate = publish.Certificate.Attestation.IsPrefix() ? publish.Certificate : null;
         RetryPolicy policy = new(publish.Expires) { RetriesExceptions = true };
         if (!await duties.RetryAsync(DutyKind.Publish, slot, policy, TryAsync, cancellationToken))
         {

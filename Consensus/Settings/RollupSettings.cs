@@ -54,6 +54,9 @@ public sealed class RollupSettings
     /// <summary>Whether lock votes name the checkpoint's blobs: from contract version 3, where locks bind.</summary>
     public bool LocksNameBlobs { get; init; }
 
+    /// <summary>Whether members attest prefixes. That needs the same contract, and locks to replace one.</summary>
+    internal bool HasPrefixes => LocksNameBlobs;
+
     /// <summary>Whether anything of a slot can be known or wanted now: nobody makes room for slots far ahead.</summary>
     /// <param name="slot">Any slot.</param>
     /// <param name="now">The present.</param>

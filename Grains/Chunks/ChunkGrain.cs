@@ -145,7 +145,10 @@ internal sealed class ChunkGrain(
             tally.Signers(AttestationKind.Executed),
             tally.Committee.Quorum,
             tally.Missing(AttestationKind.Executed),
-            [.. tally.AttendanceOf(AttestationKind.Executed).Where(member => member.Attendance == Attendance.Late).Select(member => member.Member)]);
+            [.. tally.AttendanceOf(AttestationKind.Executed).Where(member => member.Attendance == Attendance.Late).Select(member => member.Member)])
+        {
+            Prefix = FindPrefix(tally),
+        };
     }
 
     public async Task<ImmutableArray<ChunkAttestation>> PullAttestations(Hash256 chunk)
@@ -186,6 +189,8 @@ internal sealed class ChunkGrain(
     private protected override AttestationKind KindOf(ChunkAttestation attestation) => attestation.Attestation;
 
     private protected override AttestationKind KindOf(ChunkCertificate certificate) => certificate.Attestation;
+
+    private protected override CheckpointCertificate? PrefixOf(ChunkTally tally) => tally.Prefix;
 
     private protected override ChunkTally New(Committee committee) => new(Rollup.Context, _slot, committee.ProposerAt(_slot), _index, committee, deadline: Rollup.Timetable.Consensus.AttestationDeadline(_slot));
 

@@ -234,10 +234,8 @@ internal sealed partial class SigningLedger(
             }
         }
 
-        foreach (Request request in batch)
-        {
-            request.Done.TrySetResult(await Answer(request));
-        }
+        // A remote signer takes its time for each signature, and a chunk's attestation waits for that of its prefix.
+        await Task.WhenAll(batch.Select(async request => request.Done.TrySetResult(await Answer(request))));
     }
 
     private static void Fail(List<Request> batch, string reason)

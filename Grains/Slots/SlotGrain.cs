@@ -126,7 +126,9 @@ internal sealed class SlotGrain(
             return stored;
         }
 
-        return certificate.Slot == _slot && await Tally() is { } tally && await _work.Run(() => certificate.Check(Rollup.Domains, tally.Committee)) is CertificateCheck.Valid
+        return certificate.Slot == _slot && certificate.Attestation == AttestationKind.Executed
+            && await Tally() is { } tally
+            && await _work.Run(() => certificate.Check(Rollup.Domains, tally.Committee)) is CertificateCheck.Valid
             ? await StoredCertificate(certificate)
             : null;
     }

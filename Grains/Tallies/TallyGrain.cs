@@ -156,6 +156,7 @@ internal abstract partial class TallyGrain<TTally, TProposal, TAttestation, TCer
 
             return all;
         });
+        CheckpointCertificate? prefix = PrefixOf(tally);
         AttestationResult<TCertificate> result = tally.Add(validated, now);
         foreach (Evidence evidence in result.Evidence)
         {
@@ -163,6 +164,13 @@ internal abstract partial class TallyGrain<TTally, TProposal, TAttestation, TCer
         }
 
         Certify(tally, result.Certificates);
+
+        // Usually one quorum completes both certificates, and one write stores them.
+        if (result.Certificates.IsEmpty && prefix is null && PrefixOf(tally) is not null)
+        {
+            Store(tally);
+        }
+
         AttestationKind kind = batch.IsEmpty ? AttestationKind.Executed : KindOf(batch[0]);
         return new BatchReply([.. result.Outcomes.Select(Replies.Of)], tally.Certificate(kind) is not null);
     }
@@ -199,6 +207,13 @@ internal abstract partial class TallyGrain<TTally, TProposal, TAttestation, TCer
     private protected abstract AttestationKind KindOf(TAttestation attestation);
 
     private protected abstract AttestationKind KindOf(TCertificate certificate);
+
+    /// <summary>The prefix certificate that the tally has completed in this activation; null for none.</summary>
+    private protected virtual CheckpointCertificate? PrefixOf(TTally tally) => null;
+
+    /// <summary>The prefix certificate of the position, also from an earlier activation; null for none.</summary>
+    private protected CheckpointCertificate? FindPrefix(TTally tally) =>
+        state.State.Prefix is { } stored ? Read<CheckpointCertificate>(stored) : PrefixOf(tally);
 
     /// <summary>What the tally is restored from, and what is stored of a proposal.</summary>
     private protected virtual TProposal Stored(TProposal proposal) => proposal;
@@ -294,6 +309,7 @@ internal abstract partial class TallyGrain<TTally, TProposal, TAttestation, TCer
         // The first one that is stored stays: another activation may have a quorum of other members.
         byte[]? certificate = _storedCertificate ?? tally.Certificate(AttestationKind.Executed)?.Encode() ?? _offeredCertificate;
         state.State.Certificates = certificate is null ? [] : [certificate];
+        state.State.Prefix ??= PrefixOf(tally)?.Encode();
         if (tally.Certificate(AttestationKind.Locked) is { } locked)
         {
             state.State.Certificates.Add(locked.Encode());

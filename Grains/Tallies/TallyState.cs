@@ -12,4 +12,8 @@ public sealed record TallyState
     /// <summary>The certificates in their canonical encodings.</summary>
     [Id(1)]
     public List<byte[]> Certificates { get; set; } = [];
+
+    /// <summary>Of a chunk: the encoded certificate of the slot's checkpoint up to it; null for none.</summary>
+    [Id(2)]
+    public byte[]? Prefix { get; set; }
 }

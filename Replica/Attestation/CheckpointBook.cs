@@ -98,7 +98,7 @@ internal sealed class CheckpointBook(
 
         foreach (LandedCheckpoint landed in tree.Tips.Landed)
         {
-            if (landed.LastBlock == block.Id)
+            if (landed.LastBlock == block.Id && landed.Skipped != SkipReason.Overruled)
             {
                 return (landed.Header.Hash, false);
             }
@@ -131,7 +131,10 @@ internal sealed class CheckpointBook(
                 // Where the slot itself is on L1, all below it is settled.
                 ulong? own = at.Slot ?? tree.Tips.Restart.Slot;
                 LockRank rank = own is not { } known ? default : known >= slot ? new LockRank(slot, 0) : new LockRank(known, 1);
-                steps.Add(new LockStep(new LockPoint(rank, EndingWith(at).Hash), true));
+                steps.Add(new LockStep(new LockPoint(rank, EndingWith(at).Hash), true)
+                {
+                    IsReplaceable = own < slot && tree.Tips.ReplaceablePrefix?.BlockHash == at.Hash,
+                });
                 break;
             }
 
@@ -144,6 +147,52 @@ internal sealed class CheckpointBook(
         }
 
         return steps.ToImmutable();
+    }
+
+    /// <summary>The checkpoint that ends with a chunk, if members may attest it now (docs/protocol.md).</summary>
+    /// <remarks>It uses only what is known here, because the chunk's attestation waits for it.</remarks>
+    internal CheckpointHeader? FindPrefix(ExecutedBlock last)
+    {
+        // An attested prefix holds up a view change until L1 closes its window, which an absent L1 does not.
+        ChainTips tips = tree.Tips;
+        if (last.Proposal?.Header is not { Index: < PrefixKinds.MaxChunks, Slot: var slot }
+            || slot > tips.LandsFrom + (ulong)timetable.Timing.InclusionWindow + 1
+            || !second.IsAgreed(last) || !tips.IsAncestor(last.Hash, tips.Tips.Proposed.Hash)
+            || FindChunksUpTo(last) is not (var chunks, { } below))
+        {
+            return null;
+        }
+
+        // Attesting leaves all earlier slots, so none of them may still need a lock vote. A skipped one may have a
+        // checkpoint that this node has not heard of. A chunk's certificate shows that no quorum follows that one.
+        Hash256 parent = EndingWith(below).Hash;
+        ulong skippedFrom = (below.Slot ?? tips.Restart.Slot) + 1 ?? 0;
+        if (!tips.IsHeld(in parent) || (skippedFrom < slot && tips.Tips.Attested.Number <= below.Number)
+            || _proposed.Keys.Any(
+                other => other >= skippedFrom && other < slot && other + ConsensusTimetable.LateSlots >= slot))
+        {
+            return null;
+        }
+
+        CandidateChunk[] all = [.. chunks];
+        CheckpointHeader header = CheckpointAssembly.HeaderOf(timetable, in parent, all, Hash256.Zero);
+        return CheckpointAssembly.Check(timetable, header, in parent, all, Hash256.Zero, genesis.SlotLimits) is null
+            ? header
+            : null;
+    }
+
+    /// <summary>The chunks of a block's slot up to that block, and the block below them if that is here.</summary>
+    private (List<CandidateChunk> Chunks, ExecutedBlock? Below) FindChunksUpTo(ExecutedBlock last)
+    {
+        List<CandidateChunk> chunks = [];
+        ExecutedBlock? below = last;
+        while (below?.Proposal is { } proposal && proposal.Header.Slot == last.Slot)
+        {
+            chunks.Insert(0, new CandidateChunk(proposal.Header, below.Hash, StandingOf(proposal.Header)));
+            below = tree.Find(below.Header.ParentHash);
+        }
+
+        return (chunks, below);
     }
 
     /// <summary>The checkpoint of a slot's chunks up to a block, and of some above it; zero where one is missing.</summary>
@@ -172,14 +221,7 @@ internal sealed class CheckpointBook(
             return null;
         }
 
-        List<CandidateChunk> chunks = [];
-        ExecutedBlock? below = last;
-        while (below?.Proposal is { } proposal && proposal.Header.Slot == last.Slot)
-        {
-            chunks.Insert(0, new CandidateChunk(proposal.Header, below.Hash, StandingOf(proposal.Header)));
-            below = tree.Find(below.Header.ParentHash);
-        }
-
+        (List<CandidateChunk> chunks, ExecutedBlock? below) = FindChunksUpTo(last);
         if (below is null)
         {
             return null;

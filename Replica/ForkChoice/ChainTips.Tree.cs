@@ -75,6 +75,7 @@ public sealed partial class ChainTips
     private void Choose(BreakReason? reason)
     {
         ForgetDerived();
+        Overrule();
         if (_root.Block.Number > Math.Max(Tips.Finalized.Number, _start.Number) && !_landed.All.Any(checkpoint => checkpoint.Skipped is null && checkpoint.LastBlock == _root.Block))
         {
             // Memory starts at a checkpoint that L1 has no longer.

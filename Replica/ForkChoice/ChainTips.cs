@@ -286,7 +286,7 @@ public sealed partial class ChainTips
         }
 
         _locks.Add(slot, certificate);
-        Choose(null);
+        Choose(_landed.NewestSound is { IsPrefix: true } ? new BreakReason.LockedOtherwise(certificate) : null);
         return Step(ChainOutcome.Accepted.Instance);
     }
 
@@ -414,6 +414,7 @@ public sealed partial class ChainTips
         switch (change)
         {
             case RollupChange.CheckpointLanded landed:
+                Overrule();
                 if (_landed.All.Count > 0 && _landed.All[^1] is { Skipped: { } skipped } last && last.Number == landed.Number)
                 {
                     _effects.Add(new ChainEffect.CheckpointSkipped(last.Number, last.Header, skipped));
@@ -430,7 +431,10 @@ public sealed partial class ChainTips
                 Choose(new BreakReason.EpochUnproven(pruned.ProvenNumber, block));
                 break;
             default:
-                Choose(null);
+                // A proof makes an overruled prefix final.
+                Choose(before.FirstOrDefault(static one => one.Skipped == SkipReason.Overruled) is { } prefix
+                    ? new BreakReason.L1Mismatch(prefix.Number, prefix.Header.Hash, block)
+                    : null);
                 break;
         }
     }
@@ -475,9 +479,11 @@ public sealed partial class ChainTips
         }
 
         LandedCheckpoint? last = null;
+        ulong? open = FindOpenPrefix()?.Number;
         foreach (LandedCheckpoint checkpoint in _landed.All)
         {
-            if (checkpoint.Skipped is not null || checkpoint.Block.Number > head.Number - depth || checkpoint.LastBlock.Number > Tips.Checkpointed.Number)
+            if (checkpoint.Skipped is not null || checkpoint.Block.Number > head.Number - depth
+                || checkpoint.LastBlock.Number > Tips.Checkpointed.Number || checkpoint.Number == open)
             {
                 break;
             }

@@ -14,4 +14,7 @@ public enum SkipReason
 
     /// <summary>Its blobs do not hold the chunks that its header names.</summary>
     UnreadableData,
+
+    /// <summary>It is a prefix, and the committee has locked another checkpoint in its place.</summary>
+    Overruled,
 }

@@ -1,3 +1,4 @@
+using Cloud.Protocol.Messages;
 using Cloud.Replica.Chains;
 using Cloud.Replica.Views;
 
@@ -15,6 +16,9 @@ internal sealed class CurrentView(IChainStorage storage, BlockTree tree, Pending
     /// <summary>Messages from L1 that the next slot would consume.</summary>
     internal int WaitingDeposits { get; private set; }
 
+    /// <summary>The prefix at the checkpointed tip that a lock can still replace; null for none.</summary>
+    internal CheckpointHeader? ReplaceablePrefix { get; private set; }
+
     /// <summary>Whether flashblocks of the newest chunk are missing.</summary>
     internal bool IsDegraded { get; set; }
 
@@ -25,6 +29,7 @@ internal sealed class CurrentView(IChainStorage storage, BlockTree tree, Pending
         if (_isStale)
         {
             _isStale = false;
+            ReplaceablePrefix = tree.Tips.ReplaceablePrefix;
             Volatile.Write(ref _view, new ReplicaView(
                 storage,
                 tree.Index,

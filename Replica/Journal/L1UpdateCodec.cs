@@ -103,6 +103,11 @@ internal static class L1UpdateCodec
                 writer.Write(landed.Number);
                 writer.Write(landed.Header.Encode());
                 writer.Write((ulong)landed.Verdict);
+                if (landed.IsPrefix)
+                {
+                    writer.Write(true);
+                }
+
                 break;
             case RollupChange.CheckpointInvalidated invalidated:
                 writer.Write(2UL);
@@ -142,6 +147,9 @@ internal static class L1UpdateCodec
             1 => fields.TryReadString(out ReadOnlySpan<byte> encoded) && fields.TryReadUInt64(out ulong verdict) && verdict <= (ulong)AttestationVerdict.Unreadable
                 && CheckpointHeader.Decode(encoded) is Decoded<CheckpointHeader>.Ok header
                     ? new RollupChange.CheckpointLanded(number, header.Value, (AttestationVerdict)verdict)
+                    {
+                        IsPrefix = !fields.IsAtEnd && fields.TryReadBoolean(out bool isPrefix) && isPrefix,
+                    }
                     : null,
             2 => fields.TryReadHash256(out Hash256 payload) ? new RollupChange.CheckpointInvalidated(number, payload) : null,
             3 => new RollupChange.ChainPruned(number),

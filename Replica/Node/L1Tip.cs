@@ -9,4 +9,7 @@ public readonly record struct L1Tip(Hash256? Checkpoint, ulong? FirstSkipped)
 {
     /// <summary>Whether checkpoints with bad attestations stand above the last good one.</summary>
     public bool IsBad => FirstSkipped is not null;
+
+    /// <summary>Whether the attestations of the first skipped one are bad. Otherwise only a lock replaces it.</summary>
+    public bool CanBeInvalidated { get; init; }
 }

@@ -233,7 +233,11 @@ internal sealed class ReplicaDriver(
             checkpoint = landed.Skipped is null ? landed.Header.Hash : checkpoint;
         }
 
-        return new L1Tip(checkpoint, _tree.Tips.FirstSkipped);
+        return new L1Tip(checkpoint, _tree.Tips.FirstSkipped)
+        {
+            CanBeInvalidated = _tree.Tips.Landed.FirstOrDefault(static landed => landed.Skipped is not null)?.Skipped
+                is SkipReason.InsufficientAttestations or SkipReason.IncorrectAttestations,
+        };
     }
 
     private void OnInboxMoved(DateTimeOffset now)

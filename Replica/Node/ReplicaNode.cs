@@ -337,12 +337,14 @@ public sealed partial class ReplicaNode : IAsyncDisposable
     /// <summary>Finds what a block of a slot stands on, down to L1's newest checkpoint.</summary>
     /// <param name="slot">The slot.</param>
     /// <param name="block">The last block that counts; those of the slot itself are passed over.</param>
+    /// <param name="chunk">The block of a sealed chunk on that one, whose prefix is wanted; null for none.</param>
     /// <returns>No checkpoints where the block is not in memory. Those that are locked or on L1 are certified.</returns>
-    public Task<LockGround> FindGroundAsync(ulong slot, Hash256 block) => _turns.AskAsync(_ =>
+    public Task<LockGround> FindGroundAsync(ulong slot, Hash256 block, Hash256? chunk = null) => _turns.AskAsync(_ =>
     {
         LockGround ground = new(slot, _tree.Find(in block) is { } executed ? _checkpoints.Below(executed, slot) : []);
         return ground with
         {
+            Prefix = chunk is { } last ? FindPrefix(in last) : null,
             LandsFrom = _tree.Tips.LandsFrom,
             Skipped = _tree.Tips.SkippedBy(slot, ground.AfterParent),
             NewestVoid = _tree.Tips.VoidLocks.LastOrDefault(header => header.Slot < slot)?.Slot,

@@ -36,5 +36,5 @@ internal sealed class GrainChunkTallies(RollupGrains grains) : IChunkTallies
         grains.Chunk(slot, chunk).PullBodies(hashes);
 
     private static ChunkSnapshot? ToSnapshot(ChunkView? view) =>
-        view is null ? null : new(view.Proposals, view.Certificate);
+        view is null ? null : new(view.Proposals, view.Certificate) { Prefix = view.Prefix };
 }

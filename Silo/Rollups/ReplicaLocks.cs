@@ -110,13 +110,22 @@ internal sealed class ReplicaLocks(
         replica.View.Locks.FirstOrDefault(held => held.Checkpoint.Hash == checkpoint) is { } locked
         && await CompleteAsync(locked, cancellationToken).ConfigureAwait(false) is not null;
 
-    /// <summary>The lock of L1's tip if the replica skips that tip for its blobs; null otherwise.</summary>
-    internal async Task<LockCertificate?> FindDamagedAsync(PostedCheckpoint tip) =>
-        replica.View.Locks.FirstOrDefault(held => held.Checkpoint.Hash == tip.Record.PayloadHash) is { } locked
-        && IsPostable(locked)
-        && (await replica.FindL1TipAsync().ConfigureAwait(false)).FirstSkipped == tip.Number
-            ? locked
-            : null;
+    /// <summary>The lock that belongs in the place of L1's tip if the replica skips that tip; null otherwise.</summary>
+    internal async Task<LockCertificate?> FindDamagedAsync(PostedCheckpoint tip)
+    {
+        // A lock on top of the tip is the usual case. Only other ones are worth a turn of the replica.
+        ImmutableArray<LockCertificate> unposted = replica.View.Locks;
+        LockCertificate? own = unposted.FirstOrDefault(held => held.Checkpoint.Hash == tip.Record.PayloadHash);
+        LockCertificate? locked = own
+            ?? (unposted is [{ Data: not null } next, ..] && next.Checkpoint.Parent != tip.Record.PayloadHash
+                ? next
+                : null);
+        return locked is not null && IsPostable(locked)
+            && await replica.FindL1TipAsync().ConfigureAwait(false) is var seen && seen.FirstSkipped == tip.Number
+            && (own is not null || !seen.CanBeInvalidated)
+                ? locked
+                : null;
+    }
 
     /// <summary>Has a local member of the checkpoint's committee sign, through its slashing protection.</summary>
     internal async Task<Signature?> SignAsync(
