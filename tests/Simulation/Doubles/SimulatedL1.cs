@@ -70,6 +70,9 @@ public sealed class SimulatedL1
     /// <summary>How many calls the chain has.</summary>
     public int Calls => State.Calls;
 
+    /// <summary>The hash of the parent of the tip, if that is a prefix.</summary>
+    public Hash256? BelowPrefix => State.Landed is [.., { IsPrefix: true } tip] ? tip.Header.Parent : null;
+
     /// <summary>Called checkpoints, each with the one that took its place.</summary>
     public IEnumerable<(CheckpointHeader Called, CheckpointHeader PassedBy)> Withheld => State.Withheld;
 
@@ -82,7 +85,7 @@ public sealed class SimulatedL1
         : (State.Landed[^1].Number, State.Landed[^1].Header.Hash, State.Landed[^1].Header.Slot);
 
     /// <summary>Number of the first checkpoint with bad attestations; null for none, and where a better one could not come late.</summary>
-    public ulong? FirstBad => _options.Late is null ? null : State.Landed.Find(landed => landed.Verdict != AttestationVerdict.Valid)?.Number;
+    public ulong? FirstBad => _options.Late is null ? null : State.Landed.Find(CanBeInvalidated)?.Number;
 
     private Contract State => _blocks.Count == 0 ? Contract.Empty : _blocks[^1].After;
 
@@ -126,7 +129,7 @@ public sealed class SimulatedL1
     /// <returns>Whether the contract has such a checkpoint, unproven.</returns>
     public bool Invalidate(ulong number)
     {
-        bool isThere = State.Landed.Any(landed => landed.Number == number && landed.Verdict != AttestationVerdict.Valid) && number > State.Proven;
+        bool isThere = State.Landed.Any(landed => landed.Number == number && CanBeInvalidated(landed)) && number > State.Proven;
         if (isThere)
         {
             _pool.Insert(0, new Pending(null, default, number));
@@ -275,7 +278,7 @@ public sealed class SimulatedL1
         ulong slot = _timetable.SlotAt(at) ?? 0;
         if (pending.Invalidate is { } invalid)
         {
-            if (contract.Landed.Find(landed => landed.Number == invalid && landed.Verdict != AttestationVerdict.Valid) is not { } bad || invalid <= contract.Proven)
+            if (contract.Landed.Find(landed => landed.Number == invalid && CanBeInvalidated(landed)) is not { } bad || invalid <= contract.Proven)
             {
                 return Execution.Never;
             }
@@ -301,6 +304,23 @@ public sealed class SimulatedL1
         if (header.Slot > slot)
         {
             return Execution.NotYet;
+        }
+
+        // Rollup.sol, _replace. The contract replaces any tip without a lock, but nodes ask only for these.
+        if (pending.IsLocked && contract.Landed is [.., { IsPrefix: true } prefix] && prefix.Number > contract.Proven
+            && prefix.Header.Parent == header.Parent && prefix.Header.Slot <= header.Slot
+            && (prefix.Header != header || prefix.Verdict != AttestationVerdict.Valid))
+        {
+            Contract without = contract with { Landed = contract.Landed.Remove(prefix) };
+            Execution execution = Execute(pending, at, ref without, changes);
+            if (execution == Execution.Done)
+            {
+                contract = without;
+                changes.Insert(
+                    changes.Count - 1, new RollupChange.CheckpointInvalidated(prefix.Number, prefix.Header.Hash));
+            }
+
+            return execution;
         }
 
         RollupChange.CheckpointLanded? tip = contract.Landed.IsEmpty ? null : contract.Landed[^1];
@@ -332,7 +352,10 @@ public sealed class SimulatedL1
             contract = contract with { Withheld = contract.Withheld.Add((call.Header, header)) };
         }
 
-        RollupChange.CheckpointLanded landed = new((tip?.Number ?? 0) + 1, header, pending.Verdict);
+        RollupChange.CheckpointLanded landed = new((tip?.Number ?? 0) + 1, header, pending.Verdict)
+        {
+            IsPrefix = pending.Publication.Certificate?.Attestation.IsPrefix() == true,
+        };
         contract = contract with
         {
             Landed = contract.Landed.Add(landed),
@@ -380,6 +403,9 @@ public sealed class SimulatedL1
         header.Parent == (contract.Landed.IsEmpty ? _genesis : contract.Landed[^1].Header.Hash)
         && contract.Inbox.CountAt(header.InHash) is not null;
 
+    private static bool CanBeInvalidated(RollupChange.CheckpointLanded landed) =>
+        landed.Verdict is AttestationVerdict.Insufficient or AttestationVerdict.Incorrect;
+
     private static ulong ProvableThrough(Contract contract)
     {
         ulong through = contract.Proven;
@@ -390,7 +416,8 @@ public sealed class SimulatedL1
                 break;
             }
 
-            through = Math.Max(through, landed.Number);
+            // Provers wait for hours with a prefix that nothing stands on, which is longer than any run.
+            through = landed.IsPrefix ? through : Math.Max(through, landed.Number);
         }
 
         return through;

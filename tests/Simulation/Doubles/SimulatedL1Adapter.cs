@@ -276,6 +276,20 @@ public sealed class SimulatedL1Adapter(SimulatedL1 l1, ConsensusTimetable timeta
         }
     }
 
+    /// <summary>Sends a checkpoint once, through an L1 provider that the nodes do not use.</summary>
+    /// <param name="publication">The checkpoint.</param>
+    /// <param name="isReadable">Whether its blobs have its data.</param>
+    public void SendFromOutside(CheckpointPublication publication, bool isReadable = true)
+    {
+        ArgumentNullException.ThrowIfNull(publication);
+        lock (_gate)
+        {
+            _data[publication.Header.Hash] = publication.Chunks;
+            AttestationVerdict found = verdict?.Invoke(publication) ?? AttestationVerdict.Valid;
+            l1.Send(publication, isReadable ? found : AttestationVerdict.Unreadable);
+        }
+    }
+
     /// <summary>Offers a locked checkpoint in its proposer's place, where it can come next.</summary>
     /// <param name="locks">What is locked, and not on L1.</param>
     /// <param name="complete">Puts a checkpoint's data together; null where it is not there.</param>
@@ -297,7 +311,9 @@ public sealed class SimulatedL1Adapter(SimulatedL1 l1, ConsensusTimetable timeta
             }
 
             ulong current = timetable.SlotAt(time.GetUtcNow()) ?? 0;
-            Hash256 tip = l1.Tip?.PayloadHash ?? default;
+            Hash256 tip = l1.BelowPrefix is { } below && locks.Any(held => held.Checkpoint.Parent == below)
+                ? below
+                : l1.Tip?.PayloadHash ?? default;
             for (int sent = 0; sent < BatchSize; sent++)
             {
                 if (locks.FirstOrDefault(held => held.Checkpoint.Parent == tip && held.Checkpoint.Slot < current)

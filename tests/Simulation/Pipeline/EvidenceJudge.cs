@@ -98,7 +98,8 @@ internal sealed class EvidenceJudge(SigningDomains domains)
         CheckpointHeader[] voted = Array.FindAll(inTime, locked => HasVoted(key, locked));
         foreach ((Duty duty, Hash256 digest) in key.Signed)
         {
-            if (duty.Kind != MessageKind.CheckpointAttestation)
+            // Version 2 knows no prefixes, and there no key signs one.
+            if (duty.Kind != MessageKind.CheckpointAttestation || duty.Attestation.IsPrefix())
             {
                 continue;
             }

@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using Cloud.Protocol.Locks;
 using Cloud.Protocol.Primitives;
+using Cloud.Settlement.L1Events;
 using Cloud.Settlement.Publishing;
 using Cloud.Simulation.Faults;
 using Cloud.Simulation.Scheduling;
@@ -32,6 +33,8 @@ internal sealed class Mishaps(SimulatedPipeline pipeline)
 
     private MishapRates Rates => pipeline.Setup.Mishaps;
 
+    private IEnumerable<RollupChange> Changes => pipeline.L1.Blocks.SelectMany(static block => block.Changes);
+
     /// <summary>What has happened in the run.</summary>
     internal (string Name, long Count)[] Count() =>
     [
@@ -50,6 +53,8 @@ internal sealed class Mishaps(SimulatedPipeline pipeline)
         ("deposits", (long)pipeline.Chain.Inbox.Count),
         ("forged slots that censor", pipeline.Invariants.Censoring),
         ("calls", pipeline.Chain.Calls),
+        ("prefixes on L1", Changes.Count(static change => change is RollupChange.CheckpointLanded { IsPrefix: true })),
+        ("of them replaced", Changes.Count(static change => change is RollupChange.CheckpointInvalidated)),
         ("signatures", pipeline.Invariants.Signatures),
         ("judged pairs", pipeline.Invariants.Judge.Pairs),
         ("signatures of unknown checkpoints", pipeline.Invariants.Judge.Unknown),

@@ -70,6 +70,10 @@ public sealed class PipelineInvariants
     {
         Signatures++;
         _broken ??= Judge.Add(validator, duty, digest);
+        if (duty.Attestation.IsPrefix() && !_pipeline.Settings.LocksNameBlobs)
+        {
+            Break($"1: {validator} signs a prefix, which this contract would invalidate: {duty}");
+        }
     }
 
     internal void OnSent(SimulatedMessage message)
@@ -268,7 +272,8 @@ public sealed class PipelineInvariants
                 CheckPostable(locked);
                 break;
             case ReplicaEvent.CheckpointLanded { Skipped: null, Header: var landed }
-                when _locked.TryGetValue(landed.Slot, out CheckpointHeader? held) && held != landed:
+                when _locked.TryGetValue(landed.Slot, out CheckpointHeader? held) && held != landed
+                && !IsPrefix(landed):
                 Break($"8: L1 has {landed.Hash} of slot {landed.Slot}, where {held.Hash} is locked");
                 break;
             case ReplicaEvent.CheckpointLanded { Header: var landed }:
@@ -383,8 +388,18 @@ public sealed class PipelineInvariants
         ulong newest = 0;
         foreach (L1Update.Block block in blocks)
         {
-            foreach (RollupChange.CheckpointLanded checkpoint in block.Changes.OfType<RollupChange.CheckpointLanded>())
+            foreach (RollupChange change in block.Changes)
             {
+                if (change is RollupChange.CheckpointInvalidated removed)
+                {
+                    landed.Remove(removed.PayloadHash);
+                }
+
+                if (change is not RollupChange.CheckpointLanded checkpoint)
+                {
+                    continue;
+                }
+
                 if (!landed.Add(checkpoint.Header.Hash))
                 {
                     Break($"5: the checkpoint of slot {checkpoint.Header.Slot} is on L1 twice");
@@ -404,6 +419,11 @@ public sealed class PipelineInvariants
             }
         }
     }
+
+    /// <summary>A prefix may land beside a lock that a node has not heard of, and is replaced later.</summary>
+    private bool IsPrefix(CheckpointHeader header) => _pipeline.L1.Log.OfType<L1Update.Block>()
+        .SelectMany(static block => block.Changes)
+        .Any(change => change is RollupChange.CheckpointLanded { IsPrefix: true } landed && landed.Header == header);
 
     /// <summary>Rule 8: the rule of forced inclusion keeps nothing from L1 that is locked.</summary>
     private void CheckPostable(CheckpointHeader locked)

@@ -19,15 +19,31 @@ internal sealed class Traitor(SimulatedPipeline pipeline, Address self, Action<o
     private readonly SortedDictionary<ulong, (CheckpointProposal Checkpoint, ChunkProposal Chunk)> _forged = [];
     private readonly HashSet<ulong> _posted = [];
 
+    // Own slots that its grain builds undisturbed, each with the length of the prefix that it publishes past the grain.
+    private readonly Dictionary<ulong, int> _prefixes = [];
+
     internal async Task RunAsync(Func<bool> hasEnded)
     {
         while (!hasEnded())
         {
             await pipeline.Delay(Pause);
             ulong building = pipeline.Timetable.BuildingSlotAt(pipeline.Now) ?? 0;
-            if (building > 0 && pipeline.ProposerOf(building) == self && !_forged.ContainsKey(building))
+            if (building > 0 && pipeline.ProposerOf(building) == self && !_forged.ContainsKey(building)
+                && !_prefixes.ContainsKey(building))
             {
-                await Forge(building);
+                if (pipeline.Settings.LocksNameBlobs && pipeline.Context.Random.Next(2) == 0)
+                {
+                    _prefixes[building] =
+                        pipeline.Context.Random.Next(1, pipeline.Settings.Timetable.ChunksPerSlot + 1);
+                    if (pipeline.Context.Random.Next(3) == 0)
+                    {
+                        pipeline.Keys.WithoutCheckpoint.Add(building);
+                    }
+                }
+                else
+                {
+                    await Forge(building);
+                }
             }
 
             if (pipeline.Setup.Batches is not null && pipeline.Context.Random.Next(6) == 0)
@@ -37,6 +53,7 @@ internal sealed class Traitor(SimulatedPipeline pipeline, Address self, Action<o
 
             for (ulong slot = building > 2 ? building - 2 : 0; slot <= building; slot++)
             {
+                await PostPrefix(slot);
                 await SignAll(slot);
             }
         }
@@ -158,6 +175,24 @@ internal sealed class Traitor(SimulatedPipeline pipeline, Address self, Action<o
                 header.Hash, pipeline.Sign(self, statement), proposal.Signature);
             spread?.Invoke(vote);
             await pipeline.Ask(grain.Attest([vote]));
+        }
+    }
+
+    /// <summary>Races its own checkpoint to L1 with a prefix, now and then with blobs that lack the data.</summary>
+    private async Task PostPrefix(ulong slot)
+    {
+        Random random = pipeline.Context.Random;
+        int length = _prefixes.GetValueOrDefault(slot, _forged.ContainsKey(slot) ? 1 : 0);
+        if (pipeline.Settings.LocksNameBlobs && length > 0 && !_posted.Contains(slot)
+            && pipeline.Now >= pipeline.Timetable.EarliestL1Send(slot) - Pause
+            && await CertifiedPrefixes.FindAsync(pipeline, random.Next(pipeline.Setup.Silos), slot, length)
+                is { } found)
+        {
+            _posted.Add(slot);
+
+            // Wrong blobs under a header that gets a certified child can stop the chain, with or without prefixes.
+            bool isReadable = !pipeline.Keys.WithoutCheckpoint.Contains(slot) || random.Next(2) == 0;
+            pipeline.L1.SendFromOutside(found, isReadable);
         }
     }
 
