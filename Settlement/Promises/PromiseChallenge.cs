@@ -34,6 +34,7 @@ public sealed class PromiseChallenge(SignedPromise promise, SlotOnL1 l1, L1Sende
     /// <summary>What has become of the promise on L1, in a sentence.</summary>
     public string Fate => (l1.Standing, l1.Reading) switch
     {
+        _ when IsForeign => $"the proof promises nothing: L1 selected another committee for slot {promise.Slot}",
         (null, _) when l1.IsAwaited => $"L1 has no checkpoint of slot {promise.Slot} yet",
         (null, _) => $"the promise is broken: L1 has skipped slot {promise.Slot}",
         ({ } posted, _) when IsKept => $"the promise holds: it is in checkpoint {posted.Number} on L1",
@@ -44,6 +45,14 @@ public sealed class PromiseChallenge(SignedPromise promise, SlotOnL1 l1, L1Sende
 
     private bool IsKept => (l1.Standing is { } posted && posted.Record.PayloadHash == promise.Lock?.Checkpoint.Hash)
         || (l1.Reading is CheckpointReading.Readable readable && promise.IsKeptBy(readable.Data));
+
+    /// <summary>Offline, a proof is valid with any committee that it names.</summary>
+    private bool IsForeign =>
+        State.Committees.GetValueOrDefault(l1.Deployed.Clock.EpochOf(promise.Slot)) is { } committee
+        && (promise.Proof.Committee is { } named
+            ? named.Commitment() != committee.Commitment()
+            : Liability.Of(promise.Proof.Rungs[0], null)?.Producer is { } producer
+                && producer != committee.ProposerAt(promise.Slot));
 
     private RollupState State => l1.View.State;
 

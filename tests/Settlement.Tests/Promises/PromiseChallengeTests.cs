@@ -138,6 +138,11 @@ public sealed class PromiseChallengeTests : IAsyncLifetime
         ];
         AssertFruitless("nothing is left of its stake", Assert.Single(await SlashAsync(promise, junk)));
         Assert.Equal(0UL, (await _anvil.Client.GetNonceAsync(User, BlockTag.Pending, Cancel)).Require());
+
+        Committee other = ((CommitteeResult.Formed)Committee.Of(0, Committee.Members[..3], default)).Committee;
+        promise = promise with { Proof = promise.Proof with { Committee = other } };
+        PromiseChallenge foreign = await ChallengeAsync(promise);
+        Assert.StartsWith("the proof promises nothing", foreign.Fate, StringComparison.Ordinal);
     }
 
     private static ChallengeStep.Slashed[] Slashed(List<ChallengeStep> steps) =>
