@@ -43,6 +43,7 @@ internal static class CloudCommand
             RewardCommand.Create(terminal),
             WithdrawCommand.Create(terminal),
             ClaimCommand.Create(terminal),
+            new JoinCommand(terminal).Create(),
             ValidatorCommand.Create(terminal),
             GovernCommand.Create(terminal),
             new VaultCommand(terminal).Create(),

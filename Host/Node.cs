@@ -7,6 +7,7 @@ using Cloud.Protocol.Crypto;
 using Cloud.Replica.Genesis;
 using Cloud.Settlement.Keys;
 using Cloud.Silo.Hosting;
+using Cloud.Silo.Peering;
 using Cloud.Storage;
 using Cloud.Testing;
 using Cloud.Testing.L1;
@@ -65,8 +66,13 @@ internal static class Node
 
             host = await RollupHost.StartAsync(OptionsOf(options) with { KeyPassword = password }, stopped.Token).ConfigureAwait(false);
             ImmutableArray<TestAccount> accounts = await FundedAccounts.FindAsync(host, LoadOptions.FundedAccounts, Say, stopped.Token).ConfigureAwait(false);
-            Say("running");
-            if (options.L1 is not null && !accounts.IsEmpty)
+            Say(options.Participation switch
+            {
+                Participation.Member => "running as a member of the committee",
+                Participation.Follower => "running as a follower",
+                _ => "running",
+            });
+            if (options is { L1: not null, Participation: Participation.Founder } && !accounts.IsEmpty)
             {
                 Say($"everybody knows the keys of {accounts.Length} accounts with funds on this rollup: if its ETH has value, deploy with {Launcher.Cli} deploy");
             }
@@ -133,6 +139,8 @@ internal static class Node
         L1 = options.L1 is { } l1 ? [l1, .. options.L1Fallbacks] : [],
         OwnL1 = options.L1 is null ? new DevNetL1(Say) { Habits = options.L1Habits } : null,
         L1Beacon = options.L1Beacon,
+        Participation = options.Participation,
+        Peers = options.Join ?? options.Follow ?? [],
         Listen = options.Listen,
         Settings = options.Settings,
         Blobs = options.Blobs,

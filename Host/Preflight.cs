@@ -42,6 +42,11 @@ internal static class Preflight
             return ("--report needs --duration", "say how long to send, such as --duration 120s");
         }
 
+        if (CheckPeers(options) is { } misuse)
+        {
+            return misuse;
+        }
+
         if (options.L1Habits is not null && options.L1 is not null)
         {
             return ("--realistic-l1 is for the local L1, and --l1 names another one", "leave one of the two out");
@@ -109,5 +114,24 @@ internal static class Preflight
         }
 
         return password.Length > 0 ? null : ($"{file} holds no password", $"write one into it, or leave --password-file out and set {KeystoreFile.PasswordVariable}");
+    }
+
+    private static (string What, string Remedy)? CheckPeers(RunOptions options)
+    {
+        string flag = options.Join is null ? "--follow" : "--join";
+        return options switch
+        {
+            { Follow: null, Join: null } => null,
+            { Follow: not null, Join: not null } =>
+                ("--follow and --join exclude each other", "give --join to sign with validators, or else --follow"),
+            { L1: null } => (
+                $"{flag} needs --l1: the node checks what its peers send against L1",
+                "name the rollup's L1; a node with a local L1 prints its address at the start"),
+            { Rollups: not null } =>
+                ($"{flag} is for one rollup", "leave --rollups out, and name a folder with --data"),
+            { HasLoad: true } =>
+                ($"{flag} sends no load", "leave --demo, --tps and --duration out, and send with cloud load"),
+            _ => null,
+        };
     }
 }

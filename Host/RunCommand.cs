@@ -20,6 +20,20 @@ internal sealed class RunCommand : RootCommand
         CustomParser = OptionValues.Servers,
     };
 
+    private readonly Option<IReadOnlyList<Uri>?> _follow = new("--follow")
+    {
+        Description = "Follow the rollup of these gateways, separated by commas: execute and serve its chain without "
+            + "a key. Needs --l1",
+        CustomParser = OptionValues.Servers,
+    };
+
+    private readonly Option<IReadOnlyList<Uri>?> _join = new("--join")
+    {
+        Description = "Join the committee of these gateways' rollup with the data folder's validators, see cloud join. "
+            + "Needs --l1",
+        CustomParser = OptionValues.Servers,
+    };
+
     private readonly Option<bool> _realisticL1 = new("--realistic-l1")
     {
         Description = "Make a new local L1 behave like Ethereum: finality after 64 blocks, the proof window of cloud deploy, "
@@ -53,7 +67,8 @@ internal sealed class RunCommand : RootCommand
         : base("Runs a rollup's L1, committee, publisher and gateway in one process until Ctrl-C. After a restart it resumes where it stopped.")
     {
         foreach (Option option in (Option[])[
-            _data, _rollups, _listen, _l1, _realisticL1, _l1Beacon, _blobs, _passwordFile, _committee, _profile, _slot, _chunk, _l1Block, _maxGas, _maxData, _maxBlobs,
+            _data, _rollups, _follow, _join, _listen, _l1, _realisticL1, _l1Beacon, _blobs, _passwordFile,
+            _committee, _profile, _slot, _chunk, _l1Block, _maxGas, _maxData, _maxBlobs,
             _maxBacklog, _ingest, _batchInterval, _batchSignatures, _l1Reserve, _flashblock, _demo, _duration, _rate, _report, Config])
         {
             Options.Add(option);
@@ -81,6 +96,8 @@ internal sealed class RunCommand : RootCommand
         {
             Data = arguments.GetRequiredValue(_data).FullName,
             Rollups = arguments.GetValue(_rollups)?.FullName,
+            Follow = arguments.GetValue(_follow),
+            Join = arguments.GetValue(_join),
             Listen = arguments.GetRequiredValue(_listen),
             L1 = servers.Count > 0 ? servers[0] : null,
             L1Fallbacks = [.. servers.Skip(1)],

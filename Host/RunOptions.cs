@@ -4,6 +4,7 @@ using Cloud.Protocol.Time;
 using Cloud.Replica.Genesis;
 using Cloud.Settlement.Deployment;
 using Cloud.Settlement.Transactions;
+using Cloud.Silo.Peering;
 using Cloud.Silo.Rollups;
 using Cloud.Testing.L1;
 
@@ -21,6 +22,15 @@ internal sealed record RunOptions
 
     /// <summary>The folder with the rollups where the process hosts several.</summary>
     public string? Rollups { get; init; }
+
+    /// <summary>The gateways of a rollup to follow.</summary>
+    public IReadOnlyList<Uri>? Follow { get; init; }
+
+    /// <summary>The gateways of a rollup whose committee to join.</summary>
+    public IReadOnlyList<Uri>? Join { get; init; }
+
+    public Participation Participation =>
+        Join is not null ? Participation.Member : Follow is not null ? Participation.Follower : Participation.Founder;
 
     public Uri? L1 { get; init; }
 

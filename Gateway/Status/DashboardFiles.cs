@@ -14,7 +14,7 @@ public static partial class DashboardFiles
     private const string Forever = "public, max-age=31536000, immutable";
     private const string PrefixHeader = "X-Forwarded-Prefix";
     private const string Probes = "/health/";
-    private static readonly string[] Ours = ["/api", "/metrics", "/rpc", "/ws", "/flashblocks", "/operator"];
+    private static readonly string[] Ours = ["/api", "/metrics", "/rpc", "/ws", "/flashblocks", "/operator", "/peer"];
 
     /// <summary>Maps the files.</summary>
     /// <param name="application">The host.</param>

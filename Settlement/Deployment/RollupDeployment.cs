@@ -31,6 +31,9 @@ public sealed record RollupDeployment(ulong L1ChainId, ulong DeploymentBlock, Ha
     /// <summary>The timelock through which the rollup changes; null before version 3.</summary>
     public Address? Governor { get; init; }
 
+    /// <summary>Whether the files came from a peer, so that the folder is a follower's or a joined member's.</summary>
+    public bool IsAdopted { get; init; }
+
     /// <summary>The contract's version at the deployment.</summary>
     public ulong Version => Governor is not null ? 3UL : Portal is not null ? 2UL : 1UL;
 
@@ -76,6 +79,7 @@ public sealed record RollupDeployment(ulong L1ChainId, ulong DeploymentBlock, Ha
                 Owner = OptionalAddress(json, "owner"),
                 FeeRecipient = OptionalAddress(json, "feeRecipient"),
                 Governor = OptionalAddress(json, "governor"),
+                IsAdopted = json["adopted"] is not null && Field(json, "adopted", value => value.GetValue<bool>()),
             };
         }
         catch (Exception exception) when (exception is JsonException or FormatException or ArgumentException)
@@ -120,6 +124,11 @@ public sealed record RollupDeployment(ulong L1ChainId, ulong DeploymentBlock, Ha
             {
                 json[name] = address.ToString();
             }
+        }
+
+        if (IsAdopted)
+        {
+            json["adopted"] = true;
         }
 
         DurableFile.Write(Path.Combine(folder, File), JsonSerializer.SerializeToUtf8Bytes(json));

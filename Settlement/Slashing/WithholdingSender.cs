@@ -73,11 +73,12 @@ public sealed class WithholdingSender(ContractCaller caller, RollupClock clock, 
             }
         }
 
-        bool calls = options.Version >= 3
-            ? !IsPosting() && !Drain.IsUnderWay(view, clock)
-                && view.State.Committees.Values.LastOrDefault()?.Members.All(own.Contains) == false
+        bool mayCall = options.Version >= 3
+            ? view.State.Committees.Values.LastOrDefault()?.Members.All(own.Contains) == false
             : own.Count == 0;
-        return calls ? await CallAsync(view, current, locks, cancellationToken).ConfigureAwait(false) : null;
+        return mayCall && !IsPosting() && !Drain.IsUnderWay(view, clock)
+            ? await CallAsync(view, current, locks, cancellationToken).ConfigureAwait(false)
+            : null;
     }
 
     private async Task<WithholdingStep> PunishAsync(

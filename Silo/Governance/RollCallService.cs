@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using Cloud.Gateway.Operators;
 using Cloud.Grains.Interfaces;
 using Cloud.Grains.Interfaces.Faults;
@@ -17,6 +18,7 @@ namespace Cloud.Silo.Governance;
 /// <summary>Counts attendance in each slot, and runs the <see cref="RollCall"/> a few times in each window.</summary>
 /// <param name="sender">Sends the steps.</param>
 /// <param name="keys">The validators' keys in this process.</param>
+/// <param name="deployed">The validators of the deployment, if this installation made it.</param>
 /// <param name="isDuty">Whether this process does what has to be done once on L1.</param>
 /// <param name="reports">See <see cref="SiloOptions.ReportsAbsent"/>.</param>
 /// <param name="replica">Has the timetable.</param>
@@ -28,6 +30,7 @@ namespace Cloud.Silo.Governance;
 internal sealed partial class RollCallService(
     RollCallSender sender,
     Func<IReadOnlyList<IL1Signer>> keys,
+    ImmutableArray<Address> deployed,
     Func<bool> isDuty,
     bool reports,
     ReplicaNode replica,
@@ -96,8 +99,7 @@ internal sealed partial class RollCallService(
         }
 
         IReadOnlyList<IL1Signer> here = keys();
-        HashSet<Address> own =
-            [.. here.Select(static key => key.Address), .. replica.Genesis.Validators, .. hosted?.Validators ?? []];
+        HashSet<Address> own = [.. here.Select(static key => key.Address), .. deployed, .. hosted?.Validators ?? []];
         RollCall call = new(sender, client, replica.Genesis.Rollup, _attendance);
         DateTimeOffset due = time.GetUtcNow() + (window / StepsPerWindow);
         foreach ((string step, Address validator, ContractCallOutcome outcome)

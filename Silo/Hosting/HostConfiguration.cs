@@ -1,4 +1,5 @@
 using Cloud.Gateway;
+using Cloud.Silo.Peering;
 using Cloud.Silo.Rollups;
 using Cloud.Silo.Runtime;
 using Microsoft.Extensions.Configuration;
@@ -31,8 +32,16 @@ internal static class HostConfiguration
     }
 
     /// <summary>Reads what the configuration says of keys outside of the data folder.</summary>
-    /// <exception cref="RollupStartException">A value is none of its kind.</exception>
-    internal static KeySettings ReadKeys(IConfiguration configuration) => Bind<KeySettings>(configuration, KeySettings.Section);
+    /// <exception cref="RollupStartException">A value is none of its kind, or is not for such a node.</exception>
+    internal static KeySettings ReadKeys(IConfiguration configuration, Participation participation)
+    {
+        KeySettings keys = Bind<KeySettings>(configuration, KeySettings.Section);
+        return keys.Watchtower.Length == 0 || participation == Participation.Follower
+            ? keys
+            : throw new RollupStartException(
+                $"{KeySettings.Section}:{nameof(KeySettings.Watchtower)} is for a follower, and this node is none.",
+                "Start a watchtower with --follow URL, or remove the setting: a member's keeper has the same duties.");
+    }
 
     /// <summary>Reads and checks the settings of runtime tuning.</summary>
     /// <exception cref="RollupStartException">A value is wrong.</exception>
@@ -40,6 +49,28 @@ internal static class HostConfiguration
     {
         RuntimeOptions options = Bind<RuntimeOptions>(configuration, RuntimeOptions.Section);
         return options.FindFault() is { } fault ? throw new RollupStartException(fault, Remedy) : options;
+    }
+
+    /// <summary>Reads and checks the settings of links to other nodes.</summary>
+    /// <exception cref="RollupStartException">A value is wrong, or does not fit how the process takes part.</exception>
+    internal static PeerSettings ReadPeers(IConfiguration configuration, SiloOptions silo, RollupHostOptions options)
+    {
+        PeerSettings peers = Bind<PeerSettings>(configuration, PeerSettings.Section);
+        if (options.Participation == Participation.Follower && silo.IsClustered)
+        {
+            throw new RollupStartException(
+                $"A follower is one process without a database, and Silo:GrainStorage is {silo.GrainStorage}.",
+                "Remove that setting, and start as many followers as you need.");
+        }
+
+        if (options.SharedL1 is not null && peers.Urls.Length > 0)
+        {
+            throw new RollupStartException(
+                "Silo:Peers:Urls names peers of one rollup, and this process hosts several.",
+                "Remove the setting. The peers can dial this process at /NAME/.");
+        }
+
+        return peers.FindFault() is { } fault ? throw new RollupStartException(fault, Remedy) : peers;
     }
 
     private static T Bind<T>(IConfiguration configuration, string section)

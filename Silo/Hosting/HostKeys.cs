@@ -36,6 +36,12 @@ internal sealed class HostKeys : IDisposable
     /// <summary>The prover key that the settings name; null for the data folder's.</summary>
     internal IL1Signer? Prover { get; private set; }
 
+    /// <summary>The key that makes a follower a watchtower; null for none.</summary>
+    internal IL1Signer? Watchtower { get; private set; }
+
+    /// <summary>Whether the settings name validators.</summary>
+    internal bool NamesValidators => _settings.Validators.Length > 0;
+
     /// <summary>Finds the keys that the settings name. A signer that cannot be reached is no reason not to start: what other keys sign goes on.</summary>
     /// <param name="progress">Told of what does not work yet.</param>
     /// <param name="cancellationToken">Ends the wait.</param>
@@ -46,6 +52,7 @@ internal sealed class HostKeys : IDisposable
         _validators = Read(nameof(KeySettings.Validators), _settings.Validators, remote);
         _publisher = ReadOne(nameof(KeySettings.Publisher), _settings.Publisher, remote);
         Prover = ReadOne(nameof(KeySettings.Prover), _settings.Prover, remote);
+        Watchtower = ReadOne(nameof(KeySettings.Watchtower), _settings.Watchtower, remote);
         if (remote.Count > 0 && await _signer!.FindFaultAsync(remote, cancellationToken).ConfigureAwait(false) is { } fault)
         {
             if (!fault.IsTransient)

@@ -3,6 +3,7 @@ using System.Globalization;
 using System.Reflection;
 using Cloud.Gateway;
 using Cloud.Protocol.Inputs;
+using Cloud.Silo.Peering;
 using Cloud.Silo.Runtime;
 using Microsoft.Extensions.Configuration;
 
@@ -29,6 +30,7 @@ public static class HostSettings
         [
             (SiloOptions.Section, new SiloOptions()),
             (KeySettings.Section, new KeySettings()),
+            (PeerSettings.Section, new PeerSettings()),
             (RuntimeOptions.Section, new RuntimeOptions()),
             .. GatewaySettings.NewOptions(),
         ];

@@ -27,6 +27,9 @@ public sealed class KeySettings
     /// <summary>The prover in place of the data folder's: an address in the signer, or a keystore file.</summary>
     public string Prover { get; set; } = "";
 
+    /// <summary>The key that makes a follower a watchtower: an address in the signer, or a keystore file.</summary>
+    public string Watchtower { get; set; } = "";
+
     /// <summary>File with the password of the keystores; empty for that of the data folder's keys.</summary>
     public string PasswordFile { get; set; } = "";
 }

@@ -21,6 +21,7 @@ using Cloud.Settlement.Watching;
 using Cloud.Silo.Clustering;
 using Cloud.Silo.Health;
 using Cloud.Silo.Operating;
+using Cloud.Silo.Peering;
 using Cloud.Silo.Repair;
 using Cloud.Silo.Rollups;
 using Cloud.Storage;
@@ -47,7 +48,10 @@ public sealed class RollupHost : IAsyncDisposable
     private WebApplication _application = null!;
     private bool _startsWithoutL1;
     private NodeRepair _repair = null!;
+    private NodePeering _peering = null!;
+    private TimeProvider? _peerClock;
     private IL1Signer? _prover;
+    private IL1Signer? _watchtower;
     private bool _isHosted;
 
     private RollupHost(RollupHostOptions options) => _options = options;
@@ -89,7 +93,7 @@ public sealed class RollupHost : IAsyncDisposable
     public bool HasOwnL1 => _options.OwnL1 is not null;
 
     /// <summary>The clock by which slots are counted.</summary>
-    public TimeProvider Clock => _options.OwnL1?.Clock ?? TimeProvider.System;
+    public TimeProvider Clock => _options.OwnL1?.Clock ?? _peerClock ?? TimeProvider.System;
 
     /// <summary>The host's services.</summary>
     public IServiceProvider Services => _application.Services;
@@ -106,6 +110,11 @@ public sealed class RollupHost : IAsyncDisposable
         if (options.OwnL1 is null == (options.L1.Count == 0))
         {
             throw new ArgumentException("A rollup has one L1: that of the process, or one that is named.", nameof(options));
+        }
+
+        if (options.Participation != Participation.Founder && (options.Peers.Count == 0 || options.L1.Count == 0))
+        {
+            throw new ArgumentException("A member or a follower needs a peer and a named L1.", nameof(options));
         }
 
         RollupHost host = new(options);
@@ -163,7 +172,10 @@ public sealed class RollupHost : IAsyncDisposable
         }
 
         SiloOptions silo = HostConfiguration.Read(builder.Configuration, _options.DataFolder);
-        HostKeys elsewhere = new(HostConfiguration.ReadKeys(builder.Configuration), _options.KeyPassword, TimeProvider.System);
+        _peering = new NodePeering(HostConfiguration.ReadPeers(builder.Configuration, silo, _options), _options.Peers);
+        Own(_peering.Dispose);
+        KeySettings named = HostConfiguration.ReadKeys(builder.Configuration, _options.Participation);
+        HostKeys elsewhere = new(named, _options.KeyPassword, TimeProvider.System);
         Own(elsewhere.Dispose);
         if (silo.Role != SiloRole.Gateway)
         {
@@ -172,7 +184,12 @@ public sealed class RollupHost : IAsyncDisposable
 
         DirectoryLock folder = DirectoryLock.Take(_options.DataFolder);
         Own(() => folder.Dispose());
-        RollupDeployment? found = RollupDeployment.Load(_options.DataFolder);
+        PeerStart start = new(_options, _peering.Clients);
+        bool needsKeyFile = silo.Role != SiloRole.Gateway && !elsewhere.NamesValidators;
+        RollupDeployment? found = await start
+            .FindRollupAsync(RollupDeployment.Load(_options.DataFolder), needsKeyFile, cancellationToken)
+            .ConfigureAwait(false);
+        _peerClock = start.Clock;
         HostConfiguration.CheckRole(silo, found, _options);
         if (silo.IsClustered && !Directory.Exists(Path.Combine(_options.DataFolder, RollupNode.ReplicaFolder)))
         {
@@ -188,14 +205,20 @@ public sealed class RollupHost : IAsyncDisposable
         // Seconds that the first checkpoint has not got, while the start waits for L1. Where it fails, the first use says why.
         _ = Task.Run(Kzg.EnsureLoaded, cancellationToken);
         L1Check l1 = await OpenL1Async(found, silo, cancellationToken).ConfigureAwait(false);
-        RollupKeys? keys = silo.Role == SiloRole.Gateway ? null
-            : elsewhere.Open(Path.Combine(_options.DataFolder, RollupKeys.FileName), _options.Plan.CommitteeSize, _options.KeyPassword);
+        RollupKeys? keys = OpenKeys(silo, elsewhere);
+        if (keys is not null && _options.Participation == Participation.Member)
+        {
+            IL1Client? reachable = _startsWithoutL1 ? null : L1Client;
+            await start.CheckValidatorsAsync(keys, found!.Genesis.Rollup, reachable, cancellationToken)
+                .ConfigureAwait(false);
+        }
+
         if (keys is not null && !HasOwnL1 && string.IsNullOrEmpty(_options.KeyPassword))
         {
             _options.Progress?.Invoke($"the keys of the rollup are unencrypted: set {KeystoreFile.PasswordVariable} or give --password-file to encrypt them");
         }
 
-        _prover = elsewhere.Prover;
+        (_prover, _watchtower) = (elsewhere.Prover, elsewhere.Watchtower);
         Deployment = found ?? await DeployAsync(l1, keys!, cancellationToken).ConfigureAwait(false);
         elsewhere.CheckProver(Deployment);
         if (SiloName.FindFault(await ClusterStore.FindMembersAsync(silo, cancellationToken).ConfigureAwait(false), silo.ClusterId, Deployment.Genesis.Rollup) is var (what, remedy))
@@ -219,13 +242,21 @@ public sealed class RollupHost : IAsyncDisposable
         }
     }
 
+    /// <summary>Only a founder gets new validators' keys: those of a member come with their stake.</summary>
+    private RollupKeys? OpenKeys(SiloOptions silo, HostKeys elsewhere) =>
+        silo.Role == SiloRole.Gateway || _options.Participation == Participation.Follower ? null : elsewhere.Open(
+            Path.Combine(_options.DataFolder, RollupKeys.FileName),
+            _options.Participation == Participation.Founder ? _options.Plan.CommitteeSize : 0,
+            _options.KeyPassword);
+
     /// <summary>Opens the node's stores: repaired where they are damaged, from a snapshot where they are new.</summary>
     private async Task OpenNodeAsync(
         IServiceCollection services, SiloOptions silo, RollupKeys? keys, bool isNew, CancellationToken token)
     {
         string folder = _options.DataFolder;
         Action<string> say = _options.Progress ?? (static _ => { });
-        NodeSnapshots? snapshots = silo.Snapshots is "" ? null : new(silo, Deployment, L1Client, Clock);
+        NodeSnapshots? snapshots = HasSnapshots(silo) ? new(silo, _peering.Clients, Deployment, L1Client, Clock) : null;
+        RollupNodeOptions options = _peering.ApplyTo(NodeOptionsOf(silo), Deployment);
         NodeRepair repair = _repair = new(folder, Clock, say);
         Own(repair.Dispose);
         Node = await repair.OpenAsync(async () =>
@@ -238,12 +269,12 @@ public sealed class RollupHost : IAsyncDisposable
             // The host opens it later, when damage could no longer be repaired within this start.
             string watcher = Path.Combine(folder, StoredWatcher.FolderName);
             StoredWatcher.Open(watcher, L1Client, RebuiltRollup.WatcherOptionsOf(Deployment)).Dispose();
-            return await RollupNode.OpenAsync(Deployment, keys, L1Client, NodeOptionsOf(silo), Clock)
-                .ConfigureAwait(false);
+            return await RollupNode.OpenAsync(Deployment, keys, L1Client, options, Clock).ConfigureAwait(false);
         }).ConfigureAwait(false);
         Own(() => Node.DisposeAsync());
         bool lacksPromises = await Replica.BeginSyncAsync(Path.Combine(folder, "promises")).ConfigureAwait(false) > 0;
-        TimeSpan peerTimeout = silo.IsClustered && lacksPromises ? Deployment.Genesis.Timing.Slot : TimeSpan.Zero;
+        bool hasPeers = silo.IsClustered || !_peering.Clients.IsEmpty;
+        TimeSpan peerTimeout = hasPeers && lacksPromises ? Deployment.Genesis.Timing.Slot : TimeSpan.Zero;
         services.AddHostedService(all => ActivatorUtilities.CreateInstance<NodeSync>(all, repair, peerTimeout));
         if (snapshots is not null && silo.SnapshotInterval > TimeSpan.Zero)
         {
@@ -254,6 +285,8 @@ public sealed class RollupHost : IAsyncDisposable
                 Alarms));
         }
     }
+
+    private bool HasSnapshots(SiloOptions silo) => silo.Snapshots is not "" || !_peering.Clients.IsEmpty;
 
     /// <summary>Reaches L1, or starts the process's own, and checks that the rollup can be on it.</summary>
     private async Task<L1Check> OpenL1Async(
@@ -279,7 +312,7 @@ public sealed class RollupHost : IAsyncDisposable
             L1Client = new L1Client(rpc);
         }
 
-        L1Check check = new(L1Client) { HasSnapshots = silo.Snapshots is not "" };
+        L1Check check = new(L1Client) { HasSnapshots = HasSnapshots(silo) };
         if (silo.HoldsLocks && await check.FindBearableOutageAsync(deployment, _options.DataFolder, cancellationToken)
             .ConfigureAwait(false) is { } outage)
         {
@@ -339,6 +372,8 @@ public sealed class RollupHost : IAsyncDisposable
     {
         Alarms = Alarms,
         Prover = _prover,
+        Watchtower = _watchtower,
+        Participation = _options.Participation,
         HoldsLocks = silo.HoldsLocks,
         MaxPostDelay = PostDelay.Of(silo.MaxPostDelay, Deployment.Genesis, Deployment.L1ChainId),
         StartsWithoutL1 = _startsWithoutL1,
@@ -389,6 +424,7 @@ public sealed class RollupHost : IAsyncDisposable
         builder.Services.AddSingleton(Options.Create(silo));
         builder.Services.AddSingleton(Clock);
         Node.AddTo(builder, silo);
+        _peering.AddTo(builder.Services);
         IsGateway = silo.Role != SiloRole.Silo;
         AddOperating(builder.Services, silo, keys);
         builder.Services.AddSingleton<IAttendanceSource>(services => new GrainAttendance(services.GetRequiredService<RollupGrains>()));
@@ -409,6 +445,11 @@ public sealed class RollupHost : IAsyncDisposable
         _application.MapHealth();
         _application.Services.GetService<SiloDrain>()?.Map(_application);
         _ = IsGateway ? _application.MapGateway() : _application.MapMetrics();
+        if (IsGateway)
+        {
+            _peering.Map(_application, Deployment, Node.Blobs);
+        }
+
         try
         {
             await _application.StartAsync(cancellationToken).ConfigureAwait(false);
@@ -445,7 +486,7 @@ public sealed class RollupHost : IAsyncDisposable
                 keys is null ? null : new ValidatorKeyCipher(keys.Keeper, keys.Prover.Address == Deployment.Prover);
             operating.AddClustered(services, cipher, IsGateway);
         }
-        else
+        else if (keys is not null)
         {
             operating.AddAlone(services);
         }

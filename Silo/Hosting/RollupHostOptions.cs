@@ -1,6 +1,7 @@
 using Cloud.Settlement.Deployment;
 using Cloud.Settlement.Keys;
 using Cloud.Settlement.L1;
+using Cloud.Silo.Peering;
 using Cloud.Silo.Rollups;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.Extensions.Configuration;
@@ -41,6 +42,12 @@ public sealed record RollupHostOptions
 
     /// <summary>The connection to <see cref="L1"/> that the rollups of a process share; null for one of its own.</summary>
     public IL1Client? SharedL1 { get; init; }
+
+    /// <summary>How the process takes part. A member or a follower needs <see cref="Peers"/> and a named L1.</summary>
+    public Participation Participation { get; init; }
+
+    /// <summary>Gateways of other nodes of the rollup, which the process dials. A user name is an API key.</summary>
+    public IReadOnlyList<Uri> Peers { get; init; } = [];
 
     /// <summary>The gateway's address; port 0 takes a free one.</summary>
     public required string Listen { get; init; }

@@ -3,29 +3,34 @@ using Cloud.Replica.Chains;
 using Cloud.Replica.Snapshots;
 using Cloud.Settlement.Alarms;
 using Cloud.Settlement.BlobStores;
+using Cloud.Settlement.Joining;
 using Cloud.Settlement.L1;
 using Cloud.Settlement.Watching;
 using Cloud.Silo.Hosting;
+using Cloud.Silo.Peering;
 using Cloud.Silo.Rollups;
 using Microsoft.Extensions.Hosting;
 using static System.FormattableString;
 
 namespace Cloud.Silo.Repair;
 
-/// <summary>A node's use of its store of snapshots: it starts from the newest, and writes new ones.</summary>
-/// <param name="silo">The settings, which name a store.</param>
+/// <summary>A node's use of snapshots: it starts from its store's or a peer's newest, and writes new ones.</summary>
+/// <param name="silo">The settings, which may name a store.</param>
+/// <param name="peers">Asked where that store has no usable snapshot.</param>
 /// <param name="deployment">The rollup.</param>
 /// <param name="client">L1.</param>
 /// <param name="time">The clock.</param>
 internal sealed class NodeSnapshots(
-    SiloOptions silo, RollupDeployment deployment, IL1Client client, TimeProvider time)
+    SiloOptions silo, IReadOnlyList<PeerClient> peers, RollupDeployment deployment, IL1Client client, TimeProvider time)
 {
     private static readonly TimeSpan LongestRetry = TimeSpan.FromMinutes(5);
 
     private static readonly AlarmKind Failed = new(
         "snapshot-failed", AlarmSeverity.Degraded, "Check the store that Silo:Snapshots names, and its free space.");
 
-    private readonly SnapshotStore _store = new(NamedFolder.OrContainer(silo.Snapshots), deployment.Genesis.Rollup);
+    /// <summary>The copy of L1's old events that goes with the snapshots; null without a store or a peer.</summary>
+    internal static LogArchive? LogOf(SiloOptions silo, IReadOnlyList<PeerClient> peers) =>
+        SourcesOf(silo, peers) is { Length: > 0 } sources ? new LogArchive(new FallbackStore(sources)) : null;
 
     /// <summary>Fills the folders that the node lacks. Without a good snapshot it executes L1's history.</summary>
     /// <exception cref="RollupStartException">
@@ -39,30 +44,39 @@ internal sealed class NodeSnapshots(
             return;
         }
 
-        try
+        List<string> faults = [];
+        foreach (INamedStore source in SourcesOf(silo, peers))
         {
-            SnapshotManifest used = await new SnapshotInstaller(_store, deployment, client) { Skipped = say }
-                .InstallNodeAsync(dataFolder, cancellationToken).ConfigureAwait(false);
-            say(Invariant($"starting from the snapshot of checkpoint {used.Checkpoint}, which L1 has proven"));
+            PeerUrl? peer = (source as PeerClient)?.Url;
+            SnapshotStore store = new(source, deployment.Genesis.Rollup);
+            try
+            {
+                SnapshotManifest used = await new SnapshotInstaller(store, deployment, client) { Skipped = say }
+                    .InstallNodeAsync(dataFolder, cancellationToken).ConfigureAwait(false);
+                say(Invariant($"starting from the snapshot of checkpoint {used.Checkpoint}, which L1 has proven"));
+                return;
+            }
+            catch (SnapshotException unusable) when (peer is not null || !unusable.IsTransient)
+            {
+                // A peer that is down must not keep the node from starting.
+                faults.Add(peer is null ? unusable.What : $"No snapshot from {peer}. {unusable.What}");
+            }
+            catch (SnapshotException transient)
+            {
+                throw new RollupStartException(transient.What, transient.Remedy, transient);
+            }
         }
-        catch (SnapshotException unusable)
+
+        // Folders that begin at block 0 would keep every later start from trying a snapshot.
+        string why = string.Join(' ', faults);
+        if (!await HasHistoryAsync(dataFolder, cancellationToken).ConfigureAwait(false))
         {
-            if (unusable.IsTransient)
-            {
-                throw new RollupStartException(unusable.What, unusable.Remedy, unusable);
-            }
-
-            // Folders that begin at block 0 would keep every later start from trying a snapshot.
-            if (!await HasHistoryAsync(dataFolder, cancellationToken).ConfigureAwait(false))
-            {
-                throw new RollupStartException(
-                    $"{unusable.What} L1 lacks the block of the deployment, so the node cannot begin at block 0.",
-                    "Name a store with a good snapshot in Silo:Snapshots, or add an L1 with full history to --l1.",
-                    unusable);
-            }
-
-            say($"{unusable.What} The node executes the chain from block 0.");
+            throw new RollupStartException(
+                $"{why} L1 lacks the block of the deployment, so the node cannot begin at block 0.",
+                "Name a store with a good snapshot in Silo:Snapshots, or add an L1 with full history to --l1.");
         }
+
+        say($"{why} The node executes the chain from block 0.");
     }
 
     /// <summary>The service that writes a snapshot whenever the store's newest is older than the interval.</summary>
@@ -73,6 +87,9 @@ internal sealed class NodeSnapshots(
     internal IHostedService Schedule(
         DiskChainStorage storage, StoredWatcher watcher, Func<bool> isDuty, AlarmRegistry alarms) =>
         new Service(stoppingToken => RepeatAsync(storage, watcher, isDuty, alarms, stoppingToken));
+
+    private static INamedStore[] SourcesOf(SiloOptions silo, IReadOnlyList<PeerClient> peers) =>
+        silo.Snapshots is "" ? [.. peers] : [NamedFolder.OrContainer(silo.Snapshots), .. peers];
 
     private async Task<bool> HasHistoryAsync(string dataFolder, CancellationToken token)
     {
@@ -96,14 +113,15 @@ internal sealed class NodeSnapshots(
         AlarmRegistry alarms,
         CancellationToken stoppingToken)
     {
-        SnapshotWriter writer = new(_store, deployment, client, time);
+        SnapshotStore store = new(NamedFolder.OrContainer(silo.Snapshots), deployment.Genesis.Rollup);
+        SnapshotWriter writer = new(store, deployment, client, time);
         TimeSpan pause = silo.SnapshotInterval < LongestRetry ? silo.SnapshotInterval : LongestRetry;
         while (true)
         {
             await Task.Delay(pause, time, stoppingToken).ConfigureAwait(false);
             try
             {
-                if (isDuty() && IsDue(await _store.ListAsync(stoppingToken).ConfigureAwait(false)))
+                if (isDuty() && IsDue(await store.ListAsync(stoppingToken).ConfigureAwait(false)))
                 {
                     _ = await writer.CreateAsync(storage, watcher, stoppingToken).ConfigureAwait(false);
                 }

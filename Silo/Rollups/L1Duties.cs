@@ -1,7 +1,3 @@
-using System.Diagnostics.Metrics;
-using Cloud.Grains.Interfaces;
-using Cloud.Grains.Interfaces.Faults;
-using Cloud.Protocol.Messages;
 using Cloud.Protocol.Primitives;
 using Cloud.Settlement.Alarms;
 using Cloud.Settlement.Deployment;
@@ -10,7 +6,6 @@ using Cloud.Settlement.Keeping;
 using Cloud.Settlement.Proving;
 using Cloud.Settlement.Rewards;
 using Cloud.Settlement.Rollups;
-using Cloud.Settlement.Slashing;
 using Cloud.Settlement.Watching;
 using Cloud.Settlement.Withdrawals;
 using Cloud.Settlement.Work;
@@ -25,12 +20,10 @@ public sealed partial class L1Duties : BackgroundService
 {
     private readonly Prover _prover;
     private readonly Keeper _keeper;
-    private readonly EvidenceSender _evidence;
+    private readonly EvidenceDuty _evidence;
     private readonly LockDuties? _locks;
     private readonly RewardCollector? _rewards;
     private readonly OutputProposer? _outputs;
-    private readonly RollupGrains _grains;
-    private readonly Counter<long> _steps;
     private readonly Func<bool> _isDuty;
     private readonly PollTimes _polls;
     private readonly ILogger<L1Duties> _logger;
@@ -38,10 +31,17 @@ public sealed partial class L1Duties : BackgroundService
     private readonly RollupL1 _l1;
     private readonly ProvingAlarms _proving;
 
-    private Hash256 _asked;
-
     internal L1Duties(
-        Prover prover, Keeper keeper, EvidenceSender evidence, LockDuties? locks, RewardCollector? rewards, OutputProposer? outputs, RollupGrains grains, IMeterFactory meters, Func<bool> isDuty, TimeSpan poll, TimeProvider time, ILogger<L1Duties> logger,
+        Prover prover,
+        Keeper keeper,
+        EvidenceDuty evidence,
+        LockDuties? locks,
+        RewardCollector? rewards,
+        OutputProposer? outputs,
+        Func<bool> isDuty,
+        TimeSpan poll,
+        TimeProvider time,
+        ILogger<L1Duties> logger,
         AlarmRegistry alarms,
         RollupL1 l1)
     {
@@ -51,10 +51,6 @@ public sealed partial class L1Duties : BackgroundService
         _locks = locks;
         _rewards = rewards;
         _outputs = outputs;
-        _grains = grains;
-        Meter meter = meters.Create(MeterName);
-        _steps = meter.CreateCounter<long>("preconf.evidence.sent", "{attempt}", "Evidence brought to L1, by what became of it: punished, delayed or useless");
-        meter.CreateObservableGauge("preconf.evidence.waiting", () => _evidence.Waiting, "{fault}", "Faults that the contract can still take stake for");
         _isDuty = isDuty;
         _polls = new PollTimes(poll, time);
         _logger = logger;
@@ -63,46 +59,25 @@ public sealed partial class L1Duties : BackgroundService
         _proving = new ProvingAlarms(alarms);
     }
 
-    private const string MeterName = "PreconfCloud.L1Duties";
-
     /// <summary>How far the chain is rebuilt from L1 and blobs alone. Its state root is an independent check of the replica's.</summary>
     public FollowerProgress Followed => _prover.Follower.Progress;
 
     /// <summary>Whether the prover runs also while another silo has the other duties.</summary>
     internal bool ProvesAlways { get; init; }
 
+    /// <summary>Whether this installation now sends what others could send too, see <see cref="UpkeepTurn"/>.</summary>
+    internal Func<WatcherView, bool> HasUpkeepTurn { get; init; } = static _ => true;
+
     /// <inheritdoc/>
     /// <remarks>Locked checkpoints have a loop of their own: the chain waits for them, and not for a proof.</remarks>
     protected override Task ExecuteAsync(CancellationToken stoppingToken) => Task.WhenAll(
-        RepeatAsync("Proving, committee selection or evidence", "", StepAsync, AwaitL1Async, stoppingToken),
-        RepeatAsync("Late publication", "late publication", PostLockedAsync, _polls.NextAsync, stoppingToken));
+        new L1DutyLoop("Proving, committee selection or evidence", "", _alarms)
+            .RunAsync(StepAsync, AwaitL1Async, stoppingToken),
+        new L1DutyLoop("Late publication", "late publication", _alarms)
+            .RunAsync(PostLockedAsync, _polls.NextAsync, stoppingToken));
 
     /// <summary>The next step must see the transactions that this one sent, or it would send them again.</summary>
     private Task AwaitL1Async(CancellationToken cancellationToken) => _l1.Watcher.WaitForPollAsync(cancellationToken);
-
-    private async Task RepeatAsync(
-        string duty,
-        string subject,
-        Func<CancellationToken, Task> step,
-        Func<CancellationToken, Task> pause,
-        CancellationToken stoppingToken)
-    {
-        while (!stoppingToken.IsCancellationRequested)
-        {
-            try
-            {
-                await step(stoppingToken).ConfigureAwait(false);
-                _alarms.Clear(NodeAlarms.L1DutiesFailed, subject);
-            }
-            catch (Exception exception) when (exception is not OperationCanceledException)
-            {
-                string cause = $"{duty} failed with {exception.GetType().Name}.";
-                _alarms.Raise(NodeAlarms.L1DutiesFailed, cause, subject, exception: exception);
-            }
-
-            await pause(stoppingToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        }
-    }
 
     private Task PostLockedAsync(CancellationToken cancellationToken) => _locks is not null && _isDuty() && _l1.View is { } view
         ? _locks.StepAsync(view, cancellationToken)
@@ -140,7 +115,7 @@ public sealed partial class L1Duties : BackgroundService
 
         _proving.Observe(step, Followed.L1Block, _prover.Follower.View?.State.Pending.Number);
         _keeper.Learn(step.Events);
-        if (isDuty && _prover.Follower.View is { } view)
+        if (isDuty && _prover.Follower.View is { } view && HasUpkeepTurn(view))
         {
             foreach (KeeperAction action in await _keeper.TickAsync(view, cancellationToken).ConfigureAwait(false))
             {
@@ -159,7 +134,7 @@ public sealed partial class L1Duties : BackgroundService
                 LogOutput(number, outcome.GetType().Name);
             }
 
-            await PunishAsync(view, cancellationToken).ConfigureAwait(false);
+            await _evidence.StepAsync(view, cancellationToken).ConfigureAwait(false);
             await CollectAsync(view, cancellationToken).ConfigureAwait(false);
         }
     }
@@ -182,41 +157,6 @@ public sealed partial class L1Duties : BackgroundService
         }
     }
 
-    /// <summary>The slasher's evidence is asked for once in each block of L1.</summary>
-    private async Task PunishAsync(WatcherView view, CancellationToken cancellationToken)
-    {
-        if (view.Head.Hash != _asked)
-        {
-            foreach (FaultView fault in await _grains.Slasher().Faults().WaitAsync(cancellationToken).ConfigureAwait(false))
-            {
-                if (Evidence.Decode(fault.Evidence) is Decoded<Evidence>.Ok { Value: { } evidence })
-                {
-                    _evidence.Learn(fault.Offender, evidence);
-                }
-            }
-
-            _asked = view.Head.Hash;
-        }
-
-        EvidenceStep? step = await _evidence.TickAsync(view, cancellationToken).ConfigureAwait(false);
-        switch (step)
-        {
-            case EvidenceStep.Punished punished:
-                LogPunished(punished.Offender, punished.Amount, punished.Position.ToString(), punished.Transaction);
-                break;
-            case EvidenceStep.Delayed delayed:
-                LogEvidenceDelayed(delayed.Position.ToString(), delayed.Offender, delayed.Reason, delayed.Wait);
-                break;
-            case EvidenceStep.Useless useless:
-                LogEvidenceUseless(useless.Position.ToString(), useless.Offender, useless.Reason);
-                break;
-            default:
-                return;
-        }
-
-        _steps.Add(1, new KeyValuePair<string, object?>("outcome", step.GetType().Name.ToLowerInvariant()));
-    }
-
     [LoggerMessage(2, LogLevel.Information, "The follower of L1 found: {Found}")]
     private partial void LogFound(string found);
 
@@ -234,15 +174,6 @@ public sealed partial class L1Duties : BackgroundService
 
     [LoggerMessage(6, LogLevel.Warning, "Not done on L1: {Duty}: {Outcome}")]
     private partial void LogDutyFailed(string duty, string outcome);
-
-    [LoggerMessage(7, LogLevel.Warning, "{Offender} lost {Amount} wei of its stake for two signatures ({Position}), in L1 transaction {Transaction}")]
-    private partial void LogPunished(Address offender, UInt256 amount, string position, Hash256 transaction);
-
-    [LoggerMessage(8, LogLevel.Warning, "The evidence about {Position} of {Offender} is not on L1 yet: {Reason}. Next attempt in {Wait}")]
-    private partial void LogEvidenceDelayed(string position, Address offender, string reason, TimeSpan wait);
-
-    [LoggerMessage(9, LogLevel.Information, "The evidence about {Position} costs {Offender} nothing: {Reason}")]
-    private partial void LogEvidenceUseless(string position, Address offender, string reason);
 
     [LoggerMessage(10, LogLevel.Information, "The withdrawals up to checkpoint {Number}, for the portal: {Outcome}")]
     private partial void LogOutput(ulong number, string outcome);

@@ -9,7 +9,7 @@ using Microsoft.Extensions.Logging;
 namespace Cloud.Silo.Rollups;
 
 /// <summary>What somebody has to do on L1 for locked checkpoints that do not come: post them, call for them, and make those pay who withhold them.</summary>
-/// <remarks>From contract version 3 on <see cref="BacklogDuty"/> posts them, and there is no publisher here.</remarks>
+/// <remarks>From contract version 3 on a member posts them by <see cref="BacklogDuty"/>, not from here.</remarks>
 internal sealed partial class LockDuties(
     LatePublisher? publisher,
     CheckpointRepairer repairer,
@@ -52,7 +52,9 @@ internal sealed partial class LockDuties(
             case LateStep.Posted posted:
                 LogPosted(posted.Slot, posted.Transaction);
                 Count(nameof(posted));
-                break;
+
+                // The view still lacks the checkpoint, and would show a reason to call for it.
+                return;
             case LateStep.Delayed delayed:
                 LogDelayed(delayed.Slot, delayed.Reason, delayed.Wait);
                 Count(nameof(delayed));

@@ -15,7 +15,8 @@ namespace Cloud.Silo.Rollups;
 /// next request replaces what the key has in the mempool.
 /// </remarks>
 internal sealed class NodeSenders(
-    RollupKeys keys,
+    IL1Signer keeper,
+    IL1Signer? spare,
     IL1Client client,
     ulong chainId,
     PublishingPolicy checkpoints,
@@ -29,11 +30,14 @@ internal sealed class NodeSenders(
 
     private readonly Dictionary<Address, SendJournal> _journals = [];
 
+    /// <summary>The keeper's key, or a watchtower's.</summary>
+    public IL1Signer Key => keeper;
+
     /// <summary>For committees, prunes and outputs.</summary>
     public L1Sender Keeper => KeeperUpTo(UpkeepCeiling);
 
     /// <summary>For repairs, and for late checkpoints on version 2, under the same ceilings as timely ones.</summary>
-    public L1Sender LatePublisher => Sender(keys.Keeper, checkpoints.MaxFeeCap);
+    public L1Sender LatePublisher => Sender(keeper, checkpoints.MaxFeeCap);
 
     /// <summary>
     /// A low ceiling for checkpoints must not let a proof expire, or an epoch go without a committee.
@@ -44,15 +48,16 @@ internal sealed class NodeSenders(
     /// <summary>For proofs, approvals and vetoes.</summary>
     public L1Sender ProverWith(IL1Signer key) => Sender(key, UpkeepCeiling);
 
-    /// <summary>For the keeper's calls. The prover pays while a late checkpoint waits in the mempool.</summary>
+    /// <summary>For the keeper's calls. A spare key pays while a late checkpoint waits in the mempool.</summary>
     /// <param name="ceiling">Wei for a unit of gas.</param>
-    public L1Sender KeeperUpTo(UInt256 ceiling) => Sender(keys.Keeper, ceiling, Sender(keys.Prover, ceiling));
+    public L1Sender KeeperUpTo(UInt256 ceiling) =>
+        Sender(keeper, ceiling, spare is null ? null : Sender(spare, ceiling));
 
     private L1Sender Sender(IL1Signer key, UInt256 ceiling, L1Sender? fallback = null)
     {
         _journals.TryAdd(key.Address, new SendJournal());
         TimeSpan timeout = TimeSpan.FromSeconds(checkpoints.L1BlockTime * TimeoutBlocks);
-        PayerRole role = key.Address == keys.Keeper.Address ? PayerRole.Keeper : PayerRole.Prover;
+        PayerRole role = key.Address == keeper.Address ? PayerRole.Keeper : PayerRole.Prover;
         return new L1Sender(client, key, chainId, timeout, poll, time)
         {
             Policy = checkpoints with { MaxFeeCap = ceiling },

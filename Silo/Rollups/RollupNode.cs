@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using System.Diagnostics.Metrics;
+using Cloud.Consensus.Ports;
 using Cloud.Consensus.Settings;
 using Cloud.Execution.Pool;
 using Cloud.Execution.State;
@@ -35,7 +36,9 @@ using Cloud.Silo.Clustering;
 using Cloud.Silo.Governance;
 using Cloud.Silo.Admission;
 using Cloud.Silo.Health;
+using Cloud.Silo.Peering;
 using Cloud.Silo.Publishing;
+using Cloud.Silo.Repair;
 using Cloud.Silo.States.Version1;
 using Cloud.Silo.Tenants;
 using Cloud.Silo.Transports;
@@ -112,7 +115,9 @@ public sealed class RollupNode : IAsyncDisposable
         ulong l1Slot = (ulong)genesis.Timing.L1Slot.TotalSeconds;
         _beacon = options.Beacon is { } beacon ? new BeaconBlobSource(new BeaconOptions { Endpoint = beacon, BlockId = BeaconBlockId.Detected, SecondsPerSlot = l1Slot }, time) : null;
         FileBlobStore own = new(Path.Combine(options.DataFolder, BlobsFolder));
-        _blobs = new BlobArchive(options.BlobStore is { } shared ? new BlobStorePair(own, shared) : own, _beacon);
+        _blobs = new BlobArchive(
+            options.BlobStore is { } shared ? new BlobStorePair(own, shared) : own,
+            _beacon is null ? null : options.Peering?.BlobsAfter(_beacon) ?? _beacon);
         Posting = new NodePosting(deployment, options, _clock, replica, _blobs);
         L1Policy = new PublishingPolicy
         {
@@ -152,7 +157,8 @@ public sealed class RollupNode : IAsyncDisposable
     public AlarmRegistry Alarms => _options.Alarms!;
 
     /// <summary>Addresses of the validators whose keys this process, or its cluster, holds.</summary>
-    public ImmutableArray<Address> Validators => _keys is null ? _deployment.Genesis.Validators : _validators.Validators;
+    public ImmutableArray<Address> Validators =>
+        _keys is null && IsFounder ? _deployment.Genesis.Validators : _validators.Validators;
 
     /// <summary>Takes one more validator's key, which signs from the next slot on in which the validator has duties.</summary>
     /// <param name="validator">The key.</param>
@@ -163,6 +169,10 @@ public sealed class RollupNode : IAsyncDisposable
 
     /// <summary>How this process posts locked checkpoints.</summary>
     internal NodePosting Posting { get; }
+
+    private bool IsFounder => _options.Participation == Participation.Founder;
+
+    private bool IsWatchtower => _options.Watchtower is not null;
 
     private CallRule? Calls => _deployment.Version >= 3 ? new CallRule(_clock) : null;
 
@@ -279,7 +289,7 @@ public sealed class RollupNode : IAsyncDisposable
         services.AddHostedService(services => new HistoryBackfill(
             _deployment,
             services.GetRequiredService<RollupL1>().Watcher,
-            silo.Snapshots is "" ? null : new LogArchive(NamedFolder.OrContainer(silo.Snapshots)),
+            NodeSnapshots.LogOf(silo, _options.Peering?.Clients ?? []),
             _blobs,
             Replica.Disk!,
             Path.Combine(Replica.Options.DataFolder, "backfill"),
@@ -310,14 +320,20 @@ public sealed class RollupNode : IAsyncDisposable
                 host.Configure<Orleans.Configuration.SiloOptions>(names => names.SiloName = SiloName.For(_deployment.Genesis.Rollup));
             }
 
+            TransportChoice transport = ChooseTransport(silo);
             host.AddPipeline(
                 _settings,
                 committees,
                 _validators,
                 (_, _) => Task.FromResult(Replica),
                 static services => services.GetRequiredService<RollupL1>(),
-                ChooseTransport(silo));
+                _options.Peering is { } peers ? transport.WithPeers(peers.OptionsOf(_deployment, _client)) : transport);
         });
+        if (_options.Participation == Participation.Follower)
+        {
+            services.AddSingleton<IPublisher, NoPublisher>();
+        }
+
         services.AddTenants(_options.DataFolder, silo.IsClustered);
         KeyBalances balances = OpenBalances();
         services.AddBooks(_sent, balances, all => IsPublisher(all.GetRequiredService<PublisherPresence>()));
@@ -326,10 +342,11 @@ public sealed class RollupNode : IAsyncDisposable
         _proving.AddWatchTo(services);
         if (_options.DoesL1Duties && _keys is not null)
         {
-            NodeSenders senders =
-                new(_keys, _client, _deployment.L1ChainId, L1Policy, _options.L1Poll, _time, Alarms, _sent);
+            NodeSenders senders = SendersOf(_keys.Keeper, _keys.Prover);
             services.AddSingleton(services => OpenDuties(services, silo, senders));
-            if (silo.CollectsFees)
+
+            // The treasury refills the founder's keys, and pays nobody else for this.
+            if (silo.CollectsFees && IsFounder)
             {
                 VaultService.AddTo(
                     services, _deployment, senders.Keeper, all => IsPublisher(all.GetRequiredService<PublisherPresence>()));
@@ -347,6 +364,15 @@ public sealed class RollupNode : IAsyncDisposable
             }
 
             services.AddHostedService(static services => services.GetRequiredService<L1Duties>());
+        }
+        else if (_options.Watchtower is { } key)
+        {
+            NodeSenders senders = SendersOf(key, spare: null);
+            services.AddHostedService(all => new Watchtower(
+                OpenEvidence(all, silo, senders),
+                OpenLockDuties(all, silo, senders),
+                all.GetRequiredService<RollupL1>(),
+                Alarms));
         }
     }
 
@@ -413,7 +439,8 @@ public sealed class RollupNode : IAsyncDisposable
 
     private KeyBalances OpenBalances()
     {
-        (string, Address)[] payers = _keys is not { } keys ? []
+        (string, Address)[] payers = _options.Watchtower is { } tower ? [("watchtower", tower.Address)]
+            : _keys is not { } keys ? []
             : [
                 ("publisher", keys.Publisher.Address),
                 ("keeper", keys.Keeper.Address),
@@ -436,6 +463,7 @@ public sealed class RollupNode : IAsyncDisposable
             services,
             new RollCallSender(senders.Keeper, _client, genesis.Rollup, genesis.Chain.ChainId),
             () => _validators.Signers,
+            IsFounder ? genesis.Validators : [],
             IsPublisher(services.GetRequiredService<PublisherPresence>()),
             silo.ReportsAbsent);
     }
@@ -443,20 +471,16 @@ public sealed class RollupNode : IAsyncDisposable
     private L1Duties OpenDuties(IServiceProvider services, SiloOptions silo, NodeSenders senders)
     {
         GenesisConfig genesis = _deployment.Genesis;
-        RollupKeys keys = _keys!;
-        UInt256 feeCap = (UInt256)silo.EvidenceMaxGwei * 1_000_000_000UL;
         StoredWatcher watcher = services.GetRequiredService<RollupL1>().Watcher;
         Follower follower = RebuiltRollup.Follow(_deployment, watcher, _blobs, _followed, Replica.Senders, _time);
         PublisherPresence presence = services.GetRequiredService<PublisherPresence>();
         return new L1Duties(
             _proving.OpenProver(follower, senders, _clock, IsPublisher(presence), _time),
             new Keeper(senders.Keeper, genesis.Rollup, _clock),
-            new EvidenceSender(senders.KeeperUpTo(feeCap), watcher.Client, EvidenceOptions, _time),
-            OpenLockDuties(services, silo, senders, feeCap),
-            OpenRewards(silo, senders, feeCap, watcher.Client),
+            OpenEvidence(services, silo, senders),
+            OpenLockDuties(services, silo, senders),
+            OpenRewards(silo, senders, EvidenceCeilingOf(silo), watcher.Client),
             _deployment.Portal is { } portal ? new OutputProposer(senders.Keeper, in portal) : null,
-            services.GetRequiredService<RollupGrains>(),
-            services.GetRequiredService<IMeterFactory>(),
             IsPublisher(presence),
             _options.L1Poll,
             _time,
@@ -465,8 +489,25 @@ public sealed class RollupNode : IAsyncDisposable
             services.GetRequiredService<RollupL1>())
         {
             ProvesAlways = _proving.StandsBy,
+            HasUpkeepTurn = view => IsFounder || new UpkeepTurn(_clock, (uint)genesis.Timing.L1Slot.TotalSeconds)
+                .IsOf(Validators, view.Head.Timestamp, epoch => view.State.Committees.GetValueOrDefault(epoch)),
         };
     }
+
+    private NodeSenders SendersOf(IL1Signer keeper, IL1Signer? spare) =>
+        new(keeper, spare, _client, _deployment.L1ChainId, L1Policy, _options.L1Poll, _time, Alarms, _sent);
+
+    private static UInt256 EvidenceCeilingOf(SiloOptions silo) => (UInt256)silo.EvidenceMaxGwei * 1_000_000_000UL;
+
+    private EvidenceDuty OpenEvidence(IServiceProvider services, SiloOptions silo, NodeSenders senders) => new(
+        new EvidenceSender(
+            senders.KeeperUpTo(EvidenceCeilingOf(silo)),
+            services.GetRequiredService<RollupL1>().Watcher.Client,
+            EvidenceOptions,
+            _time),
+        services.GetRequiredService<RollupGrains>(),
+        services.GetRequiredService<IMeterFactory>(),
+        services.GetRequiredService<ILogger<L1Duties>>());
 
     private EvidenceSenderOptions EvidenceOptions => new()
     {
@@ -476,7 +517,7 @@ public sealed class RollupNode : IAsyncDisposable
     };
 
     /// <summary>Contracts of version 1, which have no portal, know no locks.</summary>
-    private LockDuties? OpenLockDuties(IServiceProvider services, SiloOptions silo, NodeSenders senders, UInt256 feeCap)
+    private LockDuties? OpenLockDuties(IServiceProvider services, SiloOptions silo, NodeSenders senders)
     {
         if (_deployment.Portal is null)
         {
@@ -484,13 +525,13 @@ public sealed class RollupNode : IAsyncDisposable
         }
 
         GenesisConfig genesis = _deployment.Genesis;
-        IL1Signer key = _keys!.Keeper;
+        IL1Signer key = senders.Key;
         LatePublisherOptions options = TurnsOf(services, silo);
         ReplicaLocks locks = services.GetRequiredService<ReplicaLocks>();
         L1Sender payer = senders.LatePublisher;
         LockedCheckpointPoster poster = new(new ContractCaller(payer, _client, genesis.Rollup), key, genesis.Context);
         WithholdingSender withholding = new(
-            new ContractCaller(senders.KeeperUpTo(feeCap), _client, genesis.Rollup),
+            new ContractCaller(senders.KeeperUpTo(EvidenceCeilingOf(silo)), _client, genesis.Rollup),
             _clock,
             EvidenceOptions,
             _time)
@@ -500,7 +541,7 @@ public sealed class RollupNode : IAsyncDisposable
             IsPosting = () => services.GetService<BacklogPoster>()?.IsSending == true,
         };
         return new LockDuties(
-            Posting.Backlog is not null ? null : new LatePublisher(poster, options, _time),
+            Posting.Backlog is not null && !IsWatchtower ? null : new LatePublisher(poster, options, _time),
             new CheckpointRepairer(
                 poster, (late, blobs, token) => locks.SignAsync(Validators, late, blobs, token), options, _time),
             silo.EvidenceMaxGwei == 0 ? null : withholding,
@@ -519,7 +560,12 @@ public sealed class RollupNode : IAsyncDisposable
         {
             Clock = _clock,
             Proposes = slot => l1.View?.State.Committees.GetValueOrDefault(_clock.EpochOf(slot)) is { } committee && Validators.Contains(committee.ProposerAt(slot)),
-            Patience = silo.PublishesForOthers ? 1 + Posting.Wait.MaxDelaySlots : null,
+
+            // A watchtower comes after the members, and before the calls for the checkpoint.
+            Patience = IsWatchtower ? _clock.InclusionWindow + Posting.Wait.MaxDelaySlots
+                : silo.PublishesForOthers ? 1 + Posting.Wait.MaxDelaySlots
+                : null,
+            YieldsToOthers = IsWatchtower,
 
             // The chain waits for it, and an attempt that fails costs nothing: once in each block of L1.
             FirstRetry = genesis.Timing.L1Slot / 2,

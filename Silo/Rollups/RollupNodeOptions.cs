@@ -7,6 +7,7 @@ using Cloud.Settlement.Alarms;
 using Cloud.Settlement.BlobStores;
 using Cloud.Settlement.Keys;
 using Cloud.Settlement.Publishing;
+using Cloud.Silo.Peering;
 
 namespace Cloud.Silo.Rollups;
 
@@ -70,11 +71,24 @@ public sealed record RollupNodeOptions
     /// <summary>The prover's key in place of the data folder's; null for that one.</summary>
     public IL1Signer? Prover { get; init; }
 
+    /// <summary>The key that makes a follower a watchtower; null for none.</summary>
+    internal IL1Signer? Watchtower { get; init; }
+
+    /// <summary>How its installation takes part in the rollup.</summary>
+    internal Participation Participation { get; init; }
+
+    /// <summary>Its links to other installations; null for a node that can have none.</summary>
+    internal NodePeering? Peering { get; init; }
+
+    /// <summary>See <see cref="LocalBudgets.Propagation"/>; null for that within one cluster.</summary>
+    internal TimeSpan? Propagation { get; init; }
+
     /// <summary>The local budgets of a timetable.</summary>
     /// <param name="timing">The rollup's timing.</param>
     /// <returns>The budgets of a committee in one cluster, with this flashblock interval.</returns>
     public LocalBudgets BudgetsFor(ConsensusTiming timing) => LocalBudgets.ClusterFor(timing, L1Reserve) with
     {
+        Propagation = Propagation ?? LocalBudgets.ClusterFor(timing, L1Reserve).Propagation,
         FlashblockInterval = FlashblockInterval,
         FlashblockSpacing = FlashblockSpacing ?? TimeSpan.FromMilliseconds(SharesStorage ? 20 : 5),
     };

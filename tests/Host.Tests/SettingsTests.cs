@@ -17,6 +17,8 @@ public sealed class SettingsTests : IDisposable
     {
         ["--data"] = "/tmp/elsewhere",
         ["--rollups"] = "/tmp/rollups",
+        ["--follow"] = "http://one.example,https://key@two.example/bakery",
+        ["--join"] = "http://one.example",
         ["--listen"] = "http://127.0.0.1:9000",
         ["--l1"] = "http://one.example,http://two.example/key",
         ["--realistic-l1"] = "true",
@@ -199,7 +201,8 @@ public sealed class SettingsTests : IDisposable
         : setting.Name == "Silo:Role" ? "Gateway"
         : setting.Name == "Silo:GrainStorage" ? "Azure"
         : setting.Name is "Silo:SiloPort" or "Silo:ClientPort" ? "1234"
-        : setting.Name == "Silo:MaxPostDelay" || setting.Value.EndsWith("ms", StringComparison.Ordinal) ? "7s"
+        : setting.Name is "Silo:MaxPostDelay" or "Silo:Peers:Propagation"
+            || setting.Value.EndsWith("ms", StringComparison.Ordinal) ? "7s"
         : setting.Value.EndsWith('s') && int.TryParse(setting.Value[..^1], CultureInfo.InvariantCulture, out int seconds) ? string.Create(CultureInfo.InvariantCulture, $"{seconds + 1}s")
         : decimal.TryParse(setting.Value, CultureInfo.InvariantCulture, out decimal number) ? (number + 1).ToString(CultureInfo.InvariantCulture)
         : "other";

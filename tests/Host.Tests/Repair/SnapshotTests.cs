@@ -10,6 +10,7 @@ using Cloud.Settlement.BlobStores;
 using Cloud.Settlement.Following;
 using Cloud.Silo;
 using Cloud.Silo.Hosting;
+using Cloud.Silo.Peering;
 using Cloud.Silo.Repair;
 using Cloud.Silo.Rollups;
 using Cloud.Storage;
@@ -100,6 +101,7 @@ public sealed class SnapshotTests(StoppedChain chain) : IAsyncDisposable
                 Assert.True(host.Replica.View.FindTransaction(chain.First)!.Receipt.Succeeded);
                 await chain.AssertServedAsync(host);
                 await StoppedChain.UntilAsync(() => HistoryAlarmOf(host) is null, host);
+                await AFollowerGetsSnapshotEventsAndBlobsFromItsPeerAsync(host, $"{folder}-follower");
 
                 // The writer asks for 1,000 L1 blocks at a time, which is more than this chain has.
                 _proxies[^1].OldestBlock = 0;
@@ -160,11 +162,12 @@ public sealed class SnapshotTests(StoppedChain chain) : IAsyncDisposable
         SiloOptions mistyped = new() { Snapshots = Directory.CreateDirectory(Path.Combine(folder, "none")).FullName };
         string empty = Directory.CreateDirectory(Path.Combine(folder, "empty")).FullName;
         List<string> said = [];
-        await new NodeSnapshots(mistyped, deployment, l1.Client, TimeProvider.System)
+        await new NodeSnapshots(mistyped, [], deployment, l1.Client, TimeProvider.System)
             .InstallAsync(empty, said.Add, Token);
         Assert.EndsWith("from block 0.", Assert.Single(said), StringComparison.Ordinal);
         await Assert.ThrowsAsync<RollupStartException>(() =>
-            new NodeSnapshots(mistyped, expired, l1.Client, TimeProvider.System).InstallAsync(empty, said.Add, Token));
+            new NodeSnapshots(mistyped, [], expired, l1.Client, TimeProvider.System)
+                .InstallAsync(empty, said.Add, Token));
         Assert.Empty(Directory.GetFileSystemEntries(empty));
 
         // An archive without any blob: a follower is at the snapshot, and asks for the next checkpoint's.
@@ -216,6 +219,35 @@ public sealed class SnapshotTests(StoppedChain chain) : IAsyncDisposable
                 File.WriteAllBytes(file, content);
             }
         }
+    }
+
+    /// <summary>Its L1 has expired the old blocks, and its beacon node's address is one that has no blobs.</summary>
+    private async Task AFollowerGetsSnapshotEventsAndBlobsFromItsPeerAsync(RollupHost peer, string folder)
+    {
+        List<string> said = [];
+        RollupHostOptions options = new()
+        {
+            DataFolder = folder,
+            Plan = new RollupPlan(),
+            Payer = LocalL1.Rich,
+            L1 = [_proxies[^1].Address],
+            L1Beacon = peer.Address,
+            Listen = "http://127.0.0.1:0",
+            Participation = Participation.Follower,
+            Peers = [peer.Address],
+            Progress = said.Add,
+        };
+        await using (RollupHost follower = await RollupHost.StartAsync(options, Token))
+        {
+            await chain.AssertHistoryAsync(follower);
+        }
+
+        await using RollupHost restarted = await RollupHost.StartAsync(options, Token);
+        ulong newest = peer.Replica.View.Tips.Attested.Number;
+        await StoppedChain.UntilAsync(() => restarted.Replica.View.Tips.Attested.Number >= newest, restarted);
+        Assert.Equal(peer.Replica.View.FindHeader(newest), restarted.Replica.View.FindHeader(newest));
+        Assert.Single(said, line => line.StartsWith("starting from the snapshot", StringComparison.Ordinal));
+        Assert.False(File.Exists(Path.Combine(folder, "keys.json")));
     }
 
     private static Alarm? HistoryAlarmOf(RollupHost host) =>

@@ -1,0 +1,208 @@
+using System.CommandLine;
+using Cloud.Cli.CommandLine;
+using Cloud.Protocol.Primitives;
+using Cloud.Settlement.Deployment;
+using Cloud.Settlement.Joining;
+using Cloud.Settlement.JsonRpc;
+using Cloud.Settlement.Keys;
+using Cloud.Settlement.L1;
+using Cloud.Settlement.Publishing;
+using Cloud.Silo.Rollups;
+using Cloud.Storage;
+
+namespace Cloud.Cli.Commands;
+
+/// <summary><c>cloud join</c>: prepares a data folder for a member of another operator's rollup.</summary>
+internal sealed class JoinCommand(Terminal terminal)
+{
+    private readonly Argument<IReadOnlyList<Uri>?> _peers = new("url")
+    {
+        Description = "A gateway of the rollup; with several, separated by commas, all must agree",
+        Arity = ArgumentArity.ExactlyOne,
+        CustomParser = OptionValues.Servers,
+    };
+
+    private readonly Option<Address?> _rollup = new("--rollup")
+    {
+        Description = "Address of the rollup contract that you mean; a gateway of another one is refused",
+        CustomParser = OptionValues.Account,
+    };
+
+    private readonly Option<UInt256?> _fund = new("--fund")
+    {
+        Description = "Send ETH on L1 until each of the three paying keys has this much; the paying key comes from "
+            + $"--keystore or {L1Options.PayerVariable}",
+        CustomParser = Ether.Read,
+    };
+
+    private readonly PayerOptions _payer = new();
+    private readonly Option<DirectoryInfo> _data = RollupOptions.Data();
+    private readonly Option<bool> _json = CommonOptions.Json();
+
+    /// <summary>Makes the command.</summary>
+    public Command Create()
+    {
+        Command command = new(
+            "join",
+            "Prepares a data folder for a member of another operator's rollup: fetches the rollup's files, checks "
+                + "them against L1, and creates the keys that pay on L1. It can be repeated. Exit code 1: L1 rejected "
+                + "a transfer; 2: nothing was paid.")
+        {
+            _peers, _payer.L1, _data, _rollup, _fund, _payer.Keystore, _payer.Password, _json,
+        };
+        command.SetAction(async (arguments, cancellationToken) =>
+        {
+            try
+            {
+                return await RunAsync(arguments, cancellationToken).ConfigureAwait(false);
+            }
+            catch (StorageException exception)
+            {
+                return Fail($"{exception.File}: {exception.Rule}", exception.Remedy);
+            }
+        });
+        return command;
+    }
+
+    private static (string Role, Address Key)[] PayersOf(RollupKeys keys) =>
+        [("publisher", keys.Publisher.Address), ("keeper", keys.Keeper.Address), ("prover", keys.Prover.Address)];
+
+    private async Task<int> RunAsync(ParseResult arguments, CancellationToken token)
+    {
+        FileInfo? passwordFile = arguments.GetValue(_payer.Password);
+        string? password = Environment.GetEnvironmentVariable(KeyOptions.PasswordVariable);
+        UInt256? fund = arguments.GetValue(_fund);
+        IL1Signer? payer = fund is null ? null : KeyOptions.ReadPayer(
+            terminal, arguments.GetValue(_payer.Keystore), passwordFile, L1Options.PayerVariable);
+        if ((fund is not null && payer is null)
+            || (passwordFile is not null && (password = KeyOptions.ReadPassword(terminal, passwordFile, true)) is null))
+        {
+            return CloudCommand.Unusable;
+        }
+
+        using FailoverJsonRpc? rpc = L1Options.Connect(terminal, arguments.GetValue(_payer.L1));
+        if (rpc is null)
+        {
+            return CloudCommand.Unusable;
+        }
+
+        L1Client l1 = new(rpc);
+        Adoption outcome = await AdoptAsync(arguments, l1, token).ConfigureAwait(false);
+        if (outcome is Adoption.Refused refused)
+        {
+            return Fail(refused.What, refused.Remedy);
+        }
+
+        string folder = arguments.GetRequiredValue(_data).FullName;
+        RollupDeployment deployment = ((Adoption.Adopted)outcome).Deployment;
+        if (Store(folder, deployment, password) is not { } keys)
+        {
+            return CloudCommand.Unusable;
+        }
+
+        int code = fund is { } wei
+            ? await FundAsync(l1, payer!, keys, wei, token).ConfigureAwait(false)
+            : CloudCommand.Right;
+        if (code == CloudCommand.Right)
+        {
+            Show(folder, deployment, keys, isFunded: fund is not null, arguments.GetValue(_json));
+        }
+
+        return code;
+    }
+
+    private async Task<Adoption> AdoptAsync(ParseResult arguments, L1Client l1, CancellationToken token)
+    {
+        List<PeerClient> peers =
+            [.. arguments.GetValue(_peers)!.Select(url => new PeerClient(new PeerUrl(url), terminal.Time))];
+        try
+        {
+            Adoption outcome = await new RollupAdopter(l1).AdoptAsync(peers, token).ConfigureAwait(false);
+            return outcome is not Adoption.Adopted { Deployment: var deployment } ? outcome
+                : arguments.GetValue(_rollup) is { } meant && meant != deployment.Genesis.Rollup
+                    ? new Adoption.Refused(
+                        $"{peers[0].Url} runs the rollup {deployment.Genesis.Rollup}, and not {meant}",
+                        "name a gateway of that rollup, or correct --rollup")
+                : RollupAdopter.RefuseMembers(deployment) ?? outcome;
+        }
+        finally
+        {
+            peers.ForEach(static peer => peer.Dispose());
+        }
+    }
+
+    /// <returns>The folder's keys; null if it belongs to something else, which was said.</returns>
+    private RollupKeys? Store(string folder, RollupDeployment deployment, string? password)
+    {
+        using DirectoryLock held = DirectoryLock.Take(folder);
+        RollupDeployment? found = RollupDeployment.Load(folder);
+        if (found is not null
+            && (!found.IsAdopted || PeerDescription.GenesisHashOf(found) != PeerDescription.GenesisHashOf(deployment)))
+        {
+            string what = found.IsAdopted ? "another rollup" : "a deployment";
+            terminal.Fail($"{folder} already holds {what}, {found.Genesis.Rollup}", "name another folder with --data");
+            return null;
+        }
+
+        RollupKeys keys = RollupKeys.LoadOrCreate(Path.Combine(folder, RollupKeys.FileName), 0, password);
+        ((found ?? deployment) with { Prover = keys.Prover.Address }).Save(folder);
+        if (string.IsNullOrEmpty(password))
+        {
+            terminal.Warn($"the keys are unencrypted: set {KeyOptions.PasswordVariable} or give --password-file");
+        }
+
+        return keys;
+    }
+
+    private async Task<int> FundAsync(
+        L1Client l1, IL1Signer payer, RollupKeys keys, UInt256 wei, CancellationToken token)
+    {
+        if (await L1Options.OpenAsync(terminal, l1, payer, token).ConfigureAwait(false) is not { } sender)
+        {
+            return CloudCommand.Unusable;
+        }
+
+        foreach ((_, Address key) in PayersOf(keys))
+        {
+            if (!(await l1.GetBalanceAsync(key, BlockTag.Latest, token).ConfigureAwait(false))
+                .TryGet(out UInt256 balance, out L1Failure? failure))
+            {
+                return L1Options.Fail(terminal, failure);
+            }
+
+            if (balance < wei
+                && await sender.SendAsync(new L1Request(key, default, wei - balance), token).ConfigureAwait(false)
+                    is not SenderOutcome.Mined and var outcome)
+            {
+                return SenderFailure.Report(terminal, outcome);
+            }
+        }
+
+        return CloudCommand.Right;
+    }
+
+    private void Show(string folder, RollupDeployment deployment, RollupKeys keys, bool isFunded, bool isJson)
+    {
+        if (isJson)
+        {
+            terminal.Json(PayersOf(keys).Prepend((Role: "rollup", Key: deployment.Genesis.Rollup))
+                .ToDictionary(static one => one.Role, static one => one.Key.ToString()));
+            return;
+        }
+
+        terminal.Say($"rollup     {deployment.Genesis.Rollup} on L1 chain {deployment.L1ChainId}");
+        foreach ((string role, Address key) in PayersOf(keys))
+        {
+            terminal.Say($"{role,-10} {key}{(isFunded ? "" : "  needs ETH on L1: send it, or repeat with --fund")}");
+        }
+
+        terminal.Say($"Next:  {Launcher.Cli} validator register --data {folder} --l1 L1");
+        terminal.Say($"       {Launcher.Node} --join URL --data {folder} --l1 L1");
+    }
+
+    private int Fail(string what, string remedy)
+    {
+        terminal.Fail(what, remedy);
+        return CloudCommand.Unusable;
+    }
+}

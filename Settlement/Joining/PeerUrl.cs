@@ -1,0 +1,30 @@
+namespace Cloud.Settlement.Joining;
+
+/// <summary>The gateway of another node of the rollup. The URL's user name, if it has one, is an API key.</summary>
+public sealed class PeerUrl
+{
+    /// <summary>The header in which a gateway expects an API key.</summary>
+    public const string KeyHeader = "X-Api-Key";
+
+    /// <summary>Takes a gateway's URL apart.</summary>
+    /// <param name="url">An absolute URL. Its path stays: one process can host several rollups.</param>
+    public PeerUrl(Uri url)
+    {
+        ArgumentNullException.ThrowIfNull(url);
+        ApiKey = url.UserInfo.Split(':')[0] is { Length: > 0 } user ? user : null;
+        string scheme = url.Scheme is "https" or "wss" ? "https" : "http";
+        Name = $"{scheme}://{url.Authority}{url.AbsolutePath.TrimEnd('/')}";
+    }
+
+    /// <summary>The URL without the key, for logs and health.</summary>
+    public string Name { get; }
+
+    /// <summary>The API key; null for none.</summary>
+    public string? ApiKey { get; }
+
+    /// <summary>The peer's WebSocket endpoint.</summary>
+    public Uri Socket => new($"ws{Name["http".Length..]}/peer");
+
+    /// <inheritdoc/>
+    public override string ToString() => Name;
+}

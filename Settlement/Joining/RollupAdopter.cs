@@ -1,0 +1,169 @@
+using Cloud.Protocol.Primitives;
+using Cloud.Replica.Genesis;
+using Cloud.Settlement.Contracts;
+using Cloud.Settlement.L1;
+using Cloud.Settlement.Rollups;
+using Cloud.Settlement.Withdrawals;
+using Cloud.Silo.Rollups;
+using Cloud.Storage;
+using static System.FormattableString;
+
+namespace Cloud.Settlement.Joining;
+
+/// <summary>Fetches <c>rollup.json</c> and <c>genesis.json</c> from peers, and checks them against L1.</summary>
+/// <remarks>L1 does not record every value, so all peers that answer must also agree with each other.</remarks>
+/// <param name="l1">The caller's own L1.</param>
+public sealed class RollupAdopter(IL1Client l1)
+{
+    private const string OtherPeer = "Check that --l1 is the rollup's L1. If it is, do not trust this peer.";
+
+    /// <summary>Finds why a rollup cannot have members of other operators.</summary>
+    /// <param name="deployment">The rollup.</param>
+    /// <returns>Null if it can have them.</returns>
+    public static Adoption.Refused? RefuseMembers(RollupDeployment deployment)
+    {
+        ArgumentNullException.ThrowIfNull(deployment);
+        string? reason = deployment.Version < 3 ? Invariant($"has contracts of version {deployment.Version}")
+            : deployment.Genesis.Batches is not null ? "uses certified batches (--ingest certified)"
+            : null;
+        return reason is null ? null : new(
+            $"The rollup {deployment.Genesis.Rollup} {reason}, so other installations cannot join its committee.",
+            "Follow it with --follow, or ask its operator to host your validator.");
+    }
+
+    /// <summary>Asks all peers.</summary>
+    /// <param name="peers">At least one.</param>
+    /// <param name="cancellationToken">Ends the wait.</param>
+    /// <returns>The rollup, or why there is none.</returns>
+    public async Task<Adoption> AdoptAsync(IReadOnlyList<PeerClient> peers, CancellationToken cancellationToken)
+    {
+        ArgumentNullException.ThrowIfNull(peers);
+        Adoption[] answers =
+            await Task.WhenAll(peers.Select(peer => FetchAsync(peer, cancellationToken))).ConfigureAwait(false);
+        (PeerUrl Url, RollupDeployment Deployment)[] offers =
+        [
+            .. from pair in peers.Zip(answers)
+               where pair.Second is Adoption.Adopted
+               select (pair.First.Url, ((Adoption.Adopted)pair.Second).Deployment),
+        ];
+        if (offers is not [var (url, deployment), ..])
+        {
+            Adoption.Refused[] refusals = [.. answers.Cast<Adoption.Refused>()];
+            return refusals[0] with { What = string.Join(' ', refusals.Select(static refusal => refusal.What)) };
+        }
+
+        if (Array.Find(offers, offer => !IsSame(offer.Deployment, deployment)).Url is { } other)
+        {
+            return new Adoption.Refused(
+                $"{url} and {other} describe different rollups.", "Name only peers of the rollup that you want.");
+        }
+
+        try
+        {
+            return await FindMismatchAsync(deployment, cancellationToken).ConfigureAwait(false) is { } mismatch
+                ? new Adoption.Refused($"L1 does not confirm the rollup that {url} describes: {mismatch}.", OtherPeer)
+                : new Adoption.Adopted(deployment);
+        }
+        catch (IOException failure)
+        {
+            return new Adoption.Refused(
+                $"L1 does not answer: {failure.Message}", "Start the L1 node, or correct --l1.");
+        }
+    }
+
+    private static bool IsSame(RollupDeployment one, RollupDeployment other) =>
+        (one.L1ChainId, one.DeploymentBlock, one.DeploymentHash)
+            == (other.L1ChainId, other.DeploymentBlock, other.DeploymentHash)
+        && GenesisFile.Write(one.Genesis) == GenesisFile.Write(other.Genesis);
+
+    private static async Task<Adoption> FetchAsync(PeerClient peer, CancellationToken cancellationToken)
+    {
+        string folder = Directory.CreateTempSubdirectory("preconf-peer-").FullName;
+        try
+        {
+            foreach (string name in RollupDeployment.FileNames)
+            {
+                byte[] content = await peer.GetFileAsync(name, cancellationToken).ConfigureAwait(false);
+                await File.WriteAllBytesAsync(Path.Combine(folder, name), content, cancellationToken)
+                    .ConfigureAwait(false);
+            }
+
+            // Nothing confirms these two addresses, and a node would send its tips to them.
+            return new Adoption.Adopted(
+                RollupDeployment.Load(folder)! with { Owner = null, FeeRecipient = null, IsAdopted = true });
+        }
+        catch (StorageException)
+        {
+            // Its message would quote the peer's text.
+            return new Adoption.Refused(
+                $"The files of {peer.Url} describe no rollup that this release knows.",
+                "Check the URL, and run the same release as the peer.");
+        }
+        catch (IOException failure)
+        {
+            return new Adoption.Refused(failure.Message, "Give the URL of a running gateway of the rollup.");
+        }
+        finally
+        {
+            Directory.Delete(folder, recursive: true);
+        }
+    }
+
+    private static T Require<T>(L1Result<T> result) =>
+        result.TryGet(out T? value, out L1Failure? failure) || failure is null
+            ? value!
+            : throw new IOException(failure.Message);
+
+    /// <exception cref="IOException">L1 does not answer.</exception>
+    private async Task<string?> FindMismatchAsync(RollupDeployment deployment, CancellationToken token)
+    {
+        GenesisConfig genesis = deployment.Genesis;
+        ulong chainId = Require(await l1.GetChainIdAsync(token).ConfigureAwait(false));
+        if (chainId != deployment.L1ChainId)
+        {
+            return Invariant($"it is on chain {deployment.L1ChainId}, and L1 is chain {chainId}");
+        }
+
+        L1Result<DeployedRollup> read = await DeployedRollup.ReadAsync(l1, genesis.Rollup, token).ConfigureAwait(false);
+        if (read is L1Result<DeployedRollup>.Failed { Failure: L1Failure.WrongVersion })
+        {
+            return $"{genesis.Rollup} is no rollup contract that this release knows";
+        }
+
+        // An L1 node may have expired the block of an old deployment.
+        _ = (await l1.GetBlockAsync(BlockTag.Of(deployment.DeploymentBlock), token).ConfigureAwait(false))
+            .TryGet(out L1Block? first, out _);
+        ulong head = Require(await l1.GetBlockAsync(BlockTag.Latest, token).ConfigureAwait(false))?.Number ?? 0;
+        DeployedRollup deployed = Require(read);
+        Address? portal =
+            Require(await WithdrawalGuide.FindPortalAsync(l1, genesis.Rollup, token).ConfigureAwait(false));
+        RollupClock clock = new(
+            (ulong)genesis.Timing.Genesis.ToUnixTimeSeconds(),
+            (uint)genesis.Timing.Slot.TotalSeconds,
+            (uint)genesis.Committee.SlotsPerEpoch,
+            (uint)genesis.Timing.InclusionWindow,
+            (uint)genesis.Committee.ValidatorSetLag,
+            deployment.ProofWindow);
+        string? value = deployment.DeploymentBlock > head
+                || (first is not null && first.Hash != deployment.DeploymentHash) ? "deployment block"
+            : deployed.Version != deployment.Version ? "contract version"
+            : portal != deployment.Portal ? "portal"
+            : deployed.Clock != clock ? "timing"
+            : GenesisWorld.RootOf(genesis) != deployment.GenesisStateRoot
+                || (deployed.Version >= 3 && PeerDescription.GenesisHashOf(deployment) != deployed.GenesisHash)
+                ? "block 0"
+            : await DiffersAsync("committeeSize", (ulong)genesis.Committee.CommitteeSize).ConfigureAwait(false)
+                ? "committee size"
+            : deployed.Version < 3 ? null
+            : await DiffersAsync("maxChunks", (ulong)genesis.Timing.MaxChunksPerSlot).ConfigureAwait(false)
+                ? "number of chunks in a slot"
+            : await DiffersAsync("maxBacklog", genesis.Backlog?.MaxSlots ?? 0).ConfigureAwait(false) ? "backlog bound"
+            : null;
+        return value is null ? null : $"the contract has another {value}";
+
+        async Task<bool> DiffersAsync(string function, ulong expected) =>
+            Require(await ContractWord.ReadAsync(l1, genesis.Rollup, RollupCalls.Query(function), token)
+                .ConfigureAwait(false)) is not { } word
+            || UInt256.FromBigEndian(Hash256.AsSpan(in word)) != expected;
+    }
+}

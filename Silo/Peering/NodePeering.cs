@@ -1,0 +1,76 @@
+using System.Collections.Immutable;
+using Cloud.Consensus.Settings;
+using Cloud.Gateway.Health;
+using Cloud.Settlement.BlobStores;
+using Cloud.Settlement.Contracts;
+using Cloud.Settlement.Joining;
+using Cloud.Settlement.L1;
+using Cloud.Silo.Rollups;
+using Microsoft.AspNetCore.Builder;
+using Microsoft.Extensions.DependencyInjection;
+
+namespace Cloud.Silo.Peering;
+
+/// <summary>Sets up a node's links to other installations, and what it reads from them over HTTP.</summary>
+/// <param name="settings">Settings without a fault.</param>
+/// <param name="named">The URLs of <c>--join</c> or <c>--follow</c>.</param>
+internal sealed class NodePeering(PeerSettings settings, IEnumerable<Uri> named) : IDisposable
+{
+    /// <summary>The peers that the node dials.</summary>
+    internal ImmutableArray<PeerClient> Clients { get; } =
+    [
+        .. named.Concat(settings.ReadUrls()).Select(static url => new PeerUrl(url!)).DistinctBy(static url => url.Name)
+            .Select(static url => new PeerClient(url, TimeProvider.System)),
+    ];
+
+    public void Dispose()
+    {
+        foreach (PeerClient client in Clients)
+        {
+            client.Dispose();
+        }
+    }
+
+    /// <summary>Adds the time that the network takes to a node's options, if it has peers or the setting.</summary>
+    internal RollupNodeOptions ApplyTo(RollupNodeOptions options, RollupDeployment deployment) => options with
+    {
+        Peering = this,
+        Propagation = Clients.IsEmpty && settings.Propagation is null ? null : NetworkTiming.PropagationOf(
+            deployment.Genesis.Timing, options.BudgetsFor(deployment.Genesis.Timing), settings.Propagation),
+    };
+
+    internal IBlobSource BlobsAfter(IBlobSource beacon) => new PeerBlobSource(beacon, Clients);
+
+    internal PeerOptions OptionsOf(RollupDeployment deployment, IL1Client l1) => new()
+    {
+        Genesis = PeerDescription.GenesisHashOf(deployment),
+        Dials = !Clients.IsEmpty,
+        MaxFollowers = settings.MaxFollowers,
+        IsRegistered = async (key, cancellationToken) =>
+            await RegisteredValidator.ReadAsync(l1, deployment.Genesis.Rollup, key, cancellationToken)
+                .ConfigureAwait(false)
+                is L1Result<RegisteredValidator>.Ok { Value.Status: not RegistrationStatus.None },
+    };
+
+    /// <summary>Call it after the silo is added, so that the dialer starts after it and stops before it.</summary>
+    internal void AddTo(IServiceCollection services)
+    {
+        services.AddHealthChecks().AddCheck<PeerHealthCheck>("peers", tags: [HealthEndpoints.ReadyTag]);
+        if (!Clients.IsEmpty)
+        {
+            IReadOnlyList<PeerUrl> urls = [.. Clients.Select(static client => client.Url)];
+            services.AddHostedService(all => ActivatorUtilities.CreateInstance<PeerDialer>(all, urls));
+        }
+    }
+
+    /// <summary>Maps <c>/peer</c> on a gateway.</summary>
+    internal void Map(WebApplication gateway, RollupDeployment deployment, BlobArchive blobs)
+    {
+        if (settings.Accepts)
+        {
+            PeerEndpoint endpoint = ActivatorUtilities.CreateInstance<PeerEndpoint>(gateway.Services, settings);
+            gateway.MapGet("/peer", endpoint.HandleAsync);
+            ActivatorUtilities.CreateInstance<PeerFiles>(gateway.Services, deployment, blobs).Map(gateway);
+        }
+    }
+}

@@ -1,0 +1,133 @@
+using System.Net;
+using System.Net.WebSockets;
+using Cloud.Consensus.Ports;
+using Cloud.Settlement.Alarms;
+using Cloud.Settlement.Joining;
+using Microsoft.Extensions.Hosting;
+
+namespace Cloud.Silo.Peering;
+
+/// <summary>Keeps a link to each peer that the settings name, and raises an alarm for one that stays away.</summary>
+internal sealed class PeerDialer(
+    IReadOnlyList<PeerUrl> peers, IPeerRouter router, AlarmRegistry alarms, TimeProvider time) : BackgroundService
+{
+    internal static readonly AlarmKind Unreachable = new(
+        "peer-unreachable",
+        AlarmSeverity.Degraded,
+        "Check the peer's URL, the network and the peer's log. The node keeps dialing.");
+
+    // With the pauses below these take about 8 s, so a peer's restart raises no alarm.
+    private const int QuietAttempts = 7;
+
+    private static readonly TimeSpan FirstPause = TimeSpan.FromMilliseconds(125);
+
+    // Short, because a proposer that has restarted has only seconds to finish its slot.
+    private static readonly TimeSpan LongestPause = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan PauseAfterRefusal = TimeSpan.FromSeconds(15);
+    private static readonly TimeSpan ConnectTimeout = TimeSpan.FromSeconds(5);
+
+    // A link that has lasted this long ends the backoff and the alarm.
+    private static readonly TimeSpan StableAfter = TimeSpan.FromSeconds(1);
+
+    /// <summary>The pause before the next attempt, without jitter.</summary>
+    /// <param name="failures">Attempts in a row that gave no stable link, from 1.</param>
+    /// <param name="refusal">Why the last link was closed; null if it was lost or never opened.</param>
+    internal static TimeSpan PauseAfter(int failures, PeerRefusal? refusal) =>
+        IsLasting(refusal) && failures > 1 ? PauseAfterRefusal
+        : TimeSpan.FromTicks(Math.Min(LongestPause.Ticks, FirstPause.Ticks << Math.Min(failures - 1, 16)));
+
+    protected override Task ExecuteAsync(CancellationToken stoppingToken) =>
+        Task.WhenAll(peers.Select(peer => KeepAsync(peer, stoppingToken)));
+
+    private static bool IsLasting(PeerRefusal? refusal) =>
+        refusal?.Fault is not (null or PeerFault.NotRunning or PeerFault.Silent or PeerFault.TooSlow);
+
+    private async Task KeepAsync(PeerUrl peer, CancellationToken stoppingToken)
+    {
+        int failures = 0;
+        while (!stoppingToken.IsCancellationRequested)
+        {
+            Task<Ending> link = DialAsync(peer, stoppingToken);
+            if (await IsStableAsync(peer, link).ConfigureAwait(false))
+            {
+                failures = 0;
+                alarms.Clear(Unreachable, peer.Name);
+            }
+
+            (string cause, PeerRefusal? refusal) = await link.ConfigureAwait(false);
+            failures = Math.Min(failures + 1, QuietAttempts);
+            if (!stoppingToken.IsCancellationRequested && (failures == QuietAttempts || IsLasting(refusal)))
+            {
+                alarms.Raise(Unreachable, cause, peer.Name);
+            }
+
+            // The jitter keeps the followers of a restarted gateway from returning all at once.
+            TimeSpan pause = PauseAfter(failures, refusal) * (0.75 + (Random.Shared.NextDouble() / 2));
+            await Task.Delay(pause, time, stoppingToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        }
+    }
+
+    private async Task<bool> IsStableAsync(PeerUrl peer, Task link)
+    {
+        while (!link.IsCompleted)
+        {
+            await link.WaitAsync(StableAfter, time).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            if (!link.IsCompleted && router.Peers.Any(state => state.IsDialed && state.Name == peer.Name))
+            {
+                return true;
+            }
+        }
+
+        return false;
+    }
+
+    private async Task<Ending> DialAsync(PeerUrl peer, CancellationToken stoppingToken)
+    {
+        // A redirect would take the API key to a server that nobody has named.
+        using HttpMessageInvoker http = new(new SocketsHttpHandler { AllowAutoRedirect = false });
+        using ClientWebSocket socket = new();
+        socket.Options.CollectHttpResponseDetails = true;
+        socket.Options.KeepAliveInterval = TimeSpan.Zero;
+        if (peer.ApiKey is { } key)
+        {
+            socket.Options.SetRequestHeader(PeerUrl.KeyHeader, key);
+        }
+
+        try
+        {
+            using CancellationTokenSource deadline = new(ConnectTimeout, time);
+            using CancellationTokenSource either =
+                CancellationTokenSource.CreateLinkedTokenSource(deadline.Token, stoppingToken);
+            await socket.ConnectAsync(peer.Socket, http, either.Token).ConfigureAwait(false);
+        }
+        catch (Exception exception) when (exception is WebSocketException or OperationCanceledException)
+        {
+            string why = socket.HttpStatusCode is not (0 or HttpStatusCode.SwitchingProtocols)
+                    ? PeerClient.Explain(socket.HttpStatusCode)
+                : exception.InnerException is HttpRequestException failure
+                    ? $"cannot be reached ({failure.HttpRequestError})"
+                : "does not open a WebSocket in time";
+            return new Ending($"{peer} {why}.");
+        }
+
+        try
+        {
+            PeerRefusal? refusal = await new PeerSocket(socket, router, peer.Name, isDialed: true, time)
+                .RunAsync(stoppingToken).ConfigureAwait(false);
+            return new Ending(
+                refusal is null ? $"The connection to {peer} was lost."
+                    : refusal.IsRemote ? $"{peer} closed the link. {refusal}"
+                    : $"This node closed the link to {peer}. {refusal}",
+                refusal);
+        }
+        catch (Exception exception)
+        {
+            // A bug on one link must not stop the node or its other links.
+            Ending ending = new($"The link to {peer} failed with {exception.GetType().Name}.");
+            alarms.Raise(Unreachable, ending.Cause, peer.Name, exception: exception);
+            return ending;
+        }
+    }
+
+    private sealed record Ending(string Cause, PeerRefusal? Refusal = null);
+}

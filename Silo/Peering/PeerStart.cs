@@ -1,0 +1,166 @@
+using Cloud.Protocol.Primitives;
+using Cloud.Settlement.Contracts;
+using Cloud.Settlement.Deployment;
+using Cloud.Settlement.Joining;
+using Cloud.Settlement.JsonRpc;
+using Cloud.Settlement.L1;
+using Cloud.Silo.Hosting;
+using Cloud.Silo.Rollups;
+
+namespace Cloud.Silo.Peering;
+
+/// <summary>What a member or a follower does before it opens its stores. Each refusal has a remedy.</summary>
+/// <param name="options">The process's options.</param>
+/// <param name="peers">The peers that it dials.</param>
+internal sealed class PeerStart(RollupHostOptions options, IReadOnlyList<PeerClient> peers)
+{
+    private const string Register = "Run cloud join and cloud validator register on the data folder, or name a "
+        + "registered key in Silo:Keys:Validators. --follow needs no key.";
+
+    // A restart waits no longer for peers that are down: its validator may be proposing.
+    private static readonly TimeSpan RestartTimeout = TimeSpan.FromSeconds(3);
+
+    /// <summary>The time of a peer's local L1; null for the real time.</summary>
+    internal TimeProvider? Clock { get; private set; }
+
+    private string Folder => options.DataFolder;
+
+    /// <summary>Gives a new folder the peers' rollup, and checks that of an old one against them.</summary>
+    /// <param name="found">The folder's rollup; null for none.</param>
+    /// <param name="needsKeyFile">Whether a member's validators can only come from the folder's key file.</param>
+    /// <param name="cancellationToken">Ends the start.</param>
+    /// <returns>The folder's rollup; null for a founder that has to deploy one.</returns>
+    /// <exception cref="RollupStartException">The options, the folder, the peers and L1 do not fit.</exception>
+    internal async Task<RollupDeployment?> FindRollupAsync(
+        RollupDeployment? found, bool needsKeyFile, CancellationToken cancellationToken)
+    {
+        if (options.Participation == Participation.Founder)
+        {
+            return found is not { IsAdopted: true } ? found : throw new RollupStartException(
+                $"The data folder {Folder} follows or has joined the rollup of another operator.",
+                "Start with --follow URL or --join URL, as before.");
+        }
+
+        if (options.Participation == Participation.Member && needsKeyFile
+            && !File.Exists(Path.Combine(Folder, RollupKeys.FileName)))
+        {
+            throw NoValidator();
+        }
+
+        RollupDeployment deployment = found ?? await AdoptAsync(cancellationToken).ConfigureAwait(false);
+        if (options.Participation == Participation.Member && RollupAdopter.RefuseMembers(deployment) is { } refused)
+        {
+            throw new RollupStartException(refused.What, refused.Remedy);
+        }
+
+        if (found is null)
+        {
+            deployment.Save(Folder);
+            options.Progress?.Invoke($"L1 confirms the files of the rollup {deployment.Genesis.Rollup}");
+        }
+
+        await MeetAsync(deployment, cancellationToken).ConfigureAwait(false);
+        return deployment;
+    }
+
+    /// <summary>Refuses a member none of whose validators L1 knows.</summary>
+    /// <param name="keys">Its keys.</param>
+    /// <param name="rollup">The rollup contract.</param>
+    /// <param name="l1">L1; null while it does not answer.</param>
+    /// <param name="cancellationToken">Ends the start.</param>
+    internal async Task CheckValidatorsAsync(
+        RollupKeys keys, Address rollup, IL1Client? l1, CancellationToken cancellationToken)
+    {
+        if (keys.Signers.IsEmpty)
+        {
+            throw NoValidator();
+        }
+
+        int unknown = 0;
+        foreach (Address key in keys.Signers.Select(static signer => signer.Address))
+        {
+            if (l1 is not null
+                && await RegisteredValidator.ReadAsync(l1, rollup, key, cancellationToken).ConfigureAwait(false)
+                    is L1Result<RegisteredValidator>.Ok { Value: var validator })
+            {
+                options.Progress?.Invoke($"validator {key}: {validator.Describe()}");
+                unknown += validator.Status == RegistrationStatus.None ? 1 : 0;
+            }
+        }
+
+        if (unknown == keys.Signers.Length)
+        {
+            throw new RollupStartException(
+                $"The key {keys.Signers[0].Address} is no registered validator of the rollup {rollup}.", Register);
+        }
+    }
+
+    private RollupStartException NoValidator() =>
+        new($"The data folder {Folder} has no validator key to join with.", Register);
+
+    private async Task<RollupDeployment> AdoptAsync(CancellationToken cancellationToken)
+    {
+        using FailoverJsonRpc rpc = RollupHost.Connect(options.L1);
+        Adoption outcome =
+            await new RollupAdopter(new L1Client(rpc)).AdoptAsync(peers, cancellationToken).ConfigureAwait(false);
+        return outcome is Adoption.Refused refused
+            ? throw new RollupStartException(refused.What, refused.Remedy)
+            : ((Adoption.Adopted)outcome).Deployment;
+    }
+
+    /// <summary>Waits for the first peer of this rollup. Without one the node starts, and keeps dialing.</summary>
+    private async Task MeetAsync(RollupDeployment deployment, CancellationToken cancellationToken)
+    {
+        using CancellationTokenSource met = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
+        int others = 0;
+        await foreach (Task<(PeerClient, PeerDescription?)> answer
+            in Task.WhenEach(peers.Select(peer => AskAsync(peer, met.Token))).ConfigureAwait(false))
+        {
+            (PeerClient peer, PeerDescription? description) = await answer.ConfigureAwait(false);
+            if (description?.Runs(deployment) == true)
+            {
+                await met.CancelAsync().ConfigureAwait(false);
+
+                // Only where ETH is free does a peer decide what time it is. L1's newest block must still agree.
+                if (description.HasOwnClock && RollupPlan.IsDevelopmentChain(deployment.L1ChainId))
+                {
+                    Clock = await ReadClockAsync(peer, cancellationToken).ConfigureAwait(false);
+                }
+
+                return;
+            }
+
+            others += description is null ? 0 : 1;
+        }
+
+        if (others == peers.Count)
+        {
+            throw new RollupStartException(
+                $"The data folder {Folder} holds the rollup {deployment.Genesis.Rollup}, and {peers[0].Url} runs "
+                    + "another one.",
+                "Name a peer of the folder's rollup, or another folder with --data.");
+        }
+    }
+
+    private async Task<(PeerClient, PeerDescription?)> AskAsync(PeerClient peer, CancellationToken cancellationToken)
+    {
+        try
+        {
+            return (peer, await peer.DescribeAsync(RestartTimeout, cancellationToken).ConfigureAwait(false));
+        }
+        catch (IOException failure)
+        {
+            options.Progress?.Invoke($"{failure.Message} The node starts, and keeps dialing.");
+            return (peer, null);
+        }
+    }
+
+    /// <summary>A second request has an open connection, so that half its time is the way back.</summary>
+    private async Task<TimeProvider?> ReadClockAsync(PeerClient peer, CancellationToken cancellationToken)
+    {
+        DateTimeOffset before = TimeProvider.System.GetUtcNow();
+        (_, PeerDescription? description) = await AskAsync(peer, cancellationToken).ConfigureAwait(false);
+        DateTimeOffset middle = before + ((TimeProvider.System.GetUtcNow() - before) / 2);
+        return description is null ? null : new OffsetClock(description.Now - middle);
+    }
+}

@@ -1,0 +1,190 @@
+using System.Net.Http.Json;
+using System.Text.Json.Nodes;
+using Cloud.Consensus.Ports;
+using Cloud.Protocol.Crypto;
+using Cloud.Protocol.Messages;
+using Cloud.Protocol.Primitives;
+using Cloud.Protocol.Transactions;
+using Cloud.Replica.Statuses;
+using Cloud.Settlement.Deployment;
+using Cloud.Settlement.Keys;
+using Cloud.Silo.Hosting;
+using Cloud.Silo.Peering;
+using Cloud.Silo.Rollups;
+using Cloud.Testing;
+using Cloud.Testing.L1;
+
+namespace Cloud.Host.Tests.Peering;
+
+[Trait("Category", "EndToEnd")]
+public sealed class FollowerTests : IAsyncLifetime
+{
+    private static readonly TimeSpan Poll = TimeSpan.FromMilliseconds(100);
+
+    private readonly CancellationTokenSource _limit = new(TimeSpan.FromMinutes(4));
+    private readonly string _folder = Directory.CreateTempSubdirectory("follower-").FullName;
+    private readonly HttpClient _http = new();
+    private PreconfCloud _founder = null!;
+
+    private CancellationToken Token => _limit.Token;
+
+    public async ValueTask InitializeAsync() => _founder = await PreconfCloud.StartAsync(
+        new PreconfCloudOptions
+        {
+            Plan = PreconfCloudOptions.Quick with
+            {
+                Slot = TimeSpan.FromSeconds(6),
+                MaxBacklog = TimeSpan.FromSeconds(72),
+            },
+            WithL1Faults = true,
+        },
+        Token);
+
+    public async ValueTask DisposeAsync()
+    {
+        await _founder.DisposeAsync();
+        _http.Dispose();
+        _limit.Dispose();
+        Directory.Delete(_folder, recursive: true);
+    }
+
+    [Fact]
+    public async Task A_follower_of_a_follower_forwards_transactions_rejects_a_changed_chunk_and_answers_alike()
+    {
+        await using RollupHost first = await RollupHost.StartAsync(Following(_founder.Address, "first"), Token);
+        await using RollupHost second = await RollupHost.StartAsync(Following(first.Address, "second"), Token);
+        using StrangerLink stranger = new(Token);
+        await stranger.OpenAsync(second.Address);
+        Hash256 hash = await SendAsync(second);
+
+        ChunkProposal genuine = await stranger.ReceiveChunkAsync();
+        ChunkHeader it = genuine.Header;
+        ChunkHeader changed = new(
+            it.Slot, it.Producer, it.Index, it.IsLast, it.InHash, it.Block with { StateRoot = hash }, it.Transactions);
+        await stranger.GossipAsync(new ChunkProposal(genuine.Context, changed, genuine.Signature), times: 100);
+        Assert.Equal(PeerFault.InvalidMessages, await stranger.ReceiveGoodbyeAsync());
+
+        await _founder.WaitForAsync<TransactionStatus.Checkpointed>(hash, Token);
+        await second.Replica.WaitForAsync<TransactionStatus.Checkpointed>(hash, Token);
+        string block = (string)(await CallAsync(_founder, "eth_getTransactionReceipt", $"{hash}"))["blockNumber"]!;
+        string receiver = $"{TestAccount.Of(2).Address}";
+        (string Method, object[] Parameters)[] calls =
+        [
+            ("eth_chainId", []),
+            ("eth_getTransactionByHash", [$"{hash}"]),
+            ("eth_getBlockReceipts", [block]),
+            ("eth_getBlockByNumber", [block, true]),
+            ("eth_getBalance", [receiver, block]),
+            ("eth_getProof", [receiver, Array.Empty<string>(), block]),
+        ];
+        foreach ((string method, object[] parameters) in calls)
+        {
+            Assert.Equal(
+                $"{await CallAsync(_founder, method, parameters)}", $"{await CallAsync(second, method, parameters)}");
+        }
+
+        Assert.Equal(await StatusAsync(_founder, hash), await StatusAsync(second, hash));
+        Assert.Empty((await GetAsync(second, "evidence"))["items"]!.AsArray());
+        Assert.False(File.Exists(Path.Combine(_folder, "second", RollupKeys.FileName)));
+    }
+
+    [Fact]
+    [Trait("Category", "Long")]
+    public async Task A_watchtower_posts_what_is_locked_and_has_a_proposer_slashed_that_signs_twice()
+    {
+        byte[] secret = RollupKeys.CreateKey();
+        Assert.True(Secp256k1.TryGetAddress(secret, out Address key));
+        string keystore = Path.Combine(_folder, "key.json");
+        await File.WriteAllTextAsync(keystore, KeystoreFile.Encrypt(secret, "tower"), Token);
+        await _founder.L1!.GiveAsync(key, 10_000_000_000_000_000_000UL, Token);
+        RollupHostOptions options = Following(_founder.Address, "tower") with
+        {
+            Overrides = new Dictionary<string, string?> { ["Silo:Keys:Watchtower"] = keystore },
+            KeyPassword = "tower",
+        };
+        RollupStartException refusal = await Assert.ThrowsAsync<RollupStartException>(
+            () => RollupHost.StartAsync(options with { Participation = Participation.Member }, Token));
+        Assert.StartsWith("Silo:Keys:Watchtower is for a follower", refusal.What, StringComparison.Ordinal);
+
+        // From here on the operator sends nothing to L1.
+        await using RollupHost tower = await RollupHost.StartAsync(options, Token);
+        _founder.L1Faults!.IsUnavailable = true;
+        Hash256 hash = await SendAsync(tower);
+        using StrangerLink stranger = new(Token);
+        await stranger.OpenAsync(tower.Address);
+        ChunkProposal chunk = await stranger.ReceiveChunkAsync();
+        ChunkHeader twin = chunk.Header.WithLast(!chunk.Header.IsLast);
+        await tower.Replica.WaitForAsync<TransactionStatus.Attested>(hash, Token);
+        RollupKeys keys = RollupKeys.LoadOrCreate(Path.Combine(_founder.DataFolder, RollupKeys.FileName), 0);
+        byte[] proposer =
+            keys.Validators[keys.Signers.Select(static one => one.Address).ToList().IndexOf(twin.Producer)];
+        Signature signature = Secp256k1.Sign(proposer, new SigningDomains(chunk.Context).Digest(twin.Statement));
+        await stranger.GossipAsync(new ChunkProposal(chunk.Context, twin, signature, chunk.Bodies));
+
+        await tower.Replica.WaitForAsync<TransactionStatus.Checkpointed>(hash, Token);
+        JsonNode? slashed;
+        while ((slashed = (await GetAsync(tower, "evidence"))["items"]!.AsArray()
+            .FirstOrDefault(static evidence => evidence!["punishment"] is not null)) is null)
+        {
+            await Task.Delay(Poll, Token);
+        }
+
+        Assert.Equal($"{twin.Producer}", (string?)slashed["offender"]);
+        Assert.Equal($"{key}", (string?)slashed["punishment"]!["reporter"]);
+    }
+
+    private RollupHostOptions Following(Uri peer, string name) => new()
+    {
+        DataFolder = Path.Combine(_folder, name),
+        Plan = new RollupPlan(),
+        Payer = LocalL1.Rich,
+        L1 = [_founder.L1!.Address],
+        Listen = "http://127.0.0.1:0",
+        Participation = Participation.Follower,
+        Peers = [peer],
+    };
+
+    /// <summary>What a status says of the chain. Times and the number of votes that a node has seen differ.</summary>
+    private async Task<string> StatusAsync(RollupHost node, Hash256 hash)
+    {
+        while (true)
+        {
+            JsonNode status = await GetAsync(node, $"transactions/{hash}");
+            if (status["rungs"]!.AsArray().FirstOrDefault(static one => (string?)one!["rung"] == "checkpointed")
+                ?["detail"] is { } posted)
+            {
+                return $"{status["receipt"]} {status["position"]!["block"]} {status["position"]!["index"]} "
+                    + $"{posted["slot"]} {posted["payloadHash"]} {posted["l1Transaction"]} {posted["blobs"]}";
+            }
+
+            await Task.Delay(Poll, Token);
+        }
+    }
+
+    private async Task<JsonNode> GetAsync(RollupHost node, string resource) =>
+        (await _http.GetFromJsonAsync<JsonNode>($"{node.Address}api/v1/{resource}", Token))!;
+
+    private async Task<JsonNode> CallAsync(RollupHost node, string method, params object[] parameters)
+    {
+        using HttpResponseMessage response = await _http.PostAsJsonAsync(
+            node.RpcUrl, new { jsonrpc = "2.0", id = 1, method, @params = parameters }, Token);
+        JsonNode answer = (await response.Content.ReadFromJsonAsync<JsonNode>(Token))!;
+        Assert.True(answer["result"] is not null, $"{method}: {answer}");
+        return answer["result"]!;
+    }
+
+    private async Task<Hash256> SendAsync(RollupHost node)
+    {
+        Transaction transfer = TestAccount.Of(1).Sign(new TransactionFields
+        {
+            ChainId = node.ChainId,
+            GasLimit = 21_000,
+            MaxFeePerGas = 100_000_000_000,
+            MaxPriorityFeePerGas = 1_000_000,
+            To = TestAccount.Of(2).Address,
+            Value = 7,
+        });
+        await CallAsync(node, "eth_sendRawTransaction", $"{transfer.Raw}");
+        return transfer.Hash;
+    }
+}

@@ -1,0 +1,204 @@
+using System.Net;
+using System.Net.Http.Json;
+using System.Text.Json;
+using System.Text.Json.Nodes;
+using Cloud.Gateway.Http;
+using Cloud.Protocol.Primitives;
+using Cloud.Protocol.Transactions;
+using Cloud.Replica.Statuses;
+using Cloud.Settlement.Deployment;
+using Cloud.Settlement.Joining;
+using Cloud.Settlement.Rollups;
+using Cloud.Silo.Hosting;
+using Cloud.Silo.Peering;
+using Cloud.Silo.Rollups;
+using Cloud.Testing;
+using Cloud.Testing.L1;
+using Microsoft.AspNetCore.Builder;
+using Microsoft.AspNetCore.Hosting;
+using Microsoft.AspNetCore.Http;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Logging;
+
+namespace Cloud.Host.Tests.Peering;
+
+[Trait("Category", "EndToEnd")]
+[Trait("Category", "Long")]
+public sealed class MemberTests : IAsyncLifetime
+{
+    private readonly CancellationTokenSource _limit = new(TimeSpan.FromMinutes(8));
+    private readonly string _folder = Directory.CreateTempSubdirectory("member-").FullName;
+    private readonly HttpClient _http = new();
+    private PreconfCloud _founder = null!;
+
+    private CancellationToken Token => _limit.Token;
+
+    private string Data => Path.Combine(_folder, "member");
+
+    public async ValueTask InitializeAsync() => _founder = await PreconfCloud.StartAsync(
+        new PreconfCloudOptions
+        {
+            Plan = PreconfCloudOptions.Quick with
+            {
+                CommitteeSize = 2,
+                Slot = TimeSpan.FromSeconds(6),
+                Safeguards = new RollupSafeguards { OpenRegistration = true },
+            },
+        },
+        Token);
+
+    public async ValueTask DisposeAsync()
+    {
+        await _founder.DisposeAsync();
+        _http.Dispose();
+        _limit.Dispose();
+        Directory.Delete(_folder, recursive: true);
+    }
+
+    [Fact]
+    public async Task An_operator_joins_with_the_documented_commands_and_then_attests_and_proposes()
+    {
+        await FalseFilesAreRefusedAsync();
+        await RefusedAsync("has no validator key", "cloud validator register", Options(Participation.Member));
+        await CloudAsync("join", $"{_founder.Address}", "--fund", "1");
+        await WrongStartsAreRefusedAsync();
+        Address validator = Address.Parse(
+            (await CloudAsync("validator", "register")).GetProperty("validator").GetString()!);
+
+        // Then the committee is one key of each party, so that every quorum needs both.
+        await CloudAsync("validator", "exit", $"{_founder.Deployment.Genesis.Validators[1]}", "--force");
+        await _founder.AdvanceTimeAsync(TimeSpan.FromMinutes(1), Token);
+        await using RollupHost member = await RollupHost.StartAsync(Options(Participation.Member), Token);
+        Assert.Equal([validator], member.Node.Validators.AsEnumerable());
+
+        // Each transaction goes to the member, and the founder shows what became of it.
+        RollupL1 l1 = _founder.Services.GetRequiredService<RollupL1>();
+        Hash256 proposed = default;
+        for (ulong nonce = 0; proposed.IsZero; nonce++)
+        {
+            Hash256 hash = await SendAsync(member, nonce);
+            await _founder.WaitForAsync<TransactionStatus.Attested>(hash, Token);
+            if (_founder.Replica.FindReport(hash)?.Status is TransactionStatus.Attested { Place.Slot: var slot }
+                && l1.View!.State.Committees.GetValueOrDefault(slot / 2)?.ProposerAt(slot) == validator)
+            {
+                proposed = hash;
+            }
+        }
+
+        await member.Replica.WaitForAsync<TransactionStatus.Locked>(proposed, Token);
+        await _founder.WaitForAsync<TransactionStatus.Checkpointed>(proposed, Token);
+        PeerDescription? seen = await _http.GetFromJsonAsync<PeerDescription>($"{_founder.Address}peer/node", Token);
+        Assert.Contains(seen!.Peers, link => link.Member == $"{validator}" && !link.IsDialed);
+        string health = await _http.GetStringAsync($"{member.Address}api/v1/health", Token);
+        Assert.Contains("links to members: 1, to followers: 0", health, StringComparison.Ordinal);
+    }
+
+    private async Task WrongStartsAreRefusedAsync()
+    {
+        await RefusedAsync("has no validator key", "cloud validator register", Options(Participation.Member));
+        await RefusedAsync("another operator", "--join URL", Options(Participation.Founder));
+
+        RollupHostOptions stranger =
+            Options(Participation.Member) with { DataFolder = Path.Combine(_folder, "stranger") };
+        Directory.CreateDirectory(stranger.DataFolder);
+        RollupKeys.LoadOrCreate(Path.Combine(stranger.DataFolder, RollupKeys.FileName), validators: 1);
+        await RefusedAsync("is no registered validator", "cloud validator register", stranger);
+
+        RollupDeployment adopted = RollupDeployment.Load(stranger.DataFolder)!;
+        (adopted with { Genesis = adopted.Genesis with { Rollup = TestAccount.Of(1).Address } })
+            .Save(stranger.DataFolder);
+        await RefusedAsync("runs another one", "--data", stranger with { Participation = Participation.Follower });
+    }
+
+    /// <summary>A server between the nodes changes one value in the files that it passes on.</summary>
+    private async Task FalseFilesAreRefusedAsync()
+    {
+        (string File, Action<JsonNode> Change) lie = default;
+        WebApplicationBuilder builder = WebHosts.CreateBuilder();
+        builder.Logging.ClearProviders();
+        builder.WebHost.UseUrls("http://127.0.0.1:0");
+        await using WebApplication liar = builder.Build();
+        liar.MapGet("/peer/{name}", async (string name) =>
+        {
+            JsonNode file = (await _http.GetFromJsonAsync<JsonNode>($"{_founder.Address}peer/{name}", Token))!;
+            (name == lie.File ? lie.Change : null)?.Invoke(file);
+            return Results.Text(file.ToJsonString());
+        });
+        await liar.StartAsync(Token);
+        Uri url = new(liar.Urls.First());
+        RollupHostOptions follower = Options(Participation.Follower) with { Peers = [url] };
+        (string Cause, string File, Action<JsonNode> Change)[] lies =
+        [
+            ("block 0", "genesis.json", file => file["alloc"]![$"{TestAccount.Of(1).Address}"]!["balance"] = "1"),
+            ("no rollup contract", "genesis.json", file => file["rollup"] = $"{TestAccount.Of(1).Address}"),
+            ("describe no rollup", "genesis.json", file => file["timing"] = "soon"),
+            ("another timing", "rollup.json", file => file["proofWindow"] = 7),
+            ("another portal", "rollup.json", file => file["portal"] = $"{TestAccount.Of(1).Address}"),
+            ("another deployment block", "rollup.json", file => file["deploymentBlock"] = 1),
+            ("it is on chain 1", "rollup.json", file => file["l1ChainId"] = 1),
+        ];
+        foreach ((string cause, string file, Action<JsonNode> change) in lies)
+        {
+            lie = (file, change);
+            await RefusedAsync(cause, "peer", follower);
+        }
+
+        await RefusedAsync("different rollups", "only peers", follower with { Peers = [url, _founder.Address] });
+        await RefusedAsync("serves no peers", "running gateway", follower with { Peers = [new Uri(url, "other")] });
+        Assert.Null(RollupDeployment.Load(Data));
+
+        string[] hidden = ["keys.json", "blobs/0x00", $"snapshots/{_founder.Deployment.Genesis.Rollup}/index.json"];
+        foreach (string path in hidden)
+        {
+            using HttpResponseMessage answer = await _http.GetAsync($"{_founder.Address}peer/{path}", Token);
+            Assert.Equal(HttpStatusCode.NotFound, answer.StatusCode);
+        }
+    }
+
+    private RollupHostOptions Options(Participation participation) => new()
+    {
+        DataFolder = Data,
+        Plan = new RollupPlan(),
+        Payer = LocalL1.Rich,
+        L1 = [_founder.L1!.Address],
+        Listen = "http://127.0.0.1:0",
+        Participation = participation,
+        Peers = [_founder.Address],
+    };
+
+    private async Task RefusedAsync(string cause, string remedy, RollupHostOptions options)
+    {
+        RollupStartException refusal =
+            await Assert.ThrowsAsync<RollupStartException>(() => RollupHost.StartAsync(options, Token));
+        Assert.Contains(cause, refusal.What, StringComparison.Ordinal);
+        Assert.Contains(remedy, refusal.Remedy, StringComparison.Ordinal);
+    }
+
+    private async Task<JsonElement> CloudAsync(params string[] words) => JsonElement.Parse(await Command.OutputAsync(
+        _folder,
+        new Dictionary<string, string?> { ["PRECONF_L1_KEY"] = TestAccount.Of(0).PrivateKey },
+        "dotnet",
+        [
+            Path.Combine(AppContext.BaseDirectory, "cloud.dll"), .. words,
+            "--data", Data, "--l1", $"{_founder.L1!.Address}", "--json",
+        ]));
+
+    private async Task<Hash256> SendAsync(RollupHost node, ulong nonce)
+    {
+        Transaction transfer = TestAccount.Of(1).Sign(new TransactionFields
+        {
+            ChainId = node.ChainId,
+            Nonce = nonce,
+            GasLimit = 21_000,
+            MaxFeePerGas = 100_000_000_000,
+            MaxPriorityFeePerGas = 1_000_000,
+            To = TestAccount.Of(2).Address,
+        });
+        using HttpResponseMessage answer = await _http.PostAsJsonAsync(
+            node.RpcUrl,
+            new { jsonrpc = "2.0", id = 1, method = "eth_sendRawTransaction", @params = new[] { $"{transfer.Raw}" } },
+            Token);
+        Assert.Contains($"{transfer.Hash}", await answer.Content.ReadAsStringAsync(Token), StringComparison.Ordinal);
+        return transfer.Hash;
+    }
+}
