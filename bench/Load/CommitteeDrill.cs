@@ -1,11 +1,11 @@
 using System.CommandLine;
-using Cloud.Cli.CommandLine;
 using Cloud.Protocol.Primitives;
 using Cloud.Replica.Statuses;
 using Cloud.Settlement.Contracts;
 using Cloud.Settlement.L1;
 using Cloud.Silo.Rollups;
 using Cloud.Testing;
+using static Cloud.Load.DrillOptions;
 
 namespace Cloud.Load;
 
@@ -35,9 +35,6 @@ internal static class CommitteeDrill
         });
         return command;
     }
-
-    private static Option<int?> Number(string name, string description, int least, int most) =>
-        new(name) { Description = description, CustomParser = result => OptionValues.Number(result, least, most) };
 
     private static async Task RunAsync(RollupPlan plan, int exits, CancellationToken token)
     {

@@ -1,6 +1,5 @@
 using System.CommandLine;
 using System.Text.Json;
-using Cloud.Cli.CommandLine;
 using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Transactions;
 using Cloud.Replica.Node;
@@ -9,6 +8,7 @@ using Cloud.Silo.Rollups;
 using Cloud.Testing;
 using Cloud.Traffic;
 using static System.FormattableString;
+using static Cloud.Load.DrillOptions;
 
 namespace Cloud.Load;
 
@@ -60,9 +60,6 @@ internal sealed class OutageDrill(DrillChain chain, OutageFault fault, Cancellat
         });
         return command;
     }
-
-    private static Option<int?> Number(string name, string description, int least, int most) =>
-        new(name) { Description = description, CustomParser = result => OptionValues.Number(result, least, most) };
 
     /// <summary>Runs the drill. Without a duration the outage lasts until the bound.</summary>
     private static async Task RunAsync(OutageFault fault, TimeSpan? duration, int tps, CancellationToken token)

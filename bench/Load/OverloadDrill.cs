@@ -1,9 +1,9 @@
 using System.CommandLine;
 using System.Globalization;
-using Cloud.Cli.CommandLine;
 using Cloud.Protocol.Transactions;
 using Cloud.Testing;
 using Cloud.Traffic;
+using static Cloud.Load.DrillOptions;
 
 namespace Cloud.Load;
 
@@ -24,10 +24,10 @@ internal sealed class OverloadDrill(PreconfCloud cloud, CancellationToken cancel
 
     internal static Command Create(Option<bool> log)
     {
-        Option<int?> validators = Number("--validators", "Size of the committee (default: 48)", 128);
-        Option<int?> from = Number("--from", "Transfers a second at which the search begins (default: 1000)", 50_000);
-        Option<int?> best = Number("--best", "The best sustained rate, which is then not searched", 50_000);
-        Option<int?> seconds = Number("--seconds", "Duration of the overload (default: 300)", 3600);
+        Option<int?> validators = Number("--validators", "Size of the committee (default: 48)", 1, 128);
+        Option<int?> from = Number("--from", "Transfers a second where the search begins (default: 1000)", 1, 50_000);
+        Option<int?> best = Number("--best", "The best sustained rate, which is then not searched", 1, 50_000);
+        Option<int?> seconds = Number("--seconds", "Duration of the overload (default: 300)", 1, 3600);
         Command command = new("overload", "Twice the load that the machine can settle; use taskset for fewer cores")
         {
             validators, from, best, seconds, log,
@@ -51,9 +51,6 @@ internal sealed class OverloadDrill(PreconfCloud cloud, CancellationToken cancel
                 TimeSpan.FromSeconds(arguments.GetValue(seconds) ?? 300));
         }
     }
-
-    private static Option<int?> Number(string name, string description, int most) =>
-        new(name) { Description = description, CustomParser = result => OptionValues.Number(result, 1, most) };
 
     private async Task RunAsync(int from, int? known, TimeSpan duration)
     {
