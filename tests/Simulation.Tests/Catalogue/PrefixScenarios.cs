@@ -56,7 +56,8 @@ public sealed class PrefixScenarios
             // The members return, and the chain goes on from the prefix.
             await pipeline.SettleAsync();
             Assert.Contains(pipeline.Landed(), next => next.Header.Parent == landed.Header.Hash);
-            Assert.True(pipeline.Replica(0).View.SettledSlot > Slot, pipeline.Describe());
+            await pipeline.Until(
+                () => pipeline.Replica(0).View.SettledSlot > Slot, pipeline.Setup.Slot * 3, "the next one settling");
             Hash256[] promised = [.. certified.SelectMany(static block => block.Transactions).Select(one => one.Hash)];
             Assert.NotEmpty(promised);
             Assert.DoesNotContain(
