@@ -2,7 +2,6 @@ using Cloud.Consensus.Cluster;
 using Cloud.Simulation.Faults;
 using Cloud.Simulation.Runtime;
 using Cloud.Simulation.Scheduling;
-using Cloud.Simulation.Storage;
 using Cloud.Simulation.Streams;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
