@@ -17,6 +17,9 @@ internal sealed class OverloadDrill(PreconfCloud cloud, CancellationToken cancel
     // Blob proofs may lag for half a slot unnoticed, which hides an excess of an eighth for this many slots.
     private const int StairSlots = 4;
 
+    // On one core, the JIT compiler and the tables for blob proofs take much of the first minute.
+    private const int WarmUpSlots = 5;
+
     // The base fee rises for as long as blocks are above their target.
     private const ulong FeeCap = 10_000_000_000_000;
 
@@ -54,7 +57,7 @@ internal sealed class OverloadDrill(PreconfCloud cloud, CancellationToken cancel
 
     private async Task RunAsync(int from, int? known, TimeSpan duration)
     {
-        await OfferAsync("warm-up", (known ?? from) / 2, Slot);
+        await OfferAsync("warm-up", (known ?? from) / 2, Slot * WarmUpSlots);
         double best = known ?? await SearchAsync(from);
         await SettleAsync();
         Phase half = await OfferAsync("half", (int)(best / 2), Slot * 2);
