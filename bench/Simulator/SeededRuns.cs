@@ -42,6 +42,12 @@ internal static class SeededRuns
             return 2;
         }
 
+        if (ingest == IngestMode.Certified && transport == SimulatedTransport.Peers)
+        {
+            Console.Error.WriteLine("error: certified batches need all members in one installation; omit --transport");
+            return 2;
+        }
+
         PipelineSetup setup =
             PipelineSetup.ForSeeds().On(transport) with { Defect = planted, KeepsLog = log, MaxSteps = maxSteps };
         setup = ingest == IngestMode.Certified ? setup with { Batches = new BatchRules { Lifetime = setup.Slot * 3 } } : setup;
