@@ -200,8 +200,9 @@ public sealed class Follower
         for (int i = 0; i < _options.MaxPerStep && _queue.Count > 0; i++)
         {
             (PostedCheckpoint posted, PostedCheckpoint parent, RollupState state) = _queue[0];
-            FollowerEvent found = Tip.Posted.Number + 1 != posted.Number
-                ? new FollowerEvent.Skipped(posted.Number)
+            bool isNext = Tip.Posted.Number + 1 == posted.Number;
+            FollowerEvent found = !isNext
+                ? await SkipAsync(posted, parent, state, cancellationToken).ConfigureAwait(false)
 
                 // Before its blobs are read: unknown rules may have another format, which is no fault of theirs.
                 : await _rules.FindObstacleAsync(posted.Record.Slot, cancellationToken).ConfigureAwait(false) is { } why
@@ -215,7 +216,7 @@ public sealed class Follower
                     var other => throw new InvalidOperationException($"Unknown reading {other}."),
                 };
             events.Add(found);
-            Halt = found is FollowerEvent.Skipped ? Halt : FollowerHalt.Of(posted, found);
+            Halt = isNext ? FollowerHalt.Of(posted, found) : Halt;
             if (found is FollowerEvent.Waiting)
             {
                 break;
@@ -265,6 +266,25 @@ public sealed class Follower
 
     private static FollowerEvent.Diverged LocalFault(PostedCheckpoint posted, ChunkData chunk, string reason) =>
         new(posted.Number, (int)chunk.Header.Index, reason) { Cause = HaltCause.LocalFault };
+
+    /// <summary>Judges a checkpoint that stands on one which is not followed.</summary>
+    /// <remarks>
+    /// Wrong blobs can be replaced only at the tip, so bad attestations above them need an accusation of their own.
+    /// The accusation of bad attestations removes all checkpoints above them.
+    /// </remarks>
+    private async Task<FollowerEvent> SkipAsync(
+        PostedCheckpoint posted, PostedCheckpoint parent, RollupState state, CancellationToken cancellationToken)
+    {
+        CheckpointReading? reading = Halt is { IsUnreadable: true }
+            ? await _reader.ReadHeaderAsync(posted, parent, state, cancellationToken).ConfigureAwait(false)
+            : null;
+        return reading switch
+        {
+            CheckpointReading.Invalid bad => new FollowerEvent.Invalid(posted.Number, bad.Fault, bad.Accusation),
+            CheckpointReading.Unavailable unavailable => new FollowerEvent.Waiting(unavailable.Message),
+            _ => new FollowerEvent.Skipped(posted.Number),
+        };
+    }
 
     private void Take(WatchStep step, List<FollowerEvent> events)
     {
@@ -388,8 +408,11 @@ public sealed class Follower
         }
 
         // The state on disk cannot go back, and a prune removes every checkpoint that is not proven.
+        // A bookmark has no attestations, and a prover must know after a restart that the tip is a prefix.
+        FollowedCheckpoint? prefix = checkpoint.Attestations?.Kind.IsPrefix() == true ? checkpoint : null;
         int firm = _chain.FindLastIndex(final - Math.Max(keep, 0), followed => followed.Posted.Number <= _provenForGood
-            || followed.LastBlock.Number + _options.MaxUnprovenBlocks <= checkpoint.LastBlock.Number);
+            || (followed.LastBlock.Number + _options.MaxUnprovenBlocks <= checkpoint.LastBlock.Number
+                && !ReferenceEquals(followed, prefix)));
         if (_options.Flatten && firm >= 0 && _chain[firm].State is { IsFlattened: false } layer)
         {
             Flatten(_chain[..(firm + 1)], layer);

@@ -150,8 +150,15 @@ public sealed class FollowerTests(ITestOutputHelper output) : IAsyncLifetime
         CheckpointHeader any = _rollup.Header(4);
         await PostAsync(any, BlobSidecarBuilder.Build([wild]), 0);
         events = await FollowAsync(follower);
-        Assert.Equal([3UL, 4UL], events.OfType<FollowerEvent.Skipped>().Select(skipped => skipped.Number));
-        Assert.Equal(1UL, follower.Tip.Posted.Number);
+        Assert.Equal([3UL], events.OfType<FollowerEvent.Skipped>().Select(skipped => skipped.Number));
+        Assert.Equal((1UL, 2UL), (follower.Tip.Posted.Number, follower.Halt?.Checkpoint.Number));
+
+        // Wrong blobs can be replaced only at the tip, so what has no attestations above them is accused.
+        FollowerEvent.Invalid invalid = Assert.Single(events.OfType<FollowerEvent.Invalid>());
+        Assert.Equal(4UL, invalid.Number);
+        await _rollup.SendAsync(RollupCalls.Invalidate(invalid.Accusation));
+        await FollowAsync(follower);
+        Assert.Equal((3UL, 2UL), (follower.View!.State.Pending.Number, follower.Halt?.Checkpoint.Number));
         mark.Reset(_chain);
     }
 

@@ -2,6 +2,7 @@ using System.Collections.Immutable;
 using Cloud.Execution.Pool;
 using Cloud.Execution.State;
 using Cloud.Execution.Verification;
+using Cloud.Protocol.Messages;
 using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Transactions;
 using Cloud.Settlement.Blobs;
@@ -191,6 +192,22 @@ public sealed class StoredWatcherTests : IAsyncLifetime
         Assert.Equal((1UL, _chain.HeadHash), (_follower.Tip.Posted.Number, _follower.Tip.BlockHash));
     }
 
+    [Fact]
+    public async Task A_restart_does_not_forget_that_the_tip_is_a_prefix()
+    {
+        Restart(maxUnprovenBlocks: 0);
+        await PostAsync(1);
+        await PostAsync(2, isPrefix: true);
+        await _anvil.AskAsync("anvil_mine", FinalityBlocks);
+        await CatchUpAsync();
+        Restart(maxUnprovenBlocks: 0);
+        await CatchUpAsync();
+
+        // Only the checkpoint below the prefix was on disk.
+        Assert.Equal((2UL, 1UL), (_follower.Tip.Posted.Number, _follower.Progress.Chunks));
+        Assert.True(_follower.Tip.Attestations?.Kind.IsPrefix());
+    }
+
     private static void AssertSame(WatcherView expected, WatcherView actual)
     {
         Assert.Equal(expected.Blocks.AsEnumerable(), actual.Blocks);
@@ -202,7 +219,7 @@ public sealed class StoredWatcherTests : IAsyncLifetime
             actual.State.Committees.Select(static each => (each.Key, each.Value.Commitment())));
     }
 
-    private async Task PostAsync(ulong slot, bool keepsEpoch = false)
+    private async Task PostAsync(ulong slot, bool keepsEpoch = false, bool isPrefix = false)
     {
         await _rollup.GoToSlotAsync(slot);
         if (!keepsEpoch && slot % _rollup.Parameters.EpochSlots == 0)
@@ -212,7 +229,8 @@ public sealed class StoredWatcherTests : IAsyncLifetime
 
         CheckpointData data =
             _chain.Build(slot, _rollup.Tip.PayloadHash, _rollup.CommitteeOf(slot).ProposerAt(slot), 1, 1);
-        Assert.True(data.ToFrame(_rollup.Attest(data.Header)).Encode().TryGet(out ImmutableArray<Bytes> blobs, out _));
+        BlobAttestations attestations = isPrefix ? _rollup.AttestPrefix(data.Header) : _rollup.Attest(data.Header);
+        Assert.True(data.ToFrame(attestations).Encode().TryGet(out ImmutableArray<Bytes> blobs, out _));
         BlobSidecar sidecar = BlobSidecarBuilder.Build(blobs);
         await _blobs.PutAsync(sidecar.VersionedHashes[0], sidecar.Blobs[0], Cancel);
         await _rollup.ProposeAsync(data.Header, sidecar);
@@ -250,7 +268,7 @@ public sealed class StoredWatcherTests : IAsyncLifetime
         (_l1, _world) = (null!, null);
     }
 
-    private void Restart()
+    private void Restart(ulong maxUnprovenBlocks = 100)
     {
         Stop();
         BlobArchive blobs = new(_blobs, null);
@@ -283,7 +301,7 @@ public sealed class StoredWatcherTests : IAsyncLifetime
             {
                 Genesis = TestChain.Genesis,
                 Transactions = new TransactionRules { ChainId = TestRollup.L2ChainId, AllowDeposits = true },
-                MaxUnprovenBlocks = 100,
+                MaxUnprovenBlocks = maxUnprovenBlocks,
             },
             TimeProvider.System);
     }
