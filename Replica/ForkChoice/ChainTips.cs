@@ -285,8 +285,9 @@ public sealed partial class ChainTips
             _locks.Remove(oldest);
         }
 
+        bool wasOpen = FindOpenTip() is not null;
         _locks.Add(slot, certificate);
-        Choose(_landed.NewestSound is { IsPrefix: true } ? new BreakReason.LockedOtherwise(certificate) : null);
+        Choose(wasOpen || FindOpenTip() is not null ? new BreakReason.LockedOtherwise(certificate) : null);
         return Step(ChainOutcome.Accepted.Instance);
     }
 
@@ -318,7 +319,8 @@ public sealed partial class ChainTips
         ConsensusTiming timing = _timetable.Consensus.Timing;
         ulong? next = _timetable.Consensus.SlotAt(block.Timestamp + timing.L1Slot);
         _lockedFrom = _options.Late?.FirstOpen(next ?? 0) ?? 0;
-        _landed.Begin(block.Id);
+        ulong current = _timetable.Consensus.SlotAt(block.Timestamp) ?? 0;
+        _landed.Begin(block.Id, openFrom: current - Math.Min(current, (ulong)timing.InclusionWindow - 1));
         foreach (RollupChange change in block.Changes)
         {
             Apply(block.Id, change);
@@ -431,9 +433,9 @@ public sealed partial class ChainTips
                 Choose(new BreakReason.EpochUnproven(pruned.ProvenNumber, block));
                 break;
             default:
-                // A proof makes an overruled prefix final.
-                Choose(before.FirstOrDefault(static one => one.Skipped == SkipReason.Overruled) is { } prefix
-                    ? new BreakReason.L1Mismatch(prefix.Number, prefix.Header.Hash, block)
+                // A proof or a certified child ends the overruling of a checkpoint.
+                Choose(before.FirstOrDefault(static one => one.Skipped == SkipReason.Overruled) is { } tip
+                    ? new BreakReason.L1Mismatch(tip.Number, tip.Header.Hash, block)
                     : null);
                 break;
         }
@@ -479,7 +481,7 @@ public sealed partial class ChainTips
         }
 
         LandedCheckpoint? last = null;
-        ulong? open = FindOpenPrefix()?.Number;
+        ulong? open = FindOpenTip()?.Number;
         foreach (LandedCheckpoint checkpoint in _landed.All)
         {
             if (checkpoint.Skipped is not null || checkpoint.Block.Number > head.Number - depth

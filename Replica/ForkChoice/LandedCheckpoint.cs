@@ -17,5 +17,8 @@ public sealed record LandedCheckpoint(ulong Number, CheckpointHeader Header, L1B
     /// <summary>Whether it came with a prefix certificate.</summary>
     public bool IsPrefix { get; init; }
 
+    /// <summary>Whether it landed after its inclusion window, which takes a lock.</summary>
+    internal bool IsLate { get; init; }
+
     internal L1Proof Landed => new(Number, Header.Hash, LastBlock.Number, Block);
 }

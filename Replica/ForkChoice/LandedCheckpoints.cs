@@ -11,7 +11,7 @@ internal sealed class LandedCheckpoints(ulong settled, L1BlockRef? start, int ma
     private static readonly CheckpointHeader UnknownHeader =
         new(0, default, firstBlock: 1, chunks: 1, default, default, default, default, default, 0, default, 0);
 
-    private readonly List<(L1BlockRef Id, ImmutableArray<RollupChange> Changes)> _blocks = [];
+    private readonly List<Block> _blocks = [];
     private readonly List<LandedCheckpoint> _base = [];
     private List<LandedCheckpoint> _current = [];
     private L1BlockRef? _folded = start;
@@ -25,8 +25,11 @@ internal sealed class LandedCheckpoints(ulong settled, L1BlockRef? start, int ma
     /// <summary>The block below which nothing can be taken back.</summary>
     internal L1BlockRef? Floor => _folded;
 
-    /// <summary>The newest checkpoint whose attestations and data are good; null for none.</summary>
-    internal LandedCheckpoint? NewestSound => _current.FindLast(IsSound);
+    /// <summary>The newest checkpoint whose attestations and data are good, unless its child is certified.</summary>
+    /// <remarks>Only the first unsound checkpoint keeps its own reason, and unreadable data implies a quorum.</remarks>
+    internal LandedCheckpoint? SoundTip => _current.Exists(static landed => landed.Skipped == SkipReason.UnreadableData)
+        ? null
+        : _current.FindLast(IsSound);
 
     /// <summary>Skips the checkpoint with a number as overruled, and no other one.</summary>
     /// <param name="number">Null for none.</param>
@@ -45,9 +48,11 @@ internal sealed class LandedCheckpoints(ulong settled, L1BlockRef? start, int ma
     /// <summary>Whether a block is the next one, as far as can be told.</summary>
     internal bool Follows(L1Update.Block block) => Head is not { } head || (block.IsAfterGap ? block.Id.Number > head.Number : block.Id.Number == head.Number + 1 && block.ParentHash == head.Hash);
 
-    internal void Begin(L1BlockRef block)
+    /// <param name="block">The next block.</param>
+    /// <param name="openFrom">The first slot whose inclusion window is open in it.</param>
+    internal void Begin(L1BlockRef block, ulong openFrom)
     {
-        _blocks.Add((block, []));
+        _blocks.Add(new Block(block, openFrom, []));
         if (_blocks.Count > maxBlocks)
         {
             Fold(1);
@@ -58,9 +63,9 @@ internal sealed class LandedCheckpoints(ulong settled, L1BlockRef? start, int ma
     /// <returns>False where events before it are missing, or where it removes a settled checkpoint.</returns>
     internal bool Apply(RollupChange change)
     {
-        (L1BlockRef id, ImmutableArray<RollupChange> changes) = _blocks[^1];
-        _blocks[^1] = (id, changes.Add(change));
-        return Apply(_current, id, change);
+        Block block = _blocks[^1];
+        _blocks[^1] = block with { Changes = block.Changes.Add(change) };
+        return Apply(_current, block, change);
     }
 
     /// <summary>Takes back the blocks above one.</summary>
@@ -81,11 +86,11 @@ internal sealed class LandedCheckpoints(ulong settled, L1BlockRef? start, int ma
 
         _blocks.RemoveRange(keep, _blocks.Count - keep);
         _current = [.. _base];
-        foreach ((L1BlockRef id, ImmutableArray<RollupChange> changes) in _blocks)
+        foreach (Block block in _blocks)
         {
-            foreach (RollupChange change in changes)
+            foreach (RollupChange change in block.Changes)
             {
-                Apply(_current, id, change);
+                Apply(_current, block, change);
             }
         }
 
@@ -119,7 +124,7 @@ internal sealed class LandedCheckpoints(ulong settled, L1BlockRef? start, int ma
         {
             foreach (RollupChange change in _blocks[i].Changes)
             {
-                Apply(_base, _blocks[i].Id, change);
+                Apply(_base, _blocks[i], change);
             }
 
             _folded = _blocks[i].Id;
@@ -128,7 +133,7 @@ internal sealed class LandedCheckpoints(ulong settled, L1BlockRef? start, int ma
         _blocks.RemoveRange(0, count);
     }
 
-    private bool Apply(List<LandedCheckpoint> list, L1BlockRef block, RollupChange change)
+    private bool Apply(List<LandedCheckpoint> list, Block block, RollupChange change)
     {
         switch (change)
         {
@@ -154,9 +159,10 @@ internal sealed class LandedCheckpoints(ulong settled, L1BlockRef? start, int ma
                         AttestationVerdict.Unreadable => SkipReason.UnreadableData,
                         _ => SkipReason.IncorrectAttestations,
                     };
-                list.Add(new LandedCheckpoint(landed.Number, landed.Header, block, skipped, null)
+                list.Add(new LandedCheckpoint(landed.Number, landed.Header, block.Id, skipped, null)
                 {
                     IsPrefix = landed.IsPrefix,
+                    IsLate = landed.Header.Slot < block.OpenFrom,
                 });
                 return true;
             case RollupChange.UnreadableLanded unreadable:
@@ -174,7 +180,7 @@ internal sealed class LandedCheckpoints(ulong settled, L1BlockRef? start, int ma
                 {
                     if (list[i].ProvenIn is null)
                     {
-                        list[i] = list[i] with { ProvenIn = block };
+                        list[i] = list[i] with { ProvenIn = block.Id };
                     }
                 }
 
@@ -189,4 +195,6 @@ internal sealed class LandedCheckpoints(ulong settled, L1BlockRef? start, int ma
         int keep = from <= _settled ? 0 : (int)Math.Min((ulong)list.Count, from - _settled - 1);
         list.RemoveRange(keep, list.Count - keep);
     }
+
+    private readonly record struct Block(L1BlockRef Id, ulong OpenFrom, ImmutableArray<RollupChange> Changes);
 }

@@ -60,6 +60,25 @@ public sealed class PrefixOnL1Tests
         Assert.Equal(_chunks[0].Block, _d.Tips.Floor);
     }
 
+    [Theory]
+    [InlineData(AttestationVerdict.Unreadable, true, true)]
+    [InlineData(AttestationVerdict.Unreadable, false, true)]
+    [InlineData(AttestationVerdict.Insufficient, true, false)]
+    [InlineData(AttestationVerdict.Incorrect, true, false)]
+    public void A_prefix_settles_under_a_skipped_checkpoint_only_if_that_has_a_quorum(
+        AttestationVerdict verdict, bool hasHeader, bool settles)
+    {
+        CheckpointHeader child = _d.Checkpoint(_d.Slot(2, 1, _chunks[0]).AsSpan(), First(1).Hash);
+        Mine(Prefix(1));
+        Mine(hasHeader
+            ? ChainDriver.Landed(2, child, verdict)
+            : new RollupChange.UnreadableLanded(2, child.Hash, AttestationVerdict.Valid));
+        Sink();
+
+        Assert.Equal((settles, 2UL), (_d.Tips.IsHeld(First(1).Hash), _d.Tips.FirstSkipped));
+        Assert.Equal(settles ? null : First(1), _d.Tips.ReplaceablePrefix);
+    }
+
     [Fact]
     public void A_prefix_that_is_the_locked_checkpoint_settles_like_any_other()
     {

@@ -2,6 +2,7 @@ using System.Buffers.Binary;
 using System.Collections.Immutable;
 using Cloud.Protocol.Crypto;
 using Cloud.Protocol.Deposits;
+using Cloud.Protocol.Locks;
 using Cloud.Protocol.Messages;
 using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Time;
@@ -70,9 +71,6 @@ public sealed class SimulatedL1
     /// <summary>How many calls the chain has.</summary>
     public int Calls => State.Calls;
 
-    /// <summary>The hash of the parent of the tip, if that is a prefix.</summary>
-    public Hash256? BelowPrefix => State.Landed is [.., { IsPrefix: true } tip] ? tip.Header.Parent : null;
-
     /// <summary>Called checkpoints, each with the one that took its place.</summary>
     public IEnumerable<(CheckpointHeader Called, CheckpointHeader PassedBy)> Withheld => State.Withheld;
 
@@ -113,15 +111,25 @@ public sealed class SimulatedL1
 
     /// <summary>Offers a checkpoint with its lock, which L1 takes also after the window of its slot.</summary>
     /// <param name="publication">The checkpoint.</param>
-    public void SendLocked(CheckpointPublication publication)
+    /// <param name="namesBlobs">Whether the lock is one of contract version 3.</param>
+    public void SendLocked(CheckpointPublication publication, bool namesBlobs)
     {
         ArgumentNullException.ThrowIfNull(publication);
         bool isKnown = _pool.Exists(pending => pending.IsLocked && pending.Publication!.Header == publication.Header)
             || State.Landed.Any(landed => landed.Header == publication.Header && landed.Verdict == AttestationVerdict.Valid);
         if (_options.Late is not null && !isKnown && _random.NextDouble() >= _options.Lost)
         {
-            _pool.Add(new Pending(publication, AttestationVerdict.Valid, IsLocked: true));
+            _pool.Add(new Pending(publication, AttestationVerdict.Valid, IsLocked: true) { NamesBlobs = namesBlobs });
         }
+    }
+
+    /// <summary>Whether a lock belongs in the place of the tip.</summary>
+    /// <param name="locked">The lock.</param>
+    /// <returns>False for a lock on another parent.</returns>
+    public bool GivesWayTo(LockCertificate locked)
+    {
+        ArgumentNullException.ThrowIfNull(locked);
+        return FindRival(State, locked.Checkpoint, locked.Data is not null) is not null;
     }
 
     /// <summary>Removes a checkpoint with bad attestations in the next block.</summary>
@@ -306,18 +314,18 @@ public sealed class SimulatedL1
             return Execution.NotYet;
         }
 
-        // Rollup.sol, _replace. The contract replaces any tip without a lock, but nodes ask only for these.
-        if (pending.IsLocked && contract.Landed is [.., { IsPrefix: true } prefix] && prefix.Number > contract.Proven
-            && prefix.Header.Parent == header.Parent && prefix.Header.Slot <= header.Slot
-            && (prefix.Header != header || prefix.Verdict != AttestationVerdict.Valid))
+        // Rollup.sol, _replace.
+        if (pending.IsLocked && FindRival(contract, header, pending.NamesBlobs) is { } rival
+            && rival.Number > contract.Proven && rival.Header.Slot <= header.Slot
+            && (rival.Header != header || rival.Verdict != AttestationVerdict.Valid))
         {
-            Contract without = contract with { Landed = contract.Landed.Remove(prefix) };
+            Contract without = contract with { Landed = contract.Landed.Remove(rival) };
             Execution execution = Execute(pending, at, ref without, changes);
             if (execution == Execution.Done)
             {
                 contract = without;
                 changes.Insert(
-                    changes.Count - 1, new RollupChange.CheckpointInvalidated(prefix.Number, prefix.Header.Hash));
+                    changes.Count - 1, new RollupChange.CheckpointInvalidated(rival.Number, rival.Header.Hash));
             }
 
             return execution;
@@ -403,6 +411,14 @@ public sealed class SimulatedL1
         header.Parent == (contract.Landed.IsEmpty ? _genesis : contract.Landed[^1].Header.Hash)
         && contract.Inbox.CountAt(header.InHash) is not null;
 
+    /// <summary>The tip, if it is a prefix beside a lock, or came without a lock in a slot that one skips.</summary>
+    private static RollupChange.CheckpointLanded? FindRival(
+        Contract contract, CheckpointHeader locked, bool namesBlobs) =>
+        contract.Landed is [.., var tip] && tip.Header.Parent == locked.Parent
+        && (tip.IsPrefix || (namesBlobs && tip.Header.Slot < locked.Slot && !contract.Late.Contains(tip.Header.Hash)))
+            ? tip
+            : null;
+
     private static bool CanBeInvalidated(RollupChange.CheckpointLanded landed) =>
         landed.Verdict is AttestationVerdict.Insufficient or AttestationVerdict.Incorrect;
 
@@ -446,6 +462,8 @@ public sealed class SimulatedL1
         internal InboxMessage? Deposit { get; init; }
 
         internal CheckpointHeader? Call { get; init; }
+
+        internal bool NamesBlobs { get; init; }
     }
 
     private sealed record MinedBlock(

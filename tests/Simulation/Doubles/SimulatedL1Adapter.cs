@@ -311,9 +311,7 @@ public sealed class SimulatedL1Adapter(SimulatedL1 l1, ConsensusTimetable timeta
             }
 
             ulong current = timetable.SlotAt(time.GetUtcNow()) ?? 0;
-            Hash256 tip = l1.BelowPrefix is { } below && locks.Any(held => held.Checkpoint.Parent == below)
-                ? below
-                : l1.Tip?.PayloadHash ?? default;
+            Hash256 tip = locks.FirstOrDefault(l1.GivesWayTo)?.Checkpoint.Parent ?? l1.Tip?.PayloadHash ?? default;
             for (int sent = 0; sent < BatchSize; sent++)
             {
                 if (locks.FirstOrDefault(held => held.Checkpoint.Parent == tip && held.Checkpoint.Slot < current)
@@ -324,7 +322,7 @@ public sealed class SimulatedL1Adapter(SimulatedL1 l1, ConsensusTimetable timeta
 
                 tip = next.Checkpoint.Hash;
                 _data[publication.Header.Hash] = publication.Chunks;
-                l1.SendLocked(publication);
+                l1.SendLocked(publication, next.Data is not null);
             }
         }
     }
