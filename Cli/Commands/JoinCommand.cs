@@ -1,6 +1,7 @@
 using System.CommandLine;
 using Cloud.Cli.CommandLine;
 using Cloud.Protocol.Primitives;
+using Cloud.Replica.Genesis;
 using Cloud.Settlement.Deployment;
 using Cloud.Settlement.Joining;
 using Cloud.Settlement.JsonRpc;
@@ -137,9 +138,9 @@ internal sealed class JoinCommand(Terminal terminal)
         using DirectoryLock held = DirectoryLock.Take(folder);
         RollupDeployment? found = RollupDeployment.Load(folder);
         if (found is not null
-            && (!found.IsAdopted || PeerDescription.GenesisHashOf(found) != PeerDescription.GenesisHashOf(deployment)))
+            && (!found.IsAdopted || GenesisFile.Write(found.Genesis) != GenesisFile.Write(deployment.Genesis)))
         {
-            string what = found.IsAdopted ? "another rollup" : "a deployment";
+            string what = found.IsAdopted ? "other files of a rollup" : "a deployment";
             terminal.Fail($"{folder} already holds {what}, {found.Genesis.Rollup}", "name another folder with --data");
             return null;
         }
@@ -196,6 +197,7 @@ internal sealed class JoinCommand(Terminal terminal)
             terminal.Say($"{role,-10} {key}{(isFunded ? "" : "  needs ETH on L1: send it, or repeat with --fund")}");
         }
 
+        terminal.Say(RollupAdopter.Caveat);
         terminal.Say($"Next:  {Launcher.Cli} validator register --data {folder} --l1 L1");
         terminal.Say($"       {Launcher.Node} --join URL --data {folder} --l1 L1");
     }

@@ -42,7 +42,7 @@ public sealed class PeerClient(PeerUrl url, TimeProvider time) : INamedStore, ID
     public static string Explain(HttpStatusCode status) => status switch
     {
         HttpStatusCode.Unauthorized or HttpStatusCode.Forbidden =>
-            "needs an API key with the scope rpc, given as in https://KEY@host",
+            "needs an API key with the scope rpc and without limits, given as in https://KEY@host",
         HttpStatusCode.NotFound => "serves no peers: it is no gateway, has Silo:Peers:Accepts off, or is too old",
         HttpStatusCode.TooManyRequests => "is at its limit of connections or requests",
         _ => Invariant($"answers with HTTP status {(int)status}"),

@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using Cloud.Protocol.Primitives;
 using Cloud.Replica.Genesis;
 using Cloud.Settlement.Contracts;
@@ -15,6 +16,13 @@ namespace Cloud.Settlement.Joining;
 /// <param name="l1">The caller's own L1.</param>
 public sealed class RollupAdopter(IL1Client l1)
 {
+    /// <summary>What a user has to check after an adoption.</summary>
+    public const string Caveat = "L1 confirms the contract, block 0 and the timing. It does not record the chain ID, "
+        + "the fee rules or the limits: compare the checksum of genesis.json with the operator's.";
+
+    // More L1 blocks than lie between the creation of a rollup and its first slot.
+    private const ulong DeploymentBlocks = 400;
+
     private const string OtherPeer = "Check that --l1 is the rollup's L1. If it is, do not trust this peer.";
 
     /// <summary>Finds why a rollup cannot have members of other operators.</summary>
@@ -114,6 +122,23 @@ public sealed class RollupAdopter(IL1Client l1)
             ? value!
             : throw new IOException(failure.Message);
 
+    /// <summary>A node that began at a later block would miss the first validators and committees.</summary>
+    private async Task<bool> IsCreationAsync(RollupDeployment deployment, L1Block block, CancellationToken token)
+    {
+        if (block.Hash != deployment.DeploymentHash
+            || block.Timestamp > (ulong)deployment.Genesis.Timing.Genesis.ToUnixTimeSeconds())
+        {
+            return false;
+        }
+
+        // An L1 node may have expired these blocks, or limit the range.
+        LogFilter before = new(
+            deployment.Genesis.Rollup, block.Number - Math.Min(block.Number, DeploymentBlocks), block.Number);
+        return await l1.GetLogsAsync(before, token).ConfigureAwait(false)
+            is not L1Result<ImmutableArray<L1Log>>.Ok { Value: var logs }
+            || logs.All(log => log.BlockNumber >= block.Number);
+    }
+
     /// <exception cref="IOException">L1 does not answer.</exception>
     private async Task<string?> FindMismatchAsync(RollupDeployment deployment, CancellationToken token)
     {
@@ -145,7 +170,8 @@ public sealed class RollupAdopter(IL1Client l1)
             (uint)genesis.Committee.ValidatorSetLag,
             deployment.ProofWindow);
         string? value = deployment.DeploymentBlock > head
-                || (first is not null && first.Hash != deployment.DeploymentHash) ? "deployment block"
+                || (first is not null && !await IsCreationAsync(deployment, first, token).ConfigureAwait(false))
+                ? "deployment block"
             : deployed.Version != deployment.Version ? "contract version"
             : portal != deployment.Portal ? "portal"
             : deployed.Clock != clock ? "timing"
@@ -158,6 +184,9 @@ public sealed class RollupAdopter(IL1Client l1)
             : await DiffersAsync("maxChunks", (ulong)genesis.Timing.MaxChunksPerSlot).ConfigureAwait(false)
                 ? "number of chunks in a slot"
             : await DiffersAsync("maxBacklog", genesis.Backlog?.MaxSlots ?? 0).ConfigureAwait(false) ? "backlog bound"
+            : genesis.Backlog is { } backlog
+                && await DiffersAsync("forcedAfter", backlog.ForcedAfter).ConfigureAwait(false)
+                ? "deadline of forced inclusion"
             : null;
         return value is null ? null : $"the contract has another {value}";
 

@@ -5,7 +5,7 @@ using Cloud.Settlement.Rollups;
 
 namespace Cloud.Settlement.Keeping;
 
-/// <summary>When a joined member sends what anybody may send to L1: committee selection, evidence, outputs.</summary>
+/// <summary>When a joined member sends what anybody may send to L1: committee selection, prunes, outputs.</summary>
 /// <remarks>
 /// The loser of a race pays for a reverted transaction. The rollup's own installation sends at once. A member waits
 /// for the second half of a slot of its own, so two members never send together.

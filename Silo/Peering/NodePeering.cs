@@ -68,9 +68,10 @@ internal sealed class NodePeering(PeerSettings settings, IEnumerable<Uri> named)
     {
         if (settings.Accepts)
         {
-            PeerEndpoint endpoint = ActivatorUtilities.CreateInstance<PeerEndpoint>(gateway.Services, settings);
+            PeerDoor door = ActivatorUtilities.CreateInstance<PeerDoor>(gateway.Services);
+            PeerEndpoint endpoint = ActivatorUtilities.CreateInstance<PeerEndpoint>(gateway.Services, settings, door);
             gateway.MapGet("/peer", endpoint.HandleAsync);
-            ActivatorUtilities.CreateInstance<PeerFiles>(gateway.Services, deployment, blobs).Map(gateway);
+            ActivatorUtilities.CreateInstance<PeerFiles>(gateway.Services, deployment, blobs, door).Map(gateway);
         }
     }
 }

@@ -2,8 +2,7 @@ using System.Collections.Frozen;
 using System.Text.Json;
 using System.Text.RegularExpressions;
 using Cloud.Consensus.Ports;
-using Cloud.Gateway.Http;
-using Cloud.Gateway.Keys;
+using Cloud.Gateway.Limits;
 using Cloud.Protocol.Primitives;
 using Cloud.Settlement.BlobStores;
 using Cloud.Settlement.Joining;
@@ -22,13 +21,11 @@ internal sealed partial class PeerFiles(
     BlobArchive blobs,
     IOptions<SiloOptions> silo,
     IPeerRouter router,
-    WebSocketDoor door,
-    KeyOptions keys,
+    PeerDoor door,
+    LimitOptions limits,
     TimeProvider time,
     ILogger<PeerFiles> logger)
 {
-    // A file of a snapshot is in memory while it is sent.
-    private const int MaxDownloads = 4;
     private const int MaxSnapshotFile = 256 << 20;
     private const string JsonType = "application/json";
     private const string BinaryType = "application/octet-stream";
@@ -42,48 +39,48 @@ internal sealed partial class PeerFiles(
         silo.Value.Snapshots is "" ? null : NamedFolder.OrContainer(silo.Value.Snapshots);
 
     private readonly Hash256 _genesisHash = PeerDescription.GenesisHashOf(deployment);
-    private int _downloads;
+
+    // A file of a snapshot is in memory while it is sent.
+    private readonly ConnectionLimiter _downloads = new(new LimitOptions
+    {
+        MaxConnections = 4,
+        MaxConnectionsPerAddress = 1,
+        MaxConnectionsPerKey = 1,
+        ExemptLoopback = limits.ExemptLoopback,
+    });
 
     internal void Map(IEndpointRouteBuilder routes)
     {
-        routes.MapGet("/peer/node", Guarded(context => SendAsync(context, JsonType, Describe())));
-        routes.MapGet("/peer/blobs/{hash}", Guarded(SendBlobAsync));
+        routes.MapGet("/peer/node", Guarded((context, _) => SendAsync(context, JsonType, Describe())));
+        routes.MapGet("/peer/blobs/{hash}", Guarded((context, _) => SendBlobAsync(context)));
         routes.MapGet("/peer/snapshots/{rollup}/{**name}", Guarded(SendSnapshotAsync));
         foreach ((string name, Lazy<byte[]> content) in _files)
         {
-            routes.MapGet($"/peer/{name}", Guarded(context => SendAsync(context, JsonType, content.Value)));
+            routes.MapGet($"/peer/{name}", Guarded((context, _) => SendAsync(context, JsonType, content.Value)));
         }
     }
 
     private static Task NotFoundAsync(HttpContext context) =>
-        PeerEndpoint.RefuseAsync(context, StatusCodes.Status404NotFound, "this node does not have it");
+        PeerDoor.RefuseAsync(context, StatusCodes.Status404NotFound, "this node does not have it");
 
     /// <summary>The names in a rollup's part of a store. Other rollups may share the store.</summary>
     [GeneratedRegex(@"^(index\.json|[0-9]{1,20}-[0-9]{5,10}\.part|log/(end|[0-9]{10,20}\.events))\z")]
     private static partial Regex SnapshotName();
 
-    private RequestDelegate Guarded(RequestDelegate serve) => async context =>
-    {
-        if (await door.EnterAsync(context, needsUpgrade: false, keys.RequireForRpc).ConfigureAwait(false)
-            is not var (_, place))
-        {
-            return;
-        }
-
-        using (place)
+    private RequestDelegate Guarded(Func<HttpContext, ClientId, Task> serve) =>
+        context => door.ServeAsync(context, isLink: false, async client =>
         {
             try
             {
-                await serve(context).ConfigureAwait(false);
+                await serve(context, client).ConfigureAwait(false);
             }
             catch (IOException failure) when (!context.Response.HasStarted)
             {
                 LogUnreadable(failure.Message);
-                await PeerEndpoint.RefuseAsync(context, StatusCodes.Status503ServiceUnavailable, "the store fails")
+                await PeerDoor.RefuseAsync(context, StatusCodes.Status503ServiceUnavailable, "the store fails")
                     .ConfigureAwait(false);
             }
-        }
-    };
+        });
 
     private byte[] Describe() => JsonSerializer.SerializeToUtf8Bytes(
         new PeerDescription(
@@ -109,7 +106,7 @@ internal sealed partial class PeerFiles(
             .ConfigureAwait(false);
     }
 
-    private async Task SendSnapshotAsync(HttpContext context)
+    private async Task SendSnapshotAsync(HttpContext context, ClientId client)
     {
         string rollup = deployment.Genesis.Rollup.ToString();
         if (_snapshots is null || context.GetRouteValue("rollup") as string != rollup
@@ -119,25 +116,19 @@ internal sealed partial class PeerFiles(
             return;
         }
 
-        try
+        // A node that finds no index begins at block 0, so that small file never waits.
+        string? refusal = null;
+        using IDisposable? download = name is "index.json" ? null : _downloads.TryOpen(in client, out refusal);
+        if (refusal is not null)
         {
-            if (Interlocked.Increment(ref _downloads) > MaxDownloads)
-            {
-                context.Response.Headers.RetryAfter = "1";
-                await PeerEndpoint.RefuseAsync(
-                    context, StatusCodes.Status429TooManyRequests, $"at most {MaxDownloads} downloads run at once")
-                    .ConfigureAwait(false);
-                return;
-            }
+            context.Response.Headers.RetryAfter = "1";
+            await PeerDoor.RefuseAsync(context, StatusCodes.Status429TooManyRequests, refusal).ConfigureAwait(false);
+            return;
+        }
 
-            byte[]? file = await _snapshots.ReadAsync($"{rollup}/{name}", MaxSnapshotFile, context.RequestAborted)
-                .ConfigureAwait(false);
-            await (file is null ? NotFoundAsync(context) : SendAsync(context, BinaryType, file)).ConfigureAwait(false);
-        }
-        finally
-        {
-            Interlocked.Decrement(ref _downloads);
-        }
+        byte[]? file = await _snapshots.ReadAsync($"{rollup}/{name}", MaxSnapshotFile, context.RequestAborted)
+            .ConfigureAwait(false);
+        await (file is null ? NotFoundAsync(context) : SendAsync(context, BinaryType, file)).ConfigureAwait(false);
     }
 
     private async Task SendAsync(HttpContext context, string type, ReadOnlyMemory<byte> content)

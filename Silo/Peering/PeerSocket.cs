@@ -70,12 +70,13 @@ internal sealed class PeerSocket(WebSocket socket, IPeerRouter router, string na
         {
             (Task sending, Task receiving) = (SendAsync(), ReceiveAsync(session));
             await Task.WhenAny(sending, receiving, _refused.Task).ConfigureAwait(false);
-            _queue.Writer.TryComplete();
             both = Task.WhenAll(sending, receiving);
-            await both.WaitAsync(Linger, time, CancellationToken.None)
-                .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
 
+        // The session has ended first, or it would take the closed queue for a peer that is too slow.
+        _queue.Writer.TryComplete();
+        await both.WaitAsync(Linger, time, CancellationToken.None)
+            .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         if (!both.IsCompleted)
         {
             socket.Abort();

@@ -41,6 +41,14 @@ internal sealed class PeerStart(RollupHostOptions options, IReadOnlyList<PeerCli
                 "Start with --follow URL or --join URL, as before.");
         }
 
+        // Its keys sign in the installation that deployed it, and would sign a second time here.
+        if (options.Participation == Participation.Member && found is { IsAdopted: false })
+        {
+            throw new RollupStartException(
+                $"The data folder {Folder} holds the deployment of the rollup, whose validators must not sign twice.",
+                "Prepare a new folder with cloud join. The deploying installation dials peers with Silo:Peers:Urls.");
+        }
+
         if (options.Participation == Participation.Member && needsKeyFile
             && !File.Exists(Path.Combine(Folder, RollupKeys.FileName)))
         {
@@ -56,7 +64,7 @@ internal sealed class PeerStart(RollupHostOptions options, IReadOnlyList<PeerCli
         if (found is null)
         {
             deployment.Save(Folder);
-            options.Progress?.Invoke($"L1 confirms the files of the rollup {deployment.Genesis.Rollup}");
+            options.Progress?.Invoke($"rollup {deployment.Genesis.Rollup}. {RollupAdopter.Caveat}");
         }
 
         await MeetAsync(deployment, cancellationToken).ConfigureAwait(false);

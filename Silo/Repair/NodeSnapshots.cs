@@ -7,7 +7,6 @@ using Cloud.Settlement.Joining;
 using Cloud.Settlement.L1;
 using Cloud.Settlement.Watching;
 using Cloud.Silo.Hosting;
-using Cloud.Silo.Peering;
 using Cloud.Silo.Rollups;
 using Microsoft.Extensions.Hosting;
 using static System.FormattableString;
@@ -28,9 +27,9 @@ internal sealed class NodeSnapshots(
     private static readonly AlarmKind Failed = new(
         "snapshot-failed", AlarmSeverity.Degraded, "Check the store that Silo:Snapshots names, and its free space.");
 
-    /// <summary>The copy of L1's old events that goes with the snapshots; null without a store or a peer.</summary>
-    internal static LogArchive? LogOf(SiloOptions silo, IReadOnlyList<PeerClient> peers) =>
-        SourcesOf(silo, peers) is { Length: > 0 } sources ? new LogArchive(new FallbackStore(sources)) : null;
+    /// <summary>The copies of L1's old events that go with the snapshots: the store's, and each peer's.</summary>
+    internal static LogArchive[] LogsOf(SiloOptions silo, IReadOnlyList<PeerClient> peers) =>
+        [.. SourcesOf(silo, peers).Select(static source => new LogArchive(source))];
 
     /// <summary>Fills the folders that the node lacks. Without a good snapshot it executes L1's history.</summary>
     /// <exception cref="RollupStartException">

@@ -18,7 +18,7 @@ namespace Cloud.Silo.Rollups;
 /// <remarks>Receipts are in no blob, so it executes the chain from block 0 on a state of its own.</remarks>
 /// <param name="deployment">The rollup.</param>
 /// <param name="watcher">Gets the events, which proofs and the execution of old blocks need.</param>
-/// <param name="archive">Has the events that L1 has expired; null without a store of snapshots.</param>
+/// <param name="archives">Have the events that L1 has expired. After a failure the next one is asked.</param>
 /// <param name="blobs">Where blobs are read.</param>
 /// <param name="storage">Gets the blocks.</param>
 /// <param name="folder">Holds the state until all blocks are restored, so that a restart resumes.</param>
@@ -28,7 +28,7 @@ namespace Cloud.Silo.Rollups;
 internal sealed partial class HistoryBackfill(
     RollupDeployment deployment,
     StoredWatcher watcher,
-    LogArchive? archive,
+    LogArchive[] archives,
     IBlobSource blobs,
     DiskChainStorage storage,
     string folder,
@@ -49,6 +49,7 @@ internal sealed partial class HistoryBackfill(
 
     // The block at which false events stopped the last attempt. Each new attempt gets that far again.
     private ulong _stoppedAt;
+    private int _archive;
 
     /// <inheritdoc/>
     protected override async Task ExecuteAsync(CancellationToken stoppingToken)
@@ -95,15 +96,21 @@ internal sealed partial class HistoryBackfill(
     {
         for (bool hasMore = true; hasMore;)
         {
+            LogArchive? archive = archives.ElementAtOrDefault(_archive);
             if (!(await watcher.ReadEarlierAsync(archive, cancellationToken).ConfigureAwait(false))
                 .TryGet(out hasMore, out L1Failure? failure))
             {
-                alarms.Raise(Incomplete, $"Reading L1's events before the snapshot failed: {failure.Message}");
-                await Task.Delay(CheckInterval, time, cancellationToken).ConfigureAwait(false);
                 hasMore = true;
+                if (NextArchive() == 0)
+                {
+                    alarms.Raise(Incomplete, $"Reading L1's events before the snapshot failed: {failure.Message}");
+                    await Task.Delay(CheckInterval, time, cancellationToken).ConfigureAwait(false);
+                }
             }
         }
     }
+
+    private int NextArchive() => _archive = (_archive + 1) % Math.Max(1, archives.Length);
 
     private async Task RestoreAsync(CancellationToken cancellationToken)
     {
@@ -125,6 +132,7 @@ internal sealed partial class HistoryBackfill(
                 // The follower has left out a checkpoint that L1 has proven, and never returns to one.
                 _stoppedAt = now.Block;
                 watcher.ForgetEarlier();
+                _ = NextArchive();
                 throw new InvalidDataException(
                     $"Checkpoint {now.Number + 1} does not fit the committee or the messages in L1's old events, or "
                     + "does not give its blocks. The events are read again.");

@@ -115,7 +115,12 @@ public sealed partial class L1Duties : BackgroundService
 
         _proving.Observe(step, Followed.L1Block, _prover.Follower.View?.State.Pending.Number);
         _keeper.Learn(step.Events);
-        if (isDuty && _prover.Follower.View is { } view && HasUpkeepTurn(view))
+        if (!isDuty || _prover.Follower.View is not { } view)
+        {
+            return;
+        }
+
+        if (HasUpkeepTurn(view))
         {
             foreach (KeeperAction action in await _keeper.TickAsync(view, cancellationToken).ConfigureAwait(false))
             {
@@ -133,10 +138,11 @@ public sealed partial class L1Duties : BackgroundService
             {
                 LogOutput(number, outcome.GetType().Name);
             }
-
-            await _evidence.StepAsync(view, cancellationToken).ConfigureAwait(false);
-            await CollectAsync(view, cancellationToken).ConfigureAwait(false);
         }
+
+        // These wait for no turn: a member that is not drawn has none, and may be the only one with the evidence.
+        await _evidence.StepAsync(view, cancellationToken).ConfigureAwait(false);
+        await CollectAsync(view, cancellationToken).ConfigureAwait(false);
     }
 
     private async Task CollectAsync(WatcherView view, CancellationToken cancellationToken)

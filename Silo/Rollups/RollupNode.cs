@@ -289,7 +289,7 @@ public sealed class RollupNode : IAsyncDisposable
         services.AddHostedService(services => new HistoryBackfill(
             _deployment,
             services.GetRequiredService<RollupL1>().Watcher,
-            NodeSnapshots.LogOf(silo, _options.Peering?.Clients ?? []),
+            NodeSnapshots.LogsOf(silo, _options.Peering?.Clients ?? []),
             _blobs,
             Replica.Disk!,
             Path.Combine(Replica.Options.DataFolder, "backfill"),

@@ -151,7 +151,7 @@ public sealed class FollowerTests : IAsyncLifetime
         {
             JsonNode status = await GetAsync(node, $"transactions/{hash}");
             if (status["rungs"]!.AsArray().FirstOrDefault(static one => (string?)one!["rung"] == "checkpointed")
-                ?["detail"] is { } posted)
+                ?["detail"] is { } posted && posted["l1Transaction"] is not null && posted["blobs"] is not null)
             {
                 return $"{status["receipt"]} {status["position"]!["block"]} {status["position"]!["index"]} "
                     + $"{posted["slot"]} {posted["payloadHash"]} {posted["l1Transaction"]} {posted["blobs"]}";

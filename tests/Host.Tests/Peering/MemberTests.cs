@@ -8,6 +8,7 @@ using Cloud.Protocol.Transactions;
 using Cloud.Replica.Statuses;
 using Cloud.Settlement.Deployment;
 using Cloud.Settlement.Joining;
+using Cloud.Settlement.L1;
 using Cloud.Settlement.Rollups;
 using Cloud.Silo.Hosting;
 using Cloud.Silo.Peering;
@@ -26,6 +27,8 @@ namespace Cloud.Host.Tests.Peering;
 [Trait("Category", "Long")]
 public sealed class MemberTests : IAsyncLifetime
 {
+    private const string OperatorKey = "the-operator-key-of-the-member-tests";
+
     private readonly CancellationTokenSource _limit = new(TimeSpan.FromMinutes(8));
     private readonly string _folder = Directory.CreateTempSubdirectory("member-").FullName;
     private readonly HttpClient _http = new();
@@ -44,6 +47,7 @@ public sealed class MemberTests : IAsyncLifetime
                 Slot = TimeSpan.FromSeconds(6),
                 Safeguards = new RollupSafeguards { OpenRegistration = true },
             },
+            Configure = static builder => builder.Configuration["Gateway:Keys:OperatorKey"] = OperatorKey,
         },
         Token);
 
@@ -59,6 +63,7 @@ public sealed class MemberTests : IAsyncLifetime
     public async Task An_operator_joins_with_the_documented_commands_and_then_attests_and_proposes()
     {
         await FalseFilesAreRefusedAsync();
+        await KeysWithLimitsOrOtherScopesAreRefusedAsync();
         await RefusedAsync("has no validator key", "cloud validator register", Options(Participation.Member));
         await CloudAsync("join", $"{_founder.Address}", "--fund", "1");
         await WrongStartsAreRefusedAsync();
@@ -93,6 +98,27 @@ public sealed class MemberTests : IAsyncLifetime
         Assert.Contains("links to members: 1, to followers: 0", health, StringComparison.Ordinal);
     }
 
+    private async Task KeysWithLimitsOrOtherScopesAreRefusedAsync()
+    {
+        (string Key, HttpStatusCode Status)[] cases =
+        [
+            ("""{"id":"free","scopes":["rpc"]}""", HttpStatusCode.OK),
+            ("""{"id":"hooks","scopes":["webhooks"]}""", HttpStatusCode.Forbidden),
+            ("""{"id":"small","scopes":["rpc"],"perDay":1000}""", HttpStatusCode.Forbidden),
+        ];
+        using HttpClient admin = new() { DefaultRequestHeaders = { { PeerUrl.KeyHeader, OperatorKey } } };
+        foreach ((string key, HttpStatusCode status) in cases)
+        {
+            using HttpResponseMessage made =
+                await admin.PostAsJsonAsync($"{_founder.Address}operator/v1/keys", JsonNode.Parse(key), Token);
+            JsonNode? created = await made.EnsureSuccessStatusCode().Content.ReadFromJsonAsync<JsonNode>(Token);
+            string secret = (string)created!["secret"]!;
+            using HttpClient peer = new() { DefaultRequestHeaders = { { PeerUrl.KeyHeader, secret } } };
+            using HttpResponseMessage answer = await peer.GetAsync($"{_founder.Address}peer/genesis.json", Token);
+            Assert.Equal(status, answer.StatusCode);
+        }
+    }
+
     private async Task WrongStartsAreRefusedAsync()
     {
         await RefusedAsync("has no validator key", "cloud validator register", Options(Participation.Member));
@@ -104,7 +130,10 @@ public sealed class MemberTests : IAsyncLifetime
         RollupKeys.LoadOrCreate(Path.Combine(stranger.DataFolder, RollupKeys.FileName), validators: 1);
         await RefusedAsync("is no registered validator", "cloud validator register", stranger);
 
-        RollupDeployment adopted = RollupDeployment.Load(stranger.DataFolder)!;
+        _founder.Deployment.Save(stranger.DataFolder);
+        await RefusedAsync("must not sign twice", "cloud join", stranger);
+
+        RollupDeployment adopted = _founder.Deployment with { IsAdopted = true };
         (adopted with { Genesis = adopted.Genesis with { Rollup = TestAccount.Of(1).Address } })
             .Save(stranger.DataFolder);
         await RefusedAsync("runs another one", "--data", stranger with { Participation = Participation.Follower });
@@ -127,6 +156,7 @@ public sealed class MemberTests : IAsyncLifetime
         await liar.StartAsync(Token);
         Uri url = new(liar.Urls.First());
         RollupHostOptions follower = Options(Participation.Follower) with { Peers = [url] };
+        L1Block later = (await _founder.L1Client.GetBlockAsync(BlockTag.Latest, Token)).Require()!;
         (string Cause, string File, Action<JsonNode> Change)[] lies =
         [
             ("block 0", "genesis.json", file => file["alloc"]![$"{TestAccount.Of(1).Address}"]!["balance"] = "1"),
@@ -135,6 +165,9 @@ public sealed class MemberTests : IAsyncLifetime
             ("another timing", "rollup.json", file => file["proofWindow"] = 7),
             ("another portal", "rollup.json", file => file["portal"] = $"{TestAccount.Of(1).Address}"),
             ("another deployment block", "rollup.json", file => file["deploymentBlock"] = 1),
+            ("another deployment block", "rollup.json", file =>
+                (file["deploymentBlock"], file["deploymentHash"]) = (later.Number, $"{later.Hash}")),
+            ("forced inclusion", "genesis.json", file => file["backlog"]!["forcedAfter"] = 99),
             ("it is on chain 1", "rollup.json", file => file["l1ChainId"] = 1),
         ];
         foreach ((string cause, string file, Action<JsonNode> change) in lies)

@@ -101,6 +101,9 @@ public sealed class SnapshotTests(StoppedChain chain) : IAsyncDisposable
                 Assert.True(host.Replica.View.FindTransaction(chain.First)!.Receipt.Succeeded);
                 await chain.AssertServedAsync(host);
                 await StoppedChain.UntilAsync(() => HistoryAlarmOf(host) is null, host);
+
+                // A new folder needs the L1 events of the epochs around its snapshot.
+                _proxies[^1].OldestBlock = deployment.DeploymentBlock + 1;
                 await AFollowerGetsSnapshotEventsAndBlobsFromItsPeerAsync(host, $"{folder}-follower");
 
                 // The writer asks for 1,000 L1 blocks at a time, which is more than this chain has.
