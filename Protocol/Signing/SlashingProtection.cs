@@ -111,6 +111,13 @@ public sealed class SlashingProtection(
             return refusal;
         }
 
+        // A recorded vote binds the key, so it must be able to complete its lock. The check below has allowed it, but
+        // asks for more as the watermark rises. Decide signs nothing else at that position.
+        if (ground.IsLockVote && _signed.ContainsKey(Duty.CheckpointAttestation(ground.Slot, AttestationKind.Locked)))
+        {
+            return null;
+        }
+
         // Contract version 2 slashes a key that voted for a checkpoint which L1 has in time, and signed one that skips
         // it. What other members say does not protect the key from that. Chunks are no evidence.
         return (ground.IsCheckpoint || ground.IsPrefix || ground.IsLockVote)

@@ -134,6 +134,24 @@ public sealed class SlashingProtectionTests
         Assert.Equal(isSigned, _key.Decide(Vote(9), Two, ground) is ProtectionOutcome.Recorded);
     }
 
+    [Theory]
+    [InlineData(0UL)]
+    [InlineData(40UL)]
+    public void A_recorded_lock_vote_is_repeated_although_the_skipped_slots_have_not_lapsed(ulong signFrom)
+    {
+        // L1 is away, so no slot lapses while the watermark rises.
+        LockGround ground = new(30, []) { IsLockVote = true, Skipped = new(1, 30, default) };
+        Assert.IsType<ProtectionOutcome.Recorded>(_key.Decide(Vote(30), One, ground));
+        _key.Decide(Duty.SlotEntry(32), One);
+        _key.Load(_key.Watermarks, [.. _key.Records.Select(pair => new SignedDuty(pair.Key, pair.Value))], signFrom);
+
+        Assert.Null(_key.Refuse(ground));
+        Assert.IsType<ProtectionOutcome.Repeated>(_key.Decide(Vote(30), One, ground));
+        Assert.IsType<ProtectionOutcome.Refused>(_key.Decide(Vote(30), Two, ground));
+        LockGround later = new(41, []) { IsLockVote = true, Skipped = new(1, 41, default) };
+        Assert.Equal(LockRefusal.PassesOpenSlot, _key.Refuse(later));
+    }
+
     [Fact]
     public void A_later_lock_does_not_free_a_key_to_attest_past_an_earlier_one()
     {
