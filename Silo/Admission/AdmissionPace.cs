@@ -16,10 +16,10 @@ internal sealed class AdmissionPace(TimeSpan slot, ulong bound)
     private const int UsuallyUnposted = 2;
     private const double LeastNearBound = 1.0 / 16;
 
-    // Blobs are filled all through a slot, but checkpoints come once in it, so their stages take fewer, larger steps.
-    private readonly ProofThrottle _proofs = new();
-    private readonly Throttle _l1 = new();
-    private readonly Throttle _prover = new();
+    // Blobs are filled all through a slot, but checkpoints come once in it, so their stages get fewer, deeper cuts.
+    private readonly Throttle _proofs = new(cut: 0.8);
+    private readonly Throttle _l1 = new(cut: 0.7);
+    private readonly Throttle _prover = new(cut: 0.7);
     private SettlementLag _slotBefore;
     private double _loads;
     private int _steps;
@@ -30,7 +30,7 @@ internal sealed class AdmissionPace(TimeSpan slot, ulong bound)
     /// <returns>The limit, above 0 and at most 1.</returns>
     internal double Step(SettlementLag lag, double load)
     {
-        _proofs.Observe(lag.Proofs.Wait / slot, load);
+        _proofs.Observe(lag.Proofs.Wait > slot / 2, lag.Proofs.Blobs, load);
         _loads += load;
         if (++_steps == StepsPerSlot)
         {

@@ -6,14 +6,14 @@ namespace Cloud.Silo.Admission;
 /// caught up, it has done all that was admitted meanwhile without a pause, so the mean of that load is its speed. The
 /// limit returns to just below it and grows from there, at first slowly, as in TCP's congestion control.
 /// </remarks>
-internal sealed class Throttle
+/// <param name="cut">The factor of a cut, below 1.</param>
+internal sealed class Throttle(double cut)
 {
     /// <summary>The lowest limit, as a share of the chain's capacity.</summary>
     internal const double Least = 1.0 / 64;
 
     // The n-th step in a row that is on time raises the limit by n times this.
     private const double Growth = 0.005;
-    private const double Cut = 0.7;
     private const double Headroom = 0.95;
 
     // A stage that has finished nothing for longer is away, or waits on purpose. That says nothing about its speed.
@@ -33,13 +33,13 @@ internal sealed class Throttle
     /// <param name="waiting">How much waits, in any unit.</param>
     /// <param name="load">What is admitted, as a share of the chain's capacity.</param>
     /// <param name="isIdle">Whether the stage has finished nothing since the step before.</param>
-    internal void Observe(bool isLate, double waiting, double load, bool isIdle)
+    internal void Observe(bool isLate, double waiting, double load, bool isIdle = false)
     {
         _stepsIdle = isIdle ? Math.Min(_stepsIdle, MostIdleSteps) + 1 : 0;
         if (isLate && _stepsIdle <= MostIdleSteps)
         {
             (_stepsOnTime, _stepsLate, _loadsWhileLate) = (0, _stepsLate + 1, _loadsWhileLate + load);
-            Share = waiting > _waiting && !isIdle ? Math.Max(Least, Math.Min(Share, load) * Cut) : Share;
+            Share = waiting > _waiting && !isIdle ? Math.Max(Least, Math.Min(Share, load) * cut) : Share;
         }
         else if (_stepsLate > 0)
         {
