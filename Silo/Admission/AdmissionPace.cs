@@ -16,10 +16,10 @@ internal sealed class AdmissionPace(TimeSpan slot, ulong bound)
     private const int UsuallyUnposted = 2;
     private const double LeastNearBound = 1.0 / 16;
 
-    // Blobs are filled all through a slot, but checkpoints come once in it, so their stages get fewer, deeper cuts.
-    private readonly Throttle _proofs = new(cut: 0.8);
-    private readonly Throttle _l1 = new(cut: 0.7);
-    private readonly Throttle _prover = new(cut: 0.7);
+    // Blobs are filled all through a slot, but checkpoints come once in it, so their stages take fewer, larger steps.
+    private readonly Throttle _proofs = new(cut: 0.8, growth: 0.005);
+    private readonly Throttle _l1 = new(cut: 0.7, growth: 0.05);
+    private readonly Throttle _prover = new(cut: 0.7, growth: 0.05);
     private SettlementLag _slotBefore;
     private double _loads;
     private int _steps;

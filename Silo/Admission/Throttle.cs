@@ -7,13 +7,12 @@ namespace Cloud.Silo.Admission;
 /// limit returns to just below it and grows from there, at first slowly, as in TCP's congestion control.
 /// </remarks>
 /// <param name="cut">The factor of a cut, below 1.</param>
-internal sealed class Throttle(double cut)
+/// <param name="growth">The n-th step in a row that is on time raises the limit by n times this share of it.</param>
+internal sealed class Throttle(double cut, double growth)
 {
     /// <summary>The lowest limit, as a share of the chain's capacity.</summary>
     internal const double Least = 1.0 / 64;
 
-    // The n-th step in a row that is on time raises the limit by n times this.
-    private const double Growth = 0.005;
     private const double Headroom = 0.95;
 
     // A stage that has finished nothing for longer is away, or waits on purpose. That says nothing about its speed.
@@ -48,7 +47,7 @@ internal sealed class Throttle(double cut)
         }
         else if (Share < 1)
         {
-            Share = Math.Min(1, Share * (1 + (Growth * ++_stepsOnTime)));
+            Share = Math.Min(1, Share * (1 + (growth * ++_stepsOnTime)));
         }
 
         // A slow stage finishes something only every few steps, and is judged from one of these to the next.

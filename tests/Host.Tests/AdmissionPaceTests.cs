@@ -50,6 +50,14 @@ public sealed class AdmissionPaceTests
     }
 
     [Fact]
+    public void A_limit_from_a_slow_start_of_L1_is_lifted_within_five_slots()
+    {
+        List<(double Load, int Unposted)> slots = RunOnL1(30, 0.3, static slot => slot < 6 ? 0.16 : 1);
+        Assert.InRange(slots.Min(static slot => slot.Load), 0, 0.22);
+        Assert.All(slots[11..], static slot => Assert.Equal(0.3, slot.Load, 6));
+    }
+
+    [Fact]
     public void An_outage_slows_admission_only_in_the_second_half_of_the_bound_and_it_recovers_with_the_backlog()
     {
         List<(double Load, int Unposted)> slots = RunOnL1(110, 0.5, static slot => slot < 48 ? 0 : 1.5);
