@@ -5,11 +5,13 @@ using Cloud.Protocol.Crypto;
 using Cloud.Protocol.Locks;
 using Cloud.Protocol.Primitives;
 using Cloud.Settlement.LatePublishing;
+using Microsoft.Extensions.Logging;
 
 namespace Cloud.Silo.Adapters;
 
 /// <summary>Asks the validators' grains to sign a batch. Orleans' response timeout bounds each call.</summary>
-internal sealed class GrainBatchSigners(RollupGrains grains) : ILockedBatchSigners
+internal sealed partial class GrainBatchSigners(RollupGrains grains, ILogger<GrainBatchSigners> logger)
+    : ILockedBatchSigners
 {
     public async Task<BatchVote> SignAsync(Address member, Hash256 first, Hash256 last, Hash256 blobsHash)
     {
@@ -28,7 +30,11 @@ internal sealed class GrainBatchSigners(RollupGrains grains) : ILockedBatchSigne
         catch (Exception exception) when (exception is not OperationCanceledException)
         {
             // One member's fault must not keep the others' signatures, or single postings, from L1.
+            LogFailed(member, exception);
             return new BatchVote.Refused(LockedBatchFault.SignerFailed);
         }
     }
+
+    [LoggerMessage(1, LogLevel.Error, "Validator {Member} failed to sign a batch of locked checkpoints")]
+    private partial void LogFailed(Address member, Exception exception);
 }

@@ -1,6 +1,5 @@
 using System.Diagnostics.Metrics;
 using Cloud.Consensus.Peering;
-using Cloud.Grains.Interfaces;
 using Cloud.Settlement.Alarms;
 using Cloud.Settlement.LatePublishing;
 using Cloud.Settlement.Rollups;
@@ -28,10 +27,10 @@ internal sealed partial class BacklogDuty(
     private readonly Meter _meter = meters.Create(LockDuties.MeterName);
 
     /// <summary>Asks the validators' grains, and the members of other installations over the links.</summary>
-    internal static BatchVoter VoterOf(RollupGrains grains, PeerNetwork? peers = null) => peers is not null
+    internal static BatchVoter VoterOf(GrainBatchSigners own, PeerNetwork? peers) => peers is not null
         ? peers.BatchVotes.VoteAsync
-        : (member, batch) => new GrainBatchSigners(grains)
-            .SignAsync(member, batch.Checkpoints[0].Header.Hash, batch.Last.Header.Hash, batch.Blobs.Hash);
+        : (member, batch) =>
+            own.SignAsync(member, batch.Checkpoints[0].Header.Hash, batch.Last.Header.Hash, batch.Blobs.Hash);
 
     /// <inheritdoc/>
     protected override async Task ExecuteAsync(CancellationToken stoppingToken)

@@ -1,6 +1,5 @@
 using Cloud.Consensus.Peering;
 using Cloud.Consensus.Ports;
-using Cloud.Grains.Interfaces;
 using Cloud.Replica.Node;
 using Cloud.Settlement.BlobStores;
 using Cloud.Settlement.Keys;
@@ -64,7 +63,8 @@ internal sealed class NodePosting(
                 publisher,
                 all.GetRequiredService<ReplicaLocks>(),
                 all.GetRequiredService<BatchPacker>(),
-                BacklogDuty.VoterOf(all.GetRequiredService<RollupGrains>(), all.GetService<PeerNetwork>()),
+                BacklogDuty.VoterOf(
+                    ActivatorUtilities.CreateInstance<GrainBatchSigners>(all), all.GetService<PeerNetwork>()),
                 signer,
                 deployment.Genesis.Context,
                 clock);

@@ -50,7 +50,7 @@ internal static class PeerServices
             all.GetRequiredService<GrainSlotTallies>(),
             ActivatorUtilities.CreateInstance<GrainArchive>(all),
             all.GetRequiredService<ISlasher>(),
-            new GrainBatchSigners(grains),
+            ActivatorUtilities.CreateInstance<GrainBatchSigners>(all),
             all.GetRequiredService<IBlobShelf>());
         return new PeerNetwork(
             options,
