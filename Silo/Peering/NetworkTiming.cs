@@ -6,6 +6,10 @@ namespace Cloud.Silo.Peering;
 /// <summary>The time that a proposer allows for the network between installations.</summary>
 internal static class NetworkTiming
 {
+    /// <summary>The shortest average time between flashblocks that close early.</summary>
+    /// <remarks>Every node of the rollup verifies, executes, stores and relays each one, however small it is.</remarks>
+    internal static readonly TimeSpan FlashblockSpacing = TimeSpan.FromMilliseconds(50);
+
     /// <summary>Chooses the budget for one way to a quorum.</summary>
     /// <param name="timing">The rollup's timing.</param>
     /// <param name="budgets">The node's budgets within one installation.</param>

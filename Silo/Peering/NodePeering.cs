@@ -32,12 +32,14 @@ internal sealed class NodePeering(PeerSettings settings, IEnumerable<Uri> named)
     }
 
     /// <summary>Adds the time that the network takes to a node's options, if it has peers or the setting.</summary>
-    internal RollupNodeOptions ApplyTo(RollupNodeOptions options, RollupDeployment deployment) => options with
-    {
-        Peering = this,
-        Propagation = Clients.IsEmpty && settings.Propagation is null ? null : NetworkTiming.PropagationOf(
-            deployment.Genesis.Timing, options.BudgetsFor(deployment.Genesis.Timing), settings.Propagation),
-    };
+    internal RollupNodeOptions ApplyTo(RollupNodeOptions options, RollupDeployment deployment) =>
+        Clients.IsEmpty && settings.Propagation is null ? options with { Peering = this } : options with
+        {
+            Peering = this,
+            Propagation = NetworkTiming.PropagationOf(
+                deployment.Genesis.Timing, options.BudgetsFor(deployment.Genesis.Timing), settings.Propagation),
+            FlashblockSpacing = options.FlashblockSpacing ?? NetworkTiming.FlashblockSpacing,
+        };
 
     internal IBlobSource BlobsAfter(IBlobSource beacon) => new PeerBlobSource(beacon, Clients);
 

@@ -1,6 +1,7 @@
 using Cloud.Protocol.Committees;
 using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Time;
+using Cloud.Replica.Genesis;
 using Cloud.Settlement.Keeping;
 using Cloud.Settlement.Rollups;
 using Cloud.Silo.Hosting;
@@ -53,6 +54,25 @@ public sealed class PeerRulesTests
             "Silo:Peers:Propagation does not fit",
             Assert.Throws<RollupStartException>(() => NetworkTiming.PropagationOf(timing, budgets, plan.Chunk)).What,
             StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData("", 5)]
+    [InlineData("http://one.example", 50)]
+    public void A_node_with_peers_closes_fewer_flashblocks(string urls, int milliseconds)
+    {
+        RollupPlan plan = new();
+        GenesisConfig genesis = new()
+        {
+            Chain = new() { ChainId = plan.ChainId },
+            Rollup = TestAccount.Of(0).Address,
+            Timing = plan.TimingFrom(DateTimeOffset.UnixEpoch.AddYears(50)),
+            Committee = plan.Committee,
+        };
+        using NodePeering peering = new(new PeerSettings { Urls = urls }, []);
+        RollupNodeOptions options = peering.ApplyTo(
+            new() { DataFolder = "data" }, new(1, 0, default, default, default, 1, default, genesis));
+        Assert.Equal(TimeSpan.FromMilliseconds(milliseconds), options.BudgetsFor(genesis.Timing).FlashblockSpacing);
     }
 
     [Fact]
