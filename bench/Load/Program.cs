@@ -3,6 +3,7 @@ using Cloud.Bench;
 using Cloud.Cli.CommandLine;
 using Cloud.Load;
 using Cloud.Load.Age;
+using Cloud.Load.Operators;
 using Cloud.Protocol.Batches;
 using Cloud.Silo.Runtime;
 using Microsoft.Extensions.Configuration;
@@ -152,10 +153,11 @@ command.Add(GovernanceDrill.Create());
 command.Add(OverloadDrill.Create(log));
 command.Add(QuietDrill.Create());
 command.Add(OutageDrill.Create());
+command.Add(OperatorsDrill.Create());
 command.Add(child);
 IConfiguration variables = new ConfigurationBuilder().AddEnvironmentVariables().Build();
 
-// The age drill runs no node in this process, and forced collections would slow down the making of its chain.
+// These drills run no node in this process, so forced collections would only slow them down.
 using RuntimeTuning? tuning =
-    args is [AgeCommand.Name, ..] ? null : RuntimeTuning.Start(variables, TimeProvider.System);
+    args is [AgeCommand.Name or OperatorsDrill.Name, ..] ? null : RuntimeTuning.Start(variables, TimeProvider.System);
 return await ScriptCommand.RunAsync(command, args);

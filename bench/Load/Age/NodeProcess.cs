@@ -27,12 +27,7 @@ internal sealed class NodeProcess : IAsyncDisposable
     /// <param name="snapshots">The store of snapshots; empty for none.</param>
     internal NodeProcess(string data, string l1, string blobs, string snapshots = "")
     {
-        using (TcpListener free = new(IPAddress.Loopback, 0))
-        {
-            free.Start();
-            Address = $"http://{free.LocalEndpoint}";
-        }
-
+        Address = FreeAddress();
         _log = $"{data}.log";
         _http = new HttpClient { BaseAddress = new Uri(Address) };
         Rpc = new HttpJsonRpc(new Uri($"{Address}/rpc"), TimeSpan.FromMinutes(1), 64 << 20, TimeProvider.System);
@@ -67,11 +62,23 @@ internal sealed class NodeProcess : IAsyncDisposable
         Rpc.Dispose();
     }
 
+    /// <summary>The URL of a loopback port on which nobody listens now.</summary>
+    internal static string FreeAddress()
+    {
+        using TcpListener free = new(IPAddress.Loopback, 0);
+        free.Start();
+        return $"http://{free.LocalEndpoint}";
+    }
+
     /// <summary>Runs a command of <c>cloud</c> with the key of the made chain's user.</summary>
-    internal static async Task RunCloudAsync(string log, string[] words, CancellationToken token)
+    internal static Task RunCloudAsync(string log, string[] words, CancellationToken token) =>
+        RunCloudAsync(log, ChainTraffic.User, words, token);
+
+    /// <summary>Runs a command of <c>cloud</c> with a key that pays on L1.</summary>
+    internal static async Task RunCloudAsync(string log, TestAccount payer, string[] words, CancellationToken token)
     {
         ProcessStartInfo start = StartOf("cloud", log, words);
-        start.Environment["PRECONF_L1_KEY"] = ChainTraffic.User.PrivateKey;
+        start.Environment["PRECONF_L1_KEY"] = payer.PrivateKey;
         using Process cloud = Process.Start(start)!;
         try
         {
@@ -135,7 +142,8 @@ internal sealed class NodeProcess : IAsyncDisposable
         }
     }
 
-    private static ProcessStartInfo StartOf(string program, string log, string[] arguments)
+    /// <summary>How to start a program of this checkout, with its output appended to a log.</summary>
+    internal static ProcessStartInfo StartOf(string program, string log, string[] arguments)
     {
         string file = Path.Combine(AppContext.BaseDirectory, $"{program}.dll");
         ProcessStartInfo start = new("/bin/sh", ["-c", "exec dotnet \"$@\" >>\"$LOG\" 2>&1", "sh", file, .. arguments]);

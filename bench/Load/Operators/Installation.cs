@@ -1,0 +1,109 @@
+using System.Diagnostics;
+using System.Net.Http.Json;
+using System.Text.Json.Nodes;
+using Cloud.Load.Age;
+using Cloud.Settlement.Deployment;
+
+namespace Cloud.Load.Operators;
+
+/// <summary>One operator's <c>preconf-cloud</c>, with its own folder, keys and port.</summary>
+internal sealed class Installation : IDisposable
+{
+    private ProcessStartInfo? _start;
+    private Process? _process;
+
+    /// <param name="root">The drill's folder.</param>
+    /// <param name="name">Names its folder and its log.</param>
+    internal Installation(string root, string name)
+    {
+        (Name, Folder) = (name, Path.Combine(root, name));
+        Http = new HttpClient { BaseAddress = Url };
+    }
+
+    internal string Name { get; }
+
+    internal string Folder { get; }
+
+    internal string Log => $"{Folder}.log";
+
+    internal Uri Url { get; } = new(NodeProcess.FreeAddress());
+
+    internal HttpClient Http { get; }
+
+    /// <summary>Its keys, once a command has created them. The first validator is the one that serves.</summary>
+    internal RollupKeys Keys => field ??= RollupKeys.LoadOrCreate(Path.Combine(Folder, RollupKeys.FileName), 0);
+
+    public override string ToString() => Name;
+
+    public void Dispose()
+    {
+        Kill();
+        Http.Dispose();
+    }
+
+    internal void Start(Uri l1, string[] arguments, params (string Name, string Value)[] settings)
+    {
+        _start = NodeProcess.StartOf(
+            "preconf-cloud", Log, ["--data", Folder, "--l1", $"{l1}", "--listen", Url.OriginalString, .. arguments]);
+        _start.Environment["Logging__LogLevel__Cloud"] = "Information";
+        foreach ((string name, string value) in settings)
+        {
+            _start.Environment[name] = value;
+        }
+
+        Restart();
+    }
+
+    internal void Restart() => _process = Process.Start(_start!);
+
+    /// <summary>Ends it with SIGKILL.</summary>
+    internal void Kill()
+    {
+        using Process? process = _process;
+        _process = null;
+        process?.Kill();
+        process?.WaitForExit();
+    }
+
+    /// <summary>Whether a route answers with success.</summary>
+    /// <exception cref="InvalidOperationException">The process has ended by itself.</exception>
+    internal async Task<bool> ServesAsync(string route, CancellationToken token)
+    {
+        if (_process is { HasExited: true })
+        {
+            throw new InvalidOperationException($"{Name} has ended by itself; see {Log}");
+        }
+
+        try
+        {
+            using HttpResponseMessage answer = await Http.GetAsync(new Uri(route, UriKind.Relative), token);
+            return answer.IsSuccessStatusCode;
+        }
+        catch (HttpRequestException)
+        {
+            // It does not listen yet.
+            return false;
+        }
+    }
+
+    /// <summary>Reads a resource of the Status API.</summary>
+    internal async Task<JsonNode> GetAsync(string resource, CancellationToken token) =>
+        (await Http.GetFromJsonAsync<JsonNode>($"api/v1/{resource}", token))!;
+
+    /// <summary>Reads all pages of a list of the Status API.</summary>
+    internal async Task<List<JsonNode>> ListAsync(string resource, CancellationToken token)
+    {
+        List<JsonNode> items = [];
+        for (string? cursor = ""; cursor is not null;)
+        {
+            JsonNode page = await GetAsync($"{resource}?limit=200{cursor}", token);
+            items.AddRange(page["items"]!.AsArray().OfType<JsonNode>());
+            cursor = page["next"] is { } next ? $"&before={Uri.EscapeDataString($"{next}")}" : null;
+        }
+
+        return items;
+    }
+
+    internal async Task<ulong> ReadTipAsync(string name, CancellationToken token) =>
+        (ulong)(await GetAsync("tips", token))[name]!["number"]!;
+}
