@@ -53,7 +53,7 @@ internal sealed class FaultScript(
     private async Task CutAsync()
     {
         (ulong slot, Installation member) =
-            await ReachAsync(options.CutAt - rollup.Timetable.Timing.Slot, isAlone: false);
+            await ReachAsync(options.CutAt - rollup.Timetable.Timing.Slot, isAlone: true);
         rollup.Links.CutOff = member;
         claims.Say($"{member}, the proposer of slot {slot}, is cut off in slot {rollup.BuildingSlot}");
         await Task.Delay(options.CutFor, token);
