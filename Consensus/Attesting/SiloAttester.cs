@@ -85,9 +85,8 @@ internal sealed partial class SiloAttester(
         }
 
         // The slot's grain took it in time; how long it was on the way from there is nobody's fault.
-        DateTimeOffset now = rollup.Timetable.Consensus.CheckpointWindow(slot).Nearest(time.GetUtcNow());
-        Validity validity =
-            await work.Run(() => rollup.Validator.Validate(proposal, new SlotCommittee.Known(committee), now));
+        DateTimeOffset now = time.GetUtcNow();
+        Validity validity = await work.Run(() => rollup.Validator.Revalidate(proposal, committee, now));
         if (validity is not Validity.Accepted)
         {
             LogRefused(logger, validity.ToString());
@@ -230,8 +229,8 @@ internal sealed partial class SiloAttester(
         {
             LogCheckpointNotAttested(
                 logger, header.Slot, check.GetType().Name, (check as CheckpointCheck.Invalid)?.Fault.ToString());
-            if (check
-                is CheckpointCheck.Invalid { Fault: not (CheckpointFault.WrongParent
+            if (!proposal.IsClosing && check is CheckpointCheck.Invalid
+                { Fault: not (CheckpointFault.WrongParent
                     or CheckpointFault.LastChunkMismatch or CheckpointFault.InHashMismatch
                         or CheckpointFault.OutHashMismatch) })
             {

@@ -29,7 +29,9 @@ internal sealed class CertificateChoice(
 
         // The proposer names what it publishes.
         await notes.PublishAsync(PositionOf(0), stored.Encode());
-        if (mayWait)
+
+        // The chooser of a later round has nobody to wait for.
+        if (mayWait && !notes.IsDue(PositionOf(rules.RoundAt(slot, time.GetUtcNow()))))
         {
             await pool.Notes.WaitAsync(() => pool.Find(GossipTopic.Choice, slot).Length > 0, Patience, stopped);
         }

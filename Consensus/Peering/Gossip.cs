@@ -38,7 +38,8 @@ internal sealed class Gossip(
     internal void Publish(object message, bool isUrgent = true)
     {
         GossipItem item = GossipItem.Of(message);
-        if (!rules.IsCurrent(item.Key) || !pool.Wants(item))
+        if (!rules.IsCurrent(item.Key) || !pool.Wants(item)
+            || (message is CheckpointProposal { IsClosing: true } closing && !rules.IsCertified(closing.Header)))
         {
             return;
         }

@@ -52,7 +52,7 @@ internal sealed record GossipItem(GossipKey Key, Hash256 Subject, object Message
         object? message = (GossipTopic)wire[0] switch
         {
             GossipTopic.Flashblock => Read<Flashblock>(encoded),
-            GossipTopic.Chunk => Read<ChunkProposal>(encoded),
+            GossipTopic.Chunk => ChunkProposal.DecodeStored(encoded),
             GossipTopic.Checkpoint => Read<CheckpointProposal>(encoded),
             GossipTopic.FlashblockVote => FlashblockVote.Decode(encoded),
             GossipTopic.ChunkVote => Read<ChunkAttestation>(encoded),

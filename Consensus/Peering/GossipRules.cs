@@ -13,7 +13,8 @@ using Cloud.Protocol.Validation;
 namespace Cloud.Consensus.Peering;
 
 /// <summary>Which messages a node accepts from its peers, and for how long. Thread-safe.</summary>
-internal sealed class GossipRules(RollupSettings rollup, ICommittees committees, NoteRules notes, TimeProvider time)
+internal sealed class GossipRules(
+    RollupSettings rollup, ICommittees committees, NoteRules notes, GossipPool pool, TimeProvider time)
 {
     private const ulong EvidenceSlots = 64;
 
@@ -40,6 +41,22 @@ internal sealed class GossipRules(RollupSettings rollup, ICommittees committees,
     /// <summary>Whether a block belongs at its chunk's position. A proposer can sign any block into its slot.</summary>
     internal bool IsInPlace(ChunkHeader chunk) =>
         chunk.Block.Timestamp == Timetable.ChunkTimestamp(chunk.Slot, chunk.Index);
+
+    /// <summary>Whether a checkpoint has its certificate here. Nothing else proves a closing one.</summary>
+    internal bool IsCertified(CheckpointHeader header) =>
+        pool.At<CheckpointCertificate>(GossipKey.CertificateOf(header.Slot)) is [var certificate]
+        && certificate.CheckpointHash == header.Hash;
+
+    /// <summary>Whether a certified closing checkpoint ends with a chunk, which then needs no signature.</summary>
+    internal bool EndsClosing(ChunkHeader last) =>
+        pool.At<CheckpointProposal>(new(GossipTopic.Checkpoint, last.Slot)).Any(
+            known => known.IsClosing && known.Header.Chunks - 1 == last.Index && IsCertified(known.Header)
+                && known.Header.CommitsTo(
+                [
+                    .. pool.Find(GossipTopic.ChunkCertificate, last.Slot).Where(item => item.Key.Chunk < last.Index)
+                        .OrderBy(static item => item.Key.Chunk).Select(static item => item.Subject),
+                    last.Hash,
+                ]));
 
     /// <summary>Checks a message's signatures and form, however old it is.</summary>
     /// <returns>The message with its signer if it is valid. Neither that nor a fault if nobody is to blame.</returns>
@@ -93,6 +110,11 @@ internal sealed class GossipRules(RollupSettings rollup, ICommittees committees,
         return message switch
         {
             Flashblock it => validator.Validate(it, known, InTime(it.Payload.Slot)),
+            // The certificate may be on its way, so nobody is to blame without it.
+            ChunkProposal { Bodies: null } it when it.Signature == default =>
+                EndsClosing(it.Header) ? new Validity.Accepted(default) : null,
+            CheckpointProposal { IsClosing: true, LastChunk: null } it =>
+                IsCertified(it.Header) ? validator.Revalidate(it, committee, time.GetUtcNow()) : null,
             ChunkProposal it => it.Bodies is { } bodies && bodies.Length != it.Header.Transactions.Length
                 ? Reject(RejectReason.Inconsistent)
                 : validator.Validate(it, known, InTime(it.Header.Slot)),

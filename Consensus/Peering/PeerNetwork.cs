@@ -32,6 +32,9 @@ internal sealed class PeerNetwork : IFrameHandler
     private readonly PullServer _server;
     private readonly PeerPulls _pulls;
     private readonly PeerSync _sync;
+    private readonly PeerContact _contact;
+    private readonly SlotCloser _closer;
+    private readonly bool _closesSlots;
     private readonly SlotTimeouts _timeouts;
     private readonly TransactionRelay _relay;
     private readonly LockedDataKeeper _keeper;
@@ -67,16 +70,21 @@ internal sealed class PeerNetwork : IFrameHandler
         metrics.Observe(Router, Pool);
 
         NoteRules noteRules = new(rollup, committees, time);
-        GossipRules rules = new(rollup, committees, noteRules, time);
+        GossipRules rules = new(rollup, committees, noteRules, Pool, time);
         Gossip = new Gossip(Router, Pool, rules, metrics, duties, time);
         NoteSigner notes = new(Gossip, Pool, keys, rollup, duties.Failures, stopped);
-        _sync = new PeerSync(Router, Pool, options, replica, time);
+        _contact = new PeerContact(options, rollup, keys, committees, time);
+        _sync = new PeerSync(Router, Pool, _contact, options, replica, time);
+
+        // Only a lock that names its blobs takes a checkpoint to L1 without any signature of its proposer.
+        _closesSlots = rollup is { LocksNameBlobs: true, Batches: null };
+        _closer = new SlotCloser(Router, Pool, _contact, rollup, replica, own.SlotTallies, requests, time);
         _client = new PullClient(Router, pipeline, time, stopped);
-        _server = new PullServer(Router, Pool, replica, own.Blobs, time, stopped);
+        _server = new PullServer(Router, Pool, rules, replica, own.Blobs, time, stopped);
         PeerPulls pulls = _pulls = new(_client, rules, own.Blobs, stopped);
 
         _timeouts = new SlotTimeouts(
-            Pool, notes, Gossip, keys, rollup, replica, committees, own.SlotTallies, requests, time);
+            Pool, notes, Gossip, _closer, keys, rollup, replica, committees, own.SlotTallies, requests, time);
         CertificateChoice choice = new(Router, Pool, noteRules, notes, rollup, committees, time, stopped);
         BatchVotes = new PeerBatchVotes(
             own.BatchSigners, Router, Pool, notes, keys, rollup, replica, committees, time, stopped);
@@ -123,6 +131,8 @@ internal sealed class PeerNetwork : IFrameHandler
 
     internal bool HasCaughtUp => _sync.HasCaughtUp;
 
+    internal bool AwaitsPeers => _contact.IsBehind || _closer.IsDue;
+
     public void OnActive()
     {
         if (Interlocked.Exchange(ref _isRunning, 1) == 0)
@@ -133,6 +143,10 @@ internal sealed class PeerNetwork : IFrameHandler
                 _loops.Start(DutyKind.Notify, stopped => RepeatAsync(SignNotesAsync, stopped));
                 _loops.Start(DutyKind.Import, stopped => RepeatAsync(KeepLockedDataAsync, stopped));
                 _loops.Start(DutyKind.Rebroadcast, Transactions.RunAsync);
+                if (_closesSlots)
+                {
+                    _loops.Start(DutyKind.Propose, _closer.RunAsync);
+                }
             });
         }
     }

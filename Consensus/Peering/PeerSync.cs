@@ -9,7 +9,12 @@ namespace Cloud.Consensus.Peering;
 /// <summary>Repairs gossip: each node lists what it has of recent slots, and its peers send the rest.</summary>
 /// <remarks>Thread-safe. This covers a broken link, a restart, a skewed clock and a relay that withholds.</remarks>
 internal sealed class PeerSync(
-    PeerRouter router, GossipPool pool, PeerOptions options, LocalReplica replica, TimeProvider time)
+    PeerRouter router,
+    GossipPool pool,
+    PeerContact contact,
+    PeerOptions options,
+    LocalReplica replica,
+    TimeProvider time)
 {
     private const int MaxIds = 65_536;
 
@@ -71,6 +76,7 @@ internal sealed class PeerSync(
         if (peer.IsTrusted && hasLinks != 0)
         {
             peer.Status = new PeerStatus(head, hasCaughtUp != 0, lockedBefore);
+            contact.OnStatus(() => IsLevel(isStarting: false) && replica.Node.View.MissingLocked is null);
             if (!_hasCaughtUp && IsLevel(isStarting: time.GetUtcNow() - peer.Since < options.SyncInterval * StartUp))
             {
                 _hasCaughtUp = true;

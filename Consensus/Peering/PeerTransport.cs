@@ -32,6 +32,8 @@ internal sealed class PeerTransport(
 
     public bool HasCaughtUp => inner.HasCaughtUp && network.HasCaughtUp;
 
+    public bool AwaitsPeers => network.AwaitsPeers;
+
     public bool HasPeers => inner.HasPeers;
 
     /// <summary>With peers it is now: clients ask them too, and this node does not hear of it.</summary>

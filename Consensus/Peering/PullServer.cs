@@ -12,6 +12,7 @@ namespace Cloud.Consensus.Peering;
 internal sealed class PullServer(
     PeerRouter router,
     GossipPool pool,
+    GossipRules rules,
     LocalReplica replica,
     IBlobShelf blobs,
     TimeProvider time,
@@ -47,8 +48,9 @@ internal sealed class PullServer(
         messages.OfType<object>().Select(static message => GossipItem.Of(message).Encode());
 
     /// <summary>A chunk that was read from blobs lacks its signature, and proves nothing to a peer.</summary>
-    private static IEnumerable<ChunkProposal> Signed(IEnumerable<ChunkProposal?> chunks) =>
-        chunks.OfType<ChunkProposal>().Where(static chunk => chunk.Signature != default)
+    /// <remarks>The last chunk of a closing checkpoint has none either, but its certificate stands in.</remarks>
+    private IEnumerable<ChunkProposal> Signed(IEnumerable<ChunkProposal?> chunks) =>
+        chunks.OfType<ChunkProposal>().Where(chunk => chunk.Signature != default || rules.EndsClosing(chunk.Header))
             .DistinctBy(static chunk => chunk.Header.Hash).Select(static chunk => chunk.WithoutBodies());
 
     private async Task<IEnumerable<byte[]>> FindAsync(PeerRequest request)

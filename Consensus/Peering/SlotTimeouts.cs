@@ -17,6 +17,7 @@ internal sealed class SlotTimeouts(
     GossipPool pool,
     NoteSigner notes,
     Gossip gossip,
+    SlotCloser closer,
     IValidatorKeys keys,
     RollupSettings rollup,
     LocalReplica replica,
@@ -40,7 +41,7 @@ internal sealed class SlotTimeouts(
         ulong first = Math.Max(replica.Node.View.SettledSlot + 1 ?? 0, building - Math.Min(building, recent));
         for (ulong slot = first; slot <= building; slot++)
         {
-            if (IsOver(slot, pool.Has(new(GossipTopic.Checkpoint, slot)))
+            if (!closer.MayClose(slot) && IsOver(slot, pool.Has(new(GossipTopic.Checkpoint, slot)))
                 && !pool.Has(GossipKey.CertificateOf(slot)) && !pool.Has(new(GossipTopic.Lock, slot))
                 && await committees.OfSlot(slot) is { } committee)
             {

@@ -18,6 +18,9 @@ internal interface ITransport
     /// <summary>Whether the replica has had, once since the start, what others know of the running slots.</summary>
     bool HasCaughtUp { get; }
 
+    /// <summary>Whether other installations may know of a slot's end, so that the replica must keep it.</summary>
+    bool AwaitsPeers => false;
+
     /// <summary>Whether a process is there now that can host this one's validators.</summary>
     bool HasPeers { get; }
 

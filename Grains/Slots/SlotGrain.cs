@@ -139,8 +139,8 @@ internal sealed class SlotGrain(
         if (certificate.CheckpointHash == proposal.Header.Hash && await Keep(certificate) is not null && await Tally() is { } tally
             && !tally.Proposals.Any(known => known.Header.Hash == proposal.Header.Hash))
         {
-            DateTimeOffset then = Rollup.Timetable.Consensus.CheckpointWindow(_slot).Nearest(Now);
-            Take(tally, proposal, await _work.Run(() => Rollup.Validator.Validate(proposal, new SlotCommittee.Known(tally.Committee), then)));
+            DateTimeOffset now = Now;
+            Take(tally, proposal, await _work.Run(() => Rollup.Validator.Revalidate(proposal, tally.Committee, now)));
         }
     }
 
@@ -191,7 +191,10 @@ internal sealed class SlotGrain(
         LocksNameBlobs = Rollup.LocksNameBlobs,
     };
 
-    private protected override Validity Validate(CheckpointProposal proposal, SlotCommittee committee, DateTimeOffset now) => Rollup.Validator.Validate(proposal, committee, now);
+    private protected override Validity Validate(CheckpointProposal proposal, SlotCommittee committee, DateTimeOffset now) =>
+        proposal.IsClosing && committee is SlotCommittee.Known known
+            ? Rollup.Validator.Revalidate(proposal, known.Committee, now)
+            : Rollup.Validator.Validate(proposal, committee, now);
 
     private protected override Validity Validate(CheckpointAttestation attestation, SlotCommittee committee, DateTimeOffset now) =>
         Rollup.Validator.Validate(attestation, committee, now);
@@ -313,7 +316,8 @@ internal sealed class SlotGrain(
                 Expire, new GrainTimerCreationOptions(period, period) { Interleave = true, KeepAlive = true });
         }
 
-        SlotResult result = tally.Certificate(AttestationKind.Executed) is not null ? SlotResult.CheckpointValid
+        SlotResult result = tally.Proposal is { IsClosing: true } ? SlotResult.CheckpointMissed
+            : tally.Certificate(AttestationKind.Executed) is not null ? SlotResult.CheckpointValid
             : tally.Proposal is not null ? SlotResult.CheckpointUnvalidated
             : _chunks.Count > 0 ? SlotResult.CheckpointMissed
             : SlotResult.ChunksMissed;

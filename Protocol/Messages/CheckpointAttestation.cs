@@ -11,7 +11,7 @@ namespace Cloud.Protocol.Messages;
 /// <param name="Attestation">What the signature says.</param>
 /// <param name="CheckpointHash">The checkpoint, <see cref="CheckpointHeader.Hash"/>.</param>
 /// <param name="Signature">The member's signature over <see cref="Statement"/>.</param>
-/// <param name="ProposalSignature">The proposer's signature on the checkpoint, which shows that the attestation speaks of a genuine proposal.</param>
+/// <param name="ProposalSignature">The proposer's signature on the checkpoint, which shows that the attestation speaks of a genuine proposal. Empty for a closing checkpoint.</param>
 public sealed record CheckpointAttestation(
     SigningContext Context,
     ulong Slot,
@@ -50,7 +50,7 @@ public sealed record CheckpointAttestation(
         Hash256 hash = position.Hash("checkpointHash");
         position.End("payload");
         Signature signature = fields.Signature("signature");
-        Signature proposal = fields.Signature("proposalSignature");
+        Signature proposal = fields.Signature("proposalSignature", mayBeEmpty: true);
         DataVote? data = kind == AttestationKind.Locked ? DataVote.ReadIfPresent(ref fields) : null;
         fields.End("message");
         return fields.Failed

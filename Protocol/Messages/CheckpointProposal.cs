@@ -35,6 +35,9 @@ public sealed record CheckpointProposal : IMessage<CheckpointProposal>
     /// <summary>The proposer's signature.</summary>
     public Signature Signature { get; }
 
+    /// <summary>Whether it has no signature, because the committee closes the slot without its proposer.</summary>
+    public bool IsClosing => Signature == default;
+
     /// <summary>The slot's last chunk, or null where it was proposed on its own.</summary>
     public ChunkProposal? LastChunk { get; }
 
@@ -52,7 +55,7 @@ public sealed record CheckpointProposal : IMessage<CheckpointProposal>
     {
         FieldReader fields = outer.Message(Kind, out SigningContext context);
         CheckpointHeader? header = CheckpointHeader.Read(ref fields);
-        Signature signature = fields.Signature("signature");
+        Signature signature = fields.Signature("signature", mayBeEmpty: true);
         ChunkProposal? lastChunk = fields.IsAtEnd ? null : ChunkProposal.Read(ref fields);
         fields.End("message");
         return fields.Failed ? null : new CheckpointProposal(context, header!, signature, lastChunk);

@@ -272,7 +272,13 @@ public abstract class Tally<TProposal, TAttestation, TCertificate>
             return null;
         }
 
+        // The proposer has not signed a closing checkpoint.
         (Statement statement, Signature firstSignature) = Read(first);
+        if (signature == default || firstSignature == default)
+        {
+            return null;
+        }
+
         _isEquivocationReported = true;
         return new Evidence.Equivocation(_context, statement.Duty, statement.PayloadHash, firstSignature, payload, signature);
     }

@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using Cloud.Protocol.Committees;
 using Cloud.Protocol.Crypto;
 using Cloud.Protocol.Flashblocks;
 using Cloud.Protocol.Messages;
@@ -75,6 +76,22 @@ public sealed class MessageValidator
             ?? (Validity)new Validity.Accepted(signer);
     }
 
+    /// <summary>Checks a checkpoint that this installation has accepted or made before, however long ago.</summary>
+    /// <param name="proposal">The message. A closing one proves nothing, and must not come from a stranger.</param>
+    /// <param name="committee">The committee of its slot.</param>
+    /// <param name="now">The present.</param>
+    /// <returns>The outcome.</returns>
+    public Validity Revalidate(CheckpointProposal proposal, Committee committee, DateTimeOffset now)
+    {
+        ArgumentNullException.ThrowIfNull(proposal);
+        ArgumentNullException.ThrowIfNull(committee);
+        ulong slot = proposal.Header.Slot;
+        return proposal is { IsClosing: true, LastChunk: null }
+            ? CheckContext(proposal.Context) ?? CheckClosingTime(slot, now)
+                ?? (Validity)new Validity.Accepted(committee.ProposerAt(slot))
+            : Validate(proposal, new SlotCommittee.Known(committee), _timetable.CheckpointWindow(slot).Nearest(now));
+    }
+
     /// <summary>Checks an attestation of a chunk.</summary>
     /// <param name="attestation">The message.</param>
     /// <param name="committee">Who may attest in its slot.</param>
@@ -101,6 +118,7 @@ public sealed class MessageValidator
         ArgumentNullException.ThrowIfNull(attestation);
         return CheckContext(attestation.Context)
             ?? CheckWindow(attestation.Attestation == AttestationKind.Locked ? _timetable.LockWindow(attestation.Slot) : _timetable.CheckpointAttestationWindow(attestation.Slot), now)
+            ?? (attestation.ProposalSignature == default ? CheckClosingTime(attestation.Slot, now) : null)
             ?? CheckAttestation(attestation.Statement, attestation.Signature, attestation.ProposalStatement, attestation.ProposalSignature, committee, out Address attester)
             ?? CheckData(attestation, attester)
             ?? (Validity)new Validity.Accepted(attester);
@@ -131,6 +149,10 @@ public sealed class MessageValidator
 
     private static Validity.Rejected? CheckKnown(SlotCommittee committee) =>
         committee is SlotCommittee.Unknown ? Reject(RejectReason.CommitteeUnknown, PeerPenalty.LowTolerance) : null;
+
+    /// <summary>The proposer has its slot to itself until the receive deadline.</summary>
+    private Validity.Rejected? CheckClosingTime(ulong slot, DateTimeOffset now) =>
+        now < _timetable.ReceiveDeadline(slot) ? Reject(RejectReason.OutsideWindow, PeerPenalty.HighTolerance) : null;
 
     private Validity.Rejected? CheckContext(SigningContext context) =>
         context == _domains.Context ? null : Reject(RejectReason.ForeignContext, PeerPenalty.LowTolerance);
@@ -278,6 +300,11 @@ public sealed class MessageValidator
         if (known.Committee.IndexOf(attester) < 0)
         {
             return Reject(RejectReason.NotInCommittee, PeerPenalty.HighTolerance);
+        }
+
+        if (proposalSignature == default && proposal.Duty.Kind == MessageKind.CheckpointProposal)
+        {
+            return null;
         }
 
         if (!_domains.TryRecover(proposal, proposalSignature, out Address proposer))

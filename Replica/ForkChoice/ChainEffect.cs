@@ -16,7 +16,11 @@ public abstract record ChainEffect
     /// <param name="Slot">The slot.</param>
     /// <param name="Chunks">The chunks in order.</param>
     /// <param name="Reason">Why.</param>
-    public sealed record Pruned(ulong Slot, ImmutableArray<ChainChunk> Chunks, BreakReason Reason) : ChainEffect;
+    public sealed record Pruned(ulong Slot, ImmutableArray<ChainChunk> Chunks, BreakReason Reason) : ChainEffect
+    {
+        /// <summary>Whether the slot's checkpoint ends with another version of the first of them.</summary>
+        internal bool IsFirstResealed { get; init; }
+    }
 
     /// <summary>Chunks stay in the chain but are behind a tip that they were not behind before.</summary>
     /// <param name="Lost">The lowest view that holds them no longer.</param>

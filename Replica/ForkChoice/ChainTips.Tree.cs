@@ -364,7 +364,11 @@ public sealed partial class ChainTips
             kept = [.. chain.Skip(common).SelectMany(node => node.Chunk!.Transactions)];
             foreach (IGrouping<ulong?, ChainNode> slot in before.Skip(common).GroupBy(node => node.Slot))
             {
-                _effects.Add(new ChainEffect.Pruned(slot.Key!.Value, [.. slot.Select(node => node.Chunk!)], Required(reason)));
+                ImmutableArray<ChainChunk> chunks = [.. slot.Select(node => node.Chunk!)];
+                _effects.Add(new ChainEffect.Pruned(slot.Key!.Value, chunks, Required(reason))
+                {
+                    IsFirstResealed = IsResealed(chunks[0]),
+                });
             }
         }
 
@@ -396,6 +400,12 @@ public sealed partial class ChainTips
             }
         }
     }
+
+    /// <summary>Whether the locked or landed checkpoint of a chunk's slot ends with a rival of that chunk.</summary>
+    private bool IsResealed(ChainChunk chunk) =>
+        (_landed.All.LastOrDefault(landed => landed.Skipped is null && landed.Header.Slot == chunk.Slot)?.Header
+            ?? FindLock(chunk.Slot)?.Checkpoint) is { } header
+        && LastBlockOf(header) == chunk.Block.Number && header.BlockHash != chunk.Block.Hash;
 
     private static BreakReason Required(BreakReason? reason) =>
         reason ?? throw new InvalidOperationException("An input that cannot cause a reorg reverted a block.");

@@ -294,15 +294,18 @@ public sealed partial class ChainTips
     /// <summary>L1 moved.</summary>
     /// <param name="update">What happened.</param>
     /// <returns>What was done, and what follows.</returns>
-    public ChainStep Observe(L1Update update) => update switch
+    public ChainStep Observe(L1Update update) => Observe(update, keepsUnpublished: false);
+
+    /// <summary>The same. A node that may have missed a lock keeps the slots that have missed their window.</summary>
+    internal ChainStep Observe(L1Update update, bool keepsUnpublished) => update switch
     {
-        L1Update.Block block => Observe(block),
+        L1Update.Block block => ObserveBlock(block, keepsUnpublished),
         L1Update.Reorged reorged => Observe(reorged),
         L1Update.Finalized final => Observe(final),
         _ => throw new ArgumentOutOfRangeException(nameof(update)),
     };
 
-    private ChainStep Observe(L1Update.Block block)
+    private ChainStep ObserveBlock(L1Update.Block block, bool keepsUnpublished)
     {
         if (_landed.Head == block.Id)
         {
@@ -332,7 +335,10 @@ public sealed partial class ChainTips
         if (next >= (ulong)timing.InclusionWindow)
         {
             _overThrough = next - (ulong)timing.InclusionWindow;
-            GiveUpUnpublished(block.Id);
+            if (!keepsUnpublished)
+            {
+                GiveUpUnpublished(block.Id);
+            }
         }
         else
         {

@@ -53,7 +53,8 @@ internal abstract record NodeRecord(DateTimeOffset At)
 
     internal sealed record CheckpointProposed(DateTimeOffset At, CheckpointProposal Proposal) : NodeRecord(At);
 
-    internal sealed record L1Moved(DateTimeOffset At, L1Update Update) : NodeRecord(At);
+    /// <summary>A node that waits for its peers keeps the slots whose windows the block closes.</summary>
+    internal sealed record L1Moved(DateTimeOffset At, L1Update Update, bool KeepsUnpublished = false) : NodeRecord(At);
 
     /// <summary>The blocks were given up with their descendants. Records of formats 1 to 3 name none.</summary>
     internal sealed record GaveUp(DateTimeOffset At, ImmutableArray<Hash256> Blocks) : NodeRecord(At);

@@ -158,6 +158,7 @@ internal static class NodeRecordCodec
             6 => Message<ChunkCertificate>(ref fields) is { } certificate ? new Certified(at, certificate) : null,
             7 => Message<CheckpointProposal>(ref fields) is { } checkpoint ? new CheckpointProposed(at, checkpoint) : null,
             8 => L1UpdateCodec.Read(ref fields) is { } update ? new L1Moved(at, update) : null,
+            25 => L1UpdateCodec.Read(ref fields) is { } kept ? new L1Moved(at, kept, KeepsUnpublished: true) : null,
             9 => ReadGaveUp(at, ref fields),
             10 => fields.TryReadHash256(out Hash256 hash) && fields.TryReadString(out ReadOnlySpan<byte> reason)
                 ? new Dropped(at, hash, System.Text.Encoding.UTF8.GetString(reason))
@@ -193,6 +194,7 @@ internal static class NodeRecordCodec
         Executed => 5,
         Certified => 6,
         CheckpointProposed => 7,
+        L1Moved { KeepsUnpublished: true } => 25,
         L1Moved => 8,
         GaveUp => 9,
         Dropped => 10,

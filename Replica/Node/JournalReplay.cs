@@ -146,7 +146,7 @@ internal sealed class JournalReplay(
                 batches?.Expire(at);
                 break;
             case NodeRecord.L1Moved moved:
-                driver.HandleL1(moved.Update, at);
+                driver.HandleL1(moved);
                 break;
             case NodeRecord.GaveUp { Blocks: var blocks }:
                 journal.Record(record);

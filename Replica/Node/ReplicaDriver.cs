@@ -29,8 +29,11 @@ internal sealed class ReplicaDriver(
     ChainEngine engine,
     TransactionPool pool,
     Intake intake,
-    StoredBatches? batches) : ITurnHandler
+    StoredBatches? batches,
+    Func<bool> awaitsPeers) : ITurnHandler
 {
+    private static readonly TimeSpan PeerPoll = TimeSpan.FromMilliseconds(200);
+
     private readonly NodeJournal _journal = journal;
     private readonly BlockTree _tree = tree;
 
@@ -74,6 +77,12 @@ internal sealed class ReplicaDriver(
     public void Tick(DateTimeOffset now)
     {
         engine.TickFeed(now);
+        if (now >= _mayGiveUpFrom && _tree.Tips.NextDeadline() < now && awaitsPeers())
+        {
+            batches?.Expire(now);
+            _mayGiveUpFrom = now + PeerPoll;
+        }
+
         if (now >= _mayGiveUpFrom)
         {
             batches?.Expire(now);
@@ -135,12 +144,13 @@ internal sealed class ReplicaDriver(
             CheckpointProposal kept = proposal.Message.WithoutLastChunk();
             _journal.Record(new NodeRecord.CheckpointProposed(now, kept));
             checkpoints.Add(kept, now);
-            proofs.Add(header, kept.Signature);
+            proofs.Add(header, kept.IsClosing ? null : kept.Signature);
             _journal.Raise(new ReplicaEvent.CheckpointProposed(header), now);
             engine.Apply(step.Effects, now);
             checkpoints.Answer(now);
         }
-        else if (step.Outcome is ChainOutcome.Ignored { Reason: ChainIgnoreReason.ProposalKnown } && checkpoints.Find(header.Slot) is { } known)
+        else if (step.Outcome is ChainOutcome.Ignored { Reason: ChainIgnoreReason.ProposalKnown }
+            && !proposal.Message.IsClosing && checkpoints.Find(header.Slot) is { IsClosing: false } known)
         {
             _journal.Raise(
                 new ReplicaEvent.EvidenceFound(new Evidence.Equivocation(
@@ -165,9 +175,13 @@ internal sealed class ReplicaDriver(
         return step.Outcome;
     }
 
-    internal ChainOutcome HandleL1(L1Update update, DateTimeOffset now)
+    internal ChainOutcome HandleL1(L1Update update, DateTimeOffset now) =>
+        HandleL1(new NodeRecord.L1Moved(now, update, KeepsUnpublished: update is L1Update.Block && awaitsPeers()));
+
+    internal ChainOutcome HandleL1(NodeRecord.L1Moved moved)
     {
-        ChainStep step = _tree.Tips.Observe(update);
+        (DateTimeOffset now, L1Update update, bool keepsUnpublished) = moved;
+        ChainStep step = _tree.Tips.Observe(update, keepsUnpublished);
         if (_journal.IsReplaying && step.Outcome is ChainOutcome.ContradictsL1)
         {
             // Only accepted updates are journaled. Earlier releases kept orphaned L1 blocks in a compaction.
@@ -176,7 +190,7 @@ internal sealed class ReplicaDriver(
 
         if (step.Outcome is ChainOutcome.Accepted)
         {
-            _journal.Record(new NodeRecord.L1Moved(now, update));
+            _journal.Record(moved);
             if (!_journal.IsReplaying && inbox.Take(update))
             {
                 OnInboxMoved(now);

@@ -109,7 +109,8 @@ public sealed partial class ReplicaNode
         Fees.Terms = () => services.Governance?.State?.Treasury?.Terms ?? FeeTerms.Default;
         _fees = new ProposerFees(genesis, new HonestTarget(genesis, timetable.ChunksPerSlot), Fees, _view);
         _own = new OwnChunks(
-            _tree, pending, inbox, _checkpoints, storage, Rules, _fees, timetable, options, genesis.Context, RunAhead);
+            _tree, pending, inbox, _checkpoints, storage, Rules, _fees, timetable, options, genesis.Context, RunAhead,
+            () => AwaitsPeers());
         JournalCompaction compaction = new(
             _journal, _turns, _tree, pending, statuses, Batches, _own.IsIntended, options.CompactAfter,
             holdsLocks: options.Chain.Late is not null);
@@ -145,7 +146,7 @@ public sealed partial class ReplicaNode
 
         _driver = new ReplicaDriver(
             genesis, timetable, _turns, _journal, Events, _tree, _view, inbox, _proofs, _checkpoints, _engine, Pool,
-            intake, _storedBatches);
+            intake, _storedBatches, () => AwaitsPeers());
         _newReplay = () => new JournalReplay(
             options.DataFolder, storage, _turns, _journal, _tree, pending, _view, poolFollower, statuses, Senders,
             _engine, _news, _own, _production, _ingress, _storedBatches, _promises, _driver, anchors);

@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using Cloud.Execution.Building;
+using Cloud.Protocol.Checkpoints;
 using Cloud.Protocol.Flashblocks;
 using Cloud.Protocol.Messages;
 using Cloud.Protocol.Primitives;
@@ -23,7 +24,8 @@ internal sealed class OwnChunks(
     Timetable timetable,
     ReplicaOptions options,
     SigningContext context,
-    RunAheadGuard? runAhead)
+    RunAheadGuard? runAhead,
+    Func<bool> awaitsPeers)
 {
     private static readonly int MaxFlashblocks = ProposalLimits.Default.MaxFlashblocksPerChunk;
 
@@ -204,7 +206,7 @@ internal sealed class OwnChunks(
 
         // The newest chunk may be complete by its flashblocks, and still on its way; but not for ever, or a producer that died before it signed the chunk would stop all who come after.
         PendingBlock? open = pending.FindSoundOn(head.Hash);
-        if (open is not null && open.Slot < slot && now <= timetable.Deadlines(open.Slot).Orphaned)
+        if (open is not null && open.Slot < slot && MayBeSealed(open, now))
         {
             if (!open.IsComplete || pending.FindSoundOn(open.Hash) is not null)
             {
@@ -227,6 +229,41 @@ internal sealed class OwnChunks(
 
         (Hash256 checkpoint, bool isExpected) = checkpoints.EndingWith(head);
         return new ParentChoice.Chosen(head.Id, headSlot, checkpoint, isExpected, tree.Tips.FirstSkipped);
+    }
+
+    private bool MayBeSealed(PendingBlock open, DateTimeOffset now) =>
+        now <= timetable.Deadlines(open.Slot).Orphaned || awaitsPeers()
+        || (checkpoints.Find(open.Slot) is { IsClosing: true } && now <= timetable.Consensus.SyncedDeadline(open.Slot));
+
+    /// <summary>The checkpoint that closes a slot without its proposer; null if it has one, or no chunk.</summary>
+    /// <param name="slot">The slot.</param>
+    /// <param name="isCertified">Whether a chunk has its certificate.</param>
+    /// <returns>The checkpoint, with the open chunk sealed at its newest flashblock if there is one.</returns>
+    internal CheckpointProposal? FindClosing(ulong slot, Func<Hash256, bool> isCertified)
+    {
+        List<CandidateChunk> chunks =
+        [
+            .. tree.Chain.Where(block => block.Slot == slot)
+                .TakeWhile(block => isCertified(block.Proposal!.Header.Hash))
+                .Select(static one => new CandidateChunk(one.Proposal!.Header, one.Hash, ChunkStanding.Certified)),
+        ];
+        ChunkProposal? last = null;
+        if (pending.FindSoundOn(tree.Head.Hash) is { } open && (open.Slot, open.Chunk) == (slot, (uint)chunks.Count)
+            && chunks is not [.., { Header.IsLast: true }])
+        {
+            last = new(context, LastHeaderOf(open), default, [.. open.Transactions.Select(static one => one.Raw)]);
+            chunks.Add(new CandidateChunk(last.Header, open.Hash, ChunkStanding.Expected));
+        }
+
+        if (checkpoints.Find(slot) is not null || chunks.Count == 0
+            || tree.Find(chunks[0].Header.Block.ParentHash) is not { } below)
+        {
+            return null;
+        }
+
+        Hash256 parent = checkpoints.EndingWith(below).Hash;
+        CheckpointHeader header = CheckpointAssembly.HeaderOf(timetable.Consensus, parent, [.. chunks], default);
+        return new CheckpointProposal(context, header, default, last);
     }
 
     /// <summary>What is here of a slot that was being built when the process ended.</summary>
@@ -286,9 +323,12 @@ internal sealed class OwnChunks(
     }
 
     /// <summary>The checkpoint that a slot's proposer will propose if its last chunk is the one under construction.</summary>
-    private Hash256 CheckpointEndingWith(PendingBlock open, ExecutedBlock head)
-    {
-        ChunkHeader last = new(
+    private Hash256 CheckpointEndingWith(PendingBlock open, ExecutedBlock head) =>
+        checkpoints.EndingWith(LastHeaderOf(open), open.Hash, head);
+
+    /// <summary>A chunk under construction as the last one of its slot, if it ended now.</summary>
+    private ChunkHeader LastHeaderOf(PendingBlock open) =>
+        new(
             open.Slot,
             open.Flashblocks[0].Payload.Producer,
             open.Chunk,
@@ -296,8 +336,6 @@ internal sealed class OwnChunks(
             pending.Find(open.Slot, open.Chunk) is { } session ? pending.InHashOf(session) ?? Hash256.Zero : Hash256.Zero,
             open.Header,
             [.. open.Transactions.Select(transaction => transaction.Hash)]);
-        return checkpoints.EndingWith(last, open.Hash, head);
-    }
 
     private sealed record Built(BuiltChunk Chunk, IStateLayer State, ChunkLimits UsedInSlot);
 }

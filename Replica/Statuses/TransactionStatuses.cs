@@ -371,7 +371,9 @@ public sealed class TransactionStatuses
             _landings.Remove(chunk.Block.Hash);
             foreach (Hash256 transaction in chunk.Transactions)
             {
-                if (_entries.TryGetValue(transaction, out Entry entry) && entry.Status.Level > TransactionStatus.Pending.Instance.Level)
+                if (_entries.TryGetValue(transaction, out Entry entry)
+                    && entry.Status.Level > TransactionStatus.Pending.Instance.Level
+                    && !(pruned.IsFirstResealed && chunk == pruned.Chunks[0] && Reopen(transaction, entry)))
                 {
                     Set(transaction, TransactionStatus.Pending.Instance, pruned.Reason, now);
                 }
@@ -383,6 +385,21 @@ public sealed class TransactionStatuses
         {
             Abandon(key, pruned.Reason, now);
         }
+    }
+
+    /// <summary>An attested flashblock can outlive its chunk, if the committee has sealed that one earlier.</summary>
+    /// <returns>Whether the promise is open again, until the chunk's other version decides it.</returns>
+    private bool Reopen(in Hash256 transaction, Entry entry)
+    {
+        if (entry.Status is not TransactionStatus.Attested { Flashblock: not null, Place: var place } early)
+        {
+            return false;
+        }
+
+        _open.TryAdd((place.Slot, place.Chunk), new OpenChunk(place.Block.Number));
+        _open[(place.Slot, place.Chunk)].Transactions.Add(transaction);
+        _entries[transaction] = entry with { Status = early with { Place = place with { ChunkHash = default } } };
+        return true;
     }
 
     /// <summary>A sealed chunk settles what was promised for its place and for heights up to its own.</summary>

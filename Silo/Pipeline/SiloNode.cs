@@ -86,6 +86,7 @@ public sealed partial class SiloNode : ILifecycleParticipant<ISiloLifecycle>, IA
             ? new ConcurrentExclusiveSchedulerPair().ExclusiveScheduler
             : TaskScheduler.Current;
         Duties.Local.Started = await _services.GetRequiredService<ReplicaOpener>()(_services, cancellationToken);
+        Replica.AwaitsPeers = () => _transport.AwaitsPeers;
         Duties.Turns.Open(turns);
         _runner.Failures.PublishZeros();
     }

@@ -373,6 +373,12 @@ public sealed class PipelineInvariants
             return;
         }
 
+        // The committee seals the last chunk of a closed slot at the newest flashblock that has reached it.
+        if (block.Proposal.Signature == default && flashblocks.Any(one => one.Payload.Diff.BlockHash == block.Hash))
+        {
+            return;
+        }
+
         int count = flashblocks.Sum(flashblock => flashblock.Payload.Diff.Transactions.Length);
         if (flashblocks[^1].Payload.Diff.BlockHash != block.Hash || count != block.Transactions.Length)
         {

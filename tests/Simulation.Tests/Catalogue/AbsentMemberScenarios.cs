@@ -1,0 +1,99 @@
+using Cloud.Protocol.Locks;
+using Cloud.Replica.Events;
+using Cloud.Simulation.Peering;
+using Cloud.Simulation.Pipeline;
+using Cloud.Simulation.Tests.Support;
+
+namespace Cloud.Simulation.Tests.Catalogue;
+
+/// <summary>One of four installations is killed or cut off past a slot's deadlines, with the local timing.</summary>
+[Trait("Category", "Simulation")]
+public sealed class AbsentMemberScenarios
+{
+    private static readonly PipelineSetup Four = Installations.Of(new PeerLayout()) with
+    {
+        Slot = TimeSpan.FromSeconds(12),
+        InclusionWindow = 2,
+        Grace = TimeSpan.FromSeconds(14),
+        Backlog = new BacklogRules(20, 22),
+    };
+
+    [Theory]
+    [InlineData(false, false)]
+    [InlineData(false, true)]
+    [InlineData(true, false)]
+    [InlineData(true, true)]
+    public void A_member_that_has_missed_the_end_of_a_slot_reports_no_broken_promise(bool isKilled, bool isL1Slow) =>
+        PipelineTest.Run(
+            async pipeline =>
+            {
+                int away = Enumerable.Range(0, 4).Except([pipeline.ProposerHome(0), pipeline.ProposerHome(1)]).First();
+                pipeline.Load(24);
+                await pipeline.UntilSlot(1, TimeSpan.FromSeconds(5.5));
+                pipeline.Chain.IsCongested = isL1Slow;
+                await StayAway(pipeline, away, isKilled, TimeSpan.FromSeconds(36));
+                await pipeline.Delay(TimeSpan.FromSeconds(10));
+                await AssertKept(pipeline, 1);
+            },
+            Four);
+
+    [Theory]
+    [InlineData(true, 1.5, 45)]
+    [InlineData(true, 5.5, 45)]
+    [InlineData(true, 6.05, 45)]
+    [InlineData(true, 11.5, 14)]
+    [InlineData(false, 1.5, 45)]
+    [InlineData(false, 5.5, 45)]
+    [InlineData(false, 5.5, 21)]
+    [InlineData(false, 11.5, 45)]
+    public void The_others_close_the_slot_of_an_absent_proposer_with_all_that_was_attested(
+        bool isKilled, double after, int seconds) => PipelineTest.Run(
+        async pipeline =>
+        {
+            pipeline.Load(48);
+            await pipeline.UntilSlot(1, TimeSpan.FromSeconds(after));
+            await StayAway(pipeline, pipeline.ProposerHome(1), isKilled, TimeSpan.FromSeconds(seconds));
+            await AssertKept(pipeline, 1);
+        },
+        Four);
+
+    [Fact]
+    public void A_member_that_stays_cut_off_reports_the_lost_slot_once_nobody_can_lock_it() => PipelineTest.Run(
+        async pipeline =>
+        {
+            int cut = Enumerable.Range(0, 4).First(silo => silo != pipeline.ProposerHome(1));
+            pipeline.Load(12);
+            await pipeline.UntilSlot(1, TimeSpan.FromSeconds(5.5));
+            Enumerable.Range(0, 4).Except([cut]).ToList().ForEach(pipeline.Kill);
+            await pipeline.UntilSlot(10);
+            Assert.Equal(0, pipeline.AttestedPromises(cut).Broken);
+            await pipeline.UntilSlot(12);
+            Assert.NotEqual(0, pipeline.AttestedPromises(cut).Broken);
+        },
+        Four);
+
+    private static async Task StayAway(SimulatedPipeline pipeline, int silo, bool isKilled, TimeSpan time)
+    {
+        if (isKilled)
+        {
+            pipeline.Kill(silo);
+        }
+
+        // A process that starts again needs a while for its links.
+        pipeline.Links.Separate(isKilled ? time + TimeSpan.FromSeconds(5) : time, silo);
+        await pipeline.Delay(time);
+        await (isKilled ? pipeline.Restart(silo) : Task.CompletedTask);
+    }
+
+    private static async Task AssertKept(SimulatedPipeline pipeline, ulong slot)
+    {
+        await pipeline.SettleAsync();
+        Assert.Contains(pipeline.Landed(), landed => landed.Header.Slot == slot);
+        Assert.All(Enumerable.Range(0, 4), silo =>
+        {
+            Assert.NotEqual(0, pipeline.AttestedPromises(silo).Given);
+            Assert.Equal(0, pipeline.AttestedPromises(silo).Broken);
+            Assert.DoesNotContain(pipeline.Events(silo), static seen => seen is ReplicaEvent.EvidenceFound);
+        });
+    }
+}
