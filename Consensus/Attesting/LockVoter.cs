@@ -181,9 +181,12 @@ internal sealed partial class LockVoter(
 
             // What is locked must be able to land, also late: it stands on what is locked, or deep in L1.
             if (stored is not null && proposal is not null && (blobs is not null || !rollup.LocksNameBlobs)
-                && await replica.Node.IsHeldAsync(proposal.Header.Parent) && await slotTallies.MayVote(slot))
+                && await replica.Node.IsHeldAsync(proposal.Header.Parent))
             {
-                await round.AskAsync(validator => requests.Ask(validator.Lock(proposal, blobs))!);
+                // A recorded vote binds its member even if a crash has kept it from the others.
+                bool mayVote = await slotTallies.MayVote(slot);
+                await round.AskAsync(validator =>
+                    requests.Ask(mayVote ? validator.Lock(proposal, blobs) : validator.RepeatLock(proposal, blobs))!);
                 if (!round.Given.IsEmpty
                     && (await requests.Ask(slotTallies.Attest(slot, round.Given)))?.IsCertified == true)
                 {

@@ -91,7 +91,7 @@ internal sealed class PeerNetwork : IFrameHandler
         Validators = new PeerValidators(
             own.Validators, Router, Pool, notes, keys, rollup, pipeline, committees, requests, stopped);
         ChunkTallies = new PeerChunkTallies(own.ChunkTallies, Router, Gossip, Pool, pulls, rollup, committees, time);
-        LateVotes lateVotes = new(Pool, rollup.Timetable.Consensus, time);
+        LateVotes lateVotes = new(Pool, _contact, rollup.Timetable.Consensus, time);
         SlotTallies = new PeerSlotTallies(
             own.SlotTallies, Router, Gossip, Pool, rules, pulls, _timeouts, lateVotes, choice, keys, options,
             committees);

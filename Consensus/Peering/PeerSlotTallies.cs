@@ -106,7 +106,8 @@ internal sealed class PeerSlotTallies(
             // A certificate that has come too late for votes must not keep the members from skipping its slot.
             return !LacksQuorum(slot) ? view
                 : certificate is not null && MayVote(slot, committee) ? (certified is null ? null : view)
-                : timeouts.HasTimedOut(slot, committee) && !lateVotes.MayArrive(slot, committee)
+                : timeouts.HasTimedOut(slot, committee)
+                    && !lateVotes.MayArrive(slot, committee, certificate is not null)
                     ? view with { Certificate = null }
                 : null;
         }

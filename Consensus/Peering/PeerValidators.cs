@@ -98,6 +98,9 @@ internal sealed class PeerValidators(
         public Task<MemberAnswer<CheckpointAttestation>> Lock(CheckpointProposal proposal, LockedBlobs? blobs) =>
             own.Lock(proposal, blobs);
 
+        public Task<MemberAnswer<CheckpointAttestation>> RepeatLock(CheckpointProposal proposal, LockedBlobs? blobs) =>
+            own.RepeatLock(proposal, blobs);
+
         public Task Bundle(ImmutableArray<byte[]> transactions) => own.Bundle(transactions);
 
         public Task<BatchAnswer> RequestBatchSignature(BatchProposal proposal) => own.RequestBatchSignature(proposal);

@@ -28,6 +28,9 @@ internal interface IValidator
     /// <summary>Votes to lock a certified checkpoint, in these blobs if locks name them.</summary>
     Task<MemberAnswer<CheckpointAttestation>> Lock(CheckpointProposal proposal, LockedBlobs? blobs);
 
+    /// <summary>The same, but only if it has voted in that slot before.</summary>
+    Task<MemberAnswer<CheckpointAttestation>> RepeatLock(CheckpointProposal proposal, LockedBlobs? blobs);
+
     /// <summary>Asks for its view-change message.</summary>
     Task<EntryAnswer> Enter(ulong slot);
 

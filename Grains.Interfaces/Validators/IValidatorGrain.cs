@@ -54,6 +54,13 @@ public interface IValidatorGrain : IGrainWithStringKey
     Task<AttestReply<CheckpointAttestation>> Lock(
         [Immutable] CheckpointProposal proposal, [Immutable] ImmutableArray<Hash256> blobs);
 
+    /// <summary>Whether the slashing-protection database has a lock vote of a slot.</summary>
+    /// <param name="slot">The slot.</param>
+    /// <returns>False also where the process lacks the key.</returns>
+    [Alias("HasVoted")]
+    [AlwaysInterleave]
+    Task<bool> HasVoted(ulong slot);
+
     /// <summary>Enters a slot, once no earlier one can get to L1 without a lock: the validator votes to lock nothing earlier from then on.</summary>
     /// <param name="slot">The slot.</param>
     /// <returns>Its word, or why there is none.</returns>

@@ -106,6 +106,13 @@ internal sealed partial class SigningLedger(
     /// <inheritdoc/>
     public bool HasLeft(ulong slot) => _isLoaded && Protection.HasLeft(slot);
 
+    /// <summary>Whether the key has the record of a lock vote in a slot.</summary>
+    public bool HasVoted(ulong slot)
+    {
+        Load();
+        return Protection.Records.ContainsKey(Duty.CheckpointAttestation(slot, AttestationKind.Locked));
+    }
+
     /// <summary>What was signed.</summary>
     public async Task<ValidatorHistory> ExportAsync(Address validator)
     {

@@ -176,6 +176,8 @@ internal sealed partial class ValidatorGrain(
     public Task<AttestReply<CheckpointAttestation>> Lock(CheckpointProposal proposal, ImmutableArray<Hash256> blobs) =>
         Vote(proposal, new LockedBlobs(blobs));
 
+    public Task<bool> HasVoted(ulong slot) => Task.FromResult(_hasKey && _ledger!.HasVoted(slot));
+
     public Task<EntryReply> Enter(ulong slot) =>
         _member?.Enter(slot).Map(ToReply) ?? Task.FromResult(new EntryReply(0, [], MemberOutcome.NoSuchPosition));
 

@@ -30,6 +30,12 @@ internal sealed class GrainValidator(Address address, IValidatorGrain grain) : I
     public Task<MemberAnswer<CheckpointAttestation>> Lock(CheckpointProposal proposal, LockedBlobs? blobs) =>
         (blobs is null ? grain.Lock(proposal) : grain.Lock(proposal, blobs.VersionedHashes)).Map(ToAnswer);
 
+    public async Task<MemberAnswer<CheckpointAttestation>> RepeatLock(
+        CheckpointProposal proposal, LockedBlobs? blobs) =>
+        await grain.HasVoted(proposal.Header.Slot)
+            ? await Lock(proposal, blobs)
+            : new(null, "The certificate has come too late for a first lock vote.", MayRetry: true);
+
     public Task<EntryAnswer> Enter(ulong slot) => grain.Enter(slot).Map(ToAnswer);
 
     public Task Bundle(ImmutableArray<byte[]> transactions) => grain.Bundle(transactions);
