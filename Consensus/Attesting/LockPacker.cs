@@ -4,7 +4,6 @@ using Cloud.Consensus.Ports;
 using Cloud.Grains.Hosting;
 using Cloud.Protocol.Locks;
 using Cloud.Protocol.Messages;
-using Cloud.Protocol.Primitives;
 using Cloud.Settlement.L1Events;
 using Cloud.Settlement.Publishing;
 using Microsoft.Extensions.Logging;
@@ -75,26 +74,10 @@ internal sealed partial class LockPacker(
         return Array.TrueForAll(chunks, static chunk => chunk.Bodies is not null) ? [.. chunks] : null;
     }
 
-    /// <summary>From the last chunk backwards, since a proposer may have signed two at one index.</summary>
-    private async Task<ImmutableArray<ChunkProposal>?> PullAsync(CheckpointHeader header)
-    {
-        Stack<ChunkProposal> chunks = new();
-        Hash256 wanted = header.BlockHash;
-        for (uint left = header.Chunks; left > 0; left--)
-        {
-            ChunkSnapshot? tally =
-                await chunkTallies.Pull(header.Slot, left - 1).Within(options.CallTimeout, time, stopped);
-            if (tally?.Proposals.FirstOrDefault(chunk => chunk.Header.Block.ComputeHash() == wanted) is not { } found)
-            {
-                return null;
-            }
-
-            chunks.Push(found);
-            wanted = found.Header.Block.ParentHash;
-        }
-
-        return [.. chunks];
-    }
+    private Task<ImmutableArray<ChunkProposal>?> PullAsync(CheckpointHeader header) => CheckpointChunks.PullAsync(
+        header,
+        async index =>
+            (await chunkTallies.Pull(header.Slot, index).Within(options.CallTimeout, time, stopped))?.Proposals ?? []);
 
     [LoggerMessage(7, LogLevel.Information, "The lock votes of slot {Slot} wait for its blobs: {Reason}")]
     private static partial void LogNotPacked(ILogger logger, ulong slot, string reason);

@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using Cloud.Consensus.Attesting;
 using Cloud.Consensus.Ports;
 using Cloud.Consensus.Settings;
 using Cloud.Protocol.Committees;
@@ -92,7 +93,8 @@ internal sealed class FeedSource(
         }
 
         // The tallies of a lone process keep no transactions, so only the blobs have them after a repair.
-        ImmutableArray<ChunkProposal>? tallied = await PullAsync(header, cancellationToken);
+        ImmutableArray<ChunkProposal>? tallied =
+            await CheckpointChunks.PullAsync(header, index => PullAsync(header.Slot, index, cancellationToken));
         if (tallied?.All(static chunk => chunk.Bodies is not null) == true
             || await replica.Node.FindLockAsync(header.Slot) is not { Data.Blobs: var blobs }
             || await l1.ReadLockedAsync(blobs, cancellationToken) is not { } stored)
@@ -107,27 +109,6 @@ internal sealed class FeedSource(
                 ? new ChunkProposal(chunk.Context, chunk.Header, signed.Signature, chunk.Bodies)
                 : chunk),
         ];
-    }
-
-    /// <summary>The last chunk first, since the header names only its block.</summary>
-    private async Task<ImmutableArray<ChunkProposal>?> PullAsync(
-        CheckpointHeader header, CancellationToken cancellationToken)
-    {
-        Stack<ChunkProposal> chunks = new();
-        Hash256 wanted = header.BlockHash;
-        for (uint left =
-            Math.Min(header.Chunks, (uint)rollup.Timetable.Consensus.Timing.MaxChunksPerSlot); left > 0; left--)
-        {
-            if ((await PullAsync(header.Slot, left - 1, cancellationToken)).FirstOrDefault(proposal => proposal.Header.Block.ComputeHash() == wanted) is not { } found)
-            {
-                return null;
-            }
-
-            chunks.Push(found);
-            wanted = found.Header.Block.ParentHash;
-        }
-
-        return [.. chunks];
     }
 
     private async Task<ImmutableArray<ChunkProposal>> PullAsync(ulong slot, uint index, CancellationToken cancellationToken) =>

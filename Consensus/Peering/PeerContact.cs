@@ -2,6 +2,7 @@ using Cloud.Consensus.Ports;
 using Cloud.Consensus.Settings;
 using Cloud.Consensus.Signing;
 using Cloud.Protocol.Committees;
+using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Time;
 using Cloud.Protocol.Validation;
 
@@ -16,13 +17,14 @@ internal sealed class PeerContact(
     private const double Repair = 3;
 
     private readonly Lock _gate = new();
-    private DateTimeOffset _statusAt;
-    private DateTimeOffset _steadySince;
+    private readonly Dictionary<Address, (DateTimeOffset Since, DateTimeOffset At)> _members = [];
+    private (DateTimeOffset Since, DateTimeOffset At) _anyone;
     private DateTimeOffset _levelAt;
     private DateTimeOffset? _firstAskedAt;
     private volatile bool _hasSynced;
 
     /// <summary>Whether peers have had the time, once since the start, to fill the gossip pool.</summary>
+    /// <remarks>One of f + 1 members is honest. A node with fewer waits as long as a link may be silent.</remarks>
     internal bool HasSynced => _hasSynced;
 
     /// <summary>Whether the node depends on peers, and has lost them or has not caught up with them again.</summary>
@@ -43,30 +45,46 @@ internal sealed class PeerContact(
                 }
             }
 
-            return NeedsPeers(rollup.Timetable.Consensus.BuildingSlotAt(now) ?? 0);
+            return NeedsPeers(now);
         }
     }
 
     /// <summary>A member or a dialed peer has sent its status.</summary>
+    /// <param name="member">Its validator key; null for none.</param>
     /// <param name="isLevel">Whether the replica is as far as its peers.</param>
-    internal void OnStatus(Func<bool> isLevel)
+    internal void OnStatus(Address? member, Func<bool> isLevel)
     {
         DateTimeOffset now = time.GetUtcNow();
         lock (_gate)
         {
-            _steadySince = IsRecent(_statusAt, now) ? _steadySince : now;
-            _statusAt = now;
-            bool isRepaired = now - _steadySince >= options.SyncInterval * Repair;
-            _hasSynced |= isRepaired;
-            _levelAt = IsRecent(_levelAt, now) || (isRepaired && isLevel()) ? now : _levelAt;
+            _anyone = Extend(_anyone);
+            _levelAt = IsRecent(_levelAt, now) || (IsRepaired(_anyone) && isLevel()) ? now : _levelAt;
+            if (!_hasSynced && member is { } key)
+            {
+                _members[key] = Extend(_members.GetValueOrDefault(key));
+            }
+
+            _hasSynced = _hasSynced || now - _anyone.Since >= options.Timeout
+                || (CommitteeAt(now) is { } committee
+                    && _members.Count(one => committee.IndexOf(one.Key) >= 0 && IsRepaired(one.Value))
+                        > Quorum.MaxFaulty(committee.Size));
         }
+
+        (DateTimeOffset Since, DateTimeOffset At) Extend((DateTimeOffset Since, DateTimeOffset At) statuses) =>
+            (IsRecent(statuses.At, now) ? statuses.Since : now, now);
     }
+
+    private bool IsRepaired((DateTimeOffset Since, DateTimeOffset At) statuses) =>
+        statuses.At - statuses.Since >= options.SyncInterval * Repair;
+
+    private Committee? CommitteeAt(DateTimeOffset now) =>
+        (committees.Known(rollup.Timetable.Consensus.BuildingSlotAt(now) ?? 0) as SlotCommittee.Known)?.Committee;
 
     private bool IsRecent(DateTimeOffset at, DateTimeOffset now) => now - at <= options.SyncInterval * LongestGap;
 
-    private bool NeedsPeers(ulong slot) =>
+    private bool NeedsPeers(DateTimeOffset now) =>
         keys.Validators.IsEmpty ? options.Dials
-        : committees.Known(slot) is SlotCommittee.Known { Committee: var committee }
+        : CommitteeAt(now) is { } committee
             ? committee.Members.Count(member => keys.Find(member) is not null) < committee.Quorum
             : options.Dials || keys.Validators.Length < Quorum.Of(rollup.Committees.CommitteeSize);
 }

@@ -13,7 +13,7 @@ internal sealed class PeerPulls(PullClient client, GossipRules rules, IBlobShelf
 {
     /// <summary>Whether a chunk's certificate is known, and the proposal that it names.</summary>
     internal static bool IsCertified(ChunkSnapshot? chunk) => chunk is { Certificate.ChunkHash: var certified }
-        && chunk.Proposals.Any(proposal => proposal.Header.Hash == certified);
+        && chunk.Proposals.Any(proposal => proposal.Header.Hash == certified && proposal.Signature != default);
 
     /// <summary>Adds messages to what is known of a chunk's position. The certified proposal comes first.</summary>
     internal static ChunkSnapshot Merge(
@@ -25,7 +25,8 @@ internal sealed class PeerPulls(PullClient client, GossipRules rules, IBlobShelf
             Certificate = certificate,
             Proposals =
             [
-                .. known.Proposals.Concat(proposals).DistinctBy(static chunk => chunk.Header.Hash)
+                .. known.Proposals.Concat(proposals).OrderBy(static chunk => chunk.Signature == default)
+                    .DistinctBy(static chunk => chunk.Header.Hash)
                     .OrderBy(chunk => chunk.Header.Hash != certificate?.ChunkHash),
             ],
         };

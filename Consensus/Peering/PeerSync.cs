@@ -76,7 +76,7 @@ internal sealed class PeerSync(
         if (peer.IsTrusted && hasLinks != 0)
         {
             peer.Status = new PeerStatus(head, hasCaughtUp != 0, lockedBefore);
-            contact.OnStatus(() => IsLevel(isStarting: false) && replica.Node.View.MissingLocked is null);
+            contact.OnStatus(peer.Member, () => IsLevel(isStarting: false) && replica.Node.View.MissingLocked is null);
             if (!_hasCaughtUp && IsLevel(isStarting: time.GetUtcNow() - peer.Since < options.SyncInterval * StartUp))
             {
                 _hasCaughtUp = true;

@@ -56,9 +56,11 @@ internal sealed class SlotCloser(
             // A proposal that is late only here may have its quorum elsewhere.
             if (MayClose(slot) && router.HasPeers && !pool.Has(new(GossipTopic.Checkpoint, slot))
                 && !pool.Has(GossipKey.CertificateOf(slot)) && !pool.Has(new(GossipTopic.Lock, slot))
-                && await replica.Node.CloseSlotAsync(slot) is { } closing)
+                && await replica.Node.CloseSlotAsync(slot) is { } closing
+                && await requests.Ask(slotTallies.Propose(slot, closing)) is null or { MayRetry: true })
             {
-                await requests.Ask(slotTallies.Propose(slot, closing));
+                await Task.Delay(Poll, time, cancellationToken);
+                continue;
             }
 
             Volatile.Write(ref _next, slot + 1);

@@ -548,7 +548,9 @@ public sealed partial class ChainTips
     {
         if (_proposals.TryGetValue(slot, out CheckpointHeader? header) && !_nodes.ContainsKey(header.BlockHash))
         {
-            DateTimeOffset synced = _timetable.Consensus.SyncedDeadline(slot);
+            DateTimeOffset synced = _closed.Contains(slot)
+                ? _timetable.Consensus.AttestationDeadline(slot)
+                : _timetable.Consensus.SyncedDeadline(slot);
             return (synced, new BreakReason.CheckpointNotSynced(slot, header.Hash, synced));
         }
 

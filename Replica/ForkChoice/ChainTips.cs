@@ -27,6 +27,7 @@ public sealed partial class ChainTips
     private readonly SortedDictionary<ulong, CheckpointHeader> _proposals = [];
     private readonly SortedDictionary<ulong, LockCertificate> _locks = [];
     private readonly HashSet<Hash256> _announced = [];
+    private readonly HashSet<ulong> _closed = [];
 
     // Blocks above L1's that are in the chain for good: a quorum has locked them.
     private readonly HashSet<Hash256> _held = [];
@@ -234,7 +235,10 @@ public sealed partial class ChainTips
     /// <summary>A slot's checkpoint was proposed. Keeps the slot's chunks from being given up as orphans.</summary>
     /// <param name="header">The header of a proposal that validation accepted; the first of its slot.</param>
     /// <returns>What was done, and what follows.</returns>
-    public ChainStep CheckpointProposed(CheckpointHeader header)
+    public ChainStep CheckpointProposed(CheckpointHeader header) => CheckpointProposed(header, isClosing: false);
+
+    /// <summary>The same. A closing checkpoint is made late, and has until the attestation deadline.</summary>
+    internal ChainStep CheckpointProposed(CheckpointHeader header, bool isClosing)
     {
         ArgumentNullException.ThrowIfNull(header);
         if (IsOver(header.Slot))
@@ -253,6 +257,11 @@ public sealed partial class ChainTips
         }
 
         _proposals.Add(header.Slot, header);
+        if (isClosing)
+        {
+            _closed.Add(header.Slot);
+        }
+
         return Step(ChainOutcome.Accepted.Instance);
     }
 
@@ -512,6 +521,7 @@ public sealed partial class ChainTips
         while (_proposals.Count > 0 && _proposals.First().Key is var slot && IsOver(slot))
         {
             _proposals.Remove(slot);
+            _closed.Remove(slot);
         }
 
         while (_locks.Count > 0 && _locks.First().Key is var settled && settled <= _rootSlot)

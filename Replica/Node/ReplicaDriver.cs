@@ -138,7 +138,7 @@ internal sealed class ReplicaDriver(
         }
 
         CheckpointHeader header = proposal.Message.Header;
-        ChainStep step = _tree.Tips.CheckpointProposed(header);
+        ChainStep step = _tree.Tips.CheckpointProposed(header, proposal.Message.IsClosing);
         if (step.Outcome is ChainOutcome.Accepted)
         {
             CheckpointProposal kept = proposal.Message.WithoutLastChunk();

@@ -233,7 +233,8 @@ internal sealed class OwnChunks(
 
     private bool MayBeSealed(PendingBlock open, DateTimeOffset now) =>
         now <= timetable.Deadlines(open.Slot).Orphaned || awaitsPeers()
-        || (checkpoints.Find(open.Slot) is { IsClosing: true } && now <= timetable.Consensus.SyncedDeadline(open.Slot));
+        || (checkpoints.Find(open.Slot) is { IsClosing: true }
+            && now <= timetable.Consensus.AttestationDeadline(open.Slot));
 
     /// <summary>The checkpoint that closes a slot without its proposer; null if it has one, or no chunk.</summary>
     /// <param name="slot">The slot.</param>
@@ -257,6 +258,13 @@ internal sealed class OwnChunks(
 
         if (checkpoints.Find(slot) is not null || chunks.Count == 0
             || tree.Find(chunks[0].Header.Block.ParentHash) is not { } below)
+        {
+            return null;
+        }
+
+        // Flashblocks are not checked for this. Validators would refuse the checkpoint, so nobody must build on it.
+        ulong? parentSlot = below.Slot ?? tree.Tips.Restart.Slot;
+        if (inbox.FindLeftBehind(parentSlot, tree.InHashOf(below), chunks[0].Header.InHash) is not null)
         {
             return null;
         }

@@ -191,7 +191,9 @@ internal sealed class Traitor(SimulatedPipeline pipeline, Address self, Action<o
             _posted.Add(slot);
 
             // Wrong blobs under a header that gets a certified child can stop the chain, with or without prefixes.
-            bool isReadable = !pipeline.Keys.WithoutCheckpoint.Contains(slot) || random.Next(2) == 0;
+            // Between installations the committee closes the slot, so its prefix can get such a child too.
+            bool isReadable = !pipeline.Keys.WithoutCheckpoint.Contains(slot) || random.Next(2) == 0
+                || pipeline.Setup.Peers is not null;
             pipeline.L1.SendFromOutside(found, isReadable);
         }
     }
