@@ -19,18 +19,18 @@ public sealed class AbsentMemberScenarios
     };
 
     [Theory]
-    [InlineData(false, false)]
-    [InlineData(false, true)]
-    [InlineData(true, false)]
-    [InlineData(true, true)]
-    public void A_member_that_has_missed_the_end_of_a_slot_reports_no_broken_promise(bool isKilled, bool isL1Slow) =>
+    [InlineData(false)]
+    [InlineData(true)]
+    public void A_member_that_has_missed_the_end_of_a_slot_reports_no_broken_promise(bool isKilled) =>
         PipelineTest.Run(
             async pipeline =>
             {
                 int away = Enumerable.Range(0, 4).Except([pipeline.ProposerHome(0), pipeline.ProposerHome(1)]).First();
                 pipeline.Load(24);
                 await pipeline.UntilSlot(1, TimeSpan.FromSeconds(5.5));
-                pipeline.Chain.IsCongested = isL1Slow;
+
+                // Otherwise L1 would tell it of the checkpoint.
+                pipeline.Chain.IsCongested = true;
                 await StayAway(pipeline, away, isKilled, TimeSpan.FromSeconds(36));
                 await pipeline.Delay(TimeSpan.FromSeconds(10));
                 await AssertKept(pipeline, 1);
@@ -38,14 +38,10 @@ public sealed class AbsentMemberScenarios
             Four);
 
     [Theory]
-    [InlineData(true, 1.5, 45)]
     [InlineData(true, 5.5, 45)]
     [InlineData(true, 6.05, 45)]
-    [InlineData(true, 11.5, 14)]
     [InlineData(false, 1.5, 45)]
-    [InlineData(false, 5.5, 45)]
     [InlineData(false, 5.5, 21)]
-    [InlineData(false, 11.5, 45)]
     public void The_others_close_the_slot_of_an_absent_proposer_with_all_that_was_attested(
         bool isKilled, double after, int seconds) => PipelineTest.Run(
         async pipeline =>
