@@ -161,8 +161,13 @@ internal sealed class LockGrounds(
                 return slot;
             }
 
-            if (view is { Certificate: { } certificate, Proposal: { } proposal } && proposal.Header != prefix
-                && await replica.Node.IsHeldAsync(proposal.Header.Parent)
+            // Members see a parent settle, or the checkpoint land as a prefix, at different times. One that left the
+            // slot in between could not join the votes of the others.
+            if (view is { Certificate: { } certificate, Proposal: { } proposal }
+                && (isAttestable || proposal.Header != prefix)
+                && await (isAttestable
+                    ? replica.Node.IsHeldOrSettlingAsync(proposal.Header.Parent)
+                    : replica.Node.IsHeldAsync(proposal.Header.Parent))
                 && !await replica.Node.IsVoidAsync(proposal.Header.Hash))
             {
                 duties.Start(DutyKind.Import, slot, () => certificates.Take(certificate));

@@ -38,6 +38,13 @@ public sealed class SeededRunTests
         Assert.Empty(Failures(1, 4, PipelineSetup.ForSeeds().On(SimulatedTransport.Peers).WithAllFaults(), 1, 12));
 
     [Theory]
+    [InlineData(129)] // The checkpoint's parent settles.
+    [InlineData(207)] // Its parent is a replaceable prefix, which never does.
+    [InlineData(605)] // It lands as a prefix.
+    public void A_view_change_beside_a_certified_checkpoint_does_not_halt_the_chain(ulong seed) => Assert.Empty(
+        Failures(seed, seed, PipelineSetup.ForSeeds().On(SimulatedTransport.Peers).WithAllFaults(), 1, 12));
+
+    [Theory]
     [InlineData(null)]
     [InlineData(SimulatedTransport.Peers)]
     [InlineData(SimulatedTransport.Local)]
