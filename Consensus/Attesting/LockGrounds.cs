@@ -165,9 +165,7 @@ internal sealed class LockGrounds(
             // slot in between could not join the votes of the others.
             if (view is { Certificate: { } certificate, Proposal: { } proposal }
                 && (isAttestable || proposal.Header != prefix)
-                && await (isAttestable
-                    ? replica.Node.IsHeldOrSettlingAsync(proposal.Header.Parent)
-                    : replica.Node.IsHeldAsync(proposal.Header.Parent))
+                && await replica.Node.IsHeldOrSettlingAsync(proposal.Header.Parent)
                 && !await replica.Node.IsVoidAsync(proposal.Header.Hash))
             {
                 duties.Start(DutyKind.Import, slot, () => certificates.Take(certificate));

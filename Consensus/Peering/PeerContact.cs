@@ -16,6 +16,9 @@ internal sealed class PeerContact(
     private const double LongestGap = 2.5;
     private const double Repair = 3;
 
+    // In L1 blocks: half of the longest round of late votes, within which honest members reach each other.
+    private const int HalfRound = 3;
+
     private readonly Lock _gate = new();
     private readonly Dictionary<Address, (DateTimeOffset Since, DateTimeOffset At)> _members = [];
     private (DateTimeOffset Since, DateTimeOffset At) _anyone;
@@ -24,7 +27,7 @@ internal sealed class PeerContact(
     private volatile bool _hasSynced;
 
     /// <summary>Whether peers have had the time, once since the start, to fill the gossip pool.</summary>
-    /// <remarks>One of f + 1 members is honest. A node with fewer waits as long as a link may be silent.</remarks>
+    /// <remarks>One of f + 1 members is honest. A node with fewer waits until an honest one would have come.</remarks>
     internal bool HasSynced => _hasSynced;
 
     /// <summary>Whether the node depends on peers, and has lost them or has not caught up with them again.</summary>
@@ -64,7 +67,9 @@ internal sealed class PeerContact(
                 _members[key] = Extend(_members.GetValueOrDefault(key));
             }
 
-            _hasSynced = _hasSynced || now - _anyone.Since >= options.Timeout
+            TimeSpan steady = now - _anyone.Since;
+            _hasSynced = _hasSynced
+                || (steady >= options.Timeout && steady >= rollup.Timetable.Consensus.Timing.L1Slot * HalfRound)
                 || (CommitteeAt(now) is { } committee
                     && _members.Count(one => committee.IndexOf(one.Key) >= 0 && IsRepaired(one.Value))
                         > Quorum.MaxFaulty(committee.Size));

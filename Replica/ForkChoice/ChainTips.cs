@@ -141,9 +141,10 @@ public sealed partial class ChainTips
     public bool IsHeld(in Hash256 checkpoint) =>
         _options.Late is null || checkpoint == _settled.CheckpointHash || Anchored.ContainsKey(checkpoint);
 
-    /// <summary>Whether L1's head has a checkpoint that has not settled yet.</summary>
-    internal bool IsSettling(Hash256 checkpoint) =>
-        _landed.All.Any(landed => landed.Skipped is null && landed.Header.Hash == checkpoint);
+    /// <summary>Whether a checkpoint is on L1, and lacks only depth. A replaceable prefix never settles.</summary>
+    internal bool IsSettling(Hash256 checkpoint) => _landed.All.Any(
+        landed => landed.Skipped is null && landed.LastBlock.Number > _root.Block.Number
+            && landed.Header.Hash == checkpoint && landed.Number != FindOpenTip()?.Number);
 
     /// <summary>The block on which a chunk would stand, for the rules about positions; also one on a side branch.</summary>
     /// <param name="blockHash">Hash of the block.</param>

@@ -13,11 +13,9 @@ public sealed partial class ReplicaNode
     public ulong LockableFrom => ReplaceablePrefix?.Slot ?? View.CheckpointedSlot + 1 ?? 0;
 
     /// <summary>Whether a checkpoint is held, or is on L1 and has only to settle.</summary>
-    /// <remarks>A replaceable prefix does not settle, however deep it is.</remarks>
     /// <param name="checkpoint">Hash of its header.</param>
-    public Task<bool> IsHeldOrSettlingAsync(Hash256 checkpoint) => _turns.AskAsync(_ =>
-        _tree.Tips.IsHeld(in checkpoint)
-        || (_tree.Tips.IsSettling(checkpoint) && ReplaceablePrefix?.Hash != checkpoint));
+    public Task<bool> IsHeldOrSettlingAsync(Hash256 checkpoint) =>
+        _turns.AskAsync(_ => _tree.Tips.IsHeld(in checkpoint) || _tree.Tips.IsSettling(checkpoint));
 
     private CheckpointHeader? FindPrefix(in Hash256 last) =>
         _tree.Find(in last) is { } block && _checkpoints.FindPrefix(block) is { } prefix
