@@ -161,11 +161,14 @@ internal sealed class LockGrounds(
                 return slot;
             }
 
-            // Members see a parent settle, or the checkpoint land as a prefix, at different times. One that left the
-            // slot in between could not join the votes of the others.
+            // Installations see a parent settle, or the checkpoint land as a prefix, at different times. One that left
+            // the slot in between could not join the votes of the others.
+            bool isShared = slotTallies.LacksQuorum(slot);
             if (view is { Certificate: { } certificate, Proposal: { } proposal }
-                && (isAttestable || proposal.Header != prefix)
-                && await replica.Node.IsHeldOrSettlingAsync(proposal.Header.Parent)
+                && ((isShared && isAttestable) || proposal.Header != prefix)
+                && await (isShared
+                    ? replica.Node.IsHeldOrSettlingAsync(proposal.Header.Parent)
+                    : replica.Node.IsHeldAsync(proposal.Header.Parent))
                 && !await replica.Node.IsVoidAsync(proposal.Header.Hash))
             {
                 duties.Start(DutyKind.Import, slot, () => certificates.Take(certificate));

@@ -48,8 +48,7 @@ internal sealed class PeerSlotTallies(
 
     public Task Expire(ulong slot, uint chunks) => inner.Expire(slot, chunks);
 
-    /// <summary>Whether this process has validators, and they may need others for a slot's quorum.</summary>
-    private bool LacksQuorum(ulong slot) => !keys.Validators.IsEmpty
+    public bool LacksQuorum(ulong slot) => !keys.Validators.IsEmpty
         && (committees.Known(slot) is not SlotCommittee.Known { Committee: var committee }
             || committee.Members.Count(member => keys.Find(member) is not null) < committee.Quorum);
 

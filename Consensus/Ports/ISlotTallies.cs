@@ -34,4 +34,7 @@ internal interface ISlotTallies
 
     /// <summary>Has the tallies of a slot and of its first chunks delete what they no longer need.</summary>
     Task Expire(ulong slot, uint chunks);
+
+    /// <summary>Whether the validators here may need other installations for a slot's quorum.</summary>
+    bool LacksQuorum(ulong slot) => false;
 }
