@@ -35,7 +35,7 @@ public sealed class ChunkBuilder : IDisposable
     private readonly TransactionPool _pool;
     private readonly TimeProvider _time;
     private readonly ChunkExecution _execution;
-    private readonly PoolSelection _selection;
+    private readonly ITransactionSource _selection;
     private readonly List<StateChanges> _changes = [];
     private readonly TaskCompletionSource _sealRequested = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly ChunkLimits _limits;
@@ -75,7 +75,7 @@ public sealed class ChunkBuilder : IDisposable
 
         ulong gasLimit = plan.Context.GasLimit;
         _limits = plan.Limits with { Gas = Math.Min(plan.Limits.Gas, gasLimit) };
-        _selection = pool.Select(plan.Context.BaseFeePerGas);
+        _selection = plan.Ordering.Open(plan, pool);
         _trigger = TriggerAfter(-1);
     }
 

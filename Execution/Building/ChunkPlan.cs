@@ -17,6 +17,9 @@ public sealed record ChunkPlan
     /// <summary>When its flashblocks close. A builder that resumes a chunk takes the schedule of the first run.</summary>
     public required FlashblockSchedule Schedule { get; init; }
 
+    /// <summary>Where its transactions come from; by default the mempool.</summary>
+    public IChunkOrdering Ordering { get; init; } = PoolOrdering.Instance;
+
     /// <summary>Shortest time between flashblocks that close before their time, because there is something to show; zero where all wait for their time.</summary>
     public TimeSpan FlashblockSpacing { get; init; }
 

@@ -9,7 +9,7 @@ namespace Cloud.Execution.Pool;
 /// Nothing is offered twice for a chunk, whether or not the pool has heard of the flashblock yet. Arrivals join at once. A skipped sender stays out until
 /// <see cref="NextRound"/>. The order is that of the moment of selection: what is already in the chunk never moves.
 /// </remarks>
-public sealed class PoolSelection : IDisposable
+public sealed class PoolSelection : ITransactionSource
 {
     private readonly TransactionPool _pool;
     private readonly UInt256 _baseFee;

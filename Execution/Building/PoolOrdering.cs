@@ -1,0 +1,11 @@
+using Cloud.Execution.Pool;
+
+namespace Cloud.Execution.Building;
+
+/// <summary>The node's own mempool: by tip, or by the ranks that certified batches give it.</summary>
+internal sealed class PoolOrdering : IChunkOrdering
+{
+    internal static PoolOrdering Instance { get; } = new();
+
+    public ITransactionSource Open(ChunkPlan plan, TransactionPool pool) => pool.Select(plan.Context.BaseFeePerGas);
+}

@@ -1,0 +1,27 @@
+using System.Diagnostics.CodeAnalysis;
+using Cloud.Protocol.Primitives;
+using Cloud.Protocol.Transactions;
+
+namespace Cloud.Execution.Pool;
+
+/// <summary>Offers one chunk its transactions, in order. No member blocks. For one thread at a time.</summary>
+public interface ITransactionSource : IDisposable
+{
+    /// <summary>Offers the next transaction; false if there is none for now. The one before counts as taken.</summary>
+    bool TryNext([NotNullWhen(true)] out Transaction? transaction, out Address sender);
+
+    /// <summary>The offered transaction was not taken, and may fit into a later flashblock.</summary>
+    void SkipSender();
+
+    /// <summary>The offered transaction cannot be part of this chunk.</summary>
+    void ExcludeSender();
+
+    /// <summary>The chunk already has a sender's transactions below a nonce.</summary>
+    void StartAt(in Address sender, ulong nonce);
+
+    /// <summary>A new flashblock begins, so skipped transactions are offered again.</summary>
+    void NextRound();
+
+    /// <summary>Completes when <see cref="TryNext"/> may have more. It never fails.</summary>
+    Task WhenArrived();
+}
