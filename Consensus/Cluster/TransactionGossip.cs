@@ -2,6 +2,7 @@ using System.Collections.Concurrent;
 using Cloud.Consensus.Duties;
 using Cloud.Consensus.Feed;
 using Cloud.Consensus.Ports;
+using Cloud.Execution.Inclusion;
 using Cloud.Grains.Hosting;
 using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Transactions;
@@ -42,9 +43,10 @@ internal sealed class TransactionGossip(
             _sent[accepted.Transaction.Hash] = time.GetUtcNow();
         }
 
+        InclusionTerms terms = new(accepted.Anchor, accepted.Conditions);
         if (route is TransactionRoute.ToAll)
         {
-            Add(_next, accepted.Transaction, accepted.Anchor);
+            Add(_next, accepted.Transaction, terms);
         }
         else if (route is TransactionRoute.ToProducer { Member: var producer })
         {
@@ -53,7 +55,7 @@ internal sealed class TransactionGossip(
                 _routed.Add(producer, its = []);
             }
 
-            its.Add(AnchoredTransaction.Encode(accepted.Transaction.Raw, accepted.Anchor));
+            its.Add(AnchoredTransaction.Encode(accepted.Transaction.Raw, terms));
         }
     }
 
@@ -117,10 +119,11 @@ internal sealed class TransactionGossip(
                 foreach (Transaction transaction in replica.Node.Pool.Content(in sender).Pending.Take(ResentPerSender))
                 {
                     if (_sent.TryGetValue(transaction.Hash, out DateTimeOffset at)
-                        && now - at >= options.ResendTransactionsAfter)
+                        && now - at >= options.ResendTransactionsAfter
+                        && replica.Node.Pool.TermsOf(transaction.Hash) is { } terms)
                     {
                         _sent[transaction.Hash] = now;
-                        Add(again, transaction, replica.Node.Pool.AnchorOf(transaction.Hash));
+                        Add(again, transaction, terms);
                     }
                 }
             }
@@ -129,9 +132,9 @@ internal sealed class TransactionGossip(
         }
     }
 
-    private void Add(List<byte[]> transactions, Transaction transaction, Hash256? anchor)
+    private void Add(List<byte[]> transactions, Transaction transaction, InclusionTerms terms)
     {
-        transactions.Add(AnchoredTransaction.Encode(transaction.Raw, anchor));
+        transactions.Add(AnchoredTransaction.Encode(transaction.Raw, terms));
         if (transactions.Count >= options.MaxTransactionsPerItem)
         {
             Send(transactions);

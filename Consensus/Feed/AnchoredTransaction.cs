@@ -1,14 +1,22 @@
 using System.Collections.Immutable;
 using Cloud.Consensus.Duties;
 using Cloud.Consensus.Ports;
+using Cloud.Execution.Inclusion;
 using Cloud.Protocol.Primitives;
+using Cloud.Protocol.Rlp;
 
 namespace Cloud.Consensus.Feed;
 
 /// <summary>A transaction as silos tell each other of it: its envelope, or, where it holds on one block or state only, a zero, that hash, and the envelope. No envelope starts with a zero.</summary>
+/// <remarks>Conditions come before all of that, after the byte 0x80. No envelope starts with it either.</remarks>
 internal static class AnchoredTransaction
 {
     private const byte Mark = 0;
+    private const byte ConditionsMark = 0x80;
+
+    internal static byte[] Encode(Bytes raw, InclusionTerms terms) => terms.Conditions is { } conditions
+        ? [ConditionsMark, .. conditions.Encoded, .. Encode(raw, terms.Anchor)]
+        : Encode(raw, terms.Anchor);
 
     internal static byte[] Encode(Bytes raw, Hash256? anchor)
     {
@@ -24,18 +32,29 @@ internal static class AnchoredTransaction
         return message;
     }
 
-    internal static (ReadOnlyMemory<byte> Raw, Hash256? Anchor) Decode(byte[] message) =>
-        message.Length > 1 + Hash256.Length && message[0] == Mark
-            ? (message.AsMemory(1 + Hash256.Length), new Hash256(message.AsSpan(1, Hash256.Length)))
-            : (message, null);
+    /// <summary>Conditions that cannot be read stay in front of the envelope, so the mempool refuses it.</summary>
+    internal static (ReadOnlyMemory<byte> Raw, InclusionTerms Terms) Decode(byte[] message)
+    {
+        Conditions? conditions = null;
+        ReadOnlyMemory<byte> rest = message;
+        if (message is [ConditionsMark, ..] && new RlpReader(message.AsSpan(1)).TryReadItem(out ReadOnlySpan<byte> item)
+            && (conditions = Conditions.Decode(item)) is not null)
+        {
+            rest = rest[(1 + item.Length)..];
+        }
+
+        return rest.Length > 1 + Hash256.Length && rest.Span[0] == Mark
+            ? (rest[(1 + Hash256.Length)..], new(new Hash256(rest.Span.Slice(1, Hash256.Length)), conditions))
+            : (rest, new InclusionTerms(null, conditions));
+    }
 
     /// <summary>They are in the pool, in this order, when this returns. Nobody waits until each is durable here too: whoever accepted them has them on disk.</summary>
     internal static void Submit(LocalReplica replica, DutyRunner duties, ImmutableArray<byte[]> messages)
     {
         foreach (byte[] message in messages)
         {
-            (ReadOnlyMemory<byte> raw, Hash256? anchor) = Decode(message);
-            replica.Node.TransactionArrivedAsync(raw, anchor).Forget(duties);
+            (ReadOnlyMemory<byte> raw, InclusionTerms terms) = Decode(message);
+            replica.Node.TransactionArrivedAsync(raw, terms).Forget(duties);
         }
     }
 }

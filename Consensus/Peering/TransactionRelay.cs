@@ -10,7 +10,7 @@ using Cloud.Replica.Node;
 
 namespace Cloud.Consensus.Peering;
 
-/// <summary>Floods transactions with their anchors. A node relays only what its mempool has. Thread-safe.</summary>
+/// <summary>Floods transactions with their terms. A node relays only what its mempool has. Thread-safe.</summary>
 internal sealed class TransactionRelay(
     PeerRouter router, LocalReplica replica, DutyRunner duties, TimeProvider time, CancellationToken stopped)
     : IFeedSender
@@ -77,7 +77,7 @@ internal sealed class TransactionRelay(
     private async Task SubmitAsync(PeerSession peer, List<byte[]> messages, bool mayWait)
     {
         SubmitOutcome[] outcomes = await Task.WhenAll(messages.Select(AnchoredTransaction.Decode)
-            .Select(decoded => replica.Node.TransactionArrivedAsync(decoded.Raw, decoded.Anchor)));
+            .Select(decoded => replica.Node.TransactionArrivedAsync(decoded.Raw, decoded.Terms)));
         List<byte[]> relayed = [];
         List<byte[]> early = [];
         foreach ((byte[] message, SubmitOutcome outcome) in messages.Zip(outcomes))
@@ -107,9 +107,9 @@ internal sealed class TransactionRelay(
         }
     }
 
-    /// <summary>An anchor is not signed. By changing it, anybody could make any number of messages.</summary>
-    private bool IsPooled(byte[] message) => AnchoredTransaction.Decode(message) is var (raw, anchor)
-        && replica.Node.Pool.AnchorOf(Keccak256.Hash(raw.Span)) == anchor;
+    /// <summary>Terms are not signed. By changing them, anybody could make any number of messages.</summary>
+    private bool IsPooled(byte[] message) => AnchoredTransaction.Decode(message) is var (raw, terms)
+        && replica.Node.Pool.TermsOf(Keccak256.Hash(raw.Span)) == terms;
 
     private List<byte[]> Unseen(byte[][] messages)
     {

@@ -13,7 +13,7 @@ namespace Cloud.Execution.Building;
 /// Best transactions first, at the moment of selection; what is in a flashblock never moves. Between two transactions the clock is read, so that a flashblock is late
 /// by one transaction at most. No transaction can end the chunk: what cannot be part of it is left out.
 /// </remarks>
-public sealed class ChunkBuilder : IDisposable
+public sealed partial class ChunkBuilder : IDisposable
 {
     private const ulong SmallestGas = IntrinsicGas.Base;
 
@@ -227,7 +227,14 @@ public sealed class ChunkBuilder : IDisposable
                 return FillOutcome.Idle;
             }
 
-            Take(transaction, in sender, in budget, in used);
+            if (_selection.IsConditional)
+            {
+                TakeConditional(transaction, in budget, in used);
+            }
+            else
+            {
+                Take(transaction, in sender, in budget, in used);
+            }
         }
     }
 
@@ -265,6 +272,7 @@ public sealed class ChunkBuilder : IDisposable
     public void Dispose()
     {
         _selection.Dispose();
+        _trial?.Dispose();
         _execution.Dispose();
     }
 

@@ -10,7 +10,7 @@ using Cloud.Protocol.Transactions;
 namespace Cloud.Execution.Building;
 
 /// <summary>Runs a chunk part by part, and gives the header after each: what builder and verifier have in common, so that they cannot disagree. Not safe for several threads.</summary>
-internal sealed class ChunkExecution : IDisposable
+internal sealed partial class ChunkExecution : IDisposable
 {
     private const int MaxIdleRunners = 8;
 
@@ -115,6 +115,7 @@ internal sealed class ChunkExecution : IDisposable
         if (_isAnyLayered)
         {
             _ = _runner.TakeChanges();
+            _layeredAt = _runner.Mark;
         }
 
         for (int i = _closed; i < _transactions.Count; i++)
@@ -132,6 +133,7 @@ internal sealed class ChunkExecution : IDisposable
         bool isLarge = _runner.ChangeCount >= PartChanges;
         StateChanges changes = _runner.TakeChanges();
         _isAnyLayered = true;
+        _layeredAt = _runner.Mark;
         IStateLayer before = _layer;
         if (_isRootOverlapped && isLarge)
         {

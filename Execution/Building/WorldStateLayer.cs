@@ -36,6 +36,9 @@ public sealed class WorldStateLayer(StateLayer layer, ulong blockNumber) : IStat
     public bool HasStorage(in Address address) => layer.HasStorage(in address);
 
     /// <inheritdoc/>
+    public Hash256? FindStorageRoot(in Address address) => layer.FindStorageRoot(in address);
+
+    /// <inheritdoc/>
     public ReadOnlyMemory<byte> GetCode(in Hash256 codeHash) => layer.GetCode(in codeHash);
 
     private sealed class Extension(LayerExtension extension, ulong blockNumber) : IStateExtension

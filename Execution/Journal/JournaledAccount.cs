@@ -23,6 +23,9 @@ internal sealed class JournaledAccount
     /// <summary>The transaction that deletes the account at its end.</summary>
     public int DestructTransaction;
 
+    /// <summary>The newest committed transaction that wrote to the storage.</summary>
+    public int StoredTransaction;
+
     /// <summary>Whether the parent state holds nothing that is still visible.</summary>
     public bool IsStorageFresh;
 
@@ -64,7 +67,7 @@ internal sealed class JournaledAccount
         Nonce = Taken.Nonce;
         Balance = Taken.Balance;
         CodeHash = Taken.CodeHash;
-        WarmTransaction = CreatedTransaction = DestructTransaction = 0;
+        WarmTransaction = CreatedTransaction = DestructTransaction = StoredTransaction = 0;
         IsStorageFresh = !exists;
         IsDirty = IsStorageCleared = IsTransientUsed = false;
         Code = null;

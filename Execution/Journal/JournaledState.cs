@@ -10,7 +10,7 @@ namespace Cloud.Execution.Journal;
 
 /// <summary>The state of one fork while transactions run on it: an overlay on an immutable parent, with a journal that undoes calls in time proportional to what they did.</summary>
 /// <remarks>Reusable through <see cref="Open"/>; not safe for use by several threads.</remarks>
-public sealed class JournaledState
+public sealed partial class JournaledState
 {
     private const int InitialBuckets = 256;
     private const int MaxKeptAccounts = 16_384;
@@ -117,6 +117,7 @@ public sealed class JournaledState
                 case JournalKind.WarmAccount or JournalKind.WarmSlot or JournalKind.Transient:
                     continue;
                 case JournalKind.Storage:
+                    account.StoredTransaction = _transaction;
                     ref StorageSlot slot = ref account.Slots[entry.Number];
                     if (!slot.IsDirty)
                     {

@@ -70,6 +70,16 @@ public abstract record DropReason
         public override string Message => $"anchor left the chain: {Anchor}";
     }
 
+    /// <summary>Its conditions do not hold, or its bundle cannot be included.</summary>
+    /// <param name="Detail">What failed.</param>
+    /// <param name="Conditions">The hash of the conditions.</param>
+    /// <param name="IsBundle">Whether it was part of a bundle.</param>
+    public sealed record ConditionFailed(string Detail, Hash256 Conditions, bool IsBundle) : DropReason
+    {
+        /// <inheritdoc/>
+        public override string Message => $"{(IsBundle ? "bundle" : "condition")} failed: {Detail}";
+    }
+
     /// <summary>An operator removed it.</summary>
     public sealed record Removed : DropReason
     {

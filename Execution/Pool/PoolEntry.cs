@@ -1,11 +1,12 @@
 using System.Collections.Immutable;
+using Cloud.Execution.Inclusion;
 using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Transactions;
 
 namespace Cloud.Execution.Pool;
 
 /// <summary>A transaction in the pool. Everything that can change is guarded by the pool's lock.</summary>
-internal sealed class PoolEntry(Transaction transaction, Address sender, in UInt256 cost)
+internal sealed class PoolEntry(Transaction transaction, Address sender, in UInt256 cost, in InclusionTerms terms)
 {
     public Transaction Transaction { get; } = transaction;
 
@@ -18,11 +19,18 @@ internal sealed class PoolEntry(Transaction transaction, Address sender, in UInt
     public ImmutableArray<Address> Authorities { get; } = transaction.RecoverAuthorities();
 
     /// <summary>The block or state that it was made against; null for any.</summary>
-    public Hash256? Anchor { get; set; }
+    public Hash256? Anchor { get; set; } = terms.Anchor;
+
+    /// <summary>When it may be included; null for always.</summary>
+    public Conditions? Conditions { get; set; } = terms.Conditions;
+
+    /// <summary>Whether it counts against its sender's <see cref="FailureBudget"/>.</summary>
+    public bool IsCharged { get; set; }
 
     public ulong Nonce => Transaction.Nonce;
 
-    public int Size => Transaction.Raw.Length;
+    /// <summary>The bytes that it came with.</summary>
+    public int Size { get; } = transaction.Raw.Length + (terms.Conditions?.Encoded.Length ?? 0);
 
     /// <summary>Order of arrival: among equal tips the lower one goes first.</summary>
     public long Sequence { get; set; }

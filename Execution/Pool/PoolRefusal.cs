@@ -157,6 +157,40 @@ public abstract record PoolRefusal
             + "try again in a second, or raise the tip";
     }
 
+    /// <summary>Its conditions do not hold.</summary>
+    /// <param name="Detail">Which one.</param>
+    public sealed record ConditionFailed(string Detail) : PoolRefusal
+    {
+        /// <inheritdoc/>
+        public override string Message => $"transaction rejected: {Detail}";
+    }
+
+    /// <summary>Too many of the sender's transactions with conditions have failed, or still wait.</summary>
+    /// <param name="Sender">The account.</param>
+    public sealed record OverBudget(Address Sender) : PoolRefusal
+    {
+        /// <inheritdoc/>
+        public override string Message =>
+            $"limit exceeded: {Sender} has used its budget of {FailureBudget.Capacity} gas for conditional "
+            + $"transactions and bundles that are not included; {FailureBudget.GasPerSecond} gas return each second";
+    }
+
+    /// <summary>No builder would try so much gas at once.</summary>
+    /// <param name="Gas">The sum of the gas limits.</param>
+    /// <param name="Limit">The most gas.</param>
+    public sealed record BundleTooLarge(ulong Gas, ulong Limit) : PoolRefusal
+    {
+        /// <inheritdoc/>
+        public override string Message => $"limit exceeded: the gas limits are {Gas} together, and may be {Limit}";
+    }
+
+    /// <summary>The rollup orders by certified batches, which carry no conditions.</summary>
+    public sealed record ConditionsUnsupported : PoolRefusal
+    {
+        /// <inheritdoc/>
+        public override string Message => "a rollup with certified batches takes no conditions and no bundles";
+    }
+
     /// <summary>The pool is full, and nothing in it may be evicted for a transaction that cannot run yet.</summary>
     public sealed record Full : PoolRefusal
     {

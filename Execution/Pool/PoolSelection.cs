@@ -28,6 +28,9 @@ public sealed class PoolSelection : ITransactionSource
         _baseFee = baseFeePerGas;
     }
 
+    /// <summary>Whether the transaction that was taken last has conditions.</summary>
+    internal bool IsConditional => _current?.Conditions is not null;
+
     /// <summary>Takes the best transaction that is left. The one before it counts as taken, unless its sender was skipped.</summary>
     /// <param name="transaction">The transaction, or null.</param>
     /// <param name="sender">Who sent it.</param>
@@ -117,6 +120,9 @@ public sealed class PoolSelection : ITransactionSource
     /// <summary>Ends the selection; the pool no longer reports arrivals to it.</summary>
     public void Dispose() => _pool.Close(this);
 
+    /// <summary>Leaves the transaction out until the pool has something new of its sender.</summary>
+    internal void Pass() => _current = null;
+
     /// <summary>The pool has something new of a sender. Called under the pool's lock.</summary>
     internal void Notify(in Address sender)
     {
@@ -176,7 +182,8 @@ public sealed class PoolSelection : ITransactionSource
 
     private void Offer(PoolEntry entry)
     {
-        if (!EffectiveTip.TryGet(entry.Transaction, in _baseFee, out UInt256 tip))
+        if (!EffectiveTip.TryGet(entry.Transaction, in _baseFee, out UInt256 tip)
+            || (entry.Conditions is not null && !TryGetLowestTip(entry, ref tip)))
         {
             return;
         }
@@ -189,6 +196,27 @@ public sealed class PoolSelection : ITransactionSource
         {
             _heap.Enqueue(entry, new Key(UInt256.Zero, rank));
         }
+    }
+
+    /// <summary>A bundle has the rank of its lowest tip, so that a small transaction cannot buy it a place.</summary>
+    private bool TryGetLowestTip(PoolEntry entry, ref UInt256 lowest)
+    {
+        if (_pool.FindCandidate(entry.Transaction.Hash) is not { } candidate)
+        {
+            return false;
+        }
+
+        foreach ((Transaction member, _) in candidate.Members)
+        {
+            if (!EffectiveTip.TryGet(member, in _baseFee, out UInt256 tip))
+            {
+                return false;
+            }
+
+            lowest = UInt256.Min(lowest, tip);
+        }
+
+        return true;
     }
 
     internal readonly record struct Key(UInt256 Tip, long Sequence) : IComparable<Key>

@@ -1,3 +1,4 @@
+using Cloud.Execution.Inclusion;
 using Cloud.Execution.State;
 using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Transactions;
@@ -13,9 +14,9 @@ public sealed partial class TransactionPool
     private int _lastFlashblock = -1;
     private int _committed;
 
-    /// <summary>Finds the anchor of a transaction that comes from a block or a flashblock; null for none.</summary>
+    /// <summary>Finds the terms of a transaction that comes from a block or a flashblock.</summary>
     /// <remarks>It must be thread-safe: it runs on any thread that moves the head or commits a flashblock.</remarks>
-    public Func<Hash256, Hash256?>? FindAnchor { get; init; }
+    public Func<Hash256, InclusionTerms>? FindTerms { get; init; }
 
     /// <summary>A flashblock of the chunk on top of the head has been emitted: its transactions are no longer offered, and senders are judged by the state after it.</summary>
     /// <param name="flashblock">The flashblock.</param>
@@ -100,7 +101,7 @@ public sealed partial class TransactionPool
             {
                 if (transaction.Type != TransactionType.Deposit && !included.Contains(transaction.Hash) && _senderCache.TryGetSender(transaction, out Address sender))
                 {
-                    returning.Add(NewEntry(transaction, in sender, FindAnchor?.Invoke(transaction.Hash)));
+                    returning.Add(NewEntry(transaction, in sender, FindTerms?.Invoke(transaction.Hash) ?? default));
                 }
             }
         }
@@ -188,11 +189,12 @@ public sealed partial class TransactionPool
         else
         {
             // It came to another node; remembered here too, it waits again if the chunk is discarded.
-            entry = NewEntry(transaction, in sender, FindAnchor?.Invoke(transaction.Hash));
+            entry = NewEntry(transaction, in sender, FindTerms?.Invoke(transaction.Hash) ?? default);
             entry.Sequence = _nextSequence++;
             Register(entry);
         }
 
+        Refund(entry);
         entry.Flashblock = status;
         entry.Announced = status;
         chain.Committed.Add(entry);
@@ -249,6 +251,7 @@ public sealed partial class TransactionPool
                 SenderChain chain = _chains[entry.Sender];
                 Unlink(chain, entry);
                 Unregister(entry);
+                Refund(entry);
                 touched.Add(chain);
             }
 

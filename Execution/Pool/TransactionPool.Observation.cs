@@ -116,6 +116,11 @@ public sealed partial class TransactionPool
     /// <summary>Hands over what has piled up. One thread at a time, so that reports keep their order.</summary>
     private void Publish()
     {
+        if (_hasBrokenBundles)
+        {
+            DropBrokenBundles();
+        }
+
         if (Volatile.Read(ref _observers).Length == 0)
         {
             return;

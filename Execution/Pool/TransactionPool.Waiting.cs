@@ -35,16 +35,16 @@ public sealed partial class TransactionPool
 
     /// <summary>Whether some sender's next transaction has a fee cap in a range.</summary>
     /// <param name="least">In wei, included.</param>
-    /// <param name="below">In wei, excluded; null for no bound.</param>
+    /// <param name="below">In wei, excluded.</param>
     /// <returns>False also where it lacks a nonce or funds.</returns>
-    public bool HasNextWithFeeCap(in UInt256 least, UInt256? below = null)
+    public bool HasNextWithFeeCap(in UInt256 least, in UInt256 below)
     {
         lock (_gate)
         {
             foreach (SenderChain chain in _chains.Values)
             {
                 if (chain.PendingCount > 0 && chain.Entries[0].Transaction.MaxFeePerGas is var cap
-                    && cap >= least && (below is null || cap < below))
+                    && cap >= least && cap < below)
                 {
                     return true;
                 }

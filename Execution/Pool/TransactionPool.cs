@@ -1,4 +1,5 @@
 using System.Diagnostics.CodeAnalysis;
+using Cloud.Execution.Inclusion;
 using Cloud.Execution.State;
 using Cloud.Protocol.Crypto;
 using Cloud.Protocol.Primitives;
@@ -59,6 +60,7 @@ public sealed partial class TransactionPool
         _senderCache = senders;
         _time = time;
         _congestion = new Congestion(time);
+        _failures = new FailureBudget(time);
     }
 
     /// <summary>The block to build on.</summary>
@@ -80,13 +82,23 @@ public sealed partial class TransactionPool
     /// <param name="raw">The envelope; it is copied.</param>
     /// <param name="anchor">Hash of the block, or root of the state, that it was made against: it is dropped where that leaves the chain before it is built. Null for any.</param>
     /// <returns>Whether it is in the pool now.</returns>
-    public PoolAdmission Add(ReadOnlySpan<byte> raw, Hash256? anchor = null) => TryDecode(raw, out Transaction? transaction, out PoolRefusal? refusal) ? Add(transaction, anchor) : Refuse(refusal);
+    public PoolAdmission Add(ReadOnlySpan<byte> raw, Hash256? anchor = null) => Add(raw, new InclusionTerms(anchor));
+
+    /// <summary>Takes an encoded transaction with its terms, or says why not.</summary>
+    public PoolAdmission Add(ReadOnlySpan<byte> raw, in InclusionTerms terms) =>
+        TryDecode(raw, out Transaction? transaction, out PoolRefusal? refusal)
+            ? Add(transaction, in terms)
+            : Refuse(refusal);
 
     /// <summary>Takes a transaction, or says why not.</summary>
     /// <param name="transaction">The transaction.</param>
     /// <param name="anchor">What it was made against, see <see cref="Add(ReadOnlySpan{byte}, Hash256?)"/>.</param>
     /// <returns>Whether it is in the pool now.</returns>
-    public PoolAdmission Add(Transaction transaction, Hash256? anchor = null)
+    public PoolAdmission Add(Transaction transaction, Hash256? anchor = null) =>
+        Add(transaction, new InclusionTerms(anchor));
+
+    /// <summary>Takes a transaction with its terms, or says why not. The builder checks the conditions.</summary>
+    public PoolAdmission Add(Transaction transaction, in InclusionTerms terms)
     {
         if (CheckAlone(transaction) is { } alone)
         {
@@ -98,7 +110,7 @@ public sealed partial class TransactionPool
             return Refuse(new PoolRefusal.Invalid(new TransactionRefusal.InvalidSignature(SignatureFault.None)));
         }
 
-        PoolEntry entry = NewEntry(transaction, in sender, anchor);
+        PoolEntry entry = NewEntry(transaction, in sender, in terms);
         PoolAdmission? admission = null;
         while (admission is null)
         {
@@ -160,20 +172,6 @@ public sealed partial class TransactionPool
         lock (_gate)
         {
             return _byHash.TryGetValue(hash, out PoolEntry? entry) ? entry.Anchor : null;
-        }
-    }
-
-    /// <summary>Gives an anchor to a transaction that came with a block, and so without one.</summary>
-    /// <param name="hash">The transaction. Nothing happens where the pool lacks it, or it has an anchor.</param>
-    /// <param name="anchor">Hash of a block, or root of a state.</param>
-    public void AddAnchor(in Hash256 hash, in Hash256 anchor)
-    {
-        lock (_gate)
-        {
-            if (_byHash.TryGetValue(hash, out PoolEntry? entry))
-            {
-                entry.Anchor ??= anchor;
-            }
         }
     }
 
@@ -305,11 +303,11 @@ public sealed partial class TransactionPool
         return new SenderAccount(account.Nonce, account.Balance, isDelegated, !isDelegated);
     }
 
-    private static PoolEntry NewEntry(Transaction transaction, in Address sender, Hash256? anchor = null)
+    private static PoolEntry NewEntry(Transaction transaction, in Address sender, in InclusionTerms terms)
     {
         bool overflows = UInt256.MultiplyOverflows(transaction.MaxFeePerGas, transaction.GasLimit, out UInt256 cost);
         overflows |= UInt256.AddOverflows(cost, transaction.Value, out cost);
-        return new PoolEntry(transaction, sender, overflows ? UInt256.MaxValue : cost) { Anchor = anchor };
+        return new PoolEntry(transaction, sender, overflows ? UInt256.MaxValue : cost, in terms);
     }
 
     private PoolRefusal? CheckAlone(Transaction transaction)
@@ -364,6 +362,11 @@ public sealed partial class TransactionPool
             return Refuse(new PoolRefusal.SenderNotEoa(entry.Sender));
         }
 
+        if (entry.Conditions is { } conditions && CheckConditional(entry, conditions) is { } failing)
+        {
+            return Refuse(failing);
+        }
+
         SenderChain chain = CurrentChain(entry.Sender, in account, out bool isNew);
         int index = chain.IndexOf(entry.Nonce);
         PoolEntry? incumbent = index >= 0 ? chain.Entries[index] : null;
@@ -396,6 +399,12 @@ public sealed partial class TransactionPool
         }
 
         Register(entry);
+        if (entry.Conditions is not null)
+        {
+            entry.IsCharged = true;
+            _failures.Charge(entry.Sender, entry.Transaction.GasLimit);
+        }
+
         _ = EffectiveTip.TryGet(entry.Transaction, _head.BaseFeePerGas, out UInt256 tip);
         _congestion.Taken(in tip);
         if (incumbent is not null)
@@ -604,6 +613,11 @@ public sealed partial class TransactionPool
         }
 
         _newest = entry;
+        if (entry.Conditions is not null)
+        {
+            _conditional.Add(entry);
+        }
+
         foreach (Address authority in entry.Authorities)
         {
             _authorities[authority] = _authorities.GetValueOrDefault(authority) + 1;
@@ -614,6 +628,11 @@ public sealed partial class TransactionPool
     private void Unregister(PoolEntry entry)
     {
         _byHash.Remove(entry.Transaction.Hash);
+        if (entry.Conditions is not null)
+        {
+            _conditional.Remove(entry);
+        }
+
         if (entry.Older is null)
         {
             _oldest = entry.Newer;
@@ -653,6 +672,10 @@ public sealed partial class TransactionPool
     {
         Unregister(entry);
         Remember(entry.Transaction.Hash, entry.Sender, new PoolStatus.Dropped(reason));
+        if (entry.Conditions is { Bundle.Length: > 1 } conditions)
+        {
+            BreakBundle(entry, conditions, reason);
+        }
     }
 
     /// <summary>Tells observers and builders what a chain's changes did to its entries; removes the chain where nothing is left of it.</summary>

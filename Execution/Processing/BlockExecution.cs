@@ -130,6 +130,15 @@ public sealed class BlockExecution : IDisposable
     /// <summary>About how many accounts and slots <see cref="TakeChanges"/> would give.</summary>
     internal int ChangeCount => _state.ChangeCount;
 
+    /// <inheritdoc cref="JournaledState.Reader"/>
+    internal IStateReader State => _state.Reader;
+
+    /// <inheritdoc cref="JournaledState.Mark"/>
+    internal int Mark => _state.Mark;
+
+    /// <inheritdoc cref="JournaledState.IsStoredSince"/>
+    internal bool IsStoredSince(in Address address, int mark) => _state.IsStoredSince(in address, mark);
+
     /// <summary>What the block changed since the last call, or since it was opened: the input of a state layer and of the root.</summary>
     /// <returns>Changed accounts, slots and code.</returns>
     public StateChanges TakeChanges() => _state.TakeChanges();

@@ -22,6 +22,11 @@ public interface IStateReader
     /// <returns>True where at least one slot is not zero.</returns>
     bool HasStorage(in Address address);
 
+    /// <summary>Reads the root of an account's storage.</summary>
+    /// <param name="address">Whose storage.</param>
+    /// <returns>That of the empty trie if there is no storage; null if this state has not computed the root.</returns>
+    Hash256? FindStorageRoot(in Address address) => null;
+
     /// <summary>Reads code by its hash.</summary>
     /// <param name="codeHash">Keccak-256 of the code.</param>
     /// <returns>The code; empty for the hash of the empty string.</returns>

@@ -132,21 +132,25 @@ public sealed class StateLayer : IStateReader
     }
 
     /// <inheritdoc/>
-    public bool HasStorage(in Address address)
+    public bool HasStorage(in Address address) => FindStorageRoot(in address) != Keccak256.OfEmptyRlpString;
+
+    /// <inheritdoc/>
+    public Hash256? FindStorageRoot(in Address address)
     {
-        Hash256 empty = Keccak256.OfEmptyRlpString;
         StateLayer layer = this;
         while (layer.Content is { } content)
         {
             if (content.Update.StorageRoots.TryGetValue(address, out Hash256 root))
             {
-                return root != empty;
+                return root;
             }
 
             layer = content.Parent;
         }
 
-        return _world.Disk.TryGetAccount(layer.ReadableBlock, StateKeys.OfAddress(in address), out AccountRecord record) && record.StorageRoot != empty;
+        return _world.Disk.TryGetAccount(layer.ReadableBlock, StateKeys.OfAddress(in address), out AccountRecord record)
+            ? record.StorageRoot
+            : Keccak256.OfEmptyRlpString;
     }
 
     /// <inheritdoc/>

@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using Cloud.Execution.Inclusion;
 using Cloud.Protocol.Primitives;
 using Cloud.Replica.Node;
 using Cloud.Replica.Work;
@@ -23,7 +24,14 @@ public sealed class AdmissionGate(ReplicaNode node, Spans spans)
     public void Open() => Interlocked.Decrement(ref _closed);
 
     /// <summary>Submits a transaction; null if the gate is closed.</summary>
-    internal async Task<SubmitOutcome?> SubmitAsync(ReadOnlyMemory<byte> raw, Hash256? anchor)
+    internal Task<SubmitOutcome?> SubmitAsync(ReadOnlyMemory<byte> raw, Hash256? anchor) =>
+        PassAsync((raw, anchor), static (node, sent) => node.SubmitAsync(sent.raw, sent.anchor));
+
+    /// <summary>Submits transactions with conditions; null if the gate is closed.</summary>
+    internal Task<SubmitOutcome?> SubmitAsync(Bytes[] raws, Conditions conditions) =>
+        PassAsync((raws, conditions), static (node, sent) => node.SubmitAsync(sent.raws, sent.conditions));
+
+    private async Task<SubmitOutcome?> PassAsync<T>(T sent, Func<ReplicaNode, T, Task<SubmitOutcome>> submit)
     {
         using Activity? span = spans.Start("submit");
 
@@ -31,7 +39,7 @@ public sealed class AdmissionGate(ReplicaNode node, Spans spans)
         Interlocked.Increment(ref _submitting);
         try
         {
-            return Volatile.Read(ref _closed) > 0 ? null : await node.SubmitAsync(raw, anchor).ConfigureAwait(false);
+            return Volatile.Read(ref _closed) > 0 ? null : await submit(node, sent).ConfigureAwait(false);
         }
         finally
         {

@@ -1,8 +1,10 @@
 using System.Globalization;
 using System.Text.Json;
+using Cloud.Execution.Inclusion;
 using Cloud.Execution.Pool;
 using Cloud.Gateway.Events;
 using Cloud.Gateway.JsonRpc;
+using Cloud.Protocol.Crypto;
 using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Transactions;
 using Cloud.Replica.Node;
@@ -26,6 +28,8 @@ internal sealed class SubmitMethods(
     [
         new("eth_sendRawTransaction", 2, SendAsync) { Cost = SubmitCost },
         new("eth_sendRawTransactionSync", 3, SendSyncAsync) { Cost = 2 * SubmitCost, Duration = RpcDuration.Own },
+        new("eth_sendRawTransactionConditional", 2, SendConditionalAsync) { Cost = 4 * SubmitCost },
+        new("eth_sendBundle", 1, SendBundleAsync) { Cost = 8 * SubmitCost },
         new("base_transactionStatus", 1, GetPoolStatus),
     ];
 
@@ -33,6 +37,10 @@ internal sealed class SubmitMethods(
     {
         null => RpcError.Server("the rollup is being moved or removed and accepts no transactions; try again later"),
         SubmitOutcome.Accepted => null,
+        SubmitOutcome.Refused { Reason: PoolRefusal.ConditionFailed failed } =>
+            new RpcError(RpcErrorCode.TransactionRejected, failed.Message),
+        SubmitOutcome.Refused { Reason: PoolRefusal.OverBudget or PoolRefusal.BundleTooLarge } over =>
+            RpcError.Limit(over.Reason.Message),
         SubmitOutcome.Refused refused => RpcError.Server(refused.Reason.Message),
         SubmitOutcome.AnchorUnknown unknown => RpcError.Server($"anchor not in the chain: {unknown.Anchor}"),
         SubmitOutcome.Overloaded overloaded => RpcError.Limit($"server busy: {overloaded.Limit} is reached"),
@@ -57,6 +65,49 @@ internal sealed class SubmitMethods(
         if (outcome is SubmitOutcome.Accepted accepted)
         {
             call.Result.WriteHash(accepted.Hash);
+        }
+
+        return ErrorOf(outcome);
+    }
+
+    private async ValueTask<RpcError?> SendConditionalAsync(RpcCall call)
+    {
+        Bytes raw = call.Parameters.Bytes(0);
+        ConditionReader reader = new(call.Parameters, 1, (ulong)time.GetUtcNow().UtcTicks);
+        Conditions conditions = reader.ReadOptions();
+        if ((reader.Excess ?? call.Parameters.Error) is { } error)
+        {
+            return error;
+        }
+
+        SubmitOutcome? outcome =
+            await admission.SubmitAsync([raw], conditions).WaitAsync(call.Cancellation).ConfigureAwait(false);
+        if (outcome is SubmitOutcome.Accepted accepted)
+        {
+            call.Result.WriteHash(accepted.Hash);
+        }
+
+        return ErrorOf(outcome);
+    }
+
+    private async ValueTask<RpcError?> SendBundleAsync(RpcCall call)
+    {
+        ConditionReader reader = new(call.Parameters, 0, (ulong)time.GetUtcNow().UtcTicks);
+        (Bytes[] transactions, Conditions conditions) = reader.ReadBundle();
+        if ((reader.Excess ?? call.Parameters.Error) is { } error)
+        {
+            return error;
+        }
+
+        SubmitOutcome? outcome =
+            await admission.SubmitAsync(transactions, conditions).WaitAsync(call.Cancellation).ConfigureAwait(false);
+        if (outcome is SubmitOutcome.Accepted accepted)
+        {
+            byte[] hashes = [.. conditions.Bundle.SelectMany(static member => member.Hash.ToArray())];
+            Hash256 bundle = transactions.Length == 1 ? accepted.Hash : Keccak256.Hash(hashes);
+            call.Result.WriteStartObject();
+            call.Result.WriteString("bundleHash"u8, bundle.ToString());
+            call.Result.WriteEndObject();
         }
 
         return ErrorOf(outcome);

@@ -14,7 +14,7 @@ internal sealed class ReplicaHealthCheck(ReplicaNode node, DrainState drain, Tim
     private const int PatienceSlots = 2;
 
     /// <summary>A chain that may rest does so until there is something to build.</summary>
-    private TimeSpan Rest => node.Pool.HasNextWithFeeCap(node.Pool.Head.BaseFeePerGas) || node.WaitingDeposits > 0
+    private TimeSpan Rest => node.Pool.HasPlainNext || node.WaitingDeposits > 0
         ? TimeSpan.Zero
         : node.Options.LongestRest;
 

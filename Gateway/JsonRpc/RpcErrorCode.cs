@@ -30,6 +30,9 @@ internal static class RpcErrorCode
     /// <summary>The answer is longer than it may be.</summary>
     public const int ResponseTooLarge = -32003;
 
+    /// <summary>A transaction's conditions do not hold (ERC-7796, EIP-1474).</summary>
+    public const int TransactionRejected = -32003;
+
     /// <summary>A rate or a bound is exceeded (EIP-1474).</summary>
     public const int LimitExceeded = -32005;
 

@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using Cloud.Execution.Inclusion;
 using Cloud.Protocol.Flashblocks;
 using Cloud.Protocol.Locks;
 using Cloud.Protocol.Messages;
@@ -31,7 +32,11 @@ public abstract record ReplicaEvent
     /// <param name="Sender">Who sent it.</param>
     /// <param name="IsOwn">Whether it was submitted here, so that the others have to be told.</param>
     /// <param name="Anchor">Hash of the block, or root of the state, that it was made against; null for any.</param>
-    public sealed record TransactionAccepted(Transaction Transaction, Address Sender, bool IsOwn, Hash256? Anchor = null) : ReplicaEvent;
+    public sealed record TransactionAccepted(Transaction Transaction, Address Sender, bool IsOwn, Hash256? Anchor = null) : ReplicaEvent
+    {
+        /// <summary>When it may be included; null for always.</summary>
+        public Conditions? Conditions { get; init; }
+    }
 
     /// <summary>A flashblock was executed and is part of the pending block.</summary>
     /// <param name="Flashblock">The flashblock.</param>

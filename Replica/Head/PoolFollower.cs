@@ -1,4 +1,5 @@
 using Cloud.Execution.Building;
+using Cloud.Execution.Inclusion;
 using Cloud.Execution.Pool;
 using Cloud.Protocol.Checkpoints;
 using Cloud.Protocol.Primitives;
@@ -18,17 +19,17 @@ internal sealed class PoolFollower(
     Timetable timetable,
     NodeJournal journal,
     TurnQueue turns,
-    TransactionAnchors anchors)
+    TransactionTerms terms)
 {
     internal static PoolHead HeadOf(ExecutedBlock block, GenesisConfig genesis, BlockRules rules) =>
         new(block.Number, block.Hash, block.State, rules.BaseFeeAfter(block.Header), genesis.GasLimit, rules.Chain.ForkAt(block.Header.Timestamp));
 
     internal void MoveHead(BlockTree tree, List<ExecutedBlock> removed, List<ExecutedBlock> added)
     {
-        anchors.OnHeadMoved(removed, tree.Chain);
-        if (anchors.HasEarly)
+        terms.OnHeadMoved(removed, tree.Chain);
+        if (terms.HasEarly)
         {
-            JournalEarlyAnchors([.. added.SelectMany(static block => block.Transactions)]);
+            JournalEarlyTerms([.. added.SelectMany(static block => block.Transactions)]);
         }
 
         if (!journal.IsReplaying)
@@ -37,7 +38,7 @@ internal sealed class PoolFollower(
                 HeadOf(tree.Head, genesis, rules),
                 [.. removed.Select(PoolBlockOf)],
                 [.. added.Select(PoolBlockOf)],
-                removed.Count > 0 ? anchors.Lost : null);
+                removed.Count > 0 ? terms.Lost : null);
         }
     }
 
@@ -45,9 +46,9 @@ internal sealed class PoolFollower(
     internal void Commit(PendingSession session, int first)
     {
         PendingBlock block = session.Block!;
-        if (anchors.HasEarly)
+        if (terms.HasEarly)
         {
-            JournalEarlyAnchors([.. block.Transactions.AsSpan()[first..]]);
+            JournalEarlyTerms([.. block.Transactions.AsSpan()[first..]]);
         }
 
         if (!journal.IsReplaying && block.Number == pool.Head.Number + 1 && session.ParentHash == pool.Head.Hash)
@@ -78,8 +79,8 @@ internal sealed class PoolFollower(
         HashSet<Hash256> inChain = [.. tree.Chain.SelectMany(block => block.Transactions).Select(transaction => transaction.Hash)];
 
         // An anchor that memory does not know is below it, and stays.
-        HashSet<Hash256> lost = [.. anchors.Lost, .. tree.Blocks.SelectMany(TransactionAnchors.Of)];
-        lost.ExceptWith(tree.Chain.SelectMany(TransactionAnchors.Of));
+        HashSet<Hash256> lost = [.. terms.Lost, .. tree.Blocks.SelectMany(TransactionTerms.Of)];
+        lost.ExceptWith(tree.Chain.SelectMany(TransactionTerms.Of));
 
         // Bodies of chunks that left the chain: they came with the chunk, perhaps from nowhere else.
         IEnumerable<Transaction> left = tree.Blocks.SelectMany(block => block.Transactions)
@@ -92,12 +93,12 @@ internal sealed class PoolFollower(
                 continue;
             }
 
-            Hash256? anchor = anchors.Find(transaction.Hash);
-            if (anchor is { } named && lost.Contains(named))
+            InclusionTerms its = terms.Find(transaction.Hash);
+            if (its.Anchor is { } named && lost.Contains(named))
             {
                 refused.Add((transaction.Hash, new DropReason.AnchorLost(named).Message));
             }
-            else if (pool.Add(transaction, anchor) is PoolAdmission.Refused { Reason: not PoolRefusal.AlreadyKnown } refusal)
+            else if (pool.Add(transaction, its) is PoolAdmission.Refused { Reason: not PoolRefusal.AlreadyKnown } refusal)
             {
                 refused.Add((transaction.Hash, refusal.Reason.Message));
             }
@@ -106,15 +107,15 @@ internal sealed class PoolFollower(
         return refused;
     }
 
-    /// <summary>Journals the anchors that came ahead of these transactions, in the flush of their status.</summary>
+    /// <summary>Journals the terms that came ahead of these transactions, in the flush of their status.</summary>
     /// <remarks>It waits for the turn's end, because the events that follow belong to the current record.</remarks>
-    private void JournalEarlyAnchors(Transaction[] transactions) => turns.BeforeFlush(now =>
+    private void JournalEarlyTerms(Transaction[] transactions) => turns.BeforeFlush(now =>
     {
         foreach (Transaction transaction in transactions)
         {
-            if (anchors.TakeEarly(transaction.Hash) is { } anchor)
+            if (terms.TakeEarly(transaction.Hash) is { } early)
             {
-                journal.Record(new NodeRecord.Submitted(now, transaction.Raw, transaction.Hash, IsOwn: false, anchor));
+                journal.Record(new NodeRecord.Submitted(now, transaction.Raw, transaction.Hash, IsOwn: false, early));
             }
         }
     });

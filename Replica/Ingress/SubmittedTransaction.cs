@@ -1,5 +1,5 @@
+using Cloud.Execution.Inclusion;
 using Cloud.Execution.Pool;
-using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Transactions;
 using Cloud.Storage;
 
@@ -9,10 +9,10 @@ namespace Cloud.Replica.Node;
 /// <param name="pool">Admits it.</param>
 /// <param name="turns">Queues it for the journal.</param>
 /// <param name="ingress">Journals it.</param>
-/// <param name="anchor">What it was made against.</param>
+/// <param name="terms">Its anchor and conditions.</param>
 /// <param name="isOwn">Whether it is a client's, not another node's.</param>
 internal sealed class SubmittedTransaction(
-    TransactionPool pool, TurnQueue turns, TransactionIngress ingress, Hash256? anchor, bool isOwn)
+    TransactionPool pool, TurnQueue turns, TransactionIngress ingress, InclusionTerms terms, bool isOwn)
     : TaskCompletionSource<SubmitOutcome>(TaskCreationOptions.RunContinuationsAsynchronously), ITurnInput
 {
     private PoolAdmission.Added? _added;
@@ -23,7 +23,7 @@ internal sealed class SubmittedTransaction(
     {
         try
         {
-            Follow(pool.Add(transaction, anchor));
+            Follow(pool.Add(transaction, terms));
         }
         catch (Exception exception)
         {
@@ -55,7 +55,7 @@ internal sealed class SubmittedTransaction(
     }
 
     /// <inheritdoc/>
-    public void Handle(DateTimeOffset now) => _outcome ??= ingress.HandleSubmission(_added!, anchor, isOwn, now);
+    public void Handle(DateTimeOffset now) => _outcome ??= ingress.HandleSubmission(_added!, terms, isOwn, now);
 
     /// <inheritdoc/>
     public void Complete() => TrySetResult(_outcome!);

@@ -1,3 +1,4 @@
+using Cloud.Execution.Inclusion;
 using Cloud.Execution.Pool;
 using Cloud.Protocol.Batches;
 using Cloud.Protocol.Crypto;
@@ -17,34 +18,35 @@ internal sealed class TransactionIngress(
     NodeJournal journal,
     TransactionStatuses statuses,
     TransactionHistories histories,
-    TransactionAnchors anchors,
+    TransactionTerms book,
     CurrentView view,
+    ConditionChecks checks,
     RunAheadGuard? runAhead)
 {
     /// <summary>Submits a transaction of a client or of another node. Thread-safe.</summary>
     /// <returns>Completes when the transaction is durable or rejected.</returns>
-    internal async Task<SubmitOutcome> SubmitAsync(ReadOnlyMemory<byte> raw, Hash256? anchor, bool isOwn)
+    internal async Task<SubmitOutcome> SubmitAsync(ReadOnlyMemory<byte> raw, InclusionTerms terms, bool isOwn)
     {
-        if (anchor is { } named && view.Value.FindAnchor(in named) is null)
+        if (terms.Anchor is { } named && view.Value.FindAnchor(in named) is null)
         {
             if (!isOwn)
             {
-                await KeepAnchorAsync(raw.ToArray(), named);
+                await KeepTermsAsync(raw.ToArray(), terms);
             }
 
             return new SubmitOutcome.AnchorUnknown(named);
         }
 
         // Decoding, sender recovery and the mempool's checks are most of the work, so they run on the callers' threads.
-        SubmittedTransaction submission = new(pool, turns, this, anchor, isOwn);
+        SubmittedTransaction submission = new(pool, turns, this, terms, isOwn);
         if (!isOwn)
         {
-            PoolAdmission admission = pool.Add(raw.Span, anchor);
+            PoolAdmission admission = pool.Add(raw.Span, terms);
             submission.Follow(admission);
-            if (anchor is { } late
+            if (!terms.IsEmpty
                 && admission is PoolAdmission.Refused { Reason: PoolRefusal.AlreadyKnown or PoolRefusal.NonceTooLow })
             {
-                await KeepAnchorAsync(raw.ToArray(), late);
+                await KeepTermsAsync(raw.ToArray(), terms);
             }
         }
         else if (pool.TryScreen(raw.Span, out Transaction? transaction, out PoolRefusal? refusal))
@@ -66,6 +68,58 @@ internal sealed class TransactionIngress(
         return await submission.Task;
     }
 
+    /// <summary>Submits a client's transactions with conditions, all or none. Thread-safe.</summary>
+    internal async Task<SubmitOutcome> SubmitAsync(IReadOnlyList<Bytes> raws, Conditions conditions)
+    {
+        ArgumentOutOfRangeException.ThrowIfZero(raws.Count);
+        List<Transaction> transactions = [];
+        foreach (Bytes raw in raws)
+        {
+            if (!pool.TryScreen(raw.Span, out Transaction? transaction, out PoolRefusal? refusal))
+            {
+                return new SubmitOutcome.Refused(refusal);
+            }
+
+            transactions.Add(transaction);
+        }
+
+        if (runAhead?.Reject() is { } stop)
+        {
+            return new SubmitOutcome.WaitsForL1(stop);
+        }
+
+        if (checks.FindRefusal(transactions, conditions) is { } failed)
+        {
+            return new SubmitOutcome.Refused(failed);
+        }
+
+        IReadOnlyList<PoolAdmission> admissions = pool.AddAll(transactions, conditions);
+        List<Task<SubmitOutcome>> outcomes = [];
+        foreach (PoolAdmission admission in admissions)
+        {
+            SubmittedTransaction submission = new(pool, turns, this, new InclusionTerms(null, conditions), isOwn: true);
+            submission.Follow(admission);
+            outcomes.Add(submission.Task);
+        }
+
+        foreach (Task<SubmitOutcome> outcome in outcomes)
+        {
+            if (await outcome is not SubmitOutcome.Accepted)
+            {
+                return await outcome;
+            }
+        }
+
+        return await outcomes[^1];
+    }
+
+    /// <summary>The event of a transaction's record.</summary>
+    internal static ReplicaEvent EventOf(Transaction transaction, Address sender, NodeRecord.Submitted record) =>
+        new ReplicaEvent.TransactionAccepted(transaction, sender, record.IsOwn, record.Terms.Anchor)
+        {
+            Conditions = record.Terms.Conditions,
+        };
+
     /// <summary>Submits those transactions of a batch that the mempool lacks. Thread-safe.</summary>
     /// <remarks>
     /// A rejected one is skipped. The node that accepted it evicts it for the same reason, and reports that.
@@ -77,7 +131,7 @@ internal sealed class TransactionIngress(
             if (!pool.TryGet(batch.Hashes[i], out _)
                 || (batch.AnchorAt(i) is not null && pool.AnchorOf(batch.Hashes[i]) is null))
             {
-                _ = SubmitAsync(batch.Transactions[i].Memory, batch.AnchorAt(i), isOwn: false);
+                _ = SubmitAsync(batch.Transactions[i].Memory, new InclusionTerms(batch.AnchorAt(i)), isOwn: false);
             }
         }
     }
@@ -108,13 +162,21 @@ internal sealed class TransactionIngress(
 
     /// <summary>Journals a transaction that the mempool accepted. Called in turns only.</summary>
     internal SubmitOutcome.Accepted HandleSubmission(
-        PoolAdmission.Added added, Hash256? anchor, bool isOwn, DateTimeOffset now)
+        PoolAdmission.Added added, InclusionTerms terms, bool isOwn, DateTimeOffset now)
     {
         Hash256 hash = added.Transaction.Hash;
-        anchors.Set(in hash, anchor);
-        journal.Record(new NodeRecord.Submitted(now, added.Transaction.Raw, hash, isOwn, anchor));
-        journal.Raise(new ReplicaEvent.TransactionAccepted(added.Transaction, added.Sender, isOwn, anchor), now);
+        book.Set(in hash, terms);
+        NodeRecord.Submitted record = new(now, added.Transaction.Raw, hash, isOwn, terms);
+        journal.Record(record);
+        journal.Raise(EventOf(added.Transaction, added.Sender, record), now);
         journal.Raise(statuses.Accepted(in hash, now).Changes, now);
+
+        // The builder can drop it before this turn, while it has no status that could say so.
+        if (terms.Conditions is not null && pool.Status(in hash) is PoolStatus.Dropped dropped)
+        {
+            Drop(in hash, dropped.Reason.Message, now);
+        }
+
         return new SubmitOutcome.Accepted(hash, added.IsPending);
     }
 
@@ -130,17 +192,17 @@ internal sealed class TransactionIngress(
         }
     }
 
-    /// <summary>Keeps the anchor of another node's transaction that this one gets, or has got, in a block.</summary>
-    private Task<bool> KeepAnchorAsync(byte[] raw, Hash256 anchor)
+    /// <summary>Keeps the terms of another node's transaction that this one gets, or has got, in a block.</summary>
+    private Task<bool> KeepTermsAsync(byte[] raw, InclusionTerms terms)
     {
         Hash256 hash = Keccak256.Hash(raw);
         return turns.AskAsync(Keep, static () => false);
 
         bool Keep(DateTimeOffset now)
         {
-            // No signature covers an anchor, so a peer must not change what was submitted here.
+            // No signature covers terms, so a peer must not change what was submitted here.
             TransactionStatus? status = statuses.Find(in hash)?.Status;
-            if (anchors.Find(hash) is not null || raw is [(byte)TransactionType.Deposit, ..]
+            if (!book.Find(hash).IsEmpty || raw is [(byte)TransactionType.Deposit, ..]
                 || (histories.Find(in hash).First?.Status ?? status) is TransactionStatus.Pending)
             {
                 return false;
@@ -148,14 +210,20 @@ internal sealed class TransactionIngress(
 
             if (status is null or TransactionStatus.Dropped)
             {
+                // Conditions can be large, so they are not kept for a transaction that may never come.
+                if (terms.Conditions is not null && !pool.TryGet(in hash, out _))
+                {
+                    return false;
+                }
+
                 // A record now would put the transaction into the mempool after a restart.
-                anchors.SetEarly(in hash, anchor);
+                book.SetEarly(in hash, terms);
             }
             else
             {
-                anchors.Set(in hash, anchor);
-                pool.AddAnchor(in hash, in anchor);
-                journal.Record(new NodeRecord.Submitted(now, raw, hash, IsOwn: false, anchor));
+                book.Set(in hash, terms);
+                pool.AddTerms(in hash, terms);
+                journal.Record(new NodeRecord.Submitted(now, raw, hash, IsOwn: false, terms));
             }
 
             return true;

@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using Cloud.Execution.Inclusion;
 using Cloud.Protocol.Batches;
 using Cloud.Protocol.Flashblocks;
 using Cloud.Protocol.Locks;
@@ -33,8 +34,8 @@ internal abstract record NodeRecord(DateTimeOffset At)
     /// <summary>The plain base before this has no end: what stands between the two counts for nothing.</summary>
     internal sealed record BaseAbandoned(DateTimeOffset At) : NodeRecord(At);
 
-    /// <remarks>The anchor stands in the encoding only where there is one: what older versions wrote is read, and the other way round.</remarks>
-    internal sealed record Submitted(DateTimeOffset At, Bytes Raw, Hash256 Hash, bool IsOwn, Hash256? Anchor = null) : NodeRecord(At);
+    /// <remarks>Anchor and conditions are in the encoding only if there are any, so older records are read.</remarks>
+    internal sealed record Submitted(DateTimeOffset At, Bytes Raw, Hash256 Hash, bool IsOwn, InclusionTerms Terms = default) : NodeRecord(At);
 
     internal sealed record Shown(DateTimeOffset At, Flashblock Flashblock) : NodeRecord(At);
 

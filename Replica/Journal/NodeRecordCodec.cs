@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using Cloud.Execution.Inclusion;
 using Cloud.Protocol.Batches;
 using Cloud.Protocol.Crypto;
 using Cloud.Protocol.Flashblocks;
@@ -58,9 +59,14 @@ internal static class NodeRecordCodec
             case Submitted submitted:
                 writer.Write(submitted.Raw);
                 writer.Write(submitted.IsOwn);
-                if (submitted.Anchor is { } anchor)
+                if (submitted.Terms.Anchor is { } anchor)
                 {
                     writer.Write(anchor);
+                }
+
+                if (submitted.Terms.Conditions is { } conditions)
+                {
+                    writer.WriteRaw(conditions.Encoded);
                 }
 
                 break;
@@ -149,7 +155,8 @@ internal static class NodeRecordCodec
             BaseKind => ReadStart(ref fields) is { } start ? new Base(at, start) : null,
             BaseEndKind => new BaseEnd(at),
             3 => fields.TryReadString(out ReadOnlySpan<byte> raw) && fields.TryReadBoolean(out bool isOwn)
-                ? new Submitted(at, Bytes.CopyOf(raw), Keccak256.Hash(raw), isOwn, !fields.IsAtEnd && fields.TryReadHash256(out Hash256 anchor) ? anchor : null)
+                && ReadTerms(ref fields) is { } terms
+                ? new Submitted(at, Bytes.CopyOf(raw), Keccak256.Hash(raw), isOwn, terms)
                 : null,
             4 => Message<Flashblock>(ref fields) is { } flashblock && Complete(flashblock.Payload, ref fields, submittedBefore) is { } whole
                 ? new Shown(at, flashblock with { Payload = whole })
@@ -279,6 +286,16 @@ internal static class NodeRecordCodec
         }
 
         return transactions.MoveToImmutable();
+    }
+
+    private static InclusionTerms? ReadTerms(ref RlpReader fields)
+    {
+        Hash256? anchor =
+            !fields.IsAtEnd && !fields.IsNextList && fields.TryReadHash256(out Hash256 named) ? named : null;
+        return fields.IsAtEnd ? new InclusionTerms(anchor)
+            : fields.TryReadItem(out ReadOnlySpan<byte> item) && Conditions.Decode(item) is { } conditions
+                ? new InclusionTerms(anchor, conditions)
+            : null;
     }
 
     private static GaveUp? ReadGaveUp(DateTimeOffset at, ref RlpReader fields)

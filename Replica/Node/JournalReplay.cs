@@ -5,7 +5,6 @@ using Cloud.Protocol.Tallies;
 using Cloud.Protocol.Transactions;
 using Cloud.Protocol.Validation;
 using Cloud.Replica.Chains;
-using Cloud.Replica.Events;
 using Cloud.Replica.Recovery;
 using Cloud.Replica.Statuses;
 using Cloud.Replica.Views;
@@ -33,7 +32,7 @@ internal sealed class JournalReplay(
     StoredBatches? batches,
     LostPromises promises,
     ReplicaDriver driver,
-    TransactionAnchors anchors)
+    TransactionTerms terms)
 {
     private readonly List<Transaction> _submitted = [];
     private bool _hasBase;
@@ -85,9 +84,9 @@ internal sealed class JournalReplay(
                     && senders.TryGetSender(decoded.Transaction, out Address sender))
                 {
                     _submitted.Add(decoded.Transaction);
-                    anchors.Set(decoded.Transaction.Hash, transaction.Anchor);
+                    terms.Set(decoded.Transaction.Hash, transaction.Terms);
                     journal.Record(record);
-                    journal.Raise(new ReplicaEvent.TransactionAccepted(decoded.Transaction, sender, transaction.IsOwn, transaction.Anchor), at);
+                    journal.Raise(TransactionIngress.EventOf(decoded.Transaction, sender, transaction), at);
                     journal.Raise(statuses.Accepted(decoded.Transaction.Hash, at).Changes, at);
                 }
 

@@ -29,6 +29,7 @@ internal sealed class ReplicaDriver(
     ChainEngine engine,
     TransactionPool pool,
     Intake intake,
+    ConditionChecks conditions,
     StoredBatches? batches,
     Func<bool> awaitsPeers) : ITurnHandler
 {
@@ -95,6 +96,7 @@ internal sealed class ReplicaDriver(
         }
 
         engine.TickChunks(now);
+        conditions.Tick(now);
         if (now >= _nextExpiry)
         {
             _nextExpiry = now + TimeSpan.FromMinutes(1);

@@ -22,6 +22,7 @@ public sealed partial class ReplicaNode
     private readonly IWorkRunner _work;
     private readonly WorkLane _lane;
     private readonly WorkLane _secondLane;
+    private readonly WorkLane _reviewLane;
     private readonly NodeJournal _journal;
     private readonly TransactionHistories _histories;
     private readonly ProofBook _proofs;
@@ -80,14 +81,14 @@ public sealed partial class ReplicaNode
         // The head of the chain, and the mempool.
         _tree = new BlockTree(storage, timetable, options.Chain);
         Batches = genesis.Batches is { } batchRules ? new BatchStore(batchRules, consensus) : null;
-        TransactionAnchors anchors = new(statuses);
+        TransactionTerms terms = new(statuses);
         Pool = new TransactionPool(
             options.Pool, genesis.Chain.ChainId, PoolFollower.HeadOf(_tree.Head, genesis, Rules), Senders, time)
         {
             Order = Batches,
-            FindAnchor = anchors.Find,
+            FindTerms = terms.Find,
         };
-        PoolFollower poolFollower = new(Pool, genesis, Rules, timetable, _journal, _turns, anchors);
+        PoolFollower poolFollower = new(Pool, genesis, Rules, timetable, _journal, _turns, terms);
         RunAheadRule? runAhead =
             genesis.Backlog is { } bounds && options.Chain.Late is not null ? new(bounds, consensus) : null;
         L1Inbox inbox = new(options.DepositDepth, consensus.Timing.L1Slot, runAhead);
@@ -134,8 +135,11 @@ public sealed partial class ReplicaNode
 
         // Ingress.
         Intake intake = new(Senders, _turns);
+        _reviewLane = new WorkLane(_work, _turns);
+        ConditionChecks conditions =
+            new(Pool, _view, Rules, consensus, _reviewLane, _evmFaults, options.MaxTransactionGas, time);
         _ingress = new TransactionIngress(
-            Pool, intake, _turns, _journal, statuses, _histories, anchors, _view, RunAhead);
+            Pool, intake, _turns, _journal, statuses, _histories, terms, _view, conditions, RunAhead);
         _storedBatches = Batches is { } store
             ? new StoredBatches(store, _journal, statuses, Pool, _tree, storage)
             : null;
@@ -146,10 +150,10 @@ public sealed partial class ReplicaNode
 
         _driver = new ReplicaDriver(
             genesis, timetable, _turns, _journal, Events, _tree, _view, inbox, _proofs, _checkpoints, _engine, Pool,
-            intake, _storedBatches, () => AwaitsPeers());
+            intake, conditions, _storedBatches, () => AwaitsPeers());
         _newReplay = () => new JournalReplay(
             options.DataFolder, storage, _turns, _journal, _tree, pending, _view, poolFollower, statuses, Senders,
-            _engine, _news, _own, _production, _ingress, _storedBatches, _promises, _driver, anchors);
+            _engine, _news, _own, _production, _ingress, _storedBatches, _promises, _driver, terms);
         _turns.Attach(_driver);
         _view.Show();
     }

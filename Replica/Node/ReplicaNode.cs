@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using Cloud.Execution.Inclusion;
 using Cloud.Execution.Pool;
 using Cloud.Execution.Verification;
 using Cloud.Protocol.Attesting;
@@ -164,14 +165,25 @@ public sealed partial class ReplicaNode : IAsyncDisposable
     /// <param name="anchor">Hash of a block or root of a state that it was made against: where that leaves the chain before the transaction is built, it is dropped. Null for any.</param>
     /// <returns>Completes when the transaction is durable.</returns>
     public Task<SubmitOutcome> SubmitAsync(ReadOnlyMemory<byte> raw, Hash256? anchor = null) =>
-        _ingress.SubmitAsync(raw, anchor, isOwn: true);
+        _ingress.SubmitAsync(raw, new InclusionTerms(anchor), isOwn: true);
+
+    /// <summary>Takes a client's conditional transaction, or transactions of a bundle: all or none.</summary>
+    /// <param name="transactions">One EIP-2718 encoding or more.</param>
+    /// <param name="conditions">When they may be included.</param>
+    /// <returns>The first refusal, or else the last transaction's outcome once all are durable.</returns>
+    public Task<SubmitOutcome> SubmitAsync(IReadOnlyList<Bytes> transactions, Conditions conditions) =>
+        _ingress.SubmitAsync(transactions, conditions);
 
     /// <summary>Takes a transaction that another node accepted, from the stream.</summary>
     /// <param name="raw">EIP-2718 encoding.</param>
     /// <param name="anchor">What it was made against, as that node was told. Where it is not in the chain here, or not yet, the transaction is refused; it is sent again.</param>
     /// <returns>Completes when the transaction is durable here.</returns>
     public Task<SubmitOutcome> TransactionArrivedAsync(ReadOnlyMemory<byte> raw, Hash256? anchor = null) =>
-        _ingress.SubmitAsync(raw, anchor, isOwn: false);
+        TransactionArrivedAsync(raw, new InclusionTerms(anchor));
+
+    /// <summary>Takes a transaction that another node accepted, with the terms that it was given there.</summary>
+    public Task<SubmitOutcome> TransactionArrivedAsync(ReadOnlyMemory<byte> raw, InclusionTerms terms) =>
+        _ingress.SubmitAsync(raw, terms, isOwn: false);
 
     /// <summary>Stores a valid batch that members here are to sign.</summary>
     /// <returns>Null when it is durable.</returns>
@@ -439,7 +451,7 @@ public sealed partial class ReplicaNode : IAsyncDisposable
 
         // Nothing may read the files after they are closed; what still runs ends within a flashblock.
         while ((_ownStorage is not null || _ownJournal is not null)
-            && (_turns.IsPumping || _lane.IsRunning || _secondLane.IsRunning))
+            && (_turns.IsPumping || _lane.IsRunning || _secondLane.IsRunning || _reviewLane.IsRunning))
         {
             await Task.Delay(TimeSpan.FromMilliseconds(1), TimeProvider.System);
         }

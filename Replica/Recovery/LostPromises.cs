@@ -1,3 +1,4 @@
+using Cloud.Execution.Inclusion;
 using Cloud.Execution.Pool;
 using Cloud.Protocol.Blocks;
 using Cloud.Protocol.Primitives;
@@ -64,10 +65,10 @@ internal sealed class LostPromises(
     {
         Dictionary<Hash256, ulong> missing = await turns.AskAsync(_ => new Dictionary<Hash256, ulong>(_missing));
         List<Promise> promises = [];
-        Dictionary<Hash256, Hash256?> anchors = [];
+        Dictionary<Hash256, InclusionTerms> terms = [];
         foreach (NodeRecord.Submitted submitted in salvaged.OfType<NodeRecord.Submitted>())
         {
-            anchors[submitted.Hash] = submitted.Anchor;
+            terms[submitted.Hash] = submitted.Terms;
         }
 
         foreach (Block block in reverted)
@@ -75,8 +76,8 @@ internal sealed class LostPromises(
             foreach (Transaction transaction in block.Transactions)
             {
                 missing.Remove(transaction.Hash);
-                Hash256? anchor = anchors.GetValueOrDefault(transaction.Hash);
-                promises.Add(new(transaction.Hash, block.Header.Number, transaction.Raw, anchor));
+                InclusionTerms its = terms.GetValueOrDefault(transaction.Hash);
+                promises.Add(new(transaction.Hash, block.Header.Number, transaction.Raw, its));
             }
         }
 
@@ -84,11 +85,11 @@ internal sealed class LostPromises(
         {
             if (missing.Remove(submitted.Hash, out ulong block))
             {
-                promises.Add(new(submitted.Hash, block, submitted.Raw, submitted.Anchor));
+                promises.Add(new(submitted.Hash, block, submitted.Raw, submitted.Terms));
             }
         }
 
-        promises.AddRange(missing.Select(static left => new Promise(left.Key, left.Value, default, null)));
+        promises.AddRange(missing.Select(static left => new Promise(left.Key, left.Value, default, default)));
         int broken = 0;
         foreach (Promise[] some in promises.Chunk(TurnSize))
         {
@@ -117,10 +118,10 @@ internal sealed class LostPromises(
         _missing.Remove(hash);
         if (BlockOf(in hash) is null
             && !promise.Raw.IsEmpty
-            && (promise.Anchor is not { } anchor || view.Value.FindAnchor(in anchor) is not null)
-            && pool.Add(promise.Raw.Span, promise.Anchor) is PoolAdmission.Added added)
+            && (promise.Terms.Anchor is not { } anchor || view.Value.FindAnchor(in anchor) is not null)
+            && pool.Add(promise.Raw.Span, promise.Terms) is PoolAdmission.Added added)
         {
-            _ = ingress.HandleSubmission(added, promise.Anchor, isOwn: true, now);
+            _ = ingress.HandleSubmission(added, promise.Terms, isOwn: true, now);
         }
 
         if (IsKept(in hash, promise.Block))
@@ -184,5 +185,5 @@ internal sealed class LostPromises(
     private long CountParked() => tree.Parked.Sum(static parked => (long)parked.Transactions);
 
     /// <summary>A transaction with its promised block, and with its bytes where they are known.</summary>
-    private sealed record Promise(Hash256 Transaction, ulong Block, Bytes Raw, Hash256? Anchor);
+    private sealed record Promise(Hash256 Transaction, ulong Block, Bytes Raw, InclusionTerms Terms);
 }

@@ -1,4 +1,5 @@
 using System.Text.Json;
+using Cloud.Execution.Inclusion;
 using Cloud.Execution.Pool;
 using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Transactions;
@@ -40,8 +41,14 @@ internal sealed record HandedOverPool(ulong Block, IReadOnlyList<PooledTransacti
         foreach (Address sender in pool.Senders())
         {
             (IReadOnlyList<Transaction> pending, IReadOnlyList<Transaction> queued) = pool.Content(sender);
-            transactions.AddRange(pending.Concat(queued).Select(transaction =>
-                new PooledTransaction(transaction.Raw.Memory.ToArray(), pool.AnchorOf(transaction.Hash)?.ToArray())));
+            foreach (Transaction transaction in pending.Concat(queued))
+            {
+                if (pool.TermsOf(transaction.Hash) is { } terms)
+                {
+                    transactions.Add(new PooledTransaction(
+                        transaction.Raw.ToArray(), terms.Anchor?.ToArray(), terms.Conditions?.Encoded.ToArray()));
+                }
+            }
         }
 
         return new HandedOverPool(Math.Max(earlier.Block, replica.View.Tips.Checkpointed.Number), transactions);
@@ -56,9 +63,10 @@ internal sealed record HandedOverPool(ulong Block, IReadOnlyList<PooledTransacti
         {
             HandedOverPool? pool =
                 File.Exists(file) ? JsonSerializer.Deserialize<HandedOverPool>(DurableFile.Read(file), Json) : null;
-            return (pool?.Transactions ?? []).All(static one => one is { Anchor: null or { Length: Hash256.Length } })
+            return (pool?.Transactions ?? []).All(static one => one is { Anchor: null or { Length: Hash256.Length } }
+                && (one.Conditions is null || Conditions.Decode(one.Conditions) is not null))
                 ? pool
-                : throw new JsonException("A transaction is null, or its anchor is no hash.");
+                : throw new JsonException("A transaction is null, or its anchor or conditions cannot be read.");
         }
         catch (JsonException exception)
         {
@@ -84,10 +92,13 @@ internal sealed record HandedOverPool(ulong Block, IReadOnlyList<PooledTransacti
         foreach (PooledTransaction transaction in Transactions)
         {
             Hash256? anchor = transaction.Anchor is { } bytes ? new Hash256(bytes) : null;
+            Task<SubmitOutcome> SendAsync() => transaction.Conditions is { } conditions
+                ? replica.SubmitAsync([new Bytes(transaction.Raw)], Conditions.Decode(conditions)!)
+                : replica.SubmitAsync(transaction.Raw, anchor);
 
             // The former host has accepted it, so neither congestion nor a full backlog may turn it away.
             SubmitOutcome outcome;
-            while ((outcome = await replica.SubmitAsync(transaction.Raw, anchor).WaitAsync(cancellationToken)
+            while ((outcome = await SendAsync().WaitAsync(cancellationToken)
                 .ConfigureAwait(false)) is SubmitOutcome.WaitsForL1 or SubmitOutcome.Refused
                 {
                     Reason: PoolRefusal.Congested or PoolRefusal.NoRoom or PoolRefusal.SettlementBehind,

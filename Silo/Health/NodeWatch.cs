@@ -124,7 +124,7 @@ internal sealed partial class NodeWatch(
         || Replica.WaitingDeposits > 0
         || view.Pending is not null
         || view.Latest.Number > view.Tips.Attested.Number
-        || ReplicaBacklog.HasExecutable(Replica);
+        || (Replica.Pool.HasPlainNext && ReplicaBacklog.HasExecutable(Replica));
 
     private Task ReadPricesAsync(CancellationToken cancellationToken) =>
         Replica.Genesis.Fees.HasTarget && l1.View is { } view

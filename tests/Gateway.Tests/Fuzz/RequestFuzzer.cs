@@ -116,5 +116,6 @@ internal sealed class RequestFuzzer(int seed, IReadOnlyList<string> methods, IRe
         "fromBlock", "toBlock", "address", "topics", "blockHash", "blockNumber", "tracer", "tracerConfig", "withLog", "diffMode", "onlyTopCall", "enableMemory", "limit",
         "blockStateCalls", "calls", "blockOverrides", "stateOverrides", "number", "time", "gasLimit", "balance", "code", "state", "stateDiff", "validation", "traceTransfers",
         "returnFullTransactions", "anchor", "stateRoot", "storageKeys", "0x00000000000000000000000000000000000abcde", "baseFeePerGas", "feeRecipient", "jsonrpc", "id", "method",
+        "knownAccounts", "blockNumberMax", "timestampMin", "paysCoinbase", "txs", "revertingTxHashes", "maxTimestamp",
     ];
 }

@@ -207,7 +207,7 @@ public sealed class EventStreamTests
         return document.RootElement.Clone();
     }
 
-    private sealed class EventReader(HttpResponseMessage response, StreamReader lines) : IAsyncDisposable
+    internal sealed class EventReader(HttpResponseMessage response, StreamReader lines) : IAsyncDisposable
     {
         public static async Task<EventReader> OpenAsync(StatusChain chain, string query)
         {

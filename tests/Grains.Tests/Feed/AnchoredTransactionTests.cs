@@ -1,4 +1,5 @@
 using Cloud.Consensus.Feed;
+using Cloud.Execution.Inclusion;
 using Cloud.Protocol.Primitives;
 
 namespace Cloud.Grains.Tests.Feed;
@@ -13,9 +14,27 @@ public sealed class AnchoredTransactionTests
         Assert.Equal(raw.ToArray(), AnchoredTransaction.Encode(raw, null));
         foreach (Hash256? named in new Hash256?[] { null, anchor })
         {
-            (ReadOnlyMemory<byte> read, Hash256? found) = AnchoredTransaction.Decode(AnchoredTransaction.Encode(raw, named));
+            (ReadOnlyMemory<byte> read, InclusionTerms found) = AnchoredTransaction.Decode(AnchoredTransaction.Encode(raw, named));
             Assert.Equal(raw.ToArray(), read.ToArray());
-            Assert.Equal(named, found);
+            Assert.Equal(named, found.Anchor);
         }
+    }
+
+    [Theory]
+    [InlineData(Conditions.MaxKnown, Conditions.MaxBundle, true)]
+    [InlineData(Conditions.MaxKnown + 1, 0, false)]
+    [InlineData(0, Conditions.MaxBundle + 1, false)]
+    public void Conditions_arrive_whole_or_leave_no_envelope(int values, int members, bool isRead)
+    {
+        Bytes raw = new byte[] { 0x02, 0xc1, 0x80 };
+        InclusionTerms terms = new(Hash256.Zero, new Conditions
+        {
+            Known = [.. Enumerable.Repeat(new KnownValue(Address.Zero, KnownPart.Slot, 1, 2), values)],
+            Bundle = [.. Enumerable.Repeat(new BundleMember(Hash256.Zero, MayRevert: true), members)],
+        });
+        byte[] message = AnchoredTransaction.Encode(raw, terms);
+        (ReadOnlyMemory<byte> read, InclusionTerms found) = AnchoredTransaction.Decode(message);
+        Assert.Equal(isRead ? raw.ToArray() : message, read.ToArray());
+        Assert.Equal(isRead ? terms : default, found);
     }
 }

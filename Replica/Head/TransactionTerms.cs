@@ -1,19 +1,20 @@
+using Cloud.Execution.Inclusion;
 using Cloud.Protocol.Primitives;
 using Cloud.Replica.Chains;
 using Cloud.Replica.Statuses;
 
 namespace Cloud.Replica.Node;
 
-/// <summary>The anchors of transactions that are not settled. Called in turns only, except for Find.</summary>
-/// <remarks>Blocks carry no anchors, so a transaction of a lost slot gets its anchor back from here.</remarks>
-internal sealed class TransactionAnchors(TransactionStatuses statuses)
+/// <summary>The terms of transactions that are not settled. Called in turns only, except for Find.</summary>
+/// <remarks>Blocks carry no terms, so a transaction of a lost slot gets its terms back from here.</remarks>
+internal sealed class TransactionTerms(TransactionStatuses statuses)
 {
-    // Room for anchors that arrive ahead of their transactions. It also makes the sweeps rare.
+    // Room for terms that arrive ahead of their transactions. It also makes the sweeps rare.
     private const int Spare = 4096;
 
-    // Held for each write to the anchors, and for reads outside a turn.
+    // Held for each write to the terms, and for reads outside a turn.
     private readonly Lock _gate = new();
-    private readonly Dictionary<Hash256, Hash256> _anchors = [];
+    private readonly Dictionary<Hash256, InclusionTerms> _terms = [];
     private readonly HashSet<Hash256> _early = [];
     private readonly HashSet<Hash256> _lost = [];
     private int _sweepAt = Spare;
@@ -21,51 +22,51 @@ internal sealed class TransactionAnchors(TransactionStatuses statuses)
     /// <summary>Block hashes and state roots that have left the chain, at least those that are an anchor.</summary>
     internal IReadOnlySet<Hash256> Lost => _lost;
 
-    /// <summary>Whether an anchor has arrived ahead of its transaction, and is not in the journal.</summary>
+    /// <summary>Whether terms have arrived ahead of their transaction, and are not in the journal.</summary>
     internal bool HasEarly => _early.Count > 0;
 
     /// <summary>What names a block as an anchor.</summary>
     internal static Hash256[] Of(ExecutedBlock block) => [block.Hash, block.Header.StateRoot];
 
     /// <summary>Thread-safe: the builder commits flashblocks to the mempool outside a turn.</summary>
-    internal Hash256? Find(Hash256 transaction)
+    internal InclusionTerms Find(Hash256 transaction)
     {
         lock (_gate)
         {
-            return _anchors.TryGetValue(transaction, out Hash256 anchor) ? anchor : null;
+            return _terms.GetValueOrDefault(transaction);
         }
     }
 
-    /// <summary>Records a submission. One without an anchor ends that of an earlier submission.</summary>
-    internal void Set(in Hash256 transaction, Hash256? anchor)
+    /// <summary>Records a submission. One without terms ends those of an earlier submission.</summary>
+    internal void Set(in Hash256 transaction, in InclusionTerms terms)
     {
         _early.Remove(transaction);
         lock (_gate)
         {
-            if (anchor is not { } named)
+            if (terms.IsEmpty)
             {
-                _anchors.Remove(transaction);
+                _terms.Remove(transaction);
                 return;
             }
 
-            if (_anchors.Count >= _sweepAt)
+            if (_terms.Count >= _sweepAt)
             {
                 Sweep();
             }
 
-            _anchors[transaction] = named;
+            _terms[transaction] = terms;
         }
     }
 
-    /// <summary>Records an anchor that cannot be journaled yet, because its transaction has no status.</summary>
-    internal void SetEarly(in Hash256 transaction, Hash256 anchor)
+    /// <summary>Records terms that cannot be journaled yet, because their transaction has no status.</summary>
+    internal void SetEarly(in Hash256 transaction, in InclusionTerms terms)
     {
-        Set(in transaction, anchor);
+        Set(in transaction, in terms);
         _early.Add(transaction);
     }
 
-    /// <summary>Gives an early anchor for the journal, once, if its transaction has a status now.</summary>
-    internal Hash256? TakeEarly(Hash256 transaction) =>
+    /// <summary>Gives early terms for the journal, once, if their transaction has a status now.</summary>
+    internal InclusionTerms? TakeEarly(Hash256 transaction) =>
         _early.Contains(transaction) && statuses.BlockOf(in transaction) is not null && _early.Remove(transaction)
             ? Find(transaction)
             : null;
@@ -77,7 +78,7 @@ internal sealed class TransactionAnchors(TransactionStatuses statuses)
     {
         if (removed.Count > 0)
         {
-            _lost.IntersectWith(_anchors.Values);
+            _lost.IntersectWith(_terms.Values.Select(static terms => terms.Anchor).OfType<Hash256>());
             _lost.UnionWith(removed.SelectMany(Of));
         }
 
@@ -90,15 +91,15 @@ internal sealed class TransactionAnchors(TransactionStatuses statuses)
 
     private void Sweep()
     {
-        foreach (Hash256 transaction in _anchors.Keys)
+        foreach (Hash256 transaction in _terms.Keys)
         {
             if (statuses.BlockOf(in transaction) is null)
             {
-                _anchors.Remove(transaction);
+                _terms.Remove(transaction);
                 _early.Remove(transaction);
             }
         }
 
-        _sweepAt = (2 * _anchors.Count) + Spare;
+        _sweepAt = (2 * _terms.Count) + Spare;
     }
 }

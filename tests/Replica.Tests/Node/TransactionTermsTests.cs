@@ -5,7 +5,7 @@ using Cloud.Replica.Statuses;
 
 namespace Cloud.Replica.Tests.Node;
 
-public sealed class TransactionAnchorsTests
+public sealed class TransactionTermsTests
 {
     [Fact]
     public async Task The_builder_finds_an_anchor_while_turns_add_and_sweep_others()
@@ -17,19 +17,19 @@ public sealed class TransactionAnchorsTests
             // A new table in each round, because a reader goes wrong while the table grows.
             TransactionStatuses statuses = new();
             _ = statuses.Accepted(in transaction, DateTimeOffset.UnixEpoch);
-            TransactionAnchors anchors = new(statuses);
-            anchors.Set(in transaction, anchor);
+            TransactionTerms anchors = new(statuses);
+            anchors.Set(in transaction, new(anchor));
             Task turns = Task.Run(
-                () => Array.ForEach(others, other => anchors.Set(in other, other)),
+                () => Array.ForEach(others, other => anchors.Set(in other, new(other))),
                 TestContext.Current.CancellationToken);
             do
             {
-                Assert.Equal(anchor, anchors.Find(transaction));
+                Assert.Equal(anchor, anchors.Find(transaction).Anchor);
             }
             while (!turns.IsCompleted);
 
             await turns;
-            Assert.Null(anchors.Find(others[0]));
+            Assert.Null(anchors.Find(others[0]).Anchor);
         }
     }
 

@@ -1,0 +1,96 @@
+using Cloud.Execution.Inclusion;
+using Cloud.Execution.Processing;
+using Cloud.Protocol.Primitives;
+using Cloud.Protocol.Transactions;
+
+namespace Cloud.Execution.Building;
+
+/// <content>Conditional transactions and bundles. They are tried first, since a block cannot be undone.</content>
+public sealed partial class ChunkBuilder
+{
+    private Trial? _trial;
+
+    // The gas of trials that failed. Nobody pays for it, so it may take only half of the chunk's gas.
+    private ulong _wasted;
+
+    private void TakeConditional(Transaction offered, in ChunkLimits budget, in ChunkLimits used)
+    {
+        if (_wasted >= _limits.Gas / 2 || _pool.FindCandidate(offered.Hash) is not { } candidate)
+        {
+            _selection.Pass();
+            return;
+        }
+
+        ChunkLimits needed = new(
+            (ulong)candidate.Members.Sum(static member => (long)member.Transaction.GasLimit),
+            candidate.Members.Length,
+            candidate.Members.Sum(static member => (long)member.Transaction.Raw.Length));
+        if (ChunkLimits.Min(in needed, in _limits) != needed || needed.Gas > _plan.MaxTransactionGas)
+        {
+            _selection.Pass();
+            return;
+        }
+
+        if (ChunkLimits.Min(in needed, budget.Minus(in used)) != needed
+            || _execution.Used.Gas + needed.Gas > _plan.Context.GasLimit)
+        {
+            _misfits++;
+            _selection.SkipSender();
+            return;
+        }
+
+        _selection.Pass();
+        switch (TrySoundly(offered, candidate))
+        {
+            case TrialOutcome.Passes:
+                Include(candidate);
+                break;
+            case TrialOutcome.Fails failure:
+                _pool.Fail(candidate, failure.Reason);
+                break;
+            default:
+                break;
+        }
+    }
+
+    private TrialOutcome TrySoundly(Transaction offered, Candidate candidate)
+    {
+        NewestTransaction = offered;
+        ChunkContext context = _plan.Context;
+        _trial ??= new Trial(context.Chain.RulesAt(context.Timestamp), context.ToBlockContext());
+        ulong before = _trial.Work;
+        try
+        {
+            TrialOutcome outcome = _trial.Run(candidate, _execution.State, _execution.Used.Gas);
+            _wasted += outcome is TrialOutcome.Fails ? _trial.Work - before : 0;
+            return outcome;
+        }
+        catch (Exception exception) when (exception is not OperationCanceledException && ++_faults <= MaxFaults)
+        {
+            Faulted?.Invoke(offered, exception);
+            return new TrialOutcome.Fails(Trial.Fault);
+        }
+    }
+
+    private void Include(Candidate candidate)
+    {
+        for (int i = 0; i < candidate.Members.Length; i++)
+        {
+            (Transaction transaction, Address sender) = candidate.Members[i];
+            if (ExecuteSoundly(transaction, in sender) is not TransactionResult.Included included)
+            {
+                _pool.Fail(candidate, $"transaction {transaction.Hash} cannot be executed");
+                if (i == 0)
+                {
+                    return;
+                }
+
+                // Only a defect gets here after a trial. Giving up the chunk is better than showing half a bundle.
+                throw new InvalidOperationException($"Transaction {transaction.Hash} passed its trial and failed.");
+            }
+
+            Executed?.Invoke(included.GasUsed);
+            _selection.StartAt(in sender, transaction.Nonce + 1);
+        }
+    }
+}

@@ -1,0 +1,44 @@
+using Cloud.Execution.Inclusion;
+using Cloud.Execution.Pool;
+using Cloud.Execution.State;
+using Cloud.Protocol.Transactions;
+using Cloud.Storage;
+
+namespace Cloud.Execution.Building;
+
+/// <summary>Drops conditional transactions and bundles that a builder would drop.</summary>
+/// <remarks>A proposer does not tell other nodes what it drops. Each node finds the reason itself.</remarks>
+public static class OverdueConditions
+{
+    /// <summary>Tries the candidates that have waited, oldest first, for about one block's gas.</summary>
+    /// <param name="pool">The mempool.</param>
+    /// <param name="state">The newest state.</param>
+    /// <param name="next">The block that would take them.</param>
+    /// <param name="patience">How long a proposer has to include one.</param>
+    /// <param name="faulted">Told of the first transaction of a candidate that made the EVM throw.</param>
+    public static void Drop(
+        TransactionPool pool,
+        IStateReader state,
+        ChunkContext next,
+        TimeSpan patience,
+        Action<Transaction, Exception> faulted)
+    {
+        using Trial trial = new(next.Chain.RulesAt(next.Timestamp), next.ToBlockContext());
+        foreach (Candidate candidate in pool.Overdue(next.Number, next.Timestamp, patience))
+        {
+            try
+            {
+                if (trial.Work < next.GasLimit && trial.Run(candidate, state, gasUsed: 0) is TrialOutcome.Fails failure)
+                {
+                    pool.Fail(candidate, failure.Reason);
+                }
+            }
+            catch (Exception exception)
+                when (exception is not (StateUnavailableException or ObjectDisposedException or StorageException))
+            {
+                faulted(candidate.Members[0].Transaction, exception);
+                pool.Fail(candidate, Trial.Fault);
+            }
+        }
+    }
+}

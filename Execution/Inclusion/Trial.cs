@@ -1,0 +1,125 @@
+using Cloud.Execution.Evm;
+using Cloud.Execution.Processing;
+using Cloud.Execution.State;
+using Cloud.Protocol.Primitives;
+using Cloud.Protocol.Transactions;
+
+namespace Cloud.Execution.Inclusion;
+
+/// <summary>Tries candidates in one block, and changes no state. Not thread-safe.</summary>
+internal sealed class Trial(ForkRules rules, BlockContext block) : IDisposable
+{
+    /// <summary>The reason for dropping a candidate whose trial has thrown.</summary>
+    public const string Fault = "the node could not execute it";
+
+    // A known value counts as much as a cold read of a slot (EIP-2929).
+    private const ulong GasPerValue = 2_100;
+
+    // Enough for a panic, a custom error with four words, or an error text of 64 bytes.
+    private const int MaxShownOutput = 132;
+
+    private BlockExecution? _runner;
+
+    /// <summary>The work of all trials so far, in gas.</summary>
+    public ulong Work { get; private set; }
+
+    /// <summary>Tries a candidate on a state, in a block that has used some gas.</summary>
+    public TrialOutcome Run(Candidate candidate, IStateReader state, ulong gasUsed)
+    {
+        Conditions conditions = candidate.Conditions;
+        if (conditions.FindEnd(block.Number, block.Timestamp) is { } end)
+        {
+            return new TrialOutcome.Fails(end);
+        }
+
+        if (conditions.FindDelay(block.Number, block.Timestamp) is not null || !IsNext(candidate, state))
+        {
+            return new TrialOutcome.Waits();
+        }
+
+        Work += GasPerValue * (ulong)conditions.Known.Length;
+        bool needsRun = !conditions.Bundle.IsEmpty || !conditions.PaysCoinbase.IsZero;
+        return (conditions.FindMismatch(state) ?? (needsRun ? Execute(candidate, state, gasUsed) : null)) is { } reason
+            ? new TrialOutcome.Fails(reason)
+            : new TrialOutcome.Passes();
+    }
+
+    public void Dispose() => _runner?.Dispose();
+
+    private static Account AccountOf(IStateReader state, in Address address) =>
+        state.TryGetAccount(in address, out Account account) ? account : default;
+
+    private static string Describe(ExecutionResult? failure) => failure switch
+    {
+        ExecutionResult.Halted halted => $"halted: {halted.Reason}",
+        ExecutionResult.Reverted { Output: { IsEmpty: false } output } =>
+            $"reverted: {new Bytes(output.Memory[..Math.Min(output.Length, MaxShownOutput)])}",
+        _ => "reverted",
+    };
+
+    private bool IsNext(Candidate candidate, IStateReader state)
+    {
+        Dictionary<Address, ulong> nonces = [];
+        foreach ((Transaction transaction, Address sender) in candidate.Members)
+        {
+            ulong next = nonces.TryGetValue(sender, out ulong known) ? known : AccountOf(state, in sender).Nonce;
+            if (transaction.Nonce != next || transaction.MaxFeePerGas < block.BaseFee)
+            {
+                return false;
+            }
+
+            nonces[sender] = next + 1;
+        }
+
+        return true;
+    }
+
+    private string? Execute(Candidate candidate, IStateReader state, ulong gasUsed)
+    {
+        // A runner that has thrown is unsound, so it goes back into the field only after a run.
+        BlockExecution runner = _runner ?? new BlockExecution();
+        _runner = null;
+        try
+        {
+            runner.Open(state, rules, block, gasUsed);
+            string? failure = FindFailure(runner, candidate) ?? FindShortfall(candidate, state, runner.State);
+            Work += runner.GasUsed - gasUsed;
+            _runner = runner;
+            return failure;
+        }
+        catch
+        {
+            runner.Dispose();
+            throw;
+        }
+    }
+
+    private static string? FindFailure(BlockExecution runner, Candidate candidate)
+    {
+        for (int i = 0; i < candidate.Members.Length; i++)
+        {
+            (Transaction transaction, Address sender) = candidate.Members[i];
+            bool mayRevert = candidate.Conditions.Bundle.IsEmpty || candidate.Conditions.Bundle[i].MayRevert;
+            switch (runner.Execute(transaction.Fields, in sender, blobs: null, tracer: null, keepFailed: true))
+            {
+                case TransactionResult.Refused refused:
+                    return $"transaction {transaction.Hash} is invalid: {refused.Refusal.Message}";
+                case TransactionResult.Included { Receipt.Succeeded: false } failed when !mayRevert:
+                    return $"transaction {transaction.Hash} {Describe(failed.Execution)}";
+                default:
+                    break;
+            }
+        }
+
+        return null;
+    }
+
+    private string? FindShortfall(Candidate candidate, IStateReader before, IStateReader after)
+    {
+        UInt256 had = AccountOf(before, block.Coinbase).Balance;
+        UInt256 has = AccountOf(after, block.Coinbase).Balance;
+        UInt256 paid = has > had ? has - had : UInt256.Zero;
+        UInt256 least = candidate.Conditions.PaysCoinbase;
+        return paid < least ? $"the fee recipient gets {paid} wei, not {least}" : null;
+    }
+}

@@ -1,0 +1,245 @@
+using Cloud.Execution.Inclusion;
+using Cloud.Protocol.Primitives;
+using Cloud.Protocol.Transactions;
+
+namespace Cloud.Execution.Pool;
+
+/// <content>Conditional transactions and bundles.</content>
+public sealed partial class TransactionPool
+{
+    private readonly FailureBudget _failures;
+    private readonly HashSet<PoolEntry> _conditional = [];
+
+    // Bundles that have lost a transaction. Drops happen inside loops over the chains, so the rest goes afterwards.
+    private readonly Queue<(Conditions Conditions, string Reason)> _brokenBundles = [];
+    private volatile bool _hasBrokenBundles;
+
+    /// <summary>Whether any transaction has conditions.</summary>
+    public bool HasConditions
+    {
+        get
+        {
+            lock (_gate)
+            {
+                return _conditional.Count > 0;
+            }
+        }
+    }
+
+    /// <summary>Whether some sender's next transaction pays the base fee and has no conditions.</summary>
+    /// <remarks>One with conditions may wait or fail, so it is no sign that a block is missing.</remarks>
+    public bool HasPlainNext
+    {
+        get
+        {
+            lock (_gate)
+            {
+                return _chains.Values.Any(chain => chain.PendingCount > 0
+                    && chain.Entries[0] is { Conditions: null } next
+                    && next.Transaction.MaxFeePerGas >= _head.BaseFeePerGas);
+            }
+        }
+    }
+
+    /// <summary>Takes a conditional transaction, or the transactions of a bundle: all or none.</summary>
+    /// <returns>The admission of each, or one refusal.</returns>
+    public IReadOnlyList<PoolAdmission> AddAll(IReadOnlyList<Transaction> transactions, Conditions conditions)
+    {
+        if (CheckTogether(transactions) is { } refusal)
+        {
+            return [Refuse(refusal)];
+        }
+
+        List<PoolAdmission> admissions = [];
+        foreach (Transaction transaction in transactions)
+        {
+            PoolAdmission admission = Add(transaction, new InclusionTerms(null, conditions));
+            if (admission is PoolAdmission.Refused)
+            {
+                // The others go with the first one.
+                _ = admissions.Count > 0 && Remove(transactions[0].Hash);
+                return [admission];
+            }
+
+            admissions.Add(admission);
+        }
+
+        return admissions;
+    }
+
+    /// <summary>A transaction's anchor and conditions.</summary>
+    /// <returns>Null if the pool does not have it any more. It must not be passed on then.</returns>
+    public InclusionTerms? TermsOf(in Hash256 hash)
+    {
+        lock (_gate)
+        {
+            return _byHash.TryGetValue(hash, out PoolEntry? entry)
+                ? new InclusionTerms(entry.Anchor, entry.Conditions)
+                : null;
+        }
+    }
+
+    /// <summary>Gives terms to a transaction that came with a block. It keeps those that it has.</summary>
+    public void AddTerms(in Hash256 hash, in InclusionTerms terms)
+    {
+        lock (_gate)
+        {
+            if (_byHash.TryGetValue(hash, out PoolEntry? entry))
+            {
+                entry.Anchor ??= terms.Anchor;
+                if ((entry.Conditions ??= terms.Conditions) is not null)
+                {
+                    _conditional.Add(entry);
+                }
+            }
+        }
+    }
+
+    /// <summary>A waiting transaction with the rest of its bundle; null unless all of them wait here.</summary>
+    internal Candidate? FindCandidate(in Hash256 hash)
+    {
+        lock (_gate)
+        {
+            return _byHash.TryGetValue(hash, out PoolEntry? entry) ? CandidateOf(entry) : null;
+        }
+    }
+
+    /// <summary>Drops what is left of a candidate.</summary>
+    internal void Fail(Candidate candidate, string reason)
+    {
+        lock (_gate)
+        {
+            DropAll(candidate.Members.Select(static member => member.Transaction.Hash), candidate.Conditions, reason);
+        }
+
+        Publish();
+    }
+
+    /// <summary>Drops transactions whose conditions have outlived their range or their lifetime.</summary>
+    /// <param name="number">The number of the next block.</param>
+    /// <param name="timestamp">Its timestamp.</param>
+    /// <param name="patience">How long a candidate must have waited.</param>
+    /// <returns>The candidates that have waited so long, oldest first.</returns>
+    internal List<Candidate> Overdue(ulong number, ulong timestamp, TimeSpan patience)
+    {
+        List<Candidate> overdue = [];
+        lock (_gate)
+        {
+            foreach (PoolEntry entry in _conditional.OrderBy(static entry => entry.Sequence).ToList())
+            {
+                Conditions conditions = entry.Conditions!;
+                TimeSpan age = _time.GetElapsedTime(entry.AddedAt);
+                string? end = age >= Conditions.Lifetime ? $"not included within {Conditions.Lifetime}"
+                    : age >= patience ? conditions.FindEnd(number, timestamp)
+                    : null;
+                if (end is not null)
+                {
+                    DropAll([entry.Transaction.Hash], conditions, end);
+                }
+                else if (age >= patience && entry.IsPending
+                    && (conditions.Bundle.IsEmpty || conditions.Bundle[0].Hash == entry.Transaction.Hash)
+                    && CandidateOf(entry) is { } candidate)
+                {
+                    overdue.Add(candidate);
+                }
+            }
+        }
+
+        Publish();
+        return overdue;
+    }
+
+    /// <summary>Finds why transactions could never run one after the other in a block.</summary>
+    private PoolRefusal.ConditionFailed? CheckTogether(IReadOnlyList<Transaction> transactions)
+    {
+        Dictionary<Address, ulong> nonces = [];
+        foreach (Transaction transaction in transactions)
+        {
+            if (_senderCache.TryGetSender(transaction, out Address sender))
+            {
+                if (nonces.GetValueOrDefault(sender, transaction.Nonce) != transaction.Nonce)
+                {
+                    return new PoolRefusal.ConditionFailed($"the nonces of {sender} do not follow each other");
+                }
+
+                nonces[sender] = transaction.Nonce + 1;
+            }
+        }
+
+        return null;
+    }
+
+    private Candidate? CandidateOf(PoolEntry entry)
+    {
+        if (entry.Conditions is not { } conditions)
+        {
+            return null;
+        }
+
+        PoolEntry?[] members = conditions.Bundle.IsEmpty
+            ? [FindWaiting(entry.Transaction.Hash, conditions)]
+            : [.. conditions.Bundle.Select(member => FindWaiting(member.Hash, conditions))];
+        return members.Contains(entry) && !members.Contains(null)
+            ? new Candidate(conditions, [.. members.Select(static member => (member!.Transaction, member.Sender))])
+            : null;
+    }
+
+    /// <summary>The conditions must match, so that no bundle can take a transaction that is not its own.</summary>
+    private PoolEntry? FindWaiting(in Hash256 hash, Conditions conditions) =>
+        _byHash.TryGetValue(hash, out PoolEntry? entry) && entry.Flashblock is null
+            && conditions.Equals(entry.Conditions) ? entry : null;
+
+    private PoolRefusal? CheckConditional(PoolEntry entry, Conditions conditions) =>
+        Order is not null ? new PoolRefusal.ConditionsUnsupported()
+        : Remembered(entry.Transaction.Hash) is PoolStatus.Dropped { Reason: DropReason.ConditionFailed failed }
+            && failed.Conditions == conditions.Hash ? new PoolRefusal.ConditionFailed(failed.Detail)
+        : !_failures.Allows(entry.Sender, entry.Transaction.GasLimit) ? new PoolRefusal.OverBudget(entry.Sender)
+        : null;
+
+    /// <summary>A transaction is in a block, so it has not failed.</summary>
+    private void Refund(PoolEntry entry)
+    {
+        if (entry.IsCharged)
+        {
+            entry.IsCharged = false;
+            _failures.Refund(entry.Sender, entry.Transaction.GasLimit);
+        }
+    }
+
+    private void BreakBundle(PoolEntry dropped, Conditions conditions, DropReason reason)
+    {
+        _brokenBundles.Enqueue((
+            conditions,
+            (reason as DropReason.ConditionFailed)?.Detail
+                ?? $"transaction {dropped.Transaction.Hash} was dropped: {reason.Message}"));
+        _hasBrokenBundles = true;
+    }
+
+    private void DropBrokenBundles()
+    {
+        lock (_gate)
+        {
+            while (_brokenBundles.TryDequeue(out (Conditions Conditions, string Reason) broken))
+            {
+                DropAll(broken.Conditions.Bundle.Select(static one => one.Hash), broken.Conditions, broken.Reason);
+            }
+
+            _hasBrokenBundles = false;
+        }
+    }
+
+    private void DropAll(IEnumerable<Hash256> hashes, Conditions conditions, string detail)
+    {
+        DropReason reason = new DropReason.ConditionFailed(detail, conditions.Hash, !conditions.Bundle.IsEmpty);
+        foreach (Hash256 hash in hashes)
+        {
+            if (FindWaiting(in hash, conditions) is { } entry)
+            {
+                SenderChain chain = _chains[entry.Sender];
+                Unlink(chain, entry);
+                Drop(entry, reason);
+                Settle(chain);
+            }
+        }
+    }
+}

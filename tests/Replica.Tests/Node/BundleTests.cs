@@ -1,0 +1,138 @@
+using Cloud.Execution.Inclusion;
+using Cloud.Execution.Pool;
+using Cloud.Protocol.Messages;
+using Cloud.Protocol.Transactions;
+using Cloud.Replica.Node;
+using Cloud.Replica.Statuses;
+
+namespace Cloud.Replica.Tests.Node;
+
+public sealed class BundleTests
+{
+    private readonly NodeRollup _rollup = new();
+    private readonly ManualTime _time;
+    private readonly Transaction _first;
+    private readonly Transaction _second;
+
+    public BundleTests()
+    {
+        _time = new ManualTime(_rollup.Timetable.Consensus.FrameStart(1));
+        (_first, _second) = (_rollup.Send(_rollup.Accounts[0], 0), _rollup.Send(_rollup.Accounts[1], 0));
+    }
+
+    [Theory]
+    [InlineData(false, false)]
+    [InlineData(true, false)]
+    [InlineData(false, true)]
+    public void A_bundle_of_a_lost_slot_comes_back_with_its_conditions(bool restartsBefore, bool restartsAfter) =>
+        VirtualRun.Run(_time, async () =>
+        {
+            TestNode node = await TestNode.OpenAsync(_rollup, _time);
+            ulong last = _rollup.Timetable.Consensus.ChunkTimestamp(1, 0);
+            Conditions conditions = new() { MaxTimestamp = last, Bundle = BundleOf(_first, _second).Bundle };
+            Assert.IsType<SubmitOutcome.Accepted>(await node.Node.SubmitAsync([_first.Raw, _second.Raw], conditions));
+            Assert.Equal([_first.Hash, _second.Hash], (await node.BuildAsync(1, 0)).Header.Transactions);
+            node = restartsBefore ? await node.RestartAsync() : node;
+            await node.Node.L1MovedAsync(NodeRollup.L1(100, 24));
+            Assert.Equal(0UL, node.Node.View.Latest.Number);
+            node = restartsAfter ? await node.RestartAsync() : node;
+            Assert.Empty((await node.BuildAsync(3, 0)).Header.Transactions);
+            Assert.EndsWith($"after the last timestamp {last}", ReasonOf(node, _second), StringComparison.Ordinal);
+        });
+
+    [Fact]
+    public void Conditions_that_come_after_the_block_hold_when_its_slot_is_lost() => VirtualRun.Run(_time, async () =>
+    {
+        TestNode proposer = await TestNode.OpenAsync(_rollup, _time);
+        TestNode other = await TestNode.OpenAsync(_rollup, _time);
+        InclusionTerms terms = new(null, BundleOf(_first));
+        await proposer.Node.TransactionArrivedAsync(_first.Raw.Memory, terms);
+        ChunkProposal chunk = await proposer.BuildAsync(1, 0);
+        await other.Node.ChunkArrivedAsync(NodeRollup.Valid(_rollup.Propose(chunk.Header, [_first.Raw])));
+        await other.Node.WaitForVerdictAsync(chunk.Header.Hash);
+        await other.Node.TransactionArrivedAsync(_first.Raw.Memory, terms);
+        other = await other.RestartAsync();
+        await other.Node.L1MovedAsync(NodeRollup.L1(100, 24));
+        Assert.Equal(terms, other.Node.Pool.TermsOf(_first.Hash));
+    });
+
+    [Fact]
+    public void Half_a_bundle_is_not_built_and_takes_no_plain_transaction() => VirtualRun.Run(_time, async () =>
+    {
+        TestNode node = await TestNode.OpenAsync(_rollup, _time);
+        await node.SubmitAsync(_second);
+        await node.Node.TransactionArrivedAsync(_first.Raw.Memory, new InclusionTerms(null, BundleOf(_first, _second)));
+        Assert.Equal([_second.Hash], (await node.BuildAsync(1, 0)).Header.Transactions);
+        await Task.Delay(Conditions.Lifetime + TimeSpan.FromSeconds(10), _time);
+        Assert.Equal("bundle failed: not included within 00:02:00", ReasonOf(node, _first));
+    });
+
+    [Fact]
+    public void A_bundle_has_the_priority_of_its_lowest_tip() => VirtualRun.Run(_time, async () =>
+    {
+        TestNode node = await TestNode.OpenAsync(_rollup, _time);
+        Transaction high = _rollup.Send(_rollup.Accounts[2], 0, tip: 3_000);
+        Transaction plain = _rollup.Send(_rollup.Accounts[3], 0, tip: 2_000);
+        await node.Node.SubmitAsync([high.Raw, _first.Raw], BundleOf(high, _first));
+        await node.SubmitAsync(plain);
+        Assert.Equal([plain.Hash, high.Hash, _first.Hash], (await node.BuildAsync(1, 0)).Header.Transactions);
+    });
+
+    [Fact]
+    public void A_bundle_goes_with_any_of_its_transactions() => VirtualRun.Run(_time, async () =>
+    {
+        TestNode node = await TestNode.OpenAsync(_rollup, _time);
+        await node.Node.SubmitAsync([_first.Raw, _second.Raw], BundleOf(_first, _second));
+        Assert.True(node.Node.Pool.Remove(_first.Hash));
+        Assert.Empty((await node.BuildAsync(1, 0)).Header.Transactions);
+        Assert.Contains($"{_first.Hash} was dropped", ReasonOf(node, _second), StringComparison.Ordinal);
+    });
+
+    [Fact]
+    public void A_node_that_does_not_build_finds_the_reason_and_refuses_a_rebroadcast() =>
+        VirtualRun.Run(_time, async () =>
+        {
+            TestNode node = await TestNode.OpenAsync(_rollup, _time);
+            Conditions conditions = new() { PaysCoinbase = ulong.MaxValue };
+            await node.Node.SubmitAsync([_first.Raw], conditions);
+            await Task.Delay(TimeSpan.FromSeconds(11), _time);
+            Assert.StartsWith("condition failed: the fee recipient", ReasonOf(node, _first), StringComparison.Ordinal);
+            Assert.IsType<SubmitOutcome.Refused>(
+                await node.Node.TransactionArrivedAsync(_first.Raw.Memory, new InclusionTerms(null, conditions)));
+            Assert.IsType<SubmitOutcome.Accepted>(
+                await node.Node.SubmitAsync([_first.Raw], new Conditions { Stamp = 1, PaysCoinbase = ulong.MaxValue }));
+        });
+
+    [Fact]
+    public void Only_failures_use_the_budget_of_a_sender_and_it_returns_with_time() => VirtualRun.Run(_time, async () =>
+    {
+        TestNode node = await TestNode.OpenAsync(_rollup, _time);
+        for (ulong nonce = 0; nonce < 60; nonce++)
+        {
+            Assert.IsType<SubmitOutcome.Accepted>(await SendAsync(nonce));
+        }
+
+        Assert.IsType<PoolRefusal.OverBudget>(Assert.IsType<SubmitOutcome.Refused>(await SendAsync(60)).Reason);
+        Assert.Equal(60, (await node.BuildAsync(1, 0)).Header.Transactions.Length);
+        Transaction next = _rollup.Send(_rollup.Accounts[0], 60);
+        for (int failure = 0; failure < 60; failure++)
+        {
+            Assert.IsType<SubmitOutcome.Accepted>(await SendAsync(60));
+            Assert.True(node.Node.Pool.Remove(next.Hash));
+        }
+
+        Assert.IsType<SubmitOutcome.Refused>(await SendAsync(60));
+        await node.SubmitAsync(next);
+        await Task.Delay(TimeSpan.FromSeconds(1), _time);
+        Assert.IsType<SubmitOutcome.Accepted>(await SendAsync(61));
+
+        Task<SubmitOutcome> SendAsync(ulong nonce) =>
+            node.Node.SubmitAsync([_rollup.Send(_rollup.Accounts[0], nonce).Raw], new Conditions());
+    });
+
+    private static Conditions BundleOf(params Transaction[] transactions) =>
+        new() { Bundle = [.. transactions.Select(static one => new BundleMember(one.Hash, MayRevert: false))] };
+
+    private static string ReasonOf(TestNode node, Transaction transaction) =>
+        Assert.IsType<TransactionStatus.Dropped>(node.StatusOf(transaction.Hash)).Reason;
+}
