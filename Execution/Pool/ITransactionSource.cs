@@ -7,6 +7,10 @@ namespace Cloud.Execution.Pool;
 /// <summary>Offers one chunk its transactions, in order. No member blocks. For one thread at a time.</summary>
 public interface ITransactionSource : IDisposable
 {
+    /// <summary>Whether the offered transaction has conditions in the mempool, which the chunk must check.</summary>
+    /// <remarks>A source that offers the mempool's transactions must pass this on, or their senders pay.</remarks>
+    bool IsConditional { get; }
+
     /// <summary>Offers the next transaction; false if there is none for now. The one before counts as taken.</summary>
     bool TryNext([NotNullWhen(true)] out Transaction? transaction, out Address sender);
 
@@ -15,6 +19,9 @@ public interface ITransactionSource : IDisposable
 
     /// <summary>The offered transaction cannot be part of this chunk.</summary>
     void ExcludeSender();
+
+    /// <summary>The offered transaction does not count as taken. It stays out until its sender has news.</summary>
+    void Pass();
 
     /// <summary>The chunk already has a sender's transactions below a nonce.</summary>
     void StartAt(in Address sender, ulong nonce);

@@ -29,7 +29,7 @@ public sealed class PoolSelection : ITransactionSource
     }
 
     /// <summary>Whether the transaction that was taken last has conditions.</summary>
-    internal bool IsConditional => _current?.Conditions is not null;
+    public bool IsConditional => _current?.Conditions is not null;
 
     /// <summary>Takes the best transaction that is left. The one before it counts as taken, unless its sender was skipped.</summary>
     /// <param name="transaction">The transaction, or null.</param>
@@ -121,7 +121,7 @@ public sealed class PoolSelection : ITransactionSource
     public void Dispose() => _pool.Close(this);
 
     /// <summary>Leaves the transaction out until the pool has something new of its sender.</summary>
-    internal void Pass() => _current = null;
+    public void Pass() => _current = null;
 
     /// <summary>The pool has something new of a sender. Called under the pool's lock.</summary>
     internal void Notify(in Address sender)
