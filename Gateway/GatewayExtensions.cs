@@ -28,6 +28,7 @@ using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.DependencyInjection.Extensions;
 using Microsoft.Extensions.Hosting;
+using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Options;
 
 namespace Cloud.Gateway;
@@ -52,8 +53,9 @@ public static class GatewayExtensions
         AddSink<TransactionWaiters>(services);
         AddSink<SubscriptionHub>(services);
         AddSink<PositionGate>(services);
-        AddSink<FlashblockFeed>(services);
         services.AddHostedService<EventPump>();
+        services.AddSingleton<FlashblockFeed>();
+        services.AddSingleton<IHostedService>(CreateFlashblockPump);
         AddStatus(services);
         services.AddSingleton<AddressIndexer>();
         services.AddHostedService(provider => provider.GetRequiredService<AddressIndexer>());
@@ -223,6 +225,16 @@ public static class GatewayExtensions
         server.Limits.MaxRequestLineSize = Math.Min(server.Limits.MaxRequestLineSize, limits.MaxHeaderBytes);
         server.Limits.MinRequestBodyDataRate = limits.LeastBodyRate > 0 ? new MinDataRate(limits.LeastBodyRate, TimeSpan.FromSeconds(5)) : null;
     }
+
+    /// <summary>The stream has its own pump, so that no receipt waits while a frame is hashed or written.</summary>
+    private static EventPump CreateFlashblockPump(IServiceProvider services) => new(
+        services.GetRequiredService<ReplicaNode>(),
+        [services.GetRequiredService<FlashblockFeed>()],
+        services.GetRequiredService<TimeProvider>(),
+        services.GetRequiredService<ILogger<EventPump>>())
+    {
+        IsWanted = FlashblockFeed.Needs,
+    };
 
     private static void AddSink<T>(IServiceCollection services)
         where T : class, INodeEventSink

@@ -6,7 +6,7 @@ using Microsoft.Extensions.Logging;
 
 namespace Cloud.Gateway.Events;
 
-/// <summary>Reads the node's events and hands them to all parts of the gateway that push.</summary>
+/// <summary>Reads the node's events and hands them to parts of the gateway that push.</summary>
 /// <param name="node">The node.</param>
 /// <param name="sinks">Who hears them.</param>
 /// <param name="time">The clock.</param>
@@ -17,13 +17,16 @@ internal sealed partial class EventPump(ReplicaNode node, IEnumerable<INodeEvent
 
     private readonly INodeEventSink[] _sinks = [.. sinks];
 
+    /// <summary>Chooses the events that the sinks get.</summary>
+    public Func<ReplicaEvent, bool> IsWanted { get; init; } = IsPushed;
+
     /// <inheritdoc/>
     protected override async Task ExecuteAsync(CancellationToken stoppingToken)
     {
         long? after = null;
         while (!stoppingToken.IsCancellationRequested)
         {
-            switch (node.Events.Subscribe(after, ReplicaEvents.WholeTurns, IsPushed))
+            switch (node.Events.Subscribe(after, ReplicaEvents.WholeTurns, IsWanted))
             {
                 case Subscribing.Subscribed subscribed:
                     after = await ReadAsync(subscribed.Subscription, after, stoppingToken).ConfigureAwait(false);

@@ -9,7 +9,7 @@ namespace Cloud.Gateway.Flashblocks;
 
 /// <summary>The flashblock stream by WebSocket. Query: <c>block_number</c> and <c>flashblock_index</c> to go on after that flashblock, with <c>payload_id</c> where two chunks were built at the height;
 /// <c>compression=brotli</c>; <c>frames=text</c>; <c>end=true</c> for a frame of its own after each chunk; <c>metadata=full</c> for nonces, code, slots and gas;
-/// <c>merge=false</c> for each flashblock as soon as it is shown.</summary>
+/// <c>merge=false</c> for each flashblock as soon as it is shown; <c>format=ssz</c>.</summary>
 internal sealed class FlashblockEndpoint(FlashblockStreams streams, WebSocketDoor door, PushOptions push, PingSweep pings, GatewayMetrics metrics, TimeProvider time, DrainState drain)
 {
     private const string Kind = "flashblocks";
@@ -106,7 +106,22 @@ internal sealed class FlashblockEndpoint(FlashblockStreams streams, WebSocketDoo
             return "merge=false is served by gateways, not by a relay";
         }
 
-        query = new Query(after, payloadId, compression is "brotli" or "br", frames == "text", values["end"].ToString() == "true", metadata == "full", merge != "false");
+        string format = values["format"].ToString();
+        if (format is not ("" or "json" or "ssz"))
+        {
+            return "format must be json or ssz";
+        }
+
+        if (format == "ssz" && frames == "text")
+        {
+            return "format=ssz needs binary frames";
+        }
+
+        FrameForm form = (format == "ssz" ? FrameForm.Ssz : FrameForm.None)
+            | (metadata == "full" ? FrameForm.Detailed : FrameForm.None)
+            | (compression is "brotli" or "br" ? FrameForm.Compressed : FrameForm.None);
+        bool wantsEnd = values["end"].ToString() == "true";
+        query = new Query(after, payloadId, form, frames == "text", wantsEnd, merge != "false");
         return null;
     }
 
@@ -120,7 +135,7 @@ internal sealed class FlashblockEndpoint(FlashblockStreams streams, WebSocketDoo
         using IDisposable? pinging = pings.Add(connection, direct);
         using CancellationTokenRegistration draining = drain.Token.UnsafeRegister(
             static state => ((PushConnection)state!).CompleteThenClose(WebSocketCloseStatus.EndpointUnavailable, "the gateway is draining: connect again"), connection);
-        FlashblockSubscriber subscriber = new(connection, query.IsCompressed, query.IsText, query.WantsEnd, query.WantsDetails);
+        FlashblockSubscriber subscriber = new(connection, query.Form, query.IsText, query.WantsEnd);
         using IDisposable? subscription = Subscribe(connection, subscriber, query);
         using MessageReader reader = new(socket, MaxRequest);
 
@@ -147,5 +162,11 @@ internal sealed class FlashblockEndpoint(FlashblockStreams streams, WebSocketDoo
         }
     }
 
-    private readonly record struct Query((ulong BlockNumber, ulong Index)? After, ulong? PayloadId, bool IsCompressed, bool IsText, bool WantsEnd, bool WantsDetails, bool IsMerged);
+    private readonly record struct Query(
+        (ulong BlockNumber, ulong Index)? After,
+        ulong? PayloadId,
+        FrameForm Form,
+        bool IsText,
+        bool WantsEnd,
+        bool IsMerged);
 }

@@ -18,6 +18,10 @@ internal sealed class FlashblockFeed : INodeEventSink
         new FlashblockFramer(node, streams.AddSingle(), TimeSpan.Zero, needsReaders: true),
     ];
 
+    /// <summary>Whether an event concerns the streams.</summary>
+    public static bool Needs(ReplicaEvent nodeEvent) =>
+        nodeEvent is ReplicaEvent.FlashblockShown or ReplicaEvent.FlashblocksWithdrawn;
+
     /// <inheritdoc/>
     public void Handle(ReplicaEvent nodeEvent)
     {

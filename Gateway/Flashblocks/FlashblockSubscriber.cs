@@ -2,19 +2,19 @@ using System.Globalization;
 using System.Net.WebSockets;
 using System.Text;
 using Cloud.Gateway.WebSockets;
+using Cloud.Protocol.Flashblocks;
 
 namespace Cloud.Gateway.Flashblocks;
 
 /// <summary>One reader of the flashblock stream.</summary>
 /// <param name="connection">Where it reads.</param>
-/// <param name="isCompressed">Whether frames are brotli streams.</param>
+/// <param name="form">How it wants frames.</param>
 /// <param name="isText">Whether JSON goes in text frames rather than binary ones.</param>
 /// <param name="wantsEnd">Whether the end of each chunk is told by a frame of its own.</param>
-/// <param name="wantsDetails">Whether frames have all metadata of the specification.</param>
-internal sealed class FlashblockSubscriber(PushConnection connection, bool isCompressed, bool isText, bool wantsEnd, bool wantsDetails)
+internal sealed class FlashblockSubscriber(PushConnection connection, FrameForm form, bool isText, bool wantsEnd)
 {
     /// <summary>Whether frames have all metadata of the specification.</summary>
-    public bool WantsDetails => wantsDetails;
+    public bool WantsDetails => form.HasFlag(FrameForm.Detailed);
 
     private (ulong BlockNumber, ulong Index)? _skipThrough;
 
@@ -39,7 +39,10 @@ internal sealed class FlashblockSubscriber(PushConnection connection, bool isCom
             _skipThrough = null;
         }
 
-        bool isSent = connection.TryPush(default, flashblock.Read(isCompressed, wantsDetails), isText && !isCompressed ? WebSocketMessageType.Text : WebSocketMessageType.Binary);
+        bool isSent = connection.TryPush(
+            default,
+            flashblock.Read(form),
+            isText && !form.HasFlag(FrameForm.Compressed) ? WebSocketMessageType.Text : WebSocketMessageType.Binary);
         if (flashblock.IsLast)
         {
             End(flashblock.PayloadId);
@@ -55,7 +58,8 @@ internal sealed class FlashblockSubscriber(PushConnection connection, bool isCom
         {
             connection.TryPush(
                 default,
-                Encoding.ASCII.GetBytes(string.Create(CultureInfo.InvariantCulture, $"{{\"payload_id\":\"0x{payloadId:x16}\"}}")),
+                form.HasFlag(FrameForm.Ssz) ? FlashblockSsz.WriteEnd(payloadId) : Encoding.ASCII.GetBytes(
+                    string.Create(CultureInfo.InvariantCulture, $"{{\"payload_id\":\"0x{payloadId:x16}\"}}")),
                 isText ? WebSocketMessageType.Text : WebSocketMessageType.Binary);
         }
     }

@@ -75,13 +75,12 @@ internal sealed class FrameContents(bool isDetailed)
                 : previous is { IsLast: true } && previous.BlockNumber + 1 == blockNumber ? previous.Name
                 : Unknown,
         };
-        StreamedFlashblock frame = new(merged with { Metadata = metadata }, [.. _hashes]);
-        if (isDetailed)
+        FlashblockMetadata? details = !isDetailed ? null : metadata with
         {
-            frame.AddDetails(merged with { Metadata = metadata with { Accounts = [.. _changes.Accounts.OrderBy(change => change.Key).Select(change => Describe(change.Key, change.Value))], Transactions = [.. _results] } });
-        }
-
-        return frame;
+            Accounts = [.. _changes.Accounts.OrderBy(one => one.Key).Select(one => Describe(one.Key, one.Value))],
+            Transactions = [.. _results],
+        };
+        return new StreamedFlashblock(merged with { Metadata = metadata }, [.. _hashes], details, previous);
     }
 
     private static Address? ContractOf(Transaction transaction, Receipt receipt) =>

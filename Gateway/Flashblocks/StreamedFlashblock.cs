@@ -6,24 +6,42 @@ using Cloud.Protocol.Primitives;
 
 namespace Cloud.Gateway.Flashblocks;
 
-/// <summary>A flashblock as the stream sends it. Written once and compressed at most once, however many get it.</summary>
+/// <summary>A frame of the stream. Each form and the hash are made once, when a reader first needs them.</summary>
 internal sealed class StreamedFlashblock
 {
-    private byte[]? _compressed;
-    private byte[]? _details;
-    private byte[]? _compressedDetails;
+    // About the bytes of JSON for a frame without transactions, and for one entry of its metadata.
+    private const int FrameLength = 1_800;
+    private const int EntryLength = 140;
 
-    /// <summary>Writes the frame.</summary>
+    private readonly Lock _gate = new();
+    private readonly byte[]?[] _forms = new byte[]?[2 * (int)FrameForm.Compressed];
+    private readonly FlashblockMetadata? _details;
+
+    // Null in a relay, which keeps only the JSON.
+    private FlashblockFrame? _frame;
+
+    // Kept until the frame has its link. A chunk has at most 1,024 frames, which bounds the recursion.
+    private StreamedFlashblock? _parent;
+
+    /// <summary>Takes a frame of this gateway's node.</summary>
     /// <param name="frame">The frame.</param>
     /// <param name="hashes">The flashblocks in it.</param>
-    public StreamedFlashblock(FlashblockFrame frame, ImmutableArray<Hash256> hashes)
+    /// <param name="details">All metadata of the specification; null if nobody wanted it.</param>
+    /// <param name="previous">The frame before it in its stream; null if none is known.</param>
+    public StreamedFlashblock(
+        FlashblockFrame frame,
+        ImmutableArray<Hash256> hashes,
+        FlashblockMetadata? details,
+        StreamedFlashblock? previous)
     {
         BlockNumber = frame.Extension!.BlockNumber;
         Index = frame.Index;
         PayloadId = frame.PayloadId;
         Hashes = hashes;
         IsLast = frame.Extension.IsLast;
-        Text = FlashblockJson.Write(frame);
+        (_frame, _details) = (frame, details);
+        _parent = previous?.PayloadId == PayloadId && previous.Index + 1 == Index ? previous : null;
+        Length = LengthOf(frame.Diff, frame.Metadata) + (details is null ? 0 : LengthOf(frame.Diff, details));
     }
 
     /// <summary>Takes a frame as another gateway sent it.</summary>
@@ -36,7 +54,8 @@ internal sealed class StreamedFlashblock
         PayloadId = frame.PayloadId;
         Hashes = [frame.ToFlashblock()?.Payload.Hash ?? Keccak256.Hash(text)];
         IsLast = frame.Extension?.IsLast ?? false;
-        Text = text;
+        _forms[(int)FrameForm.None] = text;
+        Length = text.Length;
     }
 
     public ulong BlockNumber { get; }
@@ -52,34 +71,59 @@ internal sealed class StreamedFlashblock
     /// <summary>Its place: number of the block and index in it.</summary>
     public string Name => string.Create(CultureInfo.InvariantCulture, $"{BlockNumber}-{Index}");
 
-    /// <summary>JSON.</summary>
-    public byte[] Text { get; }
+    /// <summary>About how many bytes its JSON has.</summary>
+    public long Length { get; }
 
-    /// <summary>Bytes that it keeps.</summary>
-    public int Length => Text.Length + (_details?.Length ?? 0);
-
-    /// <summary>Adds a second form with all metadata of the specification, before the frame is published.</summary>
-    public void AddDetails(FlashblockFrame frame) => _details = FlashblockJson.Write(frame);
-
-    /// <summary>The frame's bytes.</summary>
-    /// <param name="isCompressed">As one brotli stream, or as JSON.</param>
-    /// <param name="isDetailed">With all metadata, where this frame has it.</param>
-    public byte[] Read(bool isCompressed, bool isDetailed) => !isCompressed ? isDetailed && _details is { } details ? details : Text
-        : isDetailed && _details is { } whole ? Compress(ref _compressedDetails, whole)
-        : Compress(ref _compressed, Text);
-
-    private static byte[] Compress(ref byte[]? compressed, byte[] text)
+    /// <summary>The frame's bytes. A frame that has no details comes without them.</summary>
+    public byte[] Read(FrameForm form)
     {
-        if (Volatile.Read(ref compressed) is { } known)
+        form = _details is null ? form & ~FrameForm.Detailed : form;
+        if (Volatile.Read(ref _forms[(int)form]) is { } known)
         {
             return known;
         }
 
-        byte[] made = FlashblockFraming.Compress(text);
-        Volatile.Write(ref compressed, made);
-        return made;
+        lock (_gate)
+        {
+            byte[] made = _forms[(int)form] ?? Write(form);
+            Volatile.Write(ref _forms[(int)form], made);
+            return made;
+        }
     }
 
     /// <summary>Whether this one comes after a place in the chain.</summary>
     public bool IsAfter(ulong blockNumber, ulong index) => (BlockNumber, Index).CompareTo((blockNumber, index)) > 0;
+
+    private static long LengthOf(FlashblockDiff diff, FlashblockMetadata metadata) =>
+        FrameLength
+        + diff.Transactions.Sum(static raw => 2L * raw.Length)
+        + (EntryLength * (metadata.NewAccountBalances.Length + metadata.Receipts.Length + metadata.Transactions.Length))
+        + metadata.Receipts.Sum(static one => one.Value.Logs.Sum(static log =>
+            EntryLength + (2L * (log.Data.Length + (Hash256.Length * log.Topics.Length)))))
+        + metadata.Accounts.Sum(static one =>
+            (EntryLength * (1L + one.StorageSlots.Length)) + (2L * (one.Code?.Length ?? 0)));
+
+    private byte[] Write(FrameForm form)
+    {
+        if (form.HasFlag(FrameForm.Compressed))
+        {
+            return FlashblockFraming.Compress(Read(form & ~FrameForm.Compressed));
+        }
+
+        FlashblockFrame frame = form.HasFlag(FrameForm.Detailed) ? Linked() with { Metadata = _details! } : Linked();
+        return form.HasFlag(FrameForm.Ssz) ? FlashblockSsz.Write(frame) : FlashblockJson.Write(frame);
+    }
+
+    private FlashblockFrame Linked()
+    {
+        lock (_gate)
+        {
+            if (_parent is { } parent)
+            {
+                (_frame, _parent) = (_frame! with { ParentFlashHash = FlashblockSsz.Hash(parent.Linked()) }, null);
+            }
+
+            return _frame ?? ((FrameReading.Flashblock)FlashblockJson.Read(Read(FrameForm.None))).Frame;
+        }
+    }
 }

@@ -14,6 +14,9 @@ namespace Cloud.Protocol.Flashblocks;
 public sealed record FlashblockFrame(
     ulong PayloadId, ulong Index, FlashblockBase? Base, FlashblockDiff Diff, FlashblockMetadata Metadata, FlashblockFrame.SignedPart? Extension)
 {
+    /// <summary>The <see cref="FlashblockSsz.Hash"/> of the stream's frame before it; null at index 0.</summary>
+    public Hash256? ParentFlashHash { get; init; }
+
     /// <summary>The frame of a signed flashblock.</summary>
     /// <param name="flashblock">The flashblock.</param>
     /// <param name="metadata">Results to add; null for those that follow from the flashblock.</param>

@@ -39,6 +39,8 @@ public static class FlashblockJson
         if (frame.Extension is { } extension)
         {
             WriteExtension(writer, extension);
+            writer.WriteString("version"u8, Hex.Encode(FlashblockSsz.Version));
+            writer.WriteString("parent_flash_hash"u8, frame.ParentFlashHash?.ToString());
         }
 
         writer.WriteEndObject();

@@ -33,7 +33,15 @@ internal sealed class FlashblockJsonParser
         }
 
         FlashblockFrame.SignedPart? extension = Extension(root);
-        return _refusal is not null ? _refusal : new FrameReading.Flashblock(new FlashblockFrame(payloadId, index, fields, diff!, Metadata(metadata), extension));
+        Hash256? parent =
+            root.TryGetProperty("parent_flash_hash"u8, out JsonElement link) && link.ValueKind != JsonValueKind.Null
+                ? ReadHash(link, "parent_flash_hash")
+                : null;
+        return _refusal is not null ? _refusal : new FrameReading.Flashblock(
+            new FlashblockFrame(payloadId, index, fields, diff!, Metadata(metadata), extension)
+            {
+                ParentFlashHash = parent,
+            });
     }
 
     private static bool IsEndOfSequence(JsonElement root) =>

@@ -2,16 +2,20 @@ import { brotliDecompressSync } from 'node:zlib';
 import { parseArgs } from 'node:util';
 import { keccak_256 } from '@noble/hashes/sha3.js';
 import { bytesToHex, hexToBytes } from '@noble/hashes/utils.js';
+import { decodeFrame, flashHash, version, type Base, type Diff, type Frame } from './ssz.js';
 import { encode, natural, orderedRoot } from './trie.js';
 
 const usage = `Usage: node --experimental-websocket --import tsx src/stream.ts --stream ws://HOST/flashblocks --rpc http://HOST/ --chunks N [--disconnect SHARE] [--brotli] [--seed N]
+       [--ssz] [--unmerged] [--full-metadata]
 
-Follows the flashblock stream for N whole chunks, knowing nothing but the stream: recomputes the block hash of every flashblock, disconnects at random and resumes,
-and then compares each chunk with the sealed block of JSON-RPC. Prints "chunk BLOCK" as it goes and a summary in JSON at the end. Exit code 0: all is right.`;
+Follows the flashblock stream for N whole chunks, knowing nothing but the stream: recomputes the block hash and parent_flash_hash of every frame,
+disconnects at random and resumes, and then compares each chunk with the sealed block of JSON-RPC.
+Prints "chunk BLOCK" as it goes and a summary in JSON at the end. Exit code 0: all is right.`;
 
 const { values } = parseArgs({
   options: {
     stream: { type: 'string' }, rpc: { type: 'string' }, chunks: { type: 'string' }, disconnect: { type: 'string', default: '0.1' }, brotli: { type: 'boolean', default: false },
+    ssz: { type: 'boolean' }, unmerged: { type: 'boolean' }, 'full-metadata': { type: 'boolean' },
     seed: { type: 'string', default: '1' }, help: { type: 'boolean', default: false },
   },
 });
@@ -20,9 +24,6 @@ if (values.help || values.stream === undefined || values.rpc === undefined || va
   process.exit(values.help ? 0 : 2);
 }
 
-type Base = { parent_beacon_block_root: string; parent_hash: string; fee_recipient: string; prev_randao: string; extra_data: string; block_number: string; gas_limit: string; timestamp: string; base_fee_per_gas: string };
-type Diff = { state_root: string; receipts_root: string; logs_bloom: string; gas_used: string; block_hash: string; transactions: string[]; withdrawals_root: string; blob_gas_used?: string };
-type Frame = { payload_id: string; index: number; base?: Base; diff: Diff; metadata: { block_number: number; prev_flashblock_id?: string; receipts?: Record<string, unknown> }; is_last: boolean };
 type Block = { hash: string; transactions: string[] };
 type Chunk = { payloadId: string; number: bigint; base: Base; next: number; transactions: Uint8Array[]; hash: string };
 
@@ -88,6 +89,10 @@ function take(frame: Frame): boolean {
   if (frame.payload_id !== chunk.payloadId || frame.index !== chunk.next) {
     fault(`${name}: index ${chunk.next} of ${chunk.payloadId} is expected`);
     return false;
+  }
+  const link = frame.index === 0 || last === null ? null : flashHash(last);
+  if (frame.version !== version || frame.parent_flash_hash !== link) {
+    fault(`${name}: version ${frame.version}, parent_flash_hash ${frame.parent_flash_hash}, computed ${link}`);
   }
   chunk.next++;
   result.flashblocks++;
@@ -157,6 +162,15 @@ function follow(): Promise<void> {
     if (values.brotli) {
       query.set('compression', 'brotli');
     }
+    if (values.ssz) {
+      query.set('format', 'ssz');
+    }
+    if (values.unmerged) {
+      query.set('merge', 'false');
+    }
+    if (values['full-metadata']) {
+      query.set('metadata', 'full');
+    }
     const socket = new WebSocket(`${values.stream}?${query.toString()}`);
     socket.binaryType = 'arraybuffer';
     let left = false;
@@ -165,7 +179,8 @@ function follow(): Promise<void> {
         return;
       }
       const bytes = typeof data === 'string' ? Buffer.from(data) : Buffer.from(data as ArrayBuffer);
-      take(JSON.parse((bytes[0] === 0x7b ? bytes : brotliDecompressSync(bytes)).toString('utf8')) as Frame);
+      const plain = values.brotli ? brotliDecompressSync(bytes) : bytes;
+      take(values.ssz ? decodeFrame(Uint8Array.from(plain)) : (JSON.parse(plain.toString('utf8')) as Frame));
       if (result.chunks >= wanted || result.faults.length > 0) {
         left = true;
         socket.close();

@@ -1,10 +1,14 @@
+using System.Diagnostics;
 using System.Net.WebSockets;
 using System.Text.Json;
+using Cloud.Gateway.Flashblocks;
 using Cloud.Gateway.Relays;
 using Cloud.Gateway.Tests.Support;
 using Cloud.Protocol.Primitives;
+using Cloud.Replica.Node;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Hosting;
+using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
 
 namespace Cloud.Gateway.Tests.Status;
@@ -32,6 +36,68 @@ public sealed class FlashblockRelayTests
         using ClientWebSocket back = await ConnectAsync(address, "?frames=text&block_number=1&flashblock_index=0");
         using JsonDocument missed = JsonDocument.Parse(await ReadAsync(back));
         Assert.Equal(1, missed.RootElement.GetProperty("index").GetInt32());
+    }
+
+    [Fact]
+    public async Task An_SSZ_library_gives_the_bytes_and_hashes_of_the_gateway_and_the_relay()
+    {
+        string folder = Path.Combine(Tools.Root ?? "", "clients/verify");
+        Assert.SkipUnless(Directory.Exists(Path.Combine(folder, "node_modules")), "run ./test.sh once");
+
+        // Flashblocks close early, so a frame merges several.
+        TimeSpan spacing = TimeSpan.FromMilliseconds(5);
+        ReplicaOptions options = new();
+        await using StatusChain chain = await StatusChain.StartAsync(
+            options: options with { Budgets = options.Budgets with { FlashblockSpacing = spacing } });
+        await using WebApplication relay = await StartAsync(chain.Address);
+        Uri address = new(relay.Urls.First());
+        await TestChain.UntilAsync(() => IsReady(chain.Http, address));
+        (Uri Server, string Query)[] streams =
+            [(chain.Address, ""), (chain.Address, "&metadata=full"), (chain.Address, "&merge=false"), (address, "")];
+        List<(ClientWebSocket Json, ClientWebSocket Ssz)> readers = [];
+        foreach ((Uri server, string query) in streams)
+        {
+            readers.Add((
+                await ConnectAsync(server, $"?format=json{query}"),
+                await ConnectAsync(server, $"?format=ssz&end=true{query}")));
+        }
+
+        await TestChain.UntilAsync(() => chain.Services.GetRequiredService<FlashblockStreams>().Count == 7
+            && relay.Services.GetRequiredService<FlashblockStreams>().Count == 2);
+        Address counter = await chain.DeployAsync(Contracts.Counter, 0, 0);
+        Address logger = await chain.DeployAsync(Contracts.Logger, 1, 0);
+        await chain.SendAsync(chain.Transfer(0, 1, counter, 0, 100_000, new byte[1_000]));
+        await chain.SendAsync(chain.Transfer(1, 1, logger, 0, 100_000));
+        await chain.SendAsync(chain.Transfer(2, 0, counter, 0, 22_000));
+        await chain.SealAsync();
+        List<(string Json, string Ssz)> frames = [];
+        foreach ((ClientWebSocket json, ClientWebSocket ssz) in readers)
+        {
+            using (json)
+            using (ssz)
+            {
+                do
+                {
+                    frames.Add((await ReadAsync(json), Convert.ToHexStringLower(await ReadBytesAsync(ssz))));
+                }
+                while (!frames[^1].Json.Contains("\"is_last\":true", StringComparison.Ordinal));
+                Assert.Equal(frames[^1].Ssz[..24], Convert.ToHexStringLower(await ReadBytesAsync(ssz)));
+            }
+        }
+
+        string[][] judged = await JudgeAsync(folder, frames.Select(static frame => frame.Json));
+        Assert.Equal(judged.Select(static line => line[0]), frames.Select(static frame => frame.Ssz));
+        for (int i = 0; i < frames.Count; i++)
+        {
+            JsonElement frame = JsonElement.Parse(frames[i].Json);
+            Assert.Equal(
+                frame.GetProperty("index").GetInt32() == 0 ? null : judged[i - 1][1],
+                frame.GetProperty("parent_flash_hash").GetString());
+        }
+
+        Assert.All(
+            ["signed_index", "storage_slots", "contract_address", "topics"],
+            (string key) => Assert.Contains(frames, frame => frame.Json.Contains(key, StringComparison.Ordinal)));
     }
 
     [Fact]
@@ -81,7 +147,25 @@ public sealed class FlashblockRelayTests
         return socket;
     }
 
-    private static async Task<string> ReadAsync(ClientWebSocket socket)
+    /// <summary>The SSZ and the hash of each frame, by @chainsafe/ssz.</summary>
+    private static async Task<string[][]> JudgeAsync(string folder, IEnumerable<string> frames)
+    {
+        using Process judge = Process.Start(new ProcessStartInfo("node", ["--import", "tsx", "tests/frames.ts"])
+        {
+            WorkingDirectory = folder,
+            RedirectStandardInput = true,
+            RedirectStandardOutput = true,
+        })!;
+        Task<string> output = judge.StandardOutput.ReadToEndAsync(Token);
+        await judge.StandardInput.WriteLineAsync(string.Join('\n', frames));
+        judge.StandardInput.Close();
+        return [.. (await output).TrimEnd().Split('\n').Select(static line => line.Split(' '))];
+    }
+
+    private static async Task<string> ReadAsync(ClientWebSocket socket) =>
+        System.Text.Encoding.UTF8.GetString(await ReadBytesAsync(socket));
+
+    private static async Task<byte[]> ReadBytesAsync(ClientWebSocket socket)
     {
         using MemoryStream text = new();
         byte[] buffer = new byte[65_536];
@@ -91,7 +175,7 @@ public sealed class FlashblockRelayTests
             text.Write(buffer, 0, part.Count);
             if (part.EndOfMessage)
             {
-                return System.Text.Encoding.UTF8.GetString(text.ToArray());
+                return text.ToArray();
             }
         }
     }

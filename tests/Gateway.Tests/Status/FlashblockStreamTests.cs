@@ -18,9 +18,10 @@ public sealed class FlashblockStreamTests
     private static CancellationToken Token => TestContext.Current.CancellationToken;
 
     [Theory]
-    [InlineData(false)]
-    [InlineData(true)]
-    public async Task An_independent_checker_recomputes_every_block_hash_and_sees_each_transaction_once_over_random_disconnects(bool isCompressed)
+    [InlineData("--full-metadata")]
+    [InlineData("--brotli --unmerged")]
+    [InlineData("--brotli --ssz")]
+    public async Task An_independent_checker_recomputes_every_block_hash_and_sees_each_transaction_once_over_random_disconnects(string options)
     {
         string? root = Tools.Root;
         Assert.SkipWhen(root is null || !Directory.Exists(Path.Combine(root, "clients/verify/node_modules")), "clients/verify is not installed: run ./test.sh once");
@@ -32,11 +33,7 @@ public sealed class FlashblockStreamTests
             start.ArgumentList.Add(argument);
         }
 
-        if (isCompressed)
-        {
-            start.ArgumentList.Add("--brotli");
-        }
-
+        Array.ForEach(options.Split(' '), start.ArgumentList.Add);
         using Process checker = Process.Start(start)!;
         try
         {
@@ -95,6 +92,55 @@ public sealed class FlashblockStreamTests
             {
                 checker.Kill(entireProcessTree: true);
             }
+        }
+    }
+
+    [Fact]
+    public async Task The_hash_chain_goes_on_after_a_restart_although_the_metadata_differs()
+    {
+        await using StatusChain chain = await StatusChain.StartAsync();
+        using ClientWebSocket before = await ConnectAsync(chain, "");
+        await StatusChain.UntilAsync(() => chain.Services.GetRequiredService<FlashblockStreams>().Count == 1);
+        await chain.SendAsync(chain.Transfer(0, 0));
+        await chain.SealAsync();
+        FlashblockFrame first = await ReadAsync(before);
+        Assert.NotEmpty(first.Metadata.NewAccountBalances);
+        before.Abort();
+        await chain.RestartAsync();
+        using ClientWebSocket after = await ConnectAsync(chain, "?block_number=1&flashblock_index=0");
+        Assert.Equal(FlashblockSsz.Hash(first), (await ReadAsync(after)).ParentFlashHash);
+    }
+
+    [Fact]
+    public async Task A_receipt_does_not_wait_for_the_stream()
+    {
+        await using StatusChain chain = await StatusChain.StartAsync();
+        Lock gate = chain.Services.GetRequiredService<FlashblockStreams>().Merged.Gate;
+        using SemaphoreSlim release = new(0);
+        TaskCompletionSource held = new(TaskCreationOptions.RunContinuationsAsynchronously);
+        Thread holder = new(() =>
+        {
+            lock (gate)
+            {
+                held.SetResult();
+                release.Wait(CancellationToken.None);
+            }
+        });
+        holder.Start();
+        try
+        {
+            await held.Task;
+            await chain.FlashblockAsync();
+            Task<JsonElement> receipt = chain.ResultAsync("eth_sendRawTransactionSync", $"{chain.Transfer(0, 0).Raw}");
+            await StatusChain.UntilAsync(() => chain.Node.Pool.NextNonce(chain.User(0)) == 1);
+            await chain.FlashblockAsync();
+            JsonElement answer = await receipt.WaitAsync(TimeSpan.FromSeconds(60), Token);
+            Assert.Equal("0x1", answer.GetProperty("status").GetString());
+        }
+        finally
+        {
+            release.Release();
+            holder.Join();
         }
     }
 
@@ -219,6 +265,8 @@ public sealed class FlashblockStreamTests
     [InlineData("?block_number=x&flashblock_index=1")]
     [InlineData("?compression=zip")]
     [InlineData("?payload_id=7")]
+    [InlineData("?format=rlp")]
+    [InlineData("?format=ssz&frames=text")]
     public async Task A_query_that_means_nothing_is_refused_before_the_upgrade(string query)
     {
         await using StatusChain chain = await StatusChain.StartAsync();

@@ -32,7 +32,8 @@ public sealed class FlashblockJsonTests
         + $"\"logs\":[{{\"address\":\"{A(11)}\",\"topics\":[\"{H(12)}\"],\"data\":\"0x01\"}}],\"depositNonce\":\"0x1\",\"depositReceiptVersion\":\"0x1\"}}}},"
         + "\"prev_flashblock_id\":\"0-0\"},"
         + $"\"chain_id\":7357,\"rollup\":\"{A(13)}\",\"slot\":100,\"producer\":\"{A(14)}\",\"chunk\":2,\"block_number\":123456,\"previous\":\"{H(0)}\","
-        + $"\"is_last\":true,\"timestamp_ms\":1750000000123,\"signature\":\"0x{new string('0', 63)}1{new string('0', 63)}21c\"}}",
+        + $"\"is_last\":true,\"timestamp_ms\":1750000000123,\"signature\":\"0x{new string('0', 63)}1{new string('0', 63)}21c\","
+        + "\"version\":\"0x00000001\",\"parent_flash_hash\":null}",
         Text(FlashblockJson.Write(First)));
 
     [Fact]
@@ -209,6 +210,7 @@ public sealed class FlashblockJsonTests
     [InlineData("diff.blob_gas_used", "7")]
     [InlineData("base.extra_data", "\"0x000000000000000000000000000000000000000000000000000000000000000000\"")]
     [InlineData("signature", "\"0x00\"")]
+    [InlineData("parent_flash_hash", "\"0x00\"")]
     [InlineData("is_last", "1")]
     [InlineData("chunk", "4294967296")]
     public void A_value_of_another_form_is_named(string path, string value)
