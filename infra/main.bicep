@@ -27,6 +27,15 @@ param firstPort int = 0
 @description('Number of gateways. Each is an app of its own; what is public balances between their addresses.')
 param gatewayCount int = 2
 
+@minValue(0)
+@maxValue(8)
+@description('Proxies that append to X-Forwarded-For: the ingress of Container Apps, and the HTTP load balancer.')
+param trustedProxies int = 2
+
+@minValue(64)
+@description('Blocks that each app keeps whole. A transaction takes 640 bytes of its 8 GiB.')
+param blockHistory int = 43200
+
 var abbreviations = loadJsonContent('abbreviations.json')
 var token = toLower(uniqueString(subscription().id, environmentName, location))
 var tags = { 'azd-env-name': environmentName }
@@ -103,6 +112,7 @@ module registry 'core/registry.bicep' = {
   }
 }
 
+// Membership and grain state. Slashing protection is rewritten many times a second, and an old copy of it is unsafe.
 module storage 'core/storage.bicep' = {
   name: 'storage'
   scope: group
@@ -111,6 +121,22 @@ module storage 'core/storage.bicep' = {
     tags: tags
     name: '${abbreviations.storageStorageAccounts}${token}'
     principalIds: [ identity.outputs.principalId, gatewayIdentity.outputs.principalId ]
+    containers: []
+    keepsOldBlobs: false
+  }
+}
+
+// The blobs of checkpoints, which L1 forgets after 18 days, and snapshots.
+module archive 'core/storage.bicep' = {
+  name: 'archive'
+  scope: group
+  params: {
+    location: location
+    tags: tags
+    name: '${abbreviations.storageStorageAccounts}a${token}'
+    principalIds: [ identity.outputs.principalId, gatewayIdentity.outputs.principalId ]
+    containers: [ 'checkpoints', 'snapshots' ]
+    keepsOldBlobs: true
   }
 }
 
@@ -142,6 +168,8 @@ module silos 'app/silos.bicep' = if (!empty(siloImage)) {
     identityClientId: identity.outputs.clientId
     registryEndpoint: registry.outputs.endpoint
     blobEndpoint: storage.outputs.blobEndpoint
+    archiveEndpoint: archive.outputs.blobEndpoint
+    blockHistory: blockHistory
     rollupVaultUri: rollupVault.outputs.uri
     keysVaultUri: keysVault.outputs.uri
     clusterId: environmentName
@@ -157,6 +185,7 @@ module gateways 'app/gateways.bicep' = if (!empty(siloImage)) {
     namePrefix: '${abbreviations.appContainerApps}${token}'
     image: siloImage
     count: gatewayCount
+    trustedProxies: trustedProxies
     firstPort: firstPort
     environmentId: environment.outputs.id
     advertisedAddress: environment.outputs.staticIp
@@ -164,6 +193,8 @@ module gateways 'app/gateways.bicep' = if (!empty(siloImage)) {
     identityClientId: gatewayIdentity.outputs.clientId
     registryEndpoint: registry.outputs.endpoint
     blobEndpoint: storage.outputs.blobEndpoint
+    archiveEndpoint: archive.outputs.blobEndpoint
+    blockHistory: blockHistory
     rollupVaultUri: rollupVault.outputs.uri
     clusterId: environmentName
   }
@@ -176,3 +207,4 @@ output ROLLUP_VAULT_NAME string = rollupVault.outputs.name
 output KEYS_VAULT_NAME string = keysVault.outputs.name
 output GATEWAY_ADDRESSES array = empty(siloImage) ? [] : gateways.outputs.addresses
 output STORAGE_BLOB_ENDPOINT string = storage.outputs.blobEndpoint
+output ARCHIVE_BLOB_ENDPOINT string = archive.outputs.blobEndpoint

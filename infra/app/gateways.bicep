@@ -3,6 +3,7 @@ param tags object
 param namePrefix string
 param image string
 param count int
+param trustedProxies int
 param firstPort int
 param environmentId string
 param advertisedAddress string
@@ -10,6 +11,8 @@ param identityId string
 param identityClientId string
 param registryEndpoint string
 param blobEndpoint string
+param archiveEndpoint string
+param blockHistory int
 param rollupVaultUri string
 param clusterId string
 
@@ -91,7 +94,7 @@ resource gateways 'Microsoft.App/containerApps@2024-03-01' = [for i in range(0, 
             { name: 'AZURE_CLIENT_ID', value: identityClientId }
             { name: 'PRECONF_L1', secretRef: 'l1' }
             { name: 'PRECONF_L1_BEACON', secretRef: 'beacon' }
-            { name: 'PRECONF_BLOBS', value: '${blobEndpoint}checkpoints' }
+            { name: 'PRECONF_BLOBS', value: '${archiveEndpoint}checkpoints' }
             { name: 'Gateway__Keys__OperatorKey', secretRef: 'operator' }
             { name: 'Silo__Role', value: 'Gateway' }
             { name: 'Silo__ClusterId', value: clusterId }
@@ -100,32 +103,33 @@ resource gateways 'Microsoft.App/containerApps@2024-03-01' = [for i in range(0, 
             { name: 'Silo__SiloPort', value: string(12111 + firstPort + i) }
             { name: 'Silo__ClientPort', value: string(31000 + firstPort + i) }
             { name: 'Silo__AdvertisedAddress', value: advertisedAddress }
+            { name: 'Silo__BlockHistory', value: string(blockHistory) }
+            { name: 'Silo__Snapshots', value: '${archiveEndpoint}snapshots' }
+            { name: 'Gateway__Limits__TrustedProxies', value: string(trustedProxies) }
           ]
           probes: [
-            {
-              type: 'Startup'
-              httpGet: { path: '/health/live', port: 8080 }
-              periodSeconds: 15
-              failureThreshold: 10
-            }
+            // The platform routes no port of an app that is not ready. A member needs its peers to become ready, and
+            // while it drains, so this asks only whether Orleans listens. A startup probe would delay that too.
             {
               type: 'Readiness'
-              httpGet: { path: '/health/ready', port: 8080 }
-              periodSeconds: 5
-              failureThreshold: 6
+              tcpSocket: { port: 12111 + firstPort + i }
+              periodSeconds: 1
+              failureThreshold: 10
             }
+            // Six minutes, because a process that installs a snapshot does not answer yet.
             {
               type: 'Liveness'
               httpGet: { path: '/health/live', port: 8080 }
-              periodSeconds: 10
-              failureThreshold: 3
+              initialDelaySeconds: 60
+              periodSeconds: 30
+              failureThreshold: 10
             }
           ]
           volumeMounts: [ { volumeName: 'data', mountPath: '/data' } ]
         }
       ]
       volumes: [
-        // What a gateway has can be built again from the silos and L1.
+        // A cache of 8 GiB that a snapshot, L1 and the peers fill again. LMDB is not safe on a file share.
         { name: 'data', storageType: 'EmptyDir' }
         {
           name: 'rollup'

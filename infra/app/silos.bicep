@@ -10,6 +10,8 @@ param identityId string
 param identityClientId string
 param registryEndpoint string
 param blobEndpoint string
+param archiveEndpoint string
+param blockHistory int
 param rollupVaultUri string
 param keysVaultUri string
 param clusterId string
@@ -93,7 +95,7 @@ resource silos 'Microsoft.App/containerApps@2024-03-01' = [for i in range(0, cou
             { name: 'AZURE_CLIENT_ID', value: identityClientId }
             { name: 'PRECONF_L1', secretRef: 'l1' }
             { name: 'PRECONF_L1_BEACON', secretRef: 'beacon' }
-            { name: 'PRECONF_BLOBS', value: '${blobEndpoint}checkpoints' }
+            { name: 'PRECONF_BLOBS', value: '${archiveEndpoint}checkpoints' }
             { name: 'PRECONF_KEY_PASSWORD', secretRef: 'password' }
             { name: 'Silo__Role', value: 'Silo' }
             { name: 'Silo__ClusterId', value: clusterId }
@@ -102,32 +104,33 @@ resource silos 'Microsoft.App/containerApps@2024-03-01' = [for i in range(0, cou
             { name: 'Silo__SiloPort', value: string(11111 + firstPort + i) }
             { name: 'Silo__ClientPort', value: string(30000 + firstPort + i) }
             { name: 'Silo__AdvertisedAddress', value: advertisedAddress }
+            { name: 'Silo__BlockHistory', value: string(blockHistory) }
+            { name: 'Silo__Snapshots', value: '${archiveEndpoint}snapshots' }
+            { name: 'Silo__SnapshotInterval', value: '06:00:00' }
           ]
           probes: [
-            {
-              type: 'Startup'
-              httpGet: { path: '/health/live', port: 8080 }
-              periodSeconds: 15
-              failureThreshold: 10
-            }
+            // The platform routes no port of an app that is not ready. A member needs its peers to become ready, and
+            // while it drains, so this asks only whether Orleans listens. A startup probe would delay that too.
             {
               type: 'Readiness'
-              httpGet: { path: '/health/ready', port: 8080 }
-              periodSeconds: 5
-              failureThreshold: 6
+              tcpSocket: { port: 11111 + firstPort + i }
+              periodSeconds: 1
+              failureThreshold: 10
             }
+            // Six minutes, because a process that installs a snapshot does not answer yet.
             {
               type: 'Liveness'
               httpGet: { path: '/health/live', port: 8080 }
-              periodSeconds: 10
-              failureThreshold: 3
+              initialDelaySeconds: 60
+              periodSeconds: 30
+              failureThreshold: 10
             }
           ]
           volumeMounts: [ { volumeName: 'data', mountPath: '/data' } ]
         }
       ]
       volumes: [
-        // The world state is built again from L1 and the blobs in the storage account, where also is what was signed.
+        // A cache of 8 GiB that a snapshot, L1 and the peers fill again. LMDB is not safe on a file share.
         { name: 'data', storageType: 'EmptyDir' }
         {
           name: 'rollup'

@@ -61,9 +61,36 @@ test('no keys, no connection strings, no moving tags, no secrets in outputs', ()
 
 test('storage refuses shared keys and public access, and is zone-redundant', () => {
   const storage = read('core', 'storage.bicep');
-  for (const line of ['allowSharedKeyAccess: false', 'allowBlobPublicAccess: false', "minimumTlsVersion: 'TLS1_2'", 'defaultToOAuthAuthentication: true', "sku: { name: 'Standard_ZRS' }", 'isVersioningEnabled: true']) {
+  for (const line of ['allowSharedKeyAccess: false', 'allowBlobPublicAccess: false', "minimumTlsVersion: 'TLS1_2'", 'defaultToOAuthAuthentication: true', "sku: { name: 'Standard_ZRS' }"]) {
     assert.ok(storage.includes(line), line);
   }
+});
+
+test('only the archive keeps old blobs, and only for a limited time', () => {
+  const storage = read('core', 'storage.bicep');
+  assert.match(storage, /isVersioningEnabled: false/);
+  assert.match(storage, / deleteRetentionPolicy: keepsOldBlobs \? { enabled: true, days: \d+ } : { enabled: false }/);
+  const module = (name) => new RegExp(`^module ${name} [\\s\\S]*?^}`, 'm').exec(read('main.bicep'))[0];
+  assert.match(module('storage'), /keepsOldBlobs: false/);
+  assert.match(module('archive'), /keepsOldBlobs: true/);
+  for (const name of ['silos', 'gateways']) {
+    assert.match(module(name), /blobEndpoint: storage\.outputs.*\n\s+archiveEndpoint: archive\.outputs/);
+    const text = read('app', `${name}.bicep`);
+    assert.match(text, /'Silo__StorageConnection', value: blobEndpoint /);
+    const containers = [...text.matchAll(/\$\{archiveEndpoint\}(\w+)/g)].map(([, container]) => `'${container}'`);
+    assert.ok(module('archive').includes(`containers: [ ${containers.join(', ')} ]`), name);
+  }
+});
+
+test('gateways limit each client by the address that the proxies name', () => {
+  assert.match(read('app', 'gateways.bicep'), /'Gateway__Limits__TrustedProxies', value: string\(trustedProxies\)/);
+  assert.match(read('main.bicep'), /^param trustedProxies int = 2$/m);
+  assert.match(readFileSync(join(root, 'Gateway', 'Limits', 'LimitOptions.cs'), 'utf8'), /public int TrustedProxies /);
+});
+
+test('Bicep compiles the templates', { skip: !has('bicep') && 'bicep is not installed' }, () => {
+  const { status, stderr } = spawnSync('bicep', ['build', join(infra, 'main.bicep'), '--stdout'], { encoding: 'utf8' });
+  assert.equal(status, 0, stderr);
 });
 
 const apps = [
@@ -179,12 +206,21 @@ test('a genesis with much code fits into the secrets, and each app puts it toget
   }
 });
 
-for (const { file, role } of apps) test(`${file}: each app is one replica of its role with an identity, three probes and time to end`, () => {
+for (const { file, ports } of apps) test(`${file}: peers reach an unready member, and its disk is a cache`, () => {
+  const text = withoutComments(read('app', file));
+  assert.match(text, new RegExp(`type: 'Readiness'\\s+tcpSocket: { port: ${ports[0]} \\+ firstPort \\+ i }`));
+  assert.doesNotMatch(text, /health\/ready/);
+  assert.match(text, /'Silo__BlockHistory', value: string\(blockHistory\)/);
+  assert.match(text, /'Silo__Snapshots'/);
+  assert.equal(text.includes("'Silo__SnapshotInterval'"), file === 'silos.bicep');
+});
+
+for (const { file, role } of apps) test(`${file}: each app is one replica of its role with an identity, probes and time to end`, () => {
   const silos = read('app', file);
   assert.ok(silos.includes(`{ name: 'Silo__Role', value: '${role}' }`));
   assert.match(silos, /minReplicas: 1\s+maxReplicas: 1/);
   assert.match(silos, /type: 'UserAssigned'/);
-  assert.deepEqual([...silos.matchAll(/type: '(Startup|Readiness|Liveness)'/g)].map(([, kind]) => kind), ['Startup', 'Readiness', 'Liveness']);
+  assert.deepEqual([...silos.matchAll(/type: '(Startup|Readiness|Liveness)'/g)].map(([, kind]) => kind), ['Readiness', 'Liveness']);
   assert.match(silos, /terminationGracePeriodSeconds: 60/);
   // The service's limits (Microsoft.App, ContainerAppProbe).
   for (const [, name, value] of silos.matchAll(/(periodSeconds|failureThreshold): (\d+)/g)) {
