@@ -12,6 +12,7 @@ using Cloud.Replica.Node;
 using Cloud.Replica.Statuses;
 using Cloud.Replica.Views;
 using Cloud.Settlement.L1Events;
+using Cloud.Storage;
 using Cloud.Storage.Lmdb;
 
 namespace Cloud.Replica.Tests.Node;
@@ -224,7 +225,7 @@ public sealed class BacklogStorageTests : IDisposable
         string file = Path.Combine(_folder.Path, "promises");
         TestNode node = await OpenAsync();
         await GrowAsync(node, 10);
-        await File.WriteAllBytesAsync(file, new byte[3_000_000]);
+        DurableFile.Write(file, new byte[3_000_000]);
         await node.Node.BeginSyncAsync(file);
         await node.SubmitAsync(_rollup.Send(_rollup.Accounts[1], 0));
         await node.Node.DisposeAsync();
