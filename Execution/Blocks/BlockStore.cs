@@ -170,14 +170,18 @@ public sealed class BlockStore : IDisposable
 
     /// <summary>Takes back the newest blocks, as a reorg does.</summary>
     /// <param name="number">This block and all above it go.</param>
-    /// <returns>The blocks taken back, newest first.</returns>
+    /// <returns>The blocks taken back that were not pruned, newest first.</returns>
     /// <exception cref="StorageException">Nothing was written.</exception>
     public ImmutableArray<Block> RemoveFrom(ulong number) => _environment.Write(transaction =>
     {
         ImmutableArray<Block>.Builder removed = ImmutableArray.CreateBuilder<Block>();
         while (HeadOf(transaction) is { } head && head >= number)
         {
-            removed.Add(Load(transaction, head)!);
+            if (Load(transaction, head) is { } whole)
+            {
+                removed.Add(whole);
+            }
+
             Remove(transaction, head);
         }
 
@@ -396,7 +400,10 @@ public sealed class BlockStore : IDisposable
             : "a transaction is not in the index";
     }
 
-    private ulong? HeadOf(LmdbTransaction transaction) => Edge(transaction, _blocks, newest: true);
+    /// <summary>The newest block is a pruned one only after blocks were taken back so far.</summary>
+    private ulong? HeadOf(LmdbTransaction transaction) =>
+        (Edge(transaction, _blocks, newest: true), Edge(transaction, _headers, newest: true)) is var (whole, pruned)
+        && (whole is null || pruned > whole) ? pruned : whole;
 
     private ulong? OldestOf(LmdbTransaction transaction) =>
         (Edge(transaction, _headers, newest: true) + 1) ?? Edge(transaction, _blocks, newest: false);
@@ -474,7 +481,7 @@ public sealed class BlockStore : IDisposable
 
     private void Remove(LmdbWriteTransaction transaction, ulong number)
     {
-        foreach (Transaction included in transaction.Count(_formerTransactions) > 0 ? Load(transaction, number)!.Transactions : [])
+        foreach (Transaction included in transaction.Count(_formerTransactions) > 0 ? Load(transaction, number)?.Transactions ?? [] : [])
         {
             Hash256 name = included.Hash;
 
@@ -491,6 +498,7 @@ public sealed class BlockStore : IDisposable
         transaction.Delete(_blocks, key);
         transaction.Delete(_receipts, key);
         transaction.Delete(_blooms, key);
+        transaction.Delete(_headers, key);
         transaction.Delete(_numbers, Hash256.AsSpan(in hash));
     }
 

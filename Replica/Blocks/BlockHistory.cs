@@ -15,6 +15,8 @@ namespace Cloud.Replica.Chains;
 /// </remarks>
 internal sealed class BlockHistory : IDisposable
 {
+    private const int BacklogBlocks = 256;
+
     // A withdrawal is paid against what its receipt says, at any age.
     private static readonly LogFilter Withdrawals = new([Withdrawal.MessagePasser], []);
 
@@ -95,7 +97,6 @@ internal sealed class BlockHistory : IDisposable
     internal void Maintain(ulong pruneBefore, int added)
     {
         // More than what was added, so that a backlog shrinks.
-        const int BacklogBlocks = 256;
         foreach (Part part in _parts)
         {
             if (part.Store.Oldest is { } oldest && oldest < pruneBefore)
@@ -108,7 +109,10 @@ internal sealed class BlockHistory : IDisposable
     }
 
     /// <summary>Takes missing blocks in order, from one thread. A later fork replaces an earlier one.</summary>
-    internal void Restore(Block block, IReadOnlyList<Receipt> receipts)
+    /// <param name="block">The block.</param>
+    /// <param name="receipts">Its receipts.</param>
+    /// <param name="kept">How many blocks stay whole; 0 for all.</param>
+    internal void Restore(Block block, IReadOnlyList<Receipt> receipts, ulong kept)
     {
         ulong number = block.Header.Number;
         if (number >= Missing)
@@ -128,6 +132,13 @@ internal sealed class BlockHistory : IDisposable
         }
 
         _earlier.Append(block, receipts);
+
+        // A node that prunes may have no room for all blocks, even for a while.
+        if (kept > 0 && Missing > kept && number % Math.Min(kept, BacklogBlocks) == 0)
+        {
+            _earlier.RemoveBefore(Missing - kept, Withdrawals);
+        }
+
         Link(_earlier);
     }
 

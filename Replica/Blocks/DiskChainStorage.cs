@@ -168,7 +168,7 @@ public sealed class DiskChainStorage : IChainStorage
     public void Restore(Block block, IReadOnlyList<Receipt> receipts)
     {
         ArgumentNullException.ThrowIfNull(block);
-        _history.Restore(block, receipts);
+        _history.Restore(block, receipts, _keptBlocks);
     }
 
     /// <inheritdoc/>

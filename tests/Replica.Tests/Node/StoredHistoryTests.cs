@@ -108,6 +108,44 @@ public sealed class StoredHistoryTests : IDisposable
                 blocks, block => storage.Restore(new Block(block.Header, block.Transactions), block.Receipts));
     });
 
+    [Fact]
+    public void A_node_that_prunes_does_so_while_it_restores_and_still_replaces_a_fork() =>
+        VirtualRun.Run(_time, async () =>
+    {
+        BlockView[] chain;
+        using (DiskChainStorage whole = DiskChainStorage.Open(_folder.Path, State))
+        {
+            TestNode node = await GrowAsync(whole);
+            chain = [.. Enumerable.Range(0, (int)Blocks + 1).Select(n => node.Node.View.FindBlock((ulong)n)!)];
+            node.Node.Abort();
+        }
+
+        Directory.Delete(Path.Combine(_folder.Path, "blocks"), recursive: true);
+        Block[] blocks = [.. chain.Select(static block => new Block(block.Header, block.Transactions))];
+        using (BlockStore kept = BlockStore.Open(Path.Combine(_folder.Path, "blocks"), LmdbSyncMode.None))
+        {
+            kept.Append(blocks[^1], chain[^1].Receipts);
+        }
+
+        using (DiskChainStorage storage = DiskChainStorage.Open(_folder.Path, State, keptBlocks: 1))
+        {
+            BlockHeader fork = chain[1].Header with { Timestamp = 1 };
+            storage.Restore(blocks[0], []);
+            storage.Restore(new Block(fork, chain[1].Transactions), chain[1].Receipts);
+            storage.Restore(
+                new Block(chain[2].Header with { ParentHash = fork.ComputeHash() }, chain[2].Transactions),
+                chain[2].Receipts);
+            Array.ForEach(chain[1..^2], block => storage.Restore(blocks[block.Number], block.Receipts));
+            Assert.Equal(Blocks, storage.MissingBlocks);
+        }
+
+        using BlockStore earlier = BlockStore.Open(Path.Combine(_folder.Path, "earlier-blocks"), LmdbSyncMode.None);
+        earlier.Verify(TestContext.Current.CancellationToken);
+        Assert.Equal((Blocks - 2, Blocks - 2), (earlier.Oldest, earlier.Head));
+        Assert.Equal(chain[1].Hash, earlier.TryGetHeader(1)!.ComputeHash());
+        Assert.Null(earlier.TryGetBlock(1));
+    });
+
     /// <summary>Builds and settles slot 1, with a transaction in each block.</summary>
     private async Task<TestNode> GrowAsync(IChainStorage storage)
     {
