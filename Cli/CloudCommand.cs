@@ -54,6 +54,7 @@ internal static class CloudCommand
             RollupCommand.Create(terminal),
             LoadCommand.Create(terminal),
             RelayCommand.Create(terminal),
+            new BuilderCommand(terminal).Create(),
             ProveCommand.Create(terminal),
         };
         ParseResult parsed = root.Parse(arguments.Length == 0 ? ["--help"] : arguments);

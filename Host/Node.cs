@@ -143,6 +143,7 @@ internal static class Node
         Peers = options.Join ?? options.Follow ?? [],
         Listen = options.Listen,
         Settings = options.Settings,
+        Overrides = options.BuilderSettings,
         Blobs = options.Blobs,
         FlashblockInterval = options.Flashblock ?? TimeSpan.FromMilliseconds(200),
         Progress = Say,

@@ -1,5 +1,6 @@
 using System.Net.Sockets;
 using Cloud.Gateway;
+using Cloud.Protocol.Batches;
 using Cloud.Settlement.Deployment;
 using Cloud.Settlement.Keys;
 using Cloud.Silo.Hosting;
@@ -42,7 +43,7 @@ internal static class Preflight
             return ("--report needs --duration", "say how long to send, such as --duration 120s");
         }
 
-        if (CheckPeers(options) is { } misuse)
+        if ((CheckPeers(options) ?? CheckBuilder(options)) is { } misuse)
         {
             return misuse;
         }
@@ -115,6 +116,16 @@ internal static class Preflight
 
         return password.Length > 0 ? null : ($"{file} holds no password", $"write one into it, or leave --password-file out and set {KeystoreFile.PasswordVariable}");
     }
+
+    private static (string What, string Remedy)? CheckBuilder(RunOptions options) => options switch
+    {
+        { Builder: null } => null,
+        { Rollups: not null } => ("--builder is for one rollup", "leave --builder or --rollups out"),
+        { Ingest: IngestMode.Certified } => (
+            "--builder and --ingest certified exclude each other: certified batches order the transactions",
+            "leave one of the two out"),
+        _ => null,
+    };
 
     private static (string What, string Remedy)? CheckPeers(RunOptions options)
     {

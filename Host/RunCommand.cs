@@ -34,6 +34,17 @@ internal sealed class RunCommand : RootCommand
         CustomParser = OptionValues.Servers,
     };
 
+    private readonly Option<Uri?> _builder = new("--builder")
+    {
+        Description = "Engine API of an external block builder that orders this node's chunks. Needs --builder-secret",
+        CustomParser = OptionValues.Server,
+    };
+
+    private readonly Option<FileInfo?> _builderSecret = new("--builder-secret")
+    {
+        Description = "File with the Engine API's JWT secret: 32 bytes in hex",
+    };
+
     private readonly Option<bool> _realisticL1 = new("--realistic-l1")
     {
         Description = "Make a new local L1 behave like Ethereum: finality after 64 blocks, the proof window of cloud deploy, "
@@ -68,6 +79,7 @@ internal sealed class RunCommand : RootCommand
     {
         foreach (Option option in (Option[])[
             _data, _rollups, _follow, _join, _listen, _l1, _realisticL1, _l1Beacon, _blobs, _passwordFile,
+            _builder, _builderSecret,
             _committee, _profile, _slot, _chunk, _l1Block, _maxGas, _maxData, _maxBlobs,
             _maxBacklog, _ingest, _batchInterval, _batchSignatures, _l1Reserve, _flashblock, _demo, _duration, _rate, _report, Config])
         {
@@ -98,6 +110,8 @@ internal sealed class RunCommand : RootCommand
             Rollups = arguments.GetValue(_rollups)?.FullName,
             Follow = arguments.GetValue(_follow),
             Join = arguments.GetValue(_join),
+            Builder = arguments.GetValue(_builder),
+            BuilderSecret = arguments.GetValue(_builderSecret)?.FullName,
             Listen = arguments.GetRequiredValue(_listen),
             L1 = servers.Count > 0 ? servers[0] : null,
             L1Fallbacks = [.. servers.Skip(1)],

@@ -32,6 +32,17 @@ internal sealed record RunOptions
     public Participation Participation =>
         Join is not null ? Participation.Member : Follow is not null ? Participation.Follower : Participation.Founder;
 
+    public Uri? Builder { get; init; }
+
+    public string? BuilderSecret { get; init; }
+
+    /// <summary>The settings that the builder's options stand for; null without any.</summary>
+    public Dictionary<string, string?>? BuilderSettings => new Dictionary<string, string?>
+    {
+        ["Silo:Builder:Url"] = Builder?.AbsoluteUri,
+        ["Silo:Builder:SecretFile"] = BuilderSecret,
+    }.Where(static setting => setting.Value is not null).ToDictionary() is { Count: > 0 } given ? given : null;
+
     public Uri? L1 { get; init; }
 
     /// <summary>Where L1 is asked when the first address does not answer, best first.</summary>

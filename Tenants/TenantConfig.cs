@@ -6,9 +6,13 @@ namespace Cloud.Tenants;
 /// <param name="Keys">The keys, without the configured one.</param>
 /// <param name="Hooks">The webhooks that requests have created.</param>
 /// <param name="Imported">Marks of the keys and webhooks that came from files, deleted ones included.</param>
+/// <param name="BuilderMode">The external builder's mode as an operator has set it; null if none has.</param>
 [GenerateSerializer, Immutable, Alias("TenantConfig")]
 internal sealed record TenantConfig(
-    ImmutableArray<ApiKey> Keys, ImmutableArray<StoredWebhook> Hooks, ImmutableArray<string> Imported)
+    ImmutableArray<ApiKey> Keys,
+    ImmutableArray<StoredWebhook> Hooks,
+    ImmutableArray<string> Imported,
+    string? BuilderMode = null)
     : ITenantState<TenantConfig>
 {
     /// <summary>Most API keys. A key takes about 150 bytes here, and 130 in the usage.</summary>
@@ -77,6 +81,15 @@ internal sealed record RemoveWebhook(string Instance) : ITenantCommand<TenantCon
     /// <inheritdoc/>
     public TenantChange<TenantConfig> Apply(TenantConfig state, DateTimeOffset now) =>
         new(state with { Hooks = state.Hooks.RemoveAll(hook => hook.Instance() == Instance) }, IsDated: true);
+}
+
+/// <summary>Sets how the proposers use their external builder.</summary>
+[GenerateSerializer, Immutable, Alias("SetBuilderMode")]
+internal sealed record SetBuilderMode(string Mode) : ITenantCommand<TenantConfig>
+{
+    /// <inheritdoc/>
+    public TenantChange<TenantConfig> Apply(TenantConfig state, DateTimeOffset now) =>
+        new(state with { BuilderMode = Mode }, IsDated: true);
 }
 
 /// <summary>Adds what the files of an earlier release hold. Each entry is added once: a deleted one stays so.</summary>

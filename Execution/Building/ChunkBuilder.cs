@@ -29,7 +29,7 @@ public sealed partial class ChunkBuilder : IDisposable
     // Timers cut off parts of a millisecond: a shorter wait would be none, and the loop would spin.
     private static readonly TimeSpan ShortestWait = TimeSpan.FromMilliseconds(1);
 
-    private static readonly TimeSpan LongestReserve = TimeSpan.FromMilliseconds(50);
+    internal static readonly TimeSpan LongestReserve = TimeSpan.FromMilliseconds(50);
 
     private readonly ChunkPlan _plan;
     private readonly TransactionPool _pool;

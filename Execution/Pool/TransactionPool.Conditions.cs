@@ -95,6 +95,27 @@ public sealed partial class TransactionPool
         }
     }
 
+    /// <summary>Whether a transaction has conditions here, or had them when it was dropped.</summary>
+    internal bool IsConditional(in Hash256 hash)
+    {
+        lock (_gate)
+        {
+            return _byHash.TryGetValue(hash, out PoolEntry? entry)
+                ? entry.Conditions is not null
+                : _remembered.GetValueOrDefault(hash).HadConditions;
+        }
+    }
+
+    /// <summary>Whether a pending transaction has conditions whose range has begun in a block.</summary>
+    internal bool HasConditionalFor(ulong number, ulong timestamp)
+    {
+        lock (_gate)
+        {
+            return _conditional.Any(entry => entry is { IsPending: true, Flashblock: null }
+                && entry.Conditions!.FindDelay(number, timestamp) is null);
+        }
+    }
+
     /// <summary>A waiting transaction with the rest of its bundle; null unless all of them wait here.</summary>
     internal Candidate? FindCandidate(in Hash256 hash)
     {

@@ -84,7 +84,7 @@ public sealed partial class TransactionPool
     private PoolStatus Remembered(in Hash256 hash) =>
         _remembered.TryGetValue(hash, out RememberedStatus known) ? known.Status : PoolStatus.Unknown.Instance;
 
-    private void Remember(in Hash256 hash, in Address sender, PoolStatus status)
+    private void Remember(in Hash256 hash, in Address sender, PoolStatus status, bool hadConditions = false)
     {
         Tell(new PoolChange(hash, sender, status));
         if (_options.MaxRemembered == 0)
@@ -101,7 +101,7 @@ public sealed partial class TransactionPool
             }
         }
 
-        _remembered[hash] = new RememberedStatus(status, ++_stamps);
+        _remembered[hash] = new RememberedStatus(status, ++_stamps, hadConditions);
         _rememberedOrder.Enqueue((hash, _stamps));
     }
 
@@ -148,7 +148,7 @@ public sealed partial class TransactionPool
         }
     }
 
-    private readonly record struct RememberedStatus(PoolStatus Status, long Stamp);
+    private readonly record struct RememberedStatus(PoolStatus Status, long Stamp, bool HadConditions);
 
     private sealed class Observation(TransactionPool pool, Action<IReadOnlyList<PoolChange>> observer) : IDisposable
     {

@@ -671,7 +671,7 @@ public sealed partial class TransactionPool
     private void Drop(PoolEntry entry, DropReason reason)
     {
         Unregister(entry);
-        Remember(entry.Transaction.Hash, entry.Sender, new PoolStatus.Dropped(reason));
+        Remember(entry.Transaction.Hash, entry.Sender, new PoolStatus.Dropped(reason), entry.Conditions is not null);
         if (entry.Conditions is { Bundle.Length: > 1 } conditions)
         {
             BreakBundle(entry, conditions, reason);

@@ -81,6 +81,8 @@ internal sealed partial class OperatorEndpoints(
         application.MapPost($"{Root}/webhooks", Guarded(ApiScope.Operator | ApiScope.Webhooks, "create-webhook", CreateWebhookAsync));
         application.MapDelete($"{Root}/webhooks/{{id}}", Guarded(ApiScope.Operator | ApiScope.Webhooks, "remove-webhook", RemoveWebhookAsync));
         application.MapPost($"{Root}/webhooks/{{id}}/enable", Guarded(ApiScope.Operator | ApiScope.Webhooks, "enable-webhook", EnableWebhookAsync));
+        application.MapGet($"{Root}/builder", Guarded(ApiScope.OperatorRead, null, ReadBuilderAsync));
+        application.MapPost($"{Root}/builder", Guarded(ApiScope.Operator, "set-builder-mode", ChangeBuilderAsync));
         application.MapPost($"{Root}/drain", Guarded(ApiScope.Host, "drain", DrainAsync));
         application.MapGet($"{Root}/audit", Guarded(ApiScope.OperatorRead, null, AuditAsync));
     }

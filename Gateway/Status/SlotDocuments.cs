@@ -19,7 +19,13 @@ using Cloud.Settlement.Watching;
 namespace Cloud.Gateway.Status;
 
 /// <summary>Documents about slots, chunks and checkpoints. Reads the store, and is called where that is safe.</summary>
-internal sealed class SlotDocuments(ReplicaNode node, StatusOptions options, CommitteeBook committees, SettlementBook settlement, SlotStore slots)
+internal sealed class SlotDocuments(
+    ReplicaNode node,
+    StatusOptions options,
+    CommitteeBook committees,
+    SettlementBook settlement,
+    SlotStore slots,
+    IBuilderBook? builder)
 {
     /// <summary>The slot whose frame runs; null before the first one.</summary>
     public ulong? BuildingSlot(DateTimeOffset now) => node.Timetable.Consensus.BuildingSlotAt(now);
@@ -140,7 +146,11 @@ internal sealed class SlotDocuments(ReplicaNode node, StatusOptions options, Com
         chunk.CertifiedAt,
         chunk.Attestations,
         committees.OfSlot(chunk.Slot)?.Quorum ?? Quorum.Of(node.Genesis.Committee.CommitteeSize),
-        withFlashblocks ? [.. chunk.Flashblocks] : []);
+        withFlashblocks ? [.. chunk.Flashblocks] : [])
+    {
+        // It is stored after the seal, so an event would have it on some gateways only.
+        BuiltBy = withFlashblocks ? builder?.FindBuiltBy(chunk.Slot, chunk.Index) : null,
+    };
 
     private static ChunkState StateOf(ChunkRecord chunk, ReplicaView view)
     {

@@ -56,7 +56,7 @@ internal sealed partial class StatusBook : IDisposable
 
     /// <summary>Makes a book that knows what the node has in memory.</summary>
     public StatusBook(ReplicaNode node, StatusOptions options, CommitteeBook committees, SettlementBook settlement, EventLog log, ChainMetrics metrics, TimeProvider time,
-        StatusFolder? folder = null)
+        StatusFolder? folder = null, IBuilderBook? builder = null)
     {
         _node = node;
         _time = time;
@@ -80,7 +80,7 @@ internal sealed partial class StatusBook : IDisposable
         _isRebuilding = node.View.Tips.Checkpointed.Number < _progress.Checkpointed;
         _committees = committees;
         _metrics = new StatusMetrics(metrics);
-        _documents = new SlotDocuments(node, options, committees, settlement, _slots);
+        _documents = new SlotDocuments(node, options, committees, settlement, _slots, builder);
         _ladders = new TransactionDocuments(node, committees, settlement, _slots, _transactions, _incidents, _documents, _archivedProofs, time);
         _members = new CommitteeDocuments(node, committees, settlement, _slots, _incidents, _documents, time);
         _publishers = new PublisherDocuments(node, settlement);

@@ -130,8 +130,9 @@ public sealed partial class ReplicaNode
         // Production.
         _evmFaults = new EvmFaults(services.Alarms);
         _production = new ProductionHandler(_own, _engine, _tree, _second, _journal);
+        Builder = services.Builder;
         _producer = new ChunkProducer(
-            genesis, timetable, time, _work, _lane, _turns, Pool, Senders, _own, _production, _evmFaults);
+            genesis, timetable, time, _work, _lane, _turns, Pool, Senders, _own, _production, _evmFaults, Builder);
 
         // Ingress.
         Intake intake = new(Senders, _turns);

@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using Cloud.Execution.Inclusion;
+using Cloud.Execution.Ordering;
 using Cloud.Execution.Pool;
 using Cloud.Execution.Verification;
 using Cloud.Protocol.Attesting;
@@ -56,6 +57,9 @@ public sealed partial class ReplicaNode : IAsyncDisposable
 
     /// <summary>The storage in the data folder; null where the node was given another one.</summary>
     public DiskChainStorage? Disk => _ownStorage;
+
+    /// <summary>The external builder that orders own chunks; null for none.</summary>
+    public ExternalBuilder? Builder { get; }
 
     /// <summary>Known senders.</summary>
     public SenderCache Senders { get; }

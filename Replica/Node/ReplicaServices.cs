@@ -1,3 +1,4 @@
+using Cloud.Execution.Ordering;
 using Cloud.Execution.Pool;
 using Cloud.Replica.Chains;
 using Cloud.Replica.Work;
@@ -18,6 +19,9 @@ public sealed record ReplicaServices
 
     /// <summary>Has the forks that L1 schedules; null where the genesis file has all.</summary>
     public GovernanceWatch? Governance { get; init; }
+
+    /// <summary>The external builder that orders own chunks; null for the mempool alone.</summary>
+    public ExternalBuilder? Builder { get; init; }
 
     /// <summary>Where work runs; null for the thread pool.</summary>
     public IWorkRunner? Work { get; init; }

@@ -1,4 +1,5 @@
 using Cloud.Execution.Building;
+using Cloud.Execution.Ordering;
 using Cloud.Execution.Pool;
 using Cloud.Protocol.Flashblocks;
 using Cloud.Protocol.Primitives;
@@ -21,7 +22,8 @@ internal sealed class ChunkProducer(
     SenderCache senders,
     OwnChunks ownChunks,
     ProductionHandler handler,
-    EvmFaults evmFaults)
+    EvmFaults evmFaults,
+    ExternalBuilder? external)
 {
     internal Task<BuildOutcome> BuildAsync(BuildRequest request, IFlashblockPublisher publisher, CancellationToken cancellationToken)
     {
@@ -31,6 +33,7 @@ internal sealed class ChunkProducer(
 
     private async Task<BuildOutcome> BuildChunkAsync(BuildRequest request, IFlashblockPublisher publisher, CancellationToken cancellationToken)
     {
+        using BuilderOrdering? ordering = external?.Begin(request.Slot, request.Index);
         try
         {
             while (true)
@@ -53,7 +56,18 @@ internal sealed class ChunkProducer(
                     continue;
                 }
 
+                // A builder cannot go on from flashblocks of before a restart: the mempool ends such a chunk.
+                if (ordering is not null && plan.Emitted.IsEmpty)
+                {
+                    plan = plan with { Chunk = plan.Chunk with { Ordering = ordering } };
+                }
+
                 (BuildOutcome? outcome, TimeSpan wait) = await BuildOnceAsync(request, plan, publisher, cancellationToken);
+                if (outcome is BuildOutcome.Sealed && plan.Emitted.IsEmpty)
+                {
+                    ordering?.Sealed();
+                }
+
                 if (outcome is not null)
                 {
                     return outcome;

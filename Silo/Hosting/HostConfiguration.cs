@@ -1,4 +1,5 @@
 using Cloud.Gateway;
+using Cloud.Silo.Builders;
 using Cloud.Silo.Peering;
 using Cloud.Silo.Rollups;
 using Cloud.Silo.Runtime;
@@ -71,6 +72,19 @@ internal static class HostConfiguration
         }
 
         return peers.FindFault() is { } fault ? throw new RollupStartException(fault, Remedy) : peers;
+    }
+
+    /// <summary>Reads and checks the settings of an external builder; null if there is none.</summary>
+    /// <exception cref="RollupStartException">A value is wrong, or does not fit how the process takes part.</exception>
+    internal static NodeBuilder? ReadBuilder(IConfiguration configuration, RollupHostOptions options)
+    {
+        BuilderSettings builder = Bind<BuilderSettings>(configuration, BuilderSettings.Section);
+        string? fault = builder.IsUsed && options.SharedL1 is not null
+            ? "A builder serves one rollup, and this process hosts several."
+            : builder.FindFault(options.Participation == Participation.Follower);
+        return fault is not null ? throw new RollupStartException(fault, Remedy)
+            : builder.IsUsed ? new NodeBuilder(builder)
+            : null;
     }
 
     private static T Bind<T>(IConfiguration configuration, string section)

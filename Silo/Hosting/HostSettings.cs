@@ -3,6 +3,7 @@ using System.Globalization;
 using System.Reflection;
 using Cloud.Gateway;
 using Cloud.Protocol.Inputs;
+using Cloud.Silo.Builders;
 using Cloud.Silo.Peering;
 using Cloud.Silo.Runtime;
 using Microsoft.Extensions.Configuration;
@@ -31,6 +32,7 @@ public static class HostSettings
             (SiloOptions.Section, new SiloOptions()),
             (KeySettings.Section, new KeySettings()),
             (PeerSettings.Section, new PeerSettings()),
+            (BuilderSettings.Section, new BuilderSettings()),
             (RuntimeOptions.Section, new RuntimeOptions()),
             .. GatewaySettings.NewOptions(),
         ];

@@ -18,6 +18,7 @@ using Cloud.Settlement.Keys;
 using Cloud.Settlement.L1;
 using Cloud.Settlement.Rollups;
 using Cloud.Settlement.Watching;
+using Cloud.Silo.Builders;
 using Cloud.Silo.Clustering;
 using Cloud.Silo.Health;
 using Cloud.Silo.Operating;
@@ -49,6 +50,7 @@ public sealed class RollupHost : IAsyncDisposable
     private bool _startsWithoutL1;
     private NodeRepair _repair = null!;
     private NodePeering _peering = null!;
+    private NodeBuilder? _blockBuilder;
     private TimeProvider? _peerClock;
     private IL1Signer? _prover;
     private IL1Signer? _watchtower;
@@ -174,6 +176,7 @@ public sealed class RollupHost : IAsyncDisposable
         SiloOptions silo = HostConfiguration.Read(builder.Configuration, _options.DataFolder);
         _peering = new NodePeering(HostConfiguration.ReadPeers(builder.Configuration, silo, _options), _options.Peers);
         Own(_peering.Dispose);
+        _blockBuilder = HostConfiguration.ReadBuilder(builder.Configuration, _options);
         KeySettings named = HostConfiguration.ReadKeys(builder.Configuration, _options.Participation);
         HostKeys elsewhere = new(named, _options.KeyPassword, TimeProvider.System);
         Own(elsewhere.Dispose);
@@ -371,6 +374,7 @@ public sealed class RollupHost : IAsyncDisposable
     private RollupNodeOptions NodeOptionsOf(SiloOptions silo) => new()
     {
         Alarms = Alarms,
+        Builder = _blockBuilder?.Open(Deployment.Genesis, Clock),
         Prover = _prover,
         Watchtower = _watchtower,
         Participation = _options.Participation,
@@ -425,6 +429,7 @@ public sealed class RollupHost : IAsyncDisposable
         builder.Services.AddSingleton(Clock);
         Node.AddTo(builder, silo);
         _peering.AddTo(builder.Services);
+        _blockBuilder?.AddTo(builder.Services, Replica);
         IsGateway = silo.Role != SiloRole.Silo;
         AddOperating(builder.Services, silo, keys);
         builder.Services.AddSingleton<IAttendanceSource>(services => new GrainAttendance(services.GetRequiredService<RollupGrains>()));

@@ -234,7 +234,7 @@ public sealed class RollupNode : IAsyncDisposable
                 // Contracts of version 1, which have no portal, take nothing late.
                 Chain = new ReplicaOptions().Chain with { Late = deployment.Portal is null || !options.HoldsLocks ? null : new LateInclusion(genesis.Committee.SlotsPerEpoch, deployment.ProofWindow) },
             },
-            new ReplicaServices { Time = time, Alarms = options.Alarms, Governance = governance })
+            new() { Time = time, Alarms = options.Alarms, Governance = governance, Builder = options.Builder })
             .ConfigureAwait(false);
         IPublicationStore? publications = null;
         try

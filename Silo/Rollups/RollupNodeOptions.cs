@@ -32,6 +32,9 @@ public sealed record RollupNodeOptions
     /// <summary>Time between flashblocks, from 10 ms to a chunk.</summary>
     public TimeSpan FlashblockInterval { get; init; } = TimeSpan.FromMilliseconds(200);
 
+    /// <summary>The external builder that orders this process's chunks; null for none.</summary>
+    internal Execution.Ordering.ExternalBuilder? Builder { get; init; }
+
     /// <summary>Shortest average time between flashblocks that show transactions before the interval is over; zero where they wait for it. Where silos share storage each costs a write there.</summary>
     public TimeSpan? FlashblockSpacing { get; init; }
 

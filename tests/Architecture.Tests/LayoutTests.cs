@@ -9,7 +9,7 @@ public sealed partial class LayoutTests
     private static readonly string[] Order =
     [
         "Protocol", "Storage", "Execution", "Settlement", "Traffic", "Replica", "Consensus", "Tenants",
-        "Grains.Interfaces", "Grains", "Gateway", "Cli", "EpochProver", "Silo", "DevNet", "Testing", "Host",
+        "Grains.Interfaces", "Grains", "Gateway", "Silo", "Cli", "EpochProver", "DevNet", "Testing", "Host",
     ];
 
     /// <summary>Programs outside use names in these files: they keep their namespaces wherever the files are.</summary>

@@ -33,6 +33,7 @@ public sealed class CloudCommandTests : IDisposable
     [InlineData("inspect")]
     [InlineData("load")]
     [InlineData("relay")]
+    [InlineData("builder")]
     [InlineData("validator")]
     [InlineData("validator register")]
     [InlineData("validator exit")]

@@ -19,6 +19,8 @@ public sealed class SettingsTests : IDisposable
         ["--rollups"] = "/tmp/rollups",
         ["--follow"] = "http://one.example,https://key@two.example/bakery",
         ["--join"] = "http://one.example",
+        ["--builder"] = "http://builder.example:8551",
+        ["--builder-secret"] = "/tmp/jwt.hex",
         ["--listen"] = "http://127.0.0.1:9000",
         ["--l1"] = "http://one.example,http://two.example/key",
         ["--realistic-l1"] = "true",

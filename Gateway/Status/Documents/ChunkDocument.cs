@@ -1,4 +1,6 @@
 using System.Collections.Immutable;
+using System.Text.Json.Serialization;
+using Cloud.Execution.Ordering;
 using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Tallies;
 
@@ -23,7 +25,12 @@ internal record ChunkDocument(
     DateTimeOffset? CertifiedAt,
     int Attestations,
     int Quorum,
-    ImmutableArray<FlashblockDocument> Flashblocks);
+    ImmutableArray<FlashblockDocument> Flashblocks)
+{
+    /// <summary>Who ordered it, in a rollup with an external builder.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public BuiltBy? BuiltBy { get; init; }
+}
 
 /// <summary>A chunk's block; the hash is null while it is built.</summary>
 internal sealed record ChunkBlockDocument(ulong Number, Hash256? Hash);

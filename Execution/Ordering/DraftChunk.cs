@@ -1,0 +1,47 @@
+using Cloud.Execution.Building;
+using Cloud.Execution.Processing;
+using Cloud.Protocol.Primitives;
+using Cloud.Protocol.Transactions;
+
+namespace Cloud.Execution.Ordering;
+
+/// <summary>A chunk on a fork that nobody sees: a builder makes its frames on one, and a proposer tries them.</summary>
+public sealed class DraftChunk : IDisposable
+{
+    private readonly ChunkPlan _plan;
+    private readonly ChunkExecution _execution;
+
+    /// <summary>Runs the protocol's calls and the deposits.</summary>
+    public DraftChunk(ChunkPlan plan)
+    {
+        _plan = plan;
+        _execution = new ChunkExecution(plan.Parent, plan.Context);
+        foreach (Transaction deposit in plan.Context.Deposits)
+        {
+            _ = _execution.Execute(deposit, deposit.Deposit!.From);
+        }
+    }
+
+    /// <summary>Executes a transaction if it fits into a part of the plan's limits. Null if it was added.</summary>
+    public BuilderFault? TryAdd(Transaction transaction, in Address sender, in ChunkLimits limits)
+    {
+        ChunkLimits left = limits.Minus(_execution.Used.Minus(_execution.UsedByDeposits));
+        ulong blockGas = _plan.Context.GasLimit - Math.Min(_plan.Context.GasLimit, _execution.Used.Gas);
+        ulong gas = Math.Min(Math.Min(left.Gas, blockGas), _plan.MaxTransactionGas);
+        if (transaction.GasLimit > gas || transaction.Raw.Length > left.Data || left.Transactions == 0)
+        {
+            return new(BuilderFaultKind.OverLimit, FormattableString.Invariant(
+                $"{transaction.Hash} exceeds {gas} gas, {left.Data} bytes or {left.Transactions} transactions"));
+        }
+
+        return _execution.Execute(transaction, in sender) is TransactionResult.Refused refused
+            ? new(BuilderFaultKind.InvalidTransaction, $"{transaction.Hash}: {refused.Refusal.Message}")
+            : null;
+    }
+
+    /// <summary>Ends a part, and computes the block as if it ended here.</summary>
+    public ChunkPrefix Close() => _execution.Close();
+
+    /// <inheritdoc/>
+    public void Dispose() => _execution.Dispose();
+}

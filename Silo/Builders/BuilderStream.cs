@@ -1,0 +1,79 @@
+using System.Buffers;
+using System.Net.WebSockets;
+using System.Text.Json;
+using System.Threading.Channels;
+using Cloud.Execution.Ordering;
+using Cloud.Replica.Node;
+using Microsoft.Extensions.Hosting;
+
+namespace Cloud.Silo.Builders;
+
+/// <summary>Keeps the builder's WebSocket open, once the builder has shown that it is on this chain.</summary>
+internal sealed class BuilderStream(EngineClient engine, ReplicaNode replica) : BackgroundService
+{
+    // Frames can come before their payload's ID is known. One that is pushed out shows as a gap.
+    private const int MaxWaiting = 32;
+
+    private static readonly TimeSpan Redial = TimeSpan.FromMilliseconds(500);
+
+    private volatile BuilderFault? _outage = new(BuilderFaultKind.Unreachable, "its stream is not connected yet");
+    private volatile Channel<BuilderFrame>? _frames;
+
+    /// <summary>Why there is no stream; null while there is one.</summary>
+    internal BuilderFault? Outage => _outage;
+
+    /// <summary>The newest connection's frames, which end with it; null before the first.</summary>
+    internal ChannelReader<BuilderFrame>? Frames => _frames?.Reader;
+
+    protected override async Task ExecuteAsync(CancellationToken stoppingToken)
+    {
+        while (!stoppingToken.IsCancellationRequested)
+        {
+            try
+            {
+                _outage = await ReadAsync(stoppingToken);
+            }
+            catch (Exception exception) when (EngineClient.FaultOf(exception) is { } fault)
+            {
+                _outage = fault;
+            }
+
+            _frames?.Writer.TryComplete();
+            await Task.Delay(Redial, stoppingToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        }
+    }
+
+    private async Task<BuilderFault> ReadAsync(CancellationToken token)
+    {
+        JsonElement reply = await engine.CallAsync("eth_chainId", [], token);
+        (ulong theirs, ulong ours) = (reply.GetProperty("result").AsQuantity(), replica.Genesis.Chain.ChainId);
+        if (theirs != ours)
+        {
+            return new(BuilderFaultKind.WrongChain, FormattableString.Invariant($"its chain is {theirs}, not {ours}"));
+        }
+
+        using ClientWebSocket socket = new();
+        await engine.ConnectAsync(socket, token);
+        Channel<BuilderFrame> frames = _frames = Channel.CreateBounded<BuilderFrame>(
+            new BoundedChannelOptions(MaxWaiting) { FullMode = BoundedChannelFullMode.DropOldest });
+        _outage = null;
+        ArrayBufferWriter<byte> text = new();
+        while (await socket.ReceiveAsync(text.GetMemory(16 << 10), token) is
+            { MessageType: not WebSocketMessageType.Close } part)
+        {
+            text.Advance(part.Count);
+            if (text.WrittenCount > EngineJson.MaxLength)
+            {
+                return new(BuilderFaultKind.Malformed, "a frame exceeds 8 MiB");
+            }
+
+            if (part.EndOfMessage)
+            {
+                frames.Writer.TryWrite(EngineJson.ReadFrame(text.WrittenMemory));
+                text.ResetWrittenCount();
+            }
+        }
+
+        return new(BuilderFaultKind.Unreachable, "it has closed its stream");
+    }
+}

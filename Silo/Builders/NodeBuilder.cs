@@ -1,0 +1,45 @@
+using Cloud.Execution.Ordering;
+using Cloud.Gateway.Health;
+using Cloud.Gateway.Status;
+using Cloud.Replica.Genesis;
+using Cloud.Replica.Node;
+using Cloud.Silo.Hosting;
+using Microsoft.Extensions.DependencyInjection;
+
+namespace Cloud.Silo.Builders;
+
+/// <summary>Connects a node to its external builder, or makes a follower one.</summary>
+internal sealed class NodeBuilder(BuilderSettings settings)
+{
+    private readonly EngineSecret _secret = EngineSecret.Load(settings.SecretFile);
+
+    /// <summary>What the replica orders its chunks with; null on the builder's side.</summary>
+    /// <exception cref="RollupStartException">The rollup cannot have a builder.</exception>
+    internal ExternalBuilder? Open(GenesisConfig genesis, TimeProvider time) =>
+        genesis.Batches is not null
+            ? throw new RollupStartException(
+                "Certified batches order this rollup's transactions, so it cannot have a builder.",
+                "Run it without a builder, or deploy a rollup without --ingest certified.")
+        : settings.Url.Length == 0 ? null
+        : new ExternalBuilder(BuilderMode.Disabled, settings.Interval, time);
+
+    internal void AddTo(IServiceCollection services, ReplicaNode replica)
+    {
+        if (replica.Builder is not { } builder)
+        {
+            services.AddHostedService(all => ActivatorUtilities.CreateInstance<EngineServer>(
+                all, settings, _secret, all.GetService<IBuilderPolicy>() ?? new TipPolicy()));
+            return;
+        }
+
+        services.AddSingleton(builder).AddSingleton(_ => new EngineClient(settings, _secret));
+        services.AddSingleton(settings).AddSingleton<BuilderStream>().AddSingleton<BuilderBook>();
+        services.AddSingleton<BuilderMonitor>();
+        services.AddSingleton<IBuilderBook>(static all => all.GetRequiredService<BuilderBook>());
+        services.AddHostedService(static all => all.GetRequiredService<BuilderMonitor>());
+        services.AddHostedService(static all => all.GetRequiredService<BuilderBook>());
+        services.AddHostedService(static all => all.GetRequiredService<BuilderStream>());
+        services.AddHostedService<BuilderLink>().AddHostedService<BuilderFeed>();
+        services.AddHealthChecks().AddCheck<BuilderMonitor>("builder", tags: [HealthEndpoints.ReadyTag]);
+    }
+}

@@ -1,0 +1,31 @@
+using Cloud.Tenants;
+
+namespace Cloud.Host.Tests.Builders;
+
+/// <summary>What needs no chain.</summary>
+public sealed class BuilderStartTests
+{
+    [Fact]
+    public void A_builder_with_certified_batches_is_refused_before_anything_is_deployed()
+    {
+        RunCommand command = new();
+        RunOptions options = command.Read(command.Parse("--builder http://127.0.0.1:1 --ingest certified"));
+        Assert.StartsWith(
+            "--builder and --ingest certified exclude", Preflight.Check(options)?.What, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void Who_built_a_chunk_is_kept_for_the_newest_slots_in_whatever_order_it_is_told()
+    {
+        BuilderHistory history = BuilderHistory.Empty;
+        for (ulong slot = 0; slot <= BuilderHistory.MaxSlots; slot++)
+        {
+            history = new NoteBuilt(slot, 2, 'b', null, null).Apply(history, default).State;
+        }
+
+        history = new NoteBuilt(1, 0, 'l', "gap", "late").Apply(history, default).State;
+        Assert.Null(history.Find(0, 2));
+        Assert.Equal(['l', null, 'b', null], Enumerable.Range(0, 4).Select(index => history.Find(1, (uint)index)));
+        Assert.Equal((ulong)BuilderHistory.MaxSlots, history.Newest!.Slot);
+    }
+}
