@@ -20,11 +20,13 @@ Option<SimulatedTransport> transport = new("--transport")
 {
     Description = "Three silos with their failure detector, one process, or four installations (default: clustered)",
 };
+Option<bool> builder = new("--builder") { Description = "Give each silo an external builder that is often wrong" };
 Option<FileInfo?> json = new("--json") { Description = "File for the figures" };
 Option<long> steps = new("--max-steps") { Description = "Step limit per seed", DefaultValueFactory = _ => 20_000_000 };
 Option<bool> log = new("--log") { Description = "Print the silos' logs of a failing seed" };
 Command command = ScriptCommand.Create("./sim.sh", "Simulates the slot pipeline: prints the first broken invariant with its seed.");
-foreach (Option option in (Option[])[seeds, slots, faults, outages, load, ingest, transport, defect, json, steps, log])
+foreach (Option option in (Option[])[
+    seeds, slots, faults, outages, load, ingest, builder, transport, defect, json, steps, log])
 {
     command.Add(option);
 }
@@ -36,6 +38,7 @@ command.SetAction(arguments => SeededRuns.Run(
     arguments.GetRequiredValue(outages) == "long",
     arguments.GetRequiredValue(load),
     arguments.GetValue(ingest),
+    arguments.GetValue(builder),
     arguments.GetValue(transport),
     arguments.GetRequiredValue(defect),
     arguments.GetValue(json),

@@ -22,6 +22,7 @@ internal static class SeededRuns
         bool hasLongOutages,
         int load,
         IngestMode ingest,
+        bool hasBuilder,
         SimulatedTransport transport,
         string defect,
         FileInfo? json,
@@ -48,9 +49,16 @@ internal static class SeededRuns
             return 2;
         }
 
+        if (ingest == IngestMode.Certified && hasBuilder)
+        {
+            Console.Error.WriteLine("error: a rollup with certified batches has no builder; omit --builder");
+            return 2;
+        }
+
         PipelineSetup setup =
             PipelineSetup.ForSeeds().On(transport) with { Defect = planted, KeepsLog = log, MaxSteps = maxSteps };
         setup = ingest == IngestMode.Certified ? setup with { Batches = new BatchRules { Lifetime = setup.Slot * 3 } } : setup;
+        setup = setup with { HasBuilder = hasBuilder };
         setup = faults == "all" ? setup.WithAllFaults() : setup;
         setup = hasLongOutages ? setup.WithLongOutages() : setup;
         Stopwatch watch = Stopwatch.StartNew();
@@ -72,6 +80,11 @@ internal static class SeededRuns
                 steps += outcome.Report.Steps;
                 simulated += (long)(outcome.Report.Time / setup.Slot);
                 foreach ((string name, long count) in pipeline?.Mishaps.Count() ?? [])
+                {
+                    counts[name] = counts.GetValueOrDefault(name) + count;
+                }
+
+                foreach ((string name, long count) in pipeline?.BuilderCounts ?? [])
                 {
                     counts[name] = counts.GetValueOrDefault(name) + count;
                 }

@@ -103,6 +103,9 @@ public sealed record PipelineSetup
     /// <summary>The rules of certified batches; null where the proposer takes transactions in.</summary>
     public BatchRules? Batches { get; init; }
 
+    /// <summary>Whether each silo has an external builder, which is often wrong.</summary>
+    public bool HasBuilder { get; init; }
+
     /// <summary>Slots of an epoch.</summary>
     public int EpochSlots { get; init; } = 32;
 

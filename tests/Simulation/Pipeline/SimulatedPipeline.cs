@@ -584,8 +584,10 @@ public sealed partial class SimulatedPipeline
                 Journal = disk.Journal,
                 Senders = Senders,
                 Alarms = services.GetRequiredService<AlarmRegistry>(),
+                Builder = NewBuilder(services),
             });
         _replicas[silo] = replica;
+        StartBuilder(silo, replica, services);
         if (_isWatching)
         {
             Invariants.Watch(silo);
