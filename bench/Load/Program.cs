@@ -146,6 +146,7 @@ command.Add(load);
 command.Add(kills);
 command.Add(silos);
 command.Add(rollups);
+command.Add(Cloud.Load.Builders.BuilderDrill.Create());
 command.Add(AgeCommand.Create());
 command.Add(TenantsCommand.Create(program, database, port, log));
 command.Add(CommitteeDrill.Create());
