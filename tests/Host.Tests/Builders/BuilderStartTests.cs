@@ -1,4 +1,7 @@
+using Cloud.Execution.Ordering;
+using Cloud.Silo.Builders;
 using Cloud.Tenants;
+using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Cloud.Host.Tests.Builders;
 
@@ -12,6 +15,28 @@ public sealed class BuilderStartTests
         RunOptions options = command.Read(command.Parse("--builder http://127.0.0.1:1 --ingest certified"));
         Assert.StartsWith(
             "--builder and --ingest certified exclude", Preflight.Check(options)?.What, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task Processes_that_share_a_store_agree_on_the_mode_and_on_who_built_a_chunk()
+    {
+        CancellationToken token = TestContext.Current.CancellationToken;
+        MemoryTenantStore store = new(TimeProvider.System);
+        using BuilderStream unconnected = new(null!, null!);
+        ExternalBuilder proposer = NewBuilder();
+        using BuilderBook gateway = NewBook(NewBuilder());
+        using BuilderBook silo = NewBook(proposer);
+        await Task.WhenAll(gateway.StartAsync(token), silo.StartAsync(token));
+        Assert.True(await gateway.TrySetModeAsync("dry-run"));
+        silo.Note(5, 1, BuiltBy.Both);
+        Assert.True(SpinWait.SpinUntil(
+            () => proposer.Mode == BuilderMode.DryRun && gateway.FindBuiltBy(5, 1) == BuiltBy.Both,
+            TimeSpan.FromSeconds(30)));
+
+        static ExternalBuilder NewBuilder() => new(BuilderMode.Disabled, TimeSpan.FromSeconds(1), TimeProvider.System);
+
+        BuilderBook NewBook(ExternalBuilder builder) =>
+            new(new BuilderSettings(), builder, unconnected, store, NullLogger<BuilderBook>.Instance);
     }
 
     [Fact]
