@@ -28,6 +28,9 @@ public sealed class BenchRun
     /// <summary>A subject with cells runs only those whose name contains this text.</summary>
     public string Cell { get; init; } = "";
 
+    /// <summary>Milliseconds that a subject with a database adds to each round trip to it.</summary>
+    public int DatabaseDelayMs { get; init; }
+
     /// <summary>What was measured so far.</summary>
     public IReadOnlyList<Measurement> Measurements => _measurements;
 

@@ -42,6 +42,17 @@ internal static class Program
         Option<double> seconds = new("--seconds") { Description = "Approximate duration of each measurement", DefaultValueFactory = _ => 0.5 };
         Option<bool> precise = new("--precise") { Description = "Run the subject's BenchmarkDotNet benchmarks instead; takes minutes" };
         Option<string?> cell = new("--cell") { Description = "For economics: run only cells with this in their name" };
+        Option<int> delay = new("--database-delay")
+        {
+            Description = "For cluster: compare it with itself, with this many ms on each round trip to the database",
+        };
+        delay.Validators.Add(result =>
+        {
+            if (result.GetValueOrDefault<int>() is < 0 or > 100)
+            {
+                result.AddError("--database-delay takes 0 to 100.");
+            }
+        });
         name.Validators.Add(result =>
         {
             string given = result.GetValueOrDefault<string>();
@@ -71,6 +82,7 @@ internal static class Program
         command.Add(seconds);
         command.Add(precise);
         command.Add(cell);
+        command.Add(delay);
         command.SetAction((parsed, cancellation) =>
         {
             ISubject subject = subjects.Single(subject => subject.Name == parsed.GetValue(name));
@@ -79,7 +91,11 @@ internal static class Program
                 ? Task.FromResult(RunPrecisely(subject))
                 : RunAsync(
                     subject,
-                    new(budget, Console.Out) { Cell = parsed.GetValue(cell) ?? "" },
+                    new(budget, Console.Out)
+                    {
+                        Cell = parsed.GetValue(cell) ?? "",
+                        DatabaseDelayMs = parsed.GetValue(delay),
+                    },
                     parsed.GetValue(json),
                     cancellation);
         });

@@ -10,6 +10,7 @@ using Cloud.Testing.L1;
 namespace Cloud.Load;
 
 /// <summary>The processes of a cluster over one rollup; number 0 is the gateway. After the silos there is room for one that joins later, and for another gateway.</summary>
+/// <remarks>Without silos, number 0 is one process that runs the rollup alone.</remarks>
 internal sealed class SiloProcesses(SiloRunOptions options, string folder, string operatorKey, Uri l1) : IDisposable
 {
     private static readonly UInt256 Funds = UInt256.Parse("10000000000000000000000");
@@ -72,14 +73,19 @@ internal sealed class SiloProcesses(SiloRunOptions options, string folder, strin
         }
 
         start.Environment["LOG"] = Path.Combine(folder, $"{number}.log");
-        start.Environment["Silo__Role"] = IsGateway(number) ? "Gateway" : options.SilosServe ? "Both" : "Silo";
-        start.Environment["Silo__ClusterId"] = Path.GetFileName(folder);
-        start.Environment["Silo__ServiceId"] = Path.GetFileName(folder);
-        start.Environment["Silo__GrainStorage"] = "PostgreSql";
-        start.Environment["Silo__StorageConnection"] = options.Database;
-        start.Environment["Silo__AdvertisedAddress"] = "127.0.0.1";
-        start.Environment["Silo__SiloPort"] = $"{options.Port + 100 + number}";
-        start.Environment["Silo__ClientPort"] = $"{options.Port + 200 + number}";
+        if (options.Silos > 0)
+        {
+            start.Environment["Silo__Role"] =
+                IsGateway(number) ? "Gateway" : options.SilosServe ? "Both" : "Silo";
+            start.Environment["Silo__ClusterId"] = Path.GetFileName(folder);
+            start.Environment["Silo__ServiceId"] = Path.GetFileName(folder);
+            start.Environment["Silo__GrainStorage"] = "PostgreSql";
+            start.Environment["Silo__StorageConnection"] = options.Database;
+            start.Environment["Silo__AdvertisedAddress"] = "127.0.0.1";
+            start.Environment["Silo__SiloPort"] = $"{options.Port + 100 + number}";
+            start.Environment["Silo__ClientPort"] = $"{options.Port + 200 + number}";
+        }
+
         start.Environment["Gateway__Keys__OperatorKey"] = operatorKey;
         start.Environment["Gateway__Status__MaxIncidents"] = "1000000";
         if (options.Logs)
@@ -145,7 +151,7 @@ internal sealed class SiloProcesses(SiloRunOptions options, string folder, strin
         }
     }
 
-    private bool IsGateway(int number) => number == 0 || number == NewGateway;
+    private bool IsGateway(int number) => options.Silos > 0 && (number == 0 || number == NewGateway);
 
     private void Kill(int number)
     {

@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using System.Globalization;
 using Cloud.Silo;
 
@@ -37,7 +38,7 @@ internal sealed class PostgreSqlServer : IAsyncDisposable
         if (Environment.IsPrivilegedProcess)
         {
             // The server refuses to run as root.
-            await Command.RunAsync(folder, new Dictionary<string, string?>(), "chown", "postgres", folder);
+            await server.ExecuteAsync(["chown", "postgres", folder]);
         }
 
         await server.RunAsync("initdb", "-D", "data", "-U", "preconf", "-A", "trust", "-E", "UTF8", "--no-sync");
@@ -51,12 +52,27 @@ internal sealed class PostgreSqlServer : IAsyncDisposable
         Directory.Delete(_folder, recursive: true);
     }
 
-    private async Task RunAsync(string program, params string[] arguments)
+    private Task RunAsync(string program, params string[] arguments)
     {
         string[] command = [Path.Combine(_programs, program), .. arguments];
-        (int exitCode, string output, string errors) = Environment.IsPrivilegedProcess
-            ? await Command.RunAsync(_folder, new Dictionary<string, string?>(), "runuser", ["-u", "postgres", "--", .. command])
-            : await Command.RunAsync(_folder, new Dictionary<string, string?>(), command[0], command[1..]);
-        Assert.True(exitCode == 0, $"{program}: {output} {errors}");
+        return ExecuteAsync(Environment.IsPrivilegedProcess ? ["runuser", "-u", "postgres", "--", .. command] : command);
+    }
+
+    // The benchmarks use this file too, so it needs nothing of the tests.
+    private async Task ExecuteAsync(string[] command)
+    {
+        using Process process = Process.Start(new ProcessStartInfo(command[0], command[1..])
+        {
+            WorkingDirectory = _folder,
+            RedirectStandardOutput = true,
+            RedirectStandardError = true,
+        })!;
+        string[] said =
+            await Task.WhenAll(process.StandardOutput.ReadToEndAsync(), process.StandardError.ReadToEndAsync());
+        await process.WaitForExitAsync();
+        if (process.ExitCode != 0)
+        {
+            throw new InvalidOperationException($"{string.Join(' ', command)}: {string.Join(' ', said)}");
+        }
     }
 }

@@ -1,0 +1,160 @@
+using Cloud.Cli.Clustering;
+using Cloud.Host.Tests.Clustering;
+using Cloud.Load;
+using Cloud.Protocol.Primitives;
+using Cloud.Settlement.JsonRpc;
+using Cloud.Testing;
+using Cloud.Testing.L1;
+using Cloud.Traffic;
+using Npgsql;
+
+namespace Cloud.Bench.Cluster;
+
+/// <summary>
+/// From <c>eth_sendRawTransactionSync</c> to its receipt: three silos and a gateway on PostgreSQL (ours) beside one
+/// process (the peer).
+/// </summary>
+public sealed class ClusterSubject : ISubject
+{
+    private const int Silos = 3;
+    private const int Validators = 4;
+    private const int Users = 100;
+    private const int Port = 8500;
+    private const int WarmUpRate = 200;
+    private const int MeasuredSlots = 2;
+    private static readonly int[] Rates = [20, 200];
+    private static readonly TimeSpan Slot = TimeSpan.FromSeconds(12);
+
+    /// <inheritdoc/>
+    public string Name => "cluster";
+
+    /// <inheritdoc/>
+    public string Summary => "receipts of three silos on a PostgreSQL of its own beside one process; under 4 minutes";
+
+    /// <inheritdoc/>
+    public async Task RunAsync(BenchRun bench, CancellationToken cancellation)
+    {
+        await using PostgreSqlServer server = await PostgreSqlServer.StartAsync()
+            ?? throw new GoalMissedException("PostgreSQL is not installed in /usr/lib/postgresql.");
+        if (await ClusterTables.CreateAsync(server.Connection, cancellation) is { } fault)
+        {
+            throw new InvalidOperationException($"The database cannot be used: {fault}");
+        }
+
+        string program = Path.Combine(AppContext.BaseDirectory, "preconf-cloud.dll");
+        SiloRunOptions alone =
+            new(program, "", 0, Validators, 0, 0, default, default, Slot, TimeSpan.FromSeconds(2), Port, false);
+        SiloRunOptions cluster = alone with { Silos = Silos, Database = server.Connection };
+        if (bench.DatabaseDelayMs > 0)
+        {
+            await CompareDelayAsync(bench, cluster, cancellation);
+            return;
+        }
+
+        Figures[] one = await MeasureAsync(alone, [null], cancellation);
+        Figures[] many = await MeasureAsync(cluster, [null], cancellation);
+        foreach ((Figures ours, Figures peer) in many.Zip(one))
+        {
+            Add(bench, ours, peer);
+            bench.AddLowerIsBetter($"{ours.Rate}/s: database log", "KiB a slot", ours.LogKiB);
+        }
+    }
+
+    /// <summary>The same cluster with the delay (ours) and without (the peer), both through the link.</summary>
+    private static async Task CompareDelayAsync(BenchRun bench, SiloRunOptions options, CancellationToken cancellation)
+    {
+        NpgsqlConnectionStringBuilder address = new(options.Database);
+        using SlowLink link = new(address.Host!, address.Port);
+        address.Port = link.Port;
+        Figures[] all = await MeasureAsync(
+            options with { Database = address.ConnectionString },
+            [null, () => link.DelayMs = bench.DatabaseDelayMs],
+            cancellation);
+        foreach ((Figures peer, Figures ours) in all.Zip(all.Skip(Rates.Length)))
+        {
+            Add(bench, ours, peer);
+        }
+    }
+
+    private static void Add(BenchRun bench, Figures ours, Figures peer)
+    {
+        bench.AddLowerIsBetter($"{ours.Rate}/s: receipt, p50", "ms", ours.P50, peer.P50);
+        bench.AddLowerIsBetter($"{ours.Rate}/s: receipt, p99", "ms", ours.P99, peer.P99);
+        bench.AddLowerIsBetter($"{ours.Rate}/s: CPU of all processes", "ms each", ours.ProcessorMs, peer.ProcessorMs);
+    }
+
+    /// <summary>Starts the processes, and measures each rate once for each round, after the round's change.</summary>
+    private static async Task<Figures[]> MeasureAsync(
+        SiloRunOptions options, Action?[] rounds, CancellationToken cancellation)
+    {
+        string folder = Directory.CreateTempSubdirectory("preconf-cluster-").FullName;
+        Figures[] figures = await MeasureAsync(options, folder, rounds, cancellation);
+
+        // After a failure the logs stay.
+        Directory.Delete(folder, recursive: true);
+        return figures;
+    }
+
+    private static async Task<Figures[]> MeasureAsync(
+        SiloRunOptions options, string folder, Action?[] rounds, CancellationToken cancellation)
+    {
+        await using LocalL1 l1 = await LocalL1.StartAsync(
+            Path.Combine(folder, "l1"), DateTimeOffset.UtcNow, cancellationToken: cancellation);
+        l1.StopSaving();
+        using SiloProcesses processes = new(options, folder, Guid.NewGuid().ToString("N"), l1.Address);
+        TestAccount[] users = [.. Enumerable.Range(0, Users).Select(TestAccount.Of)];
+        ulong chainId = (await processes.DeployAsync(l1, users, cancellation)).Genesis.Chain.ChainId;
+        int[] numbers = [.. Enumerable.Range(0, options.Silos + 1).Reverse()];
+        Array.ForEach(numbers, processes.Start);
+        LoadAccount[] accounts = [.. users.Select(static user => new LoadAccount(Hex.Decode(user.PrivateKey)))];
+        using HttpJsonRpc gateway =
+            new(new Uri($"http://127.0.0.1:{Port}/rpc"), TimeSpan.FromSeconds(30), 1 << 20, TimeProvider.System);
+        RpcTarget target = new(gateway, waits: true);
+        while (processes.AllRun() && await target.NextNonceAsync(default) is null)
+        {
+            await Task.Delay(500, cancellation);
+        }
+
+        // Each process compiles its code on the same processors, and each silo has to propose for that.
+        await SendAsync(WarmUpRate, options.Silos == 0 ? 2 : 5);
+        List<Figures> figures = [];
+        foreach (Action? change in rounds)
+        {
+            change?.Invoke();
+            foreach (int rate in Rates)
+            {
+                (double before, DatabaseUse first) = await ReadAsync();
+                LoadSender sent = await SendAsync(rate, MeasuredSlots);
+                (double after, DatabaseUse last) = await ReadAsync();
+                if (!processes.AllRun() || sent.Shown.Count < sent.Accepted || !sent.Refusals.IsEmpty)
+                {
+                    throw new GoalMissedException($"Transactions got no receipt. The logs are in {folder}.");
+                }
+
+                figures.Add(new Figures(
+                    rate,
+                    sent.Shown.PercentileMs(0.5),
+                    sent.Shown.PercentileMs(0.99),
+                    (after - before + last.ProcessorMsSince(first)) / sent.Shown.Count,
+                    (last.LogBytes - first.LogBytes) / 1024.0 / MeasuredSlots));
+            }
+        }
+
+        return [.. figures];
+
+        async Task<LoadSender> SendAsync(int rate, int slots)
+        {
+            LoadSender sender = new(target, chainId, accounts, null, TimeProvider.System);
+            await sender.RunAsync(rate, Slot * slots, Transfers.Next, cancellation);
+            cancellation.ThrowIfCancellationRequested();
+            return sender;
+        }
+
+        async Task<(double ProcessorMs, DatabaseUse Database)> ReadAsync() => (
+            numbers.Sum(number => processes[number].TotalProcessorTime.TotalMilliseconds),
+            options.Silos == 0 ? DatabaseUse.None : await DatabaseUse.ReadAsync(options.Database, cancellation));
+    }
+
+    /// <summary>CPU time is for one transaction, with the database's; the log is that of one slot.</summary>
+    private sealed record Figures(int Rate, double P50, double P99, double ProcessorMs, double LogKiB);
+}
