@@ -271,7 +271,9 @@ public static class GatewayExtensions
             .. logs.All(),
             .. new FilterMethods(chain, logs, options, time).All(),
             .. new PoolMethods(chain).All(),
-            .. new SubmitMethods(chain, waiters, options, time, services.GetRequiredService<AdmissionGate>()).All(),
+            .. new SubmitMethods(
+                chain, waiters, options, time, services.GetRequiredService<AdmissionGate>(),
+                services.GetRequiredService<Spans>()).All(),
             .. new SubscriptionMethods(services.GetRequiredService<SubscriptionHub>(), options).All(),
         ];
         return new RpcMethodTable(methods.Select(seals.Guard));

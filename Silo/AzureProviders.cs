@@ -1,6 +1,9 @@
 using Azure.Data.Tables;
 using Azure.Identity;
 using Azure.Storage.Blobs;
+using Cloud.Consensus.Cluster;
+using Cloud.Silo.Logs;
+using Microsoft.Extensions.DependencyInjection;
 
 namespace Cloud.Silo;
 
@@ -14,6 +17,7 @@ internal static class AzureProviders
         silo.UseAzureStorageClustering(clustering => clustering.TableServiceClient = tables);
         silo.AddAzureBlobGrainStorage(SiloBuilderExtensions.SubscriptionStorage, storage => storage.BlobServiceClient = blobs);
         silo.AddAzureBlobGrainStorage(SiloBuilderExtensions.ClusterStorage, storage => storage.BlobServiceClient = blobs);
+        silo.Services.AddSingleton<ILogStore>(new AzureLogStore(blobs));
         return silo.AddClusterState().AddAzureBlobGrainStorageAsDefault(storage => storage.BlobServiceClient = blobs);
     }
 

@@ -1,3 +1,7 @@
+using Cloud.Consensus.Cluster;
+using Cloud.Silo.Logs;
+using Cloud.Silo.States;
+using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Options;
 using Npgsql;
 using Orleans.Configuration;
@@ -19,7 +23,15 @@ internal static class PostgreSqlProviders
             silo.AddAdoNetGrainStorage(name, storage => Set(storage, options));
         }
 
-        return silo.AddClusterState().AddAdoNetGrainStorageAsDefault(storage => Set(storage, options));
+        string connection = WithPreparedStatements(options.StorageConnection);
+        silo.Services.AddSingleton<ILogStore>(_ => new PostgreSqlLogStore(connection, options.ServiceId));
+        silo.Services.AddSingleton(services => new PostgreSqlLedgers(
+            services.GetRequiredKeyedService<IGrainStorage>(SiloBuilderExtensions.ClusterStorage),
+            new OrleansGrainStorageSerializer(services.GetRequiredService<Orleans.Serialization.Serializer>()),
+            connection,
+            options.ServiceId));
+        return silo.AddClusterState(static services => services.GetRequiredService<PostgreSqlLedgers>())
+            .AddAdoNetGrainStorageAsDefault(storage => Set(storage, options));
     }
 
     /// <summary>Each signature is a write: its statement is planned once for a connection, which keeps nothing else that would have to be reset. What the operator has set stays.</summary>

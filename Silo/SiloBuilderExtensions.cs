@@ -48,9 +48,13 @@ public static class SiloBuilderExtensions
     }
 
     /// <summary>Adds <see cref="StateStorage"/> over <see cref="ClusterStorage"/>.</summary>
-    internal static ISiloBuilder AddClusterState(this ISiloBuilder silo)
+    /// <param name="silo">The silo.</param>
+    /// <param name="storage">Gives what stands before the cluster's storage; null for nothing.</param>
+    internal static ISiloBuilder AddClusterState(
+        this ISiloBuilder silo, Func<IServiceProvider, IGrainStorage>? storage = null)
     {
-        silo.Services.AddGrainStorage(StateStorage, static (services, _) => new Version1ClusterStorage(services.GetRequiredKeyedService<IGrainStorage>(ClusterStorage)));
+        silo.Services.AddGrainStorage(StateStorage, (services, _) => new Version1ClusterStorage(
+            storage?.Invoke(services) ?? services.GetRequiredKeyedService<IGrainStorage>(ClusterStorage)));
         return silo;
     }
 

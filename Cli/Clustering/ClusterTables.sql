@@ -52,6 +52,26 @@ ALTER TABLE OrleansStorage SET (vacuum_truncate = false, toast.vacuum_truncate =
 CREATE UNIQUE INDEX IF NOT EXISTS OrleansStorage_State
     ON OrleansStorage (ServiceId, GrainTypeString, GrainIdN0, GrainIdN1, COALESCE(GrainIdExtensionString, ''));
 
+-- The logs of signed flashblocks, two for each key. The node's own statements use them, not Orleans.
+CREATE TABLE IF NOT EXISTS PreconfLog
+(
+    Name text PRIMARY KEY,
+    Id bigint GENERATED ALWAYS AS IDENTITY,
+    Version bigint NOT NULL,
+    Term bigint NOT NULL
+) WITH (fillfactor = 20, vacuum_truncate = false);
+
+CREATE TABLE IF NOT EXISTS PreconfLogEntry
+(
+    Log bigint NOT NULL,
+    Version bigint NOT NULL,
+    Entry bytea NOT NULL,
+    PRIMARY KEY (Log, Version)
+) WITH (vacuum_truncate = false, toast.vacuum_truncate = false);
+
+-- Entries are compressed already.
+ALTER TABLE PreconfLogEntry ALTER Entry SET STORAGE EXTERNAL;
+
 -- No grain has reminders. Silos of older releases do not start without this table and its statements.
 CREATE TABLE IF NOT EXISTS OrleansRemindersTable
 (

@@ -45,9 +45,7 @@ internal sealed class PeerWatch(
         try
         {
             // An empty question, which costs next to nothing.
-            long asked = time.GetTimestamp();
             await feed.Probe().Within(options.CallTimeout, time, stopped);
-            peers.NoteRoundTrip(time.GetElapsedTime(asked));
             _answers.Answer(name, time.GetUtcNow());
         }
         catch (Exception exception) when (exception is not (TimeoutException or OperationCanceledException))

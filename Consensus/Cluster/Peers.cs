@@ -22,11 +22,6 @@ internal sealed class Peers(PipelineOptions options, string siloName, DutyRunner
     private ImmutableSortedDictionary<string, (IPeer Feed, DateTimeOffset SeenAt)> _peers =
         ImmutableSortedDictionary.Create<string, (IPeer, DateTimeOffset)>(StringComparer.Ordinal);
 
-    private long _roundTripTicks;
-
-    /// <summary>How long they take to answer an empty question, over about the last eight answers.</summary>
-    internal TimeSpan RoundTrip => TimeSpan.FromTicks(Volatile.Read(ref _roundTripTicks));
-
     /// <summary>Who is there.</summary>
     internal IEnumerable<(string Name, IPeer Feed)> All => _peers.Select(static peer => (peer.Key, peer.Value.Feed));
 
@@ -41,9 +36,6 @@ internal sealed class Peers(PipelineOptions options, string siloName, DutyRunner
                     .Select(peer => KeyValuePair.Create(peer.Name, (peer.Feed, now))))
             .RemoveRange(known.Where(peer => peer.Value.SeenAt < oldest && !peers.Any(its => its.Name == peer.Key)).Select(peer => peer.Key)));
     }
-
-    /// <summary>One of them has answered. Of two at once one may not count.</summary>
-    internal void NoteRoundTrip(TimeSpan took) => Volatile.Write(ref _roundTripTicks, ((7 * RoundTrip.Ticks) + took.Ticks) / 8);
 
     /// <summary>Validators are awake in a silo.</summary>
     internal void NoteHost(string name) => _hosts[name] = time.GetUtcNow();

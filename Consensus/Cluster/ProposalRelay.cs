@@ -4,39 +4,20 @@ using Cloud.Grains.Hosting;
 using Cloud.Protocol.Batches;
 using Cloud.Protocol.Flashblocks;
 using Cloud.Protocol.Messages;
-using Microsoft.Extensions.Logging;
 
 namespace Cloud.Consensus.Cluster;
 
 /// <summary>Sends what this silo's validators propose to the other silos, in the shortest form they can use.</summary>
-internal sealed partial class ProposalRelay(
+internal sealed class ProposalRelay(
     IFeedSender streams,
     Peers peers,
+    FlashblockCopies copies,
     PipelineOptions options,
     LocalReplica replica,
-    IChunkTallies chunkTallies,
-    DutyRunner duties,
-    TimeProvider time,
-    ILogger logger)
+    DutyRunner duties)
 {
-    internal async Task SendAsync(Flashblock flashblock, CancellationToken cancellationToken)
+    internal void Send(Flashblock flashblock)
     {
-        FlashblockPayload payload = flashblock.Payload;
-        try
-        {
-            // A second place has it before anybody sees it.
-            await chunkTallies.Add(payload.Slot, payload.Chunk, flashblock)
-                .Within(options.FlashblockReplication, time, cancellationToken);
-        }
-        catch (OperationCanceledException)
-        {
-            // Its validator moves to another silo. What is signed goes out all the same: this silo builds on it.
-        }
-        catch (Exception exception)
-        {
-            LogNotReplicated(logger, exception, payload.Slot, payload.Chunk, payload.Index);
-        }
-
         if (replica.Node.Batches is { } batches && ListedFlashblock.Of(flashblock, batches.PlaceOf) is { } listed)
         {
             streams.Publish(FeedTopic.ListedFlashblocks, listed.Encode());
@@ -45,6 +26,8 @@ internal sealed partial class ProposalRelay(
         {
             streams.Publish(FeedTopic.Flashblocks, flashblock.Encode());
         }
+
+        copies.Add(flashblock);
     }
 
     internal void Send(ChunkProposal proposal) =>
@@ -74,8 +57,4 @@ internal sealed partial class ProposalRelay(
                 peers.IsHost(name) && !isRepeated ? [encoded] : [encoded, body ??= batch.Encode()]).Forget(duties);
         }
     }
-
-    [LoggerMessage(3, LogLevel.Information, "Slot {Slot}: flashblock {Index} of chunk {Chunk} has no second place yet")]
-    private static partial void LogNotReplicated(
-        ILogger logger, Exception exception, ulong slot, uint chunk, uint index);
 }

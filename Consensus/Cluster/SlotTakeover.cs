@@ -17,7 +17,7 @@ internal sealed partial class SlotTakeover(
     ulong slot,
     RollupSettings rollup,
     LocalReplica replica,
-    IChunkTallies chunkTallies,
+    FlashblockCopies copies,
     DutyRunner duties,
     TimeProvider time,
     ILogger logger)
@@ -26,7 +26,14 @@ internal sealed partial class SlotTakeover(
 
     internal async Task RunAsync(CancellationToken cancellationToken)
     {
-        foreach (IGrouping<uint, FlashblockPayload> chunk in (await ledger.FindFlashblocksAsync(slot)).GroupBy(flashblock => flashblock.Chunk).OrderBy(group => group.Key))
+        IReadOnlyList<FlashblockPayload>? found = null;
+        await duties.RetryAsync(
+            DutyKind.Propose,
+            slot,
+            new RetryPolicy(rollup.Timetable.Consensus.ReceiveDeadline(slot), DeadlineCheck.AfterEachFailure),
+            async _ => (found = await ledger.FindFlashblocksAsync(slot)) is not null,
+            cancellationToken);
+        foreach (IGrouping<uint, FlashblockPayload> chunk in (found ?? []).GroupBy(static one => one.Chunk))
         {
             FlashblockPayload[] signed = [.. chunk];
             if (signed[0].Base is { } @base && !Has(chunk.Key))
@@ -55,19 +62,17 @@ internal sealed partial class SlotTakeover(
         foreach (Flashblock flashblock in replica.Node.FindFlashblocks(slot, chunk))
         {
             known.Add(flashblock.Payload.Hash);
-            duties.Start(DutyKind.Notify, slot, () => chunkTallies.Add(slot, chunk, flashblock));
+            copies.Add(flashblock);
         }
 
         foreach (FlashblockPayload payload in signed.Where(payload => !known.Contains(payload.Hash)))
         {
-            if (await ledger.SignBefore(
-                duties, deadline, payload.Statement.Duty, rollup.Domains.MessageOf(payload.Statement),
-                cancellationToken: cancellationToken)
+            if (await ledger.SignBefore(duties, deadline, payload, cancellationToken)
                 is LedgerOutcome.Signed { Signature: var signature })
             {
                 Flashblock whole = new(rollup.Context, payload, signature);
                 await replica.Node.FlashblockArrivedAsync(new(whole, new Validity.Accepted(self)));
-                await relay.SendAsync(whole, cancellationToken);
+                relay.Send(whole);
             }
         }
 

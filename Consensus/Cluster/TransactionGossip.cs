@@ -14,7 +14,6 @@ namespace Cloud.Consensus.Cluster;
 /// <remarks>With certified batches they go to their producer alone the first time.</remarks>
 internal sealed class TransactionGossip(
     IFeedSender streams,
-    Peers peers,
     PipelineOptions options,
     LocalReplica replica,
     IValidators validators,
@@ -22,11 +21,6 @@ internal sealed class TransactionGossip(
     TimeProvider time)
 {
     private const int ResentPerSender = 32;
-
-    // A chunk's quorum takes some ten round trips: each millisecond that they are slower is worth several of waiting here.
-    private const int PauseFactor = 8;
-    private static readonly TimeSpan UsualRoundTrip = TimeSpan.FromMilliseconds(3);
-    private static readonly TimeSpan LongestPause = TimeSpan.FromMilliseconds(100);
 
     // Own transactions, and when they went out last.
     private readonly ConcurrentDictionary<Hash256, DateTimeOffset> _sent = new();
@@ -59,14 +53,8 @@ internal sealed class TransactionGossip(
         }
     }
 
-    /// <returns>How long the next ones should gather. A message costs each silo a turn and an fsync however many it carries, so silos that are slow to answer get fewer.</returns>
-    internal TimeSpan Flush()
+    internal void Flush()
     {
-        if (_next.Count + _routed.Count == 0)
-        {
-            return TimeSpan.Zero;
-        }
-
         Send(_next);
         foreach ((Address producer, List<byte[]> transactions) in _routed)
         {
@@ -77,7 +65,6 @@ internal sealed class TransactionGossip(
         }
 
         _routed.Clear();
-        return TimeSpan.FromTicks(Math.Clamp(PauseFactor * (peers.RoundTrip - UsualRoundTrip).Ticks, 0, LongestPause.Ticks));
     }
 
     /// <summary>Nobody knows which of the pool's transactions the others have: before this process started, while it fell behind, or when they come back from what only this silo may have seen.</summary>

@@ -19,6 +19,9 @@ internal sealed record DutyKind(string Name, bool IsCritical = false, bool IsTra
     public static readonly DutyKind Attest = new("attest", IsCritical: true, IsTraced: true);
     public static readonly DutyKind Publish = new("publish", IsCritical: true, IsTraced: true);
 
+    /// <summary>Writes a flashblock to the shared store. It is a step of <see cref="Sign"/>, and only a span.</summary>
+    public static readonly DutyKind Append = new("append", IsTraced: true);
+
     /// <summary>Hands a peer's message or certificate to the replica.</summary>
     public static readonly DutyKind Import = new("import");
 

@@ -28,7 +28,10 @@ internal sealed class PeerChunkTallies(
 
     public int MaxBodies => inner.MaxBodies;
 
-    public Task Add(ulong slot, uint chunk, Flashblock flashblock) => inner.Add(slot, chunk, flashblock);
+    public int MaxFlashblocks => inner.MaxFlashblocks;
+
+    public Task Add(ulong slot, uint chunk, ImmutableArray<Flashblock> flashblocks) =>
+        inner.Add(slot, chunk, flashblocks);
 
     public Task<Delivery> Propose(ulong slot, uint chunk, ChunkProposal proposal) =>
         inner.Propose(slot, chunk, proposal);

@@ -101,8 +101,7 @@ internal sealed class PeerNetwork : IFrameHandler
         PipelineOptions resending = pipeline.ResendTransactionsAfter > ShortestResend
             ? pipeline
             : pipeline with { ResendTransactionsAfter = ShortestResend };
-        Transactions = new TransactionGossip(
-            _relay, new Peers(pipeline, "", duties, time), resending, replica, Validators, duties, time);
+        Transactions = new TransactionGossip(_relay, resending, replica, Validators, duties, time);
         LockPacker packer = new(l1, replica, ChunkTallies, pipeline, time, logger, stopped);
         _keeper = new LockedDataKeeper(packer, choice, pulls, replica, own.Blobs);
         _alarms = new PeerAlarms(Router, Gossip, keys, rollup, options, committees, alarms, time);

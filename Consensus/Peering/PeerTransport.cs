@@ -25,7 +25,7 @@ internal sealed class PeerTransport(
     LocalReplica replica,
     TimeProvider time) : ITransport
 {
-    // Under load this bounds the frames of transactions, each of which costs every node an fsync.
+    // Under load this bounds the frames of transactions: a peer closes a link that sends too many.
     private static readonly TimeSpan TransactionPause = TimeSpan.FromMilliseconds(5);
 
     private bool _hasOffered;
@@ -39,8 +39,6 @@ internal sealed class PeerTransport(
     /// <summary>With peers it is now: clients ask them too, and this node does not hear of it.</summary>
     public DateTimeOffset AwaitedAt => network.Router.HasPeers ? time.GetUtcNow() : inner.AwaitedAt;
 
-    public TimeSpan EmissionBudget => inner.EmissionBudget;
-
     public TimeSpan SigningBudget => inner.SigningBudget;
 
     private bool IsActive => network.Router.IsActive;
@@ -53,7 +51,9 @@ internal sealed class PeerTransport(
 
     public Task<bool> MayActAsync() => inner.MayActAsync();
 
-    public FlashblockPayload? ForLedger(FlashblockPayload payload) => inner.ForLedger(payload);
+    public IFlashblockLog OpenLog(Address key, ulong slot) => inner.OpenLog(key, slot);
+
+    public bool NeedsIntent(IValidatorSigner key) => inner.NeedsIntent(key);
 
     public ChunkProposal ForTally(ChunkProposal proposal) => inner.ForTally(proposal);
 
@@ -61,14 +61,13 @@ internal sealed class PeerTransport(
         ulong slot, Address proposer, ISigningLedger ledger, CancellationToken cancellationToken) =>
         inner.TakeOverAsync(slot, proposer, ledger, cancellationToken);
 
-    public Task SendAsync(Flashblock flashblock, CancellationToken cancellationToken)
+    public void Announce(Flashblock flashblock)
     {
+        inner.Announce(flashblock);
         if (network.Router.HasPeers)
         {
             network.Gossip.Publish(flashblock);
         }
-
-        return inner.SendAsync(flashblock, cancellationToken);
     }
 
     public void Announce(ChunkProposal proposal)
@@ -124,7 +123,7 @@ internal sealed class PeerTransport(
         }
 
         _hasOffered = false;
-        _ = network.Transactions.Flush();
+        network.Transactions.Flush();
         return pause > TransactionPause ? pause : TransactionPause;
     }
 

@@ -11,8 +11,11 @@ internal interface IChunkTallies
     /// <summary>The most transactions that one pull may ask for.</summary>
     int MaxBodies { get; }
 
-    /// <summary>Replicates a flashblock.</summary>
-    Task Add(ulong slot, uint chunk, Flashblock flashblock);
+    /// <summary>The most flashblocks of one call.</summary>
+    int MaxFlashblocks { get; }
+
+    /// <summary>Copies consecutive flashblocks, for those who pull them.</summary>
+    Task Add(ulong slot, uint chunk, ImmutableArray<Flashblock> flashblocks);
 
     /// <summary>Submits a sealed chunk.</summary>
     Task<Delivery> Propose(ulong slot, uint chunk, ChunkProposal proposal);

@@ -13,7 +13,7 @@ namespace Cloud.Consensus.Ports;
 /// The duties call every member in every mode, and never ask which mode it is. The members for transactions run in the
 /// silo's turns. All others may be called from any thread.
 /// </remarks>
-internal interface ITransport
+internal interface ITransport : ISigningHost
 {
     /// <summary>Whether the replica has had, once since the start, what others know of the running slots.</summary>
     bool HasCaughtUp { get; }
@@ -27,9 +27,6 @@ internal interface ITransport
     /// <summary>The latest time at which a client of any process may have waited for the next block.</summary>
     DateTimeOffset AwaitedAt { get; }
 
-    /// <summary>How long a flashblock may take to go out before the builder closes fewer of them.</summary>
-    TimeSpan EmissionBudget { get; }
-
     /// <summary>How long the validators here may take to sign a flashblock before they skip some.</summary>
     TimeSpan SigningBudget { get; }
 
@@ -37,12 +34,6 @@ internal interface ITransport
     void Start(ITransportInbox inbox, DutyLoops loops);
 
     // What outlives this process.
-
-    /// <summary>Whether this process may sign: false if others may have taken over its validators.</summary>
-    Task<bool> MayActAsync();
-
-    /// <summary>What the signing ledger keeps of a flashblock for a successor; null for only its record.</summary>
-    FlashblockPayload? ForLedger(FlashblockPayload payload);
 
     /// <summary>The form in which a chunk's tally keeps the chunk for other replicas.</summary>
     ChunkProposal ForTally(ChunkProposal proposal);
@@ -52,8 +43,8 @@ internal interface ITransport
 
     // Proposals. Delivery is not waited for.
 
-    /// <summary>Sends a flashblock that is in the journal. The builder waits for the task.</summary>
-    Task SendAsync(Flashblock flashblock, CancellationToken cancellationToken);
+    /// <summary>Sends a flashblock that is durable.</summary>
+    void Announce(Flashblock flashblock);
 
     /// <summary>Sends a sealed chunk, given as <see cref="ForTally"/> returned it.</summary>
     void Announce(ChunkProposal proposal);
@@ -73,7 +64,7 @@ internal interface ITransport
     void OfferPoolAgain();
 
     /// <summary>Sends the queued transactions.</summary>
-    /// <returns>How long the next ones should gather.</returns>
+    /// <returns>How long the next ones have to gather, for links that limit the rate of frames.</returns>
     TimeSpan Flush();
 
     // What the heartbeat finds.

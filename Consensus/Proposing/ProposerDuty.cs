@@ -62,7 +62,7 @@ internal sealed partial class ProposerDuty(
     /// <summary>The slot.</summary>
     public ulong Slot => slot;
 
-    public TimeSpan EmissionBudget => transport.EmissionBudget;
+    public bool NeedsIntent => ledger.NeedsIntent;
 
     /// <summary>How far it is.</summary>
     internal ProposerState State => _machine.State;
@@ -137,22 +137,30 @@ internal sealed partial class ProposerDuty(
     public async ValueTask<Signature?> SignAsync(FlashblockPayload payload, CancellationToken cancellationToken)
     {
         using Activity? span = duties.Trace(DutyKind.Sign, Slot);
-        FlashblockPayload? kept = transport.ForLedger(payload);
 
         // The turns of a silo that dies are never run: who waits for one must still come to an end.
-        LedgerOutcome outcome = await InTurn(() => SignInTime(payload.Statement, kept)).WaitAsync(cancellationToken);
+        LedgerOutcome outcome = await InTurn(() => SignInTime(payload)).WaitAsync(cancellationToken);
         return outcome is LedgerOutcome.Signed signed ? signed.Signature : null;
     }
 
     /// <inheritdoc/>
-    public ValueTask EmitAsync(Flashblock flashblock, CancellationToken cancellationToken) =>
-        new(transport.SendAsync(flashblock, cancellationToken));
+    public ValueTask EmitAsync(Flashblock flashblock, CancellationToken cancellationToken)
+    {
+        transport.Announce(flashblock);
+        return ValueTask.CompletedTask;
+    }
 
     // How a slot begins.
 
     private async Task StartAsync()
     {
         await transport.TakeOverAsync(Slot, self, ledger, _ended.Token);
+        if (options.LongestRest == TimeSpan.Zero || follower.NewestTransactionAt > time.GetUtcNow() - Attention)
+        {
+            // A resting chain writes nothing. Its first flashblock takes the term, as it does if this fails.
+            duties.Start(DutyKind.Propose, Slot, () => ledger.TakeTermAsync(Slot), this);
+        }
+
         if (await replica.Node.FindResumptionAsync(Slot, self) is { } found)
         {
             Resume(found);
@@ -385,11 +393,15 @@ internal sealed partial class ProposerDuty(
     private async Task Sign(Statement statement) =>
         Apply(await SignInTime(statement) is LedgerOutcome.Signed signed ? new ProposerInput.Signed(signed.Signature) : new ProposerInput.SigningRefused());
 
-    private async Task<LedgerOutcome> SignInTime(Statement statement, FlashblockPayload? flashblock = null)
+    private Task<LedgerOutcome> SignInTime(Statement statement) => Reported(ledger.SignBefore(
+        duties, ReceiveDeadline, statement.Duty, rollup.Domains.MessageOf(statement), cancellationToken: _ended.Token));
+
+    private Task<LedgerOutcome> SignInTime(FlashblockPayload flashblock) =>
+        Reported(ledger.SignBefore(duties, ReceiveDeadline, flashblock, _ended.Token));
+
+    private async Task<LedgerOutcome> Reported(Task<LedgerOutcome> signing)
     {
-        TypedMessage message = rollup.Domains.MessageOf(statement);
-        LedgerOutcome outcome = await ledger.SignBefore(
-            duties, ReceiveDeadline, statement.Duty, message, flashblock, cancellationToken: _ended.Token);
+        LedgerOutcome outcome = await signing;
         if (outcome is LedgerOutcome.Failed failed && !IsEnded)
         {
             duties.Failures.Report(DutyKind.Sign, Slot, failed.Message);

@@ -52,7 +52,7 @@ public sealed record PipelineOptions
     /// <summary>How long a call to another grain may take before it counts as lost.</summary>
     public TimeSpan CallTimeout { get; init; } = TimeSpan.FromSeconds(1);
 
-    /// <summary>How long a flashblock waits until a second place has it. After that it goes out all the same: it is in the journal.</summary>
+    /// <summary>How long a chunk's grain may take to answer a copy of its flashblocks. No flashblock waits for it.</summary>
     public TimeSpan FlashblockReplication { get; init; } = TimeSpan.FromMilliseconds(100);
 
     /// <summary>

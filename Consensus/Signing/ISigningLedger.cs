@@ -8,15 +8,25 @@ namespace Cloud.Consensus.Signing;
 /// <summary>One key behind its slashing-protection database. A signature is recorded before it is given.</summary>
 internal interface ISigningLedger
 {
-    /// <summary>Signs. A flashblock is stored with the record, and a ground is checked against the lock.</summary>
-    Task<LedgerOutcome> SignAsync(
-        Duty duty, TypedMessage message, FlashblockPayload? flashblock = null, LockGround? ground = null);
+    /// <summary>Whether the journal must have a flashblock before the key is asked to sign it.</summary>
+    bool NeedsIntent { get; }
+
+    /// <summary>Signs anything but a flashblock. A ground is checked against the lock.</summary>
+    Task<LedgerOutcome> SignAsync(Duty duty, TypedMessage message, LockGround? ground = null);
+
+    /// <summary>Signs a flashblock under the key's term in its slot, and takes that term first if it has to.</summary>
+    Task<LedgerOutcome> SignAsync(FlashblockPayload flashblock);
+
+    /// <summary>Takes the term of a slot, so that no flashblock waits for that.</summary>
+    /// <returns>Null if the key has it, or else a refusal or a failure.</returns>
+    Task<LedgerOutcome?> TakeTermAsync(ulong slot);
 
     /// <summary>Signs <c>LockedData</c>, but only with the record of the lock vote for that checkpoint.</summary>
     Task<LedgerOutcome> SignLockedDataAsync(ulong slot, Hash256 checkpoint, LockedBlobs blobs);
 
-    /// <summary>The stored flashblocks of a slot, for the silo that takes it over.</summary>
-    Task<IReadOnlyList<FlashblockPayload>> FindFlashblocksAsync(ulong slot);
+    /// <summary>The stored flashblocks of a slot's two newest chunks, for the silo that takes it over.</summary>
+    /// <returns>In their order; null if the store does not answer.</returns>
+    Task<IReadOnlyList<FlashblockPayload>?> FindFlashblocksAsync(ulong slot);
 
     /// <summary>Gives the view-change message of a slot.</summary>
     Task<(LedgerOutcome Outcome, ulong UnlockedFrom)> EnterAsync(ulong slot, LapsedSlots lapsed);

@@ -11,6 +11,9 @@ public interface IValidatorSigner
     /// <summary>The key's address.</summary>
     Address Address { get; }
 
+    /// <summary>Whether the key is in this process, so that a signature which is not used is known nowhere.</summary>
+    bool IsInProcess => false;
+
     /// <summary>Signs a message.</summary>
     /// <param name="duty">What the message is about, for a signer that keeps records of its own.</param>
     /// <param name="message">The message.</param>

@@ -43,6 +43,8 @@ public sealed class LocalValidatorKeys : IValidatorKeys
     {
         public Address Address => address;
 
+        public bool IsInProcess => true;
+
         public ValueTask<Signature> SignAsync(Duty duty, TypedMessage message, CancellationToken cancellationToken = default) => new(Secp256k1.Sign(key, message.Digest));
     }
 }

@@ -11,21 +11,31 @@ internal static class SigningRetries
     /// <summary>
     /// Signs, again and again until it is clear what the ledger says, or the signature would come too late.
     /// </summary>
-    internal static async Task<LedgerOutcome> SignBefore(
+    internal static Task<LedgerOutcome> SignBefore(
         this ISigningLedger ledger, DutyRunner duties, DateTimeOffset deadline, Duty duty, TypedMessage message,
-        FlashblockPayload? flashblock = null, LockGround? ground = null,
-        CancellationToken cancellationToken = default)
+        LockGround? ground = null, CancellationToken cancellationToken = default) =>
+        RetryAsync(duties, deadline, duty.Slot, () => ledger.SignAsync(duty, message, ground), cancellationToken);
+
+    /// <summary>The same for a flashblock.</summary>
+    internal static Task<LedgerOutcome> SignBefore(
+        this ISigningLedger ledger, DutyRunner duties, DateTimeOffset deadline, FlashblockPayload flashblock,
+        CancellationToken cancellationToken) =>
+        RetryAsync(duties, deadline, flashblock.Slot, () => ledger.SignAsync(flashblock), cancellationToken);
+
+    private static async Task<LedgerOutcome> RetryAsync(
+        DutyRunner duties, DateTimeOffset deadline, ulong slot, Func<Task<LedgerOutcome>> sign,
+        CancellationToken cancellationToken)
     {
         LedgerOutcome? outcome = null;
 
         // An attempt that fails at the deadline itself is the last one too.
         RetryPolicy policy = new(deadline.AddTicks(-1), DeadlineCheck.AfterEachFailure);
-        await duties.RetryAsync(DutyKind.Sign, duty.Slot, policy, TryAsync, cancellationToken);
+        await duties.RetryAsync(DutyKind.Sign, slot, policy, TryAsync, cancellationToken);
         return outcome!;
 
         async Task<bool> TryAsync(int attempt)
         {
-            outcome = await ledger.SignAsync(duty, message, flashblock, ground);
+            outcome = await sign();
             return outcome is not LedgerOutcome.Failed || cancellationToken.IsCancellationRequested;
         }
     }

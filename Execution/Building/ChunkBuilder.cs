@@ -27,7 +27,7 @@ public sealed partial class ChunkBuilder : IDisposable
     private const int MaxFaults = 16;
 
     // Timers cut off parts of a millisecond: a shorter wait would be none, and the loop would spin.
-    private static readonly TimeSpan ShortestWait = TimeSpan.FromMilliseconds(1);
+    internal static readonly TimeSpan ShortestWait = TimeSpan.FromMilliseconds(1);
 
     internal static readonly TimeSpan LongestReserve = TimeSpan.FromMilliseconds(50);
 
@@ -40,6 +40,7 @@ public sealed partial class ChunkBuilder : IDisposable
     private readonly TaskCompletionSource _sealRequested = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly ChunkLimits _limits;
     private readonly FlashblockPace _pace;
+    private Task _emitting = Task.CompletedTask;
     private BuiltFlashblock? _unconfirmed;
     private BuiltFlashblock? _repeated;
     private TimeSpan _reserve;
@@ -100,13 +101,10 @@ public sealed partial class ChunkBuilder : IDisposable
     /// <summary>Told of transactions that made the EVM throw: defects of ours or of the disk, never of the transaction. They are left out.</summary>
     public Action<Transaction, Exception>? Faulted { get; set; }
 
-    /// <summary>The default <see cref="EmissionBudget"/>: twice a ledger's write and a call to another silo.</summary>
+    /// <summary>The default <see cref="EmissionBudget"/>.</summary>
     public static TimeSpan DefaultEmissionBudget { get; } = TimeSpan.FromMilliseconds(10);
 
-    /// <summary>
-    /// How long a flashblock may take to go out. While they take longer, fewer of them close early.
-    /// <see cref="TimeSpan.MaxValue"/> for no limit.
-    /// </summary>
+    /// <summary>Has no effect. It stays because programs outside can name it.</summary>
     public TimeSpan EmissionBudget { get; set; } = DefaultEmissionBudget;
 
     /// <summary>Whether <see cref="EmissionBudget"/> has a limit. Setting it gives the default, or none.</summary>
@@ -158,34 +156,72 @@ public sealed partial class ChunkBuilder : IDisposable
     public void RequestSeal() => _sealRequested.TrySetResult();
 
     /// <summary>Builds to the end. Not to be called on a grain's turn: it computes for long stretches, and comes back to where it was called after each wait.</summary>
+    /// <remarks>
+    /// While a flashblock is emitted, the next one takes transactions. It closes when that has ended, so it holds what
+    /// has arrived meanwhile.
+    /// </remarks>
     /// <param name="emit">Signs, journals and emits a flashblock, and returns when it can no longer be lost. If it throws, the chunk can only be resumed from the journal.</param>
     /// <param name="cancellationToken">Gives up; nothing is emitted after it.</param>
     /// <returns>The sealed chunk.</returns>
     public async Task<BuiltChunk> RunAsync(Func<BuiltFlashblock, CancellationToken, ValueTask> emit, CancellationToken cancellationToken)
     {
-        while (!IsSealed)
+        BuiltFlashblock? flashblock = null;
+        try
         {
-            FillOutcome outcome = Fill(cancellationToken);
-            TimeSpan wait = FillUntil - _time.GetUtcNow();
-            if (outcome is FillOutcome.Idle or FillOutcome.ShareUsed && wait >= ShortestWait)
+            while (!IsSealed)
             {
-                TimeSpan early = UntilEarly() ?? wait;
-                if (early >= ShortestWait)
+                bool isEmitting = !_emitting.IsCompleted;
+                if (!isEmitting)
                 {
-                    await WaitAsync(early < wait ? early : wait, forArrival: outcome == FillOutcome.Idle, cancellationToken);
-                    continue;
+                    await _emitting;
                 }
 
-                outcome = FillOutcome.Early;
+                FillOutcome outcome = Fill(cancellationToken);
+                TimeSpan wait = FillUntil - _time.GetUtcNow();
+                if (outcome is FillOutcome.Idle or FillOutcome.ShareUsed && wait >= ShortestWait)
+                {
+                    TimeSpan early = isEmitting ? wait : UntilEarly() ?? wait;
+                    if (early >= ShortestWait)
+                    {
+                        await WaitAsync(
+                            early < wait ? early : wait, outcome == FillOutcome.Idle, isEmitting, cancellationToken);
+                        continue;
+                    }
+
+                    outcome = FillOutcome.Early;
+                }
+
+                await _emitting;
+                flashblock = Close(outcome);
+                cancellationToken.ThrowIfCancellationRequested();
+                _emitting = EmitAsync(flashblock);
+                if (_emitting.IsCompleted)
+                {
+                    await _emitting;
+                }
+
+                GoOn();
             }
 
-            BuiltFlashblock flashblock = Close(outcome);
-            cancellationToken.ThrowIfCancellationRequested();
-            await emit(flashblock, cancellationToken);
-            Confirm();
+            await _emitting;
+            return Chunk!;
+        }
+        finally
+        {
+            await _emitting.ConfigureAwait(
+                ConfigureAwaitOptions.ContinueOnCapturedContext | ConfigureAwaitOptions.SuppressThrowing);
+            if (!_emitting.IsCompletedSuccessfully)
+            {
+                // The builder had gone on without its confirmation.
+                (_unconfirmed, Chunk, _emitting) = (flashblock, null, Task.CompletedTask);
+            }
         }
 
-        return Chunk!;
+        async Task EmitAsync(BuiltFlashblock closed)
+        {
+            await emit(closed, cancellationToken);
+            CommitToPool(closed);
+        }
     }
 
     /// <summary>Takes transactions until the flashblock's time, its share or the pool is exhausted.</summary>
@@ -212,7 +248,7 @@ public sealed partial class ChunkBuilder : IDisposable
                 return FillOutcome.TimeUp;
             }
 
-            if (now >= showAt && UntilEarly() <= TimeSpan.Zero)
+            if (now >= showAt && _emitting.IsCompleted && UntilEarly() <= TimeSpan.Zero)
             {
                 return FillOutcome.Early;
             }
@@ -259,13 +295,8 @@ public sealed partial class ChunkBuilder : IDisposable
     /// <summary>The flashblock that was closed last is emitted and cannot be lost: goes on to the next one.</summary>
     public void Confirm()
     {
-        BuiltFlashblock flashblock = _unconfirmed ?? throw new InvalidOperationException("There is no flashblock to confirm.");
-        _unconfirmed = null;
-        _pace.Emitted(EmissionBudget);
-        Accept(flashblock.Prefix, flashblock.IsLast);
-
-        // After an early one the same time is next, unless it has passed.
-        _trigger = TriggerAfter(_isEarly ? _trigger - 1 : _trigger);
+        CommitToPool(_unconfirmed ?? throw new InvalidOperationException("There is no flashblock to confirm."));
+        GoOn();
     }
 
     /// <inheritdoc/>
@@ -391,14 +422,28 @@ public sealed partial class ChunkBuilder : IDisposable
         }
 
         _repeated = new BuiltFlashblock(NextIndex, emitted.IsLast, prefix);
+        CommitToPool(_repeated);
         Accept(prefix, emitted.IsLast);
         return null;
+    }
+
+    /// <summary>Only for a flashblock that cannot be lost: its transactions leave the pool. Thread-safe.</summary>
+    private void CommitToPool(BuiltFlashblock built) => _pool.Commit(new PoolFlashblock(
+        _plan.Context.Number, built.Index, built.Prefix.Transactions, built.Prefix.State, [built.Prefix.Changes]));
+
+    /// <summary>Begins the flashblock after the one that was closed last.</summary>
+    private void GoOn()
+    {
+        (BuiltFlashblock flashblock, _unconfirmed) = (_unconfirmed!, null);
+        Accept(flashblock.Prefix, flashblock.IsLast);
+
+        // After an early one the same time is next, unless it has passed.
+        _trigger = TriggerAfter(_isEarly ? _trigger - 1 : _trigger);
     }
 
     private void Accept(ChunkPrefix prefix, bool isLast)
     {
         _changes.Add(prefix.Changes);
-        _pool.Commit(new PoolFlashblock(_plan.Context.Number, NextIndex, prefix.Transactions, prefix.State, [prefix.Changes]));
         NextIndex++;
         _shown = _execution.Transactions.Count;
         _misfits = 0;
@@ -420,11 +465,12 @@ public sealed partial class ChunkBuilder : IDisposable
         return Math.Min(last, Math.Max(next, trigger + 1));
     }
 
-    private async Task WaitAsync(TimeSpan wait, bool forArrival, CancellationToken cancellationToken)
+    private async Task WaitAsync(TimeSpan wait, bool forArrival, bool forEmission, CancellationToken cancellationToken)
     {
         using CancellationTokenSource stop = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
         Task delay = Task.Delay(wait, _time, stop.Token);
         Task[] events = forArrival ? [delay, _sealRequested.Task, _selection.WhenArrived()] : [delay, _sealRequested.Task];
+        events = forEmission ? [.. events, _emitting] : events;
         bool isOnThreadPool = TaskScheduler.Current == TaskScheduler.Default && SynchronizationContext.Current is null;
         await (isOnThreadPool ? Task.WhenAny(events) : FirstOfAsync(events));
         stop.Cancel();

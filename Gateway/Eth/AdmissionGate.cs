@@ -27,6 +27,10 @@ public sealed class AdmissionGate(ReplicaNode node, Spans spans)
     internal Task<SubmitOutcome?> SubmitAsync(ReadOnlyMemory<byte> raw, Hash256? anchor) =>
         PassAsync((raw, anchor), static (node, sent) => node.SubmitAsync(sent.raw, sent.anchor));
 
+    /// <summary>Submits a transaction whose client waits for the receipt; null if the gate is closed.</summary>
+    internal Task<SubmitOutcome?> SubmitForReceiptAsync(ReadOnlyMemory<byte> raw, Hash256? anchor) =>
+        PassAsync((raw, anchor), static (node, sent) => node.SubmitForReceiptAsync(sent.raw, sent.anchor));
+
     /// <summary>Submits transactions with conditions; null if the gate is closed.</summary>
     internal Task<SubmitOutcome?> SubmitAsync(Bytes[] raws, Conditions conditions) =>
         PassAsync((raws, conditions), static (node, sent) => node.SubmitAsync(sent.raws, sent.conditions));

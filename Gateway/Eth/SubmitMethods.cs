@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using System.Globalization;
 using System.Text.Json;
 using Cloud.Execution.Inclusion;
@@ -8,6 +9,7 @@ using Cloud.Protocol.Crypto;
 using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Transactions;
 using Cloud.Replica.Node;
+using Cloud.Replica.Work;
 
 namespace Cloud.Gateway.Eth;
 
@@ -17,8 +19,14 @@ namespace Cloud.Gateway.Eth;
 /// <param name="options">Bounds.</param>
 /// <param name="time">The clock.</param>
 /// <param name="admission">Passes transactions to the node.</param>
+/// <param name="spans">Where the span of each wait for a receipt goes.</param>
 internal sealed class SubmitMethods(
-    ChainReader chain, TransactionWaiters waiters, RpcOptions options, TimeProvider time, AdmissionGate admission)
+    ChainReader chain,
+    TransactionWaiters waiters,
+    RpcOptions options,
+    TimeProvider time,
+    AdmissionGate admission,
+    Spans spans)
 {
     private const int SubmitCost = 5;
 
@@ -133,8 +141,9 @@ internal sealed class SubmitMethods(
 
         // Wait first, then send, then look once: however fast it is included, it is noticed.
         using TransactionWaiters.Waiting waiting = waiters.Wait(in hash);
-        SubmitOutcome? outcome =
-            await admission.SubmitAsync(raw.Memory, anchor).WaitAsync(call.Cancellation).ConfigureAwait(false);
+        using Activity? span = spans.Start("receipt");
+        SubmitOutcome? outcome = await admission.SubmitForReceiptAsync(raw.Memory, anchor)
+            .WaitAsync(call.Cancellation).ConfigureAwait(false);
         if (outcome is not SubmitOutcome.Accepted and not SubmitOutcome.Refused { Reason: PoolRefusal.AlreadyKnown })
         {
             return ErrorOf(outcome);

@@ -31,11 +31,17 @@ public interface IChunkGrain : IGrainWithStringKey
     [Alias("Attest")]
     Task<BatchReply> Attest([Immutable] ImmutableArray<ChunkAttestation> batch);
 
-    /// <summary>A flashblock of the chunk, before anybody sees it: a second place that has it.</summary>
+    /// <summary>A flashblock of the chunk, for silos that have missed it.</summary>
     /// <param name="flashblock">The flashblock.</param>
     /// <returns>What was done.</returns>
     [Alias("AddFlashblock")]
     Task<MessageReply> Add([Immutable] Flashblock flashblock);
+
+    /// <summary>Several flashblocks of the chunk, in their order.</summary>
+    /// <param name="flashblocks">From 1 to <see cref="FeedLimits.MaxFlashblocks"/>.</param>
+    /// <returns>What was done with the last one, or with the first that was refused.</returns>
+    [Alias("AddFlashblocks")]
+    Task<MessageReply> Add([Immutable] ImmutableArray<Flashblock> flashblocks);
 
     /// <summary>The slot can no longer get to L1: what is stored of this position goes, unless it is posted late.</summary>
     /// <returns>When it is gone, or stays.</returns>

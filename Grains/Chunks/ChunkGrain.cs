@@ -107,6 +107,26 @@ internal sealed class ChunkGrain(
         return MessageReply.Accepted;
     }
 
+    public async Task<MessageReply> Add(ImmutableArray<Flashblock> flashblocks)
+    {
+        MessageReply reply = new(MessageOutcome.TooLarge, $"From 1 to {FeedLimits.MaxFlashblocks} flashblocks.");
+        if (flashblocks.IsDefault || flashblocks.Length > FeedLimits.MaxFlashblocks)
+        {
+            return reply;
+        }
+
+        foreach (Flashblock flashblock in flashblocks)
+        {
+            reply = await Add(flashblock);
+            if (reply.Outcome is not (MessageOutcome.Accepted or MessageOutcome.Duplicate))
+            {
+                break;
+            }
+        }
+
+        return reply;
+    }
+
     public async Task<MessageReply> Attest(uint index, Hash256 blockHash, ImmutableArray<byte[]> signatures)
     {
         if (signatures.IsDefaultOrEmpty || signatures.Length > FeedLimits.MaxAttestations || index >= (uint)Rollup.Limits.MaxFlashblocksPerChunk)

@@ -1,6 +1,6 @@
 namespace Cloud.Grains.Signing;
 
-/// <summary>What the flashblocks say that a key signed a little while ago, as it is stored.</summary>
+/// <summary>The older flashblocks that an earlier release signed without a term. It is only read.</summary>
 [GenerateSerializer]
 [Alias("FlashblockShelf")]
 public sealed record FlashblockShelf

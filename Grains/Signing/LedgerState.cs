@@ -15,9 +15,20 @@ public sealed record LedgerState
     [Id(1)]
     public List<LedgerEntry> Signed { get; set; } = [];
 
-    /// <summary>What the newest flashblocks say that were signed, in their canonical encodings; empty where the process's journal is enough.</summary>
+    /// <summary>The newest flashblocks that an earlier release signed without a term, in their encodings.</summary>
     [Id(2)]
     public List<byte[]> Flashblocks { get; set; } = [];
+
+    /// <summary>The slots in which a log decides about the key's flashblocks; null for none.</summary>
+    [Id(3)]
+    public ulong[]? Terms { get; set; }
+
+    /// <summary>
+    /// With terms, the watermark of flashblocks. That in <see cref="Watermarks"/> is then above the terms, so that a
+    /// release which knows no logs signs nothing in their slots.
+    /// </summary>
+    [Id(4)]
+    public ulong TermsFrom { get; set; }
 
     /// <summary>The watermarks.</summary>
     /// <returns>Slots by kind of duty.</returns>

@@ -1,7 +1,6 @@
 using Cloud.Consensus.Settings;
 using Cloud.Consensus.Signing;
 using Cloud.Protocol.Crypto;
-using Cloud.Protocol.Flashblocks;
 using Cloud.Protocol.Locks;
 using Cloud.Protocol.Messages;
 using Cloud.Protocol.Primitives;
@@ -17,6 +16,7 @@ namespace Cloud.Grains.Signing;
 /// <remarks>
 /// Requests that wait for the store are one write. After a write that failed nobody knows what is stored: the record is read again before anything else is decided, and what it says counts.
 /// So two activations of a validator, or two processes on one store, never sign two things at one position.
+/// Flashblocks pass this queue by: the record has only the term of their slot, and each is appended to the slot's log.
 /// </remarks>
 internal sealed partial class SigningLedger(
     IPersistentState<LedgerState> store,
@@ -24,19 +24,20 @@ internal sealed partial class SigningLedger(
     IValidatorSigner? signer,
     RollupSettings rollup,
     ulong signFrom,
-    Func<Task<bool>> mayAct,
+    ISigningHost host,
     ILogger logger)
     : ISigningLedger
 {
     private const int Attempts = 3;
+    private const string NoKey = "This process does not have the validator's key.";
+    private const string StoodStill = "This process stood still, and others may have gone on with its work.";
 
     private readonly SigningDomains _domains = rollup.Domains;
     private readonly Queue<Request> _waiting = new();
-    private readonly SignedFlashblocks _flashblocks = new(shelf, rollup.Domains);
+    private readonly SignedFlashblocks _flashblocks = new(store, shelf, rollup.Domains);
     private readonly LedgerEntries _entries = new();
     private bool _isLoaded;
     private bool _isStale;
-    private bool _keepsFlashblocks;
     private bool _isRunning;
     private string? _fault;
 
@@ -46,10 +47,9 @@ internal sealed partial class SigningLedger(
     /// <summary>Signs, or says why not.</summary>
     /// <param name="duty">What for.</param>
     /// <param name="message">What is signed.</param>
-    /// <param name="flashblock">What a flashblock says, where whoever takes the slot over must find it beside the record that it was signed; null where not.</param>
     /// <param name="ground">What a chunk or checkpoint stands on that is attested; null where a lock does not matter.</param>
-    public Task<LedgerOutcome> SignAsync(Duty duty, TypedMessage message, FlashblockPayload? flashblock = null, LockGround? ground = null) =>
-        SignAsync(new Request(duty, message, null, writes: true) { Flashblock = flashblock, Ground = ground });
+    public Task<LedgerOutcome> SignAsync(Duty duty, TypedMessage message, LockGround? ground = null) =>
+        SignAsync(new Request(duty, message, null, writes: true) { Ground = ground });
 
     /// <inheritdoc/>
     public Task<LedgerOutcome> SignLockedDataAsync(ulong slot, Hash256 checkpoint, LockedBlobs blobs)
@@ -63,28 +63,15 @@ internal sealed partial class SigningLedger(
 
     /// <summary>Signs a batch of locked checkpoints. Two such signatures are no fault, so none is recorded.</summary>
     public Task<LedgerOutcome> SignAsync(LockedBatch batch) => signer is null
-        ? Task.FromResult<LedgerOutcome>(new LedgerOutcome.Refused("This process does not have the validator's key."))
+        ? Task.FromResult<LedgerOutcome>(new LedgerOutcome.Refused(NoKey))
         : SignWithKeyAsync(Duty.LockedData(batch.Last.Header.Slot), batch.MessageOf(_domains.Context));
-
-    /// <summary>What the flashblocks of a slot say that were signed last and are kept; the same digests are signed again.</summary>
-    public async Task<IReadOnlyList<FlashblockPayload>> FindFlashblocksAsync(ulong slot)
-    {
-        // Read anew: who was the proposer until now may be another activation.
-        Request request = new(default, default, static _ => { }, writes: false);
-        _isStale = true;
-        _keepsFlashblocks = true;
-        _waiting.Enqueue(request);
-        Start();
-        await request.Done.Task;
-        return _flashblocks.Of(slot);
-    }
 
     /// <summary>Enters a slot: the key signs no earlier checkpoint any more, and says up to where it has.</summary>
     public async Task<(LedgerOutcome Outcome, ulong UnlockedFrom)> EnterAsync(ulong slot, LapsedSlots lapsed)
     {
         if (signer is null)
         {
-            return (new LedgerOutcome.Refused("This process does not have the validator's key."), 0);
+            return (new LedgerOutcome.Refused(NoKey), 0);
         }
 
         Request request = new(Duty.SlotEntry(slot), default, null, writes: true) { Lapsed = lapsed };
@@ -144,8 +131,7 @@ internal sealed partial class SigningLedger(
     {
         if (signer is null)
         {
-            return Task.FromResult<LedgerOutcome>(
-                new LedgerOutcome.Refused("This process does not have the validator's key."));
+            return Task.FromResult<LedgerOutcome>(new LedgerOutcome.Refused(NoKey));
         }
 
         _waiting.Enqueue(request);
@@ -187,38 +173,26 @@ internal sealed partial class SigningLedger(
 
     private async Task Serve(List<Request> batch)
     {
+        _isStale |= batch.Exists(static request => request.Rereads);
         for (int attempt = 1; ; attempt++)
         {
             try
             {
-                if (!await mayAct())
+                if (!await host.MayActAsync())
                 {
                     // What it signed would keep the one out who has gone on with the validator's work.
-                    Fail(batch, "This process stood still, and others may have gone on with its work.");
+                    Fail(batch, StoodStill);
                     return;
                 }
 
                 if (_isStale)
                 {
                     await store.ReadStateAsync();
-                    if (_keepsFlashblocks)
-                    {
-                        await _flashblocks.ReadAsync();
-                    }
-
                     _isStale = false;
                     _isLoaded = false;
                 }
 
                 Load();
-                if (_flashblocks.IsLong)
-                {
-                    _isStale = true;
-                    _keepsFlashblocks = true;
-                    await _flashblocks.ShelveAsync();
-                    _isStale = false;
-                }
-
                 if (Decide(batch))
                 {
                     // Whatever comes of the write: what is in memory is only believed when it has succeeded.
@@ -270,7 +244,8 @@ internal sealed partial class SigningLedger(
             return new LedgerOutcome.Signed(default);
         }
 
-        if (request.Duty.Kind == MessageKind.SlotEntry && !Protection.MaySignEntry(request.UnlockedFrom))
+        if (request.IsTerm
+            || (request.Duty.Kind == MessageKind.SlotEntry && !Protection.MaySignEntry(request.UnlockedFrom)))
         {
             return new LedgerOutcome.Recorded();
         }
@@ -330,15 +305,11 @@ internal sealed partial class SigningLedger(
                 request.Message = _domains.MessageOf(SignedEntry.StatementOf(request.Duty.Slot, request.UnlockedFrom));
             }
 
-            switch (Protection.Decide(request.Duty, request.Digest, request.Ground))
+            switch (request.IsTerm
+                ? Protection.TakeTerm(request.Duty.Slot)
+                : Protection.Decide(request.Duty, request.Digest, request.Ground))
             {
                 case ProtectionOutcome.Recorded:
-                    if (request.Flashblock is { } flashblock)
-                    {
-                        _keepsFlashblocks = true;
-                        _flashblocks.Add(flashblock);
-                    }
-
                     hasChanged = true;
                     break;
                 case ProtectionOutcome.Refused refused:
@@ -355,9 +326,11 @@ internal sealed partial class SigningLedger(
             store.State = new LedgerState
             {
                 Signed = _entries.Of(Protection.Records),
-                Flashblocks = _flashblocks.ToWrite(),
+                Flashblocks = _flashblocks.From(Protection.Watermarks.Flashblocks),
+                Terms = [.. Protection.Terms],
+                TermsFrom = Protection.Watermarks.Flashblocks,
             };
-            store.State.Set(Protection.Watermarks);
+            store.State.Set(Protection.Fenced);
         }
 
         return hasChanged;
@@ -371,8 +344,12 @@ internal sealed partial class SigningLedger(
         }
 
         LedgerState state = store.State ?? new LedgerState();
-        Protection.Load(state.ToWatermarks(), state.Signed.Select(static entry => entry.ToSigned()), signFrom);
-        _flashblocks.Load(state.Flashblocks);
+        SigningWatermarks watermarks = state.ToWatermarks();
+        Protection.Load(
+            state.Terms is [_, ..] ? watermarks with { Flashblocks = state.TermsFrom } : watermarks,
+            state.Signed.Select(static entry => entry.ToSigned()),
+            signFrom,
+            state.Terms);
         _isLoaded = true;
     }
 
@@ -402,7 +379,11 @@ internal sealed partial class SigningLedger(
 
         public bool Writes { get; } = writes;
 
-        public FlashblockPayload? Flashblock { get; init; }
+        /// <summary>Whether it asks for the term of the duty's slot, and for no signature.</summary>
+        public bool IsTerm { get; init; }
+
+        /// <summary>Whether the record is read anew before it is decided about.</summary>
+        public bool Rereads { get; init; }
 
         public LockGround? Ground { get; init; }
 

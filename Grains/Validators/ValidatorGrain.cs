@@ -73,7 +73,7 @@ internal sealed partial class ValidatorGrain(
         {
             _hasKey = keys.Find(_self) is not null;
             _ledger = new SigningLedger(
-                ledgerState, shelf, keys.Find(_self), rollup, options.SignFrom, transport.MayActAsync, logger);
+                ledgerState, shelf, keys.Find(_self), rollup, options.SignFrom, transport, logger);
             _member = node.NewMember(_self, _ledger);
             if (keys.Find(_self) is { } key)
             {
@@ -319,6 +319,7 @@ internal sealed partial class ValidatorGrain(
         {
             _duties[oldest].Dispose();
             _duties.Remove(oldest);
+            duties.Start(DutyKind.Cleanup, oldest, () => _ledger!.EndTermAsync(oldest));
         }
     }
 }

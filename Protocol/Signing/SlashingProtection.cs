@@ -8,7 +8,8 @@ namespace Cloud.Protocol.Signing;
 /// <summary>What one key has signed, and so what it may still sign. Not thread-safe.</summary>
 /// <remarks>
 /// The caller stores <see cref="Records"/> and <see cref="Watermarks"/> by a conditional write before the key signs.
-/// After a failed write it calls <see cref="Load"/> with what is stored.
+/// After a failed write it calls <see cref="Load"/> with what is stored. A proposer's flashblocks have no records: it
+/// takes a term for the slot, and a log with one entry for each position decides about them from then on.
 /// </remarks>
 /// <param name="domains">The rollup's signing domains.</param>
 /// <param name="committees">The rules of committee selection.</param>
@@ -21,6 +22,8 @@ public sealed class SlashingProtection(
     private const ulong SlotsKept = 4;
 
     private readonly Dictionary<Duty, Hash256?> _signed = [];
+
+    private readonly SortedSet<ulong> _terms = [];
 
     // Flashblocks, their attestations, prefixes and batch rounds are signed in order. The newest index of a series
     // rules out all earlier ones, which therefore need no records. The key is the duty at index 0.
@@ -39,13 +42,22 @@ public sealed class SlashingProtection(
     /// <summary>The slots below which the key signs nothing.</summary>
     public SigningWatermarks Watermarks { get; private set; }
 
+    /// <summary>The slots in which a log decides about the key's flashblocks.</summary>
+    public IReadOnlySet<ulong> Terms => _terms;
+
+    /// <summary>The watermarks for a reader without the logs: it signs no flashblock in the slots of terms.</summary>
+    public SigningWatermarks Fenced =>
+        Watermarks with { Flashblocks = Math.Max(Watermarks.Flashblocks, _terms.Count == 0 ? 0 : _terms.Max + 1) };
+
     private MemberLocks Promised => MemberLocks.Of(_signed);
 
     /// <summary>Replaces the state with what is stored.</summary>
     /// <param name="watermarks">The stored watermarks.</param>
     /// <param name="records">The stored records.</param>
     /// <param name="signFrom">The first slot that a restored key cannot have signed; 0 if its past is known.</param>
-    public void Load(SigningWatermarks watermarks, IEnumerable<SignedDuty> records, ulong signFrom)
+    /// <param name="terms">The stored terms; null for none.</param>
+    public void Load(
+        SigningWatermarks watermarks, IEnumerable<SignedDuty> records, ulong signFrom, IEnumerable<ulong>? terms = null)
     {
         ArgumentNullException.ThrowIfNull(records);
         _signed.Clear();
@@ -55,8 +67,43 @@ public sealed class SlashingProtection(
             _signed[duty] = root;
         }
 
+        _terms.Clear();
+        _terms.UnionWith(terms?.Where(slot => slot >= Watermarks.Flashblocks) ?? []);
         FindNewest();
     }
+
+    /// <summary>Leaves the key's flashblocks of a slot to a log, which must be there before this is stored.</summary>
+    /// <param name="slot">The slot.</param>
+    /// <returns>The decision.</returns>
+    public ProtectionOutcome TakeTerm(ulong slot)
+    {
+        if (slot < Watermarks.Flashblocks)
+        {
+            return new ProtectionOutcome.Refused(
+                new SigningDecision.BelowWatermark(Duty.Flashblock(slot, 0, 0), Watermarks.Flashblocks).Message);
+        }
+
+        if (!_terms.Add(slot))
+        {
+            return new ProtectionOutcome.Repeated();
+        }
+
+        // A term is taken while the slot before is still built.
+        ForgetBefore(Math.Max(slot, 1) - 1);
+        return new ProtectionOutcome.Recorded();
+    }
+
+    /// <summary>Whether something here forbids a flashblock that the log of its slot may allow.</summary>
+    /// <param name="duty">The position.</param>
+    /// <param name="digest">The digest to sign.</param>
+    /// <returns>The reason: a watermark, or a record from before the term. Null for none.</returns>
+    public string? RefuseInTerm(Duty duty, Hash256 digest) =>
+        SigningRules.Decide(duty, digest, Watermarks.Flashblocks, Find(duty)) switch
+        {
+            SigningDecision.WouldEquivocate conflict => conflict.Message,
+            SigningDecision.BelowWatermark below => below.Message,
+            _ => _terms.Contains(duty.Slot) ? null : $"{duty}: the key has no term in that slot.",
+        };
 
     /// <summary>Decides about one signature, and records it if it is new and allowed.</summary>
     /// <param name="duty">The position.</param>
@@ -65,9 +112,7 @@ public sealed class SlashingProtection(
     /// <returns>The decision.</returns>
     public ProtectionOutcome Decide(Duty duty, Hash256 digest, LockGround? ground = null)
     {
-        SignedDuty? existing = _signed.TryGetValue(duty, out Hash256? root) ? new SignedDuty(duty, root)
-            : IsPassed(duty) ? new SignedDuty(duty, findFlashblock(duty))
-            : null;
+        SignedDuty? existing = Find(duty);
 
         // A key that sits out stays bound by its votes. They must be able to complete their locks, and are not new.
         if (existing?.SigningRoot == digest && duty == Duty.CheckpointAttestation(duty.Slot, AttestationKind.Locked))
@@ -75,7 +120,7 @@ public sealed class SlashingProtection(
             return new ProtectionOutcome.Repeated();
         }
 
-        switch (SigningRules.Decide(duty, digest, Watermarks.Of(duty.Kind), existing))
+        switch (SigningRules.Decide(duty, digest, Fenced.Of(duty.Kind), existing))
         {
             case SigningDecision.Sign
                 when duty is { Kind: MessageKind.CheckpointAttestation, Attestation: AttestationKind.Locked }
@@ -154,7 +199,7 @@ public sealed class SlashingProtection(
     /// <returns>The history, ordered by position.</returns>
     public ValidatorHistory Export(Address validator) => new(
         validator,
-        Watermarks,
+        Fenced,
         [.. _signed.Select(pair => new SignedDuty(pair.Key, pair.Value)).Concat(Passed()).OrderBy(one => one.Duty)]);
 
     /// <summary>Whether a history names slots so far ahead that importing it would silence the key.</summary>
@@ -174,13 +219,13 @@ public sealed class SlashingProtection(
         ArgumentNullException.ThrowIfNull(history);
 
         // Only a running process exports, so a key that has signed elsewhere may have gone on after the export.
-        if (Watermarks.Max(history.Watermarks) != Watermarks || history.Signed.Any(IsNew))
+        if (Fenced.Max(history.Watermarks) != Fenced || history.Signed.Any(IsNew))
         {
             SetWatermarks(UnknownPast.SitOut(Watermarks, firstUnsigned, inclusionWindow));
+            SetWatermarks(Watermarks.Max(Fenced).Max(history.Watermarks));
             _firstVote = null;
         }
 
-        SetWatermarks(Watermarks.Max(history.Watermarks));
         foreach ((Duty duty, Hash256? root) in history.Signed)
         {
             if (!_signed.TryAdd(duty, root) && _signed[duty] != root)
@@ -246,13 +291,23 @@ public sealed class SlashingProtection(
             _newest[first] = IndexOf(in duty);
         }
 
-        // A later duty of an older slot is then refused, which costs an attestation and never a stake.
-        if (duty.Slot > SlotsKept && duty.Slot - SlotsKept > Watermarks.Flashblocks)
+        ForgetBefore(duty.Slot);
+    }
+
+    /// <summary>A later duty of an old slot is then refused, which costs an attestation and never a stake.</summary>
+    private void ForgetBefore(ulong newest)
+    {
+        if (newest > SlotsKept && newest - SlotsKept > Watermarks.Flashblocks)
         {
-            Watermarks = Watermarks.RaisedTo(duty.Slot - SlotsKept, Promised.Locked);
+            Watermarks = Watermarks.RaisedTo(newest - SlotsKept, Promised.Locked);
             RemoveBelowWatermarks();
         }
     }
+
+    private SignedDuty? Find(Duty duty) =>
+        _signed.TryGetValue(duty, out Hash256? root) ? new SignedDuty(duty, root)
+        : IsPassed(duty) ? new SignedDuty(duty, findFlashblock(duty))
+        : null;
 
     /// <summary>Finds a recorded view-change message by its digest, since more slots may have lapsed by now.</summary>
     private ulong? SaidOnEntering(ulong slot)
@@ -311,6 +366,7 @@ public sealed class SlashingProtection(
 
     private void RemoveBelowWatermarks()
     {
+        _terms.RemoveWhere(slot => slot < Watermarks.Flashblocks);
         ulong? locked = Promised.Locked;
         foreach (Duty duty in _signed.Keys.ToArray())
         {

@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using System.Diagnostics;
 using Cloud.Execution.Building;
 using Cloud.Execution.Verification;
 using Cloud.Protocol.Attesting;
@@ -492,7 +493,13 @@ internal sealed class ChainEngine
     {
         if (_pending.Next(session) is { } next)
         {
-            Run(next.Execute, (result, at) => Executed(next, result, at));
+            Run(
+                () =>
+                {
+                    using Activity? span = _lane.Spans?.Start("execute", session.Slot);
+                    return next.Execute();
+                },
+                (result, at) => Executed(next, result, at));
         }
     }
 

@@ -7,6 +7,7 @@ using Cloud.Protocol.Transactions;
 using Cloud.Replica.Events;
 using Cloud.Replica.Statuses;
 using Cloud.Replica.Views;
+using Cloud.Storage;
 
 namespace Cloud.Replica.Node;
 
@@ -24,7 +25,7 @@ internal sealed class TransactionIngress(
     RunAheadGuard? runAhead)
 {
     /// <summary>Submits a transaction of a client or of another node. Thread-safe.</summary>
-    /// <returns>Completes when the transaction is durable or rejected.</returns>
+    /// <returns>Completes when the transaction is in the journal or rejected.</returns>
     internal async Task<SubmitOutcome> SubmitAsync(ReadOnlyMemory<byte> raw, InclusionTerms terms, bool isOwn)
     {
         if (terms.Anchor is { } named && view.Value.FindAnchor(in named) is null)
@@ -119,6 +120,28 @@ internal sealed class TransactionIngress(
         {
             Conditions = record.Terms.Conditions,
         };
+
+    /// <summary>Holds an answer that a client relies on until the disk has the transaction. Thread-safe.</summary>
+    /// <remarks>Turns go on meanwhile, so the transaction is forwarded and built beside the flush.</remarks>
+    internal async Task<SubmitOutcome> OnDiskAsync(Task<SubmitOutcome> submission)
+    {
+        SubmitOutcome outcome = await submission;
+        try
+        {
+            if (outcome is SubmitOutcome.Accepted or SubmitOutcome.Refused { Reason: PoolRefusal.AlreadyKnown })
+            {
+                await journal.SyncAsync();
+            }
+
+            return outcome;
+        }
+        catch (StorageException exception)
+        {
+            // The node stops as it does when a turn cannot be stored.
+            turns.Tell(_ => throw exception);
+            return new SubmitOutcome.StorageFailed(exception.Message);
+        }
+    }
 
     /// <summary>Submits those transactions of a batch that the mempool lacks. Thread-safe.</summary>
     /// <remarks>

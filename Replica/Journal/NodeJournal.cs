@@ -35,6 +35,16 @@ internal sealed class NodeJournal(IJournal journal, string folder, ReplicaEvents
 
     public bool HasRecords => _writer.HasRecords;
 
+    /// <summary>See <see cref="ReplicaNode.JournalIsCache"/>.</summary>
+    internal bool IsCache
+    {
+        get => _writer.IsCache;
+        set => _writer.IsCache = value;
+    }
+
+    /// <summary>Completes when the records of all turns that have ended are on disk. Thread-safe.</summary>
+    internal Task SyncAsync() => journal.SyncAsync();
+
     /// <summary>Journals an input. Events that follow in the turn belong to it.</summary>
     internal void Record(NodeRecord record)
     {
@@ -66,7 +76,7 @@ internal sealed class NodeJournal(IJournal journal, string folder, ReplicaEvents
         }
     }
 
-    /// <summary>Makes the turn's records durable, with one flush where the disk allows it.</summary>
+    /// <inheritdoc/>
     public Task FlushAsync() => _writer.FlushAsync();
 
     /// <summary>Publishes the turn's events, once their records are durable.</summary>

@@ -65,6 +65,10 @@ internal abstract record NodeRecord(DateTimeOffset At)
     /// <summary>What this process is about to sign. After a crash it signs exactly this: the ledger may have it already, and allows nothing else.</summary>
     internal sealed record Intended(DateTimeOffset At, FlashblockPayload Payload) : NodeRecord(At);
 
+    /// <summary>The journal has every flashblock that the key signs in the slot, or a later one's mark.</summary>
+    internal sealed record Term(DateTimeOffset At, ulong Slot, Address Producer, FlashblockMark? Newest)
+        : NodeRecord(At);
+
     internal sealed record FlashblockCertified(DateTimeOffset At, FlashblockCertificate Certificate) : NodeRecord(At);
 
     internal sealed record Locked(DateTimeOffset At, LockCertificate Certificate) : NodeRecord(At);

@@ -122,6 +122,17 @@ internal static class NodeRecordCodec
                 writer.Write(intended.Payload.WithTransactions([]).Encode());
                 Write(writer, intended.Payload.Diff.Transactions, distanceTo);
                 break;
+            case Term term:
+                writer.Write(term.Slot);
+                writer.Write(term.Producer);
+                if (term.Newest is { } newest)
+                {
+                    writer.Write((ulong)newest.Chunk);
+                    writer.Write((ulong)newest.Index);
+                    writer.Write(newest.Hash);
+                }
+
+                break;
             case PromiseLost lost:
                 writer.Write(lost.Transaction);
                 break;
@@ -187,6 +198,7 @@ internal static class NodeRecordCodec
                 : null,
             23 => ReadChunk(ref fields, submittedBefore) is { } outline ? new Outlined(at, outline) : null,
             24 => fields.TryReadUInt64(out ulong parked) ? new Parked(at, parked) : null,
+            30 => ReadTerm(at, ref fields),
             _ => null,
         };
     }
@@ -218,6 +230,7 @@ internal static class NodeRecordCodec
         Displaced => 22,
         Outlined => 23,
         Parked => 24,
+        Term => 30,
         _ => throw new ArgumentOutOfRangeException(nameof(record)),
     };
 
@@ -297,6 +310,14 @@ internal static class NodeRecordCodec
                 ? new InclusionTerms(anchor, conditions)
             : null;
     }
+
+    private static Term? ReadTerm(DateTimeOffset at, ref RlpReader fields) =>
+        !fields.TryReadUInt64(out ulong slot) || !fields.TryReadAddress(out Address producer) ? null
+        : fields.IsAtEnd ? new Term(at, slot, producer, null)
+        : fields.TryReadUInt64(out ulong chunk) && fields.TryReadUInt64(out ulong index)
+            && fields.TryReadHash256(out Hash256 hash)
+            ? new Term(at, slot, producer, new FlashblockMark((uint)chunk, (uint)index, hash))
+            : null;
 
     private static GaveUp? ReadGaveUp(DateTimeOffset at, ref RlpReader fields)
     {

@@ -25,6 +25,7 @@ internal sealed class RecordWriter
     private long _place;
     private long _floor;
     private long _oldest;
+    private bool _needsDisk;
 
     /// <summary>Goes on at a journal's end.</summary>
     internal RecordWriter(IJournal journal) => (_journal, _place, _distanceTo) = (journal, journal.NextSequence, DistanceTo);
@@ -33,6 +34,9 @@ internal sealed class RecordWriter
     internal int Length => _live.Count;
 
     internal bool HasRecords => _unwritten.Count > 0;
+
+    /// <summary>See <see cref="ReplicaNode.JournalIsCache"/>.</summary>
+    internal bool IsCache { get; set; }
 
     /// <summary>Adds a record to the next flush.</summary>
     internal void Add(NodeRecord record)
@@ -60,16 +64,18 @@ internal sealed class RecordWriter
     internal long Write(NodeRecord record)
     {
         _oldest = _place;
+        _needsDisk |= NeedsDisk(record);
         _unwritten.Add(NodeRecordCodec.Encode(record, _distanceTo));
         return _place++;
     }
 
-    /// <summary>Makes the records durable, with one flush where the disk allows it.</summary>
+    /// <summary>Writes the records, with at most one flush where the disk allows it.</summary>
     internal Task FlushAsync()
     {
         ReadOnlyMemory<byte>[] records = [.. _unwritten];
         _unwritten.Clear();
-        return _journal.AppendAllAsync(records);
+        (bool needsDisk, _needsDisk) = (_needsDisk, false);
+        return needsDisk ? _journal.AppendAllAsync(records) : _journal.WriteAllAsync(records);
     }
 
     /// <summary>Exchanges records in their order. A base that keeps a new one writes it.</summary>
@@ -112,6 +118,15 @@ internal sealed class RecordWriter
         _ = Write(new NodeRecord.Rebase(now, start, number + copies, Runs()));
         return (number + copies + _live.Count + 2, () => _journal.TruncateBefore(floor));
     }
+
+    /// <summary>Whether nothing that follows from a record may be shown before the disk has it.</summary>
+    /// <remarks>A transaction is promised only by the answer to its sender, which waits for the disk itself.</remarks>
+    private bool NeedsDisk(NodeRecord record) => record switch
+    {
+        NodeRecord.Submitted => false,
+        NodeRecord.Shown or NodeRecord.FlashblockCertified => !IsCache,
+        _ => true,
+    };
 
     /// <summary>The most of the newest records that lie densely enough to stay where they are.</summary>
     /// <returns>How many come before them, and the first place that they need.</returns>

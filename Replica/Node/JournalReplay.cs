@@ -27,6 +27,7 @@ internal sealed class JournalReplay(
     ChainEngine engine,
     FlashblockNews news,
     OwnChunks own,
+    OwnTerms ownTerms,
     ProductionHandler production,
     TransactionIngress ingress,
     StoredBatches? batches,
@@ -94,7 +95,11 @@ internal sealed class JournalReplay(
             case NodeRecord.Intended intended:
                 production.Intend(intended.Payload, at);
                 break;
+            case NodeRecord.Term term:
+                ownTerms.Begin(term);
+                break;
             case NodeRecord.Shown { Flashblock: var shown }:
+                ownTerms.Note(shown.Payload);
                 own.Shown(shown.Payload.Slot, shown.Payload.Chunk);
                 if (shown.Payload.BlockNumber <= tree.Chain[0].Number)
                 {

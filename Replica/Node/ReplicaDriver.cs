@@ -30,6 +30,7 @@ internal sealed class ReplicaDriver(
     TransactionPool pool,
     Intake intake,
     ConditionChecks conditions,
+    OwnTerms terms,
     StoredBatches? batches,
     Func<bool> awaitsPeers) : ITurnHandler
 {
@@ -53,6 +54,8 @@ internal sealed class ReplicaDriver(
     /// <summary>First the view, then the events, so that who hears of something can read it.</summary>
     public void Show()
     {
+        terms.Show();
+        proofs.Show();
         view.Show();
         _journal.ShowEvents();
     }

@@ -39,6 +39,8 @@ public sealed partial class ReplicaNode
     private readonly ChainEngine _engine;
     private readonly ProposerFees _fees;
     private readonly OwnChunks _own;
+    private readonly OwnTerms _terms;
+    private readonly TermFile? _termFile;
     private readonly EvmFaults _evmFaults;
     private readonly ProductionHandler _production;
     private readonly ChunkProducer _producer;
@@ -112,8 +114,10 @@ public sealed partial class ReplicaNode
         _own = new OwnChunks(
             _tree, pending, inbox, _checkpoints, storage, Rules, _fees, timetable, options, genesis.Context, RunAhead,
             () => AwaitsPeers());
+        _termFile = Directory.Exists(options.DataFolder) ? new(ReplicaFolder.TermOf(options.DataFolder)) : null;
+        _terms = new OwnTerms(_journal, _termFile);
         JournalCompaction compaction = new(
-            _journal, _turns, _tree, pending, statuses, Batches, _own.IsIntended, options.CompactAfter,
+            _journal, _turns, _tree, pending, statuses, Batches, _own.IsIntended, _terms.ToRecords, options.CompactAfter,
             holdsLocks: options.Chain.Late is not null);
         SettledBlocks settled = new(
             _tree, storage, _journal, compaction, _turns, _lane, _view, _verdicts, _checkpoints, attested, _proofs,
@@ -129,7 +133,7 @@ public sealed partial class ReplicaNode
 
         // Production.
         _evmFaults = new EvmFaults(services.Alarms);
-        _production = new ProductionHandler(_own, _engine, _tree, _second, _journal);
+        _production = new ProductionHandler(_own, _terms, _engine, _tree, _second, _journal);
         Builder = services.Builder;
         _producer = new ChunkProducer(
             genesis, timetable, time, _work, _lane, _turns, Pool, Senders, _own, _production, _evmFaults, Builder);
@@ -151,10 +155,10 @@ public sealed partial class ReplicaNode
 
         _driver = new ReplicaDriver(
             genesis, timetable, _turns, _journal, Events, _tree, _view, inbox, _proofs, _checkpoints, _engine, Pool,
-            intake, conditions, _storedBatches, () => AwaitsPeers());
+            intake, conditions, _terms, _storedBatches, () => AwaitsPeers());
         _newReplay = () => new JournalReplay(
             options.DataFolder, storage, _turns, _journal, _tree, pending, _view, poolFollower, statuses, Senders,
-            _engine, _news, _own, _production, _ingress, _storedBatches, _promises, _driver, terms);
+            _engine, _news, _own, _terms, _production, _ingress, _storedBatches, _promises, _driver, terms);
         _turns.Attach(_driver);
         _view.Show();
     }

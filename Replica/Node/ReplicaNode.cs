@@ -18,6 +18,7 @@ using Cloud.Replica.Events;
 using Cloud.Replica.Feed;
 using Cloud.Replica.Genesis;
 using Cloud.Replica.Views;
+using Cloud.Replica.Work;
 using Cloud.Settlement.L1Events;
 using Cloud.Storage;
 using Cloud.Storage.Journals;
@@ -156,6 +157,10 @@ public sealed partial class ReplicaNode : IAsyncDisposable
     /// <summary>Somebody looks for the next block now: a chain that may rest goes on for a while after a transaction.</summary>
     public void NoteAwaited() => Interlocked.Exchange(ref _awaitedAt, _turns.Now.UtcTicks);
 
+    /// <summary>Names where the spans of a flashblock's steps go.</summary>
+    /// <param name="spans">Those of the rollup.</param>
+    public void Trace(Spans spans) => _lane.Spans = spans;
+
     /// <summary>Names where missing things are pulled from.</summary>
     /// <param name="source">The source; null for none any more.</param>
     public void Connect(IFeedSource? source)
@@ -169,6 +174,13 @@ public sealed partial class ReplicaNode : IAsyncDisposable
     /// <param name="anchor">Hash of a block or root of a state that it was made against: where that leaves the chain before the transaction is built, it is dropped. Null for any.</param>
     /// <returns>Completes when the transaction is durable.</returns>
     public Task<SubmitOutcome> SubmitAsync(ReadOnlyMemory<byte> raw, Hash256? anchor = null) =>
+        _ingress.OnDiskAsync(SubmitForReceiptAsync(raw, anchor));
+
+    /// <summary>Takes the transaction of a client that waits for its flashblock, whose write covers it.</summary>
+    /// <param name="raw">EIP-2718 encoding.</param>
+    /// <param name="anchor">As for <see cref="SubmitAsync(ReadOnlyMemory{byte}, Hash256?)"/>.</param>
+    /// <returns>Completes when the transaction survives this process, which is before the disk has it.</returns>
+    public Task<SubmitOutcome> SubmitForReceiptAsync(ReadOnlyMemory<byte> raw, Hash256? anchor = null) =>
         _ingress.SubmitAsync(raw, new InclusionTerms(anchor), isOwn: true);
 
     /// <summary>Takes a client's conditional transaction, or transactions of a bundle: all or none.</summary>
@@ -176,12 +188,12 @@ public sealed partial class ReplicaNode : IAsyncDisposable
     /// <param name="conditions">When they may be included.</param>
     /// <returns>The first refusal, or else the last transaction's outcome once all are durable.</returns>
     public Task<SubmitOutcome> SubmitAsync(IReadOnlyList<Bytes> transactions, Conditions conditions) =>
-        _ingress.SubmitAsync(transactions, conditions);
+        _ingress.OnDiskAsync(_ingress.SubmitAsync(transactions, conditions));
 
     /// <summary>Takes a transaction that another node accepted, from the stream.</summary>
     /// <param name="raw">EIP-2718 encoding.</param>
     /// <param name="anchor">What it was made against, as that node was told. Where it is not in the chain here, or not yet, the transaction is refused; it is sent again.</param>
-    /// <returns>Completes when the transaction is durable here.</returns>
+    /// <returns>Completes when the transaction is in the journal here.</returns>
     public Task<SubmitOutcome> TransactionArrivedAsync(ReadOnlyMemory<byte> raw, Hash256? anchor = null) =>
         TransactionArrivedAsync(raw, new InclusionTerms(anchor));
 
@@ -440,7 +452,7 @@ public sealed partial class ReplicaNode : IAsyncDisposable
     public ProofMaterial? FindProof(in Hash256 hash) => _reports.FindProof(in hash);
 
     /// <summary>The signed flashblocks of a chunk in memory, from index 0: to answer pulls and those who resume.</summary>
-    public ImmutableArray<Flashblock> FindFlashblocks(ulong slot, uint chunk) => _proofs.FlashblocksOf(slot, chunk);
+    public ImmutableArray<Flashblock> FindFlashblocks(ulong slot, uint chunk) => _proofs.ShownOf(slot, chunk);
 
     /// <summary>EIP-2718 encodings of those transactions that are in the pool or in blocks in memory: to answer pulls.</summary>
     public ImmutableArray<Bytes> FindTransactions(ReadOnlySpan<Hash256> hashes) => _reports.FindTransactions(hashes);
@@ -466,6 +478,7 @@ public sealed partial class ReplicaNode : IAsyncDisposable
         }
 
         _promises.Dispose();
+        _termFile?.Dispose();
         _ownStorage?.Dispose();
     }
 
@@ -495,6 +508,7 @@ public sealed partial class ReplicaNode : IAsyncDisposable
         _pulls.Source = source;
         Pool.ObserveDrops(_ingress.OnPoolChanged);
         _turns.StartTimer();
+        _turns.Tell(_terms.EndIfCutShort);
         await TickAsync();
     }
 }

@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using Cloud.Execution.Building;
 using Cloud.Execution.Ordering;
 using Cloud.Execution.Pool;
@@ -10,7 +11,7 @@ using Cloud.Storage;
 
 namespace Cloud.Replica.Node;
 
-/// <summary>Builds a chunk beside the turns: each flashblock is journaled as intended, signed, journaled as shown, and only then emitted.</summary>
+/// <summary>Builds a chunk beside the turns: each flashblock is signed, journaled as shown, and only then emitted.</summary>
 internal sealed class ChunkProducer(
     GenesisConfig genesis,
     Timetable timetable,
@@ -125,7 +126,6 @@ internal sealed class ChunkProducer(
         }
 
         builder.Faulted = (transaction, exception) => evmFaults.Report(request.Slot, transaction, exception);
-        builder.EmissionBudget = publisher.EmissionBudget;
         using (builder)
         {
             Hash256 previous = plan.Previous;
@@ -162,7 +162,13 @@ internal sealed class ChunkProducer(
                             (ulong)Math.Max(0, turns.Now.ToUnixTimeMilliseconds()),
                             built.Index == 0 ? plan.Chunk.Context.ToBase() : null,
                             built.ToDiff());
-                        await turns.AskAsync(now => handler.Intend(payload, now), isUrgent: true);
+                        if (publisher.NeedsIntent
+                            && !await turns.AskAsync(now => handler.Intend(payload, now), isUrgent: true))
+                        {
+                            ended = new BuildOutcome.SigningRefused(payload.Index);
+                            throw new OperationCanceledException();
+                        }
+
                         await EmitAsync(payload, built, token);
                     },
                     stop.Token);
@@ -192,11 +198,17 @@ internal sealed class ChunkProducer(
                     throw new OperationCanceledException();
                 }
 
+                using Activity? span = lane.Spans?.Start("show", request.Slot);
                 Flashblock flashblock = new(genesis.Context, payload, signature);
-                if (await turns.AskAsync(now => handler.Publish(flashblock, built.Prefix, now), isUrgent: true)
-                    is { } reason)
+
+                // Checked in the turn: the proposer's next activation may have read what there is to go on from.
+                ended = await turns.AskAsync(
+                    now => token.IsCancellationRequested
+                        ? BuildOutcome.Stopped.Instance
+                        : handler.Publish(flashblock, built.Prefix, now),
+                    isUrgent: true);
+                if (ended is not null)
                 {
-                    ended = new BuildOutcome.Superseded(reason);
                     throw new OperationCanceledException();
                 }
 

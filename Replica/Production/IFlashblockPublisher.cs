@@ -7,11 +7,17 @@ namespace Cloud.Replica.Node;
 /// <summary>What a producer does with its flashblocks: the ledger's signature before, the stream after.</summary>
 public interface IFlashblockPublisher
 {
-    /// <summary>Whether flashblocks stay in this process. It only chooses the default of the budget.</summary>
+    /// <summary>Has no effect. It stays because programs outside can name it.</summary>
     bool IsAlone => false;
 
-    /// <summary>The builder's <see cref="ChunkBuilder.EmissionBudget"/>.</summary>
+    /// <summary>Has no effect. It stays because programs outside can name it.</summary>
     TimeSpan EmissionBudget => IsAlone ? TimeSpan.MaxValue : ChunkBuilder.DefaultEmissionBudget;
+
+    /// <summary>Whether the journal must have a payload before <see cref="SignAsync"/> is asked for it.</summary>
+    /// <remarks>
+    /// It need not if signing stores the payload, or if a signature exists only in this process until it is emitted.
+    /// </remarks>
+    bool NeedsIntent => true;
 
     /// <summary>Signs a flashblock through the ledger.</summary>
     /// <param name="payload">The flashblock.</param>
@@ -19,7 +25,7 @@ public interface IFlashblockPublisher
     /// <returns>The signature, its duty durable in the ledger; null where the ledger refuses.</returns>
     ValueTask<Signature?> SignAsync(FlashblockPayload payload, CancellationToken cancellationToken);
 
-    /// <summary>Sends a flashblock out. It is durable in the node's journal.</summary>
+    /// <summary>Sends a flashblock out. It is in the node's journal.</summary>
     /// <param name="flashblock">The flashblock.</param>
     /// <param name="cancellationToken">Ends the wait.</param>
     /// <returns>When it is on its way; delivery is not waited for.</returns>

@@ -11,7 +11,7 @@ namespace Cloud.Replica.Node;
 
 /// <summary>The steps of block production that read or change the chain. Called in turns only.</summary>
 internal sealed class ProductionHandler(
-    OwnChunks own, ChainEngine engine, BlockTree tree, SecondExecutions second, NodeJournal journal)
+    OwnChunks own, OwnTerms terms, ChainEngine engine, BlockTree tree, SecondExecutions second, NodeJournal journal)
 {
     private volatile bool _isSynced = true;
 
@@ -31,23 +31,31 @@ internal sealed class ProductionHandler(
         : own.ChooseParent(slot, now);
 
     /// <summary>Journals a flashblock. It must not be signed before the turn is durable.</summary>
+    /// <returns>False if another one may be signed at its position.</returns>
     internal bool Intend(FlashblockPayload payload, DateTimeOffset now)
     {
+        // A compaction puts the term behind the flashblocks that it keeps, so a replay refuses none of them.
+        if (!terms.TryClaim(payload))
+        {
+            return false;
+        }
+
         journal.Record(new NodeRecord.Intended(now, payload));
         own.Intend(payload);
         return true;
     }
 
     /// <summary>Publishes a flashblock that this node built and signed.</summary>
-    /// <returns>Null if the feed accepts it, or else the reason.</returns>
-    internal FeedOutcome? Publish(Flashblock flashblock, ChunkPrefix built, DateTimeOffset now) =>
-        engine.ShowOwn(flashblock, built, own.Shown, now) switch
+    /// <returns>Null if it is shown. Otherwise how the build ends, and the signature must not leave.</returns>
+    internal BuildOutcome? Publish(Flashblock flashblock, ChunkPrefix built, DateTimeOffset now) =>
+        !terms.TryClaim(flashblock.Payload) ? new BuildOutcome.SigningRefused(flashblock.Payload.Index)
+        : engine.ShowOwn(flashblock, built, own.Shown, now) switch
         {
             FeedOutcome.Decided
             {
                 Decision: FlashblockDecision.Extend or FlashblockDecision.Open or FlashblockDecision.Replace,
             } => null,
-            FeedOutcome other => other,
+            FeedOutcome other => new BuildOutcome.Superseded(other),
         };
 
     /// <summary>Adds a signed chunk that this node built to the chain.</summary>

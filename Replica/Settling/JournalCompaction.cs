@@ -18,6 +18,7 @@ internal sealed class JournalCompaction(
     TransactionStatuses statuses,
     BatchStore? batches,
     Func<FlashblockPayload, bool> isIntended,
+    Func<DateTimeOffset, IEnumerable<NodeRecord>> terms,
     int compactAfter,
     bool holdsLocks)
 {
@@ -40,15 +41,15 @@ internal sealed class JournalCompaction(
         }
 
         // A late lock needs these chunks. Their old records go, since a replay would put them back into the chain.
-        HashSet<NodeRecord> abandoned = new(ReferenceEqualityComparer.Instance);
-        foreach (ChunkProposal chunk in holdsLocks ? tree.Abandoned.After(start.Slot) : [])
+        IEnumerable<ChunkProposal> abandoned = holdsLocks ? tree.Abandoned.After(start.Slot) : [];
+        HashSet<NodeRecord> renewed = new(ReferenceEqualityComparer.Instance);
+        foreach (NodeRecord record in terms(now).Concat(abandoned.Select(one => new NodeRecord.Abandoned(now, one))))
         {
-            NodeRecord.Abandoned record = new(now, chunk);
-            abandoned.Add(record);
+            renewed.Add(record);
             journal.Record(record);
         }
 
-        turns.Afterwards(journal.Compact(start, NeededAbove(start, abandoned), Shorten, now));
+        turns.Afterwards(journal.Compact(start, NeededAbove(start, renewed), Shorten, now));
         tree.Rebase(start);
     }
 
@@ -60,7 +61,7 @@ internal sealed class JournalCompaction(
             : record;
 
     /// <summary>Selects the records that the new base does not cover. Call it from the newest to the oldest.</summary>
-    private Func<NodeRecord, bool> NeededAbove(ChainStart start, HashSet<NodeRecord> abandoned)
+    private Func<NodeRecord, bool> NeededAbove(ChainStart start, HashSet<NodeRecord> renewed)
     {
         // Flashblocks of an abandoned chunk would open it again.
         HashSet<(ulong Slot, uint Chunk)> chunks = [.. pending.Positions];
@@ -89,7 +90,7 @@ internal sealed class JournalCompaction(
             NodeRecord.Executed { Proposal.Header.Block: var block } => IsNewestInTree(block),
             NodeRecord.Outlined { Outline.Header.Block: var block } => IsNewestInTree(block),
             NodeRecord.Parked parked => !(parked.Slot <= start.Slot),
-            NodeRecord.Abandoned => abandoned.Contains(record),
+            NodeRecord.Abandoned or NodeRecord.Term => renewed.Contains(record),
             NodeRecord.Certified certified => !(certified.Certificate.Slot <= start.Slot),
             NodeRecord.BatchStored stored => batches?.Find(stored.Batch.Header.Hash).Batch is not null,
             NodeRecord.BatchCertified certified => batches?.Find(certified.Certificate.Header.Hash).Batch is not null,

@@ -1,11 +1,11 @@
 namespace Cloud.Replica.Node;
 
-/// <summary>Makes the records of a turn durable. <see cref="TurnQueue"/> answers no input before that.</summary>
+/// <summary>Stores the records of a turn. <see cref="TurnQueue"/> answers no input before that.</summary>
 internal interface ITurnJournal
 {
     /// <summary>Whether records wait to be written.</summary>
     bool HasRecords { get; }
 
-    /// <summary>Writes the waiting records, and completes when they are durable.</summary>
+    /// <summary>Writes the waiting records, and waits for the disk if one of them needs that.</summary>
     Task FlushAsync();
 }

@@ -2,7 +2,7 @@ using Cloud.Replica.Work;
 
 namespace Cloud.Replica.Node;
 
-/// <summary>The inbox of a node. Inputs are handled one after the other, in turns; a turn's records are durable before anybody learns what followed from its inputs.</summary>
+/// <summary>The inbox of a node. Inputs are handled one after the other, in turns; a turn's records are in the journal before anybody learns what followed from its inputs.</summary>
 internal sealed class TurnQueue(IWorkRunner work, TimeProvider time, int maxInbox, ITurnJournal journal)
 {
     private const int MaxTurn = 256;
@@ -94,7 +94,7 @@ internal sealed class TurnQueue(IWorkRunner work, TimeProvider time, int maxInbo
         }
         else if (isUrgent)
         {
-            work.Begin(StartPump);
+            work.Begin(StartPumpOnCaller);
         }
         else
         {
@@ -164,9 +164,12 @@ internal sealed class TurnQueue(IWorkRunner work, TimeProvider time, int maxInbo
         _handler!.Stopped();
     }
 
-    private void StartPump() => _ = PumpAsync();
+    private void StartPump() => _ = PumpAsync(isBorrowed: false);
 
-    private async Task PumpAsync()
+    private void StartPumpOnCaller() => _ = PumpAsync(isBorrowed: true);
+
+    /// <param name="isBorrowed">Whether the thread has work of its own, and so runs one turn only.</param>
+    private async Task PumpAsync(bool isBorrowed)
     {
         try
         {
@@ -185,11 +188,19 @@ internal sealed class TurnQueue(IWorkRunner work, TimeProvider time, int maxInbo
 
                 if (journal.HasRecords)
                 {
-                    await journal.FlushAsync();
+                    // After a wait for the disk this goes on in the journal's thread.
+                    Task flush = journal.FlushAsync();
+                    isBorrowed |= !flush.IsCompleted;
+                    await flush;
                 }
 
                 Release();
                 _handler!.Gather(isLast: IsInboxEmpty());
+                if (isBorrowed && !IsInboxEmpty())
+                {
+                    work.Post(StartPump);
+                    return;
+                }
             }
 
             // What came in the very last moment has found the queue busy.

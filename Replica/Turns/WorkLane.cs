@@ -13,6 +13,9 @@ internal sealed class WorkLane(IWorkRunner work, TurnQueue turns)
     /// <summary>Whether work runs, also such that was only counted.</summary>
     internal bool IsRunning => Volatile.Read(ref _running) > 0;
 
+    /// <summary>Where the spans of its work go; null for nowhere.</summary>
+    internal Spans? Spans { get; set; }
+
     /// <summary>Counts work of which the lane is not the host. Safe for use by several threads.</summary>
     internal void Enter() => Interlocked.Increment(ref _running);
 

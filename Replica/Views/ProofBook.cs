@@ -15,6 +15,7 @@ internal sealed class ProofBook
     // By height, in the order in which they were shown: of a chunk that was given up and of the one in its place.
     private readonly ConcurrentDictionary<ulong, ImmutableList<Flashblock>> _flashblocks = new();
     private readonly ConcurrentDictionary<(ulong Slot, uint Chunk), ImmutableArray<Flashblock>> _chunks = new();
+    private readonly Dictionary<(ulong Slot, uint Chunk), ImmutableArray<Flashblock>> _unshown = [];
     private readonly ConcurrentDictionary<Hash256, ChunkCertificate> _certificates = new();
     private readonly ConcurrentDictionary<Hash256, L1Proof> _landed = new();
 
@@ -38,8 +39,19 @@ internal sealed class ProofBook
         ImmutableArray<Flashblock> known = FlashblocksOf(block.Slot, block.Chunk);
         if (known.Length < block.Flashblocks.Length || known[block.Flashblocks.Length - 1].Payload.Hash != flashblock.Payload.Hash)
         {
-            _chunks[(block.Slot, block.Chunk)] = block.Flashblocks;
+            _unshown[(block.Slot, block.Chunk)] = block.Flashblocks;
         }
+    }
+
+    /// <summary>The journal has the turn's flashblocks. Before that, an own signature must reach no reader.</summary>
+    internal void Show()
+    {
+        foreach (((ulong, uint) chunk, ImmutableArray<Flashblock> flashblocks) in _unshown)
+        {
+            _chunks[chunk] = flashblocks;
+        }
+
+        _unshown.Clear();
     }
 
     internal void Add(ChunkCertificate certificate) => _certificates[certificate.ChunkHash] = certificate;
@@ -80,15 +92,20 @@ internal sealed class ProofBook
         return null;
     }
 
-    internal ImmutableArray<Flashblock> FlashblocksOf(ulong slot, uint chunk) => _chunks.GetValueOrDefault((slot, chunk), []);
+    /// <summary>With those of the present turn. For the writer only.</summary>
+    internal ImmutableArray<Flashblock> FlashblocksOf(ulong slot, uint chunk) =>
+        _unshown.TryGetValue((slot, chunk), out ImmutableArray<Flashblock> all) ? all : ShownOf(slot, chunk);
+
+    internal ImmutableArray<Flashblock> ShownOf(ulong slot, uint chunk) => _chunks.GetValueOrDefault((slot, chunk), []);
 
     internal void ForgetThrough(ulong number, ulong slot)
     {
-        foreach (((ulong, uint) chunk, ImmutableArray<Flashblock> shown) in _chunks)
+        foreach (((ulong, uint) chunk, ImmutableArray<Flashblock> shown) in _chunks.Concat(_unshown))
         {
             if (shown[0].Payload.BlockNumber <= number)
             {
                 _chunks.TryRemove(chunk, out _);
+                _unshown.Remove(chunk);
             }
         }
 

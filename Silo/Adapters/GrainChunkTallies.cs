@@ -15,7 +15,10 @@ internal sealed class GrainChunkTallies(RollupGrains grains) : IChunkTallies
 {
     public int MaxBodies => FeedLimits.MaxBodies;
 
-    public Task Add(ulong slot, uint chunk, Flashblock flashblock) => grains.Chunk(slot, chunk).Add(flashblock);
+    public int MaxFlashblocks => FeedLimits.MaxFlashblocks;
+
+    public Task Add(ulong slot, uint chunk, ImmutableArray<Flashblock> flashblocks) =>
+        grains.Chunk(slot, chunk).Add(flashblocks);
 
     public Task<Delivery> Propose(ulong slot, uint chunk, ChunkProposal proposal) =>
         grains.Chunk(slot, chunk).Propose(proposal).Map(GrainCalls.ToDelivery);

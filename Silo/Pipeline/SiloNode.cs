@@ -6,6 +6,7 @@ using Cloud.Consensus.Ports;
 using Cloud.Grains.Interfaces;
 using Cloud.Grains.Interfaces.Feed;
 using Cloud.Replica.Node;
+using Cloud.Replica.Work;
 using Cloud.Silo.Adapters;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
@@ -87,6 +88,7 @@ public sealed partial class SiloNode : ILifecycleParticipant<ISiloLifecycle>, IA
             : TaskScheduler.Current;
         Duties.Local.Started = await _services.GetRequiredService<ReplicaOpener>()(_services, cancellationToken);
         Replica.AwaitsPeers = () => _transport.AwaitsPeers;
+        Replica.Trace(_services.GetRequiredService<Spans>());
         Duties.Turns.Open(turns);
         _runner.Failures.PublishZeros();
     }

@@ -93,7 +93,7 @@ public sealed record RollupNodeOptions
     {
         Propagation = Propagation ?? LocalBudgets.ClusterFor(timing, L1Reserve).Propagation,
         FlashblockInterval = FlashblockInterval,
-        FlashblockSpacing = FlashblockSpacing ?? TimeSpan.FromMilliseconds(SharesStorage ? 20 : 5),
+        FlashblockSpacing = FlashblockSpacing ?? TimeSpan.FromMilliseconds(2),
     };
 
     /// <summary>How long the chain may go without a block where nothing happens on it, see <see cref="SiloOptions.LongestRest"/>.</summary>

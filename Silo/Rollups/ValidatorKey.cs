@@ -21,6 +21,9 @@ internal sealed class ValidatorKey(IL1Signer key, IL1Signer local, ImmutableArra
     public Address Address => key.Address;
 
     /// <inheritdoc/>
+    public bool IsInProcess => key is LocalSigner;
+
+    /// <inheritdoc/>
     /// <exception cref="IOException">The signer refuses, or does not answer.</exception>
     public async ValueTask<Signature> SignAsync(Duty duty, TypedMessage message, CancellationToken cancellationToken = default) =>
         await key.SignAsync(message.ToEnvelope(), cancellationToken).ConfigureAwait(false) switch

@@ -46,8 +46,8 @@ internal static class GrainSalvage
         return old.ReadAll()
             .Where(static record => GrainRecord.StateNameOf(record.Key) == GrainStates.Ledger)
             .Select(record => serializer.Deserialize<LedgerState>(record.Value.AsMemory(GrainRecord.HeaderLength)))
-            .SelectMany(static ledger => ledger!.Signed)
-            .Max(static entry => (ulong?)entry.Slot);
+            .SelectMany(static ledger => ledger!.Signed.Select(static entry => entry.Slot).Concat(ledger.Terms ?? []))
+            .Max(static slot => (ulong?)slot);
     }
 
     /// <summary>These hold signed facts. An old version of another state could bring back a revoked right.</summary>

@@ -3,7 +3,6 @@ using Cloud.Consensus.Duties;
 using Cloud.Consensus.Ports;
 using Cloud.Consensus.Settings;
 using Cloud.Consensus.Signing;
-using Cloud.Execution.Building;
 using Cloud.Grains.Feed;
 using Cloud.Grains.Hosting;
 using Cloud.Protocol.Batches;
@@ -25,7 +24,8 @@ internal sealed class ClusteredTransport : ITransport
     private readonly PipelineOptions _options;
     private readonly string _name;
     private readonly LocalReplica _replica;
-    private readonly IChunkTallies _chunkTallies;
+    private readonly ILogStore _logs;
+    private readonly FlashblockCopies _copies;
     private readonly IPublisher _publisher;
     private readonly DutyRunner _duties;
     private readonly TimeProvider _time;
@@ -51,6 +51,7 @@ internal sealed class ClusteredTransport : ITransport
         LocalReplica replica,
         IValidators validators,
         IChunkTallies chunkTallies,
+        ILogStore logs,
         IPublisher publisher,
         SiloTurns turns,
         DutyRunner duties,
@@ -61,13 +62,14 @@ internal sealed class ClusteredTransport : ITransport
         IDepartures? departures = null,
         ValidatorSpread? spread = null)
     {
-        (_rollup, _options, _name, _replica, _chunkTallies) = (rollup, options, silo.Name, replica, chunkTallies);
+        (_rollup, _options, _name, _replica, _logs) = (rollup, options, silo.Name, replica, logs);
         (_publisher, _duties, _time, _logger, _stopped) = (publisher, duties, time, logger, turns.Stopped);
         (_deaths, _spread) = (deaths, spread);
         _peers = new Peers(options, _name, duties, time);
         _streams = new FeedSender(_peers, services, rollup, _name, duties);
-        _relay = new ProposalRelay(_streams, _peers, options, replica, chunkTallies, duties, time, logger);
-        _gossip = new TransactionGossip(_streams, _peers, options, replica, validators, duties, time);
+        _copies = new FlashblockCopies(chunkTallies, options, turns, duties, time);
+        _relay = new ProposalRelay(_streams, _peers, _copies, options, replica, duties);
+        _gossip = new TransactionGossip(_streams, options, replica, validators, duties, time);
         if (departures is not null)
         {
             _standstill = new Standstill(options.PeerPatience, time, departures.IsMemberAsync);
@@ -85,14 +87,12 @@ internal sealed class ClusteredTransport : ITransport
     /// <summary>Now: clients ask other silos too, and this one does not hear of it.</summary>
     public DateTimeOffset AwaitedAt => _time.GetUtcNow();
 
-    /// <summary>Each flashblock costs the database and every silo, and chunks' certificates need both too.</summary>
-    public TimeSpan EmissionBudget => ChunkBuilder.DefaultEmissionBudget;
-
     /// <summary>Half of the shortest time between two rounds, each of which writes every member's ledger.</summary>
     public TimeSpan SigningBudget { get; } = TimeSpan.FromMilliseconds(100);
 
     public void Start(ITransportInbox inbox, DutyLoops loops)
     {
+        _replica.Node.JournalIsCache = true;
         _duties.Start(DutyKind.Startup, null, () => _streams.SubscribeAsync(inbox, _stopped));
         _deaths.Subscribe(name =>
         {
@@ -123,19 +123,21 @@ internal sealed class ClusteredTransport : ITransport
 
     public Task<bool> MayActAsync() => _standstill?.MayActAsync() ?? Task.FromResult(true);
 
-    /// <summary>All of it: the silo that goes on with the slot does not have this one's journal.</summary>
-    public FlashblockPayload? ForLedger(FlashblockPayload payload) => payload;
+    public IFlashblockLog OpenLog(Address key, ulong slot) =>
+        new SharedLog(_logs, _rollup.Context.Rollup, key, slot, _duties);
+
+    /// <summary>Never: the shared log has it before the key is asked.</summary>
+    public bool NeedsIntent(IValidatorSigner key) => false;
 
     /// <summary>With its transactions, which other replicas pull from the tally.</summary>
     public ChunkProposal ForTally(ChunkProposal proposal) => _replica.Node.View.Complete(proposal);
 
     public Task TakeOverAsync(
         ulong slot, Address proposer, ISigningLedger ledger, CancellationToken cancellationToken) =>
-        new SlotTakeover(ledger, _relay, proposer, slot, _rollup, _replica, _chunkTallies, _duties, _time, _logger)
+        new SlotTakeover(ledger, _relay, proposer, slot, _rollup, _replica, _copies, _duties, _time, _logger)
             .RunAsync(cancellationToken);
 
-    public Task SendAsync(Flashblock flashblock, CancellationToken cancellationToken) =>
-        _relay.SendAsync(flashblock, cancellationToken);
+    public void Announce(Flashblock flashblock) => _relay.Send(flashblock);
 
     public void Announce(ChunkProposal proposal) => _relay.Send(proposal);
 
@@ -149,7 +151,11 @@ internal sealed class ClusteredTransport : ITransport
 
     public void OfferPoolAgain() => _gossip.SendAllAgain();
 
-    public TimeSpan Flush() => _gossip.Flush();
+    public TimeSpan Flush()
+    {
+        _gossip.Flush();
+        return TimeSpan.Zero;
+    }
 
     /// <summary>Wakes the publisher, whose silo may have died.</summary>
     public void OnBeat()

@@ -1,5 +1,6 @@
 using Cloud.Consensus.Duties;
 using Cloud.Consensus.Ports;
+using Cloud.Consensus.Proposing;
 using Cloud.Consensus.Signing;
 using Cloud.Protocol.Batches;
 using Cloud.Protocol.Flashblocks;
@@ -21,9 +22,6 @@ internal sealed class LocalTransport(LocalReplica replica) : ITransport
     /// <summary>Every client asks this process.</summary>
     public DateTimeOffset AwaitedAt => replica.Node.AwaitedAt;
 
-    /// <summary>No limit: a flashblock costs no shared database and no other process.</summary>
-    public TimeSpan EmissionBudget => TimeSpan.MaxValue;
-
     public TimeSpan SigningBudget => TimeSpan.MaxValue;
 
     public void Start(ITransportInbox inbox, DutyLoops loops)
@@ -32,7 +30,10 @@ internal sealed class LocalTransport(LocalReplica replica) : ITransport
 
     public Task<bool> MayActAsync() => Allowed;
 
-    public FlashblockPayload? ForLedger(FlashblockPayload payload) => null;
+    public IFlashblockLog OpenLog(Address key, ulong slot) => new JournalLog(replica, key, slot);
+
+    /// <summary>A remote signer's signature has left a process, and outlives a crash of this one.</summary>
+    public bool NeedsIntent(IValidatorSigner key) => !key.IsInProcess;
 
     /// <summary>There is no other replica, so the journal is the one place of a chunk's transactions.</summary>
     public ChunkProposal ForTally(ChunkProposal proposal) => proposal.WithoutBodies();
@@ -40,7 +41,9 @@ internal sealed class LocalTransport(LocalReplica replica) : ITransport
     public Task TakeOverAsync(
         ulong slot, Address proposer, ISigningLedger ledger, CancellationToken cancellationToken) => Task.CompletedTask;
 
-    public Task SendAsync(Flashblock flashblock, CancellationToken cancellationToken) => Task.CompletedTask;
+    public void Announce(Flashblock flashblock)
+    {
+    }
 
     public void Announce(ChunkProposal proposal)
     {

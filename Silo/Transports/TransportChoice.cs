@@ -2,6 +2,7 @@ using Cloud.Consensus.Cluster;
 using Cloud.Consensus.Ports;
 using Cloud.Consensus.Settings;
 using Cloud.Grains.Hosting;
+using Cloud.Silo.Logs;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.DependencyInjection.Extensions;
 
@@ -58,6 +59,7 @@ internal sealed class TransportChoice
     private static Type AddCluster(IServiceCollection services)
     {
         services.TryAddSingleton<IDeathNotices, OrleansDeathNotices>();
+        services.TryAddSingleton<ILogStore, GrainLogStore>();
         return typeof(ClusteredTransport);
     }
 

@@ -6,7 +6,7 @@ public interface IJournal : IAsyncDisposable
     /// <summary>Number of the oldest record kept; equal to <see cref="NextSequence"/> where there is none.</summary>
     long FirstSequence { get; }
 
-    /// <summary>Number that the next durable record gets. Numbers have no gaps and are never used again.</summary>
+    /// <summary>Number that the next record gets. Numbers have no gaps and are never used again.</summary>
     long NextSequence { get; }
 
     /// <summary>Appends a record. When the task completes, the record is on disk.</summary>
@@ -26,9 +26,19 @@ public interface IJournal : IAsyncDisposable
         }
     }
 
-    /// <summary>Reads durable records in order.</summary>
+    /// <summary>
+    /// Appends records without waiting for the disk. They survive the process, and the machine once a later append or
+    /// <see cref="SyncAsync"/> has completed. Not to be called while an append waits.
+    /// </summary>
+    /// <param name="records">The contents, which must not change until the task completes.</param>
+    Task WriteAllAsync(ReadOnlyMemory<byte>[] records) => AppendAllAsync(records);
+
+    /// <summary>Completes when all that <see cref="WriteAllAsync"/> has written is on disk.</summary>
+    Task SyncAsync() => Task.CompletedTask;
+
+    /// <summary>Reads records in order.</summary>
     /// <param name="from">Number of the first to read; older ones that are gone are left out.</param>
-    /// <returns>Records with their numbers, up to the last that was durable at the start.</returns>
+    /// <returns>Records with their numbers, up to the last that was written at the start.</returns>
     IEnumerable<JournalRecord> Read(long from = 0);
 
     /// <summary>Lets go of records that are not needed any more. Some may stay for a while.</summary>

@@ -15,6 +15,9 @@ public sealed class Journal : IJournal
     private readonly JournalOptions _options;
     private readonly DirectoryLock _lock;
     private readonly Lock _gate = new();
+
+    // Held while the file is written, and never while it is flushed.
+    private readonly Lock _writing = new();
     private readonly List<JournalSegment> _segments = [];
     private readonly Channel<PendingAppend> _queue;
     private readonly Thread _writer;
@@ -49,6 +52,19 @@ public sealed class Journal : IJournal
 
     /// <inheritdoc/>
     public long NextSequence => Interlocked.Read(ref _nextSequence);
+
+    private JournalSegment Last
+    {
+        get
+        {
+            lock (_gate)
+            {
+                return _segments[^1];
+            }
+        }
+    }
+
+    private bool IsFileFull => Last.Length > _options.SegmentLength;
 
     /// <summary>Opens a folder, and makes it where there is none. An end that a crash left half-written is cut off.</summary>
     /// <param name="directory">A folder for this journal alone.</param>
@@ -132,6 +148,27 @@ public sealed class Journal : IJournal
     public Task AppendAllAsync(ReadOnlyMemory<byte>[] records) => EnqueueAsync(records, _options.ContinuesInWriter, CancellationToken.None);
 
     /// <inheritdoc/>
+    /// <remarks>It writes on the caller's thread, also while the journal's own thread flushes.</remarks>
+    public Task WriteAllAsync(ReadOnlyMemory<byte>[] records)
+    {
+        ObjectDisposedException.ThrowIf(_disposed, this);
+        long length = LengthOf(records);
+
+        // Only the journal's thread begins a file, since it may be flushing the last one.
+        if (length > MaxBatchBytes || IsFileFull)
+        {
+            return AppendAllAsync(records);
+        }
+
+        return TryWrite([records], (int)length, out _) is { } failure
+            ? Task.FromException(failure)
+            : Task.CompletedTask;
+    }
+
+    /// <inheritdoc/>
+    public Task SyncAsync() => EnqueueAsync([], continuesInWriter: false, CancellationToken.None);
+
+    /// <inheritdoc/>
     public IEnumerable<JournalRecord> Read(long from = 0)
     {
         (JournalSegment Segment, long Length)[] segments;
@@ -140,7 +177,7 @@ public sealed class Journal : IJournal
             segments = new (JournalSegment, long)[_segments.Count];
             for (int i = 0; i < segments.Length; i++)
             {
-                segments[i] = (_segments[i], _segments[i].DurableLength);
+                segments[i] = (_segments[i], _segments[i].Length);
             }
         }
 
@@ -216,6 +253,7 @@ public sealed class Journal : IJournal
         _queue.Writer.TryComplete();
         await Task.Run(_writer.Join).ConfigureAwait(false);
         _arrived.Dispose();
+        _ = TryFlush();
         CutOffRest(_segments[^1]);
         _file?.Dispose();
         _lock.Dispose();
@@ -235,10 +273,8 @@ public sealed class Journal : IJournal
         $"The record at byte {at} is damaged, and later records were written after it was on disk.",
         StorageRemedy.Rebuild);
 
-    /// <returns>Number of the first record.</returns>
-    private async Task<long> EnqueueAsync(ReadOnlyMemory<byte>[] records, bool continuesInWriter, CancellationToken cancellationToken)
+    private long LengthOf(ReadOnlyMemory<byte>[] records)
     {
-        ObjectDisposedException.ThrowIf(_disposed, this);
         long length = 0;
         foreach (ReadOnlyMemory<byte> record in records)
         {
@@ -249,6 +285,14 @@ public sealed class Journal : IJournal
                 "Raise MaxRecordLength, or write smaller records.");
         }
 
+        return length;
+    }
+
+    /// <returns>Number of the first record.</returns>
+    private async Task<long> EnqueueAsync(ReadOnlyMemory<byte>[] records, bool continuesInWriter, CancellationToken cancellationToken)
+    {
+        ObjectDisposedException.ThrowIf(_disposed, this);
+        long length = LengthOf(records);
         if (length > MaxBatchBytes && records.Length > 1)
         {
             // What is written at once is copied into one buffer.
@@ -348,7 +392,7 @@ public sealed class Journal : IJournal
                 }
             }
 
-            _segments.Add(new JournalSegment(paths[i], first) { DurableLength = at });
+            _segments.Add(new JournalSegment(paths[i], first) { Length = at, DurableLength = at });
         }
 
         _nextSequence = Math.Max(next, 0);
@@ -359,6 +403,9 @@ public sealed class Journal : IJournal
         else if (repairs)
         {
             _file = new JournalFile(_segments[^1].Path, File.OpenHandle(_segments[^1].Path, FileMode.Open, FileAccess.Write, FileShare.Read));
+
+            // The process before may have left records that it never flushed.
+            _file.Flush();
         }
 
         return new JournalReport(records, tornFile, tornBytes);
@@ -385,7 +432,11 @@ public sealed class Journal : IJournal
         _file = new JournalFile(path, file);
         lock (_gate)
         {
-            _segments.Add(new JournalSegment(path, _nextSequence) { DurableLength = JournalFormat.HeaderLength });
+            _segments.Add(new JournalSegment(path, _nextSequence)
+            {
+                Length = JournalFormat.HeaderLength,
+                DurableLength = JournalFormat.HeaderLength,
+            });
         }
     }
 
@@ -403,8 +454,11 @@ public sealed class Journal : IJournal
 
             if (batch.Count > 0)
             {
-                long first = NextSequence;
-                Complete(batch, first, TryWrite(batch, checked((int)bytes)));
+                long first = 0;
+                StorageException? failure = TryBeginFile()
+                    ?? TryWrite(batch.ConvertAll(static one => one.Records), checked((int)bytes), out first)
+                    ?? TryFlush();
+                Complete(batch, first, failure);
                 batch.Clear();
             }
         }
@@ -440,67 +494,117 @@ public sealed class Journal : IJournal
         }
     }
 
-    private StorageException? TryWrite(List<PendingAppend> batch, int bytes)
+    private StorageException? TryBeginFile()
     {
-        if (_broken is not null)
+        lock (_writing)
         {
-            return _broken;
-        }
-
-        byte[] buffer = ArrayPool<byte>.Shared.Rent(bytes);
-        JournalSegment segment = _segments[^1];
-        bool written = false;
-        try
-        {
-            if (segment.DurableLength > _options.SegmentLength)
+            if (!IsFileFull || _broken is not null)
             {
-                // Only the last file may have anything behind its records.
-                _file!.EndAt(segment.DurableLength);
-                _file.Flush();
-                BeginSegment();
-                segment = _segments[^1];
-            }
-
-            int at = 0;
-            long sequence = _nextSequence;
-            foreach (PendingAppend pending in batch)
-            {
-                foreach (ReadOnlyMemory<byte> record in pending.Records)
-                {
-                    int length = (int)JournalFormat.LengthInFile(record.Length);
-                    JournalFormat.WriteRecord(buffer.AsSpan(at, length), record.Span, sequence++, segment.DurableLength);
-                    at += length;
-                }
-            }
-
-            _file!.Write(buffer.AsSpan(0, at), segment.DurableLength);
-            written = true;
-            _file.Flush();
-            lock (_gate)
-            {
-                segment.DurableLength += at;
-            }
-
-            Interlocked.Exchange(ref _nextSequence, sequence);
-            return null;
-        }
-        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
-        {
-            StorageException failure = StorageException.From(segment.Path, e);
-            if (written)
-            {
-                // After a failed fsync nobody knows what is on disk; only reading it again tells.
-                _broken = new StorageException(
-                    StorageFault.InputOutput, segment.Path, "The disk failed to make written data durable.", "Check the disk, then restart: the journal is read again.", e);
                 return _broken;
             }
 
-            CutOffRest(segment);
-            return failure;
+            JournalSegment full = Last;
+            try
+            {
+                // Only the last file may have anything behind its records.
+                _file!.EndAt(full.Length);
+                _file.Flush();
+                BeginSegment();
+                return null;
+            }
+            catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+            {
+                return full.DurableLength < full.Length ? Break(full, e) : StorageException.From(full.Path, e);
+            }
         }
-        finally
+    }
+
+    private StorageException? TryWrite(List<ReadOnlyMemory<byte>[]> appends, int bytes, out long first)
+    {
+        lock (_writing)
         {
-            ArrayPool<byte>.Shared.Return(buffer);
+            first = _nextSequence;
+            if (_broken is not null || bytes == 0)
+            {
+                return _broken;
+            }
+
+            byte[] buffer = ArrayPool<byte>.Shared.Rent(bytes);
+            JournalSegment segment = Last;
+            try
+            {
+                int at = 0;
+                long sequence = first;
+                foreach (ReadOnlyMemory<byte> record in appends.SelectMany(static records => records))
+                {
+                    int length = (int)JournalFormat.LengthInFile(record.Length);
+                    JournalFormat.WriteRecord(
+                        buffer.AsSpan(at, length), record.Span, sequence++, segment.DurableLength);
+                    at += length;
+                }
+
+                _file!.Write(buffer.AsSpan(0, at), segment.Length);
+                lock (_gate)
+                {
+                    segment.Length += at;
+                }
+
+                Interlocked.Exchange(ref _nextSequence, sequence);
+                return null;
+            }
+            catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+            {
+                CutOffRest(segment);
+                return StorageException.From(segment.Path, e);
+            }
+            finally
+            {
+                ArrayPool<byte>.Shared.Return(buffer);
+            }
+        }
+    }
+
+    private StorageException? TryFlush()
+    {
+        JournalSegment segment = Last;
+        long length;
+        lock (_writing)
+        {
+            length = segment.Length;
+            if (_broken is not null || length == segment.DurableLength)
+            {
+                return _broken;
+            }
+        }
+
+        try
+        {
+            _file!.Flush();
+        }
+        catch (IOException e)
+        {
+            return Break(segment, e);
+        }
+
+        lock (_writing)
+        {
+            segment.DurableLength = length;
+        }
+
+        return null;
+    }
+
+    /// <summary>After a failed fsync nobody knows what is on disk; only reading it again tells.</summary>
+    private StorageException Break(JournalSegment segment, Exception cause)
+    {
+        lock (_writing)
+        {
+            return _broken = new StorageException(
+                StorageFault.InputOutput,
+                segment.Path,
+                "The disk failed to make written data durable.",
+                "Check the disk, then restart: the journal is read again.",
+                cause);
         }
     }
 
@@ -508,7 +612,7 @@ public sealed class Journal : IJournal
     {
         try
         {
-            _file!.EndAt(segment.DurableLength);
+            _file!.EndAt(segment.Length);
         }
         catch (IOException e)
         {

@@ -3,7 +3,7 @@ using Microsoft.Win32.SafeHandles;
 
 namespace Cloud.Storage.Journals;
 
-/// <summary>The file that a journal appends to, with zeros behind its records. Not safe for several threads.</summary>
+/// <summary>The file that a journal appends to, with zeros behind its records. Only a flush may run beside a write.</summary>
 /// <remarks>A flush of a file that has grown writes its length and its list of blocks too. Over zeros it writes the data alone, in a third of the time on ext4.</remarks>
 internal sealed class JournalFile(string path, SafeFileHandle handle) : IDisposable
 {

@@ -7,6 +7,9 @@ internal sealed class JournalSegment(string path, long firstSequence)
 
     public long FirstSequence { get; } = firstSequence;
 
+    /// <summary>Bytes that are written whole.</summary>
+    public long Length { get; set; }
+
     /// <summary>Bytes that are whole and on disk.</summary>
     public long DurableLength { get; set; }
 }

@@ -7,13 +7,19 @@ using Cloud.Traffic;
 namespace Cloud.Load;
 
 /// <summary>Hands a transaction in until it is accepted: a gateway whose cluster loses silos refuses some for a while.</summary>
+/// <remarks>Every tenth one waits for its receipt.</remarks>
 internal sealed class PersistentTarget(HttpJsonRpc rpc, TimeSpan patience) : ILoadTarget, IDisposable
 {
     private static readonly TimeSpan Rest = TimeSpan.FromSeconds(1);
 
     private readonly RpcTarget _target = new(rpc, waits: false);
+    private readonly RpcTarget _waiting = new(rpc, waits: true);
     private readonly ConcurrentDictionary<string, int> _refusals = new(StringComparer.Ordinal);
     private int _failed;
+    private int _sent;
+
+    /// <summary>Milliseconds until each receipt, or until the gateway gave up waiting for it.</summary>
+    internal ConcurrentBag<double> Receipts { get; } = [];
 
     /// <summary>Why some were refused, digits left out, and how often.</summary>
     internal IReadOnlyDictionary<string, int> Refusals => _refusals;
@@ -24,9 +30,10 @@ internal sealed class PersistentTarget(HttpJsonRpc rpc, TimeSpan patience) : ILo
     public async Task<Submission> SubmitAsync(Transaction transaction)
     {
         long begin = TimeProvider.System.GetTimestamp();
+        bool waits = Interlocked.Increment(ref _sent) % 10 == 0;
         while (true)
         {
-            Submission submission = await _target.SubmitAsync(transaction);
+            Submission submission = await (waits ? _waiting : _target).SubmitAsync(transaction);
             switch (submission)
             {
                 case Submission.Refused { Why: var why } when why == "already known" || why.StartsWith("nonce too low", StringComparison.Ordinal):
@@ -43,6 +50,11 @@ internal sealed class PersistentTarget(HttpJsonRpc rpc, TimeSpan patience) : ILo
                     Interlocked.Increment(ref _failed);
                     break;
                 default:
+                    if (waits)
+                    {
+                        Receipts.Add(TimeProvider.System.GetElapsedTime(begin).TotalMilliseconds);
+                    }
+
                     return submission;
             }
 

@@ -68,6 +68,7 @@ internal sealed class SiloRun(SiloRunOptions options) : ILoadWatch, IDisposable
         Console.WriteLine($"{options.Silos} silos and a gateway run; logs in {_folder}");
         await Task.Delay(options.WarmUp, cancellationToken);
         _latencies.Clear();
+        _target.Receipts.Clear();
         Task figures = new ClusterFigures(_http, Gateway, options.Database, deployment.Genesis.Timing).WatchAsync(sending.Token);
         await Task.Delay(options.Before, cancellationToken);
         Console.WriteLine($"validators in each silo: {string.Join(", ", await Task.WhenAll(Enumerable.Range(1, options.Silos).Select(silo => CountValidatorsAsync(silo, cancellationToken))))}");
@@ -136,7 +137,10 @@ internal sealed class SiloRun(SiloRunOptions options) : ILoadWatch, IDisposable
         Percentiles shown = Percentiles.Of(_latencies);
         Console.WriteLine(
             $"{options.Kills} kills, {options.Freezes} freezes, {options.Restarts} restarts, {_accepted.Count} accepted, {_shown.Count} shown, {lost} not on L1, {moved.Count} in another block than was shown, {silent.Count} of them not reported, {broken.Count} promises reported as broken, {_signed.Count} flashblocks, {_doubles.Count} signed twice; "
-            + $"ledgers: {duties} duties, {twice} twice; evidence: {evidence}; shown after {shown.P50:F0} ms (p50), {shown.P99:F0} ms (p99)");
+            + $"ledgers: {duties} duties, {twice} twice; evidence: {evidence}; in the merged stream after {shown.P50:F0} ms (p50), {shown.P99:F0} ms (p99)");
+        Percentiles receipts = Percentiles.Of(_target.Receipts);
+        Console.WriteLine(
+            $"receipt after {receipts.P50:F1} ms (p50), {receipts.P99:F0} ms (p99) of {_target.Receipts.Count}");
         if (_gaps.Faults() is { Length: > 0 } gaps)
         {
             Console.WriteLine($"longest time without a flashblock after each: {string.Join(", ", gaps.Select(gap => $"{gap.TotalMilliseconds:F0}"))} ms");

@@ -101,7 +101,8 @@ public sealed partial class LayoutTests
     public void Grains_holds_only_grains_their_states_and_their_own_parts()
     {
         Dictionary<string, string> others = Repository.SourceFiles("Grains")
-            .ToDictionary(source => Path.GetFileNameWithoutExtension(source), File.ReadAllText);
+            .GroupBy(source => Path.GetFileName(source).Split('.')[0], File.ReadAllText)
+            .ToDictionary(type => type.Key, type => string.Concat(type));
         Assert.Empty(others.Where(file => SiloWide().IsMatch(file.Value)).Select(file => file.Key));
 
         // A state or a part is a type that a grain names, or that another of its parts names.

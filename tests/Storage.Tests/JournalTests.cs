@@ -43,6 +43,51 @@ public sealed class JournalTests
     }
 
     [Fact]
+    public async Task Records_that_are_written_beside_flushes_keep_their_order_over_several_files()
+    {
+        using TemporaryFolder folder = new();
+        JournalOptions options = new() { SegmentLength = 2000 };
+        await using (Journal journal = Journal.Open(folder.Path, options, out _))
+        {
+            List<Task> flushes = [];
+            for (int i = 0; i < 300; i++)
+            {
+                await journal.WriteAllAsync([Content(i)]);
+                Assert.Equal(i + 1, journal.NextSequence);
+                flushes.Add(journal.SyncAsync());
+            }
+
+            await Task.WhenAll(flushes);
+        }
+
+        await using Journal again = Journal.Open(folder.Path, options, out JournalReport report);
+        Assert.Equal(new JournalReport(300, null, 0), report);
+        Assert.Equal(Enumerable.Range(0, 300).Select(i => Text(Content(i))), again.Read().Select(r => Text(r.Content)));
+        Assert.True(Directory.GetFiles(folder.Path, "*.journal").Length > 2);
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task A_hole_before_later_records_is_damage_only_if_a_flush_had_covered_it(bool isFlushed)
+    {
+        using TemporaryFolder folder = new();
+        await using (Journal journal = Journal.Open(folder.Path, new JournalOptions(), out _))
+        {
+            await journal.WriteAllAsync(["lost page"u8.ToArray()]);
+            await (isFlushed ? journal.SyncAsync() : Task.CompletedTask);
+            await journal.WriteAllAsync([Content(1)]);
+        }
+
+        string path = Directory.GetFiles(folder.Path, "*.journal").Single();
+        byte[] file = await File.ReadAllBytesAsync(path, TestContext.Current.CancellationToken);
+        file[file.AsSpan().IndexOf("lost page"u8)] = 0;
+        await File.WriteAllBytesAsync(path, file, TestContext.Current.CancellationToken);
+        Exception? damage = Record.Exception(() => Journal.Check(folder.Path, new JournalOptions()));
+        Assert.Equal(isFlushed, damage is StorageException { Fault: StorageFault.CorruptFile });
+    }
+
+    [Fact]
     public async Task An_appender_that_goes_on_in_the_writers_thread_can_append_truncate_and_close()
     {
         using TemporaryFolder folder = new();

@@ -271,24 +271,52 @@ public sealed class ChunkBuilderTests
     }
 
     [Fact]
-    public async Task The_driver_emits_each_flashblock_once_and_in_order_and_waits_for_the_journal()
+    public async Task The_driver_emits_each_flashblock_once_and_in_order()
     {
         ChunkFixture fixture = new(Genesis, new LeapingTime());
         fixture.Add(Alice.Send(0));
         using ChunkBuilder builder = new(fixture.Plan, fixture.Pool, fixture.Time);
         List<int> emitted = [];
         BuiltChunk chunk = await builder.RunAsync(
-            async (flashblock, _) =>
+            (flashblock, _) =>
             {
-                await Task.Yield();
                 Assert.Equal(flashblock.Index, builder.NextIndex);
                 emitted.Add(flashblock.Index);
+                return ValueTask.CompletedTask;
             },
             TestContext.Current.CancellationToken);
         Assert.Equal(Enumerable.Range(0, 10), emitted);
         Assert.Equal(10, chunk.Flashblocks);
         Assert.Equal([Alice.Send(0)], chunk.Block.Transactions);
         Assert.IsType<VerificationResult.Valid>(fixture.Verify(chunk));
+    }
+
+    [Fact]
+    public async Task The_next_flashblock_takes_transactions_while_one_is_written_and_a_failed_write_loses_none()
+    {
+        ChunkFixture fixture = new(Genesis);
+        fixture.Add(Alice.Send(0));
+        ChunkPlan plan = fixture.Plan with { FlashblockSpacing = TimeSpan.FromMilliseconds(2) };
+        using ChunkBuilder builder = new(plan, fixture.Pool, fixture.Time);
+        (TaskCompletionSource written, TaskCompletionSource executed) = (new(), new());
+        int taken = 0;
+        builder.Executed = gas => _ = ++taken == 3 && executed.TrySetResult();
+        List<int> sizes = [];
+        Task<BuiltChunk> running = builder.RunAsync(
+            async (flashblock, _) =>
+            {
+                sizes.Add(flashblock.Prefix.Transactions.Length);
+                await written.Task;
+                throw new IOException("not written");
+            },
+            TestContext.Current.CancellationToken);
+        fixture.Add(Alice.Send(1));
+        fixture.Add(Alice.Send(2));
+        await executed.Task;
+        written.SetResult();
+        await Assert.ThrowsAsync<IOException>(() => running);
+        Assert.Equal([1], sizes);
+        Assert.Equal(3, fixture.Pool.Counts.Pending);
     }
 
     [Fact]

@@ -1,6 +1,8 @@
 using Cloud.Cli.Clustering;
+using Cloud.Grains.Interfaces;
 using Cloud.Grains.Signing;
 using Cloud.Grains.State;
+using Cloud.Protocol.Primitives;
 using Cloud.Silo;
 using Cloud.Silo.Clustering;
 using Microsoft.Extensions.DependencyInjection;
@@ -49,6 +51,7 @@ public sealed class ClusterTablesTests
         Assert.False(await TryWriteAsync(storages[0], Grain, state));
         await storages[1].ClearStateAsync(GrainStates.Ledger, Grain, read);
         Assert.False(await TryWriteAsync(storages[0], Grain, state));
+        await CheckLedgersShareWritesAsync(server, storages, token);
         await two.StopAsync(token);
         await one.StopAsync(token);
     }
@@ -61,6 +64,46 @@ public sealed class ClusterTablesTests
     {
         NpgsqlConnectionStringBuilder used = new(PostgreSqlProviders.WithPreparedStatements(connection));
         Assert.Equal((prepared, "db", "a;b"), (used.MaxAutoPrepare, used.Host, used.Password));
+    }
+
+    private static async Task CheckLedgersShareWritesAsync(
+        PostgreSqlServer server, IGrainStorage[] storages, CancellationToken token)
+    {
+        GrainId[] members =
+        [
+            .. Enumerable.Range(1, 16).Select(static member => GrainId.Create(
+                "validator", GrainKeys.Of(default(Address), Address.Parse($"0x{member:x40}")))),
+        ];
+        GrainState<LedgerState>[] states = [.. members.Select(static _ => new GrainState<LedgerState>(new()))];
+        await Task.WhenAll(members.Zip(states, (member, state) => TryWriteAsync(storages[0], member, state)));
+
+        // Another activation of one member has written since, and one member's write is asked for twice.
+        Assert.True(await TryWriteAsync(storages[1], members[3], new(new LedgerState(), states[3].ETag)));
+        GrainState<LedgerState> twin = new(new LedgerState { TermsFrom = 2 }, states[5].ETag);
+        Array.ForEach(states, static state => state.State = new LedgerState { TermsFrom = 1 });
+
+        // The first statement waits for this lock, so the others gather however fast the machine is.
+        await using NpgsqlDataSource database = NpgsqlDataSource.Create(server.Connection);
+        await using NpgsqlConnection holder = await database.OpenConnectionAsync(token);
+        await using NpgsqlTransaction held = await holder.BeginTransactionAsync(token);
+        await using NpgsqlCommand hold = new("LOCK OrleansStorage", holder);
+        await hold.ExecuteNonQueryAsync(token);
+        Task<bool>[] writes =
+        [
+            .. members.Zip(states, (member, state) => TryWriteAsync(storages[0], member, state)),
+            TryWriteAsync(storages[0], members[5], twin),
+        ];
+        await held.CommitAsync(token);
+        bool[] written = await Task.WhenAll(writes);
+        Assert.Equal((15, false, true), (written.Count(static one => one), written[3], written[5] != written[^1]));
+        GrainState<LedgerState> read = new();
+        await storages[1].ReadStateAsync(GrainStates.Ledger, members[5], read);
+        Assert.Equal(written[5] ? (states[5].ETag, 1UL) : (twin.ETag, 2UL), (read.ETag, read.State!.TermsFrom));
+        await using NpgsqlCommand transactions = database.CreateCommand(
+            "SELECT count(DISTINCT xmin::text) FROM OrleansStorage WHERE GrainIdExtensionString = ANY($1)");
+        transactions.Parameters.AddWithValue(
+            members.Where(member => member != members[3]).Select(static one => one.Key.ToString()).ToArray());
+        Assert.InRange((long)(await transactions.ExecuteScalarAsync(token))!, 1, 2);
     }
 
     private static SiloOptions OptionsOf(PostgreSqlServer server) => new()

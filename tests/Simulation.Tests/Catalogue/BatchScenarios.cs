@@ -1,7 +1,5 @@
 using Cloud.Grains.Interfaces.Feed;
 using Cloud.Grains.Interfaces.Validators;
-using Cloud.Grains.Signing;
-using Cloud.Grains.State;
 using Cloud.Protocol.Batches;
 using Cloud.Protocol.Messages;
 using Cloud.Protocol.Primitives;
@@ -11,8 +9,6 @@ using Cloud.Replica.Events;
 using Cloud.Replica.Statuses;
 using Cloud.Simulation.Pipeline;
 using Cloud.Simulation.Tests.Support;
-using Microsoft.Extensions.DependencyInjection;
-using Orleans.Storage;
 
 namespace Cloud.Simulation.Tests.Catalogue;
 
@@ -49,21 +45,6 @@ public sealed class BatchScenarios
             await pipeline.Until(() => Silos.All(silo => pipeline.Replica(silo).Batches!.Count == 0), what: "all batches collected");
         },
         Certified with { EpochSlots = 2 });
-
-    [Fact]
-    public void A_former_proposer_does_not_write_its_flashblocks_again_with_each_batch_that_it_signs() => Run(async pipeline =>
-    {
-        ulong slot = (ulong)Enumerable.Range(1, 20).First(next => pipeline.ProposerOf((ulong)next) != pipeline.ProposerOf((ulong)next + 1));
-        pipeline.Load(48);
-        await pipeline.UntilSlot(slot + 2);
-        IGrainStorage storage = pipeline.Context.Silos[0].Services.GetRequiredKeyedService<IGrainStorage>(GrainStates.Storage);
-        GrainId proposer = pipeline.Grains.Validator(pipeline.ProposerOf(slot)).GetGrainId();
-        (GrainState<LedgerState> ledger, GrainState<FlashblockShelf> shelf) = (new(), new());
-        await storage.ReadStateAsync(GrainStates.Ledger, proposer, ledger);
-        await storage.ReadStateAsync(GrainStates.Flashblocks, proposer, shelf);
-        Assert.Empty(ledger.State!.Flashblocks);
-        Assert.NotEmpty(shelf.State!.Flashblocks);
-    });
 
     [Fact]
     public void Nothing_is_built_without_a_certificate() => Run(async pipeline =>

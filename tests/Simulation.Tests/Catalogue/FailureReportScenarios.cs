@@ -107,10 +107,26 @@ public sealed class FailureReportScenarios
             pipeline.Load(3);
             await pipeline.Until(() => pipeline.Replica(0).View.CheckpointedSlot >= 2, TimeSpan.FromMinutes(2));
             Assert.Equal(
-                ["attest", "build", "publish", "sign"],
+                ["append", "attest", "build", "publish", "show", "sign"],
                 ended.Where(span => span.Slot is 2L).Select(span => span.Name).Order(StringComparer.Ordinal));
         },
         new PipelineSetup { Silos = 1 });
+
+    [Fact]
+    public void Executing_the_flashblock_of_another_silo_is_a_span() => PipelineTest.Run(async pipeline =>
+    {
+        Spans spans = pipeline.Context.Silos[0].Services.GetRequiredService<Spans>();
+        bool isTraced = false;
+        using ActivityListener listener = new()
+        {
+            ShouldListenTo = source => source == spans.Source,
+            Sample = (ref _) => ActivitySamplingResult.AllData,
+            ActivityStopped = span => isTraced |= span.OperationName == "execute",
+        };
+        ActivitySource.AddActivityListener(listener);
+        pipeline.Load(3);
+        await pipeline.Until(() => isTraced, TimeSpan.FromMinutes(2));
+    });
 
     private static PipelineSetup SetupWith(Defect defect) =>
         new() { Silos = 1, HasMetrics = true, WrapState = state => new DefectiveState(state, defect) };

@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using Cloud.Grains.Interfaces.Chunks;
 using Cloud.Grains.Interfaces.Feed;
 using Cloud.Grains.Interfaces.Slots;
@@ -211,7 +212,8 @@ public sealed class MessageScenarios
     [Fact]
     public void A_chunks_grain_that_missed_a_flashblock_hands_out_those_that_its_silo_has() => PipelineTest.Run(async pipeline =>
     {
-        pipeline.Lose = message => message.Method == nameof(IChunkGrain.Add) && message.Argument(0) is Flashblock { Payload.Index: 0 };
+        pipeline.Lose = message => message.Method == nameof(IChunkGrain.Add)
+            && message.Argument(0) is ImmutableArray<Flashblock> and [{ Payload.Index: 0 }, ..];
         pipeline.Load(12);
         await pipeline.UntilSlot(3);
         Flashblock[] shown = [.. pipeline.Events(0).OfType<ReplicaEvent.FlashblockShown>().Select(one => one.Flashblock).Where(one => one.Payload is { Slot: 2, Chunk: 0 })];

@@ -242,6 +242,10 @@ public sealed class PipelineInvariants
             case ReplicaEvent.StatusChanged { Change: var change }:
                 Take(watcher, change);
                 break;
+            case ReplicaEvent.FlashblockShown { Flashblock.Payload: var shown }
+                when !Misbehaving.Contains(shown.Producer) && _pipeline.SignsBeforeJournal(shown.Producer):
+                OnSigned(shown.Producer, shown.Statement.Duty, _pipeline.Settings.Domains.Digest(shown.Statement));
+                break;
             case ReplicaEvent.TipMoved { Tip: Tip.Finalized } moved:
                 // Rule 7: what is final is the same everywhere, for ever.
                 if (_final.TryGetValue(moved.To.Number, out Hash256 known) && known != moved.To.Hash)

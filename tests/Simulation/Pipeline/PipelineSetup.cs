@@ -7,6 +7,7 @@ using Cloud.Replica.Node;
 using Cloud.Simulation.Doubles;
 using Cloud.Simulation.Faults;
 using Cloud.Simulation.Peering;
+using Cloud.Storage.Journals;
 using Orleans.Storage;
 
 namespace Cloud.Simulation.Pipeline;
@@ -114,6 +115,12 @@ public sealed record PipelineSetup
 
     /// <summary>What stands before each silo's grain storage, by the silo's services; null for nothing.</summary>
     public Func<IServiceProvider, IGrainStorage, IGrainStorage>? StorageOf { get; init; }
+
+    /// <summary>What stands before each replica's journal; null for nothing.</summary>
+    public Func<IJournal, IJournal>? JournalOf { get; init; }
+
+    /// <summary>Whether the keys are in their processes, by seed. Otherwise they are with a remote signer.</summary>
+    public Func<ulong, bool> HasKeysInProcess { get; init; } = static seed => seed % 3 != 0;
 
     /// <summary>A planted defect.</summary>
     public PlantedDefect Defect { get; init; }

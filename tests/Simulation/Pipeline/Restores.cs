@@ -34,6 +34,7 @@ internal sealed class Restores(SimulatedPipeline pipeline)
         LedgerState state = _backups[backup].GetValueOrDefault(key) is { } data
             ? OrleansServices.Serializer.Deserialize<LedgerState>(data)!
             : new LedgerState();
+        state.Terms = null;
         state.Set(UnknownPast.SitOut(state.ToWatermarks(), FirstUnsigned, pipeline.Setup.InclusionWindow));
         pipeline.Context.Kill(pipeline.Grains.Validator(key));
         Put(key, OrleansServices.Serializer.SerializeToArray(state));

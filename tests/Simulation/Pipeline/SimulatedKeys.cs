@@ -24,6 +24,9 @@ internal sealed class SimulatedKeys : IValidatorKeys
     /// <summary>Validators whose installation signs no notes for its peers.</summary>
     internal HashSet<Address> WithoutNotes { get; } = [];
 
+    /// <summary>Whether the keys are in their processes, and not with a remote signer.</summary>
+    internal bool AreInProcess { get; init; }
+
     internal Func<Address, Duty, bool>? Refuse { get; set; }
 
     internal Func<Address, Address>? Impersonate { get; set; }
@@ -41,6 +44,8 @@ internal sealed class SimulatedKeys : IValidatorKeys
     private sealed class Signer(SimulatedKeys keys, Address address, Action<Address, Duty, Hash256> signed) : IValidatorSigner
     {
         public Address Address => address;
+
+        public bool IsInProcess => keys.AreInProcess;
 
         public async ValueTask<Signature> SignAsync(Duty duty, TypedMessage message, CancellationToken cancellationToken = default)
         {

@@ -104,8 +104,14 @@ public sealed partial class SimulatedPipeline
                 _signed.Add((validator, duty, Now));
             }
 
-            Invariants.OnSigned(validator, duty, digest);
-        });
+            if (duty.Kind != MessageKind.Flashblock || !SignsBeforeJournal(validator))
+            {
+                Invariants.OnSigned(validator, duty, digest);
+            }
+        })
+        {
+            AreInProcess = setup.HasKeysInProcess(seed),
+        };
     }
 
     /// <summary>The seed.</summary>
@@ -464,9 +470,15 @@ public sealed partial class SimulatedPipeline
         }
     }
 
+    /// <summary>Whether a key's flashblocks leave when a replica shows them, and not when they are signed.</summary>
+    internal bool SignsBeforeJournal(Address validator) =>
+        Keys.AreInProcess && IsAlone(Setup.Peers?.Installations.IndexOf(HomeOf(validator)) ?? 0);
+
+    private bool IsAlone(int silo) => Setup.Transport == SimulatedTransport.Local || Setup.Peers?.IsAlone(silo) == true;
+
     internal void ConfigureSilo(int number, ISiloBuilder silo)
     {
-        bool isLocal = Setup.Transport == SimulatedTransport.Local || Setup.Peers?.IsAlone(number) == true;
+        bool isLocal = IsAlone(number);
         silo.AddSimulatedGrainStorage(GrainStates.Storage);
         if (!isLocal)
         {
@@ -581,7 +593,7 @@ public sealed partial class SimulatedPipeline
                 Time = services.GetRequiredService<TimeProvider>(),
                 Work = new InlineWorkRunner(TaskScheduler.Current),
                 Storage = disk.Chain,
-                Journal = disk.Journal,
+                Journal = Setup.JournalOf?.Invoke(disk.Journal) ?? disk.Journal,
                 Senders = Senders,
                 Alarms = services.GetRequiredService<AlarmRegistry>(),
                 Builder = NewBuilder(services),

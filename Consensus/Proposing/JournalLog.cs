@@ -1,0 +1,29 @@
+using Cloud.Consensus.Ports;
+using Cloud.Consensus.Signing;
+using Cloud.Protocol.Flashblocks;
+using Cloud.Protocol.Primitives;
+
+namespace Cloud.Consensus.Proposing;
+
+/// <summary>The replica's journal as the log of a process that runs alone.</summary>
+/// <remarks>
+/// Appending is the replica's own step: it refuses a second flashblock at a position, and journals the first before
+/// its signature leaves the process.
+/// </remarks>
+internal sealed class JournalLog(LocalReplica replica, Address key, ulong slot) : IFlashblockLog
+{
+    private static readonly Task<string?> LeftToReplica = Task.FromResult<string?>(null);
+
+    public async Task<IReadOnlyList<FlashblockPayload>?> ReadAsync() =>
+        await replica.Node.HasTermAsync(slot, key) ? [] : null;
+
+    public async Task<bool> BeginAsync()
+    {
+        await replica.Node.BeginTermAsync(slot, key);
+        return true;
+    }
+
+    public Task<string?> AppendAsync(FlashblockPayload payload) => LeftToReplica;
+
+    public Task EndAsync() => Task.CompletedTask;
+}

@@ -1,0 +1,165 @@
+using Cloud.Grains.Interfaces.Validators;
+using Cloud.Protocol.Messages;
+using Cloud.Protocol.Primitives;
+using Cloud.Replica.Events;
+using Cloud.Replica.Node;
+using Cloud.Silo.Logs;
+using Cloud.Simulation.Faults;
+using Cloud.Simulation.Pipeline;
+using Cloud.Simulation.Tests.Support;
+using Microsoft.Extensions.DependencyInjection;
+using Orleans.Runtime.Placement;
+
+namespace Cloud.Simulation.Tests.Catalogue;
+
+/// <summary>What is written between a transaction's arrival and its receipt, and that it is enough.</summary>
+[Trait("Category", "Simulation")]
+public sealed class OneWriteScenarios
+{
+    private const string Journal = "journal";
+
+    [Theory]
+    [InlineData(SimulatedTransport.Local, true, new[] { Journal })]
+    [InlineData(SimulatedTransport.Local, false, new[] { Journal, Journal })]
+    [InlineData(SimulatedTransport.Clustered, true, new[] { GrainLogStore.State })]
+    [InlineData(SimulatedTransport.Clustered, false, new[] { GrainLogStore.State })]
+    public void These_durable_writes_stand_between_arrival_and_receipt(
+        SimulatedTransport transport, bool isKeyInProcess, string[] expected)
+    {
+        List<string> writes = [];
+        PipelineSetup setup = Quick(transport);
+        PipelineTest.Run(
+            async pipeline =>
+            {
+                // A transaction opens the chunk. The others come between a regular flashblock and an L1 block.
+                await pipeline.UntilSlot(2);
+                await pipeline.Submit(0, 0);
+                await pipeline.UntilSlot(2, TimeSpan.FromSeconds(1.1));
+                for (int silo = 0; silo < pipeline.Setup.Silos; silo++)
+                {
+                    ReplicaNode replica = pipeline.Replica(silo);
+                    writes.Clear();
+                    Task<SubmitOutcome> submitted = replica.SubmitForReceiptAsync(
+                        SimulatedPipeline.Transfer(pipeline.Genesis.Chain.ChainId, silo + 1, 0).Memory);
+                    await pipeline.Delay(TimeSpan.FromMilliseconds(50));
+                    Hash256 hash = Assert.IsType<SubmitOutcome.Accepted>(await submitted).Hash;
+                    Assert.NotNull(replica.View.FindTransaction(in hash));
+                    Assert.Equal(expected, writes);
+                }
+            },
+            setup with
+            {
+                HasKeysInProcess = _ => isKeyInProcess,
+                StorageOf = (_, inner) => new CountedStorage(inner, writes.Add),
+                JournalOf = inner => new CountedJournal(inner, () => writes.Add(Journal)),
+            });
+    }
+
+    [Fact]
+    public void A_client_that_gets_only_a_hash_waits_for_the_disk()
+    {
+        int flushes = 0;
+        PipelineTest.Run(
+            async pipeline =>
+            {
+                await pipeline.UntilSlot(2, TimeSpan.FromSeconds(1.1));
+                flushes = 0;
+                Assert.NotNull(await pipeline.Submit(0, 0));
+                Assert.Equal(1, flushes);
+            },
+            Quick(SimulatedTransport.Clustered) with
+            {
+                JournalOf = inner => new CountedJournal(inner, () => flushes++),
+            });
+    }
+
+    /// <summary>The variable TERM_SEEDS gives more seeds.</summary>
+    [Fact]
+    public void Two_activations_of_a_proposer_sign_nothing_twice_while_writes_have_unknown_outcomes()
+    {
+        int seeds = int.TryParse(Environment.GetEnvironmentVariable("TERM_SEEDS"), out int given) ? given : 8;
+        int contested = 0;
+        PipelineSetup setup = PipelineSetup.ForSeeds().On(SimulatedTransport.Clustered) with
+        {
+            Faults = new SimulationFaults
+            {
+                TearStorage = 0.15,
+                FailStorage = 0.02,
+                DelayStorage = 0.1,
+                MaxStorageDelay = TimeSpan.FromMilliseconds(200),
+                MaxClockSkew = TimeSpan.FromMilliseconds(20),
+            },
+        };
+        for (ulong seed = 1; seed <= (ulong)seeds; seed++)
+        {
+            PipelineTest.Run(
+                async pipeline =>
+                {
+                    pipeline.Load(36);
+                    for (ulong slot = 1; slot <= 2; slot++)
+                    {
+                        await pipeline.UntilSlot(slot, pipeline.Setup.Slot * pipeline.Context.Random.NextDouble() / 2);
+                        await SplitAsync(pipeline, slot);
+                    }
+
+                    await pipeline.UntilSlot(3);
+                    contested += pipeline.Log.Any(
+                        static line => line.Contains("has another one there", StringComparison.Ordinal)) ? 1 : 0;
+                },
+                setup,
+                seed);
+        }
+
+        // The invariants judge each signature. This shows that the two did want one position.
+        Assert.InRange(contested, seeds / 4, seeds);
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void The_only_process_signs_no_more_flashblocks_in_a_slot_whose_journal_is_lost(bool isKeyInProcess) =>
+        PipelineTest.Run(
+            async pipeline =>
+            {
+                await pipeline.UntilSlot(0);
+                await pipeline.Submit(0, 0);
+                await pipeline.Until(() => pipeline.Events(0).Any(static told => told is ReplicaEvent.FlashblockShown));
+                pipeline.Kill(0);
+                pipeline.LoseDisk(0);
+                int before = pipeline.Signed.Count;
+
+                // The second process must not take the first one's new journal for the old one.
+                await pipeline.Restart(0);
+                await pipeline.Delay(TimeSpan.FromSeconds(1));
+                pipeline.Kill(0);
+                await pipeline.Restart(0);
+                pipeline.Load(12);
+                await pipeline.UntilSlot(3);
+                ulong[] slots =
+                [
+                    .. pipeline.Signed.Skip(before).Where(static one => one.Duty.Kind == MessageKind.Flashblock)
+                        .Select(static one => one.Duty.Slot),
+                ];
+                Assert.NotEmpty(slots);
+                Assert.DoesNotContain(0UL, slots);
+                Assert.Contains(pipeline.Log, static line => line.Contains("or is lost", StringComparison.Ordinal));
+            },
+            Quick(SimulatedTransport.Local) with { HasKeysInProcess = _ => isKeyInProcess });
+
+    /// <summary>Wakes a second activation of a slot's proposer in a silo that the seed chooses.</summary>
+    private static async Task SplitAsync(SimulatedPipeline pipeline, ulong slot)
+    {
+        IValidatorGrain proposer = pipeline.Grains.Validator(pipeline.ProposerOf(slot));
+        SimulatedSilo silo = pipeline.Context.Silos[pipeline.Context.Random.Next(pipeline.Setup.Silos)];
+        pipeline.Context.Split(proposer);
+        RequestContext.Set(
+            IPlacementDirector.PlacementHintKey, silo.Services.GetRequiredService<ILocalSiloDetails>().SiloAddress);
+        await pipeline.Ask(proposer.Wake(slot));
+    }
+
+    private static PipelineSetup Quick(SimulatedTransport transport)
+    {
+        PipelineSetup setup = new PipelineSetup().On(transport);
+        return setup with { Budgets = setup.Budgets with { FlashblockSpacing = TimeSpan.FromMilliseconds(2) } };
+    }
+}
