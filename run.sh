@@ -59,8 +59,9 @@ done
 
 if [ $build = yes ]; then
   install_product
+  "$root/scripts/precompile.sh" || true # The node also runs without it, and artifacts/precompile.log has the cause.
 fi
-program=$(program Host preconf-cloud)
+program=$(fastest_program Host preconf-cloud)
 [ -f "$program" ] || fail "the program is not built" "run ./run.sh without --no-build"
 # Not --data, which would override PRECONF_DATA and the settings file.
 export PRECONF_DEFAULT_DATA="$root/data"

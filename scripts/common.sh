@@ -172,3 +172,19 @@ build() {
 
 # program PROJECT [ASSEMBLY]: where the build puts it.
 program() { echo "$root/artifacts/bin/$1/${configuration,,}/${2:-Cloud.$1}.dll"; }
+
+# Where precompile.sh puts both programs. It is as deep as the build's folders, by which they recognise a checkout.
+precompiled="$root/artifacts/precompiled/programs/${configuration,,}"
+
+# fastest_program PROJECT ASSEMBLY: the precompiled copy, unless a build has changed the program since.
+fastest_program() {
+  local built newer
+  built=$(program "$1" "$2")
+  if [ -f "$precompiled/$2.dll" ] \
+    && newer=$(find "${built%/*}" -type f -cnewer "$precompiled/.complete" -print -quit 2>/dev/null) \
+    && [ -z "$newer" ]; then
+    echo "$precompiled/$2.dll"
+  else
+    echo "$built"
+  fi
+}
