@@ -1,7 +1,9 @@
+using Azure.Core;
 using Azure.Data.Tables;
 using Azure.Identity;
 using Azure.Storage.Blobs;
 using Cloud.Consensus.Cluster;
+using Cloud.Silo.Clustering;
 using Cloud.Silo.Logs;
 using Microsoft.Extensions.DependencyInjection;
 
@@ -13,24 +15,39 @@ internal static class AzureProviders
     /// <summary>Adds the providers.</summary>
     public static ISiloBuilder Add(ISiloBuilder silo, SiloOptions options)
     {
-        (TableServiceClient tables, BlobServiceClient blobs) = Open(options.StorageConnection);
+        (TableServiceClient tables, BlobServiceClient blobs) = Open(options.StorageConnection, options.StorageTimeout);
         silo.UseAzureStorageClustering(clustering => clustering.TableServiceClient = tables);
         silo.AddAzureBlobGrainStorage(SiloBuilderExtensions.SubscriptionStorage, storage => storage.BlobServiceClient = blobs);
-        silo.AddAzureBlobGrainStorage(SiloBuilderExtensions.ClusterStorage, storage => storage.BlobServiceClient = blobs);
+        silo.AddAzureBlobGrainStorage(SiloBuilderExtensions.ClusterStorage, storage =>
+        {
+            storage.BlobServiceClient = blobs;
+            storage.InitStage = ClusterPulse.StorageStage;
+        });
         silo.Services.AddSingleton<ILogStore>(new AzureLogStore(blobs));
         return silo.AddClusterState().AddAzureBlobGrainStorageAsDefault(storage => storage.BlobServiceClient = blobs);
     }
 
     /// <summary>Clients of an account: by the process's managed identity where its URL is given, such as https://NAME.blob.core.windows.net; by the keys in a connection string, as Azurite has one.</summary>
-    private static (TableServiceClient Tables, BlobServiceClient Blobs) Open(string connection)
+    private static (TableServiceClient Tables, BlobServiceClient Blobs) Open(string connection, TimeSpan timeout)
     {
+        TableClientOptions ofTables = Limit(new TableClientOptions(), timeout);
+        BlobClientOptions ofBlobs = Limit(new BlobClientOptions(), timeout);
         if (!Uri.TryCreate(connection, UriKind.Absolute, out Uri? blobs))
         {
-            return (new TableServiceClient(connection), new BlobServiceClient(connection));
+            return (new TableServiceClient(connection, ofTables), new BlobServiceClient(connection, ofBlobs));
         }
 
         DefaultAzureCredential identity = new();
         Uri tables = new UriBuilder(blobs) { Host = blobs.Host.Replace(".blob.", ".table.", StringComparison.Ordinal) }.Uri;
-        return (new TableServiceClient(tables, identity), new BlobServiceClient(blobs, identity));
+        return (new TableServiceClient(tables, identity, ofTables), new BlobServiceClient(blobs, identity, ofBlobs));
+    }
+
+    /// <summary>By default a request may take 100 s, and the pauses between its attempts grow from 0.8 s.</summary>
+    private static T Limit<T>(T client, TimeSpan timeout)
+        where T : ClientOptions
+    {
+        (client.Retry.NetworkTimeout, client.Retry.MaxRetries) = (timeout, 3);
+        (client.Retry.Delay, client.Retry.MaxDelay) = (timeout / 20, timeout);
+        return client;
     }
 }

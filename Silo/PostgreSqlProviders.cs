@@ -1,10 +1,11 @@
 using Cloud.Consensus.Cluster;
+using Cloud.Silo.Clustering;
 using Cloud.Silo.Logs;
 using Cloud.Silo.States;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Options;
-using Npgsql;
 using Orleans.Configuration;
+using Orleans.Serialization;
 using Orleans.Storage;
 
 namespace Cloud.Silo;
@@ -17,26 +18,30 @@ internal static class PostgreSqlProviders
     /// <summary>Adds the providers.</summary>
     public static ISiloBuilder Add(ISiloBuilder silo, SiloOptions options)
     {
-        silo.UseAdoNetClustering(clustering => (clustering.Invariant, clustering.ConnectionString) = (Invariant, options.StorageConnection));
+        silo.Services.AddSingleton(_ => new PostgreSqlHosts(options.StorageConnection, options.StorageTimeout));
+        silo.UseAdoNetClustering(static (OptionsBuilder<AdoNetClusteringSiloOptions> clustering) =>
+            clustering.Configure<PostgreSqlHosts>(
+                static (its, hosts) => (its.Invariant, its.DataSource) = (Invariant, hosts)));
         foreach (string name in (string[])[SiloBuilderExtensions.ClusterStorage, SiloBuilderExtensions.SubscriptionStorage])
         {
-            silo.AddAdoNetGrainStorage(name, storage => Set(storage, options));
+            silo.AddAdoNetGrainStorage(name, Set);
         }
 
-        string connection = WithPreparedStatements(options.StorageConnection);
-        silo.Services.AddSingleton<ILogStore>(_ => new PostgreSqlLogStore(connection, options.ServiceId));
-        silo.Services.AddSingleton(services => new PostgreSqlLedgers(
-            services.GetRequiredKeyedService<IGrainStorage>(SiloBuilderExtensions.ClusterStorage),
-            new OrleansGrainStorageSerializer(services.GetRequiredService<Orleans.Serialization.Serializer>()),
-            connection,
-            options.ServiceId));
-        return silo.AddClusterState(static services => services.GetRequiredService<PostgreSqlLedgers>())
-            .AddAdoNetGrainStorageAsDefault(storage => Set(storage, options));
+        silo.Services.AddSingleton<ILogStore>(
+            services => new PostgreSqlLogStore(services.GetRequiredService<PostgreSqlHosts>(), options.ServiceId));
+        return silo.AddClusterState(services => new PostgreSqlLedgers(
+                services.GetRequiredKeyedService<IGrainStorage>(SiloBuilderExtensions.ClusterStorage),
+                new OrleansGrainStorageSerializer(services.GetRequiredService<Serializer>()),
+                services.GetRequiredService<PostgreSqlHosts>(),
+                options.ServiceId))
+            .AddAdoNetGrainStorageAsDefault(Set);
     }
 
-    /// <summary>Each signature is a write: its statement is planned once for a connection, which keeps nothing else that would have to be reset. What the operator has set stays.</summary>
-    internal static string WithPreparedStatements(string connection) => $"Max Auto Prepare=16;No Reset On Close=true;{new NpgsqlConnectionStringBuilder(connection)}";
-
-    private static void Set(OptionsBuilder<AdoNetGrainStorageOptions> storage, SiloOptions options) => storage.Configure<Orleans.Serialization.Serializer>((its, serializer) =>
-        (its.Invariant, its.ConnectionString, its.GrainStorageSerializer, its.DeleteStateOnClear) = (Invariant, WithPreparedStatements(options.StorageConnection), new OrleansGrainStorageSerializer(serializer), true));
+    private static void Set(OptionsBuilder<AdoNetGrainStorageOptions> storage) =>
+        storage.Configure<PostgreSqlHosts, Serializer>(static (its, hosts, serializer) =>
+        {
+            (its.Invariant, its.DataSource, its.InitStage) = (Invariant, hosts, ClusterPulse.StorageStage);
+            its.GrainStorageSerializer = new OrleansGrainStorageSerializer(serializer);
+            its.DeleteStateOnClear = true;
+        });
 }

@@ -53,8 +53,12 @@ public static class SiloBuilderExtensions
     internal static ISiloBuilder AddClusterState(
         this ISiloBuilder silo, Func<IServiceProvider, IGrainStorage>? storage = null)
     {
-        silo.Services.AddGrainStorage(StateStorage, (services, _) => new Version1ClusterStorage(
-            storage?.Invoke(services) ?? services.GetRequiredKeyedService<IGrainStorage>(ClusterStorage)));
+        silo.Services.AddGrainStorage(StateStorage, IGrainStorage (services, _) =>
+        {
+            Version1ClusterStorage states =
+                new(storage?.Invoke(services) ?? services.GetRequiredKeyedService<IGrainStorage>(ClusterStorage));
+            return services.GetService<ClusterGuard>() is { } guard ? new GuardedStorage(states, guard) : states;
+        });
         return silo;
     }
 

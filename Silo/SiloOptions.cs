@@ -26,6 +26,12 @@ public sealed class SiloOptions
     /// <summary>For PostgreSQL: the connection string. For Azure: the URL of the storage account's blobs, used with the process's managed identity, or a connection string. Not used otherwise.</summary>
     public string StorageConnection { get; set; } = "";
 
+    /// <summary>How long a request to a cluster's store may take before it is tried anew, 1 s to 1 min.</summary>
+    public TimeSpan StorageTimeout { get; set; } = TimeSpan.FromSeconds(1);
+
+    /// <summary>The newest format that this process lets its cluster start: this release's or the one before.</summary>
+    public int ClusterFormat { get; set; } = Clustering.ClusterFormats.Newest;
+
     /// <summary>The TCP port between silos, 1 to 65535; by default 11111 in a cluster, and a free one on loopback where there is one process only.</summary>
     public int? SiloPort { get; set; }
 

@@ -1,3 +1,4 @@
+using Cloud.Silo.Clustering;
 using Microsoft.Extensions.Options;
 
 namespace Cloud.Silo;
@@ -26,6 +27,16 @@ public sealed class SiloOptionsValidator : IValidateOptions<SiloOptions>
             options.ProbeInterval >= TimeSpan.FromMilliseconds(200) && options.ProbeInterval <= TimeSpan.FromMinutes(1),
             nameof(options.ProbeInterval),
             "must be from 00:00:00.2 to 00:01:00");
+        Require(
+            failures,
+            options.StorageTimeout >= TimeSpan.FromSeconds(1) && options.StorageTimeout <= TimeSpan.FromMinutes(1),
+            nameof(options.StorageTimeout),
+            "must be from 00:00:01 to 00:01:00");
+        Require(
+            failures,
+            options.ClusterFormat is >= ClusterFormats.Oldest and <= ClusterFormats.Newest,
+            nameof(options.ClusterFormat),
+            $"must be {ClusterFormats.Oldest} or {ClusterFormats.Newest}: a release knows two neighbouring formats");
         Require(failures, options.LongestRest >= TimeSpan.Zero && options.LongestRest <= TimeSpan.FromDays(1), nameof(options.LongestRest), "must be from 00:00:00 to 1.00:00:00");
         Require(
             failures, !(options.MaxPostDelay < TimeSpan.Zero), nameof(options.MaxPostDelay), "must not be negative");

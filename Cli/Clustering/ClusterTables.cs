@@ -23,7 +23,13 @@ public static class ClusterTables
     {
         try
         {
-            await using NpgsqlConnection database = new(connection);
+            NpgsqlConnectionStringBuilder settings = new(connection);
+            if (settings.Host?.Contains(',', StringComparison.Ordinal) == true)
+            {
+                settings.TargetSessionAttributes = "primary";
+            }
+
+            await using NpgsqlConnection database = new(settings.ConnectionString);
             await database.OpenAsync(cancellationToken).ConfigureAwait(false);
             await using NpgsqlTransaction transaction = await database.BeginTransactionAsync(cancellationToken).ConfigureAwait(false);
 

@@ -53,6 +53,10 @@ internal sealed class PeerTransport(
 
     public IFlashblockLog OpenLog(Address key, ulong slot) => inner.OpenLog(key, slot);
 
+    public bool KeepsLogs => inner.KeepsLogs;
+
+    public ulong SignFrom => inner.SignFrom;
+
     public bool NeedsIntent(IValidatorSigner key) => inner.NeedsIntent(key);
 
     public ChunkProposal ForTally(ChunkProposal proposal) => inner.ForTally(proposal);

@@ -1,6 +1,6 @@
 namespace Cloud.Grains.Signing;
 
-/// <summary>The older flashblocks that an earlier release signed without a term. It is only read.</summary>
+/// <summary>The older flashblocks that a key has signed without a term.</summary>
 [GenerateSerializer]
 [Alias("FlashblockShelf")]
 public sealed record FlashblockShelf

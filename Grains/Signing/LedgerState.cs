@@ -15,7 +15,7 @@ public sealed record LedgerState
     [Id(1)]
     public List<LedgerEntry> Signed { get; set; } = [];
 
-    /// <summary>The newest flashblocks that an earlier release signed without a term, in their encodings.</summary>
+    /// <summary>The newest flashblocks that the key has signed without a term, in their encodings.</summary>
     [Id(2)]
     public List<byte[]> Flashblocks { get; set; } = [];
 
@@ -29,6 +29,10 @@ public sealed record LedgerState
     /// </summary>
     [Id(4)]
     public ulong TermsFrom { get; set; }
+
+    /// <summary>How often the record was written. It is lower than before only if the store has lost writes.</summary>
+    [Id(5)]
+    public ulong Writes { get; set; }
 
     /// <summary>The watermarks.</summary>
     /// <returns>Slots by kind of duty.</returns>

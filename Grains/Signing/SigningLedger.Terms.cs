@@ -1,6 +1,7 @@
 using Cloud.Consensus.Signing;
 using Cloud.Protocol.Flashblocks;
 using Cloud.Protocol.Messages;
+using Cloud.Protocol.Signing;
 
 namespace Cloud.Grains.Signing;
 
@@ -16,6 +17,19 @@ internal sealed partial class SigningLedger
     /// <inheritdoc/>
     public async Task<LedgerOutcome> SignAsync(FlashblockPayload flashblock)
     {
+        (Duty duty, TypedMessage message) = (flashblock.Statement.Duty, _domains.MessageOf(flashblock.Statement));
+        if (!host.KeepsLogs)
+        {
+            _usesShelf = true;
+            LedgerOutcome outcome = await SignAsync(new Request(duty, message, null, true) { Flashblock = flashblock });
+
+            // The record refuses under another activation's term, and reading it has shown that logs have begun.
+            if (outcome is not LedgerOutcome.Refused || !host.KeepsLogs)
+            {
+                return outcome;
+            }
+        }
+
         if (await TakeTermAsync(flashblock.Slot) is { } without)
         {
             return without;
@@ -26,11 +40,11 @@ internal sealed partial class SigningLedger
             return new LedgerOutcome.Failed(StoodStill);
         }
 
-        (Duty duty, TypedMessage message) = (flashblock.Statement.Duty, _domains.MessageOf(flashblock.Statement));
-        string? refusal = Protection.RefuseInTerm(duty, message.Digest);
+        string? refusal = Protection.RefuseInTerm(duty, message.Digest) ?? RefuseAfterLoss(duty);
         try
         {
-            refusal ??= await AppendAsync(flashblock);
+            // The append may have read the log anew, and found it shorter.
+            refusal ??= await AppendAsync(flashblock) ?? RefuseAfterLoss(duty);
         }
         catch (Exception exception)
         {
@@ -48,6 +62,11 @@ internal sealed partial class SigningLedger
             return Task.FromResult<LedgerOutcome?>(new LedgerOutcome.Refused(NoKey));
         }
 
+        if (!host.KeepsLogs)
+        {
+            return Task.FromResult<LedgerOutcome?>(null);
+        }
+
         Term term = TermOf(slot);
         if (term.Taking is null or { IsCompleted: true, Result: LedgerOutcome.Failed })
         {
@@ -60,6 +79,16 @@ internal sealed partial class SigningLedger
     /// <inheritdoc/>
     public async Task<IReadOnlyList<FlashblockPayload>?> FindFlashblocksAsync(ulong slot)
     {
+        if (!host.KeepsLogs)
+        {
+            _usesShelf = true;
+            Request read = new(default, default, static _ => { }, writes: false) { Rereads = true };
+            if (await SignAsync(read) is LedgerOutcome.Failed)
+            {
+                return null;
+            }
+        }
+
         Term term = TermOf(slot);
         IReadOnlyList<FlashblockPayload>? logged;
         try
@@ -83,6 +112,12 @@ internal sealed partial class SigningLedger
     /// <summary>Nothing of a slot can be attested any more, so nobody needs its log.</summary>
     public Task EndTermAsync(ulong slot) =>
         _terms.Remove(slot, out Term? term) && term.Taking is not null ? term.Log.EndAsync() : Task.CompletedTask;
+
+    private string? RefuseAfterLoss(Duty duty) =>
+        UnknownPast.SitOut(default, host.SignFrom, rollup.Timetable.Consensus.Timing.InclusionWindow).Flashblocks
+            is var from && duty.Slot < from
+            ? new SigningDecision.BelowWatermark(duty, from).Message
+            : null;
 
     private Term TermOf(ulong slot) => _terms.TryGetValue(slot, out Term? term)
         ? term

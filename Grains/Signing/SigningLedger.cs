@@ -1,6 +1,7 @@
 using Cloud.Consensus.Settings;
 using Cloud.Consensus.Signing;
 using Cloud.Protocol.Crypto;
+using Cloud.Protocol.Flashblocks;
 using Cloud.Protocol.Locks;
 using Cloud.Protocol.Messages;
 using Cloud.Protocol.Primitives;
@@ -36,6 +37,8 @@ internal sealed partial class SigningLedger(
     private readonly Queue<Request> _waiting = new();
     private readonly SignedFlashblocks _flashblocks = new(store, shelf, rollup.Domains);
     private readonly LedgerEntries _entries = new();
+    private ulong _signFrom = signFrom;
+    private bool _usesShelf;
     private bool _isLoaded;
     private bool _isStale;
     private bool _isRunning;
@@ -188,12 +191,30 @@ internal sealed partial class SigningLedger(
                 if (_isStale)
                 {
                     await store.ReadStateAsync();
+                    if (_usesShelf)
+                    {
+                        await shelf.ReadStateAsync();
+                    }
+
                     _isStale = false;
                     _isLoaded = false;
                 }
 
+                if (host.SignFrom > _signFrom)
+                {
+                    (_signFrom, _isLoaded) = (host.SignFrom, false);
+                }
+
                 Load();
-                if (Decide(batch))
+                bool shelves = _flashblocks.IsLong && batch.Exists(static request => request.Flashblock is not null);
+                if (shelves)
+                {
+                    _isStale = true;
+                    await _flashblocks.ShelveAsync();
+                    _isStale = false;
+                }
+
+                if (Decide(batch, shelves))
                 {
                     // Whatever comes of the write: what is in memory is only believed when it has succeeded.
                     _isStale = true;
@@ -284,10 +305,13 @@ internal sealed partial class SigningLedger(
     }
 
     /// <summary>Decides about each request against what is stored and those before it in the batch.</summary>
+    /// <param name="batch">The requests.</param>
+    /// <param name="isShelved">Whether the shelf has taken the flashblocks of the stored record.</param>
     /// <returns>Whether there is something to write.</returns>
-    private bool Decide(List<Request> batch)
+    private bool Decide(List<Request> batch, bool isShelved)
     {
         bool hasChanged = false;
+        List<byte[]> flashblocks = [];
         foreach (Request request in batch)
         {
             request.Refusal = null;
@@ -310,6 +334,11 @@ internal sealed partial class SigningLedger(
                 : Protection.Decide(request.Duty, request.Digest, request.Ground))
             {
                 case ProtectionOutcome.Recorded:
+                    if (request.Flashblock is { } flashblock)
+                    {
+                        flashblocks.Add(flashblock.Encode());
+                    }
+
                     hasChanged = true;
                     break;
                 case ProtectionOutcome.Refused refused:
@@ -326,7 +355,9 @@ internal sealed partial class SigningLedger(
             store.State = new LedgerState
             {
                 Signed = _entries.Of(Protection.Records),
-                Flashblocks = _flashblocks.From(Protection.Watermarks.Flashblocks),
+                Writes = (store.State?.Writes ?? 0) + 1,
+                Flashblocks =
+                    [.. isShelved ? [] : _flashblocks.From(Protection.Watermarks.Flashblocks), .. flashblocks],
                 Terms = [.. Protection.Terms],
                 TermsFrom = Protection.Watermarks.Flashblocks,
             };
@@ -348,7 +379,7 @@ internal sealed partial class SigningLedger(
         Protection.Load(
             state.Terms is [_, ..] ? watermarks with { Flashblocks = state.TermsFrom } : watermarks,
             state.Signed.Select(static entry => entry.ToSigned()),
-            signFrom,
+            _signFrom,
             state.Terms);
         _isLoaded = true;
     }
@@ -384,6 +415,9 @@ internal sealed partial class SigningLedger(
 
         /// <summary>Whether the record is read anew before it is decided about.</summary>
         public bool Rereads { get; init; }
+
+        /// <summary>A flashblock that the record keeps itself, since the cluster has no logs yet.</summary>
+        public FlashblockPayload? Flashblock { get; init; }
 
         public LockGround? Ground { get; init; }
 

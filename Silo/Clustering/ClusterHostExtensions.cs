@@ -1,6 +1,13 @@
+using System.Diagnostics.Metrics;
+using Cloud.Consensus.Ports;
+using Cloud.Consensus.Settings;
+using Cloud.Consensus.Signing;
+using Cloud.Grains.Feed;
+using Cloud.Replica.Node;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
+using Orleans.Storage;
 
 namespace Cloud.Silo.Clustering;
 
@@ -15,17 +22,69 @@ public static class ClusterHostExtensions
     {
         ArgumentNullException.ThrowIfNull(builder);
         ArgumentNullException.ThrowIfNull(options);
-        if (!options.IsClustered)
+        if (options.GrainStorage is not (GrainStorageKind.PostgreSql or GrainStorageKind.Azure))
         {
             return;
         }
 
-        builder.Services.AddSingleton(services => new ClusterStoreWatch(options, services.GetRequiredService<TimeProvider>(), services.GetRequiredService<ILogger<ClusterStoreWatch>>()));
+        builder.Services.AddSingleton(services => OpenGuard(services, options));
+        builder.Services.AddSingleton(services => OpenPulse(services, options));
+        builder.Services.AddSingleton<ILifecycleParticipant<ISiloLifecycle>>(
+            static services => services.GetRequiredService<ClusterPulse>());
+        builder.Services.AddSingleton(services => new ClusterStoreWatch(
+            options,
+            services.GetRequiredService<TimeProvider>(),
+            services.GetRequiredService<ILogger<ClusterStoreWatch>>())
+        {
+            Check = token => CheckAsync(services).WaitAsync(token),
+        });
         builder.Services.AddHostedService(static services => services.GetRequiredService<ClusterStoreWatch>());
         builder.Services.AddHealthChecks().AddCheck<ClusterStoreWatch>("database", tags: [healthTag]);
         if (options is { GrainStorage: GrainStorageKind.PostgreSql, Role: not SiloRole.Gateway })
         {
-            builder.Services.AddHostedService(services => ActivatorUtilities.CreateInstance<StateVacuum>(services, options.StorageConnection));
+            builder.Services.AddHostedService<StateVacuum>();
         }
+    }
+
+    private static ClusterGuard OpenGuard(IServiceProvider services, SiloOptions options)
+    {
+        ClusterGuard guard = new(
+            services.GetRequiredKeyedService<IGrainStorage>(SiloBuilderExtensions.ClusterStorage),
+            services.GetRequiredService<RollupSettings>(),
+            services.GetRequiredService<ILocalSiloDetails>().Name,
+            options.ClusterFormat,
+            services.GetRequiredService<TimeProvider>(),
+            services.GetRequiredService<ILogger<ClusterGuard>>());
+        services.GetService<IMeterFactory>()?.Create(SiloNode.MeterName).CreateObservableGauge(
+            "preconf.cluster.format", () => guard.Format, description: "The format that the cluster uses");
+        return guard;
+    }
+
+    private static ClusterPulse OpenPulse(IServiceProvider services, SiloOptions options) => new(
+        services.GetRequiredService<ClusterGuard>(),
+        options,
+        services.GetRequiredService<RollupSettings>(),
+        () => services.GetRequiredService<IClusterMembershipService>().CurrentSnapshot.Members.Values,
+        () => services.GetRequiredService<ReplicaNode>().View.CheckpointedSlot,
+        slot => IsOwnAsync(services, slot),
+        services.GetRequiredService<TimeProvider>(),
+        services.GetRequiredService<ILogger<ClusterPulse>>());
+
+    private static async Task<bool> IsOwnAsync(IServiceProvider services, ulong slot) =>
+        await services.GetRequiredService<ICommittees>().OfSlot(slot).ConfigureAwait(false) is { } committee
+        && services.GetRequiredService<IValidatorKeys>().Find(committee.ProposerAt(slot)) is not null;
+
+    /// <summary>A fault counts only if a new connection has it too: one late answer takes no gateway away.</summary>
+    private static async Task<StoreFault?> CheckAsync(IServiceProvider services)
+    {
+        ClusterPulse pulse = services.GetRequiredService<ClusterPulse>();
+        StoreFault? fault = await pulse.CheckAsync().ConfigureAwait(false);
+        if (fault is not { IsSilent: true })
+        {
+            return fault;
+        }
+
+        services.GetService<PostgreSqlHosts>()?.Clear();
+        return await pulse.CheckAsync().ConfigureAwait(false);
     }
 }

@@ -10,11 +10,12 @@ public static class ClusterStore
     public const string Remedy =
         "Check that it runs, that Silo:StorageConnection is right, and that it has its tables: cloud cluster init makes them.";
 
-    private const int Seconds = 5;
+    // The first connection of a process also loads and compiles the driver.
+    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(4);
 
     /// <summary>Asks the database of a cluster for its tables. Stores of other kinds are not asked.</summary>
     /// <param name="options">Which one.</param>
-    /// <param name="cancellationToken">Ends the wait, which is at most ten seconds.</param>
+    /// <param name="cancellationToken">Ends the wait.</param>
     /// <returns>Why it cannot be used; null where it can.</returns>
     public static async Task<string?> FindFaultAsync(SiloOptions options, CancellationToken cancellationToken = default)
     {
@@ -23,9 +24,8 @@ public static class ClusterStore
         {
             try
             {
-                NpgsqlConnectionStringBuilder address = new(options.StorageConnection) { Timeout = Seconds, CommandTimeout = Seconds };
-                await using NpgsqlConnection connection = new(address.ConnectionString);
-                await connection.OpenAsync(cancellationToken).ConfigureAwait(false);
+                await using PostgreSqlHosts hosts = new(options.StorageConnection, Patience);
+                await using NpgsqlConnection connection = await hosts.OpenAsync(cancellationToken).ConfigureAwait(false);
                 await using NpgsqlCommand command = new("SELECT (SELECT count(*) FROM OrleansQuery), (SELECT count(*) FROM OrleansMembershipVersionTable), (SELECT 1 FROM OrleansStorage LIMIT 1), (SELECT 1 FROM PreconfLog LIMIT 1)", connection);
                 await command.ExecuteScalarAsync(cancellationToken).ConfigureAwait(false);
             }
@@ -47,8 +47,8 @@ public static class ClusterStore
         List<(string, string)> members = [];
         if (options.GrainStorage == GrainStorageKind.PostgreSql)
         {
-            await using NpgsqlConnection connection = new(options.StorageConnection);
-            await connection.OpenAsync(cancellationToken).ConfigureAwait(false);
+            await using PostgreSqlHosts hosts = new(options.StorageConnection, Patience);
+            await using NpgsqlConnection connection = await hosts.OpenAsync(cancellationToken).ConfigureAwait(false);
 
             // A process says every 30 s that it is alive; of one that died with all others nobody else says that it is not.
             await using NpgsqlCommand command = new("SELECT DeploymentId, SiloName FROM OrleansMembershipTable WHERE Status = 3 AND IAmAliveTime > now() - interval '100 seconds'", connection);

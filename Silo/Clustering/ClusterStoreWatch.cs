@@ -4,7 +4,7 @@ using Microsoft.Extensions.Logging;
 
 namespace Cloud.Silo.Clustering;
 
-/// <summary>Asks the cluster's store again and again whether it answers, and says once that it does not, and once that it does again. Unhealthy in between.</summary>
+/// <summary>Checks the cluster's store again and again, and says once what is wrong with it, and once that it works again. Unhealthy in between.</summary>
 /// <param name="options">Which store.</param>
 /// <param name="time">The clock.</param>
 /// <param name="logger">The log.</param>
@@ -15,12 +15,22 @@ public sealed partial class ClusterStoreWatch(SiloOptions options, TimeProvider 
     // Each flashblock waits for a write: a question that takes as long holds up what users see.
     private static readonly TimeSpan Slow = TimeSpan.FromMilliseconds(500);
 
-    private volatile string? _fault;
+    private volatile StoreFault? _fault;
     private bool _isSlow;
+
+    /// <summary>One check. A process that runs a rollup has one that writes.</summary>
+    internal Func<CancellationToken, Task<StoreFault?>> Check { get; init; } = async token =>
+        await ClusterStore.FindFaultAsync(options, token).ConfigureAwait(false) is { } reason
+            ? StoreFault.Silent(reason)
+            : null;
 
     /// <inheritdoc/>
     public Task<HealthCheckResult> CheckHealthAsync(HealthCheckContext context, CancellationToken cancellationToken = default) =>
-        Task.FromResult(_fault is { } fault ? HealthCheckResult.Unhealthy($"the cluster's database does not answer: {fault}") : HealthCheckResult.Healthy());
+        Task.FromResult(_fault is { } fault
+            ? new HealthCheckResult(
+                fault.IsBearable ? HealthStatus.Degraded : HealthStatus.Unhealthy,
+                $"the cluster's database {fault.State}: {fault.Reason}. {fault.Remedy}")
+            : HealthCheckResult.Healthy());
 
     /// <inheritdoc/>
     protected override async Task ExecuteAsync(CancellationToken stoppingToken)
@@ -28,11 +38,15 @@ public sealed partial class ClusterStoreWatch(SiloOptions options, TimeProvider 
         while (!stoppingToken.IsCancellationRequested)
         {
             long begin = time.GetTimestamp();
-            string? fault = await ClusterStore.FindFaultAsync(options, stoppingToken).ConfigureAwait(false);
+            StoreFault? fault = await Check(stoppingToken).ConfigureAwait(false);
             TimeSpan taken = time.GetElapsedTime(begin);
-            if (fault is not null && _fault is null)
+            if (fault is { IsBearable: false } && fault.State != _fault?.State)
             {
-                LogDown(logger, fault, ClusterStore.Remedy);
+                LogDown(logger, fault.State, fault.Reason, fault.Remedy);
+            }
+            else if (fault is not null && fault.State != _fault?.State)
+            {
+                LogBearable(logger, fault.State, fault.Reason, fault.Remedy);
             }
             else if (fault is null && _fault is not null)
             {
@@ -51,12 +65,15 @@ public sealed partial class ClusterStoreWatch(SiloOptions options, TimeProvider 
         }
     }
 
-    [LoggerMessage(1, LogLevel.Error, "The cluster's database does not answer: {Reason}. Nothing is signed until it does; then this process goes on by itself. {Remedy}")]
-    private static partial void LogDown(ILogger logger, string reason, string remedy);
+    [LoggerMessage(1, LogLevel.Error, "The cluster's database {State}: {Reason}. Nothing is signed until that has passed; then this process goes on by itself. {Remedy}")]
+    private static partial void LogDown(ILogger logger, string state, string reason, string remedy);
 
     [LoggerMessage(2, LogLevel.Warning, "The cluster's database answers again")]
     private static partial void LogUp(ILogger logger);
 
     [LoggerMessage(3, LogLevel.Warning, "The cluster's database is slow: it took {Milliseconds:F0} ms to answer. Every flashblock waits until its signature is stored there: look at its load, its disk and the way to it")]
     private static partial void LogSlow(ILogger logger, double milliseconds);
+
+    [LoggerMessage(4, LogLevel.Warning, "The cluster's database {State}: {Reason}. {Remedy}")]
+    private static partial void LogBearable(ILogger logger, string state, string reason, string remedy);
 }

@@ -464,6 +464,10 @@ public sealed class RollupHost : IAsyncDisposable
         {
             throw DatabaseFault(refused.Message, exception);
         }
+        catch (ClusterFormatException refused)
+        {
+            throw new RollupStartException(refused.Message, refused.Remedy);
+        }
 
         Address = new Uri(_application.Services.GetRequiredService<IServer>().Features.Get<IServerAddressesFeature>()!.Addresses.First());
     }

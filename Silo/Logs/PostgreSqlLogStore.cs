@@ -1,12 +1,13 @@
 using System.Globalization;
 using Cloud.Consensus.Cluster;
+using Cloud.Silo.Clustering;
 using Npgsql;
 
 namespace Cloud.Silo.Logs;
 
 /// <summary>Logs in PostgreSQL. Each call is one statement, and so one round trip and one transaction.</summary>
 /// <remarks>Every write raises the version in the log's row, whose lock orders it with all others.</remarks>
-internal sealed class PostgreSqlLogStore(string connection, string service) : ILogStore, IDisposable
+internal sealed class PostgreSqlLogStore(PostgreSqlHosts hosts, string service) : ILogStore
 {
     private const string Read = """
         SELECT l.Term, l.Version, e.Entry FROM PreconfLog l LEFT JOIN PreconfLogEntry e ON e.Log = l.Id
@@ -29,11 +30,10 @@ internal sealed class PostgreSqlLogStore(string connection, string service) : IL
         INSERT INTO PreconfLogEntry (Log, Version, Entry) SELECT Id, Version, $3 FROM raised RETURNING Version
         """;
 
-    private readonly NpgsqlDataSource _database = NpgsqlDataSource.Create(connection);
-
     public async Task<StoredLog> ReadAsync(string name)
     {
-        await using NpgsqlCommand command = _database.CreateCommand(Read);
+        await using NpgsqlConnection connection = await hosts.OpenAsync().ConfigureAwait(false);
+        await using NpgsqlCommand command = new(Read, connection);
         command.Parameters.AddWithValue(NameOf(name));
         await using NpgsqlDataReader rows = await command.ExecuteReaderAsync().ConfigureAwait(false);
         (long term, long version) = (0, 0);
@@ -56,13 +56,12 @@ internal sealed class PostgreSqlLogStore(string connection, string service) : IL
     public Task<string?> AppendAsync(string name, string version, byte[] entry) =>
         WriteAsync(Append, name, version, entry);
 
-    public void Dispose() => _database.Dispose();
-
     private string NameOf(string name) => $"{service}/{name}";
 
     private async Task<string?> WriteAsync(string statement, string name, string version, object value)
     {
-        await using NpgsqlCommand command = _database.CreateCommand(statement);
+        await using NpgsqlConnection connection = await hosts.OpenAsync().ConfigureAwait(false);
+        await using NpgsqlCommand command = new(statement, connection);
         command.Parameters.AddWithValue(NameOf(name));
         command.Parameters.AddWithValue(long.Parse(version, CultureInfo.InvariantCulture));
         command.Parameters.AddWithValue(value);

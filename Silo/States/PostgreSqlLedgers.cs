@@ -1,5 +1,6 @@
 using System.Globalization;
 using Cloud.Grains.State;
+using Cloud.Silo.Clustering;
 using Npgsql;
 using Orleans.Storage;
 
@@ -11,8 +12,8 @@ namespace Cloud.Silo.States;
 /// not change goes to Orleans' provider, which creates it or reports the conflict.
 /// </remarks>
 internal sealed class PostgreSqlLedgers(
-    IGrainStorage inner, IGrainStorageSerializer serializer, string connection, string service)
-    : IGrainStorage, IDisposable
+    IGrainStorage inner, IGrainStorageSerializer serializer, PostgreSqlHosts hosts, string service)
+    : IGrainStorage
 {
     private const string Update = """
         UPDATE OrleansStorage s
@@ -23,7 +24,6 @@ internal sealed class PostgreSqlLedgers(
         RETURNING w.Place
         """;
 
-    private readonly NpgsqlDataSource _database = NpgsqlDataSource.Create(connection);
     private readonly Lock _gate = new();
     private List<Write> _waiting = [];
     private bool _isWriting;
@@ -46,8 +46,6 @@ internal sealed class PostgreSqlLedgers(
 
     public Task ClearStateAsync<T>(string stateName, GrainId grainId, IGrainState<T> grainState) =>
         inner.ClearStateAsync(stateName, grainId, grainState);
-
-    public void Dispose() => _database.Dispose();
 
     private Task<bool> Enqueue(Write write)
     {
@@ -99,7 +97,8 @@ internal sealed class PostgreSqlLedgers(
     /// <returns>The places of those that were written, from 1. Of two for one row the server takes one.</returns>
     private async Task<HashSet<long>> UpdateAsync(Write[] batch)
     {
-        await using NpgsqlCommand command = _database.CreateCommand(Update);
+        await using NpgsqlConnection connection = await hosts.OpenAsync().ConfigureAwait(false);
+        await using NpgsqlCommand command = new(Update, connection);
         command.Parameters.AddWithValue(service);
         command.Parameters.AddWithValue(GrainStates.Ledger);
         command.Parameters.AddWithValue(Array.ConvertAll(batch, static write => write.Key));

@@ -10,6 +10,7 @@ using Cloud.Protocol.Flashblocks;
 using Cloud.Protocol.Messages;
 using Cloud.Protocol.Primitives;
 using Cloud.Replica.Events;
+using Cloud.Silo.Clustering;
 using Microsoft.Extensions.Logging;
 
 namespace Cloud.Silo.Transports;
@@ -25,6 +26,7 @@ internal sealed class ClusteredTransport : ITransport
     private readonly string _name;
     private readonly LocalReplica _replica;
     private readonly ILogStore _logs;
+    private readonly ClusterGuard? _guard;
     private readonly FlashblockCopies _copies;
     private readonly IPublisher _publisher;
     private readonly DutyRunner _duties;
@@ -60,9 +62,11 @@ internal sealed class ClusteredTransport : ITransport
         ILogger<SiloNode> logger,
         IDeathNotices deaths,
         IDepartures? departures = null,
-        ValidatorSpread? spread = null)
+        ValidatorSpread? spread = null,
+        ClusterGuard? guard = null)
     {
-        (_rollup, _options, _name, _replica, _logs) = (rollup, options, silo.Name, replica, logs);
+        (_rollup, _options, _name, _replica, _guard) = (rollup, options, silo.Name, replica, guard);
+        _logs = guard is null ? logs : new GuardedLogs(logs, guard);
         (_publisher, _duties, _time, _logger, _stopped) = (publisher, duties, time, logger, turns.Stopped);
         (_deaths, _spread) = (deaths, spread);
         _peers = new Peers(options, _name, duties, time);
@@ -81,6 +85,10 @@ internal sealed class ClusteredTransport : ITransport
     internal IFeedSender Silos => _streams;
 
     public bool HasCaughtUp => _hasCaughtUp;
+
+    public bool KeepsLogs => _guard?.KeepsLogs ?? true;
+
+    public ulong SignFrom => _guard?.SignFrom ?? 0;
 
     public bool HasPeers => _peers.All.Any();
 

@@ -95,6 +95,16 @@ public sealed class AzuriteProcess : IAsyncDisposable
         }
     }
 
+    /// <summary>The connection string of an account with this emulator's blobs.</summary>
+    /// <param name="tables">The emulator that keeps its tables.</param>
+    /// <returns>A value for <c>Silo:StorageConnection</c>.</returns>
+    public string ConnectionWith(AzuriteProcess tables)
+    {
+        ArgumentNullException.ThrowIfNull(tables);
+        return $"DefaultEndpointsProtocol=http;AccountName={Account};AccountKey={AccountKey};"
+            + $"BlobEndpoint={Address.ToString().TrimEnd('/')};TableEndpoint={tables.Address.ToString().TrimEnd('/')}";
+    }
+
     /// <inheritdoc/>
     public ValueTask DisposeAsync()
     {

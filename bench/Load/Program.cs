@@ -6,6 +6,7 @@ using Cloud.Load.Age;
 using Cloud.Load.Operators;
 using Cloud.Protocol.Batches;
 using Cloud.Silo.Runtime;
+using Cloud.Testing.BlobStores;
 using Microsoft.Extensions.Configuration;
 
 Option<int> validators = new("--validators") { Description = "Size of the committee; all of it in this process", DefaultValueFactory = _ => 48 };
@@ -59,7 +60,13 @@ Option<int> before = new("--seconds") { Description = "How long the load lasts b
 Option<int> unmeasured = new("--warm-up") { Description = "Seconds of warm-up load before that, which are not measured" };
 Option<int> freezes = new("--freezes") { Description = "How often a silo is paused for --frozen seconds, after the kills" };
 Option<int> frozen = new("--frozen") { Description = "Duration of each pause in seconds", DefaultValueFactory = _ => 10 };
-Option<int> restarts = new("--restarts") { Description = "How often a silo is shut down gracefully and restarted, after that; with the number of silos it is a rolling upgrade" };
+Option<int> restarts = new("--restarts") { Description = "How often a silo is shut down gracefully and restarted, after that; with the number of silos it is a rolling restart" };
+Option<bool> upgrade = new("--upgrade") { Description = "Begin with silos that are held at the earlier cluster format, and upgrade them one by one before the kills" };
+Option<FileInfo?> nextProgram = new("--next-program") { Description = "Upgrade from --program to this preconf-cloud.dll instead; the gateway runs it from the start" };
+Option<int> failovers = new("--failovers") { Description = "How often the primary is paused and its synchronous standby promoted, after the restarts; the drill starts both servers" };
+Option<bool> restore = new("--restore") { Description = "After that, replace the primary with a copy that is 5 s old; the drill starts both servers" };
+Option<bool> azurite = new("--azurite") { Description = "Use Azurite, which the drill starts, instead of PostgreSQL" };
+Option<bool> gapGoals = new("--goals") { Description = "Fail if no flashblock comes for 1 s after a silo's fault, or for 3 s after a promotion" };
 Option<int?> joinAt = new("--join-at") { Description = "After that, when this many checkpoints are on L1, start a new silo and a new gateway with empty folders, and report their time to readiness" };
 Option<TimeSpan?> outage = new("--database-outage") { Description = "After the kills, stop the database for this long, such as 20s; needs the two commands below", CustomParser = OptionValues.Duration };
 Option<string?> stopDatabase = new("--stop-database") { Description = "Command that stops the database server" };
@@ -68,19 +75,27 @@ Option<int> tpsOfSilos = new("--tps") { Description = "Transfers a second", Defa
 Option<IngestMode> ingest = new("--ingest") { Description = "Who accepts transactions: the proposer or every validator (default: leader)" };
 Command silos = new("silos", "Silos and a gateway as processes on Orleans and PostgreSQL; a silo is killed with -9 again and again under load: what was published must be in the chain, and nothing may be signed twice")
 {
-    program, database, processes, members, tpsOfSilos, before, unmeasured, times, every, down, freezes, frozen, restarts, joinAt, ingest, slot, chunk, outage, stopDatabase, startDatabase, port, log,
+    program, database, processes, members, tpsOfSilos, before, unmeasured, times, every, down, freezes, frozen, restarts, upgrade, nextProgram, failovers, restore, azurite, gapGoals, joinAt, ingest, slot, chunk, outage, stopDatabase, startDatabase, port, log,
 };
 silos.SetAction(async (arguments, cancellation) =>
 {
-    if (arguments.GetRequiredValue(database).Length == 0)
+    bool hasStandby = arguments.GetValue(failovers) > 0 || arguments.GetValue(restore);
+    bool isAzure = arguments.GetValue(azurite);
+    if ((hasStandby && isAzure) || ((hasStandby || isAzure) && (arguments.GetResult(database) is { Implicit: false } || arguments.GetValue(outage) is not null)))
+    {
+        await Console.Error.WriteLineAsync("error: more than one store is named\n       give --database, or --azurite, or --failovers and --restore");
+        return 2;
+    }
+
+    if (!hasStandby && !isAzure && arguments.GetRequiredValue(database).Length == 0)
     {
         await Console.Error.WriteLineAsync("error: no database is named\n       give --database, or set PRECONF_DATABASE, such as 'Host=127.0.0.1;Username=preconf;Password=...;Database=preconf'");
         return 2;
     }
 
-    if (!arguments.GetRequiredValue(program).Exists)
+    if (Array.Find([arguments.GetRequiredValue(program), arguments.GetValue(nextProgram)], file => file is { Exists: false }) is { } missing)
     {
-        await Console.Error.WriteLineAsync($"error: there is no program {arguments.GetRequiredValue(program).FullName}\n       build it with: dotnet publish Host -c Release");
+        await Console.Error.WriteLineAsync($"error: there is no program {missing.FullName}\n       build it with: dotnet publish Host -c Release");
         return 2;
     }
 
@@ -90,9 +105,18 @@ silos.SetAction(async (arguments, cancellation) =>
         return 2;
     }
 
+    await using DrillDatabase? servers = hasStandby ? await DrillDatabase.StartAsync() : null;
+    if (hasStandby && servers is null)
+    {
+        await Console.Error.WriteLineAsync("error: PostgreSQL is not installed\n       the drill looks for its programs in /usr/lib/postgresql");
+        return 2;
+    }
+
+    await using AzuriteProcess? blobs = isAzure ? await AzuriteProcess.StartAsync(cancellation) : null;
+    await using AzuriteProcess? tables = isAzure ? await AzuriteProcess.StartTablesAsync(cancellation) : null;
     using SiloRun run = new(new SiloRunOptions(
         arguments.GetRequiredValue(program).FullName,
-        arguments.GetRequiredValue(database),
+        blobs?.ConnectionWith(tables!) ?? servers?.Connection ?? arguments.GetRequiredValue(database),
         arguments.GetValue(processes),
         arguments.GetValue(members),
         arguments.GetValue(tpsOfSilos),
@@ -109,10 +133,16 @@ silos.SetAction(async (arguments, cancellation) =>
         Freezes = arguments.GetValue(freezes),
         Frozen = TimeSpan.FromSeconds(arguments.GetValue(frozen)),
         Restarts = arguments.GetValue(restarts),
+        IsAzure = isAzure,
+        Upgrades = arguments.GetValue(upgrade) || arguments.GetValue(nextProgram) is not null,
+        NextProgram = arguments.GetValue(nextProgram)?.FullName,
+        Failovers = arguments.GetValue(failovers),
+        Restores = arguments.GetValue(restore),
+        HasGoals = arguments.GetValue(gapGoals),
         Ingest = arguments.GetValue(ingest),
         JoinAt = arguments.GetValue(joinAt),
         Outage = arguments.GetValue(outage) is { } duration ? new DatabaseOutage(arguments.GetValue(stopDatabase)!, arguments.GetValue(startDatabase)!, duration) : null,
-    });
+    }, servers);
     return await run.RunAsync(cancellation);
 });
 

@@ -11,4 +11,7 @@ internal enum SiloFault
 
     /// <summary>It is told to end, and started again when it has.</summary>
     Restart,
+
+    /// <summary>The same, but it comes back as the next version.</summary>
+    Upgrade,
 }

@@ -16,6 +16,7 @@ internal sealed class SiloProcesses(SiloRunOptions options, string folder, strin
     private static readonly UInt256 Funds = UInt256.Parse("10000000000000000000000");
 
     private readonly Process?[] _processes = new Process?[options.Silos + 3];
+    private readonly HashSet<int> _earlier = options.Upgrades ? [.. Enumerable.Range(1, options.Silos)] : [];
 
     /// <summary>Number of a silo that joins later.</summary>
     internal int NewSilo => options.Silos + 1;
@@ -66,8 +67,9 @@ internal sealed class SiloProcesses(SiloRunOptions options, string folder, strin
             File.Copy(Path.Combine(folder, "rollup", file), Path.Combine(own, file), overwrite: true);
         }
 
+        string program = _earlier.Contains(number) ? options.Program : options.NextProgram ?? options.Program;
         ProcessStartInfo start = new("/bin/sh");
-        foreach (string argument in (string[])["-c", "exec dotnet \"$@\" >>\"$LOG\" 2>&1", "sh", options.Program, "--data", own, "--l1", l1.ToString(), "--listen", $"http://127.0.0.1:{options.Port + number}"])
+        foreach (string argument in (string[])["-c", "exec dotnet \"$@\" >>\"$LOG\" 2>&1", "sh", program, "--data", own, "--l1", l1.ToString(), "--listen", $"http://127.0.0.1:{options.Port + number}"])
         {
             start.ArgumentList.Add(argument);
         }
@@ -79,11 +81,16 @@ internal sealed class SiloProcesses(SiloRunOptions options, string folder, strin
                 IsGateway(number) ? "Gateway" : options.SilosServe ? "Both" : "Silo";
             start.Environment["Silo__ClusterId"] = Path.GetFileName(folder);
             start.Environment["Silo__ServiceId"] = Path.GetFileName(folder);
-            start.Environment["Silo__GrainStorage"] = "PostgreSql";
+            start.Environment["Silo__GrainStorage"] = options.IsAzure ? "Azure" : "PostgreSql";
             start.Environment["Silo__StorageConnection"] = options.Database;
             start.Environment["Silo__AdvertisedAddress"] = "127.0.0.1";
             start.Environment["Silo__SiloPort"] = $"{options.Port + 100 + number}";
             start.Environment["Silo__ClientPort"] = $"{options.Port + 200 + number}";
+        }
+
+        if (_earlier.Contains(number) && options.NextProgram is null)
+        {
+            start.Environment["Silo__ClusterFormat"] = $"{new Silo.SiloOptions().ClusterFormat - 1}";
         }
 
         start.Environment["Gateway__Keys__OperatorKey"] = operatorKey;
@@ -138,6 +145,11 @@ internal sealed class SiloProcesses(SiloRunOptions options, string folder, strin
                 Signal("TERM", process);
                 await process.WaitForExitAsync(cancellationToken).WaitAsync(TimeSpan.FromMinutes(1), cancellationToken);
                 break;
+        }
+
+        if (fault == SiloFault.Upgrade)
+        {
+            _earlier.Remove(number);
         }
 
         Start(number);

@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using System.Diagnostics;
+using System.Globalization;
 using System.Net.Http.Json;
 using System.Net.WebSockets;
 using System.Text;
@@ -18,14 +19,20 @@ using Cloud.Traffic;
 namespace Cloud.Load;
 
 /// <summary>Several silos of one rollup and a gateway as processes of their own, on Orleans and PostgreSQL, under load by JSON-RPC; again and again one silo is killed with -9 and started again. What the gateway had shown must be in the chain, and nothing signed twice.</summary>
-internal sealed class SiloRun(SiloRunOptions options) : ILoadWatch, IDisposable
+internal sealed class SiloRun(SiloRunOptions options, DrillDatabase? database = null) : ILoadWatch, IDisposable
 {
     private const int Users = 300;
     private static readonly TimeSpan Patience = TimeSpan.FromMinutes(4);
 
+    // Until then the others wait three times as long for a silent silo, and the goal does not apply.
+    private static readonly TimeSpan WarmAfter = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan SiloGoal = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan FailoverGoal = TimeSpan.FromSeconds(3);
+
     private readonly string _operatorKey = Convert.ToHexString(System.Security.Cryptography.RandomNumberGenerator.GetBytes(24));
     private readonly HttpClient _http = new() { Timeout = TimeSpan.FromSeconds(60) };
     private readonly StreamGaps _gaps = new();
+    private readonly StreamGaps _failoverGaps = new();
     private readonly TestAccount[] _users = [.. Enumerable.Range(0, Users).Select(TestAccount.Of)];
     private readonly ConcurrentDictionary<string, DateTimeOffset> _accepted = new(StringComparer.Ordinal);
     private readonly ConcurrentDictionary<string, ulong> _shown = new(StringComparer.Ordinal);
@@ -40,7 +47,7 @@ internal sealed class SiloRun(SiloRunOptions options) : ILoadWatch, IDisposable
 
     internal async Task<int> RunAsync(CancellationToken cancellationToken)
     {
-        if (await ClusterTables.CreateAsync(options.Database, cancellationToken) is { } fault)
+        if (!options.IsAzure && await ClusterTables.CreateAsync(options.Database, cancellationToken) is { } fault)
         {
             Console.Error.WriteLine($"the database cannot be used: {fault}");
             return 2;
@@ -55,10 +62,17 @@ internal sealed class SiloRun(SiloRunOptions options) : ILoadWatch, IDisposable
             _processes.Start(silo);
         }
 
+        if (options.Upgrades)
+        {
+            // The gateway is of the next version. Alone in the cluster, it would start the next format.
+            await UntilAsync(async () => _processes.AllRun() && await FormatAsync(1, cancellationToken) > 0, "a silo answers", cancellationToken);
+        }
+
         _processes.Start(0);
         await UntilAsync(async () => _processes.AllRun() && (await _http.GetAsync($"{Gateway}/health/live", cancellationToken)).IsSuccessStatusCode, "the gateway answers", cancellationToken);
         await UntilAsync(async () => (await AskAsync("eth_blockNumber", [], cancellationToken))?.GetValue<string>() is { Length: > 0 }, "the chain stands", cancellationToken);
         await UntilAsync(() => AreReadyAsync(cancellationToken), "all silos are ready", cancellationToken);
+        long ready = Stopwatch.GetTimestamp();
         using CancellationTokenSource watching = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
         Task watch = WatchAsync(watching.Token);
         using CancellationTokenSource sending = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
@@ -69,38 +83,62 @@ internal sealed class SiloRun(SiloRunOptions options) : ILoadWatch, IDisposable
         await Task.Delay(options.WarmUp, cancellationToken);
         _latencies.Clear();
         _target.Receipts.Clear();
-        Task figures = new ClusterFigures(_http, Gateway, options.Database, deployment.Genesis.Timing).WatchAsync(sending.Token);
+
+        // They are PostgreSQL's own counts, of one server.
+        Task figures = options.IsAzure || options.Failovers > 0 || options.Restores
+            ? Task.CompletedTask
+            : new ClusterFigures(_http, Gateway, options.Database, deployment.Genesis.Timing).WatchAsync(sending.Token);
         await Task.Delay(options.Before, cancellationToken);
         Console.WriteLine($"validators in each silo: {string.Join(", ", await Task.WhenAll(Enumerable.Range(1, options.Silos).Select(silo => CountValidatorsAsync(silo, cancellationToken))))}");
-        SiloFault[] faults = [.. Enumerable.Repeat(SiloFault.Kill, options.Kills), .. Enumerable.Repeat(SiloFault.Freeze, options.Freezes), .. Enumerable.Repeat(SiloFault.Restart, options.Restarts)];
+        int upgrades = options.Upgrades ? options.Silos : 0;
+        List<int> formats = [];
+        long[] readyAt = [.. Enumerable.Repeat(ready, options.Silos + 1)];
+        SiloFault[] faults = [.. Enumerable.Repeat(SiloFault.Upgrade, upgrades), .. Enumerable.Repeat(SiloFault.Kill, options.Kills), .. Enumerable.Repeat(SiloFault.Freeze, options.Freezes), .. Enumerable.Repeat(SiloFault.Restart, options.Restarts)];
         for (int number = 0; number < faults.Length; number++)
         {
-            await Task.Delay(options.Every, cancellationToken);
+            int silo = 1 + (number % options.Silos);
+            TimeSpan cold = faults[number] == SiloFault.Freeze ? WarmAfter - Stopwatch.GetElapsedTime(readyAt[silo]) : default;
+            await Task.Delay(cold > options.Every ? cold : options.Every, cancellationToken);
             if (number > 0)
             {
                 EndFault();
             }
 
+            if (number < upgrades)
+            {
+                formats.Add(await FormatAsync(0, cancellationToken));
+            }
 
-            int silo = 1 + (number % options.Silos);
             Console.WriteLine($"{DateTimeOffset.UtcNow:HH:mm:ss.fff} {faults[number]} {number + 1}, silo {silo}: {_accepted.Count} accepted, {_shown.Count} shown, {_doubles.Count} signed twice");
             _gaps.BeginFault();
             await _processes.SufferAsync(faults[number], silo, cancellationToken);
 
             // Its return is part of the fault, and the next one takes a silo of a whole cluster.
             await UntilAsync(() => AreReadyAsync(cancellationToken), "all silos are ready", cancellationToken);
+            readyAt[silo] = Stopwatch.GetTimestamp();
+        }
+
+        await Task.Delay(options.Every, cancellationToken);
+        if (faults.Length > 0)
+        {
+            EndFault();
+        }
+
+        bool isUpgraded = upgrades == 0 || await IsUpgradedAsync(formats, cancellationToken);
+        for (int failover = 1; failover <= options.Failovers; failover++)
+        {
+            await FailOverAsync(failover, cancellationToken);
+        }
+
+        if (options.Restores)
+        {
+            await RestoreAsync(cancellationToken);
         }
 
         if (options.Outage is { } outage)
         {
-            await Task.Delay(options.Every, cancellationToken);
             await SufferAsync(outage, cancellationToken);
-        }
-
-        await Task.Delay(options.Every, cancellationToken);
-        if (faults.Length > 0 && options.Outage is null)
-        {
-            EndFault();
+            await Task.Delay(options.Every, cancellationToken);
         }
 
         if (options.JoinAt is { } checkpoint)
@@ -136,7 +174,7 @@ internal sealed class SiloRun(SiloRunOptions options) : ILoadWatch, IDisposable
         int evidence = await CountAsync("/api/v1/evidence", cancellationToken);
         Percentiles shown = Percentiles.Of(_latencies);
         Console.WriteLine(
-            $"{options.Kills} kills, {options.Freezes} freezes, {options.Restarts} restarts, {_accepted.Count} accepted, {_shown.Count} shown, {lost} not on L1, {moved.Count} in another block than was shown, {silent.Count} of them not reported, {broken.Count} promises reported as broken, {_signed.Count} flashblocks, {_doubles.Count} signed twice; "
+            $"{options.Kills} kills, {options.Freezes} freezes, {options.Restarts} restarts, {upgrades} upgrades, {options.Failovers} failovers, {_accepted.Count} accepted, {_shown.Count} shown, {lost} not on L1, {moved.Count} in another block than was shown, {silent.Count} of them not reported, {broken.Count} promises reported as broken, {_signed.Count} flashblocks, {_doubles.Count} signed twice; "
             + $"ledgers: {duties} duties, {twice} twice; evidence: {evidence}; in the merged stream after {shown.P50:F0} ms (p50), {shown.P99:F0} ms (p99)");
         Percentiles receipts = Percentiles.Of(_target.Receipts);
         Console.WriteLine(
@@ -146,6 +184,14 @@ internal sealed class SiloRun(SiloRunOptions options) : ILoadWatch, IDisposable
             Console.WriteLine($"longest time without a flashblock after each: {string.Join(", ", gaps.Select(gap => $"{gap.TotalMilliseconds:F0}"))} ms");
         }
 
+        if (_failoverGaps.Faults() is { Length: > 0 } promoted)
+        {
+            string times = string.Join(", ", promoted.Select(gap => $"{gap.TotalMilliseconds:F0}"));
+            Console.WriteLine($"longest time without a flashblock after each promotion: {times} ms");
+        }
+
+        int late = _gaps.Faults().Count(gap => gap > SiloGoal) + _failoverGaps.Faults().Count(gap => gap > FailoverGoal);
+        Console.WriteLine($"{late} gaps above their goal: {SiloGoal.Seconds} s for a silo, {FailoverGoal.Seconds} s after a promotion");
         int unseen = _accepted.Keys.Count(hash => !_shown.ContainsKey(hash));
         Console.WriteLine($"{unseen} of {_accepted.Count} were in no flashblock of the stream");
         foreach ((string refusal, int count) in _target.Refusals)
@@ -159,8 +205,53 @@ internal sealed class SiloRun(SiloRunOptions options) : ILoadWatch, IDisposable
         }
 
         // Where no database is, no checkpoint lands: slots whose time for it runs out are given up, and each promise of theirs is reported. Otherwise none may be broken.
-        int wrong = lost + silent.Count + _doubles.Count + twice + evidence + (options.Outage is null ? moved.Count + broken.Count : _target.Failed);
-        return wrong == 0 && !_shown.IsEmpty ? 0 : 1;
+        int wrong = lost + silent.Count + _doubles.Count + twice + evidence + (options.Outage is null && !options.Restores ? moved.Count + broken.Count : _target.Failed);
+        return wrong == 0 && !_shown.IsEmpty && isUpgraded && (late == 0 || !options.HasGoals) ? 0 : 1;
+    }
+
+    /// <summary>Whether the format stayed while an earlier silo ran. A program without its hold starts the next.</summary>
+    /// <param name="formats">The cluster's format before each silo's upgrade.</param>
+    /// <param name="cancellationToken">Ends the question.</param>
+    private async Task<bool> IsUpgradedAsync(List<int> formats, CancellationToken cancellationToken)
+    {
+        int now = await FormatAsync(0, cancellationToken);
+        Console.WriteLine($"the cluster's format before each upgrade: {string.Join(", ", formats)}; now: {now}");
+        return formats.Distinct().Count() == 1 && (now == formats[0] + 1 || options.NextProgram is not null);
+    }
+
+    /// <summary>The primary stands still with its connections open, and its standby is promoted.</summary>
+    private async Task FailOverAsync(int number, CancellationToken cancellationToken)
+    {
+        Console.WriteLine($"{DateTimeOffset.UtcNow:HH:mm:ss.fff} Failover {number}: {Present()}");
+        await database!.FailOverAsync(cancellationToken);
+        _failoverGaps.BeginFaultAnew();
+        Console.WriteLine($"{DateTimeOffset.UtcNow:HH:mm:ss.fff} the standby is promoted");
+        int before = _signed.Count;
+        await Task.Delay(FailoverGoal, cancellationToken);
+        await UntilAsync(() => Task.FromResult(_signed.Count > before), "a flashblock is shown", cancellationToken);
+        await database.MendAsync(cancellationToken);
+        await UntilAsync(() => AreReadyAsync(cancellationToken), "all silos are ready", cancellationToken);
+        await Task.Delay(options.Every, cancellationToken);
+        (TimeSpan longest, DateTimeOffset from) = _failoverGaps.EndFault();
+        Console.WriteLine($"longest time without a flashblock: {longest.TotalMilliseconds:F0} ms, from {from:HH:mm:ss.fff}");
+    }
+
+    /// <summary>A copy that is some seconds old takes the primary's place. Health has to name that.</summary>
+    private async Task RestoreAsync(CancellationToken cancellationToken)
+    {
+        await database!.RestoreAsync(TimeSpan.FromSeconds(5), cancellationToken);
+        Console.WriteLine($"{DateTimeOffset.UtcNow:HH:mm:ss.fff} the database is 5 s back: {Present()}");
+        string health = "";
+        await UntilAsync(
+            async () => (health = await HealthAsync(cancellationToken)).Contains("restored", StringComparison.Ordinal),
+            "health names the restore",
+            cancellationToken,
+            TimeSpan.FromSeconds(30));
+        Console.WriteLine(health);
+        int before = _signed.Count;
+        await UntilAsync(() => Task.FromResult(_signed.Count > before), "a flashblock is shown", cancellationToken);
+        Console.WriteLine($"{DateTimeOffset.UtcNow:HH:mm:ss.fff} the validators sign again");
+        await Task.Delay(options.Every, cancellationToken);
     }
 
     private void EndFault()
@@ -200,11 +291,17 @@ internal sealed class SiloRun(SiloRunOptions options) : ILoadWatch, IDisposable
         return true;
     }
 
-    private async Task<string> CountValidatorsAsync(int silo, CancellationToken cancellationToken)
+    private Task<int> CountValidatorsAsync(int silo, CancellationToken cancellationToken) =>
+        GaugeAsync(silo, "preconf_validators_awake", cancellationToken);
+
+    private Task<int> FormatAsync(int process, CancellationToken cancellationToken) =>
+        GaugeAsync(process, "preconf_cluster_format", cancellationToken);
+
+    private async Task<int> GaugeAsync(int process, string name, CancellationToken cancellationToken)
     {
-        string metrics = await _http.GetStringAsync($"http://127.0.0.1:{options.Port + silo}/metrics", cancellationToken);
-        string line = metrics.Split('\n').First(static line => line.StartsWith("preconf_validators_awake", StringComparison.Ordinal));
-        return line[(line.LastIndexOf('}') + 1)..].Split(' ')[1];
+        string metrics = await _http.GetStringAsync($"http://127.0.0.1:{options.Port + process}/metrics", cancellationToken);
+        string line = metrics.Split('\n').First(line => line.StartsWith(name, StringComparison.Ordinal));
+        return int.Parse(line[(line.LastIndexOf('}') + 1)..].Split(' ')[1], CultureInfo.InvariantCulture);
     }
 
     private static async Task UntilAsync(Func<Task<bool>> condition, string what, CancellationToken cancellationToken, TimeSpan? patience = null)
@@ -339,6 +436,7 @@ internal sealed class SiloRun(SiloRunOptions options) : ILoadWatch, IDisposable
     private void Take(JsonNode frame, DateTimeOffset at)
     {
         _gaps.Seen();
+        _failoverGaps.Seen();
         string position = $"{frame["slot"]}/{frame["chunk"]}/{frame["index"]}";
         string signature = frame["signature"]!.ToString();
         if (_signed.GetOrAdd(position, signature) is { } known && known != signature)

@@ -37,6 +37,24 @@ internal sealed record SiloRunOptions(string Program, string Database, int Silos
     /// <summary>How often a silo is restarted in order, after that.</summary>
     internal int Restarts { get; init; }
 
+    /// <summary>Whether <see cref="Database"/> is the connection string of an Azure storage account.</summary>
+    internal bool IsAzure { get; init; }
+
+    /// <summary>Whether the silos begin as the earlier version, and are upgraded one by one before the kills.</summary>
+    internal bool Upgrades { get; init; }
+
+    /// <summary>The next version's program; null for the same one, which is held at its earlier format first.</summary>
+    internal string? NextProgram { get; init; }
+
+    /// <summary>How often the database fails over, after the restarts.</summary>
+    internal int Failovers { get; init; }
+
+    /// <summary>Whether the database goes back to an earlier time, after that.</summary>
+    internal bool Restores { get; init; }
+
+    /// <summary>Whether a gap in the flashblocks that is longer than its goal fails the drill.</summary>
+    internal bool HasGoals { get; init; }
+
     /// <summary>Number of the checkpoint from which on a new silo and a new gateway join, last of all; null for none.</summary>
     internal int? JoinAt { get; init; }
 

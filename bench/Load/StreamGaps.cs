@@ -33,6 +33,15 @@ internal sealed class StreamGaps
         }
     }
 
+    /// <summary>The same, but the gap that is open counts only from now.</summary>
+    internal void BeginFaultAnew()
+    {
+        lock (_gate)
+        {
+            (_longest, _last, _lastAt) = (TimeSpan.Zero, Stopwatch.GetTimestamp(), DateTimeOffset.UtcNow);
+        }
+    }
+
     /// <summary>Ends the time in which gaps are counted for a fault.</summary>
     /// <returns>The longest one, and when it began.</returns>
     internal (TimeSpan Longest, DateTimeOffset From) EndFault()

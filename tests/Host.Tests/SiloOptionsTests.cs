@@ -32,6 +32,8 @@ public sealed class SiloOptionsTests
     [InlineData(nameof(SiloOptions.Role))]
     [InlineData(nameof(SiloOptions.FeeRecipient))]
     [InlineData(nameof(SiloOptions.ProbeInterval))]
+    [InlineData(nameof(SiloOptions.StorageTimeout))]
+    [InlineData(nameof(SiloOptions.ClusterFormat))]
     public void A_bad_setting_is_refused_by_its_name(string option)
     {
         SiloOptions options = new() { StorageConnection = "Host=127.0.0.1" };
@@ -60,6 +62,12 @@ public sealed class SiloOptionsTests
                 break;
             case nameof(SiloOptions.ProbeInterval):
                 options.ProbeInterval = TimeSpan.Zero;
+                break;
+            case nameof(SiloOptions.StorageTimeout):
+                options.StorageTimeout = TimeSpan.Zero;
+                break;
+            case nameof(SiloOptions.ClusterFormat):
+                options.ClusterFormat -= 2;
                 break;
             default:
                 options.GrainStorage = (GrainStorageKind)99;

@@ -7,6 +7,7 @@ using Cloud.Grains.State;
 using Cloud.Protocol.Primitives;
 using Cloud.Replica.Work;
 using Cloud.Settlement.Alarms;
+using Cloud.Silo.Clustering;
 using Cloud.Silo.Logs;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging.Abstractions;
@@ -23,24 +24,41 @@ internal sealed class SigningHost : ISigningHost, IDisposable
     private readonly ServiceProvider _services = new ServiceCollection().AddSerializer().BuildServiceProvider();
     private readonly Spans _spans = new();
     private readonly TestRollup _rollup;
-    private readonly SharedGrainStorage _storage;
+    private readonly IGrainStorage _storage;
+    private readonly ILogStore _logs;
     private readonly DutyRunner _duties;
 
-    internal SigningHost(TestRollup rollup)
+    /// <summary>One more process on the store of another, which keeps the cluster's record.</summary>
+    internal SigningHost(SigningHost store, string name, int format, TimeProvider time)
+        : this(store._rollup, store.Records)
     {
-        _rollup = rollup;
+        Guard = new ClusterGuard(_storage, _rollup.Settings, name, format, time, NullLogger<ClusterGuard>.Instance);
+        (_storage, _logs) = (new GuardedStorage(_storage, Guard), new GuardedLogs(_logs, Guard));
+    }
+
+    internal SigningHost(
+        TestRollup rollup, ConcurrentDictionary<(string, GrainId), SharedGrainStorage.Record>? records = null)
+    {
+        (_rollup, Records) = (rollup, records ?? new());
         _storage = new SharedGrainStorage(Records, _services.GetRequiredService<Serializer>());
+        _logs = new GrainLogStore(_storage);
         DutyFailures failures =
             new(new AlarmRegistry(TimeProvider.System), null, static _ => false, NullLogger<DutyRunner>.Instance);
         _duties = new DutyRunner(TimeProvider.System, static _ => TimeSpan.Zero, failures, _spans);
     }
 
-    internal ConcurrentDictionary<(string State, GrainId Grain), SharedGrainStorage.Record> Records { get; } = new();
+    internal ConcurrentDictionary<(string State, GrainId Grain), SharedGrainStorage.Record> Records { get; }
+
+    internal ClusterGuard? Guard { get; }
+
+    public bool KeepsLogs => Guard?.KeepsLogs ?? true;
+
+    public ulong SignFrom => Guard?.SignFrom ?? 0;
 
     public Task<bool> MayActAsync() => Task.FromResult(true);
 
     public IFlashblockLog OpenLog(Address key, ulong slot) =>
-        new SharedLog(new GrainLogStore(_storage), _rollup.Settings.Context.Rollup, key, slot, _duties);
+        new SharedLog(_logs, _rollup.Settings.Context.Rollup, key, slot, _duties);
 
     public bool NeedsIntent(IValidatorSigner key) => false;
 

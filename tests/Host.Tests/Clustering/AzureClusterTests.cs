@@ -21,8 +21,7 @@ public sealed class AzureClusterTests
         Assert.SkipWhen(AzuriteProcess.Find() is null, "Azurite is not installed");
         await using AzuriteProcess blobs = await AzuriteProcess.StartAsync(token);
         await using AzuriteProcess tables = await AzuriteProcess.StartTablesAsync(token);
-        string connection = $"DefaultEndpointsProtocol=http;AccountName={AzuriteProcess.Account};AccountKey={AzuriteProcess.AccountKey};"
-            + $"BlobEndpoint={blobs.Address.ToString().TrimEnd('/')};TableEndpoint={tables.Address.ToString().TrimEnd('/')}";
+        string connection = blobs.ConnectionWith(tables);
         using IHost one = await StartAsync(connection, token);
         using IHost two = await StartAsync(connection, token);
         Assert.Equal(2, (await one.Services.GetRequiredService<IGrainFactory>().GetGrain<IManagementGrain>(0).GetHosts(onlyActive: true, token)).Count);

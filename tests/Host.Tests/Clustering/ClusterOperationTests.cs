@@ -52,7 +52,7 @@ public sealed class ClusterOperationTests : IDisposable
         Assert.Null(await ClusterTables.CreateAsync(server.Connection, _token));
         await using LocalL1 l1 = await LocalL1.StartAsync(
             Path.Combine(_folder, "l1"), DateTimeOffset.UtcNow.AddMinutes(-1), cancellationToken: _token);
-        RollupKeys keys = await DeployAsync(l1);
+        RollupKeys keys = await DeployAsync(l1, Plan, _folder, _token);
         byte[] secret = RollupKeys.CreateKey();
         Address restored = Assert.IsType<KeyResult.Loaded>(LocalSigner.Create(secret)).Signer.Address;
         await using RollupHost first = await StartAsync("first", SiloRole.Silo);
@@ -223,16 +223,17 @@ public sealed class ClusterOperationTests : IDisposable
     }
 
     /// <summary>Deploys on an L1 that mines at once and is a minute behind, then lets it run in the present.</summary>
-    private async Task<RollupKeys> DeployAsync(LocalL1 l1)
+    internal static async Task<RollupKeys> DeployAsync(
+        LocalL1 l1, RollupPlan plan, string folder, CancellationToken cancellationToken)
     {
-        RollupKeys keys = RollupKeys.LoadOrCreate(Path.Combine(_folder, RollupKeys.FileName), Plan.CommitteeSize);
+        RollupKeys keys = RollupKeys.LoadOrCreate(Path.Combine(folder, RollupKeys.FileName), plan.CommitteeSize);
         RollupProvisioner provisioner =
             new(l1.Client, AnvilProcess.ChainId, LocalL1.Rich, TimeSpan.FromMilliseconds(5), TimeProvider.System);
         DateTimeOffset genesis = DateTimeOffset.FromUnixTimeSeconds(DateTimeOffset.UtcNow.ToUnixTimeSeconds());
         ProvisioningOutcome outcome = await provisioner.DeployAsync(
-            Plan, keys, genesis, (_, token) => l1.SetTimeAsync(DateTimeOffset.UtcNow, token), null, _token);
-        Assert.IsType<ProvisioningOutcome.Deployed>(outcome).Deployment.Save(_folder);
-        await l1.RunAsync(TimeSpan.FromSeconds(1), _token);
+            plan, keys, genesis, (_, token) => l1.SetTimeAsync(DateTimeOffset.UtcNow, token), null, cancellationToken);
+        Assert.IsType<ProvisioningOutcome.Deployed>(outcome).Deployment.Save(folder);
+        await l1.RunAsync(TimeSpan.FromSeconds(1), cancellationToken);
         return keys;
     }
 }

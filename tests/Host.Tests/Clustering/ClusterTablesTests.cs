@@ -62,7 +62,7 @@ public sealed class ClusterTablesTests
     [InlineData("maxautoprepare=0;Host=db;Password='a;b';", 0)]
     public void Statements_are_prepared_unless_the_operator_says_otherwise(string connection, int prepared)
     {
-        NpgsqlConnectionStringBuilder used = new(PostgreSqlProviders.WithPreparedStatements(connection));
+        NpgsqlConnectionStringBuilder used = PostgreSqlHosts.SettingsOf(connection, TimeSpan.FromSeconds(1));
         Assert.Equal((prepared, "db", "a;b"), (used.MaxAutoPrepare, used.Host, used.Password));
     }
 
@@ -110,6 +110,7 @@ public sealed class ClusterTablesTests
     {
         GrainStorage = GrainStorageKind.PostgreSql,
         StorageConnection = server.Connection,
+        StorageTimeout = TimeSpan.FromMinutes(1),
         AdvertisedAddress = "127.0.0.1",
         SiloPort = SiloPorts.FindFree(),
         ClientPort = SiloPorts.FindFree(),

@@ -1,7 +1,7 @@
 using Azure.Storage.Blobs;
 using Cloud.Cli.Clustering;
 using Cloud.Consensus.Cluster;
-using Cloud.Silo;
+using Cloud.Silo.Clustering;
 using Cloud.Silo.Logs;
 using Cloud.Testing.BlobStores;
 using Npgsql;
@@ -20,9 +20,10 @@ public sealed class LogStoreTests
         await using PostgreSqlServer? server = await PostgreSqlServer.StartAsync();
         Assert.SkipWhen(server is null, "PostgreSQL is not installed");
         Assert.Null(await ClusterTables.CreateAsync(server.Connection, token));
-        using PostgreSqlLogStore store = new(PostgreSqlProviders.WithPreparedStatements(server.Connection), "one");
+        await using PostgreSqlHosts hosts = new(server.Connection, TimeSpan.FromMinutes(1));
+        PostgreSqlLogStore store = new(hosts, "one");
         await CheckAsync(store);
-        using PostgreSqlLogStore other = new(server.Connection, "two");
+        PostgreSqlLogStore other = new(hosts, "two");
         Assert.Equal(0UL, (await other.ReadAsync(Name)).Term);
 
         // The server returns the statement's row before it commits, and then this fails.

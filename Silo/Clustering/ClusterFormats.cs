@@ -1,0 +1,19 @@
+namespace Cloud.Silo.Clustering;
+
+/// <summary>The formats of what the processes of a cluster share. A release knows its own and the one before.</summary>
+/// <remarks>
+/// Whatever the release before could not read, in the store or in a message, needs a new format. Code uses it only
+/// when <see cref="ClusterGuard.Format"/> has reached that number.
+/// </remarks>
+internal static class ClusterFormats
+{
+    /// <summary>A signed flashblock is in its key's slashing-protection record, as in release 93745d0.</summary>
+    internal const int Records = 3;
+
+    /// <summary>A signed flashblock is in a log, and the record has the term of its slot.</summary>
+    internal const int Logs = 4;
+
+    internal const int Oldest = Records;
+
+    internal const int Newest = Logs;
+}

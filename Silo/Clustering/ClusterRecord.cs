@@ -1,0 +1,69 @@
+using System.Collections.Immutable;
+
+namespace Cloud.Silo.Clustering;
+
+/// <summary>What the store says of its cluster as a whole. Every process writes it on a condition.</summary>
+/// <remarks>Stored as JSON, which every release must be able to read far enough to refuse it.</remarks>
+internal sealed record ClusterRecord
+{
+    /// <summary>How long a process that has announced itself may take to become a member.</summary>
+    internal static readonly TimeSpan JoinTime = TimeSpan.FromMinutes(1);
+
+    /// <summary>The format in use. A store without a record is new, or of release 93745d0.</summary>
+    public int Format { get; init; } = ClusterFormats.Records;
+
+    /// <summary>How often it was written. A process that has seen more knows that the store went back.</summary>
+    public ulong Writes { get; init; }
+
+    /// <summary>The first slot that no key can have signed when a silo wrote last; 0 if none has.</summary>
+    public ulong UnsignedFrom { get; init; }
+
+    /// <summary>The first slot that no key can have signed when writes were last found lost; 0 for never.</summary>
+    public ulong SignFrom { get; init; }
+
+    /// <summary>The processes, by name.</summary>
+    public ImmutableDictionary<string, Process> Processes { get; init; } = ImmutableDictionary<string, Process>.Empty;
+
+    /// <summary>Why a process cannot work in this cluster, and what to do; null if it can.</summary>
+    /// <param name="newest">The newest format that the process may use.</param>
+    internal (string What, string Remedy)? Refuse(int newest) =>
+        Format > ClusterFormats.Newest ? (
+            $"The cluster uses format {Format}, and this release knows formats up to {ClusterFormats.Newest}.",
+            "Start the release that the other processes run.")
+        : Format > newest ? (
+            $"The cluster uses format {Format}, and Silo:ClusterFormat holds this process at {newest}.",
+            "Remove the setting: a cluster does not return to an earlier format.")
+        : Format < ClusterFormats.Oldest ? (
+            $"The cluster uses format {Format}, and this release knows formats from {ClusterFormats.Oldest}.",
+            "Upgrade all processes to the release in between first.")
+        : null;
+
+    /// <summary>The same with a process, which keeps the cluster from starting a format that it lacks.</summary>
+    internal ClusterRecord With(string name, int newest, DateTimeOffset now) =>
+        this with { Processes = Processes.SetItem(name, new Process(newest, now)) };
+
+    /// <summary>The same without the processes that are gone, in the newest format that all others know.</summary>
+    /// <param name="members">The names of the cluster's members. One without an entry knows no formats.</param>
+    /// <param name="dead">The names of those that have left it.</param>
+    /// <param name="now">The present.</param>
+    internal ClusterRecord Advance(IReadOnlySet<string> members, IReadOnlySet<string> dead, DateTimeOffset now)
+    {
+        ImmutableDictionary<string, Process> left = Processes.RemoveRange(Processes
+            .Where(one => dead.Contains(one.Key) || (!members.Contains(one.Key) && now - one.Value.At > JoinTime))
+            .Select(static one => one.Key));
+        int known = !left.IsEmpty && members.All(left.ContainsKey) ? left.Values.Min(static one => one.Newest) : Format;
+        return this with { Processes = left, Format = Math.Max(Format, known) };
+    }
+
+    /// <summary>The same with everything that only rises, from another state of the record.</summary>
+    internal ClusterRecord AtLeast(ClusterRecord other) => this with
+    {
+        Format = Math.Max(Format, other.Format),
+        Writes = Math.Max(Writes, other.Writes),
+        SignFrom = Math.Max(SignFrom, other.SignFrom),
+    };
+
+    /// <param name="Newest">The newest format that it may use.</param>
+    /// <param name="At">When it wrote last.</param>
+    internal sealed record Process(int Newest, DateTimeOffset At);
+}

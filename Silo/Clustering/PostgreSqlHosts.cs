@@ -1,0 +1,185 @@
+using System.Data.Common;
+using System.Globalization;
+using Npgsql;
+
+namespace Cloud.Silo.Clustering;
+
+/// <summary>A process's connections to the primary among the hosts of a connection string. Thread-safe.</summary>
+/// <remarks>
+/// Npgsql's own list of hosts asks a silent host again while a caller waits, and returns to an old primary that wakes
+/// up. Here the hosts are asked in the background, and the choice never moves to an earlier timeline.
+/// </remarks>
+internal sealed class PostgreSqlHosts : DbDataSource
+{
+    // A file of the write-ahead log begins with its timeline, which each promotion raises.
+    private const string Timeline =
+        "SELECT CASE WHEN NOT pg_is_in_recovery() THEN left(pg_walfile_name(pg_current_wal_lsn()), 8) END";
+
+    private static readonly TimeSpan Poll = TimeSpan.FromMilliseconds(250);
+
+    private readonly NpgsqlDataSource[] _hosts;
+    private readonly Lock _gate = new();
+    private readonly CancellationTokenSource _ended = new();
+    private readonly TaskCompletionSource _hasPrimary = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private readonly Task _chosen;
+    private volatile Choice _choice = new(0);
+    private long _timeline;
+    private bool _isPrimary;
+
+    /// <param name="connection">The operator's connection string.</param>
+    /// <param name="timeout">How long a statement may take, where the string does not say.</param>
+    internal PostgreSqlHosts(string connection, TimeSpan timeout)
+    {
+        NpgsqlConnectionStringBuilder settings = SettingsOf(connection, timeout);
+        _hosts =
+        [
+            .. (settings.Host ?? "").Split(',', StringSplitOptions.TrimEntries).Select(host =>
+                NpgsqlDataSource.Create(new NpgsqlConnectionStringBuilder(settings.ConnectionString) { Host = host })),
+        ];
+        _chosen = _hosts.Length == 1 ? Task.CompletedTask : ChooseAsync();
+    }
+
+    public override string ConnectionString => _hosts[_choice.Host].ConnectionString;
+
+    /// <summary>The operator's settings over the defaults.</summary>
+    internal static NpgsqlConnectionStringBuilder SettingsOf(string connection, TimeSpan timeout)
+    {
+        // Each signature is a write. Its statement is planned once for a connection, which has nothing else to reset.
+        int seconds = (int)Math.Ceiling(timeout.TotalSeconds);
+        string defaults = string.Create(
+            CultureInfo.InvariantCulture,
+            $"Max Auto Prepare=16;No Reset On Close=true;Command Timeout={seconds};Timeout={seconds + 2}");
+
+        // A statement that is late loses its connection, and is never cancelled. A commit that is cancelled while it
+        // waits for the synchronous standby reports success, although the standby may not have it.
+        NpgsqlConnectionStringBuilder settings =
+            new($"{defaults};{new NpgsqlConnectionStringBuilder(connection)}") { CancellationTimeout = -1 };
+        settings.Remove("Target Session Attributes");
+        return settings;
+    }
+
+    internal async ValueTask<NpgsqlConnection> OpenAsync(CancellationToken cancellationToken = default)
+    {
+        await _chosen.WaitAsync(cancellationToken).ConfigureAwait(false);
+        while (true)
+        {
+            Choice choice = _choice;
+            Task<NpgsqlConnection> opening = _hosts[choice.Host].OpenConnectionAsync(cancellationToken).AsTask();
+
+            // Npgsql does not heed a token while it waits for a server's first byte.
+            await ((Task)opening).WaitAsync(choice.Left.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            if (choice == _choice)
+            {
+                return await opening.ConfigureAwait(false);
+            }
+
+            CloseAsync(opening).Ignore();
+        }
+    }
+
+    /// <summary>Closes idle connections. Each one to a vanished server would cost a caller a timeout.</summary>
+    internal void Clear() => _hosts[_choice.Host].Clear();
+
+    protected override DbConnection CreateDbConnection() => _hosts[_choice.Host].CreateConnection();
+
+    protected override async ValueTask<DbConnection> OpenDbConnectionAsync(CancellationToken cancellationToken) =>
+        await OpenAsync(cancellationToken).ConfigureAwait(false);
+
+    protected override void Dispose(bool disposing)
+    {
+        if (disposing && !_ended.IsCancellationRequested)
+        {
+            _ended.Cancel();
+            _ended.Dispose();
+            Array.ForEach(_hosts, static host => host.Dispose());
+        }
+
+        base.Dispose(disposing);
+    }
+
+    protected override ValueTask DisposeAsyncCore()
+    {
+        Dispose(disposing: true);
+        return base.DisposeAsyncCore();
+    }
+
+    private static async Task CloseAsync(Task<NpgsqlConnection> opening) =>
+        await (await opening.ConfigureAwait(false)).DisposeAsync().ConfigureAwait(false);
+
+    /// <summary>Ends when all hosts were asked, or a primary has answered and the others have had a moment.</summary>
+    private async Task ChooseAsync()
+    {
+        Task all = Task.WhenAll(_hosts.Select(async (_, host) =>
+        {
+            CancellationToken ended = _ended.Token;
+            await AskAsync(host, ended).ConfigureAwait(false);
+            WatchAsync(host, ended).Ignore();
+        }));
+        await Task.WhenAny(all, _hasPrimary.Task).ConfigureAwait(false);
+        await Task.WhenAny(all, Task.Delay(Poll, TimeProvider.System)).ConfigureAwait(false);
+    }
+
+    private async Task WatchAsync(int host, CancellationToken ended)
+    {
+        while (true)
+        {
+            await Task.Delay(Poll, TimeProvider.System, ended).ConfigureAwait(false);
+            await AskAsync(host, ended).ConfigureAwait(false);
+        }
+    }
+
+    private async Task AskAsync(int host, CancellationToken ended)
+    {
+        long? timeline = null;
+        try
+        {
+            await using NpgsqlCommand command = _hosts[host].CreateCommand(Timeline);
+            if (await command.ExecuteScalarAsync(ended).ConfigureAwait(false) is string digits)
+            {
+                timeline = long.Parse(digits, NumberStyles.HexNumber, CultureInfo.InvariantCulture);
+            }
+        }
+        catch (Exception exception) when (exception is not (OperationCanceledException or ObjectDisposedException))
+        {
+            // Whatever is wrong, it is no primary. If no host is one, the health check's write reports why.
+            _hosts[host].Clear();
+        }
+
+        if (Note(host, timeline) is { } left)
+        {
+            await left.Left.CancelAsync().ConfigureAwait(false);
+            _hosts[left.Host].Clear();
+        }
+    }
+
+    /// <returns>The choice that this answer has ended; null if it stays.</returns>
+    private Choice? Note(int host, long? timeline)
+    {
+        lock (_gate)
+        {
+            // Two poolers in front of one server have one timeline.
+            Choice before = _choice;
+            if (host != before.Host && (timeline > _timeline || (timeline == _timeline && !_isPrimary)))
+            {
+                _choice = new Choice(host);
+            }
+
+            if (host == _choice.Host)
+            {
+                (_timeline, _isPrimary) = (timeline ?? _timeline, timeline is not null);
+            }
+
+            if (_isPrimary)
+            {
+                _hasPrimary.TrySetResult();
+            }
+
+            return before == _choice ? null : before;
+        }
+    }
+
+    private sealed record Choice(int Host)
+    {
+        public CancellationTokenSource Left { get; } = new();
+    }
+}

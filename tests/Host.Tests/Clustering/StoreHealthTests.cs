@@ -1,0 +1,125 @@
+using System.Net;
+using Cloud.Cli.Clustering;
+using Cloud.Host.Tests.Fleet;
+using Cloud.Silo;
+using Cloud.Silo.Clustering;
+using Cloud.Silo.Hosting;
+using Cloud.Silo.Rollups;
+using Cloud.Testing;
+using Cloud.Testing.BlobStores;
+using Cloud.Testing.L1;
+using Microsoft.Extensions.DependencyInjection;
+
+namespace Cloud.Host.Tests.Clustering;
+
+/// <summary>What a running silo says about its store.</summary>
+[Trait("Category", "EndToEnd")]
+[Trait("Category", "Long")]
+public sealed class StoreHealthTests : IDisposable
+{
+    private static readonly RollupPlan Plan = PreconfCloudOptions.Quick with
+    {
+        CommitteeSize = 1, Slot = TimeSpan.FromSeconds(6), Chunk = TimeSpan.FromSeconds(2),
+    };
+
+    private readonly string _folder = Directory.CreateTempSubdirectory("store-health-").FullName;
+    private readonly CancellationToken _token = TestContext.Current.CancellationToken;
+
+    public void Dispose() => Directory.Delete(_folder, recursive: true);
+
+    [Fact]
+    public async Task A_database_that_is_read_only_full_or_restored_is_named_and_an_earlier_format_is_refused()
+    {
+        await using PostgreSqlServer? server = await PostgreSqlServer.StartAsync();
+        Assert.SkipWhen(server is null, "PostgreSQL is not installed");
+        Assert.Null(await ClusterTables.CreateAsync(server.Connection, _token));
+        await using LocalL1 l1 = await DeployAsync();
+        await using (RollupHost silo = await StartAsync(l1, "PostgreSql", server.Connection))
+        {
+            await UntilAsync(silo, null);
+            await HostApi.UntilAsync(() => Task.FromResult(silo.Services.GetRequiredService<ClusterGuard>().KeepsLogs));
+            await server.QueryAsync("CREATE TABLE Backup AS TABLE OrleansStorage");
+
+            await server.SetAsync("default_transaction_read_only", "on");
+            await UntilAsync(silo, "database is read-only");
+            await server.SetAsync("default_transaction_read_only", "off");
+            await UntilAsync(silo, null);
+
+            // As on a full disk, only a write that needs new room fails.
+            await server.QueryAsync("""
+                CREATE FUNCTION NoRoom() RETURNS trigger LANGUAGE plpgsql AS $$ BEGIN RAISE disk_full; END $$;
+                CREATE TRIGGER NoRoom BEFORE INSERT ON OrleansStorage FOR EACH ROW EXECUTE FUNCTION NoRoom()
+                """);
+            await UntilAsync(silo, "database is full");
+            await server.QueryAsync("DROP TRIGGER NoRoom ON OrleansStorage");
+            await UntilAsync(silo, null);
+        }
+
+        RollupStartException refusal = await Assert.ThrowsAsync<RollupStartException>(
+            () => StartAsync(l1, "PostgreSql", server.Connection, ClusterFormats.Oldest));
+        Assert.Equal("The cluster uses format 4, and Silo:ClusterFormat holds this process at 3.", refusal.What);
+
+        await server.QueryAsync("TRUNCATE OrleansStorage; INSERT INTO OrleansStorage TABLE Backup");
+        await using RollupHost again = await StartAsync(l1, "PostgreSql", server.Connection);
+        await UntilAsync(again, "database was restored to an earlier time");
+    }
+
+    [Fact]
+    public async Task Blobs_that_are_away_are_named_although_the_tables_answer()
+    {
+        Assert.SkipWhen(AzuriteProcess.Find() is null, "Azurite is not installed");
+        await using AzuriteProcess blobs = await AzuriteProcess.StartAsync(_token);
+        await using AzuriteProcess tables = await AzuriteProcess.StartTablesAsync(_token);
+        await using LocalL1 l1 = await DeployAsync();
+        await using RollupHost silo = await StartAsync(l1, "Azure", blobs.ConnectionWith(tables));
+        await UntilAsync(silo, null);
+        await blobs.DisposeAsync();
+        await UntilAsync(silo, $"database does not answer: Connection refused (127.0.0.1:{blobs.Address.Port})");
+    }
+
+    /// <summary>Waits until readiness fails with a cause; with null, until it says nothing of the database.</summary>
+    private async Task UntilAsync(RollupHost silo, string? cause)
+    {
+        using HttpClient http = new();
+        await HostApi.UntilAsync(async () =>
+        {
+            using HttpResponseMessage answer = await http.GetAsync(new Uri(silo.Address, "health/ready"), _token);
+            string text = await answer.Content.ReadAsStringAsync(_token);
+            return cause is null
+                ? !text.Contains("\"database\"", StringComparison.Ordinal)
+                : answer.StatusCode == HttpStatusCode.ServiceUnavailable
+                    && text.Contains(cause, StringComparison.Ordinal);
+        });
+    }
+
+    private async Task<LocalL1> DeployAsync()
+    {
+        LocalL1 l1 = await LocalL1.StartAsync(
+            Path.Combine(_folder, "chain"), DateTimeOffset.UtcNow.AddMinutes(-1), cancellationToken: _token);
+        await ClusterOperationTests.DeployAsync(l1, Plan, _folder, _token);
+        return l1;
+    }
+
+    private Task<RollupHost> StartAsync(
+        LocalL1 l1, string kind, string connection, int format = ClusterFormats.Newest) =>
+        RollupHost.StartAsync(
+            new RollupHostOptions
+            {
+                DataFolder = _folder,
+                Listen = "http://127.0.0.1:0",
+                Plan = Plan,
+                Payer = LocalL1.Rich,
+                L1 = [l1.Address],
+                Overrides = new Dictionary<string, string?>
+                {
+                    ["Silo:Role"] = "Silo",
+                    ["Silo:GrainStorage"] = kind,
+                    ["Silo:StorageConnection"] = connection,
+                    ["Silo:ClusterFormat"] = $"{format}",
+                    ["Silo:AdvertisedAddress"] = "127.0.0.1",
+                    ["Silo:SiloPort"] = $"{SiloPorts.FindFree()}",
+                    ["Silo:ClientPort"] = $"{SiloPorts.FindFree()}",
+                },
+            },
+            _token);
+}
