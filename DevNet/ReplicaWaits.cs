@@ -30,7 +30,8 @@ public static class ReplicaWaits
                 throw new InvalidOperationException($"Transaction {transaction} was dropped: {dropped.Reason}");
             }
 
-            if (report is not null && report.Status.Order >= wanted)
+            if (report is not null && report.Status.Order >= wanted
+                && (report.Status.Order > wanted || report.Status is TStatus))
             {
                 return report;
             }
@@ -64,7 +65,7 @@ public static class ReplicaWaits
     private static int OrderOf(Type status) => status.Name switch
     {
         nameof(TransactionStatus.Pending) => 2,
-        nameof(TransactionStatus.Stored) => 3,
+        nameof(TransactionStatus.Stored) or nameof(TransactionStatus.Ordered) => 3,
         nameof(TransactionStatus.Preconfirmed) => 4,
         nameof(TransactionStatus.Proposed) => 6,
         nameof(TransactionStatus.Attested) => 8,

@@ -237,7 +237,7 @@ internal sealed class ChallengeCommand(Terminal terminal)
         if (promise is null)
         {
             terminal.Fail(
-                $"{file.Name} shows only that the transaction was stored, and no stake backs that",
+                $"{file.Name} shows only that the transaction was stored or ordered, and no stake backs that",
                 "name a proof of preconfirmed or a higher status");
         }
 

@@ -48,6 +48,14 @@ internal sealed partial class SiloAttester(
         Lifetime = TimeSpan.FromHours(1),
     };
 
+    private static readonly AlarmKind OutOfOrder = new(
+        "order-violated",
+        AlarmSeverity.Degraded,
+        "The chunk gets no attestation here. Check the slot's proposer, and that all silos run one release.")
+    {
+        Lifetime = TimeSpan.FromHours(1),
+    };
+
     private readonly IsolatedVerdicts? _isolated = options.Isolated ? new IsolatedVerdicts(rollup, replica, stopped)
         : null;
 
@@ -153,6 +161,7 @@ internal sealed partial class SiloAttester(
         DateTimeOffset deadline = rollup.Timetable.Consensus.AttestationDeadline(slot);
         await Task.Delay(options.ChunkStagger, time, stopped);
         ChunkProposal? proposal = null;
+        bool isInOrder = rollup.Batches is null;
         SigningRound<ChunkAttestation> round = new(residents, slot, logger);
         await duties.RetryAsync(DutyKind.Attest, slot, new RetryPolicy(deadline), TryAsync, stopped);
 
@@ -180,6 +189,17 @@ internal sealed partial class SiloAttester(
                         return true;
                     }
                 }
+            }
+
+            if (proposal is not null && !isInOrder)
+            {
+                OrderVerdict order = await CheckOrder(slot, blockHash);
+                if (order is not OrderVerdict.Follows)
+                {
+                    return order is OrderVerdict.Omits;
+                }
+
+                isInOrder = true;
             }
 
             if (proposal is not null)
@@ -213,7 +233,7 @@ internal sealed partial class SiloAttester(
 
     private async Task FetchCertificate(ulong slot, uint index)
     {
-        if (await chunkTallies.Pull(slot, index).Within(options.CallTimeout, time, stopped)
+        if (await chunkTallies.PullOutline(slot, index).Within(options.CallTimeout, time, stopped)
             is { Certificate: { } certificate })
         {
             await certificates.Take(certificate);
@@ -244,6 +264,7 @@ internal sealed partial class SiloAttester(
 
         SigningRound<CheckpointAttestation> round = new(residents, header.Slot, logger);
         bool isHeldUp = false;
+        bool isInOrder = rollup.Batches is null;
         await duties.RetryAsync(DutyKind.Attest, header.Slot, new RetryPolicy(deadline), TryAsync, stopped);
 
         async Task<bool> TryAsync(int attempt)
@@ -258,6 +279,17 @@ internal sealed partial class SiloAttester(
                 }
 
                 return certificates.Has(header.Hash);
+            }
+
+            if (!isInOrder)
+            {
+                OrderVerdict order = await CheckOrder(header.Slot, header.BlockHash);
+                if (order is not OrderVerdict.Follows)
+                {
+                    return order is OrderVerdict.Omits || certificates.Has(header.Hash);
+                }
+
+                isInOrder = true;
             }
 
             await round.AskAsync(async validator => await HasExecuted(validator, header)
@@ -276,6 +308,18 @@ internal sealed partial class SiloAttester(
 
             return false;
         }
+    }
+
+    private async Task<OrderVerdict> CheckOrder(ulong slot, Hash256 block)
+    {
+        OrderVerdict verdict = await replica.Node.CheckOrderAsync(slot, block);
+        if (verdict is OrderVerdict.Omits omits)
+        {
+            alarms.Raise(
+                OutOfOrder, $"Chunk {omits.Chunk} of slot {slot} leaves out the ordered transaction {omits.Transaction}.");
+        }
+
+        return verdict;
     }
 
     /// <summary>An isolated validator attests a checkpoint only after its own execution of every chunk.</summary>

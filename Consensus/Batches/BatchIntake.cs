@@ -8,9 +8,10 @@ using Cloud.Replica.Work;
 
 namespace Cloud.Consensus.Batches;
 
-/// <summary>Checks, fetches and stores the batches that the members of a silo are asked to sign, once for all of them. Safe for several threads.</summary>
+/// <summary>Checks, fetches and stores the batches and lists that the members of a silo are asked to sign, once for all of them. Safe for several threads.</summary>
 internal sealed class BatchIntake(
     BatchValidator validator,
+    ListChecker lists,
     IWorkRunner work,
     RollupSettings rollup,
     LocalReplica replica,
@@ -65,11 +66,15 @@ internal sealed class BatchIntake(
             _requests.Remove(_ends.Dequeue());
         }
 
-        Duty position = proposal.Header.Statement.Duty;
+        Duty position = proposal.Header.Proposal.Duty;
         if (!_requests.TryGetValue(position, out Request? request))
         {
             _requests.Add(position, request = new Request(proposal));
-            _ends.Enqueue(position, validator.Rules.ExpiryOf(proposal.Header.Round, rollup.Timetable.Consensus));
+            _ends.Enqueue(
+                position,
+                proposal.Header.Listing is null
+                    ? validator.Rules.ExpiryOf(proposal.Header.Round, rollup.Timetable.Consensus)
+                    : proposal.Header.Expiry);
         }
 
         return request;
@@ -81,7 +86,7 @@ internal sealed class BatchIntake(
         if (!request.IsReported)
         {
             request.IsReported = true;
-            Evidence evidence = new Evidence.Equivocation(first.Context, first.Header.Statement.Duty, first.Header.Hash, first.Signature, second.Header.Hash, second.Signature);
+            Evidence evidence = new Evidence.Equivocation(first.Context, first.Header.Proposal.Duty, first.Header.Hash, first.Signature, second.Header.Hash, second.Signature);
             turns.InTurn(DutyKind.Evidence, null, () => slasher.Report(evidence));
         }
 
@@ -93,9 +98,15 @@ internal sealed class BatchIntake(
         Hash256 hash = header.Hash;
         Batch? batch = replica.Node.Batches!.Find(in hash).Batch
             ?? await requests.Ask(validators.Find(header.Producer).RequestBatch(hash, header.Expiry));
-        return batch is null
-            ? new BatchRefusal(BatchFault.NotAvailable, $"{header.Producer} did not serve it")
-            : await work.Run(() => validator.Validate(batch, header)) ?? await replica.Node.StoreBatchAsync(batch);
+        if (batch is null)
+        {
+            return new BatchRefusal(BatchFault.NotAvailable, $"{header.Producer} did not serve it");
+        }
+
+        BatchRefusal? refusal = header.Listing is not null && batch.Header == header
+            ? await lists.CheckAsync(batch)
+            : await work.Run(() => validator.Validate(batch, header));
+        return refusal ?? await replica.Node.StoreBatchAsync(batch);
     }
 
     private sealed class Request(BatchProposal first)

@@ -12,7 +12,7 @@ using Microsoft.Extensions.Logging;
 
 namespace Cloud.Consensus.Batches;
 
-/// <summary>Certificates of batches that reach a silo: each is checked once, gets its transactions, and is told to the others until they are built. For the silo's turns.</summary>
+/// <summary>Certificates of batches and lists that reach a silo: each is checked once, gets its content, and is told to the others while they need it. For the silo's turns.</summary>
 internal sealed partial class CertifiedBatches(
     BatchValidator validator,
     ITransport transport,
@@ -47,7 +47,10 @@ internal sealed partial class CertifiedBatches(
     /// <param name="certificate">Not checked yet.</param>
     /// <param name="sent">What came with it as its batch; null for nothing.</param>
     /// <returns>Its batch; null where the certificate is bad, or no signer served the batch.</returns>
-    internal async Task<Batch?> TakeAsync(BatchCertificate certificate, Batch? sent = null)
+    internal Task<Batch?> TakeAsync(BatchCertificate certificate, Batch? sent = null) =>
+        TakeAsync(certificate, sent, isListed: false);
+
+    private async Task<Batch?> TakeAsync(BatchCertificate certificate, Batch? sent, bool isListed)
     {
         (Batch? known, BatchCertificate? held) = replica.Node.Batches!.Find(certificate.Header.Hash);
         if (held is not null)
@@ -62,7 +65,8 @@ internal sealed partial class CertifiedBatches(
 
         try
         {
-            return await (_coming[certificate] = CheckAsync(certificate, known ?? (sent?.Header == certificate.Header ? sent : null)));
+            return await (_coming[certificate] =
+                CheckAsync(certificate, known ?? (sent?.Header == certificate.Header ? sent : null), isListed));
         }
         finally
         {
@@ -74,27 +78,50 @@ internal sealed partial class CertifiedBatches(
     internal void Repeat()
     {
         DateTimeOffset now = time.GetUtcNow();
+        FetchMissing();
         _waiting.RemoveAll(
-            waiting =>
-                waiting.Batch.Header.Expiry < (ulong)now.ToUnixTimeMilliseconds()
-                    || !waiting.Batch.Hashes.Any(hash => replica.Node.Pool.Status(in hash) is PoolStatus.Pending));
+            waiting => waiting.Batch.Header.Expiry < (ulong)now.ToUnixTimeMilliseconds() || !IsNeeded(waiting.Batch));
         int repeated = 0;
         for (int i = 0; i < _waiting.Count && repeated < RepeatedAtOnce; i++)
         {
             (BatchCertificate certificate, Batch batch, DateTimeOffset at) = _waiting[i];
             if (now - at >= options.LongestResend)
             {
-                transport.Announce(certificate, batch, isRepeated: true);
+                // Bodies fill the links that may be why it waits, so they go only with the first, and only after a slot.
+                bool isOld = repeated == 0 && batch.Header.Listing is null
+                    && rollup.Timetable.Consensus.BuildingSlotAt(now) > batch.Header.Round.Slot + 1;
+                transport.Announce(certificate, batch, isRepeated: isOld);
                 _waiting[i] = (certificate, batch, now);
                 repeated++;
             }
         }
     }
 
-    private async Task<Batch?> CheckAsync(BatchCertificate certificate, Batch? batch)
+    /// <summary>A slot's newest list leads a silo to all that it has missed. A batch matters until it is listed.</summary>
+    private bool IsNeeded(Batch batch) => batch.Header.Listing is not null
+        ? replica.Node.Lists!.NewestOf(batch.Header.Round.Slot)?.Header == batch.Header
+        : replica.Node.Lists!.Newest?.Header.Listing!.HasPassed(batch.Header) != true
+            && batch.Hashes.Any(hash => replica.Node.Pool.Status(in hash) is PoolStatus.Pending);
+
+    /// <summary>Bodies are fetched after acceptance, from the signers of each certificate.</summary>
+    private void FetchMissing()
+    {
+        foreach (BatchCertificate missing in replica.Node.Lists!.FindMissing())
+        {
+            if (!_coming.ContainsKey(missing))
+            {
+                duties.Start(DutyKind.Batch, missing.Header.Round.Slot, () => TakeAsync(missing, null, isListed: true));
+            }
+        }
+    }
+
+    private async Task<Batch?> CheckAsync(BatchCertificate certificate, Batch? batch, bool isListed)
     {
         Committee? committee = await committees.OfNearSlot(rollup, time, certificate.Header.Round.Slot);
-        if (await work.Run(() => validator.Validate(certificate, committee, time.GetUtcNow())) is { } refusal)
+
+        // The voters of a list have checked its certificates, at the list's time and not by this clock.
+        if ((!isListed || committee is null)
+            && await work.Run(() => validator.Validate(certificate, committee, time.GetUtcNow())) is { } refusal)
         {
             LogRefused(logger, refusal.Fault, refusal.Detail);
             return null;
@@ -108,6 +135,11 @@ internal sealed partial class CertifiedBatches(
     {
         await await work.Run(() => replica.Node.BatchCertifiedAsync(batch, certificate));
         _waiting.Add((certificate, batch, time.GetUtcNow()));
+        if (batch.Header.Listing is not null)
+        {
+            FetchMissing();
+        }
+
         return batch;
     }
 

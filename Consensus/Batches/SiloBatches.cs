@@ -37,8 +37,9 @@ internal sealed class SiloBatches(
 
     internal BatchValidator Validator => validator;
 
-    internal BatchIntake Intake { get; } =
-        new(validator, work, rollup, replica, committees, validators, slasher, turns, requests, time);
+    internal BatchIntake Intake { get; } = new(
+        validator, new ListChecker(validator, work, rollup, replica, committees, time), work, rollup, replica,
+        committees, validators, slasher, turns, requests, time);
 
     internal CertifiedBatches Certified { get; } =
         new(validator, transport, work, rollup, options, replica, committees, validators, requests, duties, time,

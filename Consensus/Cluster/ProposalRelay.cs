@@ -27,7 +27,11 @@ internal sealed class ProposalRelay(
             streams.Publish(FeedTopic.Flashblocks, flashblock.Encode());
         }
 
-        copies.Add(flashblock);
+        // A copy has the bodies, which batches are there to keep off this uplink. A tally then serves its silo's own.
+        if (replica.Node.Batches is null)
+        {
+            copies.Add(flashblock);
+        }
     }
 
     internal void Send(ChunkProposal proposal) =>

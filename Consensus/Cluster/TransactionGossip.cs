@@ -11,7 +11,7 @@ using Cloud.Replica.Events;
 namespace Cloud.Consensus.Cluster;
 
 /// <summary>Sends the transactions that were submitted here to the other silos, and again while they stay in the pool: streams may lose what they carry, above all when a silo dies.</summary>
-/// <remarks>With certified batches they go to their producer alone the first time.</remarks>
+/// <remarks>With certified batches they go to their producer alone the first time, and to nobody once they are stored.</remarks>
 internal sealed class TransactionGossip(
     IFeedSender streams,
     PipelineOptions options,
@@ -107,6 +107,7 @@ internal sealed class TransactionGossip(
                 {
                     if (_sent.TryGetValue(transaction.Hash, out DateTimeOffset at)
                         && now - at >= options.ResendTransactionsAfter
+                        && replica.Node.Batches?.PlaceOf(transaction.Hash) is null
                         && replica.Node.Pool.TermsOf(transaction.Hash) is { } terms)
                     {
                         _sent[transaction.Hash] = now;

@@ -29,7 +29,11 @@ internal sealed class FeedSource(
         uint last = Math.Min(through, (uint)rollup.Timetable.Consensus.Timing.MaxChunksPerSlot - 1);
         for (uint index = from; index <= last && !cancellationToken.IsCancellationRequested; index++)
         {
-            foreach (ChunkProposal proposal in await PullAsync(slot, index, cancellationToken))
+            // A silo that keeps up has the transactions from flashblocks, and pulls those that it lacks afterwards.
+            ChunkSnapshot? view = await (slot + 1 >= rollup.Timetable.Consensus.BuildingSlotAt(time.GetUtcNow())
+                ? chunkTallies.PullOutline(slot, index)
+                : chunkTallies.Pull(slot, index)).WaitAsync(cancellationToken);
+            foreach (ChunkProposal proposal in view?.Proposals ?? [])
             {
                 if (await ValidateAsync(proposal) is { } validated)
                 {

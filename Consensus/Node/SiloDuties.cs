@@ -164,8 +164,8 @@ internal sealed class SiloDuties : ITransportInbox
         new(batches, ledger, key, _rollup, _alarms, Turns.Stopped);
 
     internal BatchProducer NewBatchProducer(SiloBatches batches, ISigningLedger ledger, Address self) =>
-        new(batches, ledger, self, _rollup, _options, Local, _committees, _validators, Turns, _requests, _duties, _time,
-            _logger, Turns.Stopped);
+        new(batches, NewCertifier(batches, ledger), self, _rollup, _options, Local, _committees, _duties, _time,
+            Turns.Stopped);
 
     internal ProposerDuty NewProposer(Address self, ISigningLedger ledger, ulong slot)
     {
@@ -175,8 +175,14 @@ internal sealed class SiloDuties : ITransportInbox
             new(ledger, _sender, slot, _rollup, _options, Local, _chunkTallies, _slotTallies, _duties, _time);
         ParentSearch parentSearch = new(slot, _rollup, Local, _time, _logger);
         PrefixSearch prefixSearch = new(slot, _rollup, _options, _committees, _chunkTallies, _duties, _time);
+        ListProposer? lists = Batches is null ? null : new(
+            slot, self, Batches, NewCertifier(Batches, ledger), ledger, _rollup, _options, Local, _committees,
+            _validators, Turns, _requests, _duties, _time);
         return new ProposerDuty(
-            slot, self, ledger, messages, publication, _transport, parentSearch, prefixSearch, Residents, _attester,
-            _certificates, _follower, _l1, _rollup, _options, Local, _duties, _time, _logger, Turns.Stopped);
+            slot, self, ledger, messages, publication, lists, _transport, parentSearch, prefixSearch, Residents,
+            _attester, _certificates, _follower, _l1, _rollup, _options, Local, _duties, _time, _logger, Turns.Stopped);
     }
+
+    private BatchCertifier NewCertifier(SiloBatches batches, ISigningLedger ledger) =>
+        new(batches, ledger, _rollup, Local, _validators, Turns, _requests, _duties, _logger);
 }

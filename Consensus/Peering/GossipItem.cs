@@ -33,7 +33,8 @@ internal sealed record GossipItem(GossipKey Key, Hash256 Subject, object Message
             LockCertificate { Checkpoint: var it } => (new(GossipTopic.Lock, it.Slot), it.Hash),
             Evidence it => (new(GossipTopic.Evidence, it.Position.Slot), Hash256.Zero),
             CertifiedBatch { Batch.Header: var it } =>
-                (new(GossipTopic.CertifiedBatch, it.Round.Slot, 0, it.Round.Index, it.Producer), it.Hash),
+                (new(GossipTopic.CertifiedBatch, it.Round.Slot, it.Listing is null ? 0u : 1u, it.Round.Index,
+                    it.Producer), it.Hash),
             PeerNote it => (new GossipKey((GossipTopic)it.Topic, it.Slot, 0, it.Round), Hash256.Zero),
             _ => throw new ArgumentException($"A {message.GetType().Name} is not gossiped.", nameof(message)),
         };

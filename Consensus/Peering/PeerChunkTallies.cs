@@ -56,6 +56,9 @@ internal sealed class PeerChunkTallies(
     public Task<ChunkSnapshot?> Pull(ulong slot, uint chunk) =>
         router.IsActive ? PullAsync(slot, chunk) : inner.Pull(slot, chunk);
 
+    public Task<ChunkSnapshot?> PullOutline(ulong slot, uint chunk) =>
+        router.IsActive ? PullAsync(slot, chunk) : inner.PullOutline(slot, chunk);
+
     public Task<ImmutableArray<Flashblock>> PullFlashblocks(ulong slot, uint chunk, uint from)
     {
         return router.HasPeers ? AskAsync() : inner.PullFlashblocks(slot, chunk, from);

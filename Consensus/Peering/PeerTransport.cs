@@ -61,6 +61,8 @@ internal sealed class PeerTransport(
 
     public ChunkProposal ForTally(ChunkProposal proposal) => inner.ForTally(proposal);
 
+    public ChunkProposal? FromBatches(ChunkProposal outline) => inner.FromBatches(outline);
+
     public Task TakeOverAsync(
         ulong slot, Address proposer, ISigningLedger ledger, CancellationToken cancellationToken) =>
         inner.TakeOverAsync(slot, proposer, ledger, cancellationToken);

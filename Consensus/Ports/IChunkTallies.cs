@@ -29,6 +29,9 @@ internal interface IChunkTallies
     /// <summary>What a tally has; null for nothing.</summary>
     Task<ChunkSnapshot?> Pull(ulong slot, uint chunk);
 
+    /// <summary>The same for a caller that likely has the transactions. They may be left out.</summary>
+    Task<ChunkSnapshot?> PullOutline(ulong slot, uint chunk);
+
     /// <summary>Flashblocks from an index on, without gaps.</summary>
     Task<ImmutableArray<Flashblock>> PullFlashblocks(ulong slot, uint chunk, uint from);
 

@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using Cloud.Consensus.Attesting;
+using Cloud.Consensus.Batches;
 using Cloud.Consensus.Duties;
 using Cloud.Consensus.Feed;
 using Cloud.Consensus.Members;
@@ -26,6 +27,7 @@ internal sealed partial class ProposerDuty(
     ISigningLedger ledger,
     ProposerMessages messages,
     SlotPublication publication,
+    ListProposer? lists,
     ITransport transport,
     ParentSearch parentSearch,
     PrefixSearch prefixSearch,
@@ -365,7 +367,9 @@ internal sealed partial class ProposerDuty(
             build.IsLast,
             build.IsResumed,
             Math.Max(1, rollup.Timetable.ChunksPerSlot - build.SubSlot));
+        lists?.Open(build.Deadline, build.IsLast, this, _ended.Token);
         BuildOutcome outcome = await replica.Node.BuildAsync(request, this, _ended.Token);
+        lists?.Close();
         switch (outcome)
         {
             case BuildOutcome.Sealed sealedOne:

@@ -25,7 +25,8 @@ internal sealed partial class ProposerMessages(
     {
         ChunkProposal kept = transport.ForTally(proposal);
         transport.Announce(kept);
-        return Deliver(() => chunkTallies.Propose(slot, proposal.Header.Index, kept), cancellationToken);
+        return Deliver(
+            attempt => chunkTallies.Propose(slot, proposal.Header.Index, Shorten(kept, attempt)), cancellationToken);
     }
 
     internal Task Send(CheckpointProposal proposal, CancellationToken cancellationToken)
@@ -34,11 +35,21 @@ internal sealed partial class ProposerMessages(
             ? new(proposal.Context, proposal.Header, proposal.Signature, transport.ForTally(last))
             : proposal;
         transport.Announce(kept);
-        return Deliver(() => slotTallies.Propose(slot, kept), cancellationToken);
+        return Deliver(
+            attempt => slotTallies.Propose(
+                slot,
+                kept.LastChunk is { } whole ? new(kept.Context, kept.Header, kept.Signature, Shorten(whole, attempt)) : kept),
+            cancellationToken);
     }
 
+    /// <summary>The tally's silo has the bodies from their batches. If it lacks them twice, it gets them here.</summary>
+    private ChunkProposal Shorten(ChunkProposal chunk, int attempt) =>
+        rollup.Batches is not null && attempt <= 2 && transport.FromBatches(chunk.WithoutBodies()) is not null
+            ? chunk.WithoutBodies()
+            : chunk;
+
     /// <summary>Sends until it is taken, or nobody would take it any more.</summary>
-    private async Task Deliver(Func<Task<Delivery>> send, CancellationToken cancellationToken)
+    private async Task Deliver(Func<int, Task<Delivery>> send, CancellationToken cancellationToken)
     {
         DateTimeOffset deadline = rollup.Timetable.Consensus.ReceiveDeadline(slot);
         RetryPolicy policy = new(deadline, DeadlineCheck.AfterEachFailure) { RetriesExceptions = true };
@@ -47,7 +58,7 @@ internal sealed partial class ProposerMessages(
         async Task<bool> TryAsync(int attempt)
         {
             cancellationToken.ThrowIfCancellationRequested();
-            Delivery reply = await send().Within(options.CallTimeout, time, cancellationToken);
+            Delivery reply = await send(attempt).Within(options.CallTimeout, time, cancellationToken);
             if (reply.IsHere)
             {
                 return true;

@@ -31,6 +31,9 @@ internal interface ISigningLedger
     /// <summary>Gives the view-change message of a slot.</summary>
     Task<(LedgerOutcome Outcome, ulong UnlockedFrom)> EnterAsync(ulong slot, LapsedSlots lapsed);
 
+    /// <summary>Whether the key has the record of a statement. It does not ask the store.</summary>
+    bool HasRecorded(Statement statement);
+
     /// <summary>Checks the lock without asking the store. Signing checks it again.</summary>
     LockRefusal? Refuse(LockGround? ground);
 

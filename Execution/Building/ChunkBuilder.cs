@@ -117,6 +117,8 @@ public sealed partial class ChunkBuilder : IDisposable
     /// <summary>Told of each transaction that was taken, with its gas.</summary>
     internal Action<ulong>? Executed { get; set; }
 
+    private ulong BlockGasLeft => _plan.Context.GasLimit - Math.Min(_plan.Context.GasLimit, _execution.Used.Gas);
+
     /// <summary>Repeats the flashblocks that were emitted before a restart, checks that each comes out the same, and goes on after the last one.</summary>
     /// <param name="plan">What the first run built.</param>
     /// <param name="emitted">Its journal, in order.</param>
@@ -230,7 +232,10 @@ public sealed partial class ChunkBuilder : IDisposable
     public FillOutcome Fill(CancellationToken cancellationToken)
     {
         RequireOpen();
-        ChunkLimits budget = FlashblockBudget.Through(in _limits, _trigger, _plan.Schedule.Count);
+
+        // Nothing can overtake in a fixed order, so one large gas limit would hold it up until the last flashblock.
+        ChunkLimits budget =
+            _selection.IsFixed ? _limits : FlashblockBudget.Through(in _limits, _trigger, _plan.Schedule.Count);
         DateTimeOffset until = FillUntil;
         DateTimeOffset showAt = _time.GetUtcNow() + _pace.Longest;
         while (true)
@@ -260,6 +265,8 @@ public sealed partial class ChunkBuilder : IDisposable
 
             if (!_selection.TryNext(out Transaction? transaction, out Address sender))
             {
+                ChunkLimits left = _limits.Minus(in used);
+                _selection.Drained(Math.Min(left.Gas, BlockGasLeft), left.Transactions, left.Data);
                 return FillOutcome.Idle;
             }
 
@@ -345,8 +352,7 @@ public sealed partial class ChunkBuilder : IDisposable
         }
 
         // The budget holds the gas limit, not the gas used, which nobody knows before (flashblocks 3.4). Deposits can leave less than the budget says.
-        ulong blockGasLeft = _plan.Context.GasLimit - Math.Min(_plan.Context.GasLimit, _execution.Used.Gas);
-        if (transaction.GasLimit > Math.Min(budget.Minus(in used).Gas, blockGasLeft) || size > budget.Data - used.Data)
+        if (transaction.GasLimit > Math.Min(budget.Minus(in used).Gas, BlockGasLeft) || size > budget.Data - used.Data)
         {
             _misfits++;
             _selection.SkipSender();
@@ -358,6 +364,9 @@ public sealed partial class ChunkBuilder : IDisposable
         {
             case TransactionResult.Included:
                 Executed?.Invoke(_execution.Used.Gas - gasBefore);
+                break;
+            case var _ when _selection.IsFixed:
+                // It falls out.
                 break;
             case TransactionResult.Refused { Refusal: ExecutionRefusal.NonceTooLow }:
                 // The pool has not heard of the parent yet; the sender's next one may be good.

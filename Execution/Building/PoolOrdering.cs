@@ -2,7 +2,7 @@ using Cloud.Execution.Pool;
 
 namespace Cloud.Execution.Building;
 
-/// <summary>The node's own mempool: by tip, or by the ranks that certified batches give it.</summary>
+/// <summary>The node's own mempool, by tip.</summary>
 internal sealed class PoolOrdering : IChunkOrdering
 {
     internal static PoolOrdering Instance { get; } = new();

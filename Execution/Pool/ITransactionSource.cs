@@ -11,6 +11,9 @@ public interface ITransactionSource : IDisposable
     /// <remarks>A source that offers the mempool's transactions must pass this on, or their senders pay.</remarks>
     bool IsConditional { get; }
 
+    /// <summary>Whether the order is decided already. Then what cannot be executed counts as taken.</summary>
+    bool IsFixed => false;
+
     /// <summary>Offers the next transaction; false if there is none for now. The one before counts as taken.</summary>
     bool TryNext([NotNullWhen(true)] out Transaction? transaction, out Address sender);
 
@@ -22,6 +25,11 @@ public interface ITransactionSource : IDisposable
 
     /// <summary>The offered transaction does not count as taken. It stays out until its sender has news.</summary>
     void Pass();
+
+    /// <summary>Nothing is offered, and the chunk has so much room left. Data counts in bytes.</summary>
+    void Drained(ulong gas, int transactions, long data)
+    {
+    }
 
     /// <summary>The chunk already has a sender's transactions below a nonce.</summary>
     void StartAt(in Address sender, ulong nonce);

@@ -31,7 +31,12 @@ public sealed partial class TransactionPool
     /// <param name="waitOf">How long a sender's first one must have waited. Called under the pool's lock.</param>
     /// <param name="maxCount">Most transactions.</param>
     /// <param name="maxBytes">Most bytes of them.</param>
-    public IReadOnlyList<(Transaction Transaction, Hash256? Anchor)> Unranked(Func<Address, TimeSpan> waitOf, int maxCount, int maxBytes)
+    public IReadOnlyList<(Transaction Transaction, Hash256? Anchor)> Unranked(Func<Address, TimeSpan> waitOf, int maxCount, int maxBytes) =>
+        Unranked(waitOf, maxCount, maxBytes, ulong.MaxValue);
+
+    /// <summary>The same, without transactions above a gas limit and those behind them.</summary>
+    public IReadOnlyList<(Transaction Transaction, Hash256? Anchor)> Unranked(
+        Func<Address, TimeSpan> waitOf, int maxCount, int maxBytes, ulong maxGasEach)
     {
         List<(Transaction, Hash256?)> taken = [];
         PriorityQueue<(SenderChain Chain, int Index), PoolSelection.Key> best = new();
@@ -49,7 +54,7 @@ public sealed partial class TransactionPool
             while (taken.Count < maxCount && best.TryDequeue(out (SenderChain Chain, int Index) next, out _))
             {
                 PoolEntry entry = next.Chain.Entries[next.Index];
-                if (entry.Size <= maxBytes)
+                if (entry.Size <= maxBytes && entry.Transaction.GasLimit <= maxGasEach)
                 {
                     maxBytes -= entry.Size;
                     taken.Add((entry.Transaction, entry.Anchor));

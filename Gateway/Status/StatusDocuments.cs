@@ -20,6 +20,7 @@ internal static class StatusDocuments
     {
         TransactionStatus.Dropped => TransactionState.Dropped,
         TransactionStatus.Pending => TransactionState.Pending,
+        TransactionStatus.Ordered => TransactionState.Ordered,
         TransactionStatus.Stored => TransactionState.Stored,
         TransactionStatus.Preconfirmed => TransactionState.Preconfirmed,
         TransactionStatus.Proposed => TransactionState.Proposed,
@@ -67,11 +68,18 @@ internal static class StatusDocuments
             Certificate = held.Encode(),
         },
         BreakReason.BatchExpired { Batch: var batch } => new BreakReasonDocument(
-            "batch-expired", Text($"Its batch of slot {batch.Round.Slot} expired: there was no room, or its sender's balance, nonce or fee cap did not let it run. It waits in the pool."))
+            "batch-expired", Text($"Its batch of slot {batch.Round.Slot} expired, or was overtaken, before a proposer listed it. It waits in the pool."))
         {
             Slot = batch.Round.Slot,
             PayloadHash = batch.Hash,
             Deadline = DateTimeOffset.FromUnixTimeMilliseconds((long)batch.Expiry),
+        },
+        BreakReason.NotExecuted { Slot: var ordered, Batch: var batch } => new BreakReasonDocument(
+            "not-executed",
+            Text($"It was ordered in slot {ordered} and not executed. Its sender's balance, nonce or fee cap did not let it run at its place, or the slot ended first. It waits in the pool."))
+        {
+            Slot = ordered,
+            PayloadHash = batch.Hash,
         },
         BreakReason.DataLost => new BreakReasonDocument(
             "data-lost", "The node lost data or rebuilt its chain from L1, and the chain does not have it there."),

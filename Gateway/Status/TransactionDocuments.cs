@@ -104,6 +104,12 @@ internal sealed class TransactionDocuments(
         TransactionView? found = view.FindTransaction(in hash);
         ImmutableArray<StatusEntry> history = FullHistoryOf(in hash, found);
         isKnown = !history.IsEmpty;
+        // Released verifiers do not know ordered: it is shown to those who ask for it.
+        if (rung == TransactionState.Ordered)
+        {
+            return OrderedProof(in hash, history);
+        }
+
         if (rung == TransactionState.Stored || (rung is null && history is [.., { Status: TransactionStatus.Stored }]))
         {
             return StoredProof(in hash, history);
@@ -191,9 +197,25 @@ internal sealed class TransactionDocuments(
             return null;
         }
 
-        ProofRung rung = new ProofRung.Stored(stored.Certificate, stored.Transactions, stored.Certificate.Scheme == BatchScheme.Bls ? node.Genesis.Batches!.BlsKeys : []) { At = at };
+        ProofRung rung = new ProofRung.Stored(stored.Certificate, stored.Transactions, KeysOf(stored.Certificate)) { At = at };
         return new TransactionProof(node.Genesis.Context, hash, committees.OfSlot(stored.Certificate.Header.Round.Slot), [rung]);
     }
+
+    private TransactionProof? OrderedProof(in Hash256 hash, ImmutableArray<StatusEntry> history)
+    {
+        if (Held(history).Find(static entry => entry.Status is TransactionStatus.Ordered)
+            is not { Status: TransactionStatus.Ordered ordered, At: var at })
+        {
+            return null;
+        }
+
+        ProofRung.Ordered rung =
+            new(ordered.List, ordered.Batches, ordered.Certificate, ordered.Transactions, KeysOf(ordered.List)) { At = at };
+        return new TransactionProof(node.Genesis.Context, hash, committees.OfSlot(ordered.List.Header.Round.Slot), [rung]);
+    }
+
+    private ImmutableArray<BlsKey> KeysOf(BatchCertificate certificate) =>
+        certificate.Scheme == BatchScheme.Bls ? node.Genesis.Batches!.BlsKeys : [];
 
     /// <summary>The node tells no statuses of what it has settled, and none again after a restart of what was reached before: the tips say it, as far as their events have come.</summary>
     private ImmutableArray<StatusEntry> Completed(ImmutableArray<StatusEntry> history)
@@ -229,7 +251,7 @@ internal sealed class TransactionDocuments(
         List<StatusEntry> held = [];
         foreach (StatusEntry entry in history)
         {
-            held.RemoveAll(known => known.Status.Order >= entry.Status.Order);
+            held.RemoveAll(known => !known.Status.IsBelow(entry.Status));
             if (entry.Status.Level > 0)
             {
                 held.Add(entry);
@@ -284,7 +306,9 @@ internal sealed class TransactionDocuments(
     {
         switch (status)
         {
-            case TransactionStatus.Stored { Certificate: { Header: var batch } certificate }:
+            case TransactionStatus.Stored stored:
+                BatchCertificate certificate = (stored as TransactionStatus.Ordered)?.List ?? stored.Certificate;
+                BatchHeader batch = certificate.Header;
                 return (
                     new RungDetailDocument
                     {
@@ -475,7 +499,7 @@ internal sealed class TransactionDocuments(
             change.Transaction,
             StatusDocuments.StateOf(change.Status),
             change.At,
-            dropped is null ? RungOf(change.Transaction, entry, before?.Status.Order < change.Status.Order ? before : null, node.View) : null,
+            dropped is null ? RungOf(change.Transaction, entry, before?.Status.IsBelow(change.Status) == true ? before : null, node.View) : null,
             change.Broken is { } reason ? StatusDocuments.Of(reason) : null,
             dropped);
     }
@@ -573,6 +597,7 @@ internal sealed class TransactionDocuments(
     private static string KindOf(TransactionState rung) => rung switch
     {
         TransactionState.Stored => "batch-certificate",
+        TransactionState.Ordered => "list-certificate",
         TransactionState.Preconfirmed => "flashblock-signature",
         TransactionState.Proposed => "chunk-signature",
         TransactionState.Attested => "certificate",

@@ -55,6 +55,14 @@ public interface IChunkGrain : IGrainWithStringKey
     [ReadOnly]
     Task<ChunkView?> Pull();
 
+    /// <summary>The chunk, for a caller that may have its transactions already.</summary>
+    /// <param name="withBodies">Whether it comes with them.</param>
+    /// <returns>Null where nothing is known of it.</returns>
+    [Alias("PullWithOrWithoutBodies")]
+    [AlwaysInterleave]
+    [ReadOnly]
+    Task<ChunkView?> Pull(bool withBodies);
+
     /// <summary>The attestations of a payload of this position: what its attesters answer for if re-execution shows it to be invalid.</summary>
     /// <param name="chunk">The chunk's hash.</param>
     /// <returns>One of each member that signed it; none where the payload is not here.</returns>

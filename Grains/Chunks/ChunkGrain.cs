@@ -58,6 +58,13 @@ internal sealed class ChunkGrain(
         return Task.CompletedTask;
     }
 
+    public override Task<MessageReply> Propose(ChunkProposal proposal) =>
+        (Rollup.Batches is null || proposal.Bodies is not null
+            ? proposal
+            : ServiceProvider.GetRequiredService<ITransport>().FromBatches(proposal)) is { } complete
+            ? base.Propose(complete)
+            : Task.FromResult(Replies.BodiesMissing);
+
     public async Task<MessageReply> Add(Flashblock flashblock)
     {
         if (await Tally() is not { } tally)
@@ -170,6 +177,10 @@ internal sealed class ChunkGrain(
             Prefix = FindPrefix(tally),
         };
     }
+
+    public async Task<ChunkView?> Pull(bool withBodies) => await Pull() is { } view
+        ? view with { Proposals = [.. view.Proposals.Select(one => withBodies ? one : one.WithoutBodies())] }
+        : null;
 
     public async Task<ImmutableArray<ChunkAttestation>> PullAttestations(Hash256 chunk)
     {

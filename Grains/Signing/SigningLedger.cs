@@ -103,6 +103,13 @@ internal sealed partial class SigningLedger(
         return Protection.Records.ContainsKey(Duty.CheckpointAttestation(slot, AttestationKind.Locked));
     }
 
+    /// <inheritdoc/>
+    public bool HasRecorded(Statement statement)
+    {
+        Load();
+        return Protection.Records.GetValueOrDefault(statement.Duty) == rollup.Domains.Digest(statement);
+    }
+
     /// <summary>What was signed.</summary>
     public async Task<ValidatorHistory> ExportAsync(Address validator)
     {

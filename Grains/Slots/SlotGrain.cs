@@ -212,6 +212,7 @@ internal sealed class SlotGrain(
         {
             MessageOutcome.Equivocation => new MessageReply(MessageOutcome.Rejected, nameof(RejectReason.LastChunkEquivocates)),
             MessageOutcome.OverCap => new MessageReply(MessageOutcome.Rejected, nameof(RejectReason.LastChunkOverCap)),
+            _ when reply == Replies.BodiesMissing => reply,
             _ => null,
         };
     }

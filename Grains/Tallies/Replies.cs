@@ -8,6 +8,10 @@ namespace Cloud.Grains.Tallies;
 /// <summary>The outcomes of the tallies as they travel between grains.</summary>
 internal static class Replies
 {
+    /// <summary>The proposer sends the chunk again, with its transactions.</summary>
+    internal static MessageReply BodiesMissing { get; } =
+        new(MessageOutcome.Rejected, "The chunk came without transactions, and its batches are not here.");
+
     internal static MessageReply NoSuchPosition { get; } = new(MessageOutcome.NoSuchPosition, MemberOutcome.NoSuchPosition);
 
     internal static MessageReply CommitteeUnknown { get; } = new(MessageOutcome.CommitteeUnknown, "The committee of the slot is not known here yet.");

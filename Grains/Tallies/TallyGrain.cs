@@ -96,7 +96,7 @@ internal abstract partial class TallyGrain<TTally, TProposal, TAttestation, TCer
         }
     }
 
-    public async Task<MessageReply> Propose(TProposal proposal)
+    public virtual async Task<MessageReply> Propose(TProposal proposal)
     {
         if (await Tally() is not { } tally)
         {

@@ -17,8 +17,25 @@ public sealed class Batch : IMessage<Batch>
     /// <summary>Most bytes of transactions that any rollup allows.</summary>
     public const int MaxBytes = 2 << 20;
 
-    /// <summary>Bundles transactions; see the properties of the same names, here and in <see cref="BatchHeader"/>.</summary>
+    /// <summary>A batch without terms, as earlier releases made it. It can be stored, and not listed.</summary>
     public Batch(SigningContext context, BatchRound round, Address producer, ulong expiry, ImmutableArray<Bytes> transactions, ImmutableArray<Hash256> anchors)
+        : this(context, round, producer, expiry, transactions, anchors, terms: null)
+    {
+    }
+
+    /// <summary>Bundles transactions whose gas limits add up to <paramref name="gas"/>.</summary>
+    public Batch(
+        SigningContext context, BatchRound round, Address producer, ulong expiry, ImmutableArray<Bytes> transactions,
+        ImmutableArray<Hash256> anchors, ulong gas)
+        : this(
+            context, round, producer, expiry, transactions, anchors,
+            new BatchTerms.Load(FlashblockPrefix.HashOf(anchors.AsSpan()), gas, (uint)transactions.Length))
+    {
+    }
+
+    internal Batch(
+        SigningContext context, BatchRound round, Address producer, ulong expiry, ImmutableArray<Bytes> transactions,
+        ImmutableArray<Hash256> anchors, BatchTerms? terms)
     {
         Hash256[] hashes = new Hash256[transactions.Length];
         uint length = 0;
@@ -29,14 +46,18 @@ public sealed class Batch : IMessage<Batch>
         }
 
         (Context, Transactions, Anchors, Hashes) = (context, transactions, anchors, ImmutableCollectionsMarshal.AsImmutableArray(hashes));
-        Header = new BatchHeader(round, producer, expiry, length, FlashblockPrefix.HashOf(hashes), FlashblockPrefix.HashOf(anchors.AsSpan()));
+        Hash256 termsHash = terms?.ComputeHash() ?? FlashblockPrefix.HashOf(anchors.AsSpan());
+        Header = new BatchHeader(round, producer, expiry, length, FlashblockPrefix.HashOf(hashes), termsHash)
+        {
+            Terms = terms,
+        };
     }
 
     /// <inheritdoc/>
     public static MessageKind Kind => MessageKind.Batch;
 
     /// <inheritdoc/>
-    public static int MaxLength => MaxBytes + (MaxTransactions * 40);
+    public static int MaxLength => MaxBytes + (MaxTransactions * 40) + BatchTerms.MaxLength;
 
     /// <inheritdoc/>
     public SigningContext Context { get; }
@@ -44,7 +65,7 @@ public sealed class Batch : IMessage<Batch>
     /// <summary>What is signed of it.</summary>
     public BatchHeader Header { get; }
 
-    /// <summary>EIP-2718 encodings, each sender's in the order of their nonces.</summary>
+    /// <summary>EIP-2718 encodings, each sender's in the order of their nonces. For a list, see <see cref="BatchList"/>.</summary>
     public ImmutableArray<Bytes> Transactions { get; }
 
     /// <summary>Their hashes.</summary>
@@ -70,8 +91,18 @@ public sealed class Batch : IMessage<Batch>
         ulong expiry = fields.UInt64("expiry");
         ImmutableArray<Bytes> transactions = fields.ByteStrings("transactions", MaxTransactions);
         ImmutableArray<Hash256> anchors = fields.Hashes("anchors", transactions.Length);
+        BatchTerms? terms = BatchTerms.Read(ref fields);
         fields.End("message");
-        return fields.Failed ? null : new Batch(context, round, producer, expiry, transactions, anchors);
+        bool isBound = fields.Failed || terms is null
+            || (terms is BatchTerms.Load load
+                ? load.AnchorsHash == FlashblockPrefix.HashOf(anchors.AsSpan())
+                : anchors.IsEmpty);
+        if (!isBound)
+        {
+            fields.Refuse(new DecodeRefusal.Inconsistent("the terms have the hash of the anchors"));
+        }
+
+        return fields.Failed ? null : new Batch(context, round, producer, expiry, transactions, anchors, terms);
     }
 
     private void Write(RlpWriter writer)
@@ -83,6 +114,7 @@ public sealed class Batch : IMessage<Batch>
         writer.Write(Header.Expiry);
         writer.Write(Transactions.AsSpan());
         writer.Write(Anchors.AsSpan());
+        Header.Terms?.Write(writer);
         writer.EndList(message);
     }
 }

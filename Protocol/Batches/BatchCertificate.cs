@@ -7,6 +7,7 @@ using Cloud.Protocol.Rlp;
 namespace Cloud.Protocol.Batches;
 
 /// <summary>A quorum of the committee has a batch on disk, and serves it until its expiry. It says nothing of whether its transactions are valid.</summary>
+/// <remarks>For a <see cref="BatchList"/> it says that the committee has accepted the list.</remarks>
 /// <param name="Context">The rollup.</param>
 /// <param name="Header">The batch.</param>
 /// <param name="Scheme">What the signatures are.</param>
@@ -18,7 +19,7 @@ public sealed record BatchCertificate(SigningContext Context, BatchHeader Header
     public static MessageKind Kind => MessageKind.BatchCertificate;
 
     /// <inheritdoc/>
-    public static int MaxLength => MessageLimits.MaxCertificateLength;
+    public static int MaxLength => MessageLimits.MaxCertificateLength + BatchTerms.MaxLength;
 
     /// <inheritdoc/>
     public static Decoded<BatchCertificate> Decode(ReadOnlySpan<byte> encoded) => FieldReader.Decode(encoded, MaxLength, Read);
@@ -74,6 +75,7 @@ public sealed record BatchCertificate(SigningContext Context, BatchHeader Header
 
         Bytes bitmap = fields.Bytes("bitmap", Committee.MaxSize / 8);
         Bytes signatures = fields.Bytes("signatures", MaxLength);
+        header = BatchHeader.ReadTerms(header, ref fields);
         fields.End("message");
         return fields.Failed ? null : new BatchCertificate(context, header!, (BatchScheme)scheme, bitmap, signatures);
     }
@@ -85,6 +87,7 @@ public sealed record BatchCertificate(SigningContext Context, BatchHeader Header
         writer.Write((ulong)Scheme);
         writer.Write(Bitmap);
         writer.Write(Signatures);
+        Header.Terms?.Write(writer);
         writer.EndList(message);
     }
 }

@@ -1,6 +1,6 @@
 namespace Cloud.Protocol.Batches;
 
-/// <summary>Why a batch, its certificate, or a flashblock that lists it is refused. Grains send the numbers: new ones come last.</summary>
+/// <summary>Why a batch, a certificate, a list or a listed flashblock is refused. Grains send the numbers: new ones come last.</summary>
 public enum BatchFault
 {
     /// <summary>It is empty, larger than allowed, or holds what is no transaction of this chain.</summary>
@@ -57,9 +57,15 @@ public enum BatchFault
     /// <summary>It names more batches, transactions or bytes than a flashblock may have.</summary>
     ListTooLarge,
 
-    /// <summary>It names a batch or a transaction twice.</summary>
+    /// <summary>It names a batch or a transaction twice, or a batch that an earlier list has.</summary>
     ListRepeats,
 
-    /// <summary>It names a batch that had expired when it was closed.</summary>
+    /// <summary>It names a batch that had expired at its time.</summary>
     ListHasExpired,
+
+    /// <summary>The gas or the count that its header declares is not that of its transactions.</summary>
+    Misdeclared,
+
+    /// <summary>A list is signed by a member that does not propose its slot.</summary>
+    NotTheProposer,
 }

@@ -19,7 +19,7 @@ public sealed record BatchHeader
     /// <summary>Who made it.</summary>
     public Address Producer { get; }
 
-    /// <summary>The last moment at which it may be listed, Unix milliseconds. Until then its signers keep it.</summary>
+    /// <summary>The latest time of a list that has it, Unix milliseconds. Signers keep it until the chain is later.</summary>
     public ulong Expiry { get; }
 
     /// <summary>Bytes of its transactions.</summary>
@@ -28,14 +28,56 @@ public sealed record BatchHeader
     /// <summary>Keccak-256 of its transactions' hashes, one after the other.</summary>
     public Hash256 TransactionsHash { get; }
 
-    /// <summary>Keccak-256 of <see cref="Batch.Anchors"/>, one after the other.</summary>
+    /// <summary>Keccak-256 of the encoded terms. Releases without terms had that of the anchors here.</summary>
     public Hash256 AnchorsHash { get; }
+
+    /// <summary>What it declares; null in a proof of <c>stored</c>, and for a batch of an earlier release.</summary>
+    public BatchTerms? Terms { get; internal init; }
+
+    /// <summary>The terms of a batch of transactions; null for any other.</summary>
+    public BatchTerms.Load? Load => Terms as BatchTerms.Load;
+
+    /// <summary>The terms of a list; null for any other.</summary>
+    public BatchTerms.Listing? Listing => Terms as BatchTerms.Listing;
 
     /// <summary>Keccak-256 of the encoded header: the batch's identity.</summary>
     public Hash256 Hash { get; }
 
-    /// <summary>What a member signs, the producer first. It is an attestation, so that ledgers, evidence and the contract know it.</summary>
-    public Statement Statement => new(Duty.ChunkAttestation(Round.Slot, Producer, Round.Index, AttestationKind.Stored), Hash);
+    /// <summary>What a member signs. It is an attestation, so that ledgers, evidence and the contract know it.</summary>
+    public Statement Statement => Listing is { } list
+        ? new(Duty.ChunkAttestation(Round.Slot, Producer, list.Height, AttestationKind.Ordered), Hash)
+        : new(Duty.ChunkAttestation(Round.Slot, Producer, Round.Index, AttestationKind.Stored), Hash);
+
+    /// <summary>What its producer signs to ask for votes.</summary>
+    /// <remarks>A proposer that has lost a list in a crash can offer another at its height, in a later round.</remarks>
+    public Statement Proposal => Listing is null
+        ? Statement
+        : new(Duty.ChunkAttestation(Round.Slot, Producer, Round.Index, AttestationKind.Listed), Hash);
+
+    /// <summary>The header as verifiers of every release read it. Its hash stays the same.</summary>
+    public BatchHeader WithoutTerms() => this with { Terms = null };
+
+    /// <inheritdoc/>
+    public bool Equals(BatchHeader? other) => Hash == other?.Hash && Terms is null == other.Terms is null;
+
+    /// <inheritdoc/>
+    public override int GetHashCode() => Hash.GetHashCode();
+
+    /// <summary>Reads the terms, which are the optional last field of a message with a header.</summary>
+    internal static BatchHeader? ReadTerms(BatchHeader? header, ref FieldReader message)
+    {
+        if (BatchTerms.Read(ref message) is not { } terms || header is null)
+        {
+            return header;
+        }
+
+        if (terms.ComputeHash() != header.AnchorsHash)
+        {
+            message.Refuse(new DecodeRefusal.Inconsistent("the header has the hash of its terms"));
+        }
+
+        return header with { Terms = terms };
+    }
 
     internal static BatchHeader? Read(ref FieldReader outer)
     {

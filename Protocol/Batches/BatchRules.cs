@@ -24,6 +24,14 @@ public sealed record BatchRules
     /// <summary>What certificates hold where they can.</summary>
     public BatchScheme Scheme => BlsKeys.IsEmpty ? BatchScheme.Ecdsa : BatchScheme.Bls;
 
+    /// <summary>A proposer signs at most one list in this time. The rounds of lists count in this unit.</summary>
+    /// <remarks>A round's certificates come spread out, and the late ones should not wait for the next round.</remarks>
+    public TimeSpan ListInterval => Interval / 4;
+
+    /// <summary>The time of a list. Once the list is accepted, the chain has reached that time.</summary>
+    public DateTimeOffset TimeOfList(BatchRound round, ConsensusTimetable timetable) =>
+        timetable.FrameStart(round.Slot).AddTicks(ListInterval.Ticks * round.Index);
+
     /// <summary>The round that runs at a time; the first one before the chain begins.</summary>
     public BatchRound RoundAt(DateTimeOffset now, ConsensusTimetable timetable) =>
         timetable.BuildingSlotAt(now) is { } slot ? new BatchRound(slot, (uint)((now - timetable.FrameStart(slot)).Ticks / Interval.Ticks)) : default;

@@ -17,6 +17,9 @@ public sealed class BatchValidator(SigningDomains domains, ConsensusTimetable ti
     /// <summary>The members' keys for aggregates.</summary>
     public BlsAggregation Bls { get; } = new(domains, rules.BlsKeys);
 
+    /// <summary>The rules for lists of certificates.</summary>
+    public ListRules Lists => field ??= new(domains, timetable, rules, Bls);
+
     /// <summary>Whether a member may fetch a batch in order to sign it.</summary>
     /// <param name="proposal">The producer's request.</param>
     /// <param name="committee">The committee of its slot; null where that is not known.</param>
@@ -24,7 +27,7 @@ public sealed class BatchValidator(SigningDomains domains, ConsensusTimetable ti
     public BatchRefusal? Validate(BatchProposal proposal, Committee? committee, DateTimeOffset now) =>
         proposal.Context != domains.Context ? new BatchRefusal(BatchFault.OtherRollup, $"it is of chain {proposal.Context.ChainId}, rollup {proposal.Context.Rollup}")
         : Validate(proposal.Header, committee, now)
-            ?? (domains.TryRecover(proposal.Header.Statement, proposal.Signature, out Address signer) && signer == proposal.Header.Producer
+            ?? (domains.TryRecover(proposal.Header.Proposal, proposal.Signature, out Address signer) && signer == proposal.Header.Producer
                 ? null
                 : new BatchRefusal(BatchFault.ProducerSignatureInvalid, $"{proposal.Header.Producer} did not sign it"));
 
@@ -38,24 +41,40 @@ public sealed class BatchValidator(SigningDomains domains, ConsensusTimetable ti
     /// <summary>Whether what was fetched is the batch, and may be stored. Senders, nonces and balances are for whoever executes it.</summary>
     public BatchRefusal? Validate(Batch batch, BatchHeader wanted)
     {
-        if (batch.Header.Hash != wanted.Hash)
+        if (batch.Header != wanted)
         {
             return new BatchRefusal(BatchFault.ReferenceMismatch, $"{batch.Header.Hash} came for {wanted.Hash}");
         }
 
+        UInt128 gas = 0;
         for (int i = 0; i < batch.Transactions.Length; i++)
         {
-            if (Transaction.Decode(batch.Transactions[i].Span, _transactions) is TransactionDecoding.Refused refused)
+            TransactionDecoding decoding = Transaction.Decode(batch.Transactions[i].Span, _transactions);
+            if (decoding is TransactionDecoding.Refused refused)
             {
                 return new BatchRefusal(BatchFault.Malformed, $"transaction {i}: {refused.Reason.Message}");
             }
+
+            gas += ((TransactionDecoding.Decoded)decoding).Transaction.GasLimit;
         }
 
-        return null;
+        return wanted.Load is { } load && load.Gas == gas && load.Count == batch.Transactions.Length
+            ? null
+            : new BatchRefusal(
+                BatchFault.Misdeclared,
+                $"it declares {wanted.Load?.Gas} gas in {wanted.Load?.Count} transactions, "
+                    + $"and has {gas} in {batch.Transactions.Length}");
     }
 
     private BatchRefusal? Validate(BatchHeader header, Committee? committee, DateTimeOffset now)
     {
+        if (header.Terms is not BatchTerms.Load)
+        {
+            return header.Terms is null
+                ? new BatchRefusal(BatchFault.Misdeclared, "it declares no gas")
+                : Lists.Validate(header, committee, now);
+        }
+
         BatchRound round = header.Round;
         BatchRound newest = rules.RoundAt(now + ConsensusTimetable.ClockTolerance, timetable);
         if (header.Length == 0 || header.Length > rules.MaxBytes)
@@ -68,7 +87,7 @@ public sealed class BatchValidator(SigningDomains domains, ConsensusTimetable ti
             return new BatchRefusal(BatchFault.Misaligned, $"a slot has no round {round.Index}");
         }
 
-        if ((round.Slot, round.Index).CompareTo((newest.Slot, newest.Index)) > 0)
+        if (round.IsAfter(newest))
         {
             return new BatchRefusal(BatchFault.TooFarAhead, $"round {round.Index} of slot {round.Slot} has not begun");
         }
@@ -78,7 +97,7 @@ public sealed class BatchValidator(SigningDomains domains, ConsensusTimetable ti
         return header.Expiry % interval != last % interval ? new BatchRefusal(BatchFault.Misaligned, $"its expiry is no multiple of {interval} ms after its round")
             : header.Expiry < (ulong)now.ToUnixTimeMilliseconds() ? new BatchRefusal(BatchFault.Expired, $"it expired at {header.Expiry}")
             : header.Expiry > last ? new BatchRefusal(BatchFault.TooFarAhead, $"it may live until {last}, not until {header.Expiry}")
-            : committee is null ? new BatchRefusal(BatchFault.NotReady, $"the committee of slot {round.Slot} is not known here")
+            : committee is null ? BatchRefusal.NoCommittee(round.Slot)
             : committee.IndexOf(header.Producer) < 0 ? new BatchRefusal(BatchFault.ProducerNotInCommittee, $"{header.Producer} is no member in slot {round.Slot}")
             : null;
     }

@@ -12,4 +12,10 @@ public enum AttestationKind : byte
 
     /// <summary>The member has seen a certificate and will not help to publish anything that contradicts it.</summary>
     Locked = 3,
+
+    /// <summary>The member accepts a list of certified batches at a height of its slot, and no other one.</summary>
+    Ordered = 4,
+
+    /// <summary>The proposer offers a list of certified batches in a round. It counts in no quorum.</summary>
+    Listed = 5,
 }

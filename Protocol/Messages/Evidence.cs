@@ -179,7 +179,8 @@ public abstract record Evidence : IMessage<Evidence>
                 case MessageKind.ChunkAttestation:
                     Address producer = position.Address("producer");
                     uint index = position.UInt32("index");
-                    duty = Duty.ChunkAttestation(slot, producer, index, position.AttestationKind("attestation"));
+                    duty = Duty.ChunkAttestation(
+                        slot, producer, index, position.AttestationKind("attestation", mayBeOfList: true));
                     break;
                 case MessageKind.CheckpointAttestation:
                     duty = Duty.CheckpointAttestation(slot, position.AttestationKind("attestation", mayBePrefix: true));

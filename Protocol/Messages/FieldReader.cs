@@ -219,11 +219,13 @@ internal ref struct FieldReader
         return Failed ? Blocks.Bloom.Empty : Blocks.Bloom.FromBytes(bits);
     }
 
-    internal AttestationKind AttestationKind(string field, bool mayBePrefix = false)
+    internal AttestationKind AttestationKind(string field, bool mayBePrefix = false, bool mayBeOfList = false)
     {
         ulong value = UInt64(field);
         bool isPrefix = mayBePrefix && value <= byte.MaxValue && ((AttestationKind)value).IsPrefix();
-        if (!Failed && !isPrefix
+        bool isOfList = mayBeOfList
+            && value is (ulong)Messages.AttestationKind.Ordered or (ulong)Messages.AttestationKind.Listed;
+        if (!Failed && !isPrefix && !isOfList
             && value is < (ulong)Messages.AttestationKind.Stored or > (ulong)Messages.AttestationKind.Locked)
         {
             Refuse(new DecodeRefusal.OutOfRange(field, value));

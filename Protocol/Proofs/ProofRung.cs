@@ -31,6 +31,23 @@ public abstract record ProofRung
         public override string Status => "stored";
     }
 
+    /// <summary>The transaction is in a batch of a list that the committee has accepted. A proof of its own.</summary>
+    /// <param name="List">The list's certificate.</param>
+    /// <param name="Batches">Hashes of all batches of the list.</param>
+    /// <param name="Certificate">The batch's certificate. Only its header counts: the list's voters checked it.</param>
+    /// <param name="Transactions">Hashes of all transactions of the batch.</param>
+    /// <param name="Keys">The voters' keys, where the list's certificate is an aggregate.</param>
+    public sealed record Ordered(
+        BatchCertificate List,
+        ImmutableArray<Hash256> Batches,
+        BatchCertificate Certificate,
+        ImmutableArray<Hash256> Transactions,
+        ImmutableArray<BlsKey> Keys) : ProofRung
+    {
+        /// <inheritdoc/>
+        public override string Status => "ordered";
+    }
+
     /// <summary>The transaction is in a flashblock that its producer signed.</summary>
     /// <param name="Flashblock">The flashblock.</param>
     public sealed record Preconfirmed(Flashblock Flashblock) : ProofRung

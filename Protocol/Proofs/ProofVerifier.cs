@@ -59,6 +59,7 @@ public sealed class ProofVerifier
     private static ulong? SlotOf(ProofRung rung) => rung switch
     {
         ProofRung.Stored stored => stored.Certificate.Header.Round.Slot,
+        ProofRung.Ordered ordered => ordered.List.Header.Round.Slot,
         ProofRung.Preconfirmed preconfirmed => preconfirmed.Flashblock.Payload.Slot,
         ProofRung.Proposed proposed => proposed.Chunk.Header.Slot,
         ProofRung.Attested attested => attested.Certificate.Slot,
@@ -82,6 +83,7 @@ public sealed class ProofVerifier
         public RungVerdict Check(ProofRung rung) => rung switch
         {
             ProofRung.Stored stored => Check(stored),
+            ProofRung.Ordered ordered => Check(ordered),
             ProofRung.Preconfirmed preconfirmed => Check(preconfirmed),
             ProofRung.Proposed proposed => Check(proposed),
             ProofRung.Attested attested => Check(attested),
@@ -118,24 +120,37 @@ public sealed class ProofVerifier
                     : null;
         }
 
-        private RungVerdict Check(ProofRung.Stored rung)
+        private RungVerdict Check(ProofRung.Stored rung) =>
+            CheckBatch(rung, rung.Certificate.Header, rung.Transactions)
+            ?? CheckQuorum(
+                rung, rung.Certificate, rung.Keys,
+                $"stored batch {rung.Certificate.Header.Hash} of {rung.Certificate.Header.Producer}");
+
+        private RungVerdict Check(ProofRung.Ordered rung)
         {
-            BatchHeader header = rung.Certificate.Header;
-            if (proof.Rungs.Length > 1)
-            {
-                return Fail(rung, ProofFault.OtherPlace, "stored is a proof of its own");
-            }
-
-            if (!rung.Transactions.Contains(proof.Transaction) || FlashblockPrefix.HashOf(rung.Transactions.AsSpan()) != header.TransactionsHash)
-            {
-                return Fail(rung, ProofFault.TransactionMissing, "the batch does not hold the transaction");
-            }
-
-            return CheckCommittee(rung, out Committee committee)
-                ?? (rung.Certificate.Check(domains, committee, new BlsAggregation(domains, rung.Keys)) is { } refusal
-                    ? Fail(rung, ProofFault.NoQuorum, $"the certificate is not valid: {refusal.Detail}")
-                    : new RungVerdict(rung.Status, ProofFault.None, $"{Members(rung.Certificate.Signers().Length, committee)} stored batch {header.Hash} of {header.Producer}", null));
+            (BatchHeader list, Hash256 batch) = (rung.List.Header, rung.Certificate.Header.Hash);
+            return CheckBatch(rung, rung.Certificate.Header, rung.Transactions)
+                ?? (list.Listing is { } terms && rung.Batches.Contains(batch)
+                    && FlashblockPrefix.HashOf(rung.Batches.AsSpan()) == terms.BatchesHash
+                    ? CheckQuorum(
+                        rung, rung.List, rung.Keys,
+                        $"accepted list {terms.Height} of slot {list.Round.Slot}, with batch {batch}")
+                    : Fail(rung, ProofFault.TransactionMissing, "the list does not hold the batch"));
         }
+
+        private RungVerdict? CheckBatch(ProofRung rung, BatchHeader header, ImmutableArray<Hash256> transactions) =>
+            proof.Rungs.Length > 1 ? Fail(rung, ProofFault.OtherPlace, $"{rung.Status} is a proof of its own")
+            : header.Listing is null && transactions.Contains(proof.Transaction)
+                && FlashblockPrefix.HashOf(transactions.AsSpan()) == header.TransactionsHash ? null
+            : Fail(rung, ProofFault.TransactionMissing, "the batch does not hold the transaction");
+
+        private RungVerdict CheckQuorum(
+            ProofRung rung, BatchCertificate certificate, ImmutableArray<BlsKey> keys, string deed) =>
+            CheckCommittee(rung, out Committee committee)
+            ?? (certificate.Check(domains, committee, new BlsAggregation(domains, keys)) is { } refusal
+                ? Fail(rung, ProofFault.NoQuorum, $"the certificate is not valid: {refusal.Detail}")
+                : new RungVerdict(
+                    rung.Status, ProofFault.None, $"{Members(certificate.Signers().Length, committee)} {deed}", null));
 
         private RungVerdict Check(ProofRung.Preconfirmed rung)
         {

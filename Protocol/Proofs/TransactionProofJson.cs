@@ -120,15 +120,12 @@ public static class TransactionProofJson
         switch (rung)
         {
             case ProofRung.Stored stored:
-                writer.WriteString("certificate"u8, Hex.Encode(stored.Certificate.Encode()));
-                WriteHashes(writer, "transactions"u8, stored.Transactions);
-                writer.WriteStartArray("keys"u8);
-                foreach (BlsKey key in stored.Keys)
-                {
-                    writer.WriteStringValue(Hex.Encode(key.Encode()));
-                }
-
-                writer.WriteEndArray();
+                WriteBatch(writer, stored.Certificate, stored.Transactions, stored.Keys);
+                break;
+            case ProofRung.Ordered ordered:
+                writer.WriteString("list"u8, Hex.Encode(ordered.List.Encode()));
+                WriteHashes(writer, "batches"u8, ordered.Batches);
+                WriteBatch(writer, ordered.Certificate, ordered.Transactions, ordered.Keys);
                 break;
             case ProofRung.Preconfirmed preconfirmed:
                 writer.WriteString("flashblock"u8, Hex.Encode(preconfirmed.Flashblock.Encode()));
@@ -192,6 +189,21 @@ public static class TransactionProofJson
         }
 
         writer.WriteEndObject();
+    }
+
+    private static void WriteBatch(
+        Utf8JsonWriter writer, BatchCertificate batch, ImmutableArray<Hash256> transactions, ImmutableArray<BlsKey> keys)
+    {
+        // Released verifiers refuse a certificate with terms.
+        writer.WriteString("certificate"u8, Hex.Encode((batch with { Header = batch.Header.WithoutTerms() }).Encode()));
+        WriteHashes(writer, "transactions"u8, transactions);
+        writer.WriteStartArray("keys"u8);
+        foreach (BlsKey key in keys)
+        {
+            writer.WriteStringValue(Hex.Encode(key.Encode()));
+        }
+
+        writer.WriteEndArray();
     }
 
     private static void WriteChunk(Utf8JsonWriter writer, ProofRung.Proposed proposed)
@@ -322,6 +334,7 @@ public static class TransactionProofJson
             ProofRung? rung = status switch
             {
                 "stored" => ParseStored(element),
+                "ordered" => ParseOrdered(element),
                 "preconfirmed" => Message<Flashblock>(element, "flashblock") is { } flashblock ? new ProofRung.Preconfirmed(flashblock) : null,
                 "proposed" => ParseProposed(element, Message<ChunkProposal>(element, "chunk")),
                 "attested" when element.TryGetProperty("header", out _) => ParseAttestedFlashblock(element),
@@ -361,6 +374,15 @@ public static class TransactionProofJson
             }
 
             return _fault is null ? new ProofRung.Stored(certificate!, transactions, keys.DrainToImmutable()) : null;
+        }
+
+        private ProofRung.Ordered? ParseOrdered(JsonElement element)
+        {
+            BatchCertificate? list = Message<BatchCertificate>(element, "list");
+            ImmutableArray<Hash256> batches = Hashes(element, "batches", BatchList.MaxCertificates);
+            return ParseStored(element) is { } batch
+                ? new ProofRung.Ordered(list!, batches, batch.Certificate, batch.Transactions, batch.Keys)
+                : null;
         }
 
         private ProofRung.Proposed? ParseProposed(JsonElement element, ChunkProposal? chunk)

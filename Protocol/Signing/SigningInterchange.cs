@@ -220,6 +220,8 @@ public static class SigningInterchange
     {
         AttestationKind.Stored => "stored",
         AttestationKind.Executed => "executed",
+        AttestationKind.Ordered => "ordered",
+        AttestationKind.Listed => "listed",
         _ when kind.IsPrefix() => "prefix",
         _ => "locked",
     };
@@ -466,6 +468,8 @@ public static class SigningInterchange
             "stored" => AttestationKind.Stored,
             "executed" => AttestationKind.Executed,
             "locked" => AttestationKind.Locked,
+            "ordered" => AttestationKind.Ordered,
+            "listed" => AttestationKind.Listed,
             _ => default,
         };
         return kind != default;

@@ -25,7 +25,7 @@ public sealed class SlashingProtection(
 
     private readonly SortedSet<ulong> _terms = [];
 
-    // Flashblocks, their attestations, prefixes and batch rounds are signed in order. The newest index of a series
+    // Flashblocks, their attestations, prefixes, batches and lists are signed in order. The newest index of a series
     // rules out all earlier ones, which therefore need no records. The key is the duty at index 0.
     private readonly Dictionary<Duty, uint> _newest = [];
 
@@ -243,8 +243,9 @@ public sealed class SlashingProtection(
     {
         MessageKind.Flashblock => Duty.Flashblock(duty.Slot, duty.Chunk, index),
         MessageKind.FlashblockAttestation => Duty.FlashblockAttestation(duty.Slot, duty.Producer, duty.Chunk, index),
-        MessageKind.ChunkAttestation when duty.Attestation == AttestationKind.Stored =>
-            Duty.ChunkAttestation(duty.Slot, duty.Producer, index, AttestationKind.Stored),
+        MessageKind.ChunkAttestation
+            when duty.Attestation is AttestationKind.Stored or AttestationKind.Ordered or AttestationKind.Listed =>
+            Duty.ChunkAttestation(duty.Slot, duty.Producer, index, duty.Attestation),
         MessageKind.CheckpointAttestation when duty.Attestation.IsPrefix() =>
             Duty.CheckpointAttestation(duty.Slot, PrefixKinds.EndingWith(index)),
         _ => null,

@@ -7,7 +7,7 @@ using Cloud.Protocol.Time;
 
 namespace Cloud.Replica.Batches;
 
-/// <summary>The batches that a node keeps, each until its expiry, and the order in which certified ones are built. No I/O and no clock; safe for several threads.</summary>
+/// <summary>The batches and lists that a node keeps, until the chain's time has passed them. No I/O and no clock; safe for several threads.</summary>
 /// <param name="rules">The rollup's values.</param>
 /// <param name="timetable">When rounds begin.</param>
 public sealed class BatchStore(BatchRules rules, ConsensusTimetable timetable) : ISelectionOrder
@@ -16,12 +16,22 @@ public sealed class BatchStore(BatchRules rules, ConsensusTimetable timetable) :
     private const int PlaceBits = 12;
     private const int LotBits = 9;
 
+    // An honest proposer offers another list at a height only after a crash.
+    private const int MaxListsAtHeight = 4;
+
     private readonly Lock _gate = new();
     private readonly Dictionary<Hash256, Entry> _entries = [];
     private readonly Dictionary<Address, List<Entry>> _charged = [];
     private readonly Dictionary<Hash256, (Entry Entry, int Index)> _places = [];
     private readonly PriorityQueue<Entry, ulong> _expiries = new();
     private readonly List<Entry> _overlapping = [];
+
+    // How many certified batches without terms hold each transaction.
+    private readonly Dictionary<Hash256, int> _undeclared = [];
+
+    // The lists by the hash that asks for the newest of their slot, and until when they need their batches.
+    private readonly Dictionary<Hash256, List<Entry>> _lists = [];
+    private readonly Dictionary<Hash256, ulong> _neededUntil = [];
 
     /// <summary>How many batches there are.</summary>
     public int Count
@@ -47,12 +57,42 @@ public sealed class BatchStore(BatchRules rules, ConsensusTimetable timetable) :
         }
     }
 
+    /// <summary>Until when the batches of a release without lists could be built. Set only in a replay.</summary>
+    internal DateTimeOffset UndeclaredUntil { get; private set; }
+
     /// <summary>A batch by its hash, also one that is built already, and its certificate; null for what is not here.</summary>
+    /// <remarks>It also answers <see cref="BatchList.NewestOf"/>.</remarks>
     public (Batch? Batch, BatchCertificate? Certificate) Find(in Hash256 hash)
     {
         lock (_gate)
         {
-            return _entries.TryGetValue(hash, out Entry? entry) ? (entry.Batch, entry.Certificate) : default;
+            Entry? entry = _entries.GetValueOrDefault(hash) ?? _lists.GetValueOrDefault(hash)?.MaxBy(
+                static list => (list.Batch.Header.Listing!.Height, list.Batch.Header.Round.Index));
+            return (entry?.Batch, entry?.Certificate);
+        }
+    }
+
+    /// <summary>The certified batches that the chain has not passed, in the order in which they are listed.</summary>
+    public IReadOnlyList<BatchCertificate> FindWaiting()
+    {
+        lock (_gate)
+        {
+            return
+            [
+                .. _entries.Values.Where(static entry => entry.IsWaiting).OrderBy(static entry => entry.Rank)
+                    .Select(static entry => entry.Certificate!),
+            ];
+        }
+    }
+
+    /// <summary>Whether a batch of transactions has expired at a time, and no slot has executed it.</summary>
+    public bool HasUnusedBefore(DateTimeOffset time)
+    {
+        lock (_gate)
+        {
+            return NextExpiry <= time && _entries.Values.Any(
+                entry => entry.Batch.Header is { Listing: null, Expiry: var expiry }
+                    && expiry < (ulong)time.ToUnixTimeMilliseconds() && (entry.IsWaiting || entry.Certificate is null));
         }
     }
 
@@ -83,6 +123,15 @@ public sealed class BatchStore(BatchRules rules, ConsensusTimetable timetable) :
     {
         lock (_gate)
         {
+            if (header.Listing is { Height: var height } && !_entries.ContainsKey(header.Hash))
+            {
+                int rivals = _lists.GetValueOrDefault(BatchList.NewestOf(header.Round.Slot))
+                    ?.Count(list => list.Batch.Header.Listing!.Height == height) ?? 0;
+                return rivals < MaxListsAtHeight
+                    ? null
+                    : new BatchRefusal(BatchFault.Conflicting, $"{rivals} other lists have height {height}");
+            }
+
             if (_entries.ContainsKey(header.Hash) || !_charged.TryGetValue(header.Producer, out List<Entry>? charged) || BytesOf(charged) + header.Length <= rules.ProducerBudget)
             {
                 return null;
@@ -113,6 +162,24 @@ public sealed class BatchStore(BatchRules rules, ConsensusTimetable timetable) :
             Entry entry = new(batch, RankOf(header));
             _entries.Add(header.Hash, entry);
             _expiries.Enqueue(entry, header.Expiry);
+            if (BatchList.Of(batch) is { } list)
+            {
+                Hash256 slot = BatchList.NewestOf(header.Round.Slot);
+                _lists.TryAdd(slot, []);
+                _lists[slot].Add(entry);
+                foreach (Hash256 listed in list.Hashes)
+                {
+                    _neededUntil[listed] = Math.Max(header.Expiry, _neededUntil.GetValueOrDefault(listed));
+                }
+
+                return true;
+            }
+
+            if (header.Terms is null && header.Expiry > (ulong)Math.Max(0, UndeclaredUntil.ToUnixTimeMilliseconds()))
+            {
+                UndeclaredUntil = DateTimeOffset.FromUnixTimeMilliseconds((long)header.Expiry);
+            }
+
             _charged.TryAdd(header.Producer, []);
             _charged[header.Producer].Add(entry);
             return true;
@@ -130,17 +197,19 @@ public sealed class BatchStore(BatchRules rules, ConsensusTimetable timetable) :
                 return null;
             }
 
-            entry.Certificate = certificate;
-            if (!Place(entry))
+            // A batch without terms cannot be listed, so its transactions must go into another one.
+            (entry.Certificate, entry.IsWaiting) = (certificate, entry.Batch.Header.Load is not null);
+            if (entry.IsWaiting && !Place(entry))
             {
                 _overlapping.Add(entry);
             }
 
+            CountUndeclared(entry, 1);
             return entry.Batch;
         }
     }
 
-    /// <summary>Removes the batches whose expiry has passed, and gives them.</summary>
+    /// <summary>Removes and gives the batches that a time has passed, unless a list that it has not passed has them.</summary>
     public IReadOnlyList<Batch> Expire(DateTimeOffset now)
     {
         List<Batch> expired = [];
@@ -149,8 +218,16 @@ public sealed class BatchStore(BatchRules rules, ConsensusTimetable timetable) :
             while (NextExpiry <= now)
             {
                 Entry entry = _expiries.Dequeue();
-                Remove(entry);
-                expired.Add(entry.Batch);
+                if (_neededUntil.GetValueOrDefault(entry.Batch.Header.Hash) is var needed
+                    && needed >= (ulong)now.ToUnixTimeMilliseconds())
+                {
+                    _expiries.Enqueue(entry, needed);
+                }
+                else
+                {
+                    Remove(entry);
+                    expired.Add(entry.Batch);
+                }
             }
 
             if (expired.Count > 0)
@@ -161,6 +238,28 @@ public sealed class BatchStore(BatchRules rules, ConsensusTimetable timetable) :
         }
 
         return expired;
+    }
+
+    /// <summary>Whether a certified batch that the chain has not passed holds a transaction.</summary>
+    internal bool Holds(Hash256 transaction)
+    {
+        lock (_gate)
+        {
+            return _places.ContainsKey(transaction) || _undeclared.ContainsKey(transaction);
+        }
+    }
+
+    /// <summary>The chain has passed a batch. It is still served, and its transactions may be bundled again.</summary>
+    internal void Release(in Hash256 hash)
+    {
+        lock (_gate)
+        {
+            if (_entries.TryGetValue(hash, out Entry? entry) && entry.IsWaiting)
+            {
+                Unplace(entry);
+                _overlapping.RemoveAll(Place);
+            }
+        }
     }
 
     private static long BytesOf(List<Entry> entries)
@@ -200,12 +299,40 @@ public sealed class BatchStore(BatchRules rules, ConsensusTimetable timetable) :
     {
         BatchHeader header = entry.Batch.Header;
         _entries.Remove(header.Hash);
-        _overlapping.Remove(entry);
+        if (BatchList.Of(entry.Batch) is { } list)
+        {
+            // The lists of a slot expire together.
+            _lists.Remove(BatchList.NewestOf(header.Round.Slot));
+            foreach (Hash256 listed in list.Hashes.Where(one => _neededUntil.GetValueOrDefault(one) <= header.Expiry))
+            {
+                _neededUntil.Remove(listed);
+            }
+        }
+
         if (_charged.TryGetValue(header.Producer, out List<Entry>? charged) && charged.Remove(entry) && charged.Count == 0)
         {
             _charged.Remove(header.Producer);
         }
 
+        CountUndeclared(entry, -1);
+        Unplace(entry);
+    }
+
+    private void CountUndeclared(Entry entry, int change)
+    {
+        foreach (Hash256 hash in entry is { Batch.Header.Terms: null, Certificate: not null } ? entry.Batch.Hashes : [])
+        {
+            if ((_undeclared[hash] = _undeclared.GetValueOrDefault(hash) + change) == 0)
+            {
+                _undeclared.Remove(hash);
+            }
+        }
+    }
+
+    private void Unplace(Entry entry)
+    {
+        entry.IsWaiting = false;
+        _overlapping.Remove(entry);
         foreach (Hash256 transaction in entry.Batch.Hashes)
         {
             if (_places.TryGetValue(transaction, out (Entry Entry, int Index) place) && place.Entry == entry)
@@ -222,5 +349,8 @@ public sealed class BatchStore(BatchRules rules, ConsensusTimetable timetable) :
         internal long Rank => rank;
 
         internal BatchCertificate? Certificate { get; set; }
+
+        /// <summary>Whether it is a certified batch of transactions that the chain has not passed.</summary>
+        internal bool IsWaiting { get; set; }
     }
 }

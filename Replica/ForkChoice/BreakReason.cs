@@ -74,4 +74,9 @@ public abstract record BreakReason
     /// <summary>Its batch expired before a proposer could build it in.</summary>
     /// <param name="Batch">The batch.</param>
     public sealed record BatchExpired(BatchHeader Batch) : BreakReason;
+
+    /// <summary>It was ordered, and could not be executed at its place, or its slot ended before that place.</summary>
+    /// <param name="Slot">The slot in which it was ordered.</param>
+    /// <param name="Batch">Its batch.</param>
+    public sealed record NotExecuted(ulong Slot, BatchHeader Batch) : BreakReason;
 }

@@ -112,6 +112,13 @@ internal static class NodeRecordCodec
             case BatchCertified certified:
                 writer.Write(certified.Certificate.Encode());
                 break;
+            case BatchesExpired expired:
+                writer.Write((ulong)expired.ChainTime.UtcTicks);
+                break;
+            case BatchReleased released:
+                writer.Write(released.Batch);
+                writer.Write(released.Slot + 1 ?? 0);
+                break;
             case CheckpointProposed proposed:
                 writer.Write(proposed.Proposal.Encode());
                 break;
@@ -187,7 +194,13 @@ internal static class NodeRecordCodec
             13 => Message<LockCertificate>(ref fields) is { } certificate ? new Locked(at, certificate) : null,
             14 => Message<Batch>(ref fields) is { } batch ? new BatchStored(at, batch) : null,
             15 => Message<BatchCertificate>(ref fields) is { } certificate ? new BatchCertified(at, certificate) : null,
-            16 => new BatchesExpired(at),
+            16 => fields.IsAtEnd ? new BatchesExpired(at, at)
+                : fields.TryReadUInt64(out ulong reached) && reached <= (ulong)DateTimeOffset.MaxValue.UtcTicks
+                    ? new BatchesExpired(at, new DateTimeOffset((long)reached, TimeSpan.Zero))
+                    : null,
+            29 => fields.TryReadHash256(out Hash256 released) && fields.TryReadUInt64(out ulong after)
+                ? new BatchReleased(at, released, after == 0 ? null : after - 1)
+                : null,
             RebaseKind => ReadRebase(at, ref fields),
             18 => fields.TryReadString(out ReadOnlySpan<byte> copied) && Decode(copied, static _ => null) is { } record ? new Copy(record) : null,
             BaseAbandonedKind => new BaseAbandoned(at),
@@ -223,6 +236,7 @@ internal static class NodeRecordCodec
         BatchStored => 14,
         BatchCertified => 15,
         BatchesExpired => 16,
+        BatchReleased => 29,
         Copy => 18,
         BaseAbandoned => BaseAbandonedKind,
         PromiseLost => 20,

@@ -146,8 +146,11 @@ internal sealed class JournalReplay(
             case NodeRecord.BatchCertified certified:
                 batches?.Certify(certified.Certificate, at);
                 break;
-            case NodeRecord.BatchesExpired:
-                batches?.Expire(at);
+            case NodeRecord.BatchReleased released:
+                batches?.Release(released.Batch, released.Slot, at);
+                break;
+            case NodeRecord.BatchesExpired expired:
+                batches?.Expire(expired.ChainTime, at);
                 break;
             case NodeRecord.L1Moved moved:
                 driver.HandleL1(moved);

@@ -73,7 +73,8 @@ internal sealed class ReplicaDriver(
     {
         // What has no deadline of its own: forgetting old slots and finished work, expiry in the pool.
         DateTimeOffset latest = turns.Now + TimeSpan.FromSeconds(5);
-        DateTimeOffset? givesUp = ChainEngine.Earlier(_tree.Tips.NextDeadline()?.AddTicks(1), batches?.NextExpiry);
+        DateTimeOffset? givesUp = ChainEngine.Earlier(_tree.Tips.NextDeadline()?.AddTicks(1),
+            batches?.NextDeadline(turns.Now));
         DateTimeOffset? next = ChainEngine.Earlier(givesUp < _mayGiveUpFrom ? _mayGiveUpFrom : givesUp, engine.NextDeadline());
         return next < latest ? next.Value : latest;
     }
@@ -83,13 +84,13 @@ internal sealed class ReplicaDriver(
         engine.TickFeed(now);
         if (now >= _mayGiveUpFrom && _tree.Tips.NextDeadline() < now && awaitsPeers())
         {
-            batches?.Expire(now);
+            batches?.Follow(now);
             _mayGiveUpFrom = now + PeerPoll;
         }
 
         if (now >= _mayGiveUpFrom)
         {
-            batches?.Expire(now);
+            batches?.Follow(now);
             ChainStep step = _tree.Tips.Tick(now, out ImmutableArray<Hash256> blocks);
             if (step.Outcome is ChainOutcome.Accepted)
             {

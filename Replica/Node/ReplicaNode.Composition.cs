@@ -2,6 +2,7 @@ using Cloud.Execution.Pool;
 using Cloud.Execution.Verification;
 using Cloud.Protocol.Proposing;
 using Cloud.Protocol.Time;
+using Cloud.Replica.Attestation;
 using Cloud.Replica.Batches;
 using Cloud.Replica.Chains;
 using Cloud.Replica.Events;
@@ -111,9 +112,16 @@ public sealed partial class ReplicaNode
         // Settling. Compaction keeps the flashblocks that this node may have signed.
         Fees.Terms = () => services.Governance?.State?.Treasury?.Terms ?? FeeTerms.Default;
         _fees = new ProposerFees(genesis, new HonestTarget(genesis, timetable.ChunksPerSlot), Fees, _view);
+        _evmFaults = new EvmFaults(services.Alarms);
+        if (Batches is not null)
+        {
+            Lists = new AcceptedLists(Batches, genesis.Chain.ChainId, Senders);
+            _order = new AcceptedOrder(Lists, Batches, _tree, pending, Rules, consensus, _work, _evmFaults.Report);
+        }
+
         _own = new OwnChunks(
             _tree, pending, inbox, _checkpoints, storage, Rules, _fees, timetable, options, genesis.Context, RunAhead,
-            () => AwaitsPeers());
+            _order, () => AwaitsPeers());
         _termFile = Directory.Exists(options.DataFolder) ? new(ReplicaFolder.TermOf(options.DataFolder)) : null;
         _terms = new OwnTerms(_journal, _termFile);
         JournalCompaction compaction = new(
@@ -132,7 +140,6 @@ public sealed partial class ReplicaNode
             _proofs, _pulls, _chunks, _verifier, _verdicts, _second, _checkpoints, _news, settled);
 
         // Production.
-        _evmFaults = new EvmFaults(services.Alarms);
         _production = new ProductionHandler(_own, _terms, _engine, _tree, _second, _journal);
         Builder = services.Builder;
         _producer = new ChunkProducer(
@@ -146,7 +153,7 @@ public sealed partial class ReplicaNode
         _ingress = new TransactionIngress(
             Pool, intake, _turns, _journal, statuses, _histories, terms, _view, conditions, RunAhead);
         _storedBatches = Batches is { } store
-            ? new StoredBatches(store, _journal, statuses, Pool, _tree, storage)
+            ? new StoredBatches(store, Lists!, _order!, genesis.Batches!, timetable, _journal, statuses, _tree, storage)
             : null;
 
         // Recovery.

@@ -4,14 +4,12 @@ using Cloud.Execution.Ordering;
 using Cloud.Execution.Pool;
 using Cloud.Execution.Verification;
 using Cloud.Protocol.Attesting;
-using Cloud.Protocol.Batches;
 using Cloud.Protocol.Flashblocks;
 using Cloud.Protocol.Locks;
 using Cloud.Protocol.Messages;
 using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Tallies;
 using Cloud.Protocol.Time;
-using Cloud.Replica.Batches;
 using Cloud.Replica.Chain;
 using Cloud.Replica.Chains;
 using Cloud.Replica.Events;
@@ -52,9 +50,6 @@ public sealed partial class ReplicaNode : IAsyncDisposable
 
     /// <summary>Transactions that wait. Submit through the node, so that they are durable.</summary>
     public TransactionPool Pool { get; }
-
-    /// <summary>The batches that are kept here; null where the rollup has none. Store through the node, so that they are durable.</summary>
-    public BatchStore? Batches { get; }
 
     /// <summary>The storage in the data folder; null where the node was given another one.</summary>
     public DiskChainStorage? Disk => _ownStorage;
@@ -200,33 +195,6 @@ public sealed partial class ReplicaNode : IAsyncDisposable
     /// <summary>Takes a transaction that another node accepted, with the terms that it was given there.</summary>
     public Task<SubmitOutcome> TransactionArrivedAsync(ReadOnlyMemory<byte> raw, InclusionTerms terms) =>
         _ingress.SubmitAsync(raw, terms, isOwn: false);
-
-    /// <summary>Stores a valid batch that members here are to sign.</summary>
-    /// <returns>Null when it is durable.</returns>
-    public async Task<BatchRefusal?> StoreBatchAsync(Batch batch)
-    {
-        BatchRefusal? refusal = await _turns.AskAsync(now => _storedBatches!.Admit(batch, now), static () => new BatchRefusal(BatchFault.NotReady, nameof(ReplicaOptions.MaxInbox)));
-        if (refusal is null)
-        {
-            // While signatures are collected; and where its producer dies before that ends, they are here to be bundled again.
-            _work.Post(() => _ingress.SubmitMissing(batch));
-        }
-
-        return refusal;
-    }
-
-    /// <summary>Takes a batch with a certificate that was checked, whatever its producer's budget. Recovers unknown senders on the caller's thread.</summary>
-    /// <returns>Completes when both are durable.</returns>
-    public Task BatchCertifiedAsync(Batch batch, BatchCertificate certificate)
-    {
-        _ingress.SubmitMissing(batch);
-        return _turns.AskAsync(now =>
-        {
-            _storedBatches!.Keep(batch, now);
-            _storedBatches.Certify(certificate, now);
-            return true;
-        });
-    }
 
     /// <summary>Takes a flashblock and what validation said, from the stream.</summary>
     public Task<FeedOutcome> FlashblockArrivedAsync(Validated<Flashblock> flashblock) =>

@@ -7,6 +7,7 @@ using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Time;
 using Cloud.Protocol.Transactions;
 using Cloud.Protocol.Validation;
+using Cloud.Replica.Attestation;
 using Cloud.Replica.Chain;
 using Cloud.Replica.Chains;
 
@@ -25,6 +26,7 @@ internal sealed class OwnChunks(
     ReplicaOptions options,
     SigningContext context,
     RunAheadGuard? runAhead,
+    AcceptedOrder? order,
     Func<bool> awaitsPeers)
 {
     private static readonly int MaxFlashblocks = ProposalLimits.Default.MaxFlashblocksPerChunk;
@@ -111,6 +113,7 @@ internal sealed class OwnChunks(
             before.Add(new EmittedFlashblock(again, intended.Diff.BlockHash, intended.IsLast));
         }
 
+        chunk = order?.Apply(chunk, request.Slot, before) ?? chunk;
         return (null, new BuildPlan(chunk, before.ToImmutable(), intended, emitted?.Flashblocks[^1].Payload.Hash ?? default, used, inHash));
     }
 

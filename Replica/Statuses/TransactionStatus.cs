@@ -18,6 +18,10 @@ public abstract record TransactionStatus
     /// <summary>The place in the order in which stored and locked have their own. Its numbers mean nothing else.</summary>
     public virtual int Order => 2 * Level;
 
+    /// <summary>Whether another status promises more.</summary>
+    public bool IsBelow(TransactionStatus other) =>
+        Order < other.Order || (Order == other.Order && other is Ordered && this is not Ordered);
+
     /// <summary>The pool has given it up.</summary>
     /// <param name="Reason">Why, for the user.</param>
     public sealed record Dropped(string Reason) : TransactionStatus
@@ -38,7 +42,7 @@ public abstract record TransactionStatus
     /// <summary>In a batch that a quorum of the committee has on disk. Not executed yet.</summary>
     /// <param name="Certificate">The quorum's word.</param>
     /// <param name="Transactions">Hashes of all transactions of the batch.</param>
-    public sealed record Stored(BatchCertificate Certificate, ImmutableArray<Hash256> Transactions) : TransactionStatus
+    public record Stored(BatchCertificate Certificate, ImmutableArray<Hash256> Transactions) : TransactionStatus
     {
         /// <inheritdoc/>
         public override int Level => 1;
@@ -46,6 +50,18 @@ public abstract record TransactionStatus
         /// <inheritdoc/>
         public override int Order => (2 * Level) + 1;
     }
+
+    /// <summary>In a batch of a list that the committee has accepted. Not executed yet.</summary>
+    /// <remarks>It is a kind of stored, with the same level and order, for programs that do not know it.</remarks>
+    /// <param name="Certificate">The certificate of its batch.</param>
+    /// <param name="Transactions">Hashes of all transactions of the batch.</param>
+    /// <param name="List">The certificate of the list.</param>
+    /// <param name="Batches">Hashes of all batches of the list.</param>
+    public sealed record Ordered(
+        BatchCertificate Certificate,
+        ImmutableArray<Hash256> Transactions,
+        BatchCertificate List,
+        ImmutableArray<Hash256> Batches) : Stored(Certificate, Transactions);
 
     /// <summary>In a flashblock that its producer signed.</summary>
     /// <param name="Slot">The slot.</param>

@@ -9,7 +9,7 @@ using Cloud.Replica.Chain;
 
 namespace Cloud.Replica.Statuses;
 
-/// <summary>The status of every transaction that is not settled: pending, stored, preconfirmed, proposed, attested, locked, checkpointed, proven, finalized, or dropped. A pure state machine, not safe for several threads.</summary>
+/// <summary>The status of every transaction that is not settled: pending, stored, ordered, preconfirmed, proposed, attested, locked, checkpointed, proven, finalized, or dropped. A pure state machine, not safe for several threads.</summary>
 /// <remarks>A status that goes back always comes with the reason why the promise was broken. What is settled belongs to the index; it is not found here any more.</remarks>
 public sealed class TransactionStatuses
 {
@@ -144,10 +144,40 @@ public sealed class TransactionStatuses
         return Take();
     }
 
+    /// <summary>The committee has accepted a batch's place. That is news for its transactions that wait.</summary>
+    public ImmutableArray<StatusChange> Ordered(TransactionStatus.Ordered status, DateTimeOffset now)
+    {
+        foreach (Hash256 transaction in status.Transactions)
+        {
+            if (Find(in transaction)?.Status is { Level: 1 } waiting && waiting.IsBelow(status))
+            {
+                Set(transaction, status, null, now);
+            }
+        }
+
+        return Take();
+    }
+
+    /// <summary>A slot's chunks have passed a batch. What they have not executed of it loses its place.</summary>
+    internal ImmutableArray<StatusChange> Passed(
+        ulong slot, Batch batch, Func<Hash256, TransactionStatus> fallback, DateTimeOffset now)
+    {
+        foreach (Hash256 transaction in batch.Hashes)
+        {
+            if (Find(in transaction)?.Status is TransactionStatus.Ordered ordered
+                && ordered.List.Header.Round.Slot == slot && ordered.Certificate.Header == batch.Header)
+            {
+                Set(transaction, fallback(transaction), new BreakReason.NotExecuted(slot, batch.Header), now);
+            }
+        }
+
+        return Take();
+    }
+
     /// <summary>No batch holds a transaction any more. Has no effect on one that has come further.</summary>
     public ImmutableArray<StatusChange> Unstored(in Hash256 transaction, BreakReason reason, DateTimeOffset now)
     {
-        if (Find(in transaction) is { Status: TransactionStatus.Stored })
+        if (Find(in transaction) is { Status: TransactionStatus.Stored and not TransactionStatus.Ordered })
         {
             Set(transaction, TransactionStatus.Pending.Instance, reason, now);
         }
@@ -440,6 +470,15 @@ public sealed class TransactionStatuses
         if (_entries.TryGetValue(transaction, out Entry entry) && entry.Status.Order >= status.Order)
         {
             return false;
+        }
+
+        // A later slot can show the transaction before this node finds the slot of its order over.
+        if (entry.Status is TransactionStatus.Ordered { List.Header.Round.Slot: var promised } ordered
+            && ((status as TransactionStatus.Preconfirmed)?.Slot ?? (status as TransactionStatus.Proposed)?.Place.Slot)
+                > promised)
+        {
+            BreakReason reason = new BreakReason.NotExecuted(promised, ordered.Certificate.Header);
+            Set(transaction, TransactionStatus.Pending.Instance, reason, now);
         }
 
         Set(transaction, status, null, now);

@@ -32,6 +32,9 @@ internal sealed class GrainChunkTallies(RollupGrains grains) : IChunkTallies
 
     public Task<ChunkSnapshot?> Pull(ulong slot, uint chunk) => grains.Chunk(slot, chunk).Pull().Map(ToSnapshot);
 
+    public Task<ChunkSnapshot?> PullOutline(ulong slot, uint chunk) =>
+        grains.Chunk(slot, chunk).Pull(withBodies: false).Map(ToSnapshot);
+
     public Task<ImmutableArray<Flashblock>> PullFlashblocks(ulong slot, uint chunk, uint from) =>
         grains.Chunk(slot, chunk).PullFlashblocks(from);
 

@@ -140,6 +140,8 @@ internal sealed class ClusteredTransport : ITransport
     /// <summary>With its transactions, which other replicas pull from the tally.</summary>
     public ChunkProposal ForTally(ChunkProposal proposal) => _replica.Node.View.Complete(proposal);
 
+    public ChunkProposal? FromBatches(ChunkProposal outline) => _replica.Started?.Lists?.Complete(outline);
+
     public Task TakeOverAsync(
         ulong slot, Address proposer, ISigningLedger ledger, CancellationToken cancellationToken) =>
         new SlotTakeover(ledger, _relay, proposer, slot, _rollup, _replica, _copies, _duties, _time, _logger)

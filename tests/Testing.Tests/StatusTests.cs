@@ -35,32 +35,34 @@ public sealed class StatusTests : IDisposable
     [Theory]
     [InlineData(BatchScheme.Ecdsa)]
     [InlineData(BatchScheme.Bls)]
-    public async Task With_certified_batches_a_transaction_is_stored_first_and_both_verifiers_take_the_proof(BatchScheme scheme)
+    public async Task With_certified_batches_a_transaction_is_stored_and_ordered_first_and_both_verifiers_take_the_proofs(BatchScheme scheme)
     {
         _limit.CancelAfter(Limit);
         await using PreconfCloud cloud = await PreconfCloud.StartAsync(
             new PreconfCloudOptions { Plan = PreconfCloudOptions.Quick with { Ingest = IngestMode.Certified, BatchScheme = scheme } }, _limit.Token);
         Hash256 hash = await SendAsync(cloud, 0, 0);
-        await cloud.WaitForAsync<TransactionStatus.Stored>(hash, _limit.Token);
-        JsonElement transaction = await UntilAsync(cloud, $"/api/v1/transactions/{hash}", shown => shown.GetProperty("rungs").GetArrayLength() > 2);
+        await cloud.WaitForAsync<TransactionStatus.Ordered>(hash, _limit.Token);
+        JsonElement transaction = await UntilAsync(cloud, $"/api/v1/transactions/{hash}", shown => shown.GetProperty("rungs").GetArrayLength() > 3);
         _schemas.Answers("/api/v1/transactions/{hash}", transaction);
         JsonElement rungs = transaction.GetProperty("rungs");
-        Assert.Equal(["pending", "stored", "preconfirmed"], rungs.EnumerateArray().Take(3).Select(rung => rung.GetProperty("rung").GetString()));
-        byte[] text = await _http.GetByteArrayAsync(new Uri(cloud.Address, rungs[1].GetProperty("proof").GetProperty("href").GetString()), _limit.Token);
-        TransactionProof proof = Assert.IsType<ProofReading.Ok>(TransactionProofJson.Read(text)).Proof;
-        Assert.Equal(scheme, Assert.IsType<ProofRung.Stored>(Assert.Single(proof.Rungs)).Certificate.Scheme);
-        Assert.Equal("stored", new ProofVerifier().Verify(proof).Proven);
-        await VerifyInTypeScriptAsync(text, "stored");
+        Assert.Equal(["pending", "stored", "ordered", "preconfirmed"], rungs.EnumerateArray().Take(4).Select(rung => rung.GetProperty("rung").GetString()));
+        foreach ((int place, string status, string signed) in new[] { (1, "stored", "certificate"), (2, "ordered", "list") })
+        {
+            byte[] text = await _http.GetByteArrayAsync(new Uri(cloud.Address, rungs[place].GetProperty("proof").GetProperty("href").GetString()), _limit.Token);
+            TransactionProof proof = Assert.IsType<ProofReading.Ok>(TransactionProofJson.Read(text)).Proof;
+            BatchCertificate quorum = Assert.Single(proof.Rungs) is ProofRung.Ordered ordered ? ordered.List : ((ProofRung.Stored)proof.Rungs[0]).Certificate;
+            Assert.Equal((scheme, status == "ordered"), (quorum.Scheme, quorum.Header.Terms is not null));
+            Assert.Equal(status, new ProofVerifier().Verify(proof).Proven);
+            await VerifyInTypeScriptAsync(text, status);
 
-        // A certificate ends with its signatures.
-        JsonNode changed = JsonNode.Parse(text)!;
-        JsonNode certificate = changed["rungs"]![0]!["certificate"]!;
-        byte[] encoded = Convert.FromHexString(certificate.GetValue<string>()[2..]);
-        encoded[^5] ^= 1;
-        certificate.ReplaceWith(Hex.Encode(encoded));
-        byte[] forged = JsonSerializer.SerializeToUtf8Bytes(changed);
-        Assert.Null(new ProofVerifier().Verify(Assert.IsType<ProofReading.Ok>(TransactionProofJson.Read(forged)).Proof).Proven);
-        await VerifyInTypeScriptAsync(forged, null);
+            JsonNode changed = JsonNode.Parse(text)!;
+            byte[] signatures = quorum.Signatures.ToArray();
+            signatures[^5] ^= 1;
+            changed["rungs"]![0]![signed]!.ReplaceWith(Hex.Encode((quorum with { Signatures = signatures }).Encode()));
+            byte[] forged = JsonSerializer.SerializeToUtf8Bytes(changed);
+            Assert.Null(new ProofVerifier().Verify(Assert.IsType<ProofReading.Ok>(TransactionProofJson.Read(forged)).Proof).Proven);
+            await VerifyInTypeScriptAsync(forged, null);
+        }
     }
 
     [Fact]

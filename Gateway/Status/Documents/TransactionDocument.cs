@@ -37,6 +37,9 @@ internal enum TransactionState
     /// <summary>In a batch that a quorum has stored.</summary>
     Stored,
 
+    /// <summary>In a batch of a list that the committee has accepted.</summary>
+    Ordered,
+
     /// <summary>In a signed flashblock.</summary>
     Preconfirmed,
 

@@ -52,9 +52,10 @@ export interface Verdict {
   proven: string | null;
 }
 
-const order = ['stored', 'preconfirmed', 'proposed', 'attested', 'locked', 'checkpointed', 'proven', 'finalized'];
+const order = ['stored', 'ordered', 'preconfirmed', 'proposed', 'attested', 'locked', 'checkpointed', 'proven', 'finalized'];
 const kinds = { Flashblock: 1, ChunkProposal: 2, ChunkCertificate: 6, CheckpointCertificate: 7, FlashblockCertificate: 11, LockCertificate: 12, BatchCertificate: 16, BlsKey: 18 } as const;
 const stored = 1n;
+const ordered = 4n;
 const locked = 3n;
 const schemes = { ecdsa: 1n, bls: 2n } as const;
 
@@ -112,8 +113,8 @@ export function verify(document: unknown, trust: Trust = {}): Verdict {
         throw new Fault('unknown-rung', place < 0 ? `status "${status}" is not known` : `${status} is not above the rung before it`);
       }
       highest = place;
-      if (status === 'stored' && given.length > 1) {
-        throw new Fault('other-place', 'stored is a proof of its own');
+      if ((status === 'stored' || status === 'ordered') && given.length > 1) {
+        throw new Fault('other-place', `${status} is a proof of its own`);
       }
       if ((trust.chainId !== undefined && trust.chainId !== chainId) || (trust.rollup !== undefined && trust.rollup.toLowerCase() !== rollup)) {
         throw new Fault('other-rollup', `the proof is of chain ${chainId}, rollup ${rollup}`);
@@ -145,6 +146,7 @@ class Walk {
   check(status: string, rung: Record<string, unknown>): { detail: string; toConfirm: L1Anchor | null } {
     switch (status) {
       case 'stored': return { detail: this.#stored(rung), toConfirm: null };
+      case 'ordered': return { detail: this.#ordered(rung), toConfirm: null };
       case 'preconfirmed': return { detail: this.#preconfirmed(rung), toConfirm: null };
       case 'proposed': return { detail: this.#proposed(rung), toConfirm: null };
       case 'locked': return { detail: this.#locked(rung), toConfirm: null };
@@ -167,15 +169,42 @@ class Walk {
 
   /** A quorum has a batch with the transaction on disk. That says nothing of whether it is valid. */
   #stored(rung: Record<string, unknown>): string {
-    const [header, scheme, bitmap, combined] = this.#message(rung['certificate'], 'certificate', kinds.BatchCertificate, 4);
-    const field = fields(header, 7);
-    const [slot, round, producer, hash] = [number(field[0]), number(field[1]), address(field[2]), keccak_256(header!.raw)];
+    const certificate = this.#message(rung['certificate'], 'certificate', kinds.BatchCertificate, 4, 5);
+    const hash = this.#batch(rung, certificate[0]!);
+    const [, round, producer] = fields(certificate[0], 7);
+    return `${this.#batchQuorum(rung, certificate, number(round), stored)} stored batch ${hash} of ${address(producer)}`;
+  }
+
+  #ordered(rung: Record<string, unknown>): string {
+    const hash = this.#batch(rung, this.#message(rung['certificate'], 'certificate', kinds.BatchCertificate, 4, 5)[0]!);
+    const list = this.#message(rung['list'], 'list', kinds.BatchCertificate, 5);
+    const field = fields(list[0], 7);
+    const [isList, height, batchesHash] = fields(list[4], 4);
+    const batches = array(rung['batches'], 'batches', 256).map((item) => hex(item, 'batches', 32));
+    if (toHex(keccak_256(list[4]!.raw)) !== toHex(bytes(field[6], 32)) || number(isList) !== 1n
+      || !batches.includes(hash) || toHex(keccak_256(concatBytes(...batches.map(fromHex)))) !== toHex(bytes(batchesHash, 32))) {
+      throw new Fault('transaction-missing', 'the list does not hold the batch');
+    }
+    const words = this.#batchQuorum(rung, list, number(height), ordered);
+    return `${words} accepted list ${number(height)} of slot ${number(field[0])}, with batch ${hash}`;
+  }
+
+  /** The hash of a batch that holds the transaction. */
+  #batch(rung: Record<string, unknown>, header: Item): string {
     const transactions = array(rung['transactions'], 'transactions', 4096).map((item) => hex(item, 'transactions', 32));
-    if (!transactions.includes(this.transaction) || toHex(keccak_256(concatBytes(...transactions.map(fromHex)))) !== toHex(bytes(field[5], 32))) {
+    if (!transactions.includes(this.transaction) || toHex(keccak_256(concatBytes(...transactions.map(fromHex)))) !== toHex(bytes(fields(header, 7)[5], 32))) {
       throw new Fault('transaction-missing', 'the batch does not hold the transaction');
     }
+    return toHex(keccak_256(header.raw));
+  }
+
+  /** Checks the signatures on a batch or a list, and says who gave them. */
+  #batchQuorum(rung: Record<string, unknown>, certificate: readonly Item[], index: bigint, kind: bigint): string {
+    const [header, scheme, bitmap, combined] = certificate;
+    const field = fields(header, 7);
+    const slot = number(field[0]);
     const { signers, words } = this.#signers(bytes(bitmap), slot);
-    const digest = this.#digest('ChunkAttestation', [word(slot), word(BigInt(producer)), word(round), word(stored), hash]);
+    const digest = this.#digest('ChunkAttestation', [word(slot), word(BigInt(address(field[2]))), word(index), word(kind), keccak_256(header!.raw)]);
     const signatures = bytes(combined);
     const isSigned = number(scheme) === schemes.bls
       ? verifyBls('SIG', signatures, digest, this.#blsKeys(rung, signers))
@@ -183,7 +212,7 @@ class Walk {
     if (!isSigned) {
       throw new Fault('no-quorum', 'the signatures are not those of the members in the bitmap');
     }
-    return `${words} stored batch ${toHex(hash)} of ${producer}`;
+    return words;
   }
 
   /** The signers' keys for aggregates: each signed by its validator, and with the proof that its secret is known. */

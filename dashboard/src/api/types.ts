@@ -49,7 +49,7 @@ export type EventDataMap = Schemas['EventData'];
 export type StreamEvent = { [N in EventName]: { id: string | null; event: N; data: EventDataMap[N] } }[EventName];
 
 /** Rungs from the weakest promise up. */
-export const rungs: readonly Rung[] = ['pending', 'stored', 'preconfirmed', 'proposed', 'attested', 'locked', 'checkpointed', 'proven', 'finalized'];
+export const rungs: readonly Rung[] = ['pending', 'stored', 'ordered', 'preconfirmed', 'proposed', 'attested', 'locked', 'checkpointed', 'proven', 'finalized'];
 
 /** Events that a page with a picture of everything wants. */
 export const liveEvents: readonly EventName[] = [

@@ -101,7 +101,7 @@ export function addressPage(context: Context, address: string): Page {
 
 /** The history has sealed blocks only. */
 function unsealedView(sent: AddressInfo['transactions']): View {
-  const rows = sent.filter(({ state }) => ['pending', 'stored', 'preconfirmed', 'dropped'].includes(state)).map(
+  const rows = sent.filter(({ state }) => ['pending', 'stored', 'ordered', 'preconfirmed', 'dropped'].includes(state)).map(
     ({ hash, state, nonce, at }) => html`<tr><th scope="row">${txLink(hash)}</th><td>${badge(state)}</td>
       <td class="right num">${count(nonce)}</td><td class="right num">${dayTime(at)}</td></tr>`);
   const title = 'Sent, and in no sealed block';

@@ -9,7 +9,7 @@ import type { Context, Page } from './page.js';
 import { rooted } from '../root.js';
 
 const tipNames: readonly TipName[] = ['finalized', 'proven', 'checkpointed', 'locked', 'attested', 'proposed'];
-const timed: readonly Exclude<Rung, 'pending' | 'stored'>[] = ['preconfirmed', 'proposed', 'attested', 'locked', 'checkpointed', 'proven', 'finalized'];
+const timed: readonly Exclude<Rung, 'pending' | 'stored' | 'ordered'>[] = ['preconfirmed', 'proposed', 'attested', 'locked', 'checkpointed', 'proven', 'finalized'];
 
 export function overviewPage(context: Context): Page {
   return {

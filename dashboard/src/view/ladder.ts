@@ -9,6 +9,10 @@ import { rooted } from '../root.js';
 const meaning: Record<Rung, { holds: string; risk: string }> = {
   pending: { holds: 'In the pool.', risk: 'Nothing is promised yet.' },
   stored: { holds: 'In a batch that a quorum of the committee has on disk.', risk: 'Not executed yet: it is built in unless it turns out invalid, or its batch expires.' },
+  ordered: {
+    holds: 'A quorum of the committee has accepted its place in a slot.',
+    risk: 'Not executed yet: it falls out if it is invalid at that place, or the slot ends first.',
+  },
   preconfirmed: { holds: 'In a flashblock that its producer signed.', risk: 'Holds unless the producer contradicts its own signature or fails before it seals the chunk.' },
   proposed: { holds: 'In a sealed chunk that this node has executed.', risk: 'Holds unless the committee does not attest the chunk.' },
   attested: { holds: 'A quorum of the committee signed the chunk.', risk: 'Holds unless the slot is not posted in time.' },
@@ -21,8 +25,8 @@ const meaning: Record<Rung, { holds: string; risk: string }> = {
 /** A transaction's way up, rung by rung, from the weakest promise to the strongest. */
 export function ladder(transaction: Transaction, network: Network, now: number): View {
   const reached = new Map(transaction.rungs.map((rung) => [rung.rung, rung]));
-  // Only rollups with certified batches have that rung.
-  const rungs = allRungs.filter((rung) => rung !== 'stored' || reached.has(rung));
+  // Only rollups with certified batches have these rungs.
+  const rungs = allRungs.filter((rung) => (rung !== 'stored' && rung !== 'ordered') || reached.has(rung));
   const highest = Math.max(...transaction.rungs.map((rung) => rungs.indexOf(rung.rung)), 0);
   const slowest = Math.max(1, ...transaction.rungs.map((rung) => rung.sincePreviousMs ?? 0));
   const start = transaction.rungs[0]?.at;
@@ -58,6 +62,9 @@ function detail({ detail: d, rung }: RungInfo, network: Network): View {
   if (rung === 'stored') {
     entries.push(['Batch', hex(d.payloadHash)], ['Producer', addressLink(d.producer)]);
   }
+  if (rung === 'ordered') {
+    entries.push(['List', hex(d.payloadHash)], ['Proposer', addressLink(d.producer)]);
+  }
   if (rung === 'preconfirmed' && d.slot !== undefined && d.chunk !== undefined) {
     entries.push(['Flashblock', html`${chunkLink(d.slot, d.chunk)} · ${d.flashblock ?? '–'}`], ['Signed hash', hex(d.payloadHash)], ['Producer', addressLink(d.producer)]);
   }
@@ -70,7 +77,7 @@ function detail({ detail: d, rung }: RungInfo, network: Network): View {
   if (rung === 'proposed') {
     entries.push(['Chunk hash', hex(d.chunkHash)]);
   }
-  if ((rung === 'stored' || rung === 'attested' || rung === 'locked') && d.attestations !== undefined) {
+  if ((rung === 'stored' || rung === 'ordered' || rung === 'attested' || rung === 'locked') && d.attestations !== undefined) {
     const size = d.committeeSize ?? network.committeeSize;
     entries.push([rung === 'locked' ? 'Votes' : 'Signatures', html`<span class="num">${d.attestations}</span> of ${size}${d.quorum === undefined ? nothing : html`, quorum ${d.quorum}`} <span class="quiet">(${percent(d.attestations / size, 0)})</span>`]);
   }

@@ -30,7 +30,7 @@ public sealed class BatchValidatorTests
         Assert.Null(FaultOf(_batches.Make(round: 2)));
         Assert.Equal(BatchFault.TooFarAhead, FaultOf(_batches.Make(round: 3)));
         Assert.Equal(BatchFault.TooFarAhead, FaultOf(_batches.Make(laterMs: 250)));
-        Assert.Equal(BatchFault.TooFarAhead, FaultOf(new Batch(_batches.Rollup.Context, new BatchRound(ulong.MaxValue, 0), _batches.Members[0], ulong.MaxValue, [_batches.Transfer(0)], [])));
+        Assert.Equal(BatchFault.TooFarAhead, FaultOf(new Batch(_batches.Rollup.Context, new BatchRound(ulong.MaxValue, 0), _batches.Members[0], ulong.MaxValue, [_batches.Transfer(0)], [], 21_000)));
     }
 
     [Fact]

@@ -33,16 +33,16 @@ internal sealed class TestBatches
         new TransactionFields { ChainId = Rollup.Context.ChainId, Nonce = nonce, GasLimit = 21_000, MaxFeePerGas = 10, To = Rollup.Outsider }.Sign(TestRollup.Digest("user").ToArray()).Raw;
 
     internal Batch Make(ImmutableArray<Bytes>? transactions = null, uint round = 0, Address? producer = null, long laterMs = 0) =>
-        new(Rollup.Context, new BatchRound(3, round), producer ?? Members[0], (ulong)((long)Rules.ExpiryOf(new BatchRound(3, round), Timetable) + laterMs), transactions ?? [Transfer(0)], []);
+        new(Rollup.Context, new BatchRound(3, round), producer ?? Members[0], (ulong)((long)Rules.ExpiryOf(new BatchRound(3, round), Timetable) + laterMs), transactions ?? [Transfer(0)], [], 21_000 * (ulong)(transactions?.Length ?? 1));
 
-    internal BatchProposal Propose(Batch batch, Address? signer = null) => new(batch.Context, batch.Header, Rollup.Sign(signer ?? batch.Header.Producer, batch.Header.Statement));
+    internal BatchProposal Propose(Batch batch, Address? signer = null) => new(batch.Context, batch.Header, Rollup.Sign(signer ?? batch.Header.Producer, batch.Header.Proposal));
 
     internal BatchTally Tally(Batch batch, IEnumerable<Address> signers)
     {
         BatchTally tally = new(batch.Header, Rollup.Committee, Rollup.Domains, Validator.Bls);
         foreach (Address signer in signers)
         {
-            tally.Add(signer, Propose(batch, signer).Signature.ToArray(), Rules.BlsKeys.IsEmpty ? [] : SecretOf(signer).Sign(Rollup.Domains.Digest(batch.Header.Statement)));
+            tally.Add(signer, Rollup.Sign(signer, batch.Header.Statement).ToArray(), Rules.BlsKeys.IsEmpty ? [] : SecretOf(signer).Sign(Rollup.Domains.Digest(batch.Header.Statement)));
         }
 
         return tally;

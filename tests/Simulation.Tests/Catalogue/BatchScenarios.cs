@@ -40,7 +40,7 @@ public sealed class BatchScenarios
             Assert.All(listed, flashblock => Assert.Empty(flashblock.Outline.Payload.Diff.Transactions));
             Assert.True(listed.SelectMany(flashblock => flashblock.Certificates).DistinctBy(certificate => certificate.Header.Producer).Count() > 3);
             Assert.All(pipeline.Accepted, hash => Assert.Equal(
-                [typeof(TransactionStatus.Pending), typeof(TransactionStatus.Stored), typeof(TransactionStatus.Preconfirmed)], Changes(pipeline, 0, hash).Take(3).Select(change => change.Status.GetType())));
+                [typeof(TransactionStatus.Pending), typeof(TransactionStatus.Stored), typeof(TransactionStatus.Ordered), typeof(TransactionStatus.Preconfirmed)], Changes(pipeline, 0, hash).Take(4).Select(change => change.Status.GetType())));
             Assert.Equal(0, pipeline.Invariants.Broken);
             await pipeline.Until(() => Silos.All(silo => pipeline.Replica(silo).Batches!.Count == 0), what: "all batches collected");
         },
@@ -62,7 +62,7 @@ public sealed class BatchScenarios
         pipeline.RefuseToSign = (validator, duty) => duty.Attestation == AttestationKind.Stored && validator == away;
         Hash256 hash = (await pipeline.Submit(0, 0))!.Value;
         await pipeline.Until(() => StatusOf(pipeline, 0, hash)?.Level >= 2, TimeSpan.FromSeconds(12));
-        Assert.NotEqual(away, Changes(pipeline, 0, hash).Select(change => change.Status).OfType<TransactionStatus.Stored>().Single().Certificate.Header.Producer);
+        Assert.NotEqual(away, Changes(pipeline, 0, hash).Select(change => change.Status).OfType<TransactionStatus.Ordered>().Single().Certificate.Header.Producer);
     });
 
     [Theory]
@@ -119,9 +119,9 @@ public sealed class BatchScenarios
     [Fact]
     public void A_batch_that_expires_is_reported_and_its_transactions_are_bundled_again() => Run(async pipeline =>
     {
-        pipeline.RefuseToSign = static (_, duty) => duty.Kind == MessageKind.Flashblock;
+        pipeline.RefuseToSign = static (_, duty) => duty.Attestation == AttestationKind.Listed;
         Hash256 hash = (await pipeline.Submit(0, 0))!.Value;
-        await pipeline.Until(() => Changes(pipeline, 0, hash).Length >= 4);
+        await pipeline.Until(() => Changes(pipeline, 0, hash).Length >= 4, TimeSpan.FromSeconds(120));
         StatusChange[] changes = Changes(pipeline, 0, hash);
         BatchHeader first = Assert.IsType<TransactionStatus.Stored>(changes[1].Status).Certificate.Header;
         Assert.Equal(new BreakReason.BatchExpired(first), changes[2].Broken);
@@ -243,13 +243,15 @@ public sealed class BatchScenarios
         int builder = SiloOf(pipeline, pipeline.ProposerOf(1));
         int user = Enumerable.Range(0, 8).First(user => SiloOf(pipeline, ProducerOf(pipeline, user)) != builder);
         int home = SiloOf(pipeline, ProducerOf(pipeline, user));
-        pipeline.Lose = static message => message.Method == nameof(IValidatorGrain.Bundle);
+        pipeline.Lose = static message => message.Method == nameof(IValidatorGrain.Bundle) || Is(message, FeedStreams.Batches);
         await pipeline.Ask(pipeline.Replica(builder).SubmitAsync(SimulatedPipeline.Transfer(pipeline.Genesis.Chain.ChainId, user, 0).Memory));
         Hash256 loser = (await pipeline.Submit(user, SimulatedPipeline.AddressOf(1), new byte[] { 1 }, home))!.Value;
         await pipeline.Until(() => StatusOf(pipeline, home, loser) is TransactionStatus.Stored);
         ForgedBatches forged = new(pipeline, pipeline.ProposerOf(1));
         Batch rival = forged.Make(SimulatedPipeline.Transfer(pipeline.Genesis.Chain.ChainId, user, 0));
         await Tell(pipeline, builder, Assert.Single(await forged.CertifyAsync(rival)), rival);
+        await pipeline.Until(() => StatusOf(pipeline, builder, rival.Hashes[0])?.Level >= 2);
+        pipeline.Lose = null;
         await pipeline.Until(() => StatusOf(pipeline, home, loser) is TransactionStatus.Dropped);
         Assert.Contains("nonce", ((TransactionStatus.Dropped)StatusOf(pipeline, home, loser)!).Reason, StringComparison.Ordinal);
     });

@@ -6,7 +6,7 @@ using Microsoft.Extensions.DependencyInjection;
 
 namespace Cloud.Simulation.Pipeline;
 
-/// <summary>Batches of a producer that signs past its ledger.</summary>
+/// <summary>Batches and lists of a producer that signs past its ledger.</summary>
 internal sealed class ForgedBatches(SimulatedPipeline pipeline, Address producer)
 {
     private BatchRules Rules => pipeline.Setup.Batches!;
@@ -18,7 +18,15 @@ internal sealed class ForgedBatches(SimulatedPipeline pipeline, Address producer
     internal Batch Make(params ImmutableArray<Bytes> transactions)
     {
         BatchRound round = Rules.RoundAt(pipeline.Now, pipeline.Timetable);
-        return new Batch(pipeline.Genesis.Context, round, producer, Rules.ExpiryOf(round, pipeline.Timetable), transactions, []);
+        return new Batch(pipeline.Genesis.Context, round, producer, Rules.ExpiryOf(round, pipeline.Timetable), transactions, [], 21_000 * (ulong)transactions.Length);
+    }
+
+    /// <summary>A list of the round that runs.</summary>
+    internal Batch List(BatchCertificate? parent, params ImmutableArray<BatchCertificate> certificates)
+    {
+        ListRules lists = pipeline.Settings.Batches!.Lists;
+        BatchRound round = lists.RoundAt(pipeline.Timetable.BuildingSlotAt(pipeline.Now)!.Value, pipeline.Now);
+        return lists.Make(round, producer, parent, certificates).Batch;
     }
 
     /// <summary>Puts a batch where the producer's grain serves it from.</summary>
@@ -35,7 +43,7 @@ internal sealed class ForgedBatches(SimulatedPipeline pipeline, Address producer
     }
 
     internal Task<BatchSignature?> AskAsync(Address member, Batch batch) =>
-        pipeline.Ask(pipeline.Grains.Validator(member).RequestBatchSignature(new BatchProposal(batch.Context, batch.Header, pipeline.Sign(producer, batch.Header.Statement))));
+        pipeline.Ask(pipeline.Grains.Validator(member).RequestBatchSignature(new BatchProposal(batch.Context, batch.Header, pipeline.Sign(producer, batch.Header.Proposal))));
 
     /// <summary>Asks every other member for all of the batches, each in another order.</summary>
     /// <returns>The certificates that came of it.</returns>

@@ -19,6 +19,7 @@ public sealed class PipelineInvariants
     private static readonly string Removed = new DropReason.Removed().Message;
 
     private readonly SimulatedPipeline _pipeline;
+    private readonly Dictionary<Duty, Hash256> _lists = [];
     private readonly Dictionary<Hash256, int> _accepted = [];
     private readonly Dictionary<int, Watcher> _watchers = [];
     private readonly Dictionary<ulong, Hash256> _final = [];
@@ -336,6 +337,12 @@ public sealed class PipelineInvariants
         else
         {
             watcher.Locked.Remove(change.Transaction);
+        }
+
+        if (change.Status is TransactionStatus.Ordered { List.Header: var list } && !Misbehaving.Contains(list.Producer)
+            && !_lists.TryAdd(list.Statement.Duty, list.Hash) && _lists[list.Statement.Duty] != list.Hash)
+        {
+            Break($"9: two lists are accepted as {list.Statement.Duty}");
         }
 
         int before = watcher.Levels.GetValueOrDefault(change.Transaction);

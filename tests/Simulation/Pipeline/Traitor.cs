@@ -2,6 +2,7 @@ using System.Collections.Immutable;
 using Cloud.Grains.Interfaces.Chunks;
 using Cloud.Grains.Interfaces.Feed;
 using Cloud.Grains.Interfaces.Slots;
+using Cloud.Protocol.Batches;
 using Cloud.Protocol.Locks;
 using Cloud.Protocol.Messages;
 using Cloud.Protocol.Primitives;
@@ -215,6 +216,18 @@ internal sealed class Traitor(SimulatedPipeline pipeline, Address self, Action<o
         if (await forged.CertifyAsync(forged.Make(forged.Rubbish(0)), forged.Make(forged.Rubbish(1))) is [var first, _])
         {
             pipeline.Invariants.Break($"9: {self} has two certificates in {first.Header.Round}");
+        }
+
+        // Two rounds make two lists that are no evidence. Their height is one, so one at most is accepted.
+        if (pipeline.Timetable.BuildingSlotAt(pipeline.Now) is { } slot && pipeline.ProposerOf(slot) == self)
+        {
+            Batch early = forged.List(null);
+            await pipeline.Delay(pipeline.Setup.Batches!.Interval);
+            if (pipeline.Timetable.BuildingSlotAt(pipeline.Now) == slot
+                && await forged.CertifyAsync(early, forged.List(null)) is [_, _])
+            {
+                pipeline.Invariants.Break($"9: {self} has two first lists in slot {slot}");
+            }
         }
     }
 }

@@ -1,0 +1,109 @@
+using Cloud.Consensus.Duties;
+using Cloud.Consensus.Ports;
+using Cloud.Consensus.Settings;
+using Cloud.Consensus.Signing;
+using Cloud.Grains.Hosting;
+using Cloud.Protocol.Batches;
+using Cloud.Protocol.Committees;
+using Cloud.Protocol.Messages;
+using Cloud.Protocol.Primitives;
+using Microsoft.Extensions.Logging;
+
+namespace Cloud.Consensus.Batches;
+
+/// <summary>Gets a member's batch or list stored, signed, certified and announced. In the turns of its grain.</summary>
+internal sealed partial class BatchCertifier(
+    SiloBatches batches,
+    ISigningLedger ledger,
+    RollupSettings rollup,
+    LocalReplica replica,
+    IValidators validators,
+    SiloTurns turns,
+    Requests requests,
+    DutyRunner duties,
+    ILogger logger)
+{
+    /// <param name="batch">The batch or list.</param>
+    /// <param name="committee">The committee of its slot.</param>
+    /// <param name="isUnwanted">Whether members that have not answered need not be asked again.</param>
+    internal async Task<Certification> CertifyAsync(Batch batch, Committee committee, Func<bool> isUnwanted)
+    {
+        BatchHeader header = batch.Header;
+        if (await replica.Node.StoreBatchAsync(batch) is { } refusal)
+        {
+            LogRefused(logger, header.Producer, header.Producer, refusal.Fault, refusal.Detail);
+            return Certification.Refused;
+        }
+
+        Statement request = header.Proposal;
+        LedgerOutcome outcome = await ledger.SignAsync(request.Duty, rollup.Domains.MessageOf(request));
+        if (outcome is not LedgerOutcome.Signed signed)
+        {
+            return outcome is LedgerOutcome.Refused ? Certification.Forbidden : Certification.NotSigned;
+        }
+
+        if (await CollectAsync(new BatchProposal(batch.Context, header, signed.Signature), committee, isUnwanted)
+            is not { } certificate)
+        {
+            return Certification.Refused;
+        }
+
+        await turns.InTurn(() => batches.Certified.AnnounceAsync(certificate, batch));
+        return Certification.Certified;
+    }
+
+    /// <summary>Asks all members, each again while that can help.</summary>
+    private Task<BatchCertificate?> CollectAsync(BatchProposal proposal, Committee committee, Func<bool> isUnwanted)
+    {
+        BatchTally tally = new(proposal.Header, committee, rollup.Domains, batches.Validator.Bls);
+        TaskCompletionSource<BatchCertificate?> done = new();
+        int open = committee.Size;
+        ulong slot = proposal.Header.Round.Slot;
+
+        // The whole millisecond of the expiry is still in time.
+        DateTimeOffset expired = DateTimeOffset.FromUnixTimeMilliseconds((long)proposal.Header.Expiry + 1);
+        RetryPolicy policy = new(expired.AddTicks(-1));
+        foreach (Address member in committee.Members)
+        {
+            duties.Start(DutyKind.Batch, slot, () => AskAsync(member));
+        }
+
+        return done.Task;
+
+        async Task AskAsync(Address member)
+        {
+            await duties.RetryAsync(DutyKind.Batch, slot, policy, _ => TryAsync(member), turns.Stopped);
+            if (--open + tally.Signers < committee.Quorum || tally.Certificate is not null)
+            {
+                done.TrySetResult(tally.Certificate);
+            }
+        }
+
+        async Task<bool> TryAsync(Address member)
+        {
+            if (done.Task.IsCompleted || isUnwanted())
+            {
+                return true;
+            }
+
+            BatchAnswer? reply = await requests.Ask(validators.Find(member).RequestBatchSignature(proposal));
+            if (reply is { Refusal: null })
+            {
+                tally.Add(member, reply.Signature, reply.Share);
+                return true;
+            }
+
+            if (reply?.Refusal is { MayRetry: false } refusal)
+            {
+                LogRefused(logger, member, proposal.Header.Producer, refusal.Fault, refusal.Detail);
+                return true;
+            }
+
+            return false;
+        }
+    }
+
+    [LoggerMessage(1, LogLevel.Information, "{Member} refuses a batch or list of {Producer}: {Fault}, {Detail}")]
+    private static partial void LogRefused(
+        ILogger logger, Address member, Address producer, BatchFault fault, string detail);
+}

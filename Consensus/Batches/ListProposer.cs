@@ -1,0 +1,214 @@
+using System.Collections.Immutable;
+using Cloud.Consensus.Duties;
+using Cloud.Consensus.Ports;
+using Cloud.Consensus.Settings;
+using Cloud.Consensus.Signing;
+using Cloud.Execution.Building;
+using Cloud.Grains.Hosting;
+using Cloud.Protocol.Batches;
+using Cloud.Protocol.Committees;
+using Cloud.Protocol.Primitives;
+
+namespace Cloud.Consensus.Batches;
+
+/// <summary>Proposes a slot's lists, one after the other, while a chunk is built. In the proposer's turns.</summary>
+/// <remarks>It lists only what the builder has room for, so that the slot can execute all that it has ordered.</remarks>
+internal sealed class ListProposer(
+    ulong slot,
+    Address self,
+    SiloBatches batches,
+    BatchCertifier certifier,
+    ISigningLedger ledger,
+    RollupSettings rollup,
+    PipelineOptions options,
+    LocalReplica replica,
+    ICommittees committees,
+    IValidators validators,
+    SiloTurns turns,
+    Requests requests,
+    DutyRunner duties,
+    TimeProvider time)
+{
+    private readonly ListRules _rules = batches.Validator.Lists;
+
+    // The round in which each producer was listed last.
+    private readonly Dictionary<Address, uint> _listedIn = [];
+
+    // Another activation may have proposed lists of a slot that has begun.
+    private bool _mayHaveLists = time.GetUtcNow() > rollup.Timetable.Consensus.FrameStart(slot);
+    private (DateTimeOffset Deadline, bool IsLast)? _chunk;
+    private Hash256 _unsignable;
+    private TimeSpan _took;
+    private bool _isRunning;
+
+    private uint NextHeight => replica.Node.Lists!.NewestOf(slot)?.Header.Listing!.Height + 1 ?? 0;
+
+    /// <summary>A chunk is built from now until a deadline.</summary>
+    internal void Open(DateTimeOffset deadline, bool isLast, IDutyOwner owner, CancellationToken ended)
+    {
+        _chunk = (deadline, isLast);
+        if (!_isRunning)
+        {
+            duties.Start(DutyKind.Batch, slot, () => RunAsync(ended), owner);
+        }
+    }
+
+    /// <summary>The chunk has ended. A list that is under way goes on, for the next one.</summary>
+    internal void Close() => _chunk = null;
+
+    private async Task RunAsync(CancellationToken ended)
+    {
+        _isRunning = true;
+        try
+        {
+            while (_chunk is not null)
+            {
+                DateTimeOffset now = time.GetUtcNow();
+                DateTimeOffset next = rollup.Timetable.Consensus.FrameStart(slot);
+                if (now >= next)
+                {
+                    next = _rules.TimeOf(_rules.RoundAt(slot, now)) + batches.Validator.Rules.ListInterval;
+                    if (await committees.OfSlot(slot) is { } committee && !await TryListAsync(committee, now, ended))
+                    {
+                        next = time.GetUtcNow() + options.ResendAfter;
+                    }
+                }
+
+                // Timers count whole milliseconds, and cut off the rest.
+                if (next - time.GetUtcNow() is { Ticks: > 0 } left)
+                {
+                    await Task.Delay(left + TimeSpan.FromMilliseconds(1), time, ended);
+                }
+
+                ended.ThrowIfCancellationRequested();
+            }
+        }
+        finally
+        {
+            _isRunning = false;
+        }
+    }
+
+    /// <returns>False if a list was proposed and not accepted.</returns>
+    private async Task<bool> TryListAsync(Committee committee, DateTimeOffset now, CancellationToken ended)
+    {
+        if (_mayHaveLists)
+        {
+            await RecoverAsync(committee, ended);
+            _mayHaveLists = false;
+            return true;
+        }
+
+        // Members vote once at a height, so a list that some may have voted for comes before a new one.
+        Batch? begun = replica.Node.Batches!.Find(BatchList.NewestOf(slot)).Batch;
+        bool isBegun = begun?.Header.Listing!.Height >= NextHeight && begun.Header.Hash != _unsignable;
+        if ((isBegun ? begun : Choose(now)) is not { } list)
+        {
+            return true;
+        }
+
+        Certification outcome = await certifier.CertifyAsync(list, committee, () => ended.IsCancellationRequested);
+        _took = time.GetUtcNow() - now;
+        _unsignable = outcome == Certification.Forbidden ? list.Header.Hash : _unsignable;
+        _mayHaveLists = outcome is Certification.Refused or Certification.Forbidden;
+        return outcome == Certification.Certified;
+    }
+
+    private Batch? Choose(DateTimeOffset now)
+    {
+        // The last chunk needs time to execute a list. Twice the last list's latency allows for a slow committee.
+        TimeSpan margin = TimeSpan.FromTicks(Math.Min(
+            Math.Max(2 * _took.Ticks, options.ResendAfter.Ticks), rollup.Timetable.Consensus.Timing.Chunk.Ticks / 2));
+        BatchRound round = _rules.RoundAt(slot, now);
+        BatchCertificate? parent = replica.Node.Lists!.NewestOf(slot) ?? replica.Node.Lists.Newest;
+        parent = parent is not null && _rules.Matters(parent.Header, round) ? parent : null;
+        if (_chunk is not var (deadline, isLast) || (isLast && now + margin > deadline)
+            || now >= rollup.Timetable.Consensus.FrameEnd(slot) || replica.Node.Lists.RoomOf(slot) is not { } room
+            || (parent is not null && !round.IsAfter(parent.Header.Round)))
+        {
+            return null;
+        }
+
+        // Producers take turns, so that one with many old batches cannot use up every chunk.
+        IEnumerable<BatchCertificate> waiting = replica.Node.Batches!.FindWaiting()
+            .Where(one => parent?.Header.Listing!.HasPassed(one.Header) != true && _rules.Fits(one.Header, round))
+            .GroupBy(static one => one.Header.Producer)
+            .SelectMany(static its => its.Index())
+            .OrderBy(one => (one.Index, _listedIn.GetValueOrDefault(one.Item.Header.Producer)))
+            .Select(static one => one.Item);
+        ImmutableArray<BatchCertificate> listed = Fill(room, waiting);
+        foreach (BatchCertificate one in listed)
+        {
+            _listedIn[one.Header.Producer] = round.Index;
+        }
+
+        // An empty list moves the chain's time, which frees the transactions and the budgets of expired batches.
+        return listed.Length > 0 || (NextHeight == 0 && replica.Node.Batches.HasUnusedBefore(_rules.TimeOf(round)))
+            ? _rules.Make(round, self, parent, listed).Batch
+            : null;
+    }
+
+    /// <summary>Takes batches by what they declare. One that does not fit holds up its producer's later ones.</summary>
+    private static ImmutableArray<BatchCertificate> Fill(ChunkLimits room, IEnumerable<BatchCertificate> waiting)
+    {
+        ImmutableArray<BatchCertificate>.Builder listed = ImmutableArray.CreateBuilder<BatchCertificate>();
+        HashSet<Address> heldUp = [];
+
+        // Half of a list's bytes are left for the parent and for the certificates' headers.
+        long signatures = Batch.MaxBytes / 2;
+        foreach (BatchCertificate one in waiting.TakeWhile(_ => listed.Count < BatchList.MaxCertificates))
+        {
+            ChunkLimits size = new(one.Header.Load!.Gas, (int)one.Header.Load.Count, one.Header.Length);
+            if (heldUp.Contains(one.Header.Producer) || ChunkLimits.Min(in size, in room) != size
+                || one.Signatures.Length > signatures)
+            {
+                heldUp.Add(one.Header.Producer);
+                continue;
+            }
+
+            listed.Add(one);
+            room = room.Minus(in size);
+            signatures -= one.Signatures.Length;
+        }
+
+        return listed.ToImmutable();
+    }
+
+    /// <summary>Fetches the newest lists that members have. If one was accepted, a quorum's answers have it.</summary>
+    private async Task RecoverAsync(Committee committee, CancellationToken ended)
+    {
+        List<Batch> served = [];
+        TaskCompletionSource enough = new();
+        (int answered, int open) = (0, committee.Size);
+        foreach (Address member in committee.Members)
+        {
+            duties.Start(DutyKind.Batch, slot, async () =>
+            {
+                Batch[]? answer = await requests.Ask(validators.Find(member).RequestBatch(BatchList.NewestOf(slot), 0)
+                    .Map(static Batch[] (list) => list is null ? [] : [list]));
+                served.AddRange(answer?.Where(list => list.Header.Round.Slot == slot) ?? []);
+                answered += answer is null ? 0 : 1;
+                if (--open == 0 || answered >= committee.Quorum)
+                {
+                    enough.TrySetResult();
+                }
+            });
+        }
+
+        await enough.Task.WaitAsync(ended);
+        foreach (BatchList list in served.DistinctBy(static one => one.Header).Select(BatchList.Of).OfType<BatchList>()
+            .ToArray())
+        {
+            // A served list has no signature. Its parent proves itself, and the ledger knows what this key proposed.
+            if (list.Parent is { } parent)
+            {
+                await turns.InTurn(() => batches.Certified.TakeAsync(parent));
+            }
+
+            if (ledger.HasRecorded(list.Header.Proposal))
+            {
+                await replica.Node.StoreBatchAsync(list.Batch);
+            }
+        }
+    }
+}

@@ -1,0 +1,134 @@
+using System.Collections.Immutable;
+using Cloud.Execution.Building;
+using Cloud.Execution.Ordering;
+using Cloud.Protocol.Primitives;
+using Cloud.Protocol.Time;
+using Cloud.Protocol.Transactions;
+using Cloud.Replica.Batches;
+using Cloud.Replica.Chains;
+using Cloud.Replica.Node;
+using Cloud.Replica.Work;
+
+namespace Cloud.Replica.Attestation;
+
+/// <summary>Holds a slot's chunks to the order that the committee has accepted. Called in turns only.</summary>
+internal sealed class AcceptedOrder(
+    AcceptedLists lists,
+    BatchStore store,
+    BlockTree tree,
+    PendingChunks pending,
+    BlockRules rules,
+    ConsensusTimetable timetable,
+    IWorkRunner work,
+    Action<ulong, Transaction, Exception> faulted)
+{
+    // The blocks that were executed once more, because they leave something out.
+    private readonly Dictionary<Hash256, Task<OrderVerdict>> _repeated = [];
+
+    /// <summary>The place in a slot's order after the chain's head; null if the order here does not reach it.</summary>
+    internal int? PlaceOfHead(ulong slot) =>
+        lists.OrderOf(slot).PlaceAfter(BlocksOf(slot, tree.Head.Hash).SelectMany(HashesOf));
+
+    /// <summary>Makes a chunk take its transactions from the order.</summary>
+    internal ChunkPlan Apply(ChunkPlan plan, ulong slot, IEnumerable<EmittedFlashblock> emitted)
+    {
+        FixedOrder order = lists.OrderOf(slot);
+        Hash256[] included =
+        [
+            .. BlocksOf(slot, plan.Context.ParentHash).SelectMany(HashesOf),
+            .. emitted.SelectMany(static flashblock => HashesOf(flashblock.Transactions)),
+        ];
+        return plan with
+        {
+            Ordering = order.After(IsExempt(slot) ? [] : included),
+            MaxTransactionGas = ulong.MaxValue,
+        };
+    }
+
+    /// <summary>Judges a block and the blocks of its slot below it.</summary>
+    internal List<Task<OrderVerdict>> Judge(ulong slot, Hash256 hash)
+    {
+        if (IsExempt(slot))
+        {
+            return [];
+        }
+
+        if (tree.Find(in hash)?.Slot != slot)
+        {
+            return [Task.FromResult<OrderVerdict>(new OrderVerdict.Unknown())];
+        }
+
+        FixedOrder order = lists.OrderOf(slot);
+        List<Task<OrderVerdict>> verdicts = [];
+        int from = 0;
+        foreach (ExecutedBlock block in BlocksOf(slot, hash))
+        {
+            ImmutableArray<Hash256> included = [.. HashesOf(block)];
+            if (order.PlaceAfter(included, from) is not { } end)
+            {
+                return [Task.FromResult<OrderVerdict>(new OrderVerdict.Unknown())];
+            }
+
+            if (end - from > included.Length)
+            {
+                verdicts.Add(Repeat(block, order, from, included));
+            }
+
+            from = end;
+        }
+
+        return verdicts;
+    }
+
+    private static IEnumerable<Hash256> HashesOf(ExecutedBlock block) => HashesOf(block.Transactions);
+
+    private static IEnumerable<Hash256> HashesOf(IEnumerable<Transaction> transactions) =>
+        transactions.Where(static one => one.Type != TransactionType.Deposit).Select(static one => one.Hash);
+
+    /// <summary>A release that had no lists may have begun the slot.</summary>
+    private bool IsExempt(ulong slot) => timetable.FrameStart(slot) <= store.UndeclaredUntil;
+
+    private Stack<ExecutedBlock> BlocksOf(ulong slot, Hash256 last)
+    {
+        Stack<ExecutedBlock> blocks = [];
+        while (tree.Find(in last) is { } block && block.Slot == slot)
+        {
+            blocks.Push(block);
+            last = block.Header.ParentHash;
+        }
+
+        return blocks;
+    }
+
+    private Task<OrderVerdict> Repeat(ExecutedBlock block, FixedOrder order, int from, ImmutableArray<Hash256> included)
+    {
+        if (_repeated.TryGetValue(block.Hash, out Task<OrderVerdict>? known) && !known.IsFaulted)
+        {
+            return known;
+        }
+
+        if (pending.FindParent(block.Header.ParentHash) is not { } parent)
+        {
+            return Task.FromResult<OrderVerdict>(new OrderVerdict.Unknown());
+        }
+
+        foreach (Hash256 gone in _repeated.Keys.Where(hash => tree.Find(in hash) is null).ToArray())
+        {
+            _repeated.Remove(gone);
+        }
+
+        (ulong slot, uint index) = (block.Slot!.Value, block.Proposal!.Header.Index);
+        ChunkContext context = rules.ContextOf(
+            parent.Header, parent.Hash, slot, index, block.Header.FeeRecipient, tree.HashesAbove(parent.Hash),
+            block.Header.ExtraData) with
+        {
+            Deposits = L1Inbox.Leading(block.Transactions),
+        };
+        return _repeated[block.Hash] = work.RunAsync(() => Task.FromResult<OrderVerdict>(
+            FixedOrderCheck.FindOmitted(
+                order, from, parent.State, context, included, (cause, exception) => faulted(slot, cause, exception))
+                is { } omitted
+                ? new OrderVerdict.Omits(index, omitted)
+                : new OrderVerdict.Follows()));
+    }
+}

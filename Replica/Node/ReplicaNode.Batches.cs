@@ -1,0 +1,67 @@
+using Cloud.Protocol.Batches;
+using Cloud.Protocol.Primitives;
+using Cloud.Replica.Attestation;
+using Cloud.Replica.Batches;
+
+namespace Cloud.Replica.Node;
+
+// Certified batches, and the lists that order them.
+public sealed partial class ReplicaNode
+{
+    private readonly AcceptedOrder? _order;
+
+    /// <summary>The batches and lists that are kept here; null where the rollup has none.</summary>
+    /// <remarks>Store through the node, so that they are durable.</remarks>
+    public BatchStore? Batches { get; }
+
+    /// <summary>The lists that the committee has accepted; null where the rollup has no batches.</summary>
+    public AcceptedLists? Lists { get; }
+
+    /// <summary>Stores a valid batch or list that members here are to sign.</summary>
+    /// <returns>Null when it is durable.</returns>
+    public async Task<BatchRefusal?> StoreBatchAsync(Batch batch)
+    {
+        BatchRefusal? refusal = await _turns.AskAsync(
+            now => _storedBatches!.Admit(batch, now),
+            static () => new BatchRefusal(BatchFault.NotReady, nameof(ReplicaOptions.MaxInbox)));
+        if (refusal is null && batch.Header.Listing is null)
+        {
+            // If its producer dies before it has a certificate, the transactions are here to be bundled again.
+            _work.Post(() => _ingress.SubmitMissing(batch));
+        }
+
+        return refusal;
+    }
+
+    /// <summary>Takes a batch or list with a certificate that was checked, whatever its producer's budget.</summary>
+    /// <remarks>It recovers unknown senders on the caller's thread.</remarks>
+    /// <returns>Completes when both are durable.</returns>
+    public Task BatchCertifiedAsync(Batch batch, BatchCertificate certificate)
+    {
+        if (batch.Header.Listing is null)
+        {
+            _ingress.SubmitMissing(batch);
+        }
+
+        return _turns.AskAsync(now =>
+        {
+            _storedBatches!.Keep(batch, now);
+            _storedBatches.Certify(certificate, now);
+            return true;
+        });
+    }
+
+    /// <summary>Whether an executed block and its slot's blocks below it follow the accepted order.</summary>
+    public async Task<OrderVerdict> CheckOrderAsync(ulong slot, Hash256 block)
+    {
+        foreach (Task<OrderVerdict> one in _order is null ? [] : await _turns.AskAsync(_ => _order.Judge(slot, block)))
+        {
+            if (await one is not OrderVerdict.Follows and var verdict)
+            {
+                return verdict;
+            }
+        }
+
+        return new OrderVerdict.Follows();
+    }
+}
