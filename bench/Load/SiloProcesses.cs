@@ -100,6 +100,11 @@ internal sealed class SiloProcesses(SiloRunOptions options, string folder, strin
             start.Environment["Logging__LogLevel__Cloud"] = "Information";
         }
 
+        foreach ((string name, string value) in options.Settings(number))
+        {
+            start.Environment[name] = value;
+        }
+
         _processes[number] = Process.Start(start);
     }
 

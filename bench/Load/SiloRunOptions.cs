@@ -19,6 +19,9 @@ internal sealed record SiloRunOptions(string Program, string Database, int Silos
     /// <summary>Who takes transactions in.</summary>
     internal IngestMode Ingest { get; init; }
 
+    /// <summary>More environment variables, by the number of the process.</summary>
+    internal Func<int, (string Name, string Value)[]> Settings { get; init; } = static _ => [];
+
     /// <summary>Whether each silo has a gateway too.</summary>
     internal bool SilosServe { get; init; }
 

@@ -1,143 +1,204 @@
 using System.Diagnostics;
 using Cloud.Cli.Clustering;
+using Cloud.Host.Tests.Clustering;
 using Cloud.Load;
 using Cloud.Protocol.Batches;
 using Cloud.Protocol.Primitives;
-using Cloud.Protocol.Time;
-using Cloud.Replica.Genesis;
+using Cloud.Protocol.Transactions;
 using Cloud.Settlement.JsonRpc;
 using Cloud.Testing;
 using Cloud.Testing.L1;
 using Cloud.Traffic;
-using Npgsql;
 
 namespace Cloud.Bench.Ingest;
 
-/// <summary>Three silos as processes, each with a gateway and a third of the load: certified batches (ours) beside a leader that takes everything in (the peer).</summary>
+/// <summary>
+/// Four silos with limited uplinks, each with a gateway and a quarter of the load: certified batches (ours) beside a
+/// leader that sends every body (the peer). The rate rises until a mode does not sustain it.
+/// </summary>
 public sealed class IngestSubject : ISubject
 {
-    private const int Silos = 3;
-    private const int Validators = 6;
+    private const int Silos = 4;
     private const int Port = 8300;
+    private const int UplinkBytesPerSecond = 1_000_000;
+    private const int FirstRate = 20;
+    private const double Step = 1.25;
     private const int SlotsOfRate = 2;
-    private const double GoalMs = 300;
-    private static readonly int[] Rates = [100, 200, 400, 800];
+
+    // Each has one transaction in flight: enough for the longest latency at 300 a second.
+    private const int Users = 600;
+
     private static readonly TimeSpan Slot = TimeSpan.FromSeconds(6);
+    private static readonly TimeSpan LongestP99 = TimeSpan.FromSeconds(2);
+
+    // Large, so that the uplinks are full before the processors are. Silos send it as it is, and blobs pack it.
+    private static readonly Bytes Data = new byte[4096];
 
     /// <inheritdoc/>
     public string Name => "ingest";
 
     /// <inheritdoc/>
-    public string Summary => "certified batches beside a leader, on three silos and the PostgreSQL of PRECONF_DATABASE; four minutes";
+    public string Summary => "certified batches beside a leader, on four silos with limited uplinks; five minutes";
 
     /// <inheritdoc/>
     public async Task RunAsync(BenchRun bench, CancellationToken cancellation)
     {
-        string database = Environment.GetEnvironmentVariable("PRECONF_DATABASE") ?? throw new InvalidOperationException("Set PRECONF_DATABASE to the connection string of a PostgreSQL database.");
-        SiloRunOptions options = new(Path.Combine(AppContext.BaseDirectory, "preconf-cloud.dll"), database, Silos, Validators, 0, 0, default, default, Slot, TimeSpan.FromSeconds(2), Port, false) { SilosServe = true };
-        List<Figures> leader = await MeasureInSchemaAsync(options, cancellation);
-        List<Figures> certified = await MeasureInSchemaAsync(options with { Ingest = IngestMode.Certified }, cancellation);
-        foreach ((int rate, Figures ours, Figures peer) in Rates.Zip(certified, leader))
+        Dictionary<IngestMode, List<Figures>> all = [];
+        foreach (IngestMode mode in Enum.GetValues<IngestMode>().Where(
+            mode => mode.ToString().Contains(bench.Cell, StringComparison.OrdinalIgnoreCase)))
         {
-            string name = $"{rate}/s:";
-            bench.AddHigherIsBetter($"{name} preconfirmed", "a second", ours.Rate, peer.Rate);
-            bench.AddLowerIsBetter($"{name} p50", "ms", ours.P50, peer.P50);
-            bench.AddLowerIsBetter($"{name} p99", "ms", ours.P99, peer.P99);
-            bench.AddLowerIsBetter($"{name} proposer to silos", "bytes each", ours.ToSilos, peer.ToSilos);
-            bench.AddLowerIsBetter($"{name} proposer to database", "bytes each", ours.ToDatabase, peer.ToDatabase);
-            bench.AddLowerIsBetter($"{name} proposer's processor", "us each", ours.ProposerUs, peer.ProposerUs);
-            bench.AddLowerIsBetter($"{name} all silos' processors", "us each", ours.AllUs, peer.AllUs);
+            string folder = Directory.CreateTempSubdirectory("preconf-ingest-").FullName;
+            all[mode] = await MeasureAsync(mode, folder, cancellation);
+            if (!all[mode][0].IsSustained)
+            {
+                throw new GoalMissedException($"{mode} does not sustain {all[mode][0]}. The logs are in {folder}.");
+            }
+
+            Directory.Delete(folder, recursive: true);
         }
 
-        bench.AddHigherIsBetter($"most with p99 under {GoalMs} ms", "a second", Most(certified) ?? 0, Most(leader));
+        List<Figures> leader = all.GetValueOrDefault(IngestMode.Leader, []);
+        List<Figures> certified = all.GetValueOrDefault(IngestMode.Certified, leader);
+        foreach (Figures ours in certified)
+        {
+            Figures? peer = leader.Find(other => other.Sent == ours.Sent);
+            bench.AddHigherIsBetter($"{ours.Sent}/s: preconfirmed", "a second", ours.Rate, peer?.Rate);
+            bench.AddLowerIsBetter($"{ours.Sent}/s: p50", "ms", ours.P50, peer?.P50);
+            bench.AddLowerIsBetter($"{ours.Sent}/s: p99", "ms", ours.P99, peer?.P99);
+            bench.AddLowerIsBetter($"{ours.Sent}/s: busiest uplink", "% of the limit", ours.Busiest, peer?.Busiest);
+        }
+
+        bench.AddHigherIsBetter("sustained", "a second", Sustained(certified) ?? 0, Sustained(leader));
     }
 
-    private static double? Most(List<Figures> figures) => figures.Where(one => one.P99 <= GoalMs).Max(one => (double?)one.Rate);
+    private static double? Sustained(List<Figures> figures) => figures.FindLast(static one => one.IsSustained)?.Sent;
 
-    /// <summary>Each run has tables of its own: its rollup has the address of the one before, and two clusters for one rollup are refused.</summary>
-    private static async Task<List<Figures>> MeasureInSchemaAsync(SiloRunOptions options, CancellationToken cancellation)
+    private static TransactionFields Next(LoadAccount from, long number) =>
+        Transfers.Next(from, number) with { Data = Data, GasLimit = 21_000 + (10 * (ulong)Data.Length) };
+
+    private static async Task<List<Figures>> MeasureAsync(IngestMode mode, string folder, CancellationToken cancellation)
     {
-        const string Schema = "preconf_bench_ingest";
-        await using NpgsqlDataSource server = NpgsqlDataSource.Create(options.Database);
-        await using NpgsqlCommand anew = server.CreateCommand($"DROP SCHEMA IF EXISTS {Schema} CASCADE; CREATE SCHEMA {Schema}");
-        await anew.ExecuteNonQueryAsync(cancellation);
-        string database = new NpgsqlConnectionStringBuilder(options.Database) { SearchPath = Schema }.ConnectionString;
-        return await ClusterTables.CreateAsync(database, cancellation) is { } fault
-            ? throw new InvalidOperationException($"The database cannot be used: {fault}")
-            : await MeasureAsync(options with { Database = database }, cancellation);
-    }
+        await using PostgreSqlServer server = await PostgreSqlServer.StartAsync()
+            ?? throw new GoalMissedException("PostgreSQL is not installed in /usr/lib/postgresql.");
+        if (await ClusterTables.CreateAsync(server.Connection, cancellation) is { } fault)
+        {
+            throw new InvalidOperationException($"The database cannot be used: {fault}");
+        }
 
-    private static async Task<List<Figures>> MeasureAsync(SiloRunOptions options, CancellationToken cancellation)
-    {
-        string folder = Directory.CreateTempSubdirectory("preconf-ingest-").FullName;
-        await using LocalL1 l1 = await LocalL1.StartAsync(Path.Combine(folder, "l1"), DateTimeOffset.UtcNow, cancellationToken: cancellation);
-        using SiloProcesses processes = new(options, folder, Guid.NewGuid().ToString("N"), l1.Address);
-
-        // Each has one transaction in flight: enough for half a second of the highest rate.
-        TestAccount[] users = [.. Enumerable.Range(0, Rates[^1] / 2).Select(TestAccount.Of)];
-        GenesisConfig genesis = (await processes.DeployAsync(l1, users, cancellation)).Genesis;
-        int[] numbers = [.. Enumerable.Range(1, Silos)];
-        Array.ForEach(numbers, processes.Start);
-        LoadAccount[][] accounts = [.. users.Select(user => new LoadAccount(Hex.Decode(user.PrivateKey))).Chunk(users.Length / Silos)];
-        HttpJsonRpc[] gateways = [.. numbers.Select(number => new HttpJsonRpc(new Uri($"http://127.0.0.1:{Port + number}/rpc"), TimeSpan.FromSeconds(30), 1 << 20, TimeProvider.System))];
-        ConsensusTimetable timetable = ConsensusTimetable.Create(genesis.Timing).OrThrow();
+        await using LocalL1 l1 = await LocalL1.StartAsync(
+            Path.Combine(folder, "l1"), DateTimeOffset.UtcNow, cancellationToken: cancellation);
+        l1.StopSaving();
+        using Uplinks uplinks = new(UplinkBytesPerSecond);
+        using SiloProcesses processes =
+            new(OptionsOf(mode, server.Connection), folder, Guid.NewGuid().ToString("N"), l1.Address);
+        TestAccount[] users = [.. Enumerable.Range(0, Users).Select(TestAccount.Of)];
+        ulong chainId = (await processes.DeployAsync(l1, users, cancellation)).Genesis.Chain.ChainId;
+        LoadAccount[][] accounts =
+            [.. users.Select(static user => new LoadAccount(Hex.Decode(user.PrivateKey))).Chunk(Users / Silos)];
+        List<HttpJsonRpc> gateways = [];
         try
         {
-            foreach (HttpJsonRpc gateway in gateways)
+            for (int number = 1; number <= Silos; number++)
             {
-                while (processes.AllRun() && await new RpcTarget(gateway, waits: false).NextNonceAsync(default) is null)
+                processes.Start(number);
+                uplinks.Add(processes[number].Id, SiloPortOf(number));
+                Uri address = new($"http://127.0.0.1:{Port + number}/rpc");
+                gateways.Add(new HttpJsonRpc(address, TimeSpan.FromSeconds(30), 1 << 20, TimeProvider.System));
+            }
+
+            RpcTarget[] targets = [.. gateways.Select(static gateway => new RpcTarget(gateway, waits: true))];
+            foreach (RpcTarget target in targets)
+            {
+                while (processes.AllRun() && await target.NextNonceAsync(default) is null)
                 {
                     await Task.Delay(500, cancellation);
                 }
             }
 
-            // Three processes compile their code on the same processors.
-            await SendAsync(Rates[1], 6);
-            List<Figures> figures = [];
-            foreach (int rate in Rates)
+            // Each process compiles its code on the same processors, and each silo has to propose for that.
+            // A chain that has started late must catch up first, or its backlog alone fills the uplinks.
+            for (int good = 0, tries = 0; good < 2 && tries < 10; tries++)
             {
-                figures.Add(await SendAsync(rate, SlotsOfRate));
+                good = (await SendAsync(Silos, 1)).IsSustained ? good + 1 : 0;
+            }
+
+            await SendAsync(FirstRate, 4);
+            List<Figures> figures = [];
+            for (double rate = FirstRate; figures.TrueForAll(static one => one.IsSustained); rate *= Step)
+            {
+                figures.Add(await SendAsync(Silos * (int)Math.Round(rate / Silos), SlotsOfRate));
             }
 
             return figures;
+
+            Task<Figures> SendAsync(int rate, int slots) => MeasureAsync(
+                [
+                    .. targets.Zip(accounts, (to, from) => new LoadSender(
+                        to, chainId, [.. from.Take((int)(rate * LongestP99.TotalSeconds) / Silos)], null,
+                        TimeProvider.System)),
+                ],
+                uplinks, rate, slots, cancellation);
         }
         finally
         {
-            Array.ForEach(gateways, gateway => gateway.Dispose());
+            gateways.ForEach(static gateway => gateway.Dispose());
         }
-
-        async Task<Figures> SendAsync(int rate, int slots)
-        {
-            LoadSender[] senders = [.. gateways.Zip(accounts, (gateway, its) => new LoadSender(new RpcTarget(gateway, waits: true), genesis.Chain.ChainId, its, null, TimeProvider.System))];
-            long begin = Stopwatch.GetTimestamp();
-            Task sending = Task.WhenAll(senders.Select(sender => sender.RunAsync(rate / Silos, Slot * slots, Transfers.Next, cancellation)));
-            List<SiloUse[]> used = [];
-            for (SiloUse[] before = await ReadAsync(); !sending.IsCompleted;)
-            {
-                DateTimeOffset now = DateTimeOffset.UtcNow;
-                await Task.WhenAny(sending, Task.Delay(timetable.FrameEnd(timetable.BuildingSlotAt(now) ?? 0) - now, cancellation));
-                SiloUse[] after = await ReadAsync();
-                used.Add([.. after.Zip(before, (later, earlier) => later.Since(earlier))]);
-                before = after;
-            }
-
-            // A slot's proposer is where its flashblocks go into the ledger.
-            SiloUse[] proposers = [.. used.Select(slot => slot.MaxBy(silo => silo.ToDatabase))];
-            double shown = senders.Sum(sender => sender.Shown.Count);
-            return new Figures(
-                shown / Stopwatch.GetElapsedTime(begin).TotalSeconds,
-                senders.Max(sender => sender.Shown.PercentileMs(0.5)),
-                senders.Max(sender => sender.Shown.PercentileMs(0.99)),
-                proposers.Sum(silo => silo.ToSilos) / shown,
-                proposers.Sum(silo => silo.ToDatabase) / shown,
-                proposers.Sum(silo => silo.Processor.TotalMicroseconds) / shown,
-                used.SelectMany(slot => slot).Sum(silo => silo.Processor.TotalMicroseconds) / shown);
-        }
-
-        Task<SiloUse[]> ReadAsync() => SiloUse.ReadAsync(
-            [.. numbers.Select(number => processes[number])], port => port is > Port + 100 and <= Port + 100 + Silos, new NpgsqlConnectionStringBuilder(options.Database).Port, cancellation);
     }
 
-    /// <summary>Times are those of the slowest gateway; bytes and processor time are for one transaction.</summary>
-    private sealed record Figures(double Rate, double P50, double P99, double ToSilos, double ToDatabase, double ProposerUs, double AllUs);
+    private static async Task<Figures> MeasureAsync(
+        LoadSender[] senders, Uplinks uplinks, int rate, int slots, CancellationToken cancellation)
+    {
+        Task sending = Task.WhenAll(
+            senders.Select(sender => sender.RunAsync(rate / Silos, Slot * slots, Next, cancellation)));
+
+        // A silo proposes for a slot at a time, so a mean over the run would hide its peak.
+        double busiest = 0;
+        while (!sending.IsCompleted)
+        {
+            (long[] before, long begin) = (uplinks.Sent, Stopwatch.GetTimestamp());
+            if (await Task.WhenAny(sending, Task.Delay(Slot / 3, cancellation)) != sending)
+            {
+                long most = uplinks.Sent.Zip(before, static (later, earlier) => later - earlier).Max();
+                busiest = Math.Max(busiest, most / Stopwatch.GetElapsedTime(begin).TotalSeconds);
+            }
+        }
+
+        await sending;
+        foreach ((string reason, int count) in senders.SelectMany(static sender => sender.Refusals))
+        {
+            await Console.Error.WriteLineAsync($"{rate}/s: {count} refused: {reason}");
+        }
+
+        cancellation.ThrowIfCancellationRequested();
+        return new Figures(
+            rate,
+            senders.Sum(static sender => sender.Shown.Count) / (Slot * slots).TotalSeconds,
+            senders.Max(static sender => sender.Shown.PercentileMs(0.5)),
+            senders.Max(static sender => sender.Shown.PercentileMs(0.99)),
+            100 * busiest / UplinkBytesPerSecond);
+    }
+
+    private static int SiloPortOf(int number) => Port + 100 + number;
+
+    private static SiloRunOptions OptionsOf(IngestMode mode, string database) => new(
+        Path.Combine(AppContext.BaseDirectory, "preconf-cloud.dll"), database, Silos, Silos, 0, 0, default, default,
+        Slot, Slot / 3, Port, false)
+    {
+        Ingest = mode,
+        SilosServe = true,
+        Settings = static number =>
+        [
+            ("Silo__AdvertisedAddress", Uplinks.Advertised),
+            ("Orleans__Endpoints__SiloListeningEndpoint", $"127.0.0.1:{SiloPortOf(number)}"),
+
+            // A silo behind a full link answers late, and is not dead.
+            ("Silo__ProbeInterval", "00:00:20"),
+        ],
+    };
+
+    /// <summary>The times are those of the slowest gateway.</summary>
+    private sealed record Figures(int Sent, double Rate, double P50, double P99, double Busiest)
+    {
+        internal bool IsSustained => Rate >= 0.99 * Sent && P99 <= LongestP99.TotalMilliseconds;
+    }
 }
