@@ -1,5 +1,6 @@
 using System.Data.Common;
 using System.Globalization;
+using System.Reflection;
 using Npgsql;
 
 namespace Cloud.Silo.Clustering;
@@ -14,6 +15,11 @@ internal sealed class PostgreSqlHosts : DbDataSource
     // A file of the write-ahead log begins with its timeline, which each promotion raises.
     private const string Timeline =
         "SELECT CASE WHEN NOT pg_is_in_recovery() THEN left(pg_walfile_name(pg_current_wal_lsn()), 8) END";
+
+    // The first connection of a process also compiles the driver, and may need more than one timeout.
+    private const int OpenAttempts = 3;
+
+    private const BindingFlags Hidden = BindingFlags.Instance | BindingFlags.NonPublic;
 
     private static readonly TimeSpan Poll = TimeSpan.FromMilliseconds(250);
 
@@ -34,7 +40,7 @@ internal sealed class PostgreSqlHosts : DbDataSource
         _hosts =
         [
             .. (settings.Host ?? "").Split(',', StringSplitOptions.TrimEntries).Select(host =>
-                NpgsqlDataSource.Create(new NpgsqlConnectionStringBuilder(settings.ConnectionString) { Host = host })),
+                SourceOf(new NpgsqlConnectionStringBuilder(settings.ConnectionString) { Host = host })),
         ];
         _chosen = _hosts.Length == 1 ? Task.CompletedTask : ChooseAsync();
     }
@@ -48,10 +54,9 @@ internal sealed class PostgreSqlHosts : DbDataSource
         int seconds = (int)Math.Ceiling(timeout.TotalSeconds);
         string defaults = string.Create(
             CultureInfo.InvariantCulture,
-            $"Max Auto Prepare=16;No Reset On Close=true;Command Timeout={seconds};Timeout={seconds + 2}");
+            $"Max Auto Prepare=16;No Reset On Close=true;Command Timeout={seconds};Timeout={seconds}");
 
-        // A statement that is late loses its connection, and is never cancelled. A commit that is cancelled while it
-        // waits for the synchronous standby reports success, although the standby may not have it.
+        // A late statement loses its connection. Npgsql first tries to cancel it, for as long as a new one may take.
         NpgsqlConnectionStringBuilder settings =
             new($"{defaults};{new NpgsqlConnectionStringBuilder(connection)}") { CancellationTimeout = -1 };
         settings.Remove("Target Session Attributes");
@@ -61,14 +66,15 @@ internal sealed class PostgreSqlHosts : DbDataSource
     internal async ValueTask<NpgsqlConnection> OpenAsync(CancellationToken cancellationToken = default)
     {
         await _chosen.WaitAsync(cancellationToken).ConfigureAwait(false);
-        while (true)
+        for (int attempt = 1; ; attempt++)
         {
             Choice choice = _choice;
             Task<NpgsqlConnection> opening = _hosts[choice.Host].OpenConnectionAsync(cancellationToken).AsTask();
 
             // Npgsql does not heed a token while it waits for a server's first byte.
             await ((Task)opening).WaitAsync(choice.Left.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-            if (choice == _choice)
+            bool isLate = opening.Exception?.InnerException is TimeoutException or { InnerException: TimeoutException };
+            if (choice == _choice && !(isLate && attempt < OpenAttempts))
             {
                 return await opening.ConfigureAwait(false);
             }
@@ -101,6 +107,26 @@ internal sealed class PostgreSqlHosts : DbDataSource
     {
         Dispose(disposing: true);
         return base.DisposeAsyncCore();
+    }
+
+    private static NpgsqlDataSource SourceOf(NpgsqlConnectionStringBuilder settings) =>
+        new NpgsqlDataSourceBuilder(settings.ConnectionString)
+            .UsePhysicalConnectionInitializer(ForgetBackend, static connection =>
+            {
+                ForgetBackend(connection);
+                return Task.CompletedTask;
+            })
+            .Build();
+
+    /// <summary>Makes Npgsql's request to cancel a statement name no process. It has no setting for that.</summary>
+    /// <remarks>
+    /// A commit that is cancelled while it waits for the synchronous standby becomes visible without it. The writer
+    /// would then read its entry, take it for durable, and sign.
+    /// </remarks>
+    private static void ForgetBackend(NpgsqlConnection connection)
+    {
+        object connector = typeof(NpgsqlConnection).GetProperty("Connector", Hidden)!.GetValue(connection)!;
+        connector.GetType().GetProperty("BackendProcessId", Hidden)!.SetValue(connector, 0);
     }
 
     private static async Task CloseAsync(Task<NpgsqlConnection> opening) =>

@@ -514,7 +514,8 @@ internal sealed class SiloRun(SiloRunOptions options, DrillDatabase? database = 
             }
 
             duties += history.Validators.Sum(one => one.Signed.Length);
-            twice += history.Validators.Sum(one => one.Signed.Count(signed => signed.SigningRoot is null && signed.Duty is not ({ Kind: MessageKind.Flashblock or MessageKind.FlashblockAttestation } or { Attestation: AttestationKind.Stored or AttestationKind.Ordered or AttestationKind.Listed })));
+            // A position that a later one of its series rules out has no root either.
+            twice += history.Validators.Sum(one => one.Signed.Count(signed => signed.SigningRoot is null && !signed.Duty.Attestation.IsPrefix() && signed.Duty is not ({ Kind: MessageKind.Flashblock or MessageKind.FlashblockAttestation } or { Attestation: AttestationKind.Stored or AttestationKind.Ordered or AttestationKind.Listed })));
         }
 
         return (duties, twice);

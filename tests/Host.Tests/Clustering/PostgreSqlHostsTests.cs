@@ -28,6 +28,7 @@ public sealed class PostgreSqlHostsTests
         await standby.FreezeAsync();
         NpgsqlException late = await Assert.ThrowsAsync<NpgsqlException>(() => logs.BeginAsync("late", "0", 1));
         Assert.Contains("synchronous standby", StoreFault.Of(late).Reason, StringComparison.Ordinal);
+        Assert.Equal(0L, await primary.QueryAsync("SELECT count(*) FROM PreconfLog WHERE Name = 'rollup/late'"));
         await standby.ThawAsync();
 
         // This connection waits for the old primary, far longer than the test, unless the promotion ends its wait.
