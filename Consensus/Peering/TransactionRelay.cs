@@ -76,8 +76,9 @@ internal sealed class TransactionRelay(
 
     private async Task SubmitAsync(PeerSession peer, List<byte[]> messages, bool mayWait)
     {
+        TermsOrigin origin = peer.IsTrusted ? TermsOrigin.Trusted : TermsOrigin.Stranger;
         SubmitOutcome[] outcomes = await Task.WhenAll(messages.Select(AnchoredTransaction.Decode)
-            .Select(decoded => replica.Node.TransactionArrivedAsync(decoded.Raw, decoded.Terms)));
+            .Select(decoded => replica.Node.TransactionArrivedAsync(decoded.Raw, decoded.Terms, origin)));
         List<byte[]> relayed = [];
         List<byte[]> early = [];
         foreach ((byte[] message, SubmitOutcome outcome) in messages.Zip(outcomes))

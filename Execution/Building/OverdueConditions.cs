@@ -1,6 +1,7 @@
 using Cloud.Execution.Inclusion;
 using Cloud.Execution.Pool;
 using Cloud.Execution.State;
+using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Transactions;
 using Cloud.Storage;
 
@@ -26,11 +27,22 @@ public static class OverdueConditions
         using Trial trial = new(next.Chain.RulesAt(next.Timestamp), next.ToBlockContext());
         foreach (Candidate candidate in pool.Overdue(next.Number, next.Timestamp, patience))
         {
+            (Address sender, ulong before) = (candidate.Members[0].Sender, trial.Work);
+            if (before >= next.GasLimit || !pool.HasBudget(in sender))
+            {
+                continue;
+            }
+
             try
             {
-                if (trial.Work < next.GasLimit && trial.Run(candidate, state, gasUsed: 0) is TrialOutcome.Fails failure)
+                if (trial.Run(candidate, state, gasUsed: 0) is TrialOutcome.Fails failure)
                 {
                     pool.Fail(candidate, failure.Reason);
+                }
+                else
+                {
+                    // Its admission has paid for one failure, and the next review tries it again.
+                    pool.ChargeWork(in sender, trial.Work - before);
                 }
             }
             catch (Exception exception)

@@ -16,6 +16,9 @@ public sealed class Conditions : IEquatable<Conditions>
     /// <summary>The most transactions in <see cref="Bundle"/>.</summary>
     public const int MaxBundle = 16;
 
+    // A known value counts as much as a cold read of a slot (EIP-2929).
+    private const ulong GasPerValue = 2_100;
+
     private Encoding? _encoding;
 
     /// <summary>How long a transaction with conditions stays in the mempool.</summary>
@@ -47,6 +50,9 @@ public sealed class Conditions : IEquatable<Conditions>
 
     /// <summary>The form in the journal and between nodes: one RLP list.</summary>
     public ReadOnlySpan<byte> Encoded => (_encoding ??= Encode()).Bytes;
+
+    /// <summary>The work of comparing <see cref="Known"/> with a state, in gas.</summary>
+    internal ulong ReadGas => GasPerValue * (ulong)Known.Length;
 
     internal Hash256 Hash => (_encoding ??= Encode()).Hash;
 

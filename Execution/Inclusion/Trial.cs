@@ -12,9 +12,6 @@ internal sealed class Trial(ForkRules rules, BlockContext block) : IDisposable
     /// <summary>The reason for dropping a candidate whose trial has thrown.</summary>
     public const string Fault = "the node could not execute it";
 
-    // A known value counts as much as a cold read of a slot (EIP-2929).
-    private const ulong GasPerValue = 2_100;
-
     // Enough for a panic, a custom error with four words, or an error text of 64 bytes.
     private const int MaxShownOutput = 132;
 
@@ -37,7 +34,7 @@ internal sealed class Trial(ForkRules rules, BlockContext block) : IDisposable
             return new TrialOutcome.Waits();
         }
 
-        Work += GasPerValue * (ulong)conditions.Known.Length;
+        Work += conditions.ReadGas;
         bool needsRun = !conditions.Bundle.IsEmpty || !conditions.PaysCoinbase.IsZero;
         return (conditions.FindMismatch(state) ?? (needsRun ? Execute(candidate, state, gasUsed) : null)) is { } reason
             ? new TrialOutcome.Fails(reason)

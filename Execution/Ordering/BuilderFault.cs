@@ -55,4 +55,7 @@ public enum BuilderFaultKind
 
     /// <summary>Execution here gives another result than the frame claims.</summary>
     WrongRoot,
+
+    /// <summary>All its frames of a chunk are empty, while a transaction that fits has waited for long.</summary>
+    Empty,
 }

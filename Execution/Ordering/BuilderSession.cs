@@ -40,6 +40,9 @@ public sealed class BuilderSession : IDisposable
 
     internal bool IsOver => _isOver;
 
+    /// <inheritdoc cref="ExternalBuilder.LongestHold"/>
+    internal TimeSpan LongestHold => _builder.LongestHold;
+
     /// <summary>Whether the chunk's last flashblock is open. The one before may close ahead of its time.</summary>
     internal bool IsEnding => Plan.Schedule is not { Count: > 1 and var count } schedule
         || Left <= (Deadline - schedule.ClosesAt(count - 2)) + ChunkBuilder.LongestReserve;

@@ -9,6 +9,7 @@ namespace Cloud.Execution.Ordering;
 /// <remarks>
 /// A builder does not know conditions, so it may include no transaction that has any. If one waits, the mempool
 /// orders the chunk's last flashblock. Earlier it would change the state that the builder's frames run on.
+/// The same holds for one with an anchor, which the builder is not sent, and for one that has waited for long.
 /// </remarks>
 internal sealed class BuilderSource(BuilderSession session, TransactionPool pool) : ITransactionSource
 {
@@ -26,10 +27,9 @@ internal sealed class BuilderSource(BuilderSession session, TransactionPool pool
     public bool TryNext([NotNullWhen(true)] out Transaction? transaction, out Address sender)
     {
         FinishOffered();
-        if (!_isPoolSeen && !session.IsOver && session.IsEnding
-            && pool.HasConditionalFor(session.Plan.Context.Number, session.Plan.Context.Timestamp))
+        if (!_isPoolSeen && !session.IsOver && session.IsEnding)
         {
-            session.Dispose();
+            EndIfPoolIsNeeded();
         }
 
         // The search is not repeated for each transaction of a run.
@@ -90,6 +90,26 @@ internal sealed class BuilderSource(BuilderSession session, TransactionPool pool
     public Task WhenArrived() => _local?.WhenArrived() ?? session.WhenMoreThan(_waitsForRound ? int.MaxValue : _taken);
 
     public void Dispose() => _local?.Dispose();
+
+    private void EndIfPoolIsNeeded()
+    {
+        if (session.HasPassed && session.Find(0) is null
+            && pool.HasPlainNextThat((entry, age) => entry.Anchor is null && age >= session.LongestHold && Fits(entry)))
+        {
+            session.Fail(new(BuilderFaultKind.Empty, "its frames are empty while transactions wait"));
+        }
+        else if (pool.HasConditionalFor(session.Plan.Context.Number, session.Plan.Context.Timestamp)
+            || pool.HasPlainNextThat(
+                (entry, age) => (entry.Anchor is not null || age >= session.LongestHold) && Fits(entry)))
+        {
+            session.Dispose();
+        }
+    }
+
+    private bool Fits(PoolEntry entry) =>
+        entry.Transaction.GasLimit <= Math.Min(session.Plan.Limits.Gas, session.Plan.MaxTransactionGas)
+        && entry.Transaction.Raw.Length <= session.Plan.Limits.Data
+        && entry.Transaction.MaxFeePerGas >= session.Plan.Context.BaseFeePerGas;
 
     /// <summary>A drop for room or age binds no builder. Any other one was the sender's wish, or is final.</summary>
     private bool IsAllowed(Transaction transaction)

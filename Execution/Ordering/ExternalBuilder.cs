@@ -62,6 +62,9 @@ public sealed class ExternalBuilder(BuilderMode mode, TimeSpan interval, TimePro
 
     internal TimeProvider Time => time;
 
+    /// <summary>How long a transaction waits for the builder alone. The feed repeats it each second.</summary>
+    internal TimeSpan LongestHold => TimeSpan.FromSeconds(2) + (interval * 5);
+
     /// <summary>Begins a chunk.</summary>
     public BuilderOrdering Begin(ulong slot, uint index) => new(this, slot, index);
 

@@ -4,20 +4,26 @@ using Cloud.Protocol.Transactions;
 namespace Cloud.Execution.Pool;
 
 /// <summary>How much a transaction is worth keeping. The lowest rank is evicted first.</summary>
-/// <param name="Class">Queued, then those that do not pay the base fee, then those that do.</param>
+/// <param name="Class">Queued, then below the base fee, then with conditions, then the rest.</param>
 /// <param name="Value">The fee cap where the base fee is not paid, else the effective tip, in wei.</param>
 /// <param name="Sequence">Order of arrival: of equals the newer is evicted.</param>
 internal readonly record struct EvictionRank(byte Class, UInt256 Value, long Sequence) : IComparable<EvictionRank>
 {
     private const byte QueuedClass = 0;
     private const byte BelowBaseFeeClass = 1;
-    private const byte PayingClass = 2;
+
+    // Such a transaction may never run, so its tip is no promise.
+    private const byte ConditionalClass = 2;
+    private const byte PayingClass = 3;
 
     public static EvictionRank Of(PoolEntry entry, in UInt256 baseFee)
     {
         Transaction transaction = entry.Transaction;
         bool pays = EffectiveTip.TryGet(transaction, baseFee, out UInt256 tip);
-        byte rank = !entry.IsPending ? QueuedClass : pays ? PayingClass : BelowBaseFeeClass;
+        byte rank = !entry.IsPending ? QueuedClass
+            : !pays ? BelowBaseFeeClass
+            : entry.Conditions is null ? PayingClass
+            : ConditionalClass;
         return new EvictionRank(rank, pays ? tip : transaction.MaxFeePerGas, entry.Sequence);
     }
 

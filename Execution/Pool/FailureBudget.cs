@@ -25,7 +25,24 @@ internal sealed class FailureBudget(TimeProvider time)
     /// <summary>Whether a sender has the budget for a gas limit.</summary>
     public bool Allows(in Address sender, ulong gas) => Owed(in sender) + TimeOf(gas) <= TimeOf(Capacity);
 
-    public void Charge(in Address sender, ulong gas)
+    /// <summary>Whether anything is left of a sender's budget.</summary>
+    public bool HasRest(in Address sender) => Owed(in sender) < TimeOf(Capacity);
+
+    public void Charge(in Address sender, ulong gas) => Take(in sender, TimeOf(gas));
+
+    /// <summary>Charges work that is done. It has no least charge and no refund.</summary>
+    public void ChargeWork(in Address sender, ulong gas) =>
+        Take(in sender, TimeSpan.FromSeconds((double)gas / GasPerSecond));
+
+    public void Refund(in Address sender, ulong gas)
+    {
+        if (_fullAt.TryGetValue(sender, out TimeSpan fullAt))
+        {
+            _fullAt[sender] = fullAt - TimeOf(gas);
+        }
+    }
+
+    private void Take(in Address sender, TimeSpan charge)
     {
         TimeSpan now = Now;
         if (_fullAt.Count >= _sweepAt)
@@ -38,15 +55,7 @@ internal sealed class FailureBudget(TimeProvider time)
             _sweepAt = (2 * _fullAt.Count) + Spare;
         }
 
-        _fullAt[sender] = now + Owed(in sender) + TimeOf(gas);
-    }
-
-    public void Refund(in Address sender, ulong gas)
-    {
-        if (_fullAt.TryGetValue(sender, out TimeSpan fullAt))
-        {
-            _fullAt[sender] = fullAt - TimeOf(gas);
-        }
+        _fullAt[sender] = now + Owed(in sender) + charge;
     }
 
     private static TimeSpan TimeOf(ulong gas) =>

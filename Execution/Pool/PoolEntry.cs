@@ -24,6 +24,9 @@ internal sealed class PoolEntry(Transaction transaction, Address sender, in UInt
     /// <summary>When it may be included; null for always.</summary>
     public Conditions? Conditions { get; set; } = terms.Conditions;
 
+    /// <summary>Where its conditions come from.</summary>
+    public TermsOrigin Origin { get; set; }
+
     /// <summary>Whether it counts against its sender's <see cref="FailureBudget"/>.</summary>
     public bool IsCharged { get; set; }
 

@@ -35,6 +35,12 @@ internal sealed class SenderChain(Address sender)
     /// <summary>The first nonce that no pending transaction has.</summary>
     public ulong NextNonce => Nonce + (ulong)PendingCount;
 
+    /// <summary>How many of the pending entries come before the first one with conditions.</summary>
+    public int CountPlain() =>
+        Entries.FindIndex(0, PendingCount, static entry => entry.Conditions is not null) is >= 0 and int first
+            ? first
+            : PendingCount;
+
     /// <summary>Place of a nonce among the entries, or the complement of where it belongs.</summary>
     public int IndexOf(ulong nonce)
     {

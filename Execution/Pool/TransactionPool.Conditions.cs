@@ -1,4 +1,6 @@
 using Cloud.Execution.Inclusion;
+using Cloud.Execution.State;
+using Cloud.Protocol.Crypto;
 using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Transactions;
 
@@ -28,16 +30,68 @@ public sealed partial class TransactionPool
 
     /// <summary>Whether some sender's next transaction pays the base fee and has no conditions.</summary>
     /// <remarks>One with conditions may wait or fail, so it is no sign that a block is missing.</remarks>
-    public bool HasPlainNext
+    public bool HasPlainNext => HasPlainNextThat(static (_, _) => true);
+
+    /// <summary>Charges a sender for a check of known values, before they are read.</summary>
+    /// <returns>Why they must not be read; null if they may.</returns>
+    public PoolRefusal? ChargeReads(Transaction transaction, Conditions conditions)
     {
-        get
+        if (conditions.Known.IsEmpty)
         {
-            lock (_gate)
+            return null;
+        }
+
+        if (!_senderCache.TryGetSender(transaction, out Address sender))
+        {
+            return new PoolRefusal.Invalid(new TransactionRefusal.InvalidSignature(SignatureFault.None));
+        }
+
+        IStateReader view;
+        lock (_gate)
+        {
+            view = _view;
+        }
+
+        // A fee cap of zero needs no funds, and then each new key would bring a new budget.
+        UInt256 cost = UInt256.Max(CostOf(transaction), Head.BaseFeePerGas * (UInt256)transaction.GasLimit);
+        UInt256 balance = ReadAccount(view, in sender).Balance;
+        if (balance < cost)
+        {
+            return new PoolRefusal.InsufficientFunds(balance, UInt256.Zero, cost);
+        }
+
+        lock (_gate)
+        {
+            if (!_failures.Allows(in sender, transaction.GasLimit))
             {
-                return _chains.Values.Any(chain => chain.PendingCount > 0
-                    && chain.Entries[0] is { Conditions: null } next
-                    && next.Transaction.MaxFeePerGas >= _head.BaseFeePerGas);
+                return new PoolRefusal.OverBudget(sender);
             }
+
+            _failures.ChargeWork(in sender, conditions.ReadGas);
+            return null;
+        }
+    }
+
+    /// <summary>Takes a stranger's conditions off a waiting transaction, for a trusted peer's plain copy.</summary>
+    /// <returns>Its new admission; null if nothing has changed.</returns>
+    public PoolAdmission.Added? LiftConditions(in Hash256 hash, Hash256? anchor)
+    {
+        lock (_gate)
+        {
+            if (_byHash.GetValueOrDefault(hash) is not
+                { Origin: TermsOrigin.Stranger, Conditions: not null, Flashblock: null } entry)
+            {
+                return null;
+            }
+
+            SenderChain chain = _chains[entry.Sender];
+            Unrank(chain);
+            (entry.Conditions, entry.Anchor, entry.Origin) = (null, anchor, TermsOrigin.Trusted);
+            Rank(chain);
+            _conditional.Remove(entry);
+            Refund(entry);
+            _selections.ForEach(selection => selection.Notify(entry.Sender));
+            return new PoolAdmission.Added(entry.Transaction, entry.Sender, entry.IsPending, null);
         }
     }
 
@@ -95,6 +149,37 @@ public sealed partial class TransactionPool
         }
     }
 
+    /// <summary>As <see cref="HasPlainNext"/>, for those that pass a test, which also gets their age.</summary>
+    internal bool HasPlainNextThat(Func<PoolEntry, TimeSpan, bool> test)
+    {
+        lock (_gate)
+        {
+            long now = _time.GetTimestamp();
+            return _chains.Values.Any(chain => chain.PendingCount > 0
+                && chain.Entries[0] is { Conditions: null } next
+                && next.Transaction.MaxFeePerGas >= _head.BaseFeePerGas
+                && test(next, _time.GetElapsedTime(next.AddedAt, now)));
+        }
+    }
+
+    /// <summary>Whether anything is left of a sender's budget.</summary>
+    internal bool HasBudget(in Address sender)
+    {
+        lock (_gate)
+        {
+            return _failures.HasRest(in sender);
+        }
+    }
+
+    /// <summary>Charges a sender for a trial after which its candidate still waits.</summary>
+    internal void ChargeWork(in Address sender, ulong gas)
+    {
+        lock (_gate)
+        {
+            _failures.ChargeWork(in sender, gas);
+        }
+    }
+
     /// <summary>Whether a transaction has conditions here, or had them when it was dropped.</summary>
     internal bool IsConditional(in Hash256 hash)
     {
@@ -107,7 +192,7 @@ public sealed partial class TransactionPool
     }
 
     /// <summary>Whether a pending transaction has conditions whose range has begun in a block.</summary>
-    internal bool HasConditionalFor(ulong number, ulong timestamp)
+    public bool HasConditionalFor(ulong number, ulong timestamp)
     {
         lock (_gate)
         {
@@ -214,7 +299,8 @@ public sealed partial class TransactionPool
         Order is not null ? new PoolRefusal.ConditionsUnsupported()
         : Remembered(entry.Transaction.Hash) is PoolStatus.Dropped { Reason: DropReason.ConditionFailed failed }
             && failed.Conditions == conditions.Hash ? new PoolRefusal.ConditionFailed(failed.Detail)
-        : !_failures.Allows(entry.Sender, entry.Transaction.GasLimit) ? new PoolRefusal.OverBudget(entry.Sender)
+        : entry.Origin != TermsOrigin.Returning && !_failures.Allows(entry.Sender, entry.Transaction.GasLimit)
+            ? new PoolRefusal.OverBudget(entry.Sender)
         : null;
 
     /// <summary>A transaction is in a block, so it has not failed.</summary>

@@ -68,15 +68,16 @@ public sealed partial class TransactionPool
             return;
         }
 
-        // What cannot pay the base fee is in nobody's way.
+        // What cannot pay the base fee is in nobody's way. Nor is what has conditions, or waits behind them.
         List<(UInt256 Tip, int Count)> senders = [];
         int backlog = 0;
         foreach (SenderChain chain in _chains.Values)
         {
-            if (chain.PendingCount > 0 && EffectiveTip.TryGet(chain.Entries[0].Transaction, _head.BaseFeePerGas, out UInt256 tip))
+            if (chain.CountPlain() is > 0 and int count
+                && EffectiveTip.TryGet(chain.Entries[0].Transaction, _head.BaseFeePerGas, out UInt256 tip))
             {
-                senders.Add((tip, chain.PendingCount));
-                backlog += chain.PendingCount;
+                senders.Add((tip, count));
+                backlog += count;
             }
         }
 

@@ -52,7 +52,9 @@ public sealed partial class TransactionPool
 
     private PoolRefusal RefuseFull(PoolEntry? entry)
     {
-        if (entry is not { IsPending: true })
+        // One that has conditions, or waits behind such a one, is not refused for its tip.
+        if (entry is not { IsPending: true }
+            || _chains[entry.Sender].Entries.Exists(one => one.Conditions is not null && one.Nonce <= entry.Nonce))
         {
             return new PoolRefusal.Full();
         }

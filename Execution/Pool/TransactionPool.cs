@@ -85,9 +85,10 @@ public sealed partial class TransactionPool
     public PoolAdmission Add(ReadOnlySpan<byte> raw, Hash256? anchor = null) => Add(raw, new InclusionTerms(anchor));
 
     /// <summary>Takes an encoded transaction with its terms, or says why not.</summary>
-    public PoolAdmission Add(ReadOnlySpan<byte> raw, in InclusionTerms terms) =>
+    public PoolAdmission Add(
+        ReadOnlySpan<byte> raw, in InclusionTerms terms, TermsOrigin origin = TermsOrigin.Trusted) =>
         TryDecode(raw, out Transaction? transaction, out PoolRefusal? refusal)
-            ? Add(transaction, in terms)
+            ? Add(transaction, in terms, origin)
             : Refuse(refusal);
 
     /// <summary>Takes a transaction, or says why not.</summary>
@@ -98,7 +99,7 @@ public sealed partial class TransactionPool
         Add(transaction, new InclusionTerms(anchor));
 
     /// <summary>Takes a transaction with its terms, or says why not. The builder checks the conditions.</summary>
-    public PoolAdmission Add(Transaction transaction, in InclusionTerms terms)
+    public PoolAdmission Add(Transaction transaction, in InclusionTerms terms, TermsOrigin origin = TermsOrigin.Trusted)
     {
         if (CheckAlone(transaction) is { } alone)
         {
@@ -111,6 +112,7 @@ public sealed partial class TransactionPool
         }
 
         PoolEntry entry = NewEntry(transaction, in sender, in terms);
+        entry.Origin = origin;
         PoolAdmission? admission = null;
         while (admission is null)
         {
@@ -303,11 +305,14 @@ public sealed partial class TransactionPool
         return new SenderAccount(account.Nonce, account.Balance, isDelegated, !isDelegated);
     }
 
-    private static PoolEntry NewEntry(Transaction transaction, in Address sender, in InclusionTerms terms)
+    private static PoolEntry NewEntry(Transaction transaction, in Address sender, in InclusionTerms terms) =>
+        new(transaction, sender, CostOf(transaction), in terms);
+
+    private static UInt256 CostOf(Transaction transaction)
     {
         bool overflows = UInt256.MultiplyOverflows(transaction.MaxFeePerGas, transaction.GasLimit, out UInt256 cost);
         overflows |= UInt256.AddOverflows(cost, transaction.Value, out cost);
-        return new PoolEntry(transaction, sender, overflows ? UInt256.MaxValue : cost, in terms);
+        return overflows ? UInt256.MaxValue : cost;
     }
 
     private PoolRefusal? CheckAlone(Transaction transaction)
@@ -399,7 +404,7 @@ public sealed partial class TransactionPool
         }
 
         Register(entry);
-        if (entry.Conditions is not null)
+        if (entry is { Conditions: not null, Origin: not TermsOrigin.Returning })
         {
             entry.IsCharged = true;
             _failures.Charge(entry.Sender, entry.Transaction.GasLimit);

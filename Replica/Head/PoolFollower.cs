@@ -98,7 +98,8 @@ internal sealed class PoolFollower(
             {
                 refused.Add((transaction.Hash, new DropReason.AnchorLost(named).Message));
             }
-            else if (pool.Add(transaction, its) is PoolAdmission.Refused { Reason: not PoolRefusal.AlreadyKnown } refusal)
+            else if (pool.Add(transaction, its, TermsOrigin.Returning)
+                is PoolAdmission.Refused { Reason: not PoolRefusal.AlreadyKnown } refusal)
             {
                 refused.Add((transaction.Hash, refusal.Reason.Message));
             }

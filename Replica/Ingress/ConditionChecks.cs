@@ -27,7 +27,7 @@ internal sealed class ConditionChecks(
     private DateTimeOffset _nextReview;
 
     /// <summary>Says why a client's conditions are refused; null if they are not. Thread-safe.</summary>
-    internal PoolRefusal? FindRefusal(IEnumerable<Transaction> transactions, Conditions conditions)
+    internal PoolRefusal? FindRefusal(IReadOnlyList<Transaction> transactions, Conditions conditions)
     {
         (IStateReader state, ChunkContext next) = Next();
         ulong gas = (ulong)transactions.Sum(static transaction => (long)Math.Min(transaction.GasLimit, uint.MaxValue));
@@ -41,10 +41,11 @@ internal sealed class ConditionChecks(
         (ulong number, ulong timestamp) = conditions.Bundle.IsEmpty
             ? (next.Number, next.Timestamp)
             : (ulong.MaxValue, next.Timestamp + (ulong)Conditions.Lifetime.TotalSeconds);
-        string? failed = conditions.FindEnd(next.Number, next.Timestamp)
-            ?? conditions.FindDelay(number, timestamp)
-            ?? conditions.FindMismatch(state);
-        return failed is null ? null : new PoolRefusal.ConditionFailed(failed);
+        return Failed(conditions.FindEnd(next.Number, next.Timestamp) ?? conditions.FindDelay(number, timestamp))
+            ?? pool.ChargeReads(transactions[0], conditions)
+            ?? Failed(conditions.FindMismatch(state));
+
+        static PoolRefusal? Failed(string? detail) => detail is null ? null : new PoolRefusal.ConditionFailed(detail);
     }
 
     /// <summary>Starts a review of what waits, at most once in a chunk's time. Called in turns only.</summary>

@@ -18,12 +18,15 @@ internal sealed class SubmittedTransaction(
     private PoolAdmission.Added? _added;
     private SubmitOutcome? _outcome;
 
+    /// <summary>Where its conditions come from.</summary>
+    internal TermsOrigin Origin { get; init; }
+
     /// <summary>Offers it to the pool, and goes on with what that says. Throws nothing: the caller's thread may be another client's.</summary>
     internal void Admit(Transaction transaction)
     {
         try
         {
-            Follow(pool.Add(transaction, terms));
+            Follow(pool.Add(transaction, terms, Origin));
         }
         catch (Exception exception)
         {

@@ -26,28 +26,35 @@ internal sealed class TransactionIngress(
 {
     /// <summary>Submits a transaction of a client or of another node. Thread-safe.</summary>
     /// <returns>Completes when the transaction is in the journal or rejected.</returns>
-    internal async Task<SubmitOutcome> SubmitAsync(ReadOnlyMemory<byte> raw, InclusionTerms terms, bool isOwn)
+    internal async Task<SubmitOutcome> SubmitAsync(
+        ReadOnlyMemory<byte> raw, InclusionTerms terms, bool isOwn, TermsOrigin origin = TermsOrigin.Trusted)
     {
         if (terms.Anchor is { } named && view.Value.FindAnchor(in named) is null)
         {
             if (!isOwn)
             {
-                await KeepTermsAsync(raw.ToArray(), terms);
+                await KeepTermsAsync(raw.ToArray(), terms, origin);
             }
 
             return new SubmitOutcome.AnchorUnknown(named);
         }
 
         // Decoding, sender recovery and the mempool's checks are most of the work, so they run on the callers' threads.
-        SubmittedTransaction submission = new(pool, turns, this, terms, isOwn);
+        SubmittedTransaction submission = new(pool, turns, this, terms, isOwn) { Origin = origin };
         if (!isOwn)
         {
-            PoolAdmission admission = pool.Add(raw.Span, terms);
+            PoolAdmission admission = pool.Add(raw.Span, terms, origin);
+            if (origin == TermsOrigin.Trusted && terms.Conditions is null
+                && admission is PoolAdmission.Refused { Reason: PoolRefusal.AlreadyKnown } && pool.HasConditions)
+            {
+                admission = pool.LiftConditions(Keccak256.Hash(raw.Span), terms.Anchor) ?? admission;
+            }
+
             submission.Follow(admission);
             if (!terms.IsEmpty
                 && admission is PoolAdmission.Refused { Reason: PoolRefusal.AlreadyKnown or PoolRefusal.NonceTooLow })
             {
-                await KeepTermsAsync(raw.ToArray(), terms);
+                await KeepTermsAsync(raw.ToArray(), terms, origin);
             }
         }
         else if (pool.TryScreen(raw.Span, out Transaction? transaction, out PoolRefusal? refusal))
@@ -215,9 +222,32 @@ internal sealed class TransactionIngress(
         }
     }
 
-    /// <summary>Keeps the terms of another node's transaction that this one gets, or has got, in a block.</summary>
-    private Task<bool> KeepTermsAsync(byte[] raw, InclusionTerms terms)
+    /// <summary>Gives the status dropped to a transaction that has none here. Thread-safe.</summary>
+    internal Task<bool> ReportDroppedAsync(
+        Transaction transaction, Address sender, InclusionTerms terms, string reason) => turns.AskAsync(now =>
     {
+        Hash256 hash = transaction.Hash;
+        if (statuses.Find(in hash) is not null || view.Value.FindTransaction(hash) is not null
+            || pool.TryGet(in hash, out _))
+        {
+            return false;
+        }
+
+        // A status begins with a submission, also in the journal.
+        _ = HandleSubmission(new PoolAdmission.Added(transaction, sender, false, null), terms, isOwn: false, now);
+        Drop(in hash, reason, now);
+        return true;
+    });
+
+    /// <summary>Keeps the terms of another node's transaction that this one gets, or has got, in a block.</summary>
+    private Task<bool> KeepTermsAsync(byte[] raw, InclusionTerms terms, TermsOrigin origin)
+    {
+        // No budget covers these conditions, and they could drop anybody's transaction after a lost slot.
+        if (origin == TermsOrigin.Stranger && terms.Conditions is not null)
+        {
+            return Task.FromResult(false);
+        }
+
         Hash256 hash = Keccak256.Hash(raw);
         return turns.AskAsync(Keep, static () => false);
 

@@ -9,7 +9,7 @@ using Microsoft.Extensions.Logging;
 namespace Cloud.Silo.Builders;
 
 /// <summary>Sends the builder each transaction that this node accepts, and again while it is pending.</summary>
-/// <remarks>Conditional transactions and bundles stay here: the proposer includes them itself.</remarks>
+/// <remarks>One with conditions or an anchor stays here: a builder could run it where its sender forbids.</remarks>
 internal sealed partial class BuilderFeed(
     ExternalBuilder builder,
     EngineClient engine,
@@ -31,7 +31,7 @@ internal sealed partial class BuilderFeed(
         {
             // A subscription ends if a slow builder lets it fill. The pending ones are sent again anyway.
             Subscribing subscribing = replica.Events.Subscribe(
-                null, 4096, static news => news is ReplicaEvent.TransactionAccepted { Conditions: null });
+                null, 4096, static news => news is ReplicaEvent.TransactionAccepted { Conditions: null, Anchor: null });
             if (subscribing is Subscribing.Subscribed subscribed)
             {
                 using EventSubscription subscription = subscribed.Subscription;
@@ -52,7 +52,7 @@ internal sealed partial class BuilderFeed(
             await Task.Delay(Again, token);
             IEnumerable<Bytes> pending =
                 from one in replica.Pool.Unranked(_ => Again, MaxBatch, MaxBatchBytes)
-                where replica.Pool.TermsOf(one.Transaction.Hash) is { Conditions: null }
+                where replica.Pool.TermsOf(one.Transaction.Hash) is { IsEmpty: true }
                 select one.Transaction.Raw;
             await SendAsync([.. pending], token);
         }
@@ -79,7 +79,7 @@ internal sealed partial class BuilderFeed(
                 await engine.SendAsync(batch, token);
             }
         }
-        catch (Exception exception) when (EngineClient.FaultOf(exception) is { } fault)
+        catch (Exception exception) when (EngineClient.Blame(exception) is var fault)
         {
             LogNotSent(fault.Detail);
         }

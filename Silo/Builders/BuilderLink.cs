@@ -112,7 +112,7 @@ internal sealed partial class BuilderLink(
         {
             await engine.CallAsync("engine_getPayloadV4", [(JsonNode)EngineJson.Id(id)], token);
         }
-        catch (Exception exception) when (EngineClient.FaultOf(exception) is { } fault)
+        catch (Exception exception) when (EngineClient.Blame(exception) is var fault)
         {
             LogNotEnded(fault.Detail);
         }

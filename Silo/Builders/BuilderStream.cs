@@ -11,13 +11,10 @@ namespace Cloud.Silo.Builders;
 /// <summary>Keeps the builder's WebSocket open, once the builder has shown that it is on this chain.</summary>
 internal sealed class BuilderStream(EngineClient engine, ReplicaNode replica) : BackgroundService
 {
-    // Frames can come before their payload's ID is known. One that is pushed out shows as a gap.
-    private const int MaxWaiting = 32;
-
     private static readonly TimeSpan Redial = TimeSpan.FromMilliseconds(500);
 
     private volatile BuilderFault? _outage = new(BuilderFaultKind.Unreachable, "its stream is not connected yet");
-    private volatile Channel<BuilderFrame>? _frames;
+    private volatile WaitingFrames? _frames;
 
     /// <summary>Why there is no stream; null while there is one.</summary>
     internal BuilderFault? Outage => _outage;
@@ -33,12 +30,12 @@ internal sealed class BuilderStream(EngineClient engine, ReplicaNode replica) : 
             {
                 _outage = await ReadAsync(stoppingToken);
             }
-            catch (Exception exception) when (EngineClient.FaultOf(exception) is { } fault)
+            catch (Exception exception)
             {
-                _outage = fault;
+                _outage = EngineClient.Blame(exception);
             }
 
-            _frames?.Writer.TryComplete();
+            _frames?.Complete();
             await Task.Delay(Redial, stoppingToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
     }
@@ -54,8 +51,7 @@ internal sealed class BuilderStream(EngineClient engine, ReplicaNode replica) : 
 
         using ClientWebSocket socket = new();
         await engine.ConnectAsync(socket, token);
-        Channel<BuilderFrame> frames = _frames = Channel.CreateBounded<BuilderFrame>(
-            new BoundedChannelOptions(MaxWaiting) { FullMode = BoundedChannelFullMode.DropOldest });
+        WaitingFrames frames = _frames = new WaitingFrames();
         _outage = null;
         ArrayBufferWriter<byte> text = new();
         while (await socket.ReceiveAsync(text.GetMemory(16 << 10), token) is
@@ -69,7 +65,7 @@ internal sealed class BuilderStream(EngineClient engine, ReplicaNode replica) : 
 
             if (part.EndOfMessage)
             {
-                frames.Writer.TryWrite(EngineJson.ReadFrame(text.WrittenMemory));
+                frames.Add(text.WrittenMemory);
                 text.ResetWrittenCount();
             }
         }

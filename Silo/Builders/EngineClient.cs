@@ -1,5 +1,4 @@
 using System.Net;
-using System.Net.Http.Json;
 using System.Net.WebSockets;
 using System.Text.Json;
 using System.Text.Json.Nodes;
@@ -31,9 +30,13 @@ internal sealed class EngineClient(BuilderSettings settings, EngineSecret secret
         WebSocketException or IOException => new(BuilderFaultKind.Unreachable, "its stream is not connected"),
         OperationCanceledException => new(BuilderFaultKind.Unreachable, "it does not answer"),
         _ when EngineJson.IsMalformed(exception) =>
-            new(BuilderFaultKind.Malformed, "an answer or a frame has not the documented form, or exceeds 8 MiB"),
+            new(BuilderFaultKind.Malformed, "an answer or a frame has not the documented form, or is too large"),
         _ => null,
     };
+
+    /// <summary>The fault behind any exception of a call or of the stream. No answer may stop the host.</summary>
+    internal static BuilderFault Blame(Exception exception) => FaultOf(exception)
+        ?? new(BuilderFaultKind.Malformed, $"an answer or a frame cannot be read: {exception.GetType().Name}");
 
     /// <summary>Gives the whole reply, which has a result or an error.</summary>
     internal Task<JsonElement> CallAsync(string method, JsonArray parameters, CancellationToken token) =>
@@ -67,6 +70,9 @@ internal sealed class EngineClient(BuilderSettings settings, EngineSecret secret
         request.Content = new StringContent(body.ToJsonString(), null, "application/json");
         request.Headers.Add("Authorization", secret.Authorization());
         using HttpResponseMessage response = await _http.SendAsync(request, token);
-        return await response.EnsureSuccessStatusCode().Content.ReadFromJsonAsync<JsonElement>(token);
+
+        // JSON is UTF-8, whatever charset the header names.
+        byte[] answer = await response.EnsureSuccessStatusCode().Content.ReadAsByteArrayAsync(token);
+        return JsonSerializer.Deserialize<JsonElement>(answer);
     }
 }

@@ -15,6 +15,9 @@ internal static class EngineJson
     /// <summary>The longest frame, request or answer, in bytes.</summary>
     internal const int MaxLength = 8 << 20;
 
+    /// <summary>The most transactions in a frame. A tiny one takes several times its text in memory.</summary>
+    internal const int MaxFrameTransactions = 16_384;
+
     internal static bool IsMalformed(Exception exception) => exception
         is JsonException or FormatException or KeyNotFoundException or InvalidOperationException or OverflowException;
 
@@ -54,11 +57,17 @@ internal static class EngineJson
         using JsonDocument document = JsonDocument.Parse(text);
         JsonElement frame = document.RootElement;
         JsonElement diff = frame.GetProperty("diff");
+        JsonElement transactions = diff.GetProperty("transactions");
+        if (transactions.GetArrayLength() > MaxFrameTransactions)
+        {
+            throw new FormatException("A frame has too many transactions.");
+        }
+
         return new BuilderFrame(
             frame.GetProperty("payload_id").AsQuantity(),
             frame.GetProperty("index").GetUInt64(),
             frame.Optional("base") is { } fields ? ReadBase(fields) : null,
-            [.. diff.GetProperty("transactions").EnumerateArray().Select(AsBytes)])
+            [.. transactions.EnumerateArray().Select(AsBytes)])
         {
             StateRoot = diff.Optional("state_root")?.AsHash(),
             ReceiptsRoot = diff.Optional("receipts_root")?.AsHash(),

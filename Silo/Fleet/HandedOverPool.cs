@@ -91,20 +91,30 @@ internal sealed record HandedOverPool(ulong Block, IReadOnlyList<PooledTransacti
         int accepted = 0;
         foreach (PooledTransaction transaction in Transactions)
         {
-            Hash256? anchor = transaction.Anchor is { } bytes ? new Hash256(bytes) : null;
-            Task<SubmitOutcome> SendAsync() => transaction.Conditions is { } conditions
-                ? replica.SubmitAsync([new Bytes(transaction.Raw)], Conditions.Decode(conditions)!)
-                : replica.SubmitAsync(transaction.Raw, anchor);
+            InclusionTerms terms = new(
+                transaction.Anchor is { } bytes ? new Hash256(bytes) : null,
+                transaction.Conditions is { } conditions ? Conditions.Decode(conditions) : null);
 
             // The former host has accepted it, so neither congestion nor a full backlog may turn it away.
             SubmitOutcome outcome;
-            while ((outcome = await SendAsync().WaitAsync(cancellationToken)
-                .ConfigureAwait(false)) is SubmitOutcome.WaitsForL1 or SubmitOutcome.Refused
+            while ((outcome = await replica.TakeOverAsync(transaction.Raw, terms).WaitAsync(cancellationToken)
+                .ConfigureAwait(false)) is SubmitOutcome.WaitsForL1 or SubmitOutcome.Overloaded or SubmitOutcome.Refused
                 {
                     Reason: PoolRefusal.Congested or PoolRefusal.NoRoom or PoolRefusal.SettlementBehind,
                 })
             {
                 await Task.Delay(Poll, cancellationToken).ConfigureAwait(false);
+            }
+
+            string? reason = outcome switch
+            {
+                SubmitOutcome.Refused refused => refused.Reason.Message,
+                SubmitOutcome.AnchorUnknown unknown => new DropReason.AnchorLost(unknown.Anchor).Message,
+                _ => null,
+            };
+            if (reason is not null)
+            {
+                await replica.ReportDroppedAsync(transaction.Raw, terms, reason).ConfigureAwait(false);
             }
 
             accepted += outcome is SubmitOutcome.Accepted ? 1 : 0;

@@ -106,7 +106,7 @@ internal sealed class HostedRollup(string name, RollupHostOptions options, Semap
     /// <summary>Even an empty locked checkpoint must reach L1, and the next process could not post it.</summary>
     private static bool IsSettled(ReplicaNode replica)
     {
-        if (ReplicaBacklog.HasExecutable(replica) || replica.Pool.Counts.InFlashblock > 0)
+        if (ReplicaBacklog.HasDue(replica) || replica.Pool.Counts.InFlashblock > 0)
         {
             return false;
         }

@@ -14,6 +14,12 @@ internal static class ReplicaBacklog
         return selection.TryNext(out _, out _);
     }
 
+    /// <summary>As <see cref="HasExecutable"/>, without bundles that wait for a later block.</summary>
+    /// <remarks>One that waits for a time counts: it could be preconfirmed while the node stops.</remarks>
+    public static bool HasDue(ReplicaNode replica) =>
+        (replica.Pool.HasPlainNext || replica.Pool.HasConditionalFor(replica.Pool.Head.Number + 1, ulong.MaxValue))
+        && HasExecutable(replica);
+
     /// <summary>How many transactions are preconfirmed and not on L1.</summary>
     public static int CountOffL1(ReplicaView view) =>
         view.PendingBlocks.Sum(static block => block.Transactions.Length)

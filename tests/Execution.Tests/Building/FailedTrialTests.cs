@@ -34,4 +34,27 @@ public sealed class FailedTrialTests
             [true, true, true, false, false],
             failing.Select(transaction => fixture.Pool.Status(transaction.Hash) is PoolStatus.Dropped));
     }
+
+    [Fact]
+    public void A_bundle_that_passes_each_review_uses_up_its_budget_and_then_delays_no_other_drop()
+    {
+        Address burner = Address.Parse("0x00000000000000000000000000000000000000b0");
+        (Wallet alice, Wallet bob) = (new(1), new(2));
+        ChunkFixture fixture = new(new MemoryLayer().With(burner, 0, code: [0xfe])
+            .With(alice.Address, ChunkFixture.Rich).With(bob.Address, ChunkFixture.Rich));
+        Transaction[] heavy = [alice.Send(0, gas: 15_000_000, to: burner), alice.Send(1, gas: 15_000_000, to: burner)];
+        Transaction failing = bob.Send(0, gas: 50_000, to: burner);
+        fixture.Pool.AddAll(heavy, new Conditions { Bundle = [new(heavy[0].Hash, true), new(heavy[1].Hash, true)] });
+        fixture.Pool.AddAll([failing], new Conditions { Bundle = [new(failing.Hash, false)] });
+        Assert.IsType<PoolStatus.Pending>(Review());
+        Assert.IsType<PoolStatus.Dropped>(Review());
+        Assert.IsType<PoolStatus.Pending>(fixture.Pool.Status(heavy[0].Hash));
+
+        PoolStatus Review()
+        {
+            OverdueConditions.Drop(
+                fixture.Pool, fixture.Parent, fixture.Context, TimeSpan.Zero, (_, fault) => Assert.Fail($"{fault}"));
+            return fixture.Pool.Status(failing.Hash);
+        }
+    }
 }

@@ -170,6 +170,31 @@ public sealed class ExternalBuilderTests
     }
 
     [Fact]
+    public void The_mempool_includes_an_anchored_transaction_that_the_builder_lacks()
+    {
+        Transaction anchored = Carol.Send(0);
+        Assert.IsType<PoolAdmission.Added>(_chain.Pool.Add(anchored, _chain.Context.ParentHash));
+        Pass();
+        BuiltChunk chunk = Build(index => [index > 0 ? Frame(index) : Frame(0, Cheap, Dear)]);
+        Assert.Equal([Cheap.Hash, Dear.Hash, anchored.Hash], HashesOf(chunk));
+        Assert.True(_external.Leads);
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void The_mempool_includes_what_has_waited_for_long_and_only_empty_frames_are_a_fault(bool isEmpty)
+    {
+        _chain.Time.Advance(TimeSpan.FromSeconds(2));
+        DateTimeOffset now = _chain.Time.GetUtcNow();
+        _chain.Schedule = new(now, now + TimeSpan.FromSeconds(2), ChunkFixture.Interval);
+        Pass();
+        BuiltChunk chunk = Build(index => [index > 0 || isEmpty ? Frame(index) : Frame(0, Dear)]);
+        Assert.Equal([Dear.Hash, Cheap.Hash], HashesOf(chunk));
+        Assert.Equal(isEmpty ? BuilderFaultKind.Empty : null, _external.Fault?.Kind);
+    }
+
+    [Fact]
     public void A_builder_gives_up_a_transaction_that_four_payloads_in_a_row_had_in_vain()
     {
         UnwantedTransactions unwanted = new(_chain.Pool);

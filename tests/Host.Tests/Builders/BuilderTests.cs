@@ -54,6 +54,12 @@ public sealed class BuilderTests : IAsyncLifetime
     {
         StartBuilder(Secret, _cloud.ChainId);
         await UntilBuiltByAsync("builder");
+
+        // The builder is not sent this one, so the mempool has to include it.
+        Transaction anchored = Transfer(1, 0);
+        Assert.IsType<SubmitOutcome.Accepted>(
+            await _cloud.Replica.SubmitAsync(anchored.Raw.Memory, _cloud.Replica.View.Tips.Finalized.Hash));
+        Assert.NotEqual("builder", (await BuiltByAsync(anchored.Hash)).By);
         string metrics = await _http.GetStringAsync(new Uri("metrics", UriKind.Relative), Token);
         Assert.Matches("preconf_builder_chunks_total{.*built_by=\"builder\"", metrics);
         KillBuilders();

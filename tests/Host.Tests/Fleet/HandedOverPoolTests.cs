@@ -7,7 +7,9 @@ using Cloud.Protocol.Time;
 using Cloud.Protocol.Transactions;
 using Cloud.Replica.Genesis;
 using Cloud.Replica.Node;
+using Cloud.Replica.Statuses;
 using Cloud.Silo.Fleet;
+using Cloud.Silo.Rollups;
 using Cloud.Storage;
 
 namespace Cloud.Host.Tests.Fleet;
@@ -21,7 +23,7 @@ public sealed class HandedOverPoolTests : IDisposable
     public void Dispose() => Directory.Delete(_folder, recursive: true);
 
     [Fact]
-    public async Task A_bundle_that_waits_moves_to_another_host_with_its_conditions()
+    public async Task A_bundle_that_waits_moves_to_another_host_with_its_conditions_and_a_refusal_is_a_drop()
     {
         byte[] key = [.. Enumerable.Repeat((byte)1, 32)];
         Assert.True(Secp256k1.TryGetAddress(key, out Address sender));
@@ -40,12 +42,16 @@ public sealed class HandedOverPoolTests : IDisposable
         Conditions conditions = new() { MinBlock = 9, Bundle = [new(sent[0].Hash, false), new(sent[1].Hash, true)] };
         await using ReplicaNode former = await OpenAsync("former");
         Assert.IsType<SubmitOutcome.Accepted>(await former.SubmitAsync([sent[0].Raw, sent[1].Raw], conditions));
+        Assert.False(ReplicaBacklog.HasDue(former));
         DurableFile.Write(File, HandedOverPool.Of(former, _folder).Encode());
 
         await using ReplicaNode next = await OpenAsync("next");
         HandedOverPool pool = HandedOverPool.Load(_folder)!;
+        Transaction lost = Transfer(2);
+        pool = pool with { Transactions = [.. pool.Transactions, new(lost.Raw.ToArray(), lost.Hash.ToArray())] };
         Assert.Equal(2, await pool.SubmitAsync(next, _folder, TestContext.Current.CancellationToken));
         Assert.All(sent, one => Assert.Equal(conditions, next.Pool.TermsOf(one.Hash)?.Conditions));
+        Assert.IsType<TransactionStatus.Dropped>(next.FindReport(lost.Hash)?.Status);
 
         Transaction Transfer(ulong nonce) => new TransactionFields
         {

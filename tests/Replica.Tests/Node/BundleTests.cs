@@ -40,8 +40,10 @@ public sealed class BundleTests
             Assert.EndsWith($"after the last timestamp {last}", ReasonOf(node, _second), StringComparison.Ordinal);
         });
 
-    [Fact]
-    public void Conditions_that_come_after_the_block_hold_when_its_slot_is_lost() => VirtualRun.Run(_time, async () =>
+    [Theory]
+    [InlineData(TermsOrigin.Trusted)]
+    [InlineData(TermsOrigin.Stranger)]
+    public void Only_trusted_conditions_after_the_block_hold(TermsOrigin origin) => VirtualRun.Run(_time, async () =>
     {
         TestNode proposer = await TestNode.OpenAsync(_rollup, _time);
         TestNode other = await TestNode.OpenAsync(_rollup, _time);
@@ -50,10 +52,74 @@ public sealed class BundleTests
         ChunkProposal chunk = await proposer.BuildAsync(1, 0);
         await other.Node.ChunkArrivedAsync(NodeRollup.Valid(_rollup.Propose(chunk.Header, [_first.Raw])));
         await other.Node.WaitForVerdictAsync(chunk.Header.Hash);
-        await other.Node.TransactionArrivedAsync(_first.Raw.Memory, terms);
+        await other.Node.TransactionArrivedAsync(_first.Raw.Memory, terms, origin);
         other = await other.RestartAsync();
         await other.Node.L1MovedAsync(NodeRollup.L1(100, 24));
-        Assert.Equal(terms, other.Node.Pool.TermsOf(_first.Hash));
+        Assert.Equal(origin == TermsOrigin.Trusted ? terms : default, other.Node.Pool.TermsOf(_first.Hash));
+    });
+
+    [Theory]
+    [InlineData(TermsOrigin.Stranger, TermsOrigin.Trusted, 1)]
+    [InlineData(TermsOrigin.Stranger, TermsOrigin.Stranger, 0)]
+    [InlineData(TermsOrigin.Trusted, TermsOrigin.Trusted, 0)]
+    public void A_trusted_plain_copy_lifts_a_strangers_conditions(TermsOrigin first, TermsOrigin then, int built) =>
+        VirtualRun.Run(_time, async () =>
+        {
+            TestNode node = await TestNode.OpenAsync(_rollup, _time);
+            InclusionTerms wrapped = new(null, BundleOf(_first, _second));
+            await node.Node.TransactionArrivedAsync(_first.Raw.Memory, wrapped, first);
+            await node.Node.SubmitAsync(_first.Raw.Memory);
+            await node.Node.TransactionArrivedAsync(_first.Raw.Memory, default, then);
+            Assert.Equal(built == 0, node.Node.Pool.HasConditions);
+            node = await node.RestartAsync();
+            Assert.Equal(built, (await node.BuildAsync(1, 0)).Header.Transactions.Length);
+        });
+
+    [Fact]
+    public void Known_values_cost_budget_also_when_they_differ() => VirtualRun.Run(_time, async () =>
+    {
+        TestNode node = await TestNode.OpenAsync(_rollup, _time);
+        KnownValue wrong = new(_rollup.Accounts[1], KnownPart.Nonce, 7UL);
+        Conditions conditions = new() { Known = [.. Enumerable.Repeat(wrong, Conditions.MaxKnown)] };
+        for (int i = 0; i < 29; i++)
+        {
+            Assert.IsType<PoolRefusal.ConditionFailed>(await RefuseAsync(_first));
+        }
+
+        Assert.IsType<PoolRefusal.OverBudget>(await RefuseAsync(_first));
+        Assert.IsType<PoolRefusal.InsufficientFunds>(await RefuseAsync(_rollup.Send(_rollup.Genesis.Validators[0], 0)));
+
+        async Task<PoolRefusal> RefuseAsync(Transaction transaction) =>
+            Assert.IsType<SubmitOutcome.Refused>(await node.Node.SubmitAsync([transaction.Raw], conditions)).Reason;
+    });
+
+    [Fact]
+    public void A_move_and_a_restart_need_no_budget() => VirtualRun.Run(_time, async () =>
+    {
+        TestNode node = await TestNode.OpenAsync(_rollup, _time);
+        for (ulong nonce = 0; nonce < 70; nonce++)
+        {
+            Transaction next = _rollup.Send(_rollup.Accounts[0], nonce);
+            Assert.IsType<SubmitOutcome.Accepted>(
+                await node.Node.TakeOverAsync(next.Raw.Memory, new InclusionTerms(null, BundleOf(next))));
+        }
+
+        node = await node.RestartAsync();
+        Assert.Equal(70, (await node.BuildAsync(1, 0)).Header.Transactions.Length);
+    });
+
+    [Fact]
+    public void A_drop_after_a_move_is_durable_and_spares_what_is_included() => VirtualRun.Run(_time, async () =>
+    {
+        TestNode node = await TestNode.OpenAsync(_rollup, _time);
+        await node.SubmitAsync(_first);
+        await node.BuildAsync(1, 0);
+        await node.Node.ReportDroppedAsync(_first.Raw.Memory, default, "refused");
+        await node.Node.ReportDroppedAsync(_second.Raw.Memory, default, "refused");
+        node = await node.RestartAsync();
+        Assert.IsNotType<TransactionStatus.Dropped>(node.StatusOf(_first.Hash));
+        Assert.Equal("refused", ReasonOf(node, _second));
+        Assert.False(node.Node.Pool.TryGet(_second.Hash, out _));
     });
 
     [Fact]

@@ -1,0 +1,22 @@
+using Cloud.Execution.Inclusion;
+using Cloud.Execution.Pool;
+using Cloud.Protocol.Primitives;
+using Cloud.Protocol.Transactions;
+
+namespace Cloud.Replica.Node;
+
+/// <content>The transactions that the rollup's former host has accepted.</content>
+public sealed partial class ReplicaNode
+{
+    /// <summary>Takes one of them. Its conditions need no budget, and are checked while it waits.</summary>
+    /// <returns>Completes when the transaction is durable or rejected.</returns>
+    public Task<SubmitOutcome> TakeOverAsync(ReadOnlyMemory<byte> raw, InclusionTerms terms) =>
+        _ingress.OnDiskAsync(_ingress.SubmitAsync(raw, terms, isOwn: true, TermsOrigin.Returning));
+
+    /// <summary>Reports one that was rejected as dropped, unless this node knows it.</summary>
+    public Task ReportDroppedAsync(ReadOnlyMemory<byte> raw, InclusionTerms terms, string reason) =>
+        Transaction.Decode(raw.Span, PendingChunks.BodyRules) is TransactionDecoding.Decoded decoded
+            && Senders.TryGetSender(decoded.Transaction, out Address sender)
+                ? _ingress.ReportDroppedAsync(decoded.Transaction, sender, terms, reason)
+                : Task.CompletedTask;
+}
