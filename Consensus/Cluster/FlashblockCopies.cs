@@ -1,4 +1,3 @@
-using System.Collections.Immutable;
 using Cloud.Consensus.Duties;
 using Cloud.Consensus.Ports;
 using Cloud.Grains.Hosting;
@@ -31,26 +30,30 @@ internal sealed class FlashblockCopies(
             _isSending = true;
         }
 
-        turns.StartInTurn(DutyKind.Notify, null, SendAsync);
+        turns.StartInTurn(DutyKind.Notify, null, SendAllAsync);
     }
 
-    private async Task SendAsync()
+    private async Task SendAllAsync()
     {
         while (Take() is { } all)
         {
-            foreach (Flashblock[] some in all.GroupBy(static one => (one.Payload.Slot, one.Payload.Chunk))
-                .SelectMany(chunk => chunk.Chunk(tallies.MaxFlashblocks)))
+            foreach (IGrouping<(ulong Slot, uint Chunk), Flashblock> chunk in all.GroupBy(
+                static one => (one.Payload.Slot, one.Payload.Chunk)))
             {
-                (ulong slot, uint chunk) = (some[0].Payload.Slot, some[0].Payload.Chunk);
-                ImmutableArray<Flashblock> flashblocks = [.. some];
-                await duties.RunAsync(
-                    DutyKind.Notify,
-                    slot,
-                    () => tallies.Add(slot, chunk, flashblocks)
-                        .Within(options.FlashblockReplication, time, turns.Stopped));
+                await duties.RunAsync(DutyKind.Notify, chunk.Key.Slot, () => SendAsync(chunk));
             }
 
             await Task.Delay(Gathering, time, turns.Stopped);
+        }
+    }
+
+    /// <summary>A failure drops the rest, so a silent tally costs one timeout in a round and no backlog.</summary>
+    private async Task SendAsync(IGrouping<(ulong Slot, uint Chunk), Flashblock> chunk)
+    {
+        foreach (Flashblock[] some in chunk.Chunk(tallies.MaxFlashblocks))
+        {
+            await tallies.Add(chunk.Key.Slot, chunk.Key.Chunk, [.. some])
+                .Within(options.FlashblockReplication, time, turns.Stopped);
         }
     }
 

@@ -12,10 +12,11 @@ namespace Cloud.Consensus.Proposing;
 /// </remarks>
 internal sealed class JournalLog(LocalReplica replica, Address key, ulong slot) : IFlashblockLog
 {
-    private static readonly Task<string?> LeftToReplica = Task.FromResult<string?>(null);
+    private static readonly Task<LedgerOutcome.Refused?> LeftToReplica = Task.FromResult<LedgerOutcome.Refused?>(null);
 
-    public async Task<IReadOnlyList<FlashblockPayload>?> ReadAsync() =>
-        await replica.Node.HasTermAsync(slot, key) ? [] : null;
+    public Task<bool> IsThereAsync() => replica.Node.HasTermAsync(slot, key);
+
+    public async Task<IReadOnlyList<FlashblockPayload>?> TakeOverAsync() => await IsThereAsync() ? [] : null;
 
     public async Task<bool> BeginAsync()
     {
@@ -23,7 +24,7 @@ internal sealed class JournalLog(LocalReplica replica, Address key, ulong slot) 
         return true;
     }
 
-    public Task<string?> AppendAsync(FlashblockPayload payload) => LeftToReplica;
+    public Task<LedgerOutcome.Refused?> AppendAsync(FlashblockPayload payload) => LeftToReplica;
 
     public Task EndAsync() => Task.CompletedTask;
 }

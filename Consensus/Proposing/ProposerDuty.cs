@@ -15,6 +15,7 @@ using Cloud.Protocol.Messages;
 using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Proposing;
 using Cloud.Protocol.Validation;
+using Cloud.Replica.Feed;
 using Cloud.Replica.Node;
 using Microsoft.Extensions.Logging;
 
@@ -65,6 +66,9 @@ internal sealed partial class ProposerDuty(
     public ulong Slot => slot;
 
     public bool NeedsIntent => ledger.NeedsIntent;
+
+    /// <summary>Whether it has stopped because another activation goes on with the slot.</summary>
+    internal bool IsTakenOver { get; private set; }
 
     /// <summary>How far it is.</summary>
     internal ProposerState State => _machine.State;
@@ -388,8 +392,17 @@ internal sealed partial class ProposerDuty(
                     LogNotBuilt(logger, Slot, build.Index, outcome.ToString());
                 }
 
+                // Only a successor can have shown this activation's flashblock before it did.
+                IsTakenOver |= outcome is BuildOutcome.Superseded
+                {
+                    Reason: FeedOutcome.Decided { Decision: FlashblockDecision.Duplicate },
+                };
+
                 // A replica that has stopped stores nothing either: whoever goes on with the slot completes the chunk, of which parts were shown.
-                Apply(outcome is BuildOutcome.StorageFailed or BuildOutcome.Stopped ? new ProposerInput.StorageFailed() : new ProposerInput.BuildFailed());
+                // Neither may an activation that was taken over end the slot without that chunk.
+                Apply(IsTakenOver || outcome is BuildOutcome.StorageFailed or BuildOutcome.Stopped
+                    ? new ProposerInput.StorageFailed()
+                    : new ProposerInput.BuildFailed());
                 break;
         }
     }
@@ -406,6 +419,7 @@ internal sealed partial class ProposerDuty(
     private async Task<LedgerOutcome> Reported(Task<LedgerOutcome> signing)
     {
         LedgerOutcome outcome = await signing;
+        IsTakenOver |= outcome is LedgerOutcome.Refused { IsTakenOver: true };
         if (outcome is LedgerOutcome.Failed failed && !IsEnded)
         {
             duties.Failures.Report(DutyKind.Sign, Slot, failed.Message);

@@ -6,9 +6,12 @@ namespace Cloud.Consensus.Signing;
 /// <remarks>After an exception nobody knows what was stored. The call may be repeated.</remarks>
 internal interface IFlashblockLog
 {
-    /// <summary>Reads it anew.</summary>
+    /// <summary>Reads anew whether the log is there.</summary>
+    Task<bool> IsThereAsync();
+
+    /// <summary>Fences the earlier writers, so that no append of theirs succeeds any more.</summary>
     /// <returns>The flashblocks that a successor may lack; null if the log is not there, or not any more.</returns>
-    Task<IReadOnlyList<FlashblockPayload>?> ReadAsync();
+    Task<IReadOnlyList<FlashblockPayload>?> TakeOverAsync();
 
     /// <summary>Makes sure that it is there.</summary>
     /// <returns>False if a later slot has taken its place.</returns>
@@ -16,7 +19,7 @@ internal interface IFlashblockLog
 
     /// <summary>Gives a flashblock its position.</summary>
     /// <returns>Null if it may be signed, or else the reason.</returns>
-    Task<string?> AppendAsync(FlashblockPayload payload);
+    Task<LedgerOutcome.Refused?> AppendAsync(FlashblockPayload payload);
 
     /// <summary>The slot is over: the log takes nothing more, and its room is free.</summary>
     Task EndAsync();

@@ -18,7 +18,11 @@ public abstract record LedgerOutcome
 
     /// <summary>Signing would be equivocation, or nobody can tell that it would not.</summary>
     /// <param name="Message">What was signed before.</param>
-    public sealed record Refused(string Message) : LedgerOutcome;
+    public sealed record Refused(string Message) : LedgerOutcome
+    {
+        /// <summary>Whether another activation of the key goes on with the slot.</summary>
+        internal bool IsTakenOver { get; init; }
+    }
 
     /// <summary>The record could not be made durable, or the key did not answer: asking again may help.</summary>
     /// <param name="Message">What failed.</param>

@@ -168,6 +168,8 @@ internal sealed class SubmitMethods(
         }
         catch (TimeoutException)
         {
+            // The answer says that it is accepted, and no flashblock's write has covered it.
+            await chain.Node.FlushAsync().ConfigureAwait(false);
             if (chain.View.FindTransaction(in hash) is { } late)
             {
                 BlockJson.WriteReceipt(call.Result, late.Block, late.Index);

@@ -40,7 +40,8 @@ internal sealed partial class SigningLedger
             return new LedgerOutcome.Failed(StoodStill);
         }
 
-        string? refusal = Protection.RefuseInTerm(duty, message.Digest) ?? RefuseAfterLoss(duty);
+        LedgerOutcome.Refused? refusal =
+            Protection.RefuseInTerm(duty, message.Digest) is { } reason ? new(reason) : RefuseAfterLoss(duty);
         try
         {
             // The append may have read the log anew, and found it shorter.
@@ -51,7 +52,7 @@ internal sealed partial class SigningLedger
             return LogFailure(exception);
         }
 
-        return refusal is null ? await SignWithKeyAsync(duty, message) : Refusal(refusal);
+        return refusal is null ? await SignWithKeyAsync(duty, message) : Logged(refusal);
     }
 
     /// <inheritdoc/>
@@ -93,7 +94,7 @@ internal sealed partial class SigningLedger
         IReadOnlyList<FlashblockPayload>? logged;
         try
         {
-            logged = await Persistently(term.Log.ReadAsync);
+            logged = await Persistently(term.Log.TakeOverAsync);
         }
         catch (Exception exception)
         {
@@ -113,17 +114,17 @@ internal sealed partial class SigningLedger
     public Task EndTermAsync(ulong slot) =>
         _terms.Remove(slot, out Term? term) && term.Taking is not null ? term.Log.EndAsync() : Task.CompletedTask;
 
-    private string? RefuseAfterLoss(Duty duty) =>
+    private LedgerOutcome.Refused? RefuseAfterLoss(Duty duty) =>
         UnknownPast.SitOut(default, host.SignFrom, rollup.Timetable.Consensus.Timing.InclusionWindow).Flashblocks
             is var from && duty.Slot < from
-            ? new SigningDecision.BelowWatermark(duty, from).Message
+            ? new(new SigningDecision.BelowWatermark(duty, from).Message)
             : null;
 
     private Term TermOf(ulong slot) => _terms.TryGetValue(slot, out Term? term)
         ? term
         : _terms[slot] = new Term(host.OpenLog(signer!.Address, slot));
 
-    private Task<string?> AppendAsync(FlashblockPayload flashblock) =>
+    private Task<LedgerOutcome.Refused?> AppendAsync(FlashblockPayload flashblock) =>
         Persistently(() => TermOf(flashblock.Slot).Log.AppendAsync(flashblock));
 
     private async Task<LedgerOutcome?> TakeAsync(ulong slot, Term term)
@@ -153,7 +154,7 @@ internal sealed partial class SigningLedger
 
         try
         {
-            return (isTaken ? await Persistently(log.ReadAsync) is not null : await Persistently(log.BeginAsync))
+            return await Persistently<bool>(isTaken ? log.IsThereAsync : log.BeginAsync)
                 ? null
                 : Refusal($"The log of the key's flashblocks in slot {slot} has ended or is lost.");
         }
@@ -179,10 +180,12 @@ internal sealed partial class SigningLedger
         }
     }
 
-    private LedgerOutcome.Refused Refusal(string message)
+    private LedgerOutcome.Refused Refusal(string message) => Logged(new LedgerOutcome.Refused(message));
+
+    private LedgerOutcome.Refused Logged(LedgerOutcome.Refused refusal)
     {
-        LogRefused(logger, message);
-        return new LedgerOutcome.Refused(message);
+        LogRefused(logger, refusal.Message);
+        return refusal;
     }
 
     private LedgerOutcome.Failed LogFailure(Exception exception)

@@ -122,6 +122,13 @@ internal sealed partial class ValidatorGrain(
             DeactivateOnIdle();
         }
 
+        if (_duties.GetValueOrDefault(slot) is { IsTakenOver: true } overtaken)
+        {
+            // The other activation may be gone by now. This one is still called, so it takes the slot back.
+            overtaken.Dispose();
+            _duties.Remove(slot);
+        }
+
         if (canSign && options.Mode != AttestationMode.Fisherman && rollup.IsNear(slot, time.GetUtcNow())
             && !_duties.ContainsKey(slot)
             && await committees.OfSlot(slot) is Committee committee && committee.ProposerAt(slot) == _self

@@ -13,8 +13,6 @@ public static class ReplicaFolder
 
     internal static string JournalOf(string replica) => Path.Combine(replica, "journal");
 
-    internal static string TermOf(string replica) => Path.Combine(replica, "term");
-
     internal static string BlocksOf(string replica) => Path.Combine(ChainOf(replica), "blocks");
 
     internal static string StateOf(string replica) => Path.Combine(ChainOf(replica), "state");

@@ -122,7 +122,7 @@ public sealed partial class ReplicaNode
         _own = new OwnChunks(
             _tree, pending, inbox, _checkpoints, storage, Rules, _fees, timetable, options, genesis.Context, RunAhead,
             _order, () => AwaitsPeers());
-        _termFile = Directory.Exists(options.DataFolder) ? new(ReplicaFolder.TermOf(options.DataFolder)) : null;
+        _termFile = options.TermFile is { } termFile ? new TermFile(termFile) : null;
         _terms = new OwnTerms(_journal, _termFile);
         JournalCompaction compaction = new(
             _journal, _turns, _tree, pending, statuses, Batches, _own.IsIntended, _terms.ToRecords, options.CompactAfter,

@@ -15,6 +15,10 @@ public sealed partial class ReplicaNode
         set => _journal.IsCache = value;
     }
 
+    /// <summary>Waits until the disk has every transaction that was accepted so far.</summary>
+    /// <returns>The wait.</returns>
+    public Task FlushAsync() => _journal.SyncAsync();
+
     /// <summary>Whether the journal has every flashblock that a key has signed in a slot.</summary>
     /// <param name="slot">The slot.</param>
     /// <param name="producer">The key.</param>

@@ -13,6 +13,12 @@ public sealed record ReplicaOptions
     /// <summary>Folder for state, blocks and journal; it belongs to one node alone. Not used where storage and journal are given.</summary>
     public string DataFolder { get; init; } = "";
 
+    /// <summary>
+    /// The file that names the newest own flashblock; null for none. It belongs outside of <see cref="DataFolder"/>,
+    /// so that it also shows when that folder is put back from a copy.
+    /// </summary>
+    public string? TermFile { get; init; }
+
     /// <summary>The budgets of the timetable.</summary>
     public LocalBudgets Budgets { get; init; } = LocalBudgets.Cluster;
 

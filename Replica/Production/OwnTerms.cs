@@ -9,7 +9,7 @@ namespace Cloud.Replica.Node;
 /// </summary>
 /// <remarks>A journal without the record of a term may lack what was signed in it, as after a repair.</remarks>
 /// <param name="journal">The journal.</param>
-/// <param name="file">Shows that the journal has lost its end; null for a node without a folder.</param>
+/// <param name="file">Shows that the journal has lost its end; null for none.</param>
 internal sealed class OwnTerms(NodeJournal journal, TermFile? file)
 {
     // More than a ledger keeps of its terms.
@@ -45,12 +45,16 @@ internal sealed class OwnTerms(NodeJournal journal, TermFile? file)
         }
 
         Note(payload);
+        return true;
+    }
+
+    /// <summary>The present turn has journaled an own flashblock.</summary>
+    internal void Journaled(FlashblockPayload payload)
+    {
         if (Has(payload.Slot, payload.Producer) && !journal.IsReplaying)
         {
-            _unshown = new NodeRecord.Term(default, payload.Slot, payload.Producer, mark);
+            _unshown = new NodeRecord.Term(default, payload.Slot, payload.Producer, FlashblockMark.Of(payload));
         }
-
-        return true;
     }
 
     /// <summary>The turn is durable, and its signatures are about to leave.</summary>

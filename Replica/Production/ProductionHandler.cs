@@ -42,21 +42,30 @@ internal sealed class ProductionHandler(
 
         journal.Record(new NodeRecord.Intended(now, payload));
         own.Intend(payload);
+        terms.Journaled(payload);
         return true;
     }
 
     /// <summary>Publishes a flashblock that this node built and signed.</summary>
     /// <returns>Null if it is shown. Otherwise how the build ends, and the signature must not leave.</returns>
-    internal BuildOutcome? Publish(Flashblock flashblock, ChunkPrefix built, DateTimeOffset now) =>
-        !terms.TryClaim(flashblock.Payload) ? new BuildOutcome.SigningRefused(flashblock.Payload.Index)
-        : engine.ShowOwn(flashblock, built, own.Shown, now) switch
+    internal BuildOutcome? Publish(Flashblock flashblock, ChunkPrefix built, DateTimeOffset now)
+    {
+        if (!terms.TryClaim(flashblock.Payload))
         {
-            FeedOutcome.Decided
-            {
-                Decision: FlashblockDecision.Extend or FlashblockDecision.Open or FlashblockDecision.Replace,
-            } => null,
-            FeedOutcome other => new BuildOutcome.Superseded(other),
-        };
+            return new BuildOutcome.SigningRefused(flashblock.Payload.Index);
+        }
+
+        bool isJournaled = false;
+        FeedOutcome outcome = engine.ShowOwn(flashblock, built, Shown, now);
+        return isJournaled ? null : new BuildOutcome.Superseded(outcome);
+
+        void Shown(ulong slot, uint chunk)
+        {
+            own.Shown(slot, chunk);
+            terms.Journaled(flashblock.Payload);
+            isJournaled = true;
+        }
+    }
 
     /// <summary>Adds a signed chunk that this node built to the chain.</summary>
     internal AdoptOutcome Adopt(ChunkProposal proposal, DateTimeOffset now)

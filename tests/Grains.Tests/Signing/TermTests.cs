@@ -51,6 +51,37 @@ public sealed class TermTests : IDisposable
         Assert.IsType<LedgerOutcome.Refused>(await one.SignAsync(Other(Payload(0, 1))));
     }
 
+    [Fact]
+    public async Task A_successor_fences_its_predecessor_which_can_take_the_slot_back()
+    {
+        (SigningLedger first, SigningLedger next) = (await _host.OpenAsync(), await _host.OpenAsync());
+        Assert.IsType<LedgerOutcome.Signed>(await first.SignAsync(Payload(0, 0)));
+        Assert.Equal([Payload(0, 0)], await next.FindFlashblocksAsync(Slot));
+        Assert.True(Assert.IsType<LedgerOutcome.Refused>(await first.SignAsync(Other(Payload(0, 1)))).IsTakenOver);
+        Assert.IsType<LedgerOutcome.Signed>(await next.SignAsync(Payload(0, 1)));
+
+        Assert.Equal([Payload(0, 0), Payload(0, 1)], await first.FindFlashblocksAsync(Slot));
+        Assert.IsType<LedgerOutcome.Signed>(await first.SignAsync(Payload(0, 2)));
+        Assert.True(Assert.IsType<LedgerOutcome.Refused>(await next.SignAsync(Payload(0, 3))).IsTakenOver);
+    }
+
+    [Fact]
+    public async Task A_writer_appends_again_what_its_log_has_lost()
+    {
+        SigningLedger ledger = await _host.OpenAsync();
+        FlashblockPayload[] all = [Payload(0, 0), Payload(0, 1), Payload(0, 2), Payload(0, 3)];
+        Assert.IsType<LedgerOutcome.Signed>(await ledger.SignAsync(all[0]));
+        (string, GrainId)[] before = [.. _host.Records.Keys];
+        Assert.IsType<LedgerOutcome.Signed>(await ledger.SignAsync(all[1]));
+        Assert.IsType<LedgerOutcome.Signed>(await ledger.SignAsync(all[2]));
+        Array.ForEach([.. _host.Records.Keys.Except(before)], place => _host.Records.TryRemove(place, out _));
+
+        // A store with versions refuses the next append, and the writer reads. This one has to be told to.
+        Assert.Equal([all[0]], await ledger.FindFlashblocksAsync(Slot));
+        Assert.IsType<LedgerOutcome.Signed>(await ledger.SignAsync(all[3]));
+        Assert.Equal(all, await (await _host.OpenAsync()).FindFlashblocksAsync(Slot));
+    }
+
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
@@ -59,7 +90,7 @@ public sealed class TermTests : IDisposable
         (SigningLedger stalled, SigningLedger next) = (await _host.OpenAsync(), await _host.OpenAsync());
         Assert.Null(await stalled.TakeTermAsync(Slot));
         Assert.IsType<LedgerOutcome.Signed>(await next.SignAsync(Payload(0, 0)));
-        await (isUsedAgain ? next.SignAsync(Payload(0, 0, Slot + 2)) : next.EndTermAsync(Slot));
+        await (isUsedAgain ? next.SignAsync(Payload(0, 0, Slot + 6)) : next.EndTermAsync(Slot));
         Assert.IsType<LedgerOutcome.Refused>(await stalled.SignAsync(Other(Payload(0, 0))));
         Assert.IsType<LedgerOutcome.Refused>(await (await _host.OpenAsync()).SignAsync(Other(Payload(0, 0))));
     }

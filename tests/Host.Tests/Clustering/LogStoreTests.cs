@@ -60,6 +60,8 @@ public sealed class LogStoreTests
             entries.Add([winner, 0, 1]);
         }
 
+        version = (await store.AppendAsync(Name, version, []))!;
+        entries.Add([]);
         StoredLog log = await store.ReadAsync(Name);
         Assert.Equal((5UL, version), (log.Term, log.Version));
         Assert.Equal(entries, log.Entries);

@@ -104,15 +104,32 @@ public sealed class OneWriteScenarios
 
                     await pipeline.UntilSlot(3);
                     contested += pipeline.Log.Any(
-                        static line => line.Contains("has another one there", StringComparison.Ordinal)) ? 1 : 0;
+                        static line => line.Contains("has taken the slot over", StringComparison.Ordinal)) ? 1 : 0;
                 },
                 setup,
                 seed);
         }
 
-        // The invariants judge each signature. This shows that the two did want one position.
+        // The invariants judge each signature. This shows that both activations wrote.
         Assert.InRange(contested, seeds / 4, seeds);
     }
+
+    [Theory]
+    [InlineData(1UL)]
+    [InlineData(2UL)]
+    [InlineData(3UL)]
+    public void A_second_activation_in_the_middle_of_a_chunk_breaks_no_promise(ulong seed) => PipelineTest.Run(
+        async pipeline =>
+        {
+            pipeline.Load(60);
+            await pipeline.UntilSlot(1, TimeSpan.FromSeconds(4.5));
+            await SplitAsync(pipeline, 1);
+            await pipeline.UntilSlot(2, TimeSpan.FromSeconds(1));
+            await pipeline.SettleAsync();
+            Assert.Equal(0, pipeline.Invariants.Broken);
+        },
+        Quick(SimulatedTransport.Clustered),
+        seed);
 
     [Theory]
     [InlineData(true)]
