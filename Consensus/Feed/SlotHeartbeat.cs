@@ -192,10 +192,10 @@ internal sealed class SlotHeartbeat(
     private async Task Wake(Address validator, ulong slot)
     {
         Task hurry = _hurry.Task;
-        string host = await validators.Find(validator).Wake(slot);
+        string? host = await validators.Find(validator).Wake(slot);
 
         // Not if a silo was declared dead since the question: it may be this one.
-        if (transport.NoteHost(validator, host) && !hurry.IsCompleted)
+        if (host is not null && transport.NoteHost(validator, host) && !hurry.IsCompleted)
         {
             _elsewhereUntil[validator] = time.GetUtcNow() + (options.Heartbeat * BeatsElsewhere);
         }

@@ -62,7 +62,7 @@ internal sealed class PeerAlarms(
         }
 
         Address[] silent =
-            [.. committee.Members.Where(key => keys.Find(key) is null && !(gossip.HeardAt(key) > since))];
+            [.. committee.Members.Where(key => !keys.IsInCluster(key) && !(gossip.HeardAt(key) > since))];
         int heard = committee.Size - silent.Length;
         return heard >= committee.Quorum
             ? null

@@ -90,6 +90,6 @@ internal sealed class PeerContact(
     private bool NeedsPeers(DateTimeOffset now) =>
         keys.Validators.IsEmpty ? options.Dials
         : CommitteeAt(now) is { } committee
-            ? committee.Members.Count(member => keys.Find(member) is not null) < committee.Quorum
+            ? committee.Members.Count(keys.IsInCluster) < committee.Quorum
             : options.Dials || keys.Validators.Length < Quorum.Of(rollup.Committees.CommitteeSize);
 }

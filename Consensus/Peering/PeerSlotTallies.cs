@@ -50,7 +50,7 @@ internal sealed class PeerSlotTallies(
 
     public bool LacksQuorum(ulong slot) => !keys.Validators.IsEmpty
         && (committees.Known(slot) is not SlotCommittee.Known { Committee: var committee }
-            || committee.Members.Count(member => keys.Find(member) is not null) < committee.Quorum);
+            || committee.Members.Count(keys.IsInCluster) < committee.Quorum);
 
     /// <summary>A member that has voted is bound, and must be able to name other blobs.</summary>
     private bool MayVote(ulong slot, Committee committee) => lateVotes.MayVote(slot, committee)

@@ -85,7 +85,7 @@ internal sealed class PeerValidators(
 
         public Task<EntryAnswer> Enter(ulong slot) => all.Enter(own, slot);
 
-        public Task<string> Wake(ulong slot) => own.Wake(slot);
+        public Task<string?> Wake(ulong slot) => own.Wake(slot);
 
         public Task<MemberAnswer<ChunkAttestation>> Attest(
             ChunkProposal proposal, Hash256 blockHash, ChunkVerdict verdict) =>

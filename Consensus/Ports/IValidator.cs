@@ -13,8 +13,9 @@ internal interface IValidator
     /// <summary>Its address.</summary>
     Address Address { get; }
 
-    /// <summary>Activates it, and starts its slot if it is the proposer. Returns the name of its silo.</summary>
-    Task<string> Wake(ulong slot);
+    /// <summary>Activates it, and starts its slot if it is the proposer.</summary>
+    /// <returns>The name of its silo; null if that silo lacks its key.</returns>
+    Task<string?> Wake(ulong slot);
 
     /// <summary>Attests a chunk, given the verdict of its re-execution.</summary>
     Task<MemberAnswer<ChunkAttestation>> Attest(ChunkProposal proposal, Hash256 blockHash, ChunkVerdict verdict);

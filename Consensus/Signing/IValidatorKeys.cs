@@ -3,7 +3,7 @@ using Cloud.Protocol.Primitives;
 
 namespace Cloud.Consensus.Signing;
 
-/// <summary>The validator keys that this process may use. In a cluster each silo has all of them, so that any can take over.</summary>
+/// <summary>The validator keys that this process may use.</summary>
 public interface IValidatorKeys
 {
     /// <summary>The validators, in a fixed order.</summary>
@@ -13,4 +13,7 @@ public interface IValidatorKeys
     /// <param name="validator">The validator.</param>
     /// <returns>Null where this process does not have it.</returns>
     IValidatorSigner? Find(Address validator);
+
+    /// <summary>Whether this process, or a running silo of its cluster, has a validator's key.</summary>
+    bool IsInCluster(Address validator) => Find(validator) is not null;
 }

@@ -36,9 +36,11 @@ namespace Cloud.Grains.Validators;
 /// <summary>
 /// Holds a <see cref="Member"/>, a <see cref="SigningLedger"/> and, in its own slots, a <see cref="ProposerDuty"/>.
 /// </summary>
+/// <remarks>In a cluster, <see cref="KeyFilterAttribute"/> keeps it on the silos that have its key.</remarks>
 [Reentrant]
 [KeepAlive]
 [HashBasedPlacement]
+[KeyFilter]
 internal sealed partial class ValidatorGrain(
     [PersistentState(GrainStates.Ledger, GrainStates.Storage)] IPersistentState<LedgerState> ledgerState,
     [PersistentState(GrainStates.Flashblocks, GrainStates.Storage)] IPersistentState<FlashblockShelf> shelf,
@@ -120,6 +122,12 @@ internal sealed partial class ValidatorGrain(
         {
             // The key of a hosted validator has reached this silo since. The next activation signs with it.
             DeactivateOnIdle();
+        }
+        else if (!canSign && _isValidator && ServiceProvider.GetService<KeyHolders>()?.IsHeld(_self) == true)
+        {
+            // A silo with the key has come since. Only a call that waits here is placed anew: others remember the silo.
+            DeactivateOnIdle();
+            duties.Start(DutyKind.Activate, slot, () => validators.Find(_self).Wake(slot));
         }
 
         if (_duties.GetValueOrDefault(slot) is { IsTakenOver: true } overtaken)

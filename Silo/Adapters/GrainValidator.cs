@@ -15,7 +15,7 @@ internal sealed class GrainValidator(Address address, IValidatorGrain grain) : I
 {
     public Address Address => address;
 
-    public Task<string> Wake(ulong slot) => grain.Wake(slot).Map(static view => view.Silo);
+    public Task<string?> Wake(ulong slot) => grain.Wake(slot).Map(static view => view.CanSign ? view.Silo : null);
 
     public Task<MemberAnswer<ChunkAttestation>> Attest(
         ChunkProposal proposal, Hash256 blockHash, ChunkVerdict verdict) =>

@@ -1,7 +1,9 @@
 using System.Collections.Immutable;
+using Cloud.Consensus.Members;
 using Cloud.Gateway.Operators;
 using Cloud.Grains.Interfaces;
 using Cloud.Grains.Interfaces.Faults;
+using Cloud.Grains.Validators;
 using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Tallies;
 using Cloud.Protocol.Time;
@@ -26,6 +28,8 @@ namespace Cloud.Silo.Governance;
 /// <param name="grains">The slasher has the reports on slots.</param>
 /// <param name="time">The clock.</param>
 /// <param name="logger">The log.</param>
+/// <param name="residents">The validators that run in this process.</param>
+/// <param name="cluster">The other silos' keys; null outside a cluster.</param>
 /// <param name="hosted">Knows the hosted validators of all silos; null where there are none.</param>
 internal sealed partial class RollCallService(
     RollCallSender sender,
@@ -38,6 +42,8 @@ internal sealed partial class RollCallService(
     RollupGrains grains,
     TimeProvider time,
     ILogger<RollCallService> logger,
+    Residents residents,
+    KeyHolders? cluster = null,
     IValidatorControl? hosted = null) : BackgroundService
 {
     /// <summary>So an answer that fails has several more chances.</summary>
@@ -54,7 +60,8 @@ internal sealed partial class RollCallService(
         while (!stoppingToken.IsCancellationRequested)
         {
             await Task.Delay(timing.Slot, time, stoppingToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-            if (isDuty() && replica.Timetable.Consensus.BuildingSlotAt(time.GetUtcNow()) is { } slot)
+            if ((isDuty() || Answering().Count > 0)
+                && replica.Timetable.Consensus.BuildingSlotAt(time.GetUtcNow()) is { } slot)
             {
                 // Late attestations still arrive for the newest slots. An answer does not wait for a failing count.
                 ulong through = slot - Math.Min(slot, (ulong)timing.InclusionWindow);
@@ -63,6 +70,12 @@ internal sealed partial class RollCallService(
             }
         }
     }
+
+    /// <summary>The silo with the duty may lack a key. Then the silo that runs the validator answers for it.</summary>
+    private IReadOnlyList<IL1Signer> Answering() => isDuty()
+        ? keys()
+        : [.. keys().Where(key =>
+            residents.Validators.ContainsKey(key.Address) && cluster?.IsHeldBySome(key.Address) == true)];
 
     private async Task TryAsync(Func<CancellationToken, Task> work, CancellationToken stoppingToken)
     {
@@ -98,12 +111,12 @@ internal sealed partial class RollCallService(
             return;
         }
 
-        IReadOnlyList<IL1Signer> here = keys();
+        IReadOnlyList<IL1Signer> here = Answering();
         HashSet<Address> own = [.. here.Select(static key => key.Address), .. deployed, .. hosted?.Validators ?? []];
         RollCall call = new(sender, client, replica.Genesis.Rollup, _attendance);
         DateTimeOffset due = time.GetUtcNow() + (window / StepsPerWindow);
         foreach ((string step, Address validator, ContractCallOutcome outcome)
-            in await call.StepAsync(here, own, reports, cancellationToken))
+            in await call.StepAsync(here, own, reports && isDuty(), cancellationToken))
         {
             if (outcome is ContractCallOutcome.Delayed delayed)
             {

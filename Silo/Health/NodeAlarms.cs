@@ -27,6 +27,11 @@ internal static class NodeAlarms
         AlarmSeverity.Degraded,
         "Check these validators' signer, keys and clock. The log names each signature that failed.");
 
+    public static AlarmKind ValidatorWithoutSilo { get; } = new(
+        "validator-without-silo",
+        AlarmSeverity.Degraded,
+        "Start a silo that has these keys, in keys.json or in Silo:Keys:Validators. Give each key to two silos.");
+
     public static AlarmKind KeyUnderfunded { get; } = new(
         "key-underfunded", AlarmSeverity.Degraded, "Send ETH to the key on L1.");
 

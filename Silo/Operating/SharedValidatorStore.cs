@@ -53,7 +53,7 @@ internal sealed partial class SharedValidatorStore(
 
             SharedValidatorState state = (await ReadAsync().ConfigureAwait(false)).State!;
             bool canDecrypt = cipher is not null && cipher.FindFault(state) is null;
-            foreach (Address validator in canDecrypt ? state.GetValidators().Except(node.Validators) : [])
+            foreach (Address validator in canDecrypt ? state.GetValidators().Except(node.LocalValidators) : [])
             {
                 byte[] secret = await cipher!.DecryptAsync(state.Keys[validator.ToString()]).ConfigureAwait(false);
                 local.Keep(secret);

@@ -11,6 +11,7 @@ using Cloud.Grains.Faults;
 using Cloud.Grains.Feed;
 using Cloud.Grains.Publishing;
 using Cloud.Grains.State;
+using Cloud.Grains.Validators;
 using Cloud.Replica.Work;
 using Cloud.Settlement.Alarms;
 using Cloud.Settlement.L1Events;
@@ -19,6 +20,7 @@ using Cloud.Silo.Transports;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.DependencyInjection.Extensions;
 using Microsoft.Extensions.Logging;
+using Orleans.Placement;
 
 namespace Cloud.Grains.Hosting;
 
@@ -77,6 +79,7 @@ public static class PipelineSiloBuilderExtensions
         services.AddSingleton(CreateDutyRunner);
         services.AddSingleton<IReexecution, SiloReexecution>();
         services.TryAddSingleton<PublisherPresence>();
+        services.AddPlacementFilter<KeyFilter, KeyFilterDirector>(ServiceLifetime.Transient);
         AddAdapters(services);
         transport.AddTo(services);
         services.AddSingleton<PublicationSender>();

@@ -8,6 +8,7 @@ using Cloud.Gateway.Status;
 using Cloud.Grains.Hosting;
 using Cloud.Grains.Interfaces;
 using Cloud.Grains.Publishing;
+using Cloud.Grains.Validators;
 using Cloud.Protocol.Locks;
 using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Time;
@@ -48,6 +49,7 @@ using Cloud.Tenants;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
+using Orleans.Runtime.MembershipService.SiloMetadata;
 using Orleans.Storage;
 
 namespace Cloud.Silo.Rollups;
@@ -158,7 +160,13 @@ public sealed class RollupNode : IAsyncDisposable
 
     /// <summary>Addresses of the validators whose keys this process, or its cluster, holds.</summary>
     public ImmutableArray<Address> Validators =>
-        _keys is null && IsFounder ? _deployment.Genesis.Validators : _validators.Validators;
+    [
+        .. (_keys is null && IsFounder ? _deployment.Genesis.Validators : _validators.Validators)
+            .Union(_validators.Cluster?.Known ?? []),
+    ];
+
+    /// <summary>The validators whose keys this process holds.</summary>
+    internal ImmutableArray<Address> LocalValidators => _validators.Validators;
 
     /// <summary>Takes one more validator's key, which signs from the next slot on in which the validator has duties.</summary>
     /// <param name="validator">The key.</param>
@@ -319,6 +327,8 @@ public sealed class RollupNode : IAsyncDisposable
             if (silo.IsClustered)
             {
                 host.Configure<Orleans.Configuration.SiloOptions>(names => names.SiloName = SiloName.For(_deployment.Genesis.Rollup));
+                host.UseSiloMetadata(KeyHolders.MetadataOf(_keys is null ? null : LocalValidators));
+                services.AddSingleton<KeyHolders>();
             }
 
             TransportChoice transport = ChooseTransport(silo);
@@ -326,13 +336,23 @@ public sealed class RollupNode : IAsyncDisposable
                 _settings,
                 committees,
                 _validators,
-                (_, _) => Task.FromResult(Replica),
+                (all, _) =>
+                {
+                    _validators.Cluster = all.GetService<KeyHolders>();
+                    return Task.FromResult(Replica);
+                },
                 static services => services.GetRequiredService<RollupL1>(),
                 _options.Peering is { } peers ? transport.WithPeers(peers.OptionsOf(_deployment, _client)) : transport);
         });
         if (_options.Participation == Participation.Follower)
         {
             services.AddSingleton<IPublisher, NoPublisher>();
+        }
+
+        if (silo.IsClustered)
+        {
+            services.AddHostedService(all => ActivatorUtilities.CreateInstance<UnhostedValidators>(
+                all, IsFounder ? _deployment.Genesis.Validators : []));
         }
 
         services.AddTenants(_options.DataFolder, silo.IsClustered);

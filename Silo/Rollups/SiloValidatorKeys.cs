@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using Cloud.Consensus.Signing;
+using Cloud.Grains.Validators;
 using Cloud.Protocol.Batches;
 using Cloud.Protocol.Primitives;
 using Cloud.Settlement.Deployment;
@@ -23,6 +24,12 @@ internal sealed class SiloValidatorKeys(RollupKeys? keys, ImmutableArray<BlsKey>
 
     /// <inheritdoc/>
     public IValidatorSigner? Find(Address validator) => _keys.Find(key => key.Address == validator);
+
+    /// <summary>The other silos' keys; null outside a cluster, and until the silo starts.</summary>
+    public KeyHolders? Cluster { get; set; }
+
+    /// <inheritdoc/>
+    public bool IsInCluster(Address validator) => Find(validator) is not null || Cluster?.IsHeld(validator) == true;
 
     /// <summary>Adds a key; nothing where it is there already.</summary>
     /// <param name="key">The key.</param>

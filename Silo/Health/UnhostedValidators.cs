@@ -1,0 +1,70 @@
+using System.Collections.Immutable;
+using Cloud.Consensus.Peering;
+using Cloud.Consensus.Ports;
+using Cloud.Consensus.Settings;
+using Cloud.Consensus.Signing;
+using Cloud.Grains.Validators;
+using Cloud.Protocol.Primitives;
+using Cloud.Protocol.Time;
+using Cloud.Protocol.Validation;
+using Cloud.Settlement.Alarms;
+using Microsoft.Extensions.Hosting;
+using static System.FormattableString;
+
+namespace Cloud.Silo.Health;
+
+/// <summary>Raises an alarm for the cluster's members of the committee whose keys no running silo has.</summary>
+/// <param name="deployed">The validators of the deployment, if this installation made it.</param>
+/// <param name="keys">This process's keys.</param>
+/// <param name="holders">The other silos' keys.</param>
+/// <param name="committees">The committees.</param>
+/// <param name="rollup">Has the timetable.</param>
+/// <param name="alarms">Gets the alarm.</param>
+/// <param name="time">The clock.</param>
+/// <param name="peers">Hears a validator that has moved to another installation.</param>
+internal sealed class UnhostedValidators(
+    ImmutableArray<Address> deployed,
+    IValidatorKeys keys,
+    KeyHolders holders,
+    ICommittees committees,
+    RollupSettings rollup,
+    AlarmRegistry alarms,
+    TimeProvider time,
+    PeerNetwork? peers = null) : BackgroundService
+{
+    private const int MaxNamed = 8;
+    private const int SilentSlots = 3;
+
+    /// <inheritdoc/>
+    protected override async Task ExecuteAsync(CancellationToken stoppingToken)
+    {
+        Address[] before = [];
+        while (!stoppingToken.IsCancellationRequested)
+        {
+            // Twice in a row, because a silo's metadata arrives a moment after the silo.
+            Address[] now = Find();
+            Address[] unhosted = [.. now.Intersect(before)];
+            string named = string.Join(", ", unhosted.Take(MaxNamed));
+            alarms.Update(
+                NodeAlarms.ValidatorWithoutSilo,
+                unhosted.Length == 0
+                    ? null
+                    : Invariant($"No running silo has the key of {unhosted.Length} of the validators: {named}."));
+            before = now;
+            await Task.Delay(rollup.Timetable.Consensus.Timing.L1Slot, time, stoppingToken)
+                .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        }
+    }
+
+    private Address[] Find()
+    {
+        ConsensusTimetable timetable = rollup.Timetable.Consensus;
+        DateTimeOffset now = time.GetUtcNow();
+        DateTimeOffset since = now - (timetable.Timing.Slot * SilentSlots);
+        ImmutableHashSet<Address> own = holders.Known.Union(deployed);
+        return committees.Known(timetable.BuildingSlotAt(now) ?? 0) is SlotCommittee.Known known
+            ? [.. known.Committee.Members.Where(member =>
+                own.Contains(member) && !keys.IsInCluster(member) && !(peers?.Gossip.HeardAt(member) > since))]
+            : [];
+    }
+}
