@@ -44,6 +44,12 @@ public static class SiloBuilderExtensions
         // One process alone tells nobody anything, and polls no queues.
         silo.AddMemoryStreams(FeedStreams);
         ConfigureCluster(silo, options);
+        if (options.AddProviders is { } add)
+        {
+            add(silo);
+            return silo;
+        }
+
         return options.GrainStorage == GrainStorageKind.Azure ? AzureProviders.Add(silo, options) : PostgreSqlProviders.Add(silo, options);
     }
 

@@ -111,5 +111,9 @@ public sealed class SiloOptions
     public bool Isolated { get; set; }
 
     /// <summary>Whether other processes share this one's grain storage.</summary>
-    public bool IsClustered => GrainStorage is GrainStorageKind.PostgreSql or GrainStorageKind.Azure;
+    public bool IsClustered =>
+        GrainStorage is GrainStorageKind.PostgreSql or GrainStorageKind.Azure || AddProviders is not null;
+
+    /// <summary>Adds membership and storage for a cluster inside one process; null for any other.</summary>
+    internal Action<ISiloBuilder>? AddProviders { get; set; }
 }

@@ -7,6 +7,7 @@ using Cloud.Settlement.L1;
 using Cloud.Silo.Hosting;
 using Cloud.Silo.Rollups;
 using Cloud.Storage;
+using Cloud.Testing.Clusters;
 using Cloud.Testing.L1;
 
 namespace Cloud.Testing;
@@ -34,6 +35,9 @@ public sealed class PreconfCloud : IAsyncDisposable
 
     /// <summary>The process that runs the chain.</summary>
     public RollupHost Host => _host!;
+
+    /// <summary>The silos behind <see cref="Host"/>; null without <see cref="PreconfCloudOptions.Silos"/>.</summary>
+    public SiloCluster? Cluster { get; private set; }
 
     /// <summary>Everything that survives a restart.</summary>
     public string DataFolder { get; }
@@ -92,6 +96,11 @@ public sealed class PreconfCloud : IAsyncDisposable
     /// <exception cref="StorageException">The data folder is in use, damaged, full, or of another rollup.</exception>
     public static async Task<PreconfCloud> StartAsync(PreconfCloudOptions? options = null, CancellationToken cancellationToken = default)
     {
+        if (options is { Silos: < 0 } or { Silos: > 0, DataFolder: not null })
+        {
+            throw new ArgumentException("Silos must be 0, or above 0 without a DataFolder.", nameof(options));
+        }
+
         PreconfCloud cloud = new(options ?? new PreconfCloudOptions());
         try
         {
@@ -151,7 +160,11 @@ public sealed class PreconfCloud : IAsyncDisposable
         }
 
         _isDisposed = true;
-        if (_host is { } host)
+        if (Cluster is { } cluster)
+        {
+            await cluster.CloseAsync().ConfigureAwait(false);
+        }
+        else if (_host is { } host)
         {
             await host.DisposeAsync().ConfigureAwait(false);
         }
@@ -172,26 +185,31 @@ public sealed class PreconfCloud : IAsyncDisposable
 
     private async Task OpenAsync(CancellationToken cancellationToken)
     {
-        _host = await RollupHost.StartAsync(
-            new RollupHostOptions
-            {
-                DataFolder = DataFolder,
-                Plan = FundedAccounts.AddTo(_options.Plan ?? DefaultPlan(), _options.Accounts, _options.FundThroughInbox && _l1 is not null),
-                Payer = _options.Payer ?? LocalL1.Rich,
-                L1 = _options.L1 is { } named ? [named, .. _options.L1Fallbacks] : [],
-                OwnL1 = _l1,
-                L1Beacon = _options.L1Beacon,
-                L1Route = _options.WithL1Faults ? AddFaultsAsync : null,
-                Listen = _options.Listen,
-                Blobs = _options.Blobs,
-                KeyPassword = _options.KeyPassword,
-                FlashblockInterval = _options.FlashblockInterval,
-                LogLevel = _options.LogLevel,
-                Overrides = _options.Settings,
-                Configure = _options.Configure,
-                Progress = _options.Progress,
-            },
-            cancellationToken).ConfigureAwait(false);
+        RollupHostOptions host = new()
+        {
+            DataFolder = DataFolder,
+            Plan = FundedAccounts.AddTo(_options.Plan ?? DefaultPlan(), _options.Accounts, _options.FundThroughInbox && _l1 is not null),
+            Payer = _options.Payer ?? LocalL1.Rich,
+            L1 = _options.L1 is { } named ? [named, .. _options.L1Fallbacks] : [],
+            OwnL1 = _l1,
+            L1Beacon = _options.L1Beacon,
+            L1Route = _options.WithL1Faults ? AddFaultsAsync : null,
+            Listen = _options.Listen,
+            Blobs = _options.Blobs,
+            KeyPassword = _options.KeyPassword,
+            FlashblockInterval = _options.FlashblockInterval,
+            LogLevel = _options.LogLevel,
+            Overrides = _options.Settings,
+            Configure = _options.Configure,
+            Progress = _options.Progress,
+        };
+        if (_options.Silos > 0)
+        {
+            Cluster = new SiloCluster(host, _options.SiloSettings);
+            await Cluster.StartAsync(_options.Silos, cancellationToken).ConfigureAwait(false);
+        }
+
+        _host = Cluster?.Gateway ?? await RollupHost.StartAsync(host, cancellationToken).ConfigureAwait(false);
         if (_isTemporary)
         {
             L1?.StopSaving();

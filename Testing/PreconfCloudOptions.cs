@@ -64,6 +64,13 @@ public sealed record PreconfCloudOptions
     /// <summary>The node's settings by name, such as <c>Silo:CollectsFees</c>; null for the defaults.</summary>
     public IReadOnlyDictionary<string, string?>? Settings { get; init; }
 
+    /// <summary>How many silos run behind the gateway, in <see cref="PreconfCloud.Cluster"/>; 0 for none.</summary>
+    /// <remarks>A cluster has a temporary folder, so <see cref="DataFolder"/> must be null.</remarks>
+    public int Silos { get; init; }
+
+    /// <summary>Gives a silo, by its number, settings that count before <see cref="Settings"/>.</summary>
+    public Func<int, IReadOnlyDictionary<string, string?>>? SiloSettings { get; init; }
+
     /// <summary>Changes the host before it is built; null for nothing.</summary>
     public Action<WebApplicationBuilder>? Configure { get; init; }
 

@@ -14,7 +14,7 @@ internal static class HostConfiguration
 
     /// <summary>Reads and checks the options of the silo, and checks those of the gateway.</summary>
     /// <exception cref="RollupStartException">Something is configured badly, or a port is taken.</exception>
-    internal static SiloOptions Read(IConfiguration configuration, string dataFolder)
+    internal static SiloOptions Read(IConfiguration configuration, RollupHostOptions options)
     {
         SiloOptions silo = Bind<SiloOptions>(configuration, SiloOptions.Section);
 
@@ -23,7 +23,7 @@ internal static class HostConfiguration
             throw new RollupStartException(wrong, Remedy);
         }
 
-        silo.DataFolder = dataFolder;
+        (silo.DataFolder, silo.AddProviders) = (options.DataFolder, options.AddClusterProviders);
         if (new SiloOptionsValidator().Validate(null, silo) is { Failed: true } refusal)
         {
             throw new RollupStartException(refusal.FailureMessage, Remedy);
@@ -107,7 +107,8 @@ internal static class HostConfiguration
     /// <exception cref="RollupStartException">It would.</exception>
     internal static void CheckRole(SiloOptions silo, RollupDeployment? found, RollupHostOptions options)
     {
-        if (!silo.IsClustered)
+        // In a cluster inside one process, the first member runs L1 and deploys.
+        if (!silo.IsClustered || silo.AddProviders is not null)
         {
             return;
         }

@@ -95,7 +95,7 @@ public sealed class RollupHost : IAsyncDisposable
     public bool HasOwnL1 => _options.OwnL1 is not null;
 
     /// <summary>The clock by which slots are counted.</summary>
-    public TimeProvider Clock => _options.OwnL1?.Clock ?? _peerClock ?? TimeProvider.System;
+    public TimeProvider Clock => _options.OwnL1?.Clock ?? _options.L1Clock ?? _peerClock ?? TimeProvider.System;
 
     /// <summary>The host's services.</summary>
     public IServiceProvider Services => _application.Services;
@@ -173,14 +173,14 @@ public sealed class RollupHost : IAsyncDisposable
             builder.Configuration.AddInMemoryCollection(overrides);
         }
 
-        SiloOptions silo = HostConfiguration.Read(builder.Configuration, _options.DataFolder);
+        SiloOptions silo = HostConfiguration.Read(builder.Configuration, _options);
         _peering = new NodePeering(HostConfiguration.ReadPeers(builder.Configuration, silo, _options), _options.Peers);
         Own(_peering.Dispose);
         _blockBuilder = HostConfiguration.ReadBuilder(builder.Configuration, _options);
         KeySettings named = HostConfiguration.ReadKeys(builder.Configuration, _options.Participation);
         HostKeys elsewhere = new(named, _options.KeyPassword, TimeProvider.System);
         Own(elsewhere.Dispose);
-        if (silo.Role != SiloRole.Gateway)
+        if (silo.Role != SiloRole.Gateway || silo.AddProviders is not null)
         {
             await elsewhere.FindAsync(_options.Progress, cancellationToken).ConfigureAwait(false);
         }
@@ -197,7 +197,7 @@ public sealed class RollupHost : IAsyncDisposable
         if (silo.IsClustered && !Directory.Exists(Path.Combine(_options.DataFolder, RollupNode.ReplicaFolder)))
         {
             // Its files were copied here.
-            found!.CheckGenesis(_options.DataFolder);
+            found?.CheckGenesis(_options.DataFolder);
         }
 
         if (await ClusterStore.FindFaultAsync(silo, cancellationToken).ConfigureAwait(false) is { } fault)
@@ -222,7 +222,8 @@ public sealed class RollupHost : IAsyncDisposable
         }
 
         (_prover, _watchtower) = (elsewhere.Prover, elsewhere.Watchtower);
-        Deployment = found ?? await DeployAsync(l1, keys!, cancellationToken).ConfigureAwait(false);
+        Deployment = found
+            ?? await DeployAsync(l1, keys ?? OpenKeys(elsewhere), cancellationToken).ConfigureAwait(false);
         elsewhere.CheckProver(Deployment);
         if (SiloName.FindFault(await ClusterStore.FindMembersAsync(silo, cancellationToken).ConfigureAwait(false), silo.ClusterId, Deployment.Genesis.Rollup) is var (what, remedy))
         {
@@ -247,10 +248,12 @@ public sealed class RollupHost : IAsyncDisposable
 
     /// <summary>Only a founder gets new validators' keys: those of a member come with their stake.</summary>
     private RollupKeys? OpenKeys(SiloOptions silo, HostKeys elsewhere) =>
-        silo.Role == SiloRole.Gateway || _options.Participation == Participation.Follower ? null : elsewhere.Open(
-            Path.Combine(_options.DataFolder, RollupKeys.FileName),
-            _options.Participation == Participation.Founder ? _options.Plan.CommitteeSize : 0,
-            _options.KeyPassword);
+        silo.Role == SiloRole.Gateway || _options.Participation == Participation.Follower ? null : OpenKeys(elsewhere);
+
+    private RollupKeys OpenKeys(HostKeys elsewhere) => elsewhere.Open(
+        Path.Combine(_options.DataFolder, RollupKeys.FileName),
+        _options.Participation == Participation.Founder ? _options.Plan.CommitteeSize : 0,
+        _options.KeyPassword);
 
     /// <summary>Opens the node's stores: repaired where they are damaged, from a snapshot where they are new.</summary>
     private async Task OpenNodeAsync(

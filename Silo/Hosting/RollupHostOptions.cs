@@ -73,6 +73,12 @@ public sealed record RollupHostOptions
     /// <summary>Changes the host before it is built; null for nothing.</summary>
     public Action<WebApplicationBuilder>? Configure { get; init; }
 
+    /// <inheritdoc cref="SiloOptions.AddProviders"/>
+    internal Action<ISiloBuilder>? AddClusterProviders { get; init; }
+
+    /// <summary>The clock of an L1 that another host in the process runs; null for none.</summary>
+    internal TimeProvider? L1Clock { get; init; }
+
     /// <summary>Told of each step of the start; null for nobody.</summary>
     public Action<string>? Progress { get; init; }
 }

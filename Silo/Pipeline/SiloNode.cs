@@ -5,6 +5,7 @@ using Cloud.Consensus.Peering;
 using Cloud.Consensus.Ports;
 using Cloud.Grains.Interfaces;
 using Cloud.Grains.Interfaces.Feed;
+using Cloud.Protocol.Primitives;
 using Cloud.Replica.Node;
 using Cloud.Replica.Work;
 using Cloud.Silo.Adapters;
@@ -60,7 +61,13 @@ public sealed partial class SiloNode : ILifecycleParticipant<ISiloLifecycle>, IA
 
     internal SiloDuties Duties { get; }
 
+    /// <summary>The validators that sign in this silo now.</summary>
+    internal IEnumerable<Address> Validators => Duties.Residents.Validators.Keys;
+
     internal RollupGrains Grains { get; }
+
+    /// <summary>Whether a slot's proposer works in this silo.</summary>
+    internal bool Proposes(ulong slot) => Duties.Residents.Proposers.Any(duty => duty.Slot == slot);
 
     /// <inheritdoc/>
     public void Participate(ISiloLifecycle lifecycle)

@@ -55,6 +55,8 @@ test('a new xunit project has a chain and a client after one package', () => {
   const project = join(folder, 'dapp');
   run('dotnet', ['new', 'xunit', '--output', project, '--no-restore']);
   run('dotnet', ['add', 'package', 'PreconfCloud.Testing'], project);
+  const manual = readFileSync(join(root, 'docs', 'testing.md'), 'utf8');
+  const [, cluster] = /### A cluster[\s\S]*?```csharp\n([\s\S]*?)```/.exec(manual);
   writeFileSync(join(project, 'UnitTest1.cs'), `using Cloud.Testing;
 
 public class ChainTests
@@ -69,9 +71,15 @@ public class ChainTests
         Assert.Equal(1, (int)receipt.Status.Value);
         Assert.Equal(1_500_000_000_000_000_000, (long)(await web3.Eth.GetBalance.SendRequestAsync(other)).Value);
     }
+
+    [Fact]
+    public async Task The_cluster_of_the_manual_runs()
+    {
+${cluster}
+    }
 }
 `);
-  assert.match(run('dotnet', ['test'], project), /Passed:\s+1|succeeded: 1/);
+  assert.match(run('dotnet', ['test'], project), /Passed:\s+2|succeeded: 2/);
 });
 
 // installVerifier FOLDER SOURCE: from an empty folder, and uses it in each way.
