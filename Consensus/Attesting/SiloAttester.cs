@@ -316,7 +316,8 @@ internal sealed partial class SiloAttester(
         if (verdict is OrderVerdict.Omits omits)
         {
             alarms.Raise(
-                OutOfOrder, $"Chunk {omits.Chunk} of slot {slot} leaves out the ordered transaction {omits.Transaction}.");
+                OutOfOrder,
+                $"Chunk {omits.Chunk} of slot {slot} leaves out the ordered transaction {omits.Transaction}.");
         }
 
         return verdict;

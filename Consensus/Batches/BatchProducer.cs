@@ -10,8 +10,13 @@ using Cloud.Protocol.Transactions;
 
 namespace Cloud.Consensus.Batches;
 
-/// <summary>One member's batches, one after the other: bundled, stored, signed, certified, announced. In the turns of its grain.</summary>
-/// <remarks>It keeps nothing of its own. Where it dies, the transactions are still in the pools, and the ledger keeps whoever goes on out of the same round.</remarks>
+/// <summary>
+/// One member's batches, one after the other: bundled, stored, signed, certified, announced. In the turns of its grain.
+/// </summary>
+/// <remarks>
+/// It keeps nothing of its own. Where it dies, the transactions are still in the pools, and the ledger keeps whoever
+/// goes on out of the same round.
+/// </remarks>
 internal sealed class BatchProducer(
     SiloBatches batches,
     BatchCertifier certifier,
@@ -37,7 +42,10 @@ internal sealed class BatchProducer(
         batches.Leave(self, this);
     }
 
-    /// <summary>There may be something to bundle: at once where the round has no batch yet, else when the next one begins. From any thread.</summary>
+    /// <summary>
+    /// There may be something to bundle: at once where the round has no batch yet, else when the next one begins. From
+    /// any thread.
+    /// </summary>
     internal void Wake()
     {
         if (Interlocked.Exchange(ref _isWanted, 1) == 0)
@@ -137,7 +145,8 @@ internal sealed class BatchProducer(
             self,
             _rules.ExpiryOf(round, rollup.Timetable.Consensus),
             [.. taken.Select(static one => one.Transaction.Raw)],
-            taken.Any(static one => one.Anchor is not null) ? [.. taken.Select(static one => one.Anchor ?? default)] : [],
+            taken.Any(
+                static one => one.Anchor is not null) ? [.. taken.Select(static one => one.Anchor ?? default)] : [],
             size.Gas);
         return (batch, committee);
     }

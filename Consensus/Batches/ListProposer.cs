@@ -12,7 +12,9 @@ using Cloud.Protocol.Primitives;
 namespace Cloud.Consensus.Batches;
 
 /// <summary>Proposes a slot's lists, one after the other, while a chunk is built. In the proposer's turns.</summary>
-/// <remarks>It lists only what the builder has room for, so that the slot can execute all that it has ordered.</remarks>
+/// <remarks>
+/// It lists only what the builder has room for, so that the slot can execute all that it has ordered.
+/// </remarks>
 internal sealed class ListProposer(
     ulong slot,
     Address self,

@@ -9,7 +9,10 @@ using Microsoft.Extensions.Logging;
 
 namespace Cloud.Consensus.Cluster;
 
-/// <summary>Goes on where another silo died: what it signed for the slot is shown here, and shown again to all, before anything is built on it.</summary>
+/// <summary>
+/// Goes on where another silo died: what it signed for the slot is shown here, and shown again to all, before anything
+/// is built on it.
+/// </summary>
 internal sealed partial class SlotTakeover(
     ISigningLedger ledger,
     ProposalRelay relay,
@@ -44,7 +47,8 @@ internal sealed partial class SlotTakeover(
         }
     }
 
-    private async Task ShowAsync(uint chunk, FlashblockPayload[] signed, FlashblockBase @base, CancellationToken cancellationToken)
+    private async Task ShowAsync(
+        uint chunk, FlashblockPayload[] signed, FlashblockBase @base, CancellationToken cancellationToken)
     {
         DateTimeOffset deadline = rollup.Timetable.Consensus.ReceiveDeadline(slot);
         if (!replica.Node.View.HasBlock(@base.ParentHash))
@@ -57,7 +61,8 @@ internal sealed partial class SlotTakeover(
             await Task.Delay(Poll, time, cancellationToken);
         }
 
-        // A busy chunk has hundreds, and nearly all of them came here before the silo died. Their grain may have died with it.
+        // A busy chunk has hundreds, and nearly all of them came here before the silo died. Their grain may have died
+        // with it.
         HashSet<Hash256> known = [];
         foreach (Flashblock flashblock in replica.Node.FindFlashblocks(slot, chunk))
         {
@@ -85,9 +90,11 @@ internal sealed partial class SlotTakeover(
 
     private bool Has(uint chunk) => replica.Node.View.HasChunk(slot, chunk);
 
-    [LoggerMessage(1, LogLevel.Information, "Slot {Slot}: {Count} flashblocks of chunk {Chunk} were signed before, perhaps by a silo that died")]
+    [LoggerMessage(1, LogLevel.Information,
+        "Slot {Slot}: {Count} flashblocks of chunk {Chunk} were signed before, perhaps by a silo that died")]
     private static partial void LogTakenOver(ILogger logger, ulong slot, uint chunk, int count);
 
-    [LoggerMessage(7, LogLevel.Information, "Slot {Slot}: chunk {Chunk} waits for the block that it stands on, {Parent}")]
+    [LoggerMessage(
+        7, LogLevel.Information, "Slot {Slot}: chunk {Chunk} waits for the block that it stands on, {Parent}")]
     private static partial void LogWaits(ILogger logger, ulong slot, uint chunk, Hash256 parent);
 }

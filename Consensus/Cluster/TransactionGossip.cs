@@ -10,8 +10,13 @@ using Cloud.Replica.Events;
 
 namespace Cloud.Consensus.Cluster;
 
-/// <summary>Sends the transactions that were submitted here to the other silos, and again while they stay in the pool: streams may lose what they carry, above all when a silo dies.</summary>
-/// <remarks>With certified batches they go to their producer alone the first time, and to nobody once they are stored.</remarks>
+/// <summary>
+/// Sends the transactions that were submitted here to the other silos, and again while they stay in the pool: streams
+/// may lose what they carry, above all when a silo dies.
+/// </summary>
+/// <remarks>
+/// With certified batches they go to their producer alone the first time, and to nobody once they are stored.
+/// </remarks>
 internal sealed class TransactionGossip(
     IFeedSender streams,
     PipelineOptions options,
@@ -67,7 +72,10 @@ internal sealed class TransactionGossip(
         _routed.Clear();
     }
 
-    /// <summary>Nobody knows which of the pool's transactions the others have: before this process started, while it fell behind, or when they come back from what only this silo may have seen.</summary>
+    /// <summary>
+    /// Nobody knows which of the pool's transactions the others have: before this process started, while it fell
+    /// behind, or when they come back from what only this silo may have seen.
+    /// </summary>
     internal void SendAllAgain()
     {
         if (!Resends)
@@ -99,7 +107,8 @@ internal sealed class TransactionGossip(
                 }
             }
 
-            // In the order of nonces, and the first ones of each sender: others' pools hold few that wait for one before them.
+            // In the order of nonces, and the first ones of each sender: others' pools hold few that wait for one
+            // before them.
             List<byte[]> again = [];
             foreach (Address sender in replica.Node.Pool.Senders())
             {

@@ -7,7 +7,10 @@ using Cloud.Protocol.Rlp;
 
 namespace Cloud.Consensus.Feed;
 
-/// <summary>A transaction as silos tell each other of it: its envelope, or, where it holds on one block or state only, a zero, that hash, and the envelope. No envelope starts with a zero.</summary>
+/// <summary>
+/// A transaction as silos tell each other of it: its envelope, or, where it holds on one block or state only, a zero,
+/// that hash, and the envelope. No envelope starts with a zero.
+/// </summary>
 /// <remarks>Conditions come before all of that, after the byte 0x80. No envelope starts with it either.</remarks>
 internal static class AnchoredTransaction
 {
@@ -48,7 +51,10 @@ internal static class AnchoredTransaction
             : (rest, new InclusionTerms(null, conditions));
     }
 
-    /// <summary>They are in the pool, in this order, when this returns. Nobody waits until each is durable here too: whoever accepted them has them on disk.</summary>
+    /// <summary>
+    /// They are in the pool, in this order, when this returns. Nobody waits until each is durable here too: whoever
+    /// accepted them has them on disk.
+    /// </summary>
     internal static void Submit(LocalReplica replica, DutyRunner duties, ImmutableArray<byte[]> messages)
     {
         foreach (byte[] message in messages)

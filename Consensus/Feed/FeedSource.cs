@@ -23,9 +23,11 @@ internal sealed class FeedSource(
     IArchive archive,
     TimeProvider time) : IFeedSource
 {
-    public async Task<ImmutableArray<Validated<ChunkProposal>>> PullChunksAsync(ulong slot, uint from, uint through, CancellationToken cancellationToken)
+    public async Task<ImmutableArray<Validated<ChunkProposal>>> PullChunksAsync(
+        ulong slot, uint from, uint through, CancellationToken cancellationToken)
     {
-        ImmutableArray<Validated<ChunkProposal>>.Builder found = ImmutableArray.CreateBuilder<Validated<ChunkProposal>>();
+        ImmutableArray<Validated<ChunkProposal>>.Builder found =
+            ImmutableArray.CreateBuilder<Validated<ChunkProposal>>();
         uint last = Math.Min(through, (uint)rollup.Timetable.Consensus.Timing.MaxChunksPerSlot - 1);
         for (uint index = from; index <= last && !cancellationToken.IsCancellationRequested; index++)
         {
@@ -45,7 +47,8 @@ internal sealed class FeedSource(
         return found.ToImmutable();
     }
 
-    public async Task<Validated<ChunkProposal>?> PullBlockAsync(Hash256 blockHash, ulong beforeSlot, CancellationToken cancellationToken)
+    public async Task<Validated<ChunkProposal>?> PullBlockAsync(
+        Hash256 blockHash, ulong beforeSlot, CancellationToken cancellationToken)
     {
         if (await archive.Find(blockHash).WaitAsync(cancellationToken) is not ChunkPosition place
             || place.Slot > beforeSlot)
@@ -64,7 +67,8 @@ internal sealed class FeedSource(
         return null;
     }
 
-    public async Task<ImmutableArray<Validated<Flashblock>>> PullFlashblocksAsync(ulong slot, uint chunk, uint from, CancellationToken cancellationToken)
+    public async Task<ImmutableArray<Validated<Flashblock>>> PullFlashblocksAsync(
+        ulong slot, uint chunk, uint from, CancellationToken cancellationToken)
     {
         ImmutableArray<Validated<Flashblock>>.Builder found = ImmutableArray.CreateBuilder<Validated<Flashblock>>();
         if (await committees.OfNearSlot(rollup, time, slot) is Committee committee)
@@ -81,15 +85,19 @@ internal sealed class FeedSource(
         return found.ToImmutable();
     }
 
-    public async Task<ImmutableArray<Bytes>> PullTransactionsAsync(ChunkHeader chunk, ImmutableArray<Hash256> hashes, CancellationToken cancellationToken) =>
+    public async Task<ImmutableArray<Bytes>> PullTransactionsAsync(
+        ChunkHeader chunk, ImmutableArray<Hash256> hashes, CancellationToken cancellationToken) =>
         [.. (await chunkTallies.PullBodies(chunk.Slot, chunk.Index, hashes).WaitAsync(cancellationToken))
             .Where(body => body.Length > 0).Select(body => new Bytes(body))];
 
-    public Task<ImmutableArray<ChunkProposal>?> ReadCheckpointAsync(ulong? number, CheckpointHeader header, CancellationToken cancellationToken) =>
-        number is { } landed ? l1.ReadAsync(landed, header, cancellationToken) : CollectAsync(header, cancellationToken);
+    public Task<ImmutableArray<ChunkProposal>?> ReadCheckpointAsync(
+        ulong? number, CheckpointHeader header, CancellationToken cancellationToken) =>
+        number is { } landed ? l1.ReadAsync(landed, header, cancellationToken) : CollectAsync(
+            header, cancellationToken);
 
     /// <summary>Gets the chunks of a locked checkpoint from the replica, their tallies, or its blobs.</summary>
-    private async Task<ImmutableArray<ChunkProposal>?> CollectAsync(CheckpointHeader header, CancellationToken cancellationToken)
+    private async Task<ImmutableArray<ChunkProposal>?> CollectAsync(
+        CheckpointHeader header, CancellationToken cancellationToken)
     {
         if (replica.Node.View.FindChunks(header) is { } kept)
         {
@@ -115,7 +123,8 @@ internal sealed class FeedSource(
         ];
     }
 
-    private async Task<ImmutableArray<ChunkProposal>> PullAsync(ulong slot, uint index, CancellationToken cancellationToken) =>
+    private async Task<ImmutableArray<ChunkProposal>> PullAsync(
+        ulong slot, uint index, CancellationToken cancellationToken) =>
         await chunkTallies.Pull(slot, index).WaitAsync(cancellationToken) is ChunkSnapshot view ? view.Proposals : [];
 
     private async Task<Validated<ChunkProposal>?> ValidateAsync(ChunkProposal proposal)

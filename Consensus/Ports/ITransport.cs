@@ -38,7 +38,9 @@ internal interface ITransport : ISigningHost
     /// <summary>The form in which a chunk's tally keeps the chunk for other replicas.</summary>
     ChunkProposal ForTally(ChunkProposal proposal);
 
-    /// <summary>That form, from this process's batches, for a chunk that came without bodies; null if it fails.</summary>
+    /// <summary>
+    /// That form, from this process's batches, for a chunk that came without bodies; null if it fails.
+    /// </summary>
     ChunkProposal? FromBatches(ChunkProposal outline) => outline;
 
     /// <summary>Brings into the replica what the proposer signed for the slot in another process.</summary>

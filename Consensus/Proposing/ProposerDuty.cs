@@ -21,7 +21,10 @@ using Microsoft.Extensions.Logging;
 
 namespace Cloud.Consensus.Proposing;
 
-/// <summary>Carries out what a <see cref="ProposerMachine"/> wants, in the turns of a validator's grain. Building and storing happen in the silo's replica.</summary>
+/// <summary>
+/// Carries out what a <see cref="ProposerMachine"/> wants, in the turns of a validator's grain. Building and storing
+/// happen in the silo's replica.
+/// </summary>
 internal sealed partial class ProposerDuty(
     ulong slot,
     Address self,
@@ -73,7 +76,9 @@ internal sealed partial class ProposerDuty(
     /// <summary>How far it is.</summary>
     internal ProposerState State => _machine.State;
 
-    /// <summary>What waits to be built in. Messages from L1 go into the slot's first chunk, or into another slot.</summary>
+    /// <summary>
+    /// What waits to be built in. Messages from L1 go into the slot's first chunk, or into another slot.
+    /// </summary>
     private int Waiting => replica.Node.Pool.Counts.Pending + (_hasChunks ? 0 : replica.Node.WaitingDeposits);
 
     /// <summary>
@@ -135,7 +140,8 @@ internal sealed partial class ProposerDuty(
         int before = Interlocked.Exchange(ref _available, count);
         if (_hasBegun && before < needed != count < needed)
         {
-            Post(() => Apply(new ProposerInput.TransactionsAvailable(Volatile.Read(ref _available), NewestTransactionAt)));
+            Post(() =>
+                Apply(new ProposerInput.TransactionsAvailable(Volatile.Read(ref _available), NewestTransactionAt)));
         }
     }
 
@@ -218,7 +224,10 @@ internal sealed partial class ProposerDuty(
         }
     }
 
-    /// <summary>From here on transactions count. Not before it is clear whether the slot is resumed: one that is too late to be begun is not too late to be gone on with.</summary>
+    /// <summary>
+    /// From here on transactions count. Not before it is clear whether the slot is resumed: one that is too late to be
+    /// begun is not too late to be gone on with.
+    /// </summary>
     private void Begin()
     {
         _available = Waiting;
@@ -251,7 +260,8 @@ internal sealed partial class ProposerDuty(
     private void Run(DutyKind kind, ProposerEffect? effect, Func<Task> work) =>
         duties.Start(kind, Slot, work, this, () => Apply(new ProposerInput.Faulted(effect)));
 
-    private Task<T> InTurn<T>(Func<Task<T>> turn) => Unwrap(Task.Factory.StartNew(turn, CancellationToken.None, TaskCreationOptions.DenyChildAttach, _turns));
+    private Task<T> InTurn<T>(Func<Task<T>> turn) =>
+        Unwrap(Task.Factory.StartNew(turn, CancellationToken.None, TaskCreationOptions.DenyChildAttach, _turns));
 
     private void Apply(ProposerInput input)
     {
@@ -398,7 +408,8 @@ internal sealed partial class ProposerDuty(
                     Reason: FeedOutcome.Decided { Decision: FlashblockDecision.Duplicate },
                 };
 
-                // A replica that has stopped stores nothing either: whoever goes on with the slot completes the chunk, of which parts were shown.
+                // A replica that has stopped stores nothing either: whoever goes on with the slot completes the chunk,
+                // of which parts were shown.
                 // Neither may an activation that was taken over end the slot without that chunk.
                 Apply(IsTakenOver || outcome is BuildOutcome.StorageFailed or BuildOutcome.Stopped
                     ? new ProposerInput.StorageFailed()
@@ -408,7 +419,8 @@ internal sealed partial class ProposerDuty(
     }
 
     private async Task Sign(Statement statement) =>
-        Apply(await SignInTime(statement) is LedgerOutcome.Signed signed ? new ProposerInput.Signed(signed.Signature) : new ProposerInput.SigningRefused());
+        Apply(await SignInTime(statement) is LedgerOutcome.Signed signed ? new ProposerInput.Signed(
+            signed.Signature) : new ProposerInput.SigningRefused());
 
     private Task<LedgerOutcome> SignInTime(Statement statement) => Reported(ledger.SignBefore(
         duties, ReceiveDeadline, statement.Duty, rollup.Domains.MessageOf(statement), cancellationToken: _ended.Token));
@@ -447,7 +459,9 @@ internal sealed partial class ProposerDuty(
         }
     }
 
-    /// <summary>The slot before may have ended otherwise than it looked when this one began on its last block.</summary>
+    /// <summary>
+    /// The slot before may have ended otherwise than it looked when this one began on its last block.
+    /// </summary>
     private async Task RefreshParent()
     {
         if (await replica.Node.FindCheckpointAsync(_parent) is { } checkpoint && checkpoint != _parentCheckpoint)

@@ -38,11 +38,14 @@ internal sealed partial class ProposerMessages(
         return Deliver(
             attempt => slotTallies.Propose(
                 slot,
-                kept.LastChunk is { } whole ? new(kept.Context, kept.Header, kept.Signature, Shorten(whole, attempt)) : kept),
+                kept.LastChunk is { } whole ? new(
+                    kept.Context, kept.Header, kept.Signature, Shorten(whole, attempt)) : kept),
             cancellationToken);
     }
 
-    /// <summary>The tally's silo has the bodies from their batches. If it lacks them twice, it gets them here.</summary>
+    /// <summary>
+    /// The tally's silo has the bodies from their batches. If it lacks them twice, it gets them here.
+    /// </summary>
     private ChunkProposal Shorten(ChunkProposal chunk, int attempt) =>
         rollup.Batches is not null && attempt <= 2 && transport.FromBatches(chunk.WithoutBodies()) is not null
             ? chunk.WithoutBodies()

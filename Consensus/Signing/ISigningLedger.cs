@@ -24,7 +24,9 @@ internal interface ISigningLedger
     /// <summary>Signs <c>LockedData</c>, but only with the record of the lock vote for that checkpoint.</summary>
     Task<LedgerOutcome> SignLockedDataAsync(ulong slot, Hash256 checkpoint, LockedBlobs blobs);
 
-    /// <summary>Takes a slot over from earlier activations, and gives the flashblocks of its two newest chunks.</summary>
+    /// <summary>
+    /// Takes a slot over from earlier activations, and gives the flashblocks of its two newest chunks.
+    /// </summary>
     /// <returns>In their order; null if the store does not answer.</returns>
     Task<IReadOnlyList<FlashblockPayload>?> FindFlashblocksAsync(ulong slot);
 

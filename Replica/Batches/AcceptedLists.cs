@@ -58,7 +58,9 @@ public sealed class AcceptedLists
         }
     }
 
-    /// <summary>A chunk with its transactions from the order; null if one is not there, as a deposit never is.</summary>
+    /// <summary>
+    /// A chunk with its transactions from the order; null if one is not there, as a deposit never is.
+    /// </summary>
     public ChunkProposal? Complete(ChunkProposal chunk)
     {
         lock (_gate)

@@ -125,7 +125,8 @@ public sealed partial class ReplicaNode
         _termFile = options.TermFile is { } termFile ? new TermFile(termFile) : null;
         _terms = new OwnTerms(_journal, _termFile);
         JournalCompaction compaction = new(
-            _journal, _turns, _tree, pending, statuses, Batches, _own.IsIntended, _terms.ToRecords, options.CompactAfter,
+            _journal, _turns, _tree, pending, statuses, Batches, _own.IsIntended, _terms.ToRecords,
+            options.CompactAfter,
             holdsLocks: options.Chain.Late is not null);
         SettledBlocks settled = new(
             _tree, storage, _journal, compaction, _turns, _lane, _view, _verdicts, _checkpoints, attested, _proofs,

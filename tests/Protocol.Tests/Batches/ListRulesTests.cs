@@ -43,12 +43,14 @@ public sealed class ListRulesTests
     {
         long lifetime = (long)_batches.Rules.Lifetime.TotalMilliseconds;
         BatchCertificate brief = _batches.Certify(_batches.Make(laterMs: 250 - lifetime));
-        Assert.Equal([null, BatchFault.ListHasExpired], new uint[] { 4, 5 }.Select(at => FaultOf(List(at, null, brief))));
+        Assert.Equal(
+            [null, BatchFault.ListHasExpired], new uint[] { 4, 5 }.Select(at => FaultOf(List(at, null, brief))));
     }
 
     [Fact]
     public void A_list_cannot_take_a_batch_of_a_later_time() =>
-        Assert.Equal([null, BatchFault.Misaligned], new uint[] { 2, 3 }.Select(at => FaultOf(List(0, null, Stored(at)))));
+        Assert.Equal(
+            [null, BatchFault.Misaligned], new uint[] { 2, 3 }.Select(at => FaultOf(List(0, null, Stored(at)))));
 
     [Fact]
     public void A_batch_that_the_list_or_any_ancestor_has_is_rejected_also_in_a_later_slot()
@@ -83,14 +85,16 @@ public sealed class ListRulesTests
         BatchCertificate parent = _batches.Certify(List(0, null, Stored(0)).Batch);
         BatchRound late = new(300, 0);
         Assert.Empty(Rules.Make(late, Proposer, parent, []).Terms.Frontier);
-        Assert.Equal([true, false], new[] { new BatchRound(4, 0), late }.Select(at => Rules.Matters(parent.Header, at)));
+        Assert.Equal(
+            [true, false], new[] { new BatchRound(4, 0), late }.Select(at => Rules.Matters(parent.Header, at)));
     }
 
     [Fact]
     public void Only_the_proposer_lists_and_not_ahead_of_time()
     {
         Address other = _batches.Members.First(member => member != Proposer);
-        BatchList[] lists = [Rules.Make(new BatchRound(3, 0), other, null, []), List(9, null), List(uint.MaxValue, null)];
+        BatchList[] lists =
+            [Rules.Make(new BatchRound(3, 0), other, null, []), List(9, null), List(uint.MaxValue, null)];
         Assert.Equal(
             [BatchFault.NotTheProposer, BatchFault.TooFarAhead, BatchFault.Misaligned],
             lists.Select(list => Rules.Validate(list.Header, _batches.Rollup.Committee, _batches.Now)?.Fault));
@@ -102,7 +106,8 @@ public sealed class ListRulesTests
     public void A_batch_whose_declared_gas_is_false_is_refused(ulong gas)
     {
         BatchHeader its = _batches.Make().Header;
-        Batch batch = new(_batches.Rollup.Context, its.Round, its.Producer, its.Expiry, [_batches.Transfer(0)], [], gas);
+        Batch batch =
+            new(_batches.Rollup.Context, its.Round, its.Producer, its.Expiry, [_batches.Transfer(0)], [], gas);
         Assert.Equal(
             new BatchRefusal(BatchFault.Misdeclared, $"it declares {gas} gas in 1 transactions, and has 21000 in 1"),
             _batches.Validator.Validate(batch, batch.Header));
@@ -112,7 +117,8 @@ public sealed class ListRulesTests
     public void Terms_can_be_left_out_of_a_certificate_and_cannot_be_changed()
     {
         BatchCertificate whole = Stored(0);
-        BatchCertificate bare = Decode<BatchCertificate>((whole with { Header = whole.Header.WithoutTerms() }).Encode());
+        BatchCertificate bare =
+            Decode<BatchCertificate>((whole with { Header = whole.Header.WithoutTerms() }).Encode());
         Assert.Equal((whole.Header.Hash, null), (bare.Header.Hash, bare.Header.Terms));
         Assert.Equal(BatchFault.Malformed, FaultOf(List(0, null, bare)));
         byte[] changed = whole.Encode();
@@ -125,7 +131,8 @@ public sealed class ListRulesTests
     {
         (Batch batch, Batch other) = (_batches.Make(), _batches.Make(round: 1));
         BatchList list = List(0, null, _batches.Certify(batch));
-        ProofRung.Ordered rung = new(_batches.Certify(list.Batch), list.Hashes, _batches.Certify(batch), batch.Hashes, []);
+        ProofRung.Ordered rung =
+            new(_batches.Certify(list.Batch), list.Hashes, _batches.Certify(batch), batch.Hashes, []);
         TransactionProof proof = new(batch.Context, batch.Hashes[0], _batches.Rollup.Committee, [rung]);
         TransactionProof[] proofs =
         [
