@@ -18,6 +18,7 @@ namespace Cloud.Grains.Signing;
 /// Requests that wait for the store are one write. After a write that failed nobody knows what is stored: the record is read again before anything else is decided, and what it says counts.
 /// So two activations of a validator, or two processes on one store, never sign two things at one position.
 /// Flashblocks pass this queue by: the record has only the term of their slot, and each is appended to the slot's log.
+/// Processes that share a store must therefore share that log too.
 /// </remarks>
 internal sealed partial class SigningLedger(
     IPersistentState<LedgerState> store,

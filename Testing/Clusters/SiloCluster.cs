@@ -106,7 +106,7 @@ public sealed class SiloCluster
             L1Route = async (l1, token) => _l1Route = await route(l1, token).ConfigureAwait(false),
         };
         Prepare(options, SiloRole.Gateway, null, cancellationToken);
-        await _cluster.DeployAsync().ConfigureAwait(false);
+        await _cluster.DeployAsync(cancellationToken).ConfigureAwait(false);
         while (Silos.Length < silos)
         {
             await AddAsync(cancellationToken).ConfigureAwait(false);

@@ -93,7 +93,7 @@ internal static class KilledChild
             if (SigningInterchange.Read(await grains.Validator(validator).ExportHistory()) is InterchangeReading.Ok { History: var history })
             {
                 duties += history.Validators.Sum(one => one.Signed.Length);
-                doubles += history.Validators.Sum(one => one.Signed.Count(signed => signed.SigningRoot is null && signed.Duty.Kind is not (MessageKind.Flashblock or MessageKind.FlashblockAttestation)));
+                doubles += history.Validators.Sum(one => one.Signed.Count(signed => signed.SigningRoot is null && !signed.Duty.Attestation.IsPrefix() && signed.Duty.Kind is not (MessageKind.Flashblock or MessageKind.FlashblockAttestation)));
             }
         }
 
