@@ -170,6 +170,7 @@ run_check() {
     eslint) $tools/eslint --config scripts/lint/eslint.config.js --max-warnings 0 . ;;
     tsc-dashboard) $tools/tsc --noEmit --project dashboard ;;
     tsc-verify) $tools/tsc --noEmit --project clients/verify ;;
+    tsc-clients) $tools/tsc --noEmit --project tests/clients ;;
     shellcheck) shellcheck ./*.sh cloud .ci/run scripts/*.sh native/*.sh infra/*.sh "$bench"/*.sh ;;
     line-width) lint_width ;;
     solhint) "${solhint[@]}" --max-warnings 0 --config contracts/.solhint.json 'contracts/{src,test}/**/*.sol' ;;
@@ -196,7 +197,7 @@ checks=() node_units=() last_release=93745d0
 if [ -z "$filter" ] && [[ $group =~ ^(unit|lint|all)$ ]]; then
   # ESLint checks the types once more, and is the slowest of all.
   [ "$group" = unit ] || checks=(eslint)
-  checks+=(tsc-dashboard tsc-verify shellcheck solhint solhint-bench)
+  checks+=(tsc-dashboard tsc-verify tsc-clients shellcheck solhint solhint-bench)
   [ "$group" = lint ] || node_units=(dashboard verify infra)
   if git -C "$root" cat-file -e $last_release 2>/dev/null; then
     checks+=(line-width)

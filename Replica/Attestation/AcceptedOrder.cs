@@ -6,10 +6,9 @@ using Cloud.Protocol.Time;
 using Cloud.Protocol.Transactions;
 using Cloud.Replica.Batches;
 using Cloud.Replica.Chains;
-using Cloud.Replica.Node;
 using Cloud.Replica.Work;
 
-namespace Cloud.Replica.Attestation;
+namespace Cloud.Replica.Node;
 
 /// <summary>Holds a slot's chunks to the order that the committee has accepted. Called in turns only.</summary>
 internal sealed class AcceptedOrder(

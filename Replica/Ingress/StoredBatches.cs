@@ -1,7 +1,6 @@
 using Cloud.Protocol.Batches;
 using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Time;
-using Cloud.Replica.Attestation;
 using Cloud.Replica.Batches;
 using Cloud.Replica.Chain;
 using Cloud.Replica.Chains;

@@ -1,6 +1,5 @@
 using Cloud.Protocol.Batches;
 using Cloud.Protocol.Primitives;
-using Cloud.Replica.Attestation;
 using Cloud.Replica.Batches;
 
 namespace Cloud.Replica.Node;

@@ -2,7 +2,6 @@ using Cloud.Execution.Pool;
 using Cloud.Execution.Verification;
 using Cloud.Protocol.Proposing;
 using Cloud.Protocol.Time;
-using Cloud.Replica.Attestation;
 using Cloud.Replica.Batches;
 using Cloud.Replica.Chains;
 using Cloud.Replica.Events;
@@ -122,7 +121,7 @@ public sealed partial class ReplicaNode
         _own = new OwnChunks(
             _tree, pending, inbox, _checkpoints, storage, Rules, _fees, timetable, options, genesis.Context, RunAhead,
             _order, () => AwaitsPeers());
-        _termFile = options.TermFile is { } termFile ? new TermFile(termFile) : null;
+        _termFile = options.TermPath is { } termFile ? new TermFile(termFile) : null;
         _terms = new OwnTerms(_journal, _termFile);
         JournalCompaction compaction = new(
             _journal, _turns, _tree, pending, statuses, Batches, _own.IsIntended, _terms.ToRecords,

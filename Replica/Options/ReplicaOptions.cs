@@ -17,7 +17,7 @@ public sealed record ReplicaOptions
     /// The file that names the newest own flashblock; null for none. It belongs outside of <see cref="DataFolder"/>,
     /// so that it also shows when that folder is put back from a copy.
     /// </summary>
-    public string? TermFile { get; init; }
+    public string? TermPath { get; init; }
 
     /// <summary>The budgets of the timetable.</summary>
     public LocalBudgets Budgets { get; init; } = LocalBudgets.Cluster;

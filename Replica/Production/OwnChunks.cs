@@ -7,7 +7,6 @@ using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Time;
 using Cloud.Protocol.Transactions;
 using Cloud.Protocol.Validation;
-using Cloud.Replica.Attestation;
 using Cloud.Replica.Chain;
 using Cloud.Replica.Chains;
 

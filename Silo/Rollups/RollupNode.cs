@@ -229,7 +229,7 @@ public sealed class RollupNode : IAsyncDisposable
             new ReplicaOptions
             {
                 DataFolder = Path.Combine(folder, ReplicaFolder),
-                TermFile = Path.Combine(folder, "term"),
+                TermPath = Path.Combine(folder, "term"),
                 Budgets = RollupStagger.Of(genesis, options).Apply(options.BudgetsFor(genesis.Timing)),
                 LongestRest = options.LongestRest,
                 BlockHistory = options.BlockHistory,

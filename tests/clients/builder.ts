@@ -7,22 +7,33 @@ import { json } from "node:stream/consumers";
 import { keccak256, type Hex } from "viem";
 import { WebSocketServer } from "ws";
 
-type Call = { id: number; method: string; params: any[] };
+type Call = { id: number; method: string; params: unknown[] };
+type Attributes = {
+  parentBeaconBlockRoot: Hex;
+  suggestedFeeRecipient: Hex;
+  prevRandao: Hex;
+  gasLimit: Hex;
+  timestamp: Hex;
+  transactions: Hex[];
+  chunk: { blockNumber: Hex; extraData: Hex; baseFeePerGas: Hex; intervalMs: Hex };
+};
 
-const [port, secretFile, chainId] = process.argv.slice(2);
+const [port = "", secretFile = "", chainId = ""] = process.argv.slice(2);
 const secret = Buffer.from(readFileSync(secretFile, "utf8").trim(), "hex");
 const waiting = new Set<Hex>();
 let open: { id: string; timer: NodeJS.Timeout } | undefined;
 
 function isAuthorized(request: IncomingMessage): boolean {
-  const [header, claims, signature = ""] = (request.headers.authorization ?? "").slice("Bearer ".length).split(".");
+  const token = (request.headers.authorization ?? "").slice("Bearer ".length);
+  const [header = "", claims = "", signature = ""] = token.split(".");
   const expected = createHmac("sha256", secret).update(`${header}.${claims}`).digest();
   const given = Buffer.from(signature, "base64url");
-  return given.length === expected.length && timingSafeEqual(given, expected)
-    && Math.abs(JSON.parse(Buffer.from(claims, "base64url").toString()).iat - Date.now() / 1000) <= 60;
+  if (given.length !== expected.length || !timingSafeEqual(given, expected)) return false;
+  const { iat } = JSON.parse(Buffer.from(claims, "base64url").toString()) as { iat: number };
+  return Math.abs(iat - Date.now() / 1000) <= 60;
 }
 
-function begin(parent: Hex, attributes: any): string {
+function begin(parent: Hex, attributes: Attributes): string {
   const id = `0x${randomBytes(8).toString("hex")}`;
   const base = {
     parent_hash: parent,
@@ -55,11 +66,12 @@ function answer({ id, method, params }: Call) {
     case "eth_chainId":
       return { jsonrpc: "2.0", id, result: `0x${BigInt(chainId).toString(16)}` };
     case "eth_sendRawTransaction":
-      waiting.add(params[0]);
-      return { jsonrpc: "2.0", id, result: keccak256(params[0]) };
+      waiting.add(params[0] as Hex);
+      return { jsonrpc: "2.0", id, result: keccak256(params[0] as Hex) };
     case "engine_forkchoiceUpdatedV3": {
-      const payloadStatus = { status: "VALID", latestValidHash: params[0].headBlockHash };
-      return { jsonrpc: "2.0", id, result: { payloadStatus, payloadId: begin(params[0].headBlockHash, params[1]) } };
+      const [{ headBlockHash }, attributes] = params as [{ headBlockHash: Hex }, Attributes];
+      const payloadStatus = { status: "VALID", latestValidHash: headBlockHash };
+      return { jsonrpc: "2.0", id, result: { payloadStatus, payloadId: begin(headBlockHash, attributes) } };
     }
     case "engine_getPayloadV4":
       // Without an EVM there is no payload to give. The proposer only needs the frames to stop.

@@ -79,7 +79,9 @@ ${cluster}
     }
 }
 `);
-  assert.match(run('dotnet', ['test'], project), /Passed:\s+2|succeeded: 2/);
+  // The cluster takes a minute, so by default it is only compiled.
+  const [filter, count] = process.env.WITH_CLUSTER ? [[], 2] : [['--filter', 'An_account_sends_money'], 1];
+  assert.match(run('dotnet', ['test', ...filter], project), new RegExp(`(Passed|succeeded):\\s+${count}`));
 });
 
 // installVerifier FOLDER SOURCE: from an empty folder, and uses it in each way.

@@ -42,6 +42,7 @@ internal class TestChain : IAsyncDisposable, IFlashblockPublisher
     private uint _index;
     private bool _hasPlace;
     private Task<BuildOutcome>? _building;
+    private volatile bool _isEmitting;
 
     protected TestChain(TimeProvider? time, Func<GenesisConfig, GenesisConfig>? change = null)
     {
@@ -189,6 +190,7 @@ internal class TestChain : IAsyncDisposable, IFlashblockPublisher
         }
 
         BuildRequest request = new(_slot, _index, Node.View.Latest.Hash, Validator, Validator, Deadline, 0, IsLast: _index == ChunksPerSlot - 1);
+        _isEmitting = false;
         _building = Node.BuildAsync(request, this, _stop.Token);
     }
 
@@ -258,7 +260,9 @@ internal class TestChain : IAsyncDisposable, IFlashblockPublisher
         while (true)
         {
             // A builder that has not heard of a transaction yet would close its flashblock without it.
-            DateTimeOffset? next = _work.IsIdle ? Manual.NextTimer(this, 2 * Interval) : null;
+            // It also sets the timer of the next flashblock while this one waits for the disk.
+            bool isWaiting = _work.IsIdle && (!_isEmitting || _building is not { IsCompleted: false });
+            DateTimeOffset? next = isWaiting ? Manual.NextTimer(this, 2 * Interval) : null;
 
             // Looked at last: what is done by now may have set the timer of what comes after it.
             if (done())
@@ -291,7 +295,14 @@ internal class TestChain : IAsyncDisposable, IFlashblockPublisher
         return Sign(payload.Statement);
     }
 
-    public ValueTask EmitAsync(Flashblock flashblock, CancellationToken cancellationToken) => default;
+    /// <summary>The builder asks this first for each flashblock, so the emission begins here.</summary>
+    public bool NeedsIntent => _isEmitting = true;
+
+    public ValueTask EmitAsync(Flashblock flashblock, CancellationToken cancellationToken)
+    {
+        _isEmitting = false;
+        return default;
+    }
 
     public Signature Sign(in Statement statement) => Secp256k1.Sign(_validatorKey, _domains.Digest(statement));
 

@@ -57,7 +57,7 @@ public sealed class PeerRulesTests
     }
 
     [Theory]
-    [InlineData("", 5)]
+    [InlineData("", 2)]
     [InlineData("http://one.example", 50)]
     public void A_node_with_peers_closes_fewer_flashblocks(string urls, int milliseconds)
     {

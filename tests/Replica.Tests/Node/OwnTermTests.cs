@@ -79,7 +79,7 @@ public sealed class OwnTermTests
         VirtualRun.Run(_time, async () =>
         {
             using TemporaryFolder folder = new();
-            ReplicaOptions options = _options with { TermFile = Path.Combine(folder.Path, "term") };
+            ReplicaOptions options = _options with { TermPath = Path.Combine(folder.Path, "term") };
             TestNode node = await TestNode.OpenAsync(_rollup, _time, options: options);
             await node.Node.BeginTermAsync(1, _rollup.Committee.ProposerAt(1));
             BuildRequest request = node.Request(1, 0, node.Node.View.Latest.Hash);
