@@ -133,7 +133,8 @@ const recordStreams = async (found) => {
 const recordRoutes = async (found, { account, hash, ladder }) => {
   await ladder;
   const [{ slot }] = (await get('/api/v1/slots')).slots?.filter(({ checkpoint }) => checkpoint) ?? (await get('/api/v1/slots')).items;
-  const checkpoint = (await get('/api/v1/checkpoints')).items[0];
+  // The newest one may still wait for L1, and has no number then.
+  const checkpoint = (await get('/api/v1/checkpoints')).items.find(({ l1Block }) => l1Block);
   const validator = (await get('/api/v1/committee')).members[0];
   const examples = {
     '/api/v1/overview': '', '/api/v1/network': '', '/api/v1/tips': '', '/api/v1/slots': '', '/api/v1/slots/{slot}': slot, '/api/v1/slots/{slot}/chunks/0': slot, '/api/v1/blocks/{block}': 1,
