@@ -1,4 +1,5 @@
 using Cloud.Consensus.Cluster;
+using Cloud.Grains.State;
 using Cloud.Silo.Clustering;
 using Cloud.Silo.Logs;
 using Cloud.Silo.States;
@@ -29,12 +30,23 @@ internal static class PostgreSqlProviders
 
         silo.Services.AddSingleton<ILogStore>(
             services => new PostgreSqlLogStore(services.GetRequiredService<PostgreSqlHosts>(), options.ServiceId));
-        return silo.AddClusterState(services => new PostgreSqlLedgers(
-                services.GetRequiredKeyedService<IGrainStorage>(SiloBuilderExtensions.ClusterStorage),
-                new OrleansGrainStorageSerializer(services.GetRequiredService<Serializer>()),
-                services.GetRequiredService<PostgreSqlHosts>(),
-                options.ServiceId))
-            .AddAdoNetGrainStorageAsDefault(Set);
+        return silo.AddClusterState(services => StatesOf(services, options)).AddAdoNetGrainStorageAsDefault(Set);
+    }
+
+    /// <summary>Ledgers and tallies have a queue each, so that no signature waits for the bodies of a chunk.</summary>
+    private static PostgreSqlUpdates StatesOf(IServiceProvider services, SiloOptions options)
+    {
+        ClusterGuard? guard = services.GetService<ClusterGuard>();
+        IGrainStorage provider = services.GetRequiredKeyedService<IGrainStorage>(SiloBuilderExtensions.ClusterStorage);
+        return Updates(Updates(provider, GrainStates.Tally), GrainStates.Ledger);
+
+        PostgreSqlUpdates Updates(IGrainStorage inner, string state) => new(
+            inner,
+            state,
+            new OrleansGrainStorageSerializer(services.GetRequiredService<Serializer>()),
+            services.GetRequiredService<PostgreSqlHosts>(),
+            options.ServiceId,
+            () => guard is null || guard.KeepsLogs);
     }
 
     private static void Set(OptionsBuilder<AdoNetGrainStorageOptions> storage) =>

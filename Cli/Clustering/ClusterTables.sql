@@ -45,6 +45,9 @@ CREATE TABLE IF NOT EXISTS OrleansStorage
     Version integer
 );
 
+-- A state that has a tail is the first Kept bytes of PayloadBinary, and then the tail. Clusters of format 3 write none.
+ALTER TABLE OrleansStorage ADD IF NOT EXISTS Kept integer, ADD IF NOT EXISTS Tail bytea;
+
 -- Giving pages back takes a lock that every signature would wait for, and they are needed again within seconds.
 ALTER TABLE OrleansStorage SET (vacuum_truncate = false, toast.vacuum_truncate = false);
 
@@ -161,14 +164,15 @@ DELETE FROM OrleansMembershipVersionTable WHERE DeploymentId = @DeploymentId
 $$),
 
 ('ReadFromStorageKey', $$
-SELECT PayloadBinary, Version FROM OrleansStorage
+SELECT COALESCE(substr(PayloadBinary, 1, Kept) || Tail, PayloadBinary) AS PayloadBinary, Version FROM OrleansStorage
 WHERE ServiceId = @ServiceId AND GrainTypeString = @GrainTypeString AND GrainIdN0 = @GrainIdN0 AND GrainIdN1 = @GrainIdN1
     AND COALESCE(GrainIdExtensionString, '') = COALESCE(@GrainIdExtensionString, '')
 $$),
 
 ('WriteToStorageKey', $$
 WITH changed AS (
-    UPDATE OrleansStorage SET PayloadBinary = @PayloadBinary, ModifiedOn = now() AT TIME ZONE 'utc', Version = Version + 1
+    UPDATE OrleansStorage
+    SET PayloadBinary = @PayloadBinary, Kept = NULL, Tail = NULL, ModifiedOn = now() AT TIME ZONE 'utc', Version = Version + 1
     WHERE ServiceId = @ServiceId AND GrainTypeString = @GrainTypeString AND GrainIdN0 = @GrainIdN0 AND GrainIdN1 = @GrainIdN1
         AND COALESCE(GrainIdExtensionString, '') = COALESCE(@GrainIdExtensionString, '') AND Version = @GrainStateVersion
     RETURNING Version),
@@ -185,7 +189,8 @@ SELECT Version AS NewGrainStateVersion FROM changed UNION ALL SELECT Version FRO
 $$),
 
 ('ClearStorageKey', $$
-UPDATE OrleansStorage SET PayloadBinary = NULL, ModifiedOn = now() AT TIME ZONE 'utc', Version = Version + 1
+UPDATE OrleansStorage
+SET PayloadBinary = NULL, Kept = NULL, Tail = NULL, ModifiedOn = now() AT TIME ZONE 'utc', Version = Version + 1
 WHERE ServiceId = @ServiceId AND GrainTypeString = @GrainTypeString AND GrainIdN0 = @GrainIdN0 AND GrainIdN1 = @GrainIdN1
     AND COALESCE(GrainIdExtensionString, '') = COALESCE(@GrainIdExtensionString, '') AND Version = @GrainStateVersion
 RETURNING Version AS NewGrainStateVersion

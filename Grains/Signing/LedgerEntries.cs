@@ -17,7 +17,10 @@ internal sealed class LedgerEntries
         }
 
         List<LedgerEntry> entries = new(signed.Count);
-        foreach ((Duty duty, Hash256? root) in signed)
+
+        // Most writes change only the newest attestation of a flashblock. PostgreSQL then stores just the record's end.
+        foreach ((Duty duty, Hash256? root) in signed.Where(static one => !ChangesOften(one))
+            .Concat(signed.Where(ChangesOften).OrderBy(static one => one.Key)))
         {
             SignedDuty present = new(duty, root);
             ref (SignedDuty Signed, LedgerEntry? Entry) place = ref _last[entries.Count];
@@ -31,4 +34,7 @@ internal sealed class LedgerEntries
 
         return entries;
     }
+
+    private static bool ChangesOften(KeyValuePair<Duty, Hash256?> signed) =>
+        signed.Key.Kind == MessageKind.FlashblockAttestation;
 }

@@ -10,7 +10,7 @@ internal static class ClusterFormats
     /// <summary>A signed flashblock is in its key's slashing-protection record, as in release 93745d0.</summary>
     internal const int Records = 3;
 
-    /// <summary>A signed flashblock is in a log, and the record has the term of its slot.</summary>
+    /// <summary>A signed flashblock is in a log, and the record has the term of its slot. Rows have tails.</summary>
     internal const int Logs = 4;
 
     internal const int Oldest = Records;

@@ -26,7 +26,7 @@ public static class ClusterStore
             {
                 await using PostgreSqlHosts hosts = new(options.StorageConnection, Patience);
                 await using NpgsqlConnection connection = await hosts.OpenAsync(cancellationToken).ConfigureAwait(false);
-                await using NpgsqlCommand command = new("SELECT (SELECT count(*) FROM OrleansQuery), (SELECT count(*) FROM OrleansMembershipVersionTable), (SELECT 1 FROM OrleansStorage LIMIT 1), (SELECT 1 FROM PreconfLog LIMIT 1)", connection);
+                await using NpgsqlCommand command = new("SELECT (SELECT count(*) FROM OrleansQuery), (SELECT count(*) FROM OrleansMembershipVersionTable), (SELECT Kept FROM OrleansStorage LIMIT 1), (SELECT 1 FROM PreconfLog LIMIT 1)", connection);
                 await command.ExecuteScalarAsync(cancellationToken).ConfigureAwait(false);
             }
             catch (Exception exception) when (exception is DbException or ArgumentException or TimeoutException)

@@ -1,7 +1,9 @@
+using System.Text.Json;
 using Cloud.Cli.Clustering;
 using Cloud.Grains.Interfaces;
 using Cloud.Grains.Signing;
 using Cloud.Grains.State;
+using Cloud.Grains.Tallies;
 using Cloud.Protocol.Primitives;
 using Cloud.Silo;
 using Cloud.Silo.Clustering;
@@ -52,6 +54,7 @@ public sealed class ClusterTablesTests
         await storages[1].ClearStateAsync(GrainStates.Ledger, Grain, read);
         Assert.False(await TryWriteAsync(storages[0], Grain, state));
         await CheckLedgersShareWritesAsync(server, storages, token);
+        await CheckTailsAsync(server, storages, token);
         await two.StopAsync(token);
         await one.StopAsync(token);
     }
@@ -104,6 +107,48 @@ public sealed class ClusterTablesTests
         transactions.Parameters.AddWithValue(
             members.Where(member => member != members[3]).Select(static one => one.Key.ToString()).ToArray());
         Assert.InRange((long)(await transactions.ExecuteScalarAsync(token))!, 1, 2);
+    }
+
+    /// <summary>Tallies that grow, shrink and change at any place read back whole. One that grows logs little.</summary>
+    private static async Task CheckTailsAsync(
+        PostgreSqlServer server, IGrainStorage[] storages, CancellationToken token)
+    {
+        Random random = new(1);
+        GrainId chunk = GrainId.Create("chunk", "tails");
+        GrainState<TallyState> tally = new(new TallyState { Proposals = [Noise(100_000)] });
+        await storages[0].WriteStateAsync(GrainStates.Tally, chunk, tally);
+        TallyState state = tally.State!;
+        await using NpgsqlDataSource database = NpgsqlDataSource.Create(server.Connection);
+        await using NpgsqlCommand logged = database.CreateCommand("SELECT (pg_current_wal_lsn() - '0/0')::bigint");
+        long before = (long)(await logged.ExecuteScalarAsync(token))!;
+        state.Certificates.Add(Noise(300));
+        await storages[0].WriteStateAsync(GrainStates.Tally, chunk, tally);
+        Assert.InRange((long)(await logged.ExecuteScalarAsync(token))! - before, 300, 50_000);
+
+        Action[] changes =
+        [
+            static () => { },
+            () => state.Prefix = Noise(random.Next(600)),
+            () => state.Certificates = [Noise(random.Next(5_000))],
+            () => state.Certificates = [],
+            () => state.Proposals[0][^random.Next(1, Math.Min(400, state.Proposals[0].Length))] ^= 1,
+            () => state.Proposals = [Noise(random.Next(2, 6_000))],
+        ];
+        for (int round = 0; round < 200; round++)
+        {
+            GrainState<TallyState> read = new();
+            await storages[1].ReadStateAsync(GrainStates.Tally, chunk, read);
+            Assert.Equal(JsonSerializer.Serialize(state), JsonSerializer.Serialize(read.State));
+            changes[random.Next(changes.Length)]();
+            await storages[round % 2].WriteStateAsync(GrainStates.Tally, chunk, tally);
+        }
+
+        byte[] Noise(int length)
+        {
+            byte[] bytes = new byte[length];
+            random.NextBytes(bytes);
+            return bytes;
+        }
     }
 
     private static SiloOptions OptionsOf(PostgreSqlServer server) => new()

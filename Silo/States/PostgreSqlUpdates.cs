@@ -1,23 +1,41 @@
 using System.Globalization;
-using Cloud.Grains.State;
 using Cloud.Silo.Clustering;
 using Npgsql;
 using Orleans.Storage;
 
 namespace Cloud.Silo.States;
 
-/// <summary>Grain storage in which the ledgers that wait together are one statement of PostgreSQL.</summary>
+/// <summary>Grain storage in which the waiting updates of one kind of state are one statement of PostgreSQL.</summary>
 /// <remarks>
-/// A silo's validators attest at the same moment. Each row keeps its own condition. A ledger that the statement does
+/// A silo's validators attest at the same moment. Each row keeps its own condition. A state that the statement does
 /// not change goes to Orleans' provider, which creates it or reports the conflict.
 /// </remarks>
-internal sealed class PostgreSqlLedgers(
-    IGrainStorage inner, IGrainStorageSerializer serializer, PostgreSqlHosts hosts, string service)
+/// <param name="inner">The storage of all other states.</param>
+/// <param name="state">The name of the state.</param>
+/// <param name="serializer">The provider's serializer.</param>
+/// <param name="hosts">The database.</param>
+/// <param name="service">The cluster's service id.</param>
+/// <param name="mayKeepTails">Whether all processes read a row's column <c>Tail</c>.</param>
+internal sealed class PostgreSqlUpdates(
+    IGrainStorage inner,
+    string state,
+    IGrainStorageSerializer serializer,
+    PostgreSqlHosts hosts,
+    string service,
+    Func<bool> mayKeepTails)
     : IGrainStorage
 {
+    // PostgreSQL keeps a value above 2 KiB outside its row, and does not log it again while it stays the same. So a
+    // payload that begins with all but the last 256 bytes of the stored one is written as a tail. OFFSET 0 keeps the
+    // planner from repeating the comparison.
     private const string Update = """
         UPDATE OrleansStorage s
-        SET PayloadBinary = w.Payload, ModifiedOn = now() AT TIME ZONE 'utc', Version = s.Version + 1
+        SET ModifiedOn = now() AT TIME ZONE 'utc', Version = s.Version + 1, (PayloadBinary, Kept, Tail) = (
+            SELECT CASE WHEN Same IS NULL THEN w.Payload ELSE s.PayloadBinary END, Same, substr(w.Payload, Same + 1)
+            FROM (
+                SELECT CASE WHEN NOT $6 OR Size <= 2048 THEN NULL
+                    WHEN substr(s.PayloadBinary, 1, Size - 256) = substr(w.Payload, 1, Size - 256) THEN Size - 256 END
+                FROM (SELECT length(s.PayloadBinary)) AS stored (Size) OFFSET 0) AS compared (Same))
         FROM unnest($3::text[], $4::integer[], $5::bytea[]) WITH ORDINALITY AS w (Key, Version, Payload, Place)
         WHERE s.ServiceId = $1 AND s.GrainTypeString = $2 AND s.GrainIdN0 = 0 AND s.GrainIdN1 = 0
             AND COALESCE(s.GrainIdExtensionString, '') = w.Key AND s.Version = w.Version
@@ -33,7 +51,7 @@ internal sealed class PostgreSqlLedgers(
 
     public async Task WriteStateAsync<T>(string stateName, GrainId grainId, IGrainState<T> grainState)
     {
-        if (stateName == GrainStates.Ledger
+        if (stateName == state
             && int.TryParse(grainState.ETag, CultureInfo.InvariantCulture, out int version)
             && await Enqueue(new Write(grainId.Key.ToString()!, version, serializer.Serialize(grainState.State))))
         {
@@ -100,10 +118,11 @@ internal sealed class PostgreSqlLedgers(
         await using NpgsqlConnection connection = await hosts.OpenAsync().ConfigureAwait(false);
         await using NpgsqlCommand command = new(Update, connection);
         command.Parameters.AddWithValue(service);
-        command.Parameters.AddWithValue(GrainStates.Ledger);
+        command.Parameters.AddWithValue(state);
         command.Parameters.AddWithValue(Array.ConvertAll(batch, static write => write.Key));
         command.Parameters.AddWithValue(Array.ConvertAll(batch, static write => write.Version));
         command.Parameters.AddWithValue(Array.ConvertAll(batch, static write => write.Payload.ToArray()));
+        command.Parameters.AddWithValue(mayKeepTails());
         await using NpgsqlDataReader rows = await command.ExecuteReaderAsync().ConfigureAwait(false);
         HashSet<long> written = [];
         while (await rows.ReadAsync().ConfigureAwait(false))
