@@ -31,6 +31,12 @@ public sealed class BenchRun
     /// <summary>Milliseconds that a subject with a database adds to each round trip to it.</summary>
     public int DatabaseDelayMs { get; init; }
 
+    /// <summary>The node that a subject with processes starts.</summary>
+    public string Node { get; init; } = BuiltNode;
+
+    /// <summary>The node as the build left it, which is not precompiled.</summary>
+    internal static string BuiltNode => Path.Combine(AppContext.BaseDirectory, "preconf-cloud.dll");
+
     /// <summary>What was measured so far.</summary>
     public IReadOnlyList<Measurement> Measurements => _measurements;
 

@@ -46,6 +46,11 @@ internal static class Program
         {
             Description = "For cluster: compare it with itself, with this many ms on each round trip to the database",
         };
+        Option<FileInfo> node = new("--program")
+        {
+            Description = "For cluster: the preconf-cloud.dll to start; by default this checkout's, precompiled",
+        };
+        node.AcceptExistingOnly();
         delay.Validators.Add(result =>
         {
             if (result.GetValueOrDefault<int>() is < 0 or > 100)
@@ -83,6 +88,7 @@ internal static class Program
         command.Add(precise);
         command.Add(cell);
         command.Add(delay);
+        command.Add(node);
         command.SetAction((parsed, cancellation) =>
         {
             ISubject subject = subjects.Single(subject => subject.Name == parsed.GetValue(name));
@@ -95,6 +101,7 @@ internal static class Program
                     {
                         Cell = parsed.GetValue(cell) ?? "",
                         DatabaseDelayMs = parsed.GetValue(delay),
+                        Node = parsed.GetValue(node)?.FullName ?? BenchRun.BuiltNode,
                     },
                     parsed.GetValue(json),
                     cancellation);

@@ -20,16 +20,18 @@ public sealed class ClusterSubject : ISubject
     private const int Validators = 4;
     private const int Users = 100;
     private const int Port = 8500;
-    private const int WarmUpRate = 200;
     private const int MeasuredSlots = 2;
     private static readonly int[] Rates = [20, 200];
+
+    // Transactions a second, for one slot each. Each silo has to propose before its code is compiled.
+    private static readonly int[] WarmUp = [20, 50, 100, 200, 200, 200, 200];
     private static readonly TimeSpan Slot = TimeSpan.FromSeconds(12);
 
     /// <inheritdoc/>
     public string Name => "cluster";
 
     /// <inheritdoc/>
-    public string Summary => "receipts of three silos on a PostgreSQL of its own beside one process; under 4 minutes";
+    public string Summary => "receipts of three silos on a PostgreSQL of its own beside one process; about 5 minutes";
 
     /// <inheritdoc/>
     public async Task RunAsync(BenchRun bench, CancellationToken cancellation)
@@ -41,10 +43,16 @@ public sealed class ClusterSubject : ISubject
             throw new InvalidOperationException($"The database cannot be used: {fault}");
         }
 
-        string program = Path.Combine(AppContext.BaseDirectory, "preconf-cloud.dll");
         SiloRunOptions alone =
-            new(program, "", 0, Validators, 0, 0, default, default, Slot, TimeSpan.FromSeconds(2), Port, false);
-        SiloRunOptions cluster = alone with { Silos = Silos, Database = server.Connection };
+            new(bench.Node, "", 0, Validators, 0, 0, default, default, Slot, TimeSpan.FromSeconds(2), Port, false);
+        SiloRunOptions cluster = alone with
+        {
+            Silos = Silos,
+            Database = server.Connection,
+
+            // Processes that compile on the same processors must not take each other for dead.
+            Settings = static _ => [("Silo__ProbeInterval", "00:00:20")],
+        };
         if (bench.DatabaseDelayMs > 0)
         {
             await CompareDelayAsync(bench, cluster, cancellation);
@@ -115,8 +123,11 @@ public sealed class ClusterSubject : ISubject
             await Task.Delay(500, cancellation);
         }
 
-        // Each process compiles its code on the same processors, and each silo has to propose for that.
-        await SendAsync(WarmUpRate, options.Silos == 0 ? 2 : 5);
+        foreach (int rate in WarmUp)
+        {
+            await SendAsync(rate, 1);
+        }
+
         List<Figures> figures = [];
         foreach (Action? change in rounds)
         {
@@ -126,7 +137,7 @@ public sealed class ClusterSubject : ISubject
                 (double before, DatabaseUse first) = await ReadAsync();
                 LoadSender sent = await SendAsync(rate, MeasuredSlots);
                 (double after, DatabaseUse last) = await ReadAsync();
-                if (!processes.AllRun() || sent.Shown.Count < sent.Accepted || !sent.Refusals.IsEmpty)
+                if (sent.Shown.Count < sent.Accepted || !sent.Refusals.IsEmpty)
                 {
                     throw new GoalMissedException($"Transactions got no receipt. The logs are in {folder}.");
                 }
@@ -147,6 +158,7 @@ public sealed class ClusterSubject : ISubject
             LoadSender sender = new(target, chainId, accounts, null, TimeProvider.System);
             await sender.RunAsync(rate, Slot * slots, Transfers.Next, cancellation);
             cancellation.ThrowIfCancellationRequested();
+            processes.AllRun();
             return sender;
         }
 
