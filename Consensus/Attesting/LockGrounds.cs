@@ -161,20 +161,18 @@ internal sealed class LockGrounds(
                 return slot;
             }
 
-            // Installations see a parent settle, or the checkpoint land as a prefix, at different times. One that left
-            // the slot in between could not join the votes of the others.
+            // Processes see a parent settle at different times, and installations also the checkpoint land as a prefix.
+            // One that left the slot in between could not join the votes of the others.
             bool isShared = slotTallies.LacksQuorum(slot);
             if (view is { Certificate: { } certificate, Proposal: { } proposal }
                 && ((isShared && isAttestable) || proposal.Header != prefix)
-                && await (isShared
-                    ? replica.Node.IsHeldOrSettlingAsync(proposal.Header.Parent)
-                    : replica.Node.IsHeldAsync(proposal.Header.Parent))
+                && await replica.Node.IsHeldOrSettlingAsync(proposal.Header.Parent)
                 && !await replica.Node.IsVoidAsync(proposal.Header.Hash))
             {
                 duties.Start(DutyKind.Import, slot, () => certificates.Take(certificate));
 
                 // A member that has left the slot has no vote to lose. If all have, waiting would only stop the chain.
-                if (view.Lock is not null || !member.HasLeft(slot)
+                if (view.Lock is not null || !member.HasLeft(slot, proposal.Header.Hash)
                     || (slot != prefix?.Slot && !(await replica.Node.FindLapsedSlotsAsync()).Contains(slot)))
                 {
                     return slot;

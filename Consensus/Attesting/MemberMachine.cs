@@ -169,8 +169,15 @@ internal sealed class MemberMachine(
             return Decline(locked.ToString(), mayRetry: true);
         }
 
-        // Attesting a checkpoint leaves the slot before, and with it the lock vote there. So an early checkpoint waits
-        // for that lock: otherwise its proposer could leave some members locked, and no quorum.
+        // The ground is found by block, and a faulty proposer can sign two checkpoints that end with one block.
+        if (progress.Request is MemberRequest.Checkpoint { Proposal.Header: var header }
+            && found.Ground?.Parent is { } parent && parent != header.Parent)
+        {
+            return Decline(MemberOutcome.OtherParent, mayRetry: true);
+        }
+
+        // Attesting a checkpoint can leave earlier slots, and with them the lock votes there. So an early checkpoint
+        // waits for its parent's lock: otherwise its proposer could leave some members locked, and no quorum.
         // A validator that has just started has had no time for that vote, however old the slot is.
         progress.Ground = found.Ground;
         DateTimeOffset frameStart = timetable.FrameStart(progress.Request.Slot);

@@ -43,5 +43,5 @@ internal interface ISigningLedger
     ulong? VotedBefore(ulong slot);
 
     /// <summary>Whether the key has left a slot without a lock there. False while its record is not loaded.</summary>
-    bool HasLeft(ulong slot);
+    bool HasLeft(ulong slot, Hash256 checkpoint);
 }

@@ -34,6 +34,10 @@ public sealed record LedgerState
     [Id(5)]
     public ulong Writes { get; set; }
 
+    /// <summary>By slot, the parents of the checkpoints that are attested above the lock; null for none.</summary>
+    [Id(6)]
+    public Dictionary<ulong, byte[]>? Parents { get; set; }
+
     /// <summary>The watermarks.</summary>
     /// <returns>Slots by kind of duty.</returns>
     public SigningWatermarks ToWatermarks() => new(

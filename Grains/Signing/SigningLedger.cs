@@ -95,7 +95,7 @@ internal sealed partial class SigningLedger(
     public ulong? VotedBefore(ulong slot) => _isLoaded ? Protection.VotedBefore(slot) : null;
 
     /// <inheritdoc/>
-    public bool HasLeft(ulong slot) => _isLoaded && Protection.HasLeft(slot);
+    public bool HasLeft(ulong slot, Hash256 checkpoint) => _isLoaded && Protection.HasLeft(slot, checkpoint);
 
     /// <summary>Whether the key has the record of a lock vote in a slot.</summary>
     public bool HasVoted(ulong slot)
@@ -368,6 +368,9 @@ internal sealed partial class SigningLedger(
                     [.. isShelved ? [] : _flashblocks.From(Protection.Watermarks.Flashblocks), .. flashblocks],
                 Terms = [.. Protection.Terms],
                 TermsFrom = Protection.Watermarks.Flashblocks,
+                Parents = Protection.Parents.Count == 0
+                    ? null
+                    : Protection.Parents.ToDictionary(static one => one.Key, static one => one.Value.ToArray()),
             };
             store.State.Set(Protection.Fenced);
         }
@@ -388,7 +391,8 @@ internal sealed partial class SigningLedger(
             state.Terms is [_, ..] ? watermarks with { Flashblocks = state.TermsFrom } : watermarks,
             state.Signed.Select(static entry => entry.ToSigned()),
             _signFrom,
-            state.Terms);
+            state.Terms,
+            state.Parents?.Select(static one => (one.Key, new Hash256(one.Value))));
         _isLoaded = true;
     }
 

@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using Cloud.Protocol.Messages;
+using Cloud.Protocol.Primitives;
 
 namespace Cloud.Protocol.Locks;
 
@@ -25,6 +26,9 @@ public sealed record LockGround(ulong Slot, ImmutableArray<LockStep> Below)
 
     /// <summary>The first slot above the nearest checkpoint below; the slot itself where that is not known.</summary>
     public ulong AfterParent => Below is [{ Point.Rank: var rank }, ..] ? rank.Slot + Math.Min(rank.Chunks, 1) : Slot;
+
+    /// <summary>Hash of the nearest checkpoint below; null where it is not known, or L1 has the slot itself.</summary>
+    public Hash256? Parent => Below is [{ Point: var point }, ..] && point.Rank.Slot < Slot ? point.Hash : null;
 
     /// <summary>See <see cref="LockProposal.OpenFrom"/>.</summary>
     public ulong OpenFrom { get; init; }

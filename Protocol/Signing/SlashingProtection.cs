@@ -25,6 +25,8 @@ public sealed class SlashingProtection(
 
     private readonly SortedSet<ulong> _terms = [];
 
+    private readonly SortedDictionary<ulong, Hash256> _parents = [];
+
     // Flashblocks, their attestations, prefixes, batches and lists are signed in order. The newest index of a series
     // rules out all earlier ones, which therefore need no records. The key is the duty at index 0.
     private readonly Dictionary<Duty, uint> _newest = [];
@@ -45,6 +47,9 @@ public sealed class SlashingProtection(
     /// <summary>The slots in which a log decides about the key's flashblocks.</summary>
     public IReadOnlySet<ulong> Terms => _terms;
 
+    /// <summary>By slot, the parents of the checkpoints that the key has attested above its lock.</summary>
+    public IReadOnlyDictionary<ulong, Hash256> Parents => _parents;
+
     /// <summary>The watermarks for a reader without the logs: it signs no flashblock in the slots of terms.</summary>
     public SigningWatermarks Fenced =>
         Watermarks with { Flashblocks = Math.Max(Watermarks.Flashblocks, _terms.Count == 0 ? 0 : _terms.Max + 1) };
@@ -56,8 +61,13 @@ public sealed class SlashingProtection(
     /// <param name="records">The stored records.</param>
     /// <param name="signFrom">The first slot that a restored key cannot have signed; 0 if its past is known.</param>
     /// <param name="terms">The stored terms; null for none.</param>
+    /// <param name="parents">The stored <see cref="Parents"/>; without one, its attestation leaves all slots.</param>
     public void Load(
-        SigningWatermarks watermarks, IEnumerable<SignedDuty> records, ulong signFrom, IEnumerable<ulong>? terms = null)
+        SigningWatermarks watermarks,
+        IEnumerable<SignedDuty> records,
+        ulong signFrom,
+        IEnumerable<ulong>? terms = null,
+        IEnumerable<(ulong Slot, Hash256 Parent)>? parents = null)
     {
         ArgumentNullException.ThrowIfNull(records);
         _signed.Clear();
@@ -65,6 +75,12 @@ public sealed class SlashingProtection(
         foreach ((Duty duty, Hash256? root) in records)
         {
             _signed[duty] = root;
+        }
+
+        _parents.Clear();
+        foreach ((ulong slot, Hash256 parent) in parents ?? [])
+        {
+            _parents[slot] = parent;
         }
 
         _terms.Clear();
@@ -124,12 +140,13 @@ public sealed class SlashingProtection(
         {
             case SigningDecision.Sign
                 when duty is { Kind: MessageKind.CheckpointAttestation, Attestation: AttestationKind.Locked }
-                && Promised.RefuseVote(duty.Slot) is { } left:
+                && RefuseVote(duty, digest) is { } left:
                 return new ProtectionOutcome.Refused($"{duty}: {left}.");
             case SigningDecision.Sign when ground is not null && Refuse(ground) is { } locked:
                 return new ProtectionOutcome.Refused($"{duty}: {locked}.");
             case SigningDecision.Sign:
                 Record(duty, digest);
+                RecordParent(duty, ground);
                 return new ProtectionOutcome.Recorded();
             case SigningDecision.SameAgain:
                 return new ProtectionOutcome.Repeated();
@@ -178,9 +195,13 @@ public sealed class SlashingProtection(
 
     /// <summary>Whether the key has left a slot in which it holds no lock, and so never will.</summary>
     /// <param name="slot">The slot.</param>
+    /// <param name="checkpoint">Hash of the slot's checkpoint.</param>
     /// <returns>False for the slot of its lock: a voter waits for the other votes.</returns>
-    public bool HasLeft(ulong slot) =>
-        Promised is var locks && locks.Locked != slot && locks.RefuseVote(slot) is not null;
+    public bool HasLeft(ulong slot, Hash256 checkpoint)
+    {
+        Statement vote = new(Duty.CheckpointAttestation(slot, AttestationKind.Locked), checkpoint);
+        return Promised.Locked != slot && RefuseVote(vote.Duty, domains.Digest(vote)) is not null;
+    }
 
     /// <summary>What the key's view-change message for a slot says. Once recorded, it never changes.</summary>
     /// <param name="slot">The slot.</param>
@@ -231,6 +252,7 @@ public sealed class SlashingProtection(
             if (!_signed.TryAdd(duty, root) && _signed[duty] != root)
             {
                 _signed[duty] = null;
+                _parents.Remove(duty.Slot);
             }
         }
 
@@ -257,6 +279,31 @@ public sealed class SlashingProtection(
         MessageKind.CheckpointAttestation => duty.Attestation.LastChunk(),
         _ => duty.Index,
     };
+
+    private LockRefusal? RefuseVote(Duty vote, Hash256 digest) =>
+        (AttestedParents.AllDescendFrom(vote, digest, _signed, _parents, domains)
+            ? Promised with { Attested = null }
+            : Promised).RefuseVote(vote.Slot);
+
+    private void RecordParent(Duty duty, LockGround? ground)
+    {
+        if (duty.Kind != MessageKind.CheckpointAttestation)
+        {
+            return;
+        }
+
+        if (duty.Attestation == AttestationKind.Executed && ground is { IsCheckpoint: true, Parent: { } parent })
+        {
+            _parents[duty.Slot] = parent;
+        }
+
+        // The key never votes below its lock or its watermark.
+        ulong oldest = Math.Max(Promised.Locked ?? 0, Watermarks.CheckpointAttestations);
+        foreach (ulong slot in _parents.Keys.TakeWhile(slot => slot <= oldest).ToArray())
+        {
+            _parents.Remove(slot);
+        }
+    }
 
     /// <summary>The first slot from which the key has certainly not voted, up to another slot.</summary>
     /// <remarks>Only a key with a lock has had records of votes that its watermark can have removed.</remarks>

@@ -108,6 +108,18 @@ public sealed class MemberMachineTests
     }
 
     [Fact]
+    public void A_checkpoint_is_not_attested_on_the_ground_of_another_parent()
+    {
+        Ask(1, new MemberRequest.Checkpoint(Checkpoint(), IsValid: true));
+        GiveCommittee(1);
+        LockStep twin = new(new LockPoint(new LockRank(Slot - 1, 1), TestRollup.Digest("twin")), true);
+
+        Assert.Equal(
+            new MemberOutcome.Declined(MemberOutcome.OtherParent, true),
+            DeclineOf(Apply(1, new MemberInput.GroundFound(new LockGround(Slot, [twin]), Refusal: null))));
+    }
+
+    [Fact]
     public void An_exception_in_a_step_leaves_the_payload_to_the_next_attempt()
     {
         Ask(1, Chunk(0));

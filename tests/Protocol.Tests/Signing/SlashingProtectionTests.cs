@@ -13,6 +13,7 @@ public sealed class SlashingProtectionTests
     private static readonly SigningDomains Domains = new(new SigningContext(7, Key));
     private static readonly Hash256 One = Keccak256.Hash("one"u8);
     private static readonly Hash256 Two = Keccak256.Hash("two"u8);
+    private static readonly Hash256 Three = Keccak256.Hash("three"u8);
 
     private readonly SlashingProtection _key = Open();
 
@@ -86,7 +87,56 @@ public sealed class SlashingProtectionTests
     {
         _key.Decide(Vote(4), One);
         _key.Decide(Duty.SlotEntry(6), One);
-        Assert.Equal((false, true, false), (_key.HasLeft(4), _key.HasLeft(5), _key.HasLeft(6)));
+        Assert.Equal((false, true, false), (_key.HasLeft(4, One), _key.HasLeft(5, One), _key.HasLeft(6, One)));
+    }
+
+    [Fact]
+    public void A_key_that_has_attested_only_descendants_still_votes_also_after_a_restart()
+    {
+        AttestCheckpoint(6, Two, parentSlot: 5, One);
+        AttestCheckpoint(7, Three, parentSlot: 6, Two);
+        SlashingProtection restarted = Open();
+        restarted.Load(
+            _key.Watermarks, Stored(), 0, parents: _key.Parents.Select(static one => (one.Key, one.Value)));
+        Assert.All([_key, restarted], key =>
+        {
+            Assert.False(key.HasLeft(5, One));
+            Assert.IsType<ProtectionOutcome.Recorded>(VoteFor(key, 5, One));
+            Assert.IsType<ProtectionOutcome.Recorded>(VoteFor(key, 6, Two));
+            Assert.Equal([7UL], key.Parents.Keys);
+        });
+    }
+
+    [Theory]
+    [InlineData(4UL)] // It skips the slot.
+    [InlineData(5UL)] // It builds on a prefix of the slot.
+    [InlineData(6UL)] // The key does not know what its parent builds on.
+    public void A_key_that_has_attested_what_may_not_descend_does_not_vote(ulong parentSlot)
+    {
+        AttestCheckpoint(7, Three, parentSlot, Two);
+        Assert.True(_key.HasLeft(5, One));
+        Assert.IsType<ProtectionOutcome.Refused>(VoteFor(_key, 5, One));
+    }
+
+    [Fact]
+    public void A_descendant_does_not_make_up_for_a_view_change_a_prefix_or_a_later_vote()
+    {
+        Duty[] later = [Duty.SlotEntry(7), Duty.CheckpointAttestation(7, PrefixKinds.EndingWith(0)), Vote(6)];
+        Assert.All(later, duty =>
+        {
+            _key.Load(default, [], 0);
+            AttestCheckpoint(6, Two, parentSlot: 5, One);
+            Assert.IsType<ProtectionOutcome.Recorded>(_key.Decide(duty, Three));
+            Assert.IsType<ProtectionOutcome.Refused>(VoteFor(_key, 5, One));
+        });
+    }
+
+    [Fact]
+    public void A_stored_attestation_without_its_parent_leaves_all_earlier_slots()
+    {
+        AttestCheckpoint(6, Two, parentSlot: 5, One);
+        _key.Load(_key.Watermarks, Stored(), 0);
+        Assert.IsType<ProtectionOutcome.Refused>(VoteFor(_key, 5, One));
     }
 
     [Fact]
@@ -212,4 +262,17 @@ public sealed class SlashingProtectionTests
 
     private static SlashingProtection Open(Hash256? kept = null) =>
         new(Domains, new CommitteeRules(32, 4, 2, 2), inclusionWindow: 2, _ => kept);
+
+    private static ProtectionOutcome VoteFor(SlashingProtection key, ulong slot, Hash256 checkpoint) =>
+        key.Decide(Vote(slot), Domains.Digest(new Statement(Vote(slot), checkpoint)));
+
+    private SignedDuty[] Stored() => [.. _key.Records.Select(static pair => new SignedDuty(pair.Key, pair.Value))];
+
+    private void AttestCheckpoint(ulong slot, Hash256 checkpoint, ulong parentSlot, Hash256 parent)
+    {
+        Statement statement = new(Duty.CheckpointAttestation(slot, AttestationKind.Executed), checkpoint);
+        LockStep below = new(new LockPoint(new LockRank(parentSlot, 1), parent), true);
+        LockGround ground = new(slot, [below]) { IsCheckpoint = true, LandsFrom = slot };
+        Assert.IsType<ProtectionOutcome.Recorded>(_key.Decide(statement.Duty, Domains.Digest(statement), ground));
+    }
 }
