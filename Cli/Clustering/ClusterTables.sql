@@ -48,6 +48,9 @@ CREATE TABLE IF NOT EXISTS OrleansStorage
 -- A state that has a tail is the first Kept bytes of PayloadBinary, and then the tail. Clusters of format 3 write none.
 ALTER TABLE OrleansStorage ADD IF NOT EXISTS Kept integer, ADD IF NOT EXISTS Tail bytea;
 
+-- No statement searches by content, and each automatic ANALYZE would log a sample of it.
+ALTER TABLE OrleansStorage ALTER PayloadBinary SET STATISTICS 0, ALTER Tail SET STATISTICS 0;
+
 -- Giving pages back takes a lock that every signature would wait for, and they are needed again within seconds.
 ALTER TABLE OrleansStorage SET (vacuum_truncate = false, toast.vacuum_truncate = false);
 
@@ -72,8 +75,8 @@ CREATE TABLE IF NOT EXISTS PreconfLogEntry
     PRIMARY KEY (Log, Version)
 ) WITH (vacuum_truncate = false, toast.vacuum_truncate = false);
 
--- Entries are compressed already.
-ALTER TABLE PreconfLogEntry ALTER Entry SET STORAGE EXTERNAL;
+-- Entries are compressed already, and need no statistics either.
+ALTER TABLE PreconfLogEntry ALTER Entry SET STORAGE EXTERNAL, ALTER Entry SET STATISTICS 0;
 
 -- No grain has reminders. Silos of older releases do not start without this table and its statements.
 CREATE TABLE IF NOT EXISTS OrleansRemindersTable

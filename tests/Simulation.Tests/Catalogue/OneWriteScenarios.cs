@@ -90,28 +90,27 @@ public sealed class OneWriteScenarios
                 MaxClockSkew = TimeSpan.FromMilliseconds(20),
             },
         };
-        for (ulong seed = 1; seed <= (ulong)seeds; seed++)
-        {
-            PipelineTest.Run(
-                async pipeline =>
-                {
-                    pipeline.Load(36);
-                    for (ulong slot = 1; slot <= 2; slot++)
-                    {
-                        await pipeline.UntilSlot(slot, pipeline.Setup.Slot * pipeline.Context.Random.NextDouble() / 2);
-                        await SplitAsync(pipeline, slot);
-                    }
-
-                    await pipeline.UntilSlot(3);
-                    contested += pipeline.Log.Any(
-                        static line => line.Contains("has taken the slot over", StringComparison.Ordinal)) ? 1 : 0;
-                },
-                setup,
-                seed);
-        }
+        ParallelOptions cores = new() { MaxDegreeOfParallelism = Environment.ProcessorCount };
+        Parallel.For(1, seeds + 1, cores, seed => PipelineTest.Run(ContestAsync, setup, (ulong)seed));
 
         // The invariants judge each signature. This shows that both activations wrote.
         Assert.InRange(contested, seeds / 4, seeds);
+
+        async Task ContestAsync(SimulatedPipeline pipeline)
+        {
+            pipeline.Load(36);
+            for (ulong slot = 1; slot <= 2; slot++)
+            {
+                await pipeline.UntilSlot(slot, pipeline.Setup.Slot * pipeline.Context.Random.NextDouble() / 2);
+                await SplitAsync(pipeline, slot);
+            }
+
+            await pipeline.UntilSlot(3);
+            if (pipeline.Log.Any(static line => line.Contains("has taken the slot over", StringComparison.Ordinal)))
+            {
+                Interlocked.Increment(ref contested);
+            }
+        }
     }
 
     [Theory]
