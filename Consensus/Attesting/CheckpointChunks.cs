@@ -29,7 +29,7 @@ internal static class CheckpointChunks
         }
 
         // The chunk that the committee has sealed can have the same block as one that the proposer has signed.
-        foreach (ChunkProposal last in positions.LastOrDefault([]))
+        foreach (ChunkProposal last in positions.Last())
         {
             ImmutableArray<ChunkProposal> chunks = [.. positions.SkipLast(1).Select(static all => all[0]), last];
             if (header.CommitsTo([.. chunks.Select(static chunk => chunk.Header.Hash)]))

@@ -181,8 +181,7 @@ public sealed class IngestSubject : ISubject
     private static int SiloPortOf(int number) => Port + 100 + number;
 
     private static SiloRunOptions OptionsOf(IngestMode mode, string database) => new(
-        Path.Combine(AppContext.BaseDirectory, "preconf-cloud.dll"), database, Silos, Silos, 0, 0, default, default,
-        Slot, Slot / 3, Port, false)
+        BenchRun.BuiltNode, database, Silos, Silos, 0, 0, default, default, Slot, Slot / 3, Port, false)
     {
         Ingest = mode,
         SilosServe = true,

@@ -13,7 +13,7 @@ internal sealed class ProgramProcess : IAsyncDisposable
     {
         string address = $"http://127.0.0.1:{SiloPorts.FindFree()}";
         RpcUrl = new Uri($"{address}/rpc");
-        _process = Process.Start(new ProcessStartInfo("dotnet", [Path.Combine(AppContext.BaseDirectory, "preconf-cloud.dll"), "--data", _folder, "--listen", address, .. options])
+        _process = Process.Start(new ProcessStartInfo("dotnet", [BenchRun.BuiltNode, "--data", _folder, "--listen", address, .. options])
         {
             RedirectStandardOutput = true,
         })!;
