@@ -106,10 +106,10 @@ const recordRpc = async (found) => {
       flatten(found, method, answer.result);
     }
   }
-  return { account, hash, ladder };
+  return { account, hash, ladder, sign };
 };
 
-const recordStreams = async (found) => {
+const recordStreams = async (found, { account, sign }) => {
   const kinds = { newHeads: [], newFlashblocks: [] };
   const socket = new WebSocket(ws);
   await new Promise((open) => { socket.onopen = open; });
@@ -124,6 +124,10 @@ const recordStreams = async (found) => {
   const frames = [];
   stream.onmessage = ({ data }) => frames.push(JSON.parse(data));
   await until(() => frames.some(({ base }) => base) && Object.values(kinds).every((pushed) => pushed.length > 0), 'all streams tell something');
+  // Only a transaction that is sent after the streams have begun is certain to be in them.
+  await rpc('eth_sendRawTransaction', await sign(Number((await rpc('eth_getTransactionCount', account.address, 'pending')).result)));
+  const isTold = () => kinds.newFlashblocks.some(({ transactions }) => transactions.length > 0) && frames.some(({ diff }) => diff.transactions.length > 0);
+  await until(isTold, 'the streams tell a transaction');
   socket.close();
   stream.close();
   for (const [kind, pushed] of Object.entries(kinds)) flatten(found, `eth_subscribe ${kind}`, pushed);
@@ -192,7 +196,7 @@ const recordCommands = async (found, { hash }) => {
 export const record = async () => {
   const found = {};
   const example = await recordRpc(found);
-  await recordStreams(found);
+  await recordStreams(found, example);
   await recordRoutes(found, example);
   await recordCommands(found, example);
   return found;
