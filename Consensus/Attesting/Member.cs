@@ -147,7 +147,11 @@ internal sealed class Member(
                 return new MemberInput.GroundFound(ground, ledger.Refuse(ground));
             case MemberEffect.FindSkipped find:
                 LockGround? skipped = await grounds.FindSkippedAsync(find.Slot, find.Parent);
-                return new MemberInput.GroundFound(skipped, ledger.Refuse(skipped));
+                return new MemberInput.GroundFound(skipped, ledger.Refuse(skipped))
+                {
+                    IsBound = ledger.HasVoted(find.Slot)
+                        || replica.Node.View.Locks.Any(held => held.Checkpoint.Slot == find.Slot),
+                };
             case MemberEffect.CheckParent parent:
                 return new MemberInput.ParentChecked(await replica.Node.IsHeldAsync(parent.Checkpoint));
             case MemberEffect.Compare compare:

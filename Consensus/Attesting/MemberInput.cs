@@ -19,7 +19,11 @@ internal abstract record MemberInput
     public sealed record CommitteeFound(Committee? Committee) : MemberInput;
 
     /// <summary>What the block stands on, and why the validator's lock forbids it, if it does.</summary>
-    public sealed record GroundFound(LockGround? Ground, LockRefusal? Refusal) : MemberInput;
+    public sealed record GroundFound(LockGround? Ground, LockRefusal? Refusal) : MemberInput
+    {
+        /// <summary>For a lock vote: whether the slot has its lock, or this member's vote, already.</summary>
+        public bool IsBound { get; init; }
+    }
 
     /// <summary>Whether the parent checkpoint is locked or deep in L1.</summary>
     public sealed record ParentChecked(bool IsHeld) : MemberInput;

@@ -46,7 +46,7 @@ internal sealed class MemberMachine(
             (null, MemberInput.Asked) => Begin(id, progress.Request, now),
             (MemberEffect.FindCommittee, MemberInput.CommitteeFound found) => OnCommittee(progress, found.Committee),
             (MemberEffect.FindGround, MemberInput.GroundFound found) => OnGround(progress, found, now),
-            (MemberEffect.FindSkipped, MemberInput.GroundFound found) => OnSkipped(progress, found),
+            (MemberEffect.FindSkipped, MemberInput.GroundFound found) => OnSkipped(progress, found, now),
             (MemberEffect.CheckParent, MemberInput.ParentChecked parent) =>
                 parent.IsHeld ? CompareOrDecide(progress, now) : Decline(nameof(LockRefusal.TooEarly), mayRetry: true),
             (MemberEffect.Compare, MemberInput.Compared compared) => OnCompared(progress, compared, now),
@@ -75,15 +75,6 @@ internal sealed class MemberMachine(
 
     private static MemberEffect.Answer Decline(string reason, bool mayRetry = false) =>
         new(new MemberOutcome.Declined(reason, mayRetry));
-
-    private static MemberEffect OnSkipped(Progress progress, MemberInput.GroundFound found)
-    {
-        CheckpointHeader header = ((MemberRequest.LockVote)progress.Request).Proposal.Header;
-        Statement vote = new(Duty.CheckpointAttestation(header.Slot, AttestationKind.Locked), header.Hash);
-        return found.Refusal is { } refusal
-            ? Decline(refusal.ToString(), mayRetry: true)
-            : new MemberEffect.Sign(vote, found.Ground, RetryUntil: null);
-    }
 
     private static MemberOutcome OutcomeOf(Progress progress, MemberInput.LedgerAnswered answer) =>
         (progress.Effect, answer.Outcome) switch
@@ -160,6 +151,23 @@ internal sealed class MemberMachine(
             MemberRequest.LockVote vote => new MemberEffect.FindSkipped(slot, vote.Proposal.Header.Parent),
             _ => throw new InvalidOperationException("This request needs no committee."),
         };
+    }
+
+    private MemberEffect OnSkipped(Progress progress, MemberInput.GroundFound found, DateTimeOffset now)
+    {
+        // The process may have stood still since it asked. A vote binds its member even if no tally counts it, and
+        // members that are bound to a checkpoint without a lock halt the chain. A vote that binds nobody anew may be
+        // late: an old lock gets its blobs that way.
+        CheckpointHeader header = ((MemberRequest.LockVote)progress.Request).Proposal.Header;
+        if (!found.IsBound && now > timetable.LockWindow(header.Slot).End)
+        {
+            return Decline(MemberOutcome.LockWindowOver);
+        }
+
+        Statement vote = new(Duty.CheckpointAttestation(header.Slot, AttestationKind.Locked), header.Hash);
+        return found.Refusal is { } refusal
+            ? Decline(refusal.ToString(), mayRetry: true)
+            : new MemberEffect.Sign(vote, found.Ground, RetryUntil: null);
     }
 
     private MemberEffect OnGround(Progress progress, MemberInput.GroundFound found, DateTimeOffset now)

@@ -9,6 +9,7 @@ internal abstract record MemberOutcome
     internal const string NoSuchPosition = "The key is no position of this rollup, or too far ahead.";
     internal const string CommitteeUnknown = "The committee is not known here.";
     internal const string OtherParent = "Another checkpoint than its parent ends with the block below it.";
+    internal const string LockWindowOver = "Votes to lock this checkpoint are no longer counted.";
 
     private MemberOutcome()
     {

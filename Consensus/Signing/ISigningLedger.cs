@@ -39,6 +39,9 @@ internal interface ISigningLedger
     /// <summary>Checks the lock without asking the store. Signing checks it again.</summary>
     LockRefusal? Refuse(LockGround? ground);
 
+    /// <summary>Whether the key has the record of a lock vote in a slot.</summary>
+    bool HasVoted(ulong slot);
+
     /// <summary>One more than the newest slot before another with a lock vote; null while that is not known.</summary>
     ulong? VotedBefore(ulong slot);
 

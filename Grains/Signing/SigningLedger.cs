@@ -97,7 +97,7 @@ internal sealed partial class SigningLedger(
     /// <inheritdoc/>
     public bool HasLeft(ulong slot, Hash256 checkpoint) => _isLoaded && Protection.HasLeft(slot, checkpoint);
 
-    /// <summary>Whether the key has the record of a lock vote in a slot.</summary>
+    /// <inheritdoc/>
     public bool HasVoted(ulong slot)
     {
         Load();

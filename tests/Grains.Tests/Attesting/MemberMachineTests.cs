@@ -196,6 +196,25 @@ public sealed class MemberMachineTests
     }
 
     [Fact]
+    public void After_its_window_a_lock_vote_is_signed_only_if_it_binds_nobody_anew()
+    {
+        MemberRequest.LockVote vote = new(Checkpoint());
+        MemberInput.GroundFound found = new(new LockGround(Slot, []) { IsLockVote = true }, Refusal: null);
+        foreach (long id in (long[])[1, 2, 3])
+        {
+            Ask(id, vote);
+            GiveCommittee(id);
+        }
+
+        _now = Timetable.LockWindow(Slot).End;
+        Assert.IsType<MemberEffect.Sign>(Apply(1, found));
+
+        _now += TimeSpan.FromTicks(1);
+        Assert.Equal(new MemberOutcome.Declined(MemberOutcome.LockWindowOver), DeclineOf(Apply(2, found)));
+        Assert.IsType<MemberEffect.Sign>(Apply(3, found with { IsBound = true }));
+    }
+
+    [Fact]
     public void A_validator_outside_the_committee_gives_no_lock_vote()
     {
         _machine = Start(_rollup.Outsider);
