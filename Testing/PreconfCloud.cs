@@ -140,6 +140,7 @@ public sealed class PreconfCloud : IAsyncDisposable
         }
 
         await SettleAsync(cancellationToken).ConfigureAwait(false);
+        await QuietMoment.WaitAsync(Replica, Clock, cancellationToken).ConfigureAwait(false);
         await _l1.AdvanceAsync(by, cancellationToken).ConfigureAwait(false);
     }
 

@@ -69,6 +69,8 @@ public sealed class PreconfCloudTests(ITestOutputHelper output) : IDisposable
         _limit.CancelAfter(Limit);
         await using PreconfCloud cloud = await PreconfCloud.StartAsync(cancellationToken: _limit.Token);
         Hash256 before = await SendAsync(cloud, 1, nonce: 0);
+        await cloud.SettleAsync(_limit.Token);
+        Hash256 unlocked = await WaitForUnlockedEndOfSlotAsync(cloud);
         DateTimeOffset then = cloud.Clock.GetUtcNow();
         await cloud.AdvanceTimeAsync(TimeSpan.FromDays(90), _limit.Token);
         Assert.True(cloud.Clock.GetUtcNow() - then >= TimeSpan.FromDays(90));
@@ -78,6 +80,7 @@ public sealed class PreconfCloudTests(ITestOutputHelper output) : IDisposable
         // What was on L1 before stays there: no prune took it for unproven.
         TransactionReport report = await cloud.WaitForAsync<TransactionStatus.Checkpointed>(before, _limit.Token);
         Assert.DoesNotContain(report.History, entry => entry.Broken is BreakReason.EpochUnproven);
+        Assert.NotNull(cloud.Replica.View.FindBlock(in unlocked));
     }
 
     [Fact]
@@ -112,6 +115,22 @@ public sealed class PreconfCloudTests(ITestOutputHelper output) : IDisposable
         await cloud.WaitForAsync<TransactionStatus.Checkpointed>(await SendAsync(cloud, 2, nonce: 1), _limit.Token);
         using JsonDocument landed = JsonDocument.Parse(await _http.GetStringAsync(new Uri(cloud.RpcUrl, $"/api/v1/checkpoints/{locked.Checkpoint.Hash}"), _limit.Token));
         Assert.Equal(JsonValueKind.String, landed.RootElement.GetProperty("l1Transaction").ValueKind);
+    }
+
+    /// <summary>The worst moment for a jump of the clock: members are about to vote for the newest block's lock.</summary>
+    private async Task<Hash256> WaitForUnlockedEndOfSlotAsync(PreconfCloud cloud)
+    {
+        while (true)
+        {
+            ReplicaView view = cloud.Replica.View;
+            if (view.Latest.Number > view.Tips.Locked.Number
+                && view.EndsSlot(view.Latest.Hash, cloud.Replica.Timetable.ChunksPerSlot))
+            {
+                return view.Latest.Hash;
+            }
+
+            await Task.Delay(TimeSpan.FromMilliseconds(5), TimeProvider.System, _limit.Token);
+        }
     }
 
     /// <summary>Until the gateway tells every rung: the events that it reads come after the node's view.</summary>
