@@ -189,7 +189,9 @@ internal class TestChain : IAsyncDisposable, IFlashblockPublisher
             Manual.Advance(early);
         }
 
-        BuildRequest request = new(_slot, _index, Node.View.Latest.Hash, Validator, Validator, Deadline, 0, IsLast: _index == ChunksPerSlot - 1);
+        DateTimeOffset soonest = Time.GetUtcNow() + Interval;
+        DateTimeOffset deadline = Manual is null && Deadline < soonest ? soonest : Deadline;
+        BuildRequest request = new(_slot, _index, Node.View.Latest.Hash, Validator, Validator, deadline, 0, IsLast: _index == ChunksPerSlot - 1);
         _isEmitting = false;
         _building = Node.BuildAsync(request, this, _stop.Token);
     }
@@ -240,8 +242,9 @@ internal class TestChain : IAsyncDisposable, IFlashblockPublisher
             _index++;
         }
 
+        // In real time the next slot is minutes away, so a chunk that is late is built late in slot 1.
         _hasPlace = true;
-        while (_index >= ChunksPerSlot || Deadline < soonest)
+        while (_index >= ChunksPerSlot || (Manual is null ? _slot == 0 : Deadline < soonest))
         {
             _slot++;
             _index = 0;
