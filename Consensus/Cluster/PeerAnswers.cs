@@ -5,10 +5,11 @@ namespace Cloud.Consensus.Cluster;
 /// <param name="patience">Silence after which a silo with validators has to be replaced.</param>
 internal sealed class PeerAnswers(TimeSpan interval, TimeSpan patience)
 {
-    // Where living silos are silent for a while, the machines are busy, and so is a process that has just started: then silence says less, and a silo that has to start again would make them busier.
-    private const double HiccupPart = 0.7;
+    // If living silos were silent for a while, the machines are busy. Silence then says less, and a silo that has to
+    // start again would make them busier. So a silo may be silent twice as long as the longest recent hiccup.
+    private const double HiccupFactor = 2;
 
-    // With the default patience 1.2 s, so that others have taken over within 2 s.
+    // The limit of that, and what a silo gets that has just started: 1.2 s by default.
     private const double RestlessFactor = 3;
     private static readonly TimeSpan RestlessFor = TimeSpan.FromSeconds(10);
     private static readonly TimeSpan WarmAfter = TimeSpan.FromSeconds(30);
@@ -16,8 +17,10 @@ internal sealed class PeerAnswers(TimeSpan interval, TimeSpan patience)
     private readonly Lock _gate = new();
     private readonly Dictionary<string, DateTimeOffset> _last = new(StringComparer.Ordinal);
     private readonly Dictionary<string, DateTimeOffset> _since = new(StringComparer.Ordinal);
+
+    // Oldest first, and each shorter than the one before.
+    private readonly List<(DateTimeOffset At, TimeSpan Silence)> _hiccups = [];
     private DateTimeOffset _asked;
-    private DateTimeOffset _restlessAt = DateTimeOffset.MinValue;
 
     /// <summary>They are asked now.</summary>
     /// <param name="peers">All that there are.</param>
@@ -29,6 +32,7 @@ internal sealed class PeerAnswers(TimeSpan interval, TimeSpan patience)
             // Who stood still has heard nobody, which says nothing about the others.
             bool stoodStill = now - _asked > interval * 2;
             _asked = now;
+            _hiccups.RemoveAll(hiccup => now - hiccup.At >= RestlessFor);
             foreach (string gone in _last.Keys.Except(peers).ToArray())
             {
                 _last.Remove(gone);
@@ -53,8 +57,12 @@ internal sealed class PeerAnswers(TimeSpan interval, TimeSpan patience)
         {
             if (_last.TryGetValue(peer, out DateTimeOffset last))
             {
-                _restlessAt = now - last > patience * HiccupPart && IsWarm(peer, now) ? now : _restlessAt;
                 _last[peer] = now;
+                if (IsWarm(peer, now))
+                {
+                    _hiccups.RemoveAll(hiccup => hiccup.Silence <= now - last);
+                    _hiccups.Add((now, now - last));
+                }
             }
         }
     }
@@ -73,8 +81,9 @@ internal sealed class PeerAnswers(TimeSpan interval, TimeSpan patience)
     {
         lock (_gate)
         {
-            bool isBusy = now - _restlessAt < RestlessFor || !IsWarm(peer, now);
-            TimeSpan allowed = isBusy ? patience * RestlessFactor : patience;
+            TimeSpan hiccup = _hiccups.FirstOrDefault().Silence;
+            double factor = IsWarm(peer, now) ? hiccup * HiccupFactor / patience : RestlessFactor;
+            TimeSpan allowed = patience * Math.Clamp(factor, 1, RestlessFactor);
             return _last.TryGetValue(peer, out DateTimeOffset last) && now - last >= allowed && _last.All(other => other.Key == peer || now - other.Value <= interval * 2);
         }
     }

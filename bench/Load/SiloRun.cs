@@ -175,7 +175,7 @@ internal sealed class SiloRun(SiloRunOptions options, DrillDatabase? database = 
         Percentiles shown = Percentiles.Of(_latencies);
         Console.WriteLine(
             $"{options.Kills} kills, {options.Freezes} freezes, {options.Restarts} restarts, {upgrades} upgrades, {options.Failovers} failovers, {_accepted.Count} accepted, {_shown.Count} shown, {lost} not on L1, {moved.Count} in another block than was shown, {silent.Count} of them not reported, {broken.Count} promises reported as broken, {_signed.Count} flashblocks, {_doubles.Count} signed twice; "
-            + $"ledgers: {duties} duties, {twice} twice; evidence: {evidence}; in the merged stream after {shown.P50:F0} ms (p50), {shown.P99:F0} ms (p99)");
+            + $"ledgers: {duties} duties, {twice} twice; evidence: {evidence}; in the stream after {shown.P50:F0} ms (p50), {shown.P99:F0} ms (p99)");
         Percentiles receipts = Percentiles.Of(_target.Receipts);
         Console.WriteLine(
             $"receipt after {receipts.P50:F1} ms (p50), {receipts.P99:F0} ms (p99) of {_target.Receipts.Count}");
@@ -398,7 +398,7 @@ internal sealed class SiloRun(SiloRunOptions options, DrillDatabase? database = 
         }
     }
 
-    /// <summary>What users see: each flashblock, as the gateway streams it.</summary>
+    /// <summary>Each flashblock as the gateway shows it. The merged stream would add its 200 ms to every gap.</summary>
     private async Task WatchAsync(CancellationToken cancellationToken)
     {
         byte[] buffer = new byte[4 << 20];
@@ -407,7 +407,7 @@ internal sealed class SiloRun(SiloRunOptions options, DrillDatabase? database = 
             using ClientWebSocket socket = new();
             try
             {
-                await socket.ConnectAsync(new Uri($"ws://127.0.0.1:{options.Port}/flashblocks?frames=text"), cancellationToken);
+                await socket.ConnectAsync(new Uri($"ws://127.0.0.1:{options.Port}/flashblocks?frames=text&merge=false"), cancellationToken);
                 while (true)
                 {
                     int length = 0;

@@ -76,15 +76,18 @@ public sealed class PeerAnswersTests
         Assert.False(_answers.IsLost("one", _now));
     }
 
-    [Fact]
-    public void Where_living_silos_were_silent_for_a_while_the_next_silence_lasts_longer_before_it_counts()
+    [Theory]
+    [InlineData(3, 0, 1600)]
+    [InlineData(9, 0, 3000)]
+    [InlineData(9, 50, 1000)]
+    public void A_silo_may_be_silent_twice_as_long_as_a_living_one_was_lately(int missed, int calm, int allowedMs)
     {
         Ask(Warm, Peers, Peers);
-        Ask(4, Peers, "one");
-        _answers.Answer("two", _now);
-        Ask(10, Peers, "two");
+        Ask(missed, Peers, "one");
+        Ask(1 + calm, Peers, Peers);
+        Ask((allowedMs / 200) - 2, Peers, "two");
         Assert.False(_answers.IsLost("one", _now));
-        Ask(10, Peers, "two");
+        Ask(1, Peers, "two");
         Assert.True(_answers.IsLost("one", _now));
     }
 
