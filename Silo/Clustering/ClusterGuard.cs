@@ -66,6 +66,8 @@ internal sealed partial class ClusterGuard(
     /// <param name="loss">What the read lacks although the store had it; null for nothing.</param>
     internal Task VerifyAsync(Loss? loss) => UpdateAsync(null, loss);
 
+    internal Task<ClusterRecord> ReadAsync() => UpdateAsync(null, null);
+
     /// <summary>Writes the record with this process in it.</summary>
     /// <param name="change">Gives the rest of the change; it may be asked several times.</param>
     /// <returns>What was written.</returns>
@@ -104,11 +106,8 @@ internal sealed partial class ClusterGuard(
 
             // A loss counts once it is stored. A standby that lags looks the same, but takes no write.
             ClusterRecord next = stored.AtLeast(known).With(name, newest, now);
-            next = (change?.Invoke(next) ?? next) with
-            {
-                Writes = next.Writes + 1,
-                SignFrom = Math.Max(next.SignFrom, lost is null ? 0 : unsigned),
-            };
+            next = (change?.Invoke(next) ?? next) with { Writes = next.Writes + 1 };
+            next = lost is null ? next : next with { SignFrom = Math.Max(next.SignFrom, unsigned), IsDoubted = false };
             row.State = new StoredRecord { Encoded = JsonSerializer.SerializeToUtf8Bytes(next) };
             try
             {

@@ -30,6 +30,8 @@ internal sealed partial class ClusterPulse(
     /// <summary>When the cluster's storage opens: early, so that a process that is refused never is a member.</summary>
     internal const int StorageStage = ServiceLifecycleStage.RuntimeStorageServices;
 
+    private static readonly TimeSpan Poll = TimeSpan.FromMilliseconds(100);
+
     // The count of the record's writes, which shows a restore also when all processes were stopped for it.
     private readonly string _file = Path.Combine(options.DataFolder, "cluster-writes");
 
@@ -46,12 +48,16 @@ internal sealed partial class ClusterPulse(
     /// <exception cref="ClusterFormatException">This process cannot work in the cluster's format.</exception>
     internal async Task JoinAsync()
     {
-        if (File.Exists(_file) && ulong.TryParse(DurableFile.Read(_file), CultureInfo.InvariantCulture, out ulong seen))
+        ulong seen = 0;
+        if (File.Exists(_file) && ulong.TryParse(DurableFile.Read(_file), CultureInfo.InvariantCulture, out seen))
         {
             guard.Remember(seen);
         }
 
-        ClusterRecord record = await guard.WriteAsync(static stored => stored).ConfigureAwait(false);
+        bool isDoubtful = seen == 0 && await LacksWitnessAsync().ConfigureAwait(false);
+        ClusterRecord record = await guard
+            .WriteAsync(stored => isDoubtful ? stored.Doubt(Timetable.FirstUnsignedSlotAt(time.GetUtcNow())) : stored)
+            .ConfigureAwait(false);
         _joinedAt = time.GetUtcNow();
         _silentFrom = record.UnsignedFrom > record.SignFrom ? record.UnsignedFrom : null;
     }
@@ -84,7 +90,7 @@ internal sealed partial class ClusterPulse(
         }
 
         Keep(record.Writes);
-        return FindLoss() ?? guard.Full ?? FindStranger(active, record);
+        return FindLoss(record) ?? guard.Full ?? FindStranger(active, record);
     }
 
     private static HashSet<string> NamesOf(ClusterMember[] all, Func<SiloStatus, bool> counts) =>
@@ -102,15 +108,35 @@ internal sealed partial class ClusterPulse(
         ? record
         : record with { UnsignedFrom = Timetable.FirstUnsignedSlotAt(time.GetUtcNow()) };
 
-    private StoreFault? FindLoss()
+    /// <summary>Whether keys may have signed, and no process runs that would notice an old copy of the store.</summary>
+    private async Task<bool> LacksWitnessAsync()
+    {
+        // Only a new write shows that a process runs: it may have died with the database.
+        ClusterRecord first = await guard.ReadAsync().ConfigureAwait(false);
+        while (first.UnsignedFrom > 0 && first.IsFresh(time.GetUtcNow()))
+        {
+            await Task.Delay(Poll, time).ConfigureAwait(false);
+            if ((await guard.ReadAsync().ConfigureAwait(false)).Writes > first.Writes)
+            {
+                return false;
+            }
+        }
+
+        return first.UnsignedFrom > 0;
+    }
+
+    private StoreFault? FindLoss(ClusterRecord record)
     {
         ulong from = UnknownPast.SitOut(default, guard.SignFrom, Timetable.Timing.InclusionWindow).Flashblocks;
-        return (Timetable.BuildingSlotAt(time.GetUtcNow()) ?? 0) < from
-            ? new StoreFault(
+        return (Timetable.BuildingSlotAt(time.GetUtcNow()) ?? 0) >= from ? null
+            : record.IsDoubted ? new StoreFault(
+                "may have been restored to an earlier time",
+                $"the first process to start had lost its folder, so the validators propose nothing before slot {from}",
+                "Wait. After a stop of all processes, first start one that has kept its data folder.")
+            : new StoreFault(
                 "was restored to an earlier time",
                 $"it has lost signatures, so the validators propose nothing before slot {from}",
-                "Restart the processes if any has joined or left since that time. Replicate synchronously.")
-            : null;
+                "Restart the processes if any has joined or left since that time. Replicate synchronously.");
     }
 
     private void Keep(ulong writes)

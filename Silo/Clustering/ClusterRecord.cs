@@ -9,6 +9,9 @@ internal sealed record ClusterRecord
     /// <summary>How long a process that has announced itself may take to become a member.</summary>
     internal static readonly TimeSpan JoinTime = TimeSpan.FromMinutes(1);
 
+    // A process that runs writes every 2 s, and a write may need a few attempts.
+    private static readonly TimeSpan Presence = TimeSpan.FromSeconds(10);
+
     /// <summary>The format in use. A store without a record is new, or of release 93745d0.</summary>
     public int Format { get; init; } = ClusterFormats.Records;
 
@@ -20,6 +23,9 @@ internal sealed record ClusterRecord
 
     /// <summary>The first slot that no key can have signed when writes were last found lost; 0 for never.</summary>
     public ulong SignFrom { get; init; }
+
+    /// <summary>Whether <see cref="SignFrom"/> is only a precaution.</summary>
+    public bool IsDoubted { get; init; }
 
     /// <summary>The processes, by name.</summary>
     public ImmutableDictionary<string, Process> Processes { get; init; } = ImmutableDictionary<string, Process>.Empty;
@@ -41,6 +47,14 @@ internal sealed record ClusterRecord
     /// <summary>The same with a process, which keeps the cluster from starting a format that it lacks.</summary>
     internal ClusterRecord With(string name, int newest, DateTimeOffset now) =>
         this with { Processes = Processes.SetItem(name, new Process(newest, now)) };
+
+    /// <summary>Whether a process has written so recently that it may still run.</summary>
+    internal bool IsFresh(DateTimeOffset now) => Processes.Values.Any(one => now - one.At < Presence);
+
+    /// <summary>The same if nobody can tell whether it is an old copy: the keys sit out, as after a loss.</summary>
+    /// <param name="unsigned">The first slot that no key can have signed yet.</param>
+    internal ClusterRecord Doubt(ulong unsigned) =>
+        SignFrom < unsigned ? this with { SignFrom = unsigned, IsDoubted = true } : this;
 
     /// <summary>The same without the processes that are gone, in the newest format that all others know.</summary>
     /// <param name="members">The names of the cluster's members. One without an entry knows no formats.</param>

@@ -186,15 +186,44 @@ public sealed class ClusterRecordTests : IDisposable
     }
 
     [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task A_process_without_its_folder_signs_only_if_another_one_runs(bool isAlone)
+    {
+        (SigningHost first, ClusterPulse pulse) = await JoinAsync("first");
+        await pulse.CheckAsync();
+        Action restore = Back();
+        Assert.IsType<LedgerOutcome.Signed>(await (await first.OpenAsync()).SignAsync(Payload(0)));
+        if (isAlone)
+        {
+            restore();
+        }
+
+        // The first process has written a moment ago in both cases.
+        Task<(SigningHost, ClusterPulse)> joining = JoinAsync("next");
+        await _time.Waits.Task;
+        await (isAlone ? Task.CompletedTask : pulse.CheckAsync());
+        MoveTo(Slot + 1);
+        (SigningHost next, pulse) = await joining;
+        SigningLedger ledger = await next.OpenAsync();
+        Assert.IsType<LedgerOutcome.Refused>(await ledger.SignAsync(Other(Payload(0))));
+        Assert.Equal(!isAlone, await ledger.SignAsync(Payload(0, Slot + 1)) is LedgerOutcome.Signed);
+        Assert.Equal(isAlone ? "may have been restored to an earlier time" : null, (await pulse.CheckAsync())?.State);
+        MoveTo(Slot + 9);
+        Assert.Null(await pulse.CheckAsync());
+        Assert.IsType<LedgerOutcome.Signed>(await ledger.SignAsync(Payload(0, Slot + 9)));
+    }
+
+    [Theory]
     [InlineData(Slot + 1, null)]
     [InlineData(Slot + 2, Restored)]
     [InlineData(Slot + 9, null)]
-    public async Task An_empty_folder_learns_of_a_restore_from_a_checkpoint_while_the_store_was_silent(
+    public async Task An_old_folder_learns_of_a_restore_from_a_checkpoint_while_the_store_was_silent(
         ulong checkpointed, string? state)
     {
         await (await JoinAsync("first")).Pulse.CheckAsync();
         MoveTo(Slot + 9);
-        (_, ClusterPulse pulse) = await JoinAsync("new");
+        (_, ClusterPulse pulse) = await JoinAsync("again", folder: "first");
         _checkpointed = checkpointed;
         Assert.Equal(state, (await pulse.CheckAsync())?.State);
     }
@@ -243,6 +272,14 @@ public sealed class ClusterRecordTests : IDisposable
     {
         internal DateTimeOffset Now { get; set; }
 
+        internal TaskCompletionSource Waits { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
+
         public override DateTimeOffset GetUtcNow() => Now;
+
+        public override ITimer CreateTimer(TimerCallback callback, object? state, TimeSpan dueTime, TimeSpan period)
+        {
+            Waits.TrySetResult();
+            return base.CreateTimer(callback, state, dueTime, period);
+        }
     }
 }
