@@ -5,11 +5,14 @@ using Azure.Storage.Blobs;
 using Cloud.Consensus.Cluster;
 using Cloud.Silo.Clustering;
 using Cloud.Silo.Logs;
+using Cloud.Silo.States;
 using Microsoft.Extensions.DependencyInjection;
+using Orleans.Serialization;
+using Orleans.Storage;
 
 namespace Cloud.Silo;
 
-/// <summary>Membership in Azure Tables, grain state in Azure Blobs.</summary>
+/// <summary>Membership and slashing protection in Azure Tables, other grain state in Azure Blobs.</summary>
 internal static class AzureProviders
 {
     /// <summary>Adds the providers.</summary>
@@ -24,7 +27,20 @@ internal static class AzureProviders
             storage.InitStage = ClusterPulse.StorageStage;
         });
         silo.Services.AddSingleton<ILogStore>(new AzureLogStore(blobs));
-        return silo.AddClusterState().AddAzureBlobGrainStorageAsDefault(storage => storage.BlobServiceClient = blobs);
+        silo.Services.AddSingleton(new AzureLedgerTable(tables));
+        return silo.AddClusterState(StatesOf)
+            .AddAzureBlobGrainStorageAsDefault(storage => storage.BlobServiceClient = blobs);
+    }
+
+    private static AzureLedgers StatesOf(IServiceProvider services)
+    {
+        ClusterGuard? guard = services.GetService<ClusterGuard>();
+        return new AzureLedgers(
+            services.GetRequiredKeyedService<IGrainStorage>(SiloBuilderExtensions.ClusterStorage),
+            services.GetRequiredService<AzureLedgerTable>(),
+            new OrleansGrainStorageSerializer(services.GetRequiredService<Serializer>()),
+            () => guard is null || guard.KeepsLogs,
+            what => guard?.VerifyAsync(new ClusterGuard.Loss(what, guard.Now)) ?? Task.CompletedTask);
     }
 
     /// <summary>Clients of an account: by the process's managed identity where its URL is given, such as https://NAME.blob.core.windows.net; by the keys in a connection string, as Azurite has one.</summary>

@@ -55,14 +55,12 @@ public static class SiloBuilderExtensions
 
     /// <summary>Adds <see cref="StateStorage"/> over <see cref="ClusterStorage"/>.</summary>
     /// <param name="silo">The silo.</param>
-    /// <param name="storage">Gives what stands before the cluster's storage; null for nothing.</param>
-    internal static ISiloBuilder AddClusterState(
-        this ISiloBuilder silo, Func<IServiceProvider, IGrainStorage>? storage = null)
+    /// <param name="storage">Gives what stands before the cluster's storage.</param>
+    internal static ISiloBuilder AddClusterState(this ISiloBuilder silo, Func<IServiceProvider, IGrainStorage> storage)
     {
         silo.Services.AddGrainStorage(StateStorage, IGrainStorage (services, _) =>
         {
-            Version1ClusterStorage states =
-                new(storage?.Invoke(services) ?? services.GetRequiredKeyedService<IGrainStorage>(ClusterStorage));
+            Version1ClusterStorage states = new(storage(services));
             return services.GetService<ClusterGuard>() is { } guard ? new GuardedStorage(states, guard) : states;
         });
         return silo;

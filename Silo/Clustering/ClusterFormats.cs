@@ -10,7 +10,8 @@ internal static class ClusterFormats
     /// <summary>A signed flashblock is in its key's slashing-protection record, as in release 93745d0.</summary>
     internal const int Records = 3;
 
-    /// <summary>A signed flashblock is in a log, and the record has the term of its slot. Rows have tails.</summary>
+    /// <summary>A signed flashblock is in a log, and the record has the term of its slot.</summary>
+    /// <remarks>In PostgreSQL rows have tails. On Azure the records are in a table.</remarks>
     internal const int Logs = 4;
 
     internal const int Oldest = Records;

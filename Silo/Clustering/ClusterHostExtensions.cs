@@ -4,6 +4,7 @@ using Cloud.Consensus.Settings;
 using Cloud.Consensus.Signing;
 using Cloud.Grains.Feed;
 using Cloud.Replica.Node;
+using Cloud.Silo.States;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
@@ -77,14 +78,28 @@ public static class ClusterHostExtensions
     /// <summary>A fault counts only if a new connection has it too: one late answer takes no gateway away.</summary>
     private static async Task<StoreFault?> CheckAsync(IServiceProvider services)
     {
-        ClusterPulse pulse = services.GetRequiredService<ClusterPulse>();
-        StoreFault? fault = await pulse.CheckAsync().ConfigureAwait(false);
+        StoreFault? fault = await CheckOnceAsync(services).ConfigureAwait(false);
         if (fault is not { IsSilent: true })
         {
             return fault;
         }
 
         services.GetService<PostgreSqlHosts>()?.Clear();
-        return await pulse.CheckAsync().ConfigureAwait(false);
+        return await CheckOnceAsync(services).ConfigureAwait(false);
+    }
+
+    private static async Task<StoreFault?> CheckOnceAsync(IServiceProvider services)
+    {
+        StoreFault? fault = await services.GetRequiredService<ClusterPulse>().CheckAsync().ConfigureAwait(false);
+        try
+        {
+            // On Azure the cluster's record is a blob, and signatures also need the table service.
+            await (services.GetService<AzureLedgerTable>()?.ProbeAsync() ?? Task.CompletedTask).ConfigureAwait(false);
+            return fault;
+        }
+        catch (Exception exception)
+        {
+            return StoreFault.Of(exception);
+        }
     }
 }

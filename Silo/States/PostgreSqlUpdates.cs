@@ -42,9 +42,10 @@ internal sealed class PostgreSqlUpdates(
         RETURNING w.Place
         """;
 
-    private readonly Lock _gate = new();
-    private List<Write> _waiting = [];
-    private bool _isWriting;
+    private GroupWrites<Write>? _writes;
+
+    private GroupWrites<Write> Writes =>
+        _writes ?? LazyInitializer.EnsureInitialized(ref _writes, () => new GroupWrites<Write>(UpdateAsync));
 
     public Task ReadStateAsync<T>(string stateName, GrainId grainId, IGrainState<T> grainState) =>
         inner.ReadStateAsync(stateName, grainId, grainState);
@@ -53,9 +54,10 @@ internal sealed class PostgreSqlUpdates(
     {
         if (stateName == state
             && int.TryParse(grainState.ETag, CultureInfo.InvariantCulture, out int version)
-            && await Enqueue(new Write(grainId.Key.ToString()!, version, serializer.Serialize(grainState.State))))
+            && await Writes.WriteAsync(new(grainId.Key.ToString()!, version, serializer.Serialize(grainState.State)))
+                is { } next)
         {
-            (grainState.ETag, grainState.RecordExists) = ((version + 1).ToString(CultureInfo.InvariantCulture), true);
+            (grainState.ETag, grainState.RecordExists) = (next, true);
             return;
         }
 
@@ -65,56 +67,12 @@ internal sealed class PostgreSqlUpdates(
     public Task ClearStateAsync<T>(string stateName, GrainId grainId, IGrainState<T> grainState) =>
         inner.ClearStateAsync(stateName, grainId, grainState);
 
-    private Task<bool> Enqueue(Write write)
+    /// <remarks>Of two writes for one row the server takes one.</remarks>
+    private async Task<string?[]> UpdateAsync(Write[] writes)
     {
-        lock (_gate)
-        {
-            _waiting.Add(write);
-            if (!_isWriting)
-            {
-                // Behind the turns that are queued, in which the other validators decide.
-                _isWriting = true;
-                ThreadPool.UnsafeQueueUserWorkItem(static self => _ = self.WriteAllAsync(), this, preferLocal: false);
-            }
-        }
-
-        return write.Done.Task;
-    }
-
-    private async Task WriteAllAsync()
-    {
-        while (Take() is { } batch)
-        {
-            try
-            {
-                HashSet<long> written = await UpdateAsync(batch).ConfigureAwait(false);
-                for (int i = 0; i < batch.Length; i++)
-                {
-                    batch[i].Done.SetResult(written.Contains(i + 1));
-                }
-            }
-            catch (Exception exception)
-            {
-                Array.ForEach(batch, write => write.Done.SetException(exception));
-            }
-        }
-    }
-
-    private Write[]? Take()
-    {
-        lock (_gate)
-        {
-            (List<Write> batch, _waiting) = (_waiting, []);
-            _isWriting = batch.Count > 0;
-
-            // In one order, so that two silos with activations of the same validators do not deadlock.
-            return _isWriting ? [.. batch.OrderBy(static write => write.Key, StringComparer.Ordinal)] : null;
-        }
-    }
-
-    /// <returns>The places of those that were written, from 1. Of two for one row the server takes one.</returns>
-    private async Task<HashSet<long>> UpdateAsync(Write[] batch)
-    {
+        // In one order, so that two silos with activations of the same validators do not deadlock.
+        int[] order = [.. Enumerable.Range(0, writes.Length).OrderBy(i => writes[i].Key, StringComparer.Ordinal)];
+        Write[] batch = Array.ConvertAll(order, i => writes[i]);
         await using NpgsqlConnection connection = await hosts.OpenAsync().ConfigureAwait(false);
         await using NpgsqlCommand command = new(Update, connection);
         command.Parameters.AddWithValue(service);
@@ -124,20 +82,18 @@ internal sealed class PostgreSqlUpdates(
         command.Parameters.AddWithValue(Array.ConvertAll(batch, static write => write.Payload.ToArray()));
         command.Parameters.AddWithValue(mayKeepTails());
         await using NpgsqlDataReader rows = await command.ExecuteReaderAsync().ConfigureAwait(false);
-        HashSet<long> written = [];
+        string?[] versions = new string?[writes.Length];
         while (await rows.ReadAsync().ConfigureAwait(false))
         {
-            written.Add(rows.GetInt64(0));
+            int written = order[rows.GetInt64(0) - 1];
+            versions[written] = (writes[written].Version + 1).ToString(CultureInfo.InvariantCulture);
         }
 
         // The rows come before the commit, whose failure only reading to the end reports.
         await rows.NextResultAsync().ConfigureAwait(false);
         await rows.CloseAsync().ConfigureAwait(false);
-        return written;
+        return versions;
     }
 
-    private sealed record Write(string Key, int Version, BinaryData Payload)
-    {
-        public TaskCompletionSource<bool> Done { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
-    }
+    private sealed record Write(string Key, int Version, BinaryData Payload);
 }
