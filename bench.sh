@@ -8,8 +8,9 @@ build "the benchmarks" "$root/bench/Bench"
 # Idle threads of the load generator would spin on the cores that it shares with the cluster.
 [ "$1" != cluster ] || export DOTNET_ThreadPool_UnfairSemaphoreSpinLimit=0
 if [ "$1" = cluster ] && [[ " $* " != *" --program"* ]]; then
-  build "the node" "$root/Host"
-  "$root/scripts/precompile.sh" || true # The node also runs without it, and artifacts/precompile.log has the cause.
-  set -- "$@" --program "$(fastest_program Host preconf-cloud)"
+  # A cluster runs the published program, of which more is precompiled than of the one that ./run.sh starts.
+  say "publishing the node"
+  dotnet publish "$root/Host" -c "$configuration" -o "$root/artifacts/node" -v quiet --tl:off >&2
+  set -- "$@" --program "$root/artifacts/node/preconf-cloud.dll"
 fi
 exec dotnet "$(program Bench)" "$@"
