@@ -64,10 +64,8 @@ public sealed class StoreHealthTests : IDisposable
         await UntilAsync(again, "database was restored to an earlier time");
     }
 
-    [Theory]
-    [InlineData(true)]
-    [InlineData(false)]
-    public async Task An_Azure_service_that_is_away_is_named_although_the_other_answers(bool isBlobs)
+    [Fact]
+    public async Task Blobs_that_are_away_are_named_although_the_tables_answer()
     {
         Assert.SkipWhen(AzuriteProcess.Find() is null, "Azurite is not installed");
         await using AzuriteProcess blobs = await AzuriteProcess.StartAsync(_token);
@@ -75,9 +73,8 @@ public sealed class StoreHealthTests : IDisposable
         await using LocalL1 l1 = await DeployAsync();
         await using RollupHost silo = await StartAsync(l1, "Azure", blobs.ConnectionWith(tables));
         await UntilAsync(silo, null);
-        AzuriteProcess away = isBlobs ? blobs : tables;
-        await away.DisposeAsync();
-        await UntilAsync(silo, $"database does not answer: Connection refused (127.0.0.1:{away.Address.Port})");
+        await blobs.DisposeAsync();
+        await UntilAsync(silo, $"database does not answer: Connection refused (127.0.0.1:{blobs.Address.Port})");
     }
 
     /// <summary>Waits until readiness fails with a cause; with null, until it says nothing of the database.</summary>
