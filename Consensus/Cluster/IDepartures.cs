@@ -13,4 +13,9 @@ public interface IDepartures
     /// <summary>Asks the cluster's table whether this silo still counts as alive.</summary>
     /// <returns>False where others have declared it dead.</returns>
     Task<bool> IsMemberAsync();
+
+    /// <summary>How much earlier than this process another one has started.</summary>
+    /// <param name="silo">Its name.</param>
+    /// <returns>Zero or less if it has started later, or if nobody knows.</returns>
+    TimeSpan HeadStartOf(string silo) => TimeSpan.Zero;
 }

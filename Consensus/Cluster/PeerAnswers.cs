@@ -3,7 +3,8 @@ namespace Cloud.Consensus.Cluster;
 /// <summary>When the other silos answered last, and what their silence says. Safe for several threads.</summary>
 /// <param name="interval">How often they are asked.</param>
 /// <param name="patience">Silence after which a silo with validators has to be replaced.</param>
-internal sealed class PeerAnswers(TimeSpan interval, TimeSpan patience)
+/// <param name="headStartOf">How much earlier than this one a silo has started.</param>
+internal sealed class PeerAnswers(TimeSpan interval, TimeSpan patience, Func<string, TimeSpan> headStartOf)
 {
     // If living silos were silent for a while, the machines are busy. Silence then says less, and a silo that has to
     // start again would make them busier. So a silo may be silent twice as long as the longest recent hiccup.
@@ -21,6 +22,7 @@ internal sealed class PeerAnswers(TimeSpan interval, TimeSpan patience)
     // Oldest first, and each shorter than the one before.
     private readonly List<(DateTimeOffset At, TimeSpan Silence)> _hiccups = [];
     private DateTimeOffset _asked;
+    private DateTimeOffset? _begun;
 
     /// <summary>They are asked now.</summary>
     /// <param name="peers">All that there are.</param>
@@ -32,6 +34,7 @@ internal sealed class PeerAnswers(TimeSpan interval, TimeSpan patience)
             // Who stood still has heard nobody, which says nothing about the others.
             bool stoodStill = now - _asked > interval * 2;
             _asked = now;
+            _begun ??= now;
             _hiccups.RemoveAll(hiccup => now - hiccup.At >= RestlessFor);
             foreach (string gone in _last.Keys.Except(peers).ToArray())
             {
@@ -41,7 +44,12 @@ internal sealed class PeerAnswers(TimeSpan interval, TimeSpan patience)
 
             foreach (string peer in peers)
             {
-                _since.TryAdd(peer, now);
+                if (!_since.ContainsKey(peer))
+                {
+                    // A silo that has just started must not take all others for new.
+                    _since[peer] = headStartOf(peer) is { Ticks: > 0 } headStart ? _begun.Value - headStart : now;
+                }
+
                 if (stoodStill || !_last.ContainsKey(peer))
                 {
                     _last[peer] = now;

@@ -18,7 +18,7 @@ internal sealed class PeerWatch(
     private readonly ConcurrentDictionary<string, bool> _examined = new(StringComparer.Ordinal);
 
     // Several questions: on a busy machine one alone is late now and then.
-    private readonly PeerAnswers _answers = new(options.PeerCheck * 2, options.PeerPatience);
+    private readonly PeerAnswers _answers = new(options.PeerCheck * 2, options.PeerPatience, departures.HeadStartOf);
 
     internal async Task RunAsync(CancellationToken cancellationToken)
     {

@@ -48,6 +48,13 @@ internal sealed partial class Departures(IClusterMembershipService membership, I
         return membership.CurrentSnapshot.Members.TryGetValue(self.SiloAddress, out ClusterMember? member) && member.Status != SiloStatus.Dead;
     }
 
+    /// <remarks>The generation in a silo's address is the second of its start.</remarks>
+    public TimeSpan HeadStartOf(string silo) => membership.CurrentSnapshot.Members.Values
+        .Where(member => member.Name == silo && member.Status != SiloStatus.Dead)
+        .Select(member => TimeSpan.FromSeconds((long)self.SiloAddress.Generation - member.SiloAddress.Generation))
+        .DefaultIfEmpty()
+        .Min();
+
     /// <summary>Whether nobody listens at an address. One that does not answer at all may be there.</summary>
     internal static async Task<bool> RefusesAsync(IPEndPoint address, CancellationToken cancellationToken)
     {

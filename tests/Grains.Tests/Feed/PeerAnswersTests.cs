@@ -9,7 +9,11 @@ public sealed class PeerAnswersTests
 
     // Questions until a silo counts as warm.
     private const int Warm = 151;
-    private readonly PeerAnswers _answers = new(TimeSpan.FromMilliseconds(200), TimeSpan.FromSeconds(1));
+    private readonly PeerAnswers _answers = new(
+        TimeSpan.FromMilliseconds(200),
+        TimeSpan.FromSeconds(1),
+        static peer => peer == "old" ? TimeSpan.FromMinutes(1) : TimeSpan.Zero);
+
     private DateTimeOffset _now = Begin;
 
     [Fact]
@@ -66,6 +70,14 @@ public sealed class PeerAnswersTests
         Assert.False(_answers.IsLost("one", _now));
         Ask(1, Peers, "two");
         Assert.True(_answers.IsLost("one", _now));
+    }
+
+    [Fact]
+    public void One_that_has_just_started_gives_an_old_one_no_extra_time()
+    {
+        Ask(5, ["old", "two"], "old", "two");
+        Ask(4, ["old", "two"], "two");
+        Assert.True(_answers.IsLost("old", _now));
     }
 
     [Fact]
