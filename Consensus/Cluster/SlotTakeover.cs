@@ -39,7 +39,7 @@ internal sealed partial class SlotTakeover(
         foreach (IGrouping<uint, FlashblockPayload> chunk in (found ?? []).GroupBy(static one => one.Chunk))
         {
             FlashblockPayload[] signed = [.. chunk];
-            if (signed[0].Base is { } @base && !Has(chunk.Key))
+            if (signed[0].Base is { } @base && !IsDone(chunk.Key))
             {
                 LogTakenOver(logger, slot, chunk.Key, signed.Length);
                 await ShowAsync(chunk.Key, signed, @base, cancellationToken);
@@ -56,7 +56,7 @@ internal sealed partial class SlotTakeover(
             LogWaits(logger, slot, chunk, @base.ParentHash);
         }
 
-        while (!replica.Node.View.HasBlock(@base.ParentHash) && !Has(chunk) && time.GetUtcNow() < deadline)
+        while (!replica.Node.View.HasBlock(@base.ParentHash) && !IsDone(chunk) && time.GetUtcNow() < deadline)
         {
             await Task.Delay(Poll, time, cancellationToken);
         }
@@ -81,14 +81,16 @@ internal sealed partial class SlotTakeover(
             }
         }
 
-        while (replica.Node.FindFlashblocks(slot, chunk).Length < signed.Length && !Has(chunk)
+        while (replica.Node.FindFlashblocks(slot, chunk).Length < signed.Length && !IsDone(chunk)
             && time.GetUtcNow() < deadline)
         {
             await Task.Delay(Poll, time, cancellationToken);
         }
     }
 
-    private bool Has(uint chunk) => replica.Node.View.HasChunk(slot, chunk);
+    // The view has no chunks that are final, or that came from L1. What L1 lacks of such a slot can no longer be added.
+    private bool IsDone(uint chunk) =>
+        replica.Node.View.HasChunk(slot, chunk) || replica.Node.View.CheckpointedSlot >= slot;
 
     [LoggerMessage(1, LogLevel.Information,
         "Slot {Slot}: {Count} flashblocks of chunk {Chunk} were signed before, perhaps by a silo that died")]

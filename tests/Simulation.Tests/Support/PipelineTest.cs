@@ -27,7 +27,7 @@ internal static class PipelineTest
         {
             // The trail of messages helps whoever runs the seed again; for a test's output the silos' own words are enough.
             string[] head = [.. outcome.Describe().Split('\n').TakeWhile(line => !line.StartsWith("  ", StringComparison.Ordinal))];
-            Assert.Fail(string.Join('\n', [.. head, pipeline!.Describe(), .. pipeline.Log.TakeLast(LogLines)]));
+            Assert.Fail(string.Join('\n', [.. head, pipeline?.Describe(), .. pipeline?.Log.TakeLast(LogLines) ?? []]));
         }
     }
 }
