@@ -26,13 +26,10 @@ internal sealed class FlashblockAttester(
     TimeProvider time,
     CancellationToken stopped)
 {
-    private static readonly TimeSpan ShortestInterval = TimeSpan.FromMilliseconds(200);
     private static readonly TimeSpan LongestRest = TimeSpan.FromSeconds(5);
     private const int RestFactor = 10;
 
-    private readonly FlashblockCadence _cadence = new(
-        rollup.Timetable.Budgets.FlashblockInterval > ShortestInterval ? rollup.Timetable.Budgets.FlashblockInterval
-            : ShortestInterval);
+    private readonly FlashblockCadence _cadence = new(rollup.AttestationInterval);
 
     private FlashblockCertificate? _certified;
     private int _running;

@@ -1,13 +1,12 @@
 using System.Collections.Concurrent;
 using System.Collections.Immutable;
-using Cloud.Consensus.Duties;
 using Cloud.Consensus.Ports;
 using Cloud.Grains.Hosting;
 
 namespace Cloud.Consensus.Cluster;
 
 /// <summary>The other silos, as the grains of the running slots know them. Safe for several threads.</summary>
-internal sealed class Peers(PipelineOptions options, string siloName, DutyRunner duties, TimeProvider time)
+internal sealed class Peers(PipelineOptions options, string siloName, TimeProvider time)
 {
     // Longer than it takes until a dead silo is known as such: as long as a slot's grain is on one, nobody else tells who is there.
     private const int HeartbeatsKept = 60;
@@ -52,12 +51,6 @@ internal sealed class Peers(PipelineOptions options, string siloName, DutyRunner
         _hosts.TryRemove(name, out _);
     }
 
-    /// <summary>Sends each of them an item without waiting for an answer.</summary>
-    internal void Send(FeedTopic topic, long sequence, ImmutableArray<byte[]> messages)
-    {
-        foreach ((IPeer peer, _) in _peers.Values)
-        {
-            peer.Send(topic, sequence, messages).Forget(duties);
-        }
-    }
+    /// <summary>One of them; null if it is not there.</summary>
+    internal IPeer? Find(string name) => _peers.GetValueOrDefault(name).Feed;
 }

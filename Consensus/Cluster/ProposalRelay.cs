@@ -1,5 +1,6 @@
 using Cloud.Consensus.Duties;
 using Cloud.Consensus.Ports;
+using Cloud.Consensus.Settings;
 using Cloud.Grains.Hosting;
 using Cloud.Protocol.Batches;
 using Cloud.Protocol.Flashblocks;
@@ -11,11 +12,16 @@ namespace Cloud.Consensus.Cluster;
 internal sealed class ProposalRelay(
     IFeedSender streams,
     Peers peers,
+    GossipQueues queues,
     FlashblockCopies copies,
+    RollupSettings rollup,
     PipelineOptions options,
     LocalReplica replica,
     DutyRunner duties)
 {
+    // Two slots' flashblocks can meet here. A wrong answer then only moves the time of a batch.
+    private readonly FlashblockCadence _cadence = new(rollup.AttestationInterval);
+
     internal void Send(Flashblock flashblock)
     {
         if (replica.Node.Batches is { } batches && ListedFlashblock.Of(flashblock, batches.PlaceOf) is { } listed)
@@ -25,6 +31,10 @@ internal sealed class ProposalRelay(
         else
         {
             streams.Publish(FeedTopic.Flashblocks, flashblock.Encode());
+            if (_cadence.EndsFrame(flashblock.Payload))
+            {
+                queues.FlushFlashblocks();
+            }
         }
 
         // A copy has the bodies, which batches are there to keep off this uplink. A tally then serves its silo's own.

@@ -148,6 +148,8 @@ internal sealed class PeerTransport(
 
     public bool NoteHost(Address validator, string host) => inner.NoteHost(validator, host);
 
+    public void NoteStandby(string silo, bool isOnStandby) => inner.NoteStandby(silo, isOnStandby);
+
     /// <summary>With its transactions, so that a peer which has missed a flashblock needs no round trip.</summary>
     private void Publish(ChunkProposal? chunk)
     {

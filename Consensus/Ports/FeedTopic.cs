@@ -16,4 +16,7 @@ internal enum FeedTopic
 
     /// <summary>Frames of the protocol between installations, for a cluster whose silos share their links.</summary>
     Peers,
+
+    /// <summary>Whether the sender can take transactions and flashblocks in batches.</summary>
+    Standby,
 }

@@ -86,4 +86,9 @@ internal interface ITransport : ISigningHost
     /// <summary>A validator has answered from a process.</summary>
     /// <returns>Whether that is another one, whose death <see cref="ITransportInbox.OnPeerLost"/> will tell.</returns>
     bool NoteHost(Address validator, string host);
+
+    /// <summary>Another silo has said whether it can take its gossip in batches.</summary>
+    void NoteStandby(string silo, bool isOnStandby)
+    {
+    }
 }

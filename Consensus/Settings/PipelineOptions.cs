@@ -91,6 +91,9 @@ public sealed record PipelineOptions
     /// <summary>Transactions that travel together on the stream, at most.</summary>
     public int MaxTransactionsPerItem { get; init; } = 256;
 
+    /// <summary>Whether no client reads this silo, so that it needs gossip at once only while it proposes.</summary>
+    internal bool MayStandBy { get; init; }
+
     /// <summary>The same with another <see cref="PeerPatience"/>. Each silo asks each, so with more patience they ask less often: five times within it, and once in a heartbeat at least.</summary>
     /// <param name="patience">How long a silo may be silent.</param>
     /// <returns>The options.</returns>

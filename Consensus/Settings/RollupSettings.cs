@@ -10,6 +10,8 @@ namespace Cloud.Consensus.Settings;
 /// <summary>The rollup that the grains of a process work for. All values but the budgets in the timetable are the same in every process of it.</summary>
 public sealed class RollupSettings
 {
+    private static readonly TimeSpan ShortestRound = TimeSpan.FromMilliseconds(200);
+
     /// <summary>Makes the settings.</summary>
     /// <param name="context">The rollup.</param>
     /// <param name="timetable">Its timetable.</param>
@@ -56,6 +58,10 @@ public sealed class RollupSettings
 
     /// <summary>Whether members attest prefixes. That needs the same contract, and locks to replace one.</summary>
     internal bool HasPrefixes => LocksNameBlobs;
+
+    /// <summary>The time between two flashblocks that members attest. Each round writes their ledgers.</summary>
+    internal TimeSpan AttestationInterval =>
+        Timetable.Budgets.FlashblockInterval > ShortestRound ? Timetable.Budgets.FlashblockInterval : ShortestRound;
 
     /// <summary>Whether anything of a slot can be known or wanted now: nobody makes room for slots far ahead.</summary>
     /// <param name="slot">Any slot.</param>

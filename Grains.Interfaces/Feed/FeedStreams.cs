@@ -29,6 +29,9 @@ public static class FeedStreams
     /// <summary>Frames of the protocol between installations. They go by direct call.</summary>
     public const string Peers = "peers";
 
+    /// <summary>Whether the sender can take transactions and flashblocks in batches. It goes by direct call.</summary>
+    public const string Standby = "standby";
+
     /// <summary>A stream of the rollup.</summary>
     /// <param name="name">One of the names above.</param>
     /// <param name="rollup">The rollup's contract.</param>

@@ -37,6 +37,7 @@ internal static class GrainCalls
         FeedTopic.Chunks => FeedStreams.Chunks,
         FeedTopic.Checkpoints => FeedStreams.Checkpoints,
         FeedTopic.Peers => FeedStreams.Peers,
+        FeedTopic.Standby => FeedStreams.Standby,
         _ => throw new ArgumentOutOfRangeException(nameof(topic)),
     };
 }

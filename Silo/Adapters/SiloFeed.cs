@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using Cloud.Consensus.Cluster;
 using Cloud.Consensus.Feed;
 using Cloud.Consensus.Peering;
 using Cloud.Consensus.Ports;
@@ -12,7 +13,8 @@ using Cloud.Protocol.Primitives;
 namespace Cloud.Silo.Adapters;
 
 /// <summary>Passes the direct calls of grains and peers to the silo's receiver.</summary>
-internal sealed class SiloFeed(FeedReceiver receiver, LocalReplica replica, PeerRouter? peers) : ISiloFeed
+internal sealed class SiloFeed(FeedReceiver receiver, ITransport transport, LocalReplica replica, PeerRouter? peers)
+    : ISiloFeed
 {
     public Task Take(string feed, FeedItem item) => feed switch
     {
@@ -21,6 +23,7 @@ internal sealed class SiloFeed(FeedReceiver receiver, LocalReplica replica, Peer
         FeedStreams.ListedFlashblocks when receiver.HasBatches => receiver.TakeListed(item.Messages),
         FeedStreams.Batches when receiver.HasBatches => receiver.TakeBatch(item.Messages),
         FeedStreams.Peers when peers is not null => peers.ReceiveFromSilosAsync(item.Messages),
+        FeedStreams.Standby => NoteStandby(item),
         _ => Task.CompletedTask,
     };
 
@@ -70,5 +73,11 @@ internal sealed class SiloFeed(FeedReceiver receiver, LocalReplica replica, Peer
         ImmutableArray<Flashblock> all = replica.Node.FindFlashblocks(slot, chunk);
         return Task.FromResult<ImmutableArray<Flashblock>>(
             from >= (uint)all.Length ? [] : [.. all.Skip((int)from).Take(FeedLimits.MaxFlashblocks)]);
+    }
+
+    private Task NoteStandby(FeedItem item)
+    {
+        transport.NoteStandby(item.Source, StandbyNotices.Read(item.Messages));
+        return Task.CompletedTask;
     }
 }

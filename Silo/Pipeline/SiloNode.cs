@@ -35,7 +35,7 @@ public sealed partial class SiloNode : ILifecycleParticipant<ISiloLifecycle>, IA
         Name = services.GetRequiredService<ILocalSiloDetails>().Name;
         Grains = services.GetRequiredService<RollupGrains>();
         Duties = services.GetRequiredService<SiloDuties>();
-        _feed = new SiloFeed(Duties.Receiver, Duties.Local, services.GetService<PeerNetwork>()?.Router);
+        _feed = new SiloFeed(Duties.Receiver, _transport, Duties.Local, services.GetService<PeerNetwork>()?.Router);
         Meter? meter = services.GetService<IMeterFactory>()?.Create(MeterName);
         meter?.CreateObservableGauge(
             "preconf.validators.awake",

@@ -416,6 +416,7 @@ public sealed class RollupNode : IAsyncDisposable
         };
         if (_options.SharesStorage)
         {
+            options = options with { MayStandBy = silo.Role == SiloRole.Silo && _keys is not null };
             return TransportChoice.Clustered(options.WithPatience(silo.ProbeInterval * SiloOptions.PatienceInProbes));
         }
 

@@ -1,5 +1,7 @@
 using Cloud.Consensus.Cluster;
 using Cloud.Consensus.Duties;
+using Cloud.Consensus.Feed;
+using Cloud.Consensus.Members;
 using Cloud.Consensus.Ports;
 using Cloud.Consensus.Settings;
 using Cloud.Consensus.Signing;
@@ -21,6 +23,9 @@ namespace Cloud.Silo.Transports;
 /// </summary>
 internal sealed class ClusteredTransport : ITransport
 {
+    // One lost notice does not end a silo's standby.
+    private const int StandbyBeats = 3;
+
     private readonly RollupSettings _rollup;
     private readonly PipelineOptions _options;
     private readonly string _name;
@@ -36,6 +41,8 @@ internal sealed class ClusteredTransport : ITransport
     private readonly IDeathNotices _deaths;
     private readonly ValidatorSpread? _spread;
     private readonly Peers _peers;
+    private readonly GossipQueues _queues;
+    private readonly StandbyNotices? _standby;
     private readonly FeedSender _streams;
     private readonly ProposalRelay _relay;
     private readonly TransactionGossip _gossip;
@@ -51,6 +58,7 @@ internal sealed class ClusteredTransport : ITransport
         PipelineOptions options,
         ILocalSiloDetails silo,
         LocalReplica replica,
+        Residents residents,
         IValidators validators,
         IChunkTallies chunkTallies,
         ILogStore logs,
@@ -69,11 +77,21 @@ internal sealed class ClusteredTransport : ITransport
         _logs = guard is null ? logs : new GuardedLogs(logs, guard);
         (_publisher, _duties, _time, _logger, _stopped) = (publisher, duties, time, logger, turns.Stopped);
         (_deaths, _spread) = (deaths, spread);
-        _peers = new Peers(options, _name, duties, time);
-        _streams = new FeedSender(_peers, services, rollup, _name, duties);
+        _peers = new Peers(options, _name, time);
+        _queues = new GossipQueues(
+            _peers, message => AnchoredTransaction.IsNeeded(replica, message), options.Heartbeat * StandbyBeats, turns,
+            duties, time);
+        _streams = new FeedSender(_queues, services, rollup, _name, duties);
         _copies = new FlashblockCopies(chunkTallies, options, turns, duties, time);
-        _relay = new ProposalRelay(_streams, _peers, _copies, options, replica, duties);
+        _relay = new ProposalRelay(_streams, _peers, _queues, _copies, rollup, options, replica, duties);
         _gossip = new TransactionGossip(_streams, options, replica, validators, duties, time);
+
+        // Every member of a rollup with batches works on transactions, not only the proposer.
+        if (options.MayStandBy && rollup.Batches is null)
+        {
+            _standby = new StandbyNotices(_streams, residents, rollup.Timetable.Consensus, time);
+        }
+
         if (departures is not null)
         {
             _standstill = new Standstill(options.PeerPatience, time, departures.IsMemberAsync);
@@ -143,9 +161,12 @@ internal sealed class ClusteredTransport : ITransport
     public ChunkProposal? FromBatches(ChunkProposal outline) => _replica.Started?.Lists?.Complete(outline);
 
     public Task TakeOverAsync(
-        ulong slot, Address proposer, ISigningLedger ledger, CancellationToken cancellationToken) =>
-        new SlotTakeover(ledger, _relay, proposer, slot, _rollup, _replica, _copies, _duties, _time, _logger)
+        ulong slot, Address proposer, ISigningLedger ledger, CancellationToken cancellationToken)
+    {
+        _standby?.Send();
+        return new SlotTakeover(ledger, _relay, proposer, slot, _rollup, _replica, _copies, _duties, _time, _logger)
             .RunAsync(cancellationToken);
+    }
 
     public void Announce(Flashblock flashblock) => _relay.Send(flashblock);
 
@@ -167,9 +188,10 @@ internal sealed class ClusteredTransport : ITransport
         return TimeSpan.Zero;
     }
 
-    /// <summary>Wakes the publisher, whose silo may have died.</summary>
+    /// <summary>Also wakes the publisher, whose silo may have died.</summary>
     public void OnBeat()
     {
+        _standby?.Send();
         if (!_publisher.IsHere)
         {
             _duties.Start(DutyKind.Activate, null, _publisher.Wake);
@@ -186,4 +208,6 @@ internal sealed class ClusteredTransport : ITransport
         _spread?.Note(validator, host);
         return host != _name && _watch is not null;
     }
+
+    public void NoteStandby(string silo, bool isOnStandby) => _queues.Note(silo, isOnStandby);
 }

@@ -15,7 +15,7 @@ namespace Cloud.Silo.Transports;
 /// announced and pulled anyway. Safe for several threads.
 /// </summary>
 internal sealed class FeedSender(
-    Peers peers,
+    GossipQueues queues,
     IServiceProvider services,
     RollupSettings rollup,
     string siloName,
@@ -33,10 +33,10 @@ internal sealed class FeedSender(
             _sequences[topic] = sequence = _sequences.GetValueOrDefault(topic) + 1;
         }
 
-        if (topic is FeedTopic.Transactions or FeedTopic.Flashblocks or FeedTopic.ListedFlashblocks or FeedTopic.Peers)
+        if (topic is not (FeedTopic.Chunks or FeedTopic.Checkpoints))
         {
             // A stream polls, and stands still for seconds when the silo dies that hosts its queue.
-            peers.Send(topic, sequence, messages);
+            queues.Send(topic, sequence, messages);
         }
         else
         {

@@ -162,6 +162,7 @@ public sealed record PipelineSetup
             ResendAfter = TimeSpan.FromMilliseconds(500),
             AttestsFlashblocks = true,
             ResendTransactionsAfter = TimeSpan.FromSeconds(4),
+            MayStandBy = true,
         },
         EpochSlots = 8,
         IsolatesArguments = false,
