@@ -51,7 +51,10 @@ internal sealed class GossipQueues(
         bool startsTimer = false;
         lock (_gate)
         {
-            foreach ((string name, IPeer peer) in peers.All)
+            // A transaction that only this process has would die with it.
+            (string Name, IPeer Feed)[] all = [.. peers.All];
+            bool needsCopy = topic == FeedTopic.Transactions && all.All(peer => _standbys.ContainsKey(peer.Name));
+            foreach ((string name, IPeer peer) in all)
             {
                 if (_standbys.GetValueOrDefault(name)?.BatchOf(topic) is not { } batch)
                 {
@@ -61,8 +64,9 @@ internal sealed class GossipQueues(
 
                 batch.Add(sequence, messages);
                 (startsTimer, _isTimed) = (startsTimer || !_isTimed, true);
-                if (batch.Bytes >= MaxBytes)
+                if (batch.Bytes >= MaxBytes || needsCopy)
                 {
+                    needsCopy = false;
                     Flush(name, batch);
                 }
             }
@@ -88,7 +92,9 @@ internal sealed class GossipQueues(
 
     private async Task FlushLaterAsync()
     {
-        await Task.Delay(LongestWait, time, turns.Stopped);
+        // A silo that stops sends what waits at once.
+        await Task.Delay(LongestWait, time, turns.Stopped).ConfigureAwait(
+            ConfigureAwaitOptions.ContinueOnCapturedContext | ConfigureAwaitOptions.SuppressThrowing);
         lock (_gate)
         {
             _isTimed = false;

@@ -22,7 +22,6 @@ internal sealed class PeerAnswers(TimeSpan interval, TimeSpan patience, Func<str
     // Oldest first, and each shorter than the one before.
     private readonly List<(DateTimeOffset At, TimeSpan Silence)> _hiccups = [];
     private DateTimeOffset _asked;
-    private DateTimeOffset? _begun;
 
     /// <summary>They are asked now.</summary>
     /// <param name="peers">All that there are.</param>
@@ -34,7 +33,6 @@ internal sealed class PeerAnswers(TimeSpan interval, TimeSpan patience, Func<str
             // Who stood still has heard nobody, which says nothing about the others.
             bool stoodStill = now - _asked > interval * 2;
             _asked = now;
-            _begun ??= now;
             _hiccups.RemoveAll(hiccup => now - hiccup.At >= RestlessFor);
             foreach (string gone in _last.Keys.Except(peers).ToArray())
             {
@@ -47,7 +45,7 @@ internal sealed class PeerAnswers(TimeSpan interval, TimeSpan patience, Func<str
                 if (!_since.ContainsKey(peer))
                 {
                     // A silo that has just started must not take all others for new.
-                    _since[peer] = headStartOf(peer) is { Ticks: > 0 } headStart ? _begun.Value - headStart : now;
+                    _since[peer] = headStartOf(peer) is { Ticks: > 0 } headStart ? now - headStart : now;
                 }
 
                 if (stoodStill || !_last.ContainsKey(peer))

@@ -24,10 +24,6 @@ internal sealed class SharedLog(ILogStore store, Address rollup, Address key, ul
     // A ledger that has taken the term of so many slots later signs nothing in this one any more.
     private const ulong Logs = 6;
 
-    // The fastest levels remove what matters: the zeros of the logs bloom are a third of a small flashblock.
-    private const int Quality = 1;
-    private const int Window = 16;
-
     private readonly string _name = $"{rollup}-{key}-{slot % Logs}".ToLowerInvariant();
 
     // Null before the first read, and after a write that did not succeed.
@@ -121,18 +117,21 @@ internal sealed class SharedLog(ILogStore store, Address rollup, Address key, ul
 
     private static LedgerOutcome.Refused TakenOver(string message) => new(message) { IsTakenOver = true };
 
+    // The zeros of the logs bloom are over a third of a small flashblock. Brotli's code tables would add 100 bytes.
     private static byte[] Pack(FlashblockPayload payload)
     {
-        byte[] encoded = payload.Encode();
-        byte[] packed = new byte[BrotliEncoder.GetMaxCompressedLength(encoded.Length)];
-        return BrotliEncoder.TryCompress(encoded, packed, out int length, Quality, Window)
-            ? packed[..length]
-            : throw new InvalidOperationException("A flashblock could not be compressed.");
+        using MemoryStream packed = new();
+        using (DeflateStream deflate = new(packed, CompressionLevel.Fastest))
+        {
+            deflate.Write(payload.Encode());
+        }
+
+        return packed.ToArray();
     }
 
     private static FlashblockPayload Unpack(byte[] entry)
     {
-        using BrotliStream packed = new(new MemoryStream(entry), CompressionMode.Decompress);
+        using DeflateStream packed = new(new MemoryStream(entry), CompressionMode.Decompress);
         using MemoryStream encoded = new();
         packed.CopyTo(encoded);
         return FlashblockPayload.Decode(encoded.ToArray()) is Decoded<FlashblockPayload>.Ok ok

@@ -61,6 +61,11 @@ internal sealed partial class SlotTakeover(
             await Task.Delay(Poll, time, cancellationToken);
         }
 
+        if (IsDone(chunk))
+        {
+            return;
+        }
+
         // A busy chunk has hundreds, and nearly all of them came here before the silo died. Their grain may have died
         // with it.
         HashSet<Hash256> known = [];

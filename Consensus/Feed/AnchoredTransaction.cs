@@ -2,6 +2,7 @@ using System.Collections.Immutable;
 using Cloud.Consensus.Duties;
 using Cloud.Consensus.Ports;
 using Cloud.Execution.Inclusion;
+using Cloud.Execution.Pool;
 using Cloud.Protocol.Crypto;
 using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Rlp;
@@ -52,9 +53,10 @@ internal static class AnchoredTransaction
             : (rest, new InclusionTerms(null, conditions));
     }
 
-    /// <summary>Whether a message says more than the flashblocks do: it has terms, or is in the pool still.</summary>
+    /// <summary>Whether a message says more than the flashblocks do: it has terms, or waits in the pool.</summary>
     internal static bool IsNeeded(LocalReplica replica, byte[] message) =>
-        message is [Mark or ConditionsMark, ..] || replica.Node.Pool.TryGet(Keccak256.Hash(message), out _);
+        message is [Mark or ConditionsMark, ..]
+        || replica.Node.Pool.Status(Keccak256.Hash(message)) is PoolStatus.Queued or PoolStatus.Pending;
 
     /// <summary>
     /// They are in the pool, in this order, when this returns. Nobody waits until each is durable here too: whoever

@@ -12,7 +12,7 @@ public sealed class PeerAnswersTests
     private readonly PeerAnswers _answers = new(
         TimeSpan.FromMilliseconds(200),
         TimeSpan.FromSeconds(1),
-        static peer => peer == "old" ? TimeSpan.FromMinutes(1) : TimeSpan.Zero);
+        static peer => TimeSpan.FromSeconds(peer switch { "old" => 60, "slow" => 1, _ => 0 }));
 
     private DateTimeOffset _now = Begin;
 
@@ -78,6 +78,15 @@ public sealed class PeerAnswersTests
         Ask(5, ["old", "two"], "old", "two");
         Ask(4, ["old", "two"], "two");
         Assert.True(_answers.IsLost("old", _now));
+    }
+
+    [Fact]
+    public void One_that_started_earlier_but_took_long_gets_the_extra_time()
+    {
+        Ask(Warm, ["two"], "two");
+        Ask(5, ["slow", "two"], "slow", "two");
+        Ask(4, ["slow", "two"], "two");
+        Assert.False(_answers.IsLost("slow", _now));
     }
 
     [Fact]

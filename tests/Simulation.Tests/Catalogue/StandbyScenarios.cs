@@ -39,6 +39,46 @@ public sealed class StandbyScenarios
         },
         SetupOf(mayStandBy: true));
 
+    [Fact]
+    public void A_transaction_outlives_the_silo_that_accepted_it_while_all_others_are_on_standby() => PipelineTest.Run(
+        async pipeline =>
+        {
+            ulong slot = 0;
+            do
+            {
+                await pipeline.UntilSlot(++slot, TimeSpan.FromSeconds(2));
+            }
+            while (!pipeline.Node(0).Proposes(slot));
+
+            Bytes raw = SimulatedPipeline.Transfer(pipeline.Genesis.Chain.ChainId, 0, 1);
+            await pipeline.Replica(0).SubmitAsync(raw.Memory);
+            await pipeline.Delay(Spacing);
+            pipeline.Kill(0);
+            Assert.Equal(1, pipeline.Replica(1).Pool.Counts.Queued + pipeline.Replica(2).Pool.Counts.Queued);
+        },
+        SetupOf(mayStandBy: true));
+
+    [Fact]
+    public void A_silo_on_standby_gets_a_transaction_only_in_its_flashblock() => PipelineTest.Run(
+        async pipeline =>
+        {
+            (ulong slot, int silo) = await UntilAnotherSiloProposesAsync(pipeline);
+            List<string?> receivers = [];
+            pipeline.Lose = message =>
+            {
+                if (message.Method == nameof(ISiloFeed.Take) && message.Argument(0) is FeedStreams.Transactions)
+                {
+                    receivers.Add(message.To);
+                }
+
+                return false;
+            };
+            await SubmitAsync(pipeline, 0);
+            await pipeline.UntilSlot(slot, TimeSpan.FromSeconds(3));
+            Assert.Equal([pipeline.Node(silo).Name], receivers);
+        },
+        SetupOf(mayStandBy: true));
+
     [Theory]
     [InlineData(1UL)]
     [InlineData(2UL)]
@@ -46,14 +86,7 @@ public sealed class StandbyScenarios
     public void A_proposer_that_dies_with_a_batch_unsent_breaks_no_promise(ulong seed) => PipelineTest.Run(
         async pipeline =>
         {
-            ulong slot = 0;
-            int silo = 0;
-            while (silo == 0)
-            {
-                await pipeline.UntilSlot(++slot, TimeSpan.FromSeconds(2));
-                silo = pipeline.Replicas.Keys.Single(one => pipeline.Node(one).Proposes(slot));
-            }
-
+            (ulong slot, int silo) = await UntilAnotherSiloProposesAsync(pipeline);
             Hash256 last = default;
             while (Shown(3 - silo) >= Shown(0))
             {
@@ -72,6 +105,18 @@ public sealed class StandbyScenarios
         },
         SetupOf(mayStandBy: true),
         seed);
+
+    private static async Task<(ulong Slot, int Silo)> UntilAnotherSiloProposesAsync(SimulatedPipeline pipeline)
+    {
+        for (ulong slot = 1; ; slot++)
+        {
+            await pipeline.UntilSlot(slot, TimeSpan.FromSeconds(2));
+            if (pipeline.Replicas.Keys.Single(one => pipeline.Node(one).Proposes(slot)) is > 0 and var silo)
+            {
+                return (slot, silo);
+            }
+        }
+    }
 
     /// <summary>Four slots, so that the proposer changes its silo.</summary>
     private static Figures Measure(bool mayStandBy)
