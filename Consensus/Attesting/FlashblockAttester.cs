@@ -12,8 +12,12 @@ using Cloud.Replica.Chains;
 
 namespace Cloud.Consensus.Attesting;
 
-/// <summary>Has the validators that are here attest chunks under construction: at once what comes after a quiet time, then at a steady pace, and in one message for all of them.</summary>
-/// <remarks>Which flashblocks are attested follows from the flashblocks alone, so that all silos sign the same ones. What a quorum misses is certified with a later one, or with the chunk.</remarks>
+/// <summary>Has the local validators attest open chunks, in one message for all of them.</summary>
+/// <remarks>
+/// The first flashblock after a quiet time is attested at once, and later ones at a steady pace. The choice follows
+/// from the flashblocks alone, so all silos sign the same ones. What a quorum misses is certified with a later
+/// flashblock, or with the chunk.
+/// </remarks>
 internal sealed class FlashblockAttester(
     Residents residents,
     RollupSettings rollup,
@@ -41,7 +45,8 @@ internal sealed class FlashblockAttester(
     /// <summary>A flashblock was shown here.</summary>
     internal void Take(FlashblockPayload payload, PendingBlock pending)
     {
-        // The chunk itself is attested right after its last flashblock. Who catches up sees what all others have attested.
+        // The chunk itself is attested right after its last flashblock. A silo that catches up sees flashblocks that
+        // all others have attested.
         long age = time.GetUtcNow().ToUnixTimeMilliseconds() - (long)payload.EmittedAt;
         if (age > rollup.Timetable.Consensus.Timing.Chunk.TotalMilliseconds)
         {
@@ -56,7 +61,9 @@ internal sealed class FlashblockAttester(
 
         // Events may come late: the block may have more by now.
         int count = CountAt(pending, payload.Index);
-        int certified = _certified is { } known && (known.Slot, known.Chunk) == (payload.Slot, payload.Chunk) ? CountAt(pending, known.Index) : 0;
+        int certified = _certified is { } known && (known.Slot, known.Chunk) == (payload.Slot, payload.Chunk)
+            ? CountAt(pending, known.Index)
+            : 0;
         if (count <= certified || Interlocked.CompareExchange(ref _running, 1, 0) != 0)
         {
             return;
@@ -80,7 +87,8 @@ internal sealed class FlashblockAttester(
         duties.Start(DutyKind.Attest, payload.Slot, () => AttestAsync(payload, flashblock));
     }
 
-    private static int CountAt(PendingBlock pending, uint index) => index < (uint)pending.Counts.Length ? pending.Counts[(int)index] : 0;
+    private static int CountAt(PendingBlock pending, uint index) =>
+        index < (uint)pending.Counts.Length ? pending.Counts[(int)index] : 0;
 
     private async Task AttestAsync(FlashblockPayload payload, FlashblockPrefix flashblock)
     {

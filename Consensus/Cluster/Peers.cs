@@ -8,7 +8,7 @@ namespace Cloud.Consensus.Cluster;
 /// <summary>The other silos, as the grains of the running slots know them. Safe for several threads.</summary>
 internal sealed class Peers(PipelineOptions options, string siloName, TimeProvider time)
 {
-    // Longer than it takes until a dead silo is known as such: as long as a slot's grain is on one, nobody else tells who is there.
+    // Longer than the eviction of a dead silo takes. While a slot's grain is on that silo, nobody lists the others.
     private const int HeartbeatsKept = 60;
 
     // Several heartbeats, and longer than anybody waits for one that is silent.
@@ -33,13 +33,15 @@ internal sealed class Peers(PipelineOptions options, string siloName, TimeProvid
             .SetItems(
                 peers.Where(peer => peer.Name != siloName && !_gone.Has(peer.Name, peer.Feed, now))
                     .Select(peer => KeyValuePair.Create(peer.Name, (peer.Feed, now))))
-            .RemoveRange(known.Where(peer => peer.Value.SeenAt < oldest && !peers.Any(its => its.Name == peer.Key)).Select(peer => peer.Key)));
+            .RemoveRange(
+                known.Where(peer => peer.Value.SeenAt < oldest && !peers.Any(its => its.Name == peer.Key))
+                    .Select(peer => peer.Key)));
     }
 
     /// <summary>Validators are awake in a silo.</summary>
     internal void NoteHost(string name) => _hosts[name] = time.GetUtcNow();
 
-    /// <summary>Whether validators were awake in a silo when it was heard last: the slot waits for it, or the next one will.</summary>
+    /// <summary>Whether a silo had validators recently, so that this slot or the next waits for it.</summary>
     internal bool IsHost(string name) =>
         _hosts.TryGetValue(name, out DateTimeOffset at) && time.GetUtcNow() - at < HostingLasts;
 

@@ -15,7 +15,7 @@ public sealed partial class DutyTests
     [Fact]
     public void Only_gossip_is_sent_and_forgotten() => Assert.Equal(
         [
-            "Consensus/Cluster/Peers.cs",
+            "Consensus/Cluster/GossipQueues.cs",
             "Consensus/Cluster/ProposalRelay.cs",
             "Consensus/Cluster/TransactionGossip.cs",
             "Consensus/Feed/AnchoredTransaction.cs",
