@@ -17,42 +17,16 @@ internal sealed partial class SigningLedger
     /// <inheritdoc/>
     public async Task<LedgerOutcome> SignAsync(FlashblockPayload flashblock)
     {
-        (Duty duty, TypedMessage message) = (flashblock.Statement.Duty, _domains.MessageOf(flashblock.Statement));
-        if (!host.KeepsLogs)
-        {
-            _usesShelf = true;
-            LedgerOutcome outcome = await SignAsync(new Request(duty, message, null, true) { Flashblock = flashblock });
+        LedgerOutcome outcome = await RecordAndSignAsync(flashblock);
 
-            // The record refuses under another activation's term, and reading it has shown that logs have begun.
-            if (outcome is not LedgerOutcome.Refused || !host.KeepsLogs)
-            {
-                return outcome;
-            }
-        }
+        // A record has no fence, so a predecessor can sign once more after its successor has read it. The successor
+        // must then read again, and not end the slot without the open chunk.
+        return outcome is LedgerOutcome.Refused refused && _flashblocks.Of(flashblock.Slot).Any(IsRival)
+            ? refused with { IsTakenOver = true }
+            : outcome;
 
-        if (await TakeTermAsync(flashblock.Slot) is { } without)
-        {
-            return without;
-        }
-
-        if (!await host.MayActAsync())
-        {
-            return new LedgerOutcome.Failed(StoodStill);
-        }
-
-        LedgerOutcome.Refused? refusal =
-            Protection.RefuseInTerm(duty, message.Digest) is { } reason ? new(reason) : RefuseAfterLoss(duty);
-        try
-        {
-            // The append may have read the log anew, and found it shorter.
-            refusal ??= await AppendAsync(flashblock) ?? RefuseAfterLoss(duty);
-        }
-        catch (Exception exception)
-        {
-            return LogFailure(exception);
-        }
-
-        return refusal is null ? await SignWithKeyAsync(duty, message) : Logged(refusal);
+        bool IsRival(FlashblockPayload other) =>
+            (other.Chunk, other.Index) == (flashblock.Chunk, flashblock.Index) && other.Hash != flashblock.Hash;
     }
 
     /// <inheritdoc/>
@@ -113,6 +87,46 @@ internal sealed partial class SigningLedger
     /// <summary>Nothing of a slot can be attested any more, so nobody needs its log.</summary>
     public Task EndTermAsync(ulong slot) =>
         _terms.Remove(slot, out Term? term) && term.Taking is not null ? term.Log.EndAsync() : Task.CompletedTask;
+
+    private async Task<LedgerOutcome> RecordAndSignAsync(FlashblockPayload flashblock)
+    {
+        (Duty duty, TypedMessage message) = (flashblock.Statement.Duty, _domains.MessageOf(flashblock.Statement));
+        if (!host.KeepsLogs)
+        {
+            _usesShelf = true;
+            LedgerOutcome outcome = await SignAsync(new Request(duty, message, null, true) { Flashblock = flashblock });
+
+            // The record refuses under another activation's term, and reading it has shown that logs have begun.
+            if (outcome is not LedgerOutcome.Refused || !host.KeepsLogs)
+            {
+                return outcome;
+            }
+        }
+
+        if (await TakeTermAsync(flashblock.Slot) is { } without)
+        {
+            return without;
+        }
+
+        if (!await host.MayActAsync())
+        {
+            return new LedgerOutcome.Failed(StoodStill);
+        }
+
+        LedgerOutcome.Refused? refusal =
+            Protection.RefuseInTerm(duty, message.Digest) is { } reason ? new(reason) : RefuseAfterLoss(duty);
+        try
+        {
+            // The append may have read the log anew, and found it shorter.
+            refusal ??= await AppendAsync(flashblock) ?? RefuseAfterLoss(duty);
+        }
+        catch (Exception exception)
+        {
+            return LogFailure(exception);
+        }
+
+        return refusal is null ? await SignWithKeyAsync(duty, message) : Logged(refusal);
+    }
 
     private LedgerOutcome.Refused? RefuseAfterLoss(Duty duty) =>
         UnknownPast.SitOut(default, host.SignFrom, rollup.Timetable.Consensus.Timing.InclusionWindow).Flashblocks

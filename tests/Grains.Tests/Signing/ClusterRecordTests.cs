@@ -37,6 +37,31 @@ public sealed class ClusterRecordTests : IDisposable
         Directory.Delete(_folder, recursive: true);
     }
 
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task A_successor_takes_the_slot_over_again_if_its_predecessor_has_signed_once_more(bool logsBegin)
+    {
+        (SigningHost old, _) = await JoinAsync("old", ClusterFormats.Records);
+        (SigningHost next, ClusterPulse pulse) = await JoinAsync("next");
+        Assert.Null(await pulse.CheckAsync());
+        (SigningLedger leaving, SigningLedger successor) = (await old.OpenAsync(), await next.OpenAsync());
+        Assert.IsType<LedgerOutcome.Signed>(await leaving.SignAsync(Payload(0)));
+        Assert.Equal([Payload(0)], await successor.FindFlashblocksAsync(Slot));
+        Assert.IsType<LedgerOutcome.Signed>(await leaving.SignAsync(Payload(1)));
+        if (logsBegin)
+        {
+            _members["old"] = SiloStatus.Dead;
+            Assert.Null(await pulse.CheckAsync());
+        }
+
+        Assert.Equal(logsBegin, next.KeepsLogs);
+        Assert.True(Assert.IsType<LedgerOutcome.Refused>(await successor.SignAsync(Other(Payload(1)))).IsTakenOver);
+        Assert.Equal([Payload(0), Payload(1)], await successor.FindFlashblocksAsync(Slot));
+        Assert.IsType<LedgerOutcome.Signed>(await successor.SignAsync(Payload(1)));
+        Assert.IsType<LedgerOutcome.Signed>(await successor.SignAsync(Payload(2)));
+    }
+
     [Fact]
     public async Task Logs_begin_in_the_middle_of_a_slot_when_the_last_earlier_process_has_left()
     {
