@@ -20,10 +20,11 @@ internal sealed partial class SigningLedger
         LedgerOutcome outcome = await RecordAndSignAsync(flashblock);
 
         // A record has no fence, so a predecessor can sign once more after its successor has read it. The successor
-        // must then read again, and not end the slot without the open chunk.
-        return outcome is LedgerOutcome.Refused refused && _flashblocks.Of(flashblock.Slot).Any(IsRival)
-            ? refused with { IsTakenOver = true }
-            : outcome;
+        // must then read again, and not end the slot without the open chunk. A single process never reads it.
+        return outcome is LedgerOutcome.Refused refused && _terms.GetValueOrDefault(flashblock.Slot) is { IsRead: true }
+            && _flashblocks.Of(flashblock.Slot).Any(IsRival)
+                ? refused with { IsTakenOver = true }
+                : outcome;
 
         bool IsRival(FlashblockPayload other) =>
             (other.Chunk, other.Index) == (flashblock.Chunk, flashblock.Index) && other.Hash != flashblock.Hash;
@@ -77,6 +78,7 @@ internal sealed partial class SigningLedger
         }
 
         term.HasLog |= logged is not null;
+        term.IsRead = true;
         FlashblockPayload[] all =
             [.. _flashblocks.Of(slot).Concat(logged ?? []).Distinct().OrderBy(static one => (one.Chunk, one.Index))];
 
@@ -213,6 +215,8 @@ internal sealed partial class SigningLedger
         public IFlashblockLog Log => log;
 
         public bool HasLog { get; set; }
+
+        public bool IsRead { get; set; }
 
         public Task<LedgerOutcome?>? Taking { get; set; }
     }

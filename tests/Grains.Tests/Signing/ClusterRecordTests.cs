@@ -63,6 +63,15 @@ public sealed class ClusterRecordTests : IDisposable
     }
 
     [Fact]
+    public async Task A_proposer_that_does_not_read_what_was_signed_is_not_told_to_read_it_again()
+    {
+        (SigningHost old, _) = await JoinAsync("old", ClusterFormats.Records);
+        Assert.IsType<LedgerOutcome.Signed>(await (await old.OpenAsync()).SignAsync(Payload(0)));
+        LedgerOutcome outcome = await (await old.OpenAsync()).SignAsync(Other(Payload(0)));
+        Assert.False(Assert.IsType<LedgerOutcome.Refused>(outcome).IsTakenOver);
+    }
+
+    [Fact]
     public async Task Logs_begin_in_the_middle_of_a_slot_when_the_last_earlier_process_has_left()
     {
         (SigningHost old, _) = await JoinAsync("old", ClusterFormats.Records);
