@@ -15,7 +15,7 @@ public sealed class PublicationQueue
 {
     private readonly IPublicationStore _store;
     private readonly PublisherOptions _options;
-    private volatile PublicationLedger? _ledger;
+    private readonly CachedLedger _ledger;
 
     // The payload that was read last: each transaction of a large checkpoint asks for it several times.
     private volatile PublicationPayload? _payload;
@@ -29,6 +29,7 @@ public sealed class PublicationQueue
         ArgumentNullException.ThrowIfNull(options);
         _store = store;
         _options = options;
+        _ledger = new CachedLedger(store);
     }
 
     /// <summary>Told after a publication was queued here.</summary>
@@ -79,7 +80,8 @@ public sealed class PublicationQueue
     /// <summary>What is remembered: queue, transactions in flight, and the history with every attempt.</summary>
     /// <param name="cancellationToken">Ends the wait.</param>
     /// <returns>The ledger.</returns>
-    public async ValueTask<PublicationLedger> ReadAsync(CancellationToken cancellationToken = default) => _ledger ??= await _store.ReadAsync(cancellationToken);
+    public ValueTask<PublicationLedger> ReadAsync(CancellationToken cancellationToken = default) =>
+        _ledger.ReadAsync(cancellationToken);
 
     /// <summary>What the transaction of a publication is made of.</summary>
     /// <param name="publication">What <see cref="PublicationJob.Checkpoint"/> says.</param>
@@ -110,7 +112,7 @@ public sealed class PublicationQueue
     }
 
     /// <summary>Reads the ledger again when it is needed next: for a process that lets another one with the same store publish.</summary>
-    public void Forget() => _ledger = null;
+    public void Forget() => _ledger.Forget();
 
     /// <summary>Changes the ledger for whoever publishes. What was queued since it was seen stays.</summary>
     /// <param name="seen">The ledger by which the change was decided.</param>
@@ -127,7 +129,7 @@ public sealed class PublicationQueue
             PublicationLedger ledger = await ReadAsync(cancellationToken);
             if (!HaveSameLanes(ledger, seen))
             {
-                _ledger = null;
+                _ledger.Forget();
                 return null;
             }
 
@@ -211,15 +213,7 @@ public sealed class PublicationQueue
 
     private async ValueTask<PublicationLedger?> TryWriteAsync(PublicationLedger ledger, CancellationToken cancellationToken)
     {
-        // Unknown until the write is over, also where it throws.
         PublicationLedger next = ledger with { Version = ledger.Version + 1 };
-        _ledger = null;
-        if (!await _store.TryWriteAsync(next, cancellationToken))
-        {
-            return null;
-        }
-
-        _ledger = next;
-        return next;
+        return await _ledger.TryWriteAsync(next, cancellationToken) ? next : null;
     }
 }
