@@ -30,7 +30,7 @@ public abstract record FlashblockDecision
     /// <param name="Expected">Index of the first missing one.</param>
     public sealed record Gap(uint Expected) : FlashblockDecision;
 
-    /// <summary>Its chunk is not known yet: hold it for a bounded time.</summary>
+    /// <summary>Its chunk or its parent is not known yet: hold it for a bounded time.</summary>
     public sealed record Hold : FlashblockDecision;
 
     /// <summary>It is about a height that is settled, or a slot older than what is pending.</summary>

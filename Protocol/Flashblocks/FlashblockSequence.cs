@@ -126,7 +126,10 @@ public static class FlashblockSequence
 
         if (parentHash != below)
         {
-            return new FlashblockDecision.Refuse(FlashblockFault.WrongParent);
+            // An open chunk's hash changes with each flashblock, and this one may have overtaken the last of them.
+            return incoming.BlockNumber == top + 1 && pending is [.., { IsComplete: false }]
+                ? new FlashblockDecision.Hold()
+                : new FlashblockDecision.Refuse(FlashblockFault.WrongParent);
         }
 
         return incoming.BlockNumber == top + 1 ? new FlashblockDecision.Open() : new FlashblockDecision.Replace(incoming.BlockNumber);

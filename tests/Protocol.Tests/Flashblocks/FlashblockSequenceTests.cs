@@ -68,9 +68,15 @@ public sealed class FlashblockSequenceTests
     public void S5_A_height_too_far_ahead_is_held() => AssertDecision(new FlashblockDecision.Hold(), Payload(11, 0, 0, 103, parent: Head));
 
     [Fact]
+    public void An_unknown_parent_above_an_open_chunk_is_held() =>
+        AssertDecision(new FlashblockDecision.Hold(), Payload(10, 5, 0, 102, parent: Hash(7)));
+
+    [Fact]
     public void A_wrong_parent_is_refused_and_nothing_is_dropped()
     {
-        AssertDecision(new FlashblockDecision.Refuse(FlashblockFault.WrongParent), Payload(10, 5, 0, 102, parent: Head));
+        Assert.Equal(
+            new FlashblockDecision.Refuse(FlashblockFault.WrongParent),
+            FlashblockSequence.Decide([A], 99, Head, Payload(10, 4, 0, 101, parent: Head)));
         AssertDecision(new FlashblockDecision.Refuse(FlashblockFault.WrongParent), Payload(11, 0, 0, 101, parent: Head));
         AssertDecision(new FlashblockDecision.Refuse(FlashblockFault.WrongParent), Payload(11, 0, 0, 100, parent: A.BlockHash));
     }

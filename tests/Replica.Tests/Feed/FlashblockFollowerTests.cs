@@ -69,6 +69,20 @@ public sealed class FlashblockFollowerTests
     }
 
     [Fact]
+    public void A_chunk_that_overtakes_the_end_of_the_one_before_is_shown_after_it_without_a_pull()
+    {
+        TestFlashblocks first = new(_rollup, 1, 0, 11, Head);
+        Flashblock[] before = [first.Next(), first.Next(isLast: true)];
+        TestFlashblocks second = new(_rollup, 1, 1, 12, first.BlockHash);
+        Flashblock[] after = [second.Next(), second.Next()];
+
+        Array.ForEach([before[0], after[0], after[1], before[1]], flashblock => Arrive(flashblock));
+
+        Assert.Equal([.. before, .. after], Shown);
+        Assert.Null(_follower.NextDeadline());
+    }
+
+    [Fact]
     public void Flashblocks_that_cannot_be_had_degrade_the_view_until_the_next_one_is_shown()
     {
         Flashblock[] blocks = Chunk(3);
