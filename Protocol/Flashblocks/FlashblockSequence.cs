@@ -104,7 +104,9 @@ public static class FlashblockSequence
         ReadOnlySpan<PendingChunk> pending, ulong headNumber, in Hash256 headHash, FlashblockPayload incoming, in Hash256 parentHash)
     {
         ulong top = pending.IsEmpty ? headNumber : pending[^1].BlockNumber;
-        if (incoming.BlockNumber > top + 1)
+
+        // It can overtake the end of the chunk below, whose hash is not known before that end.
+        if (incoming.BlockNumber > top + 1 || (incoming.BlockNumber > top && pending is [.., { IsComplete: false }]))
         {
             return new FlashblockDecision.Hold();
         }
@@ -126,10 +128,7 @@ public static class FlashblockSequence
 
         if (parentHash != below)
         {
-            // An open chunk's hash changes with each flashblock, and this one may have overtaken the last of them.
-            return incoming.BlockNumber == top + 1 && pending is [.., { IsComplete: false }]
-                ? new FlashblockDecision.Hold()
-                : new FlashblockDecision.Refuse(FlashblockFault.WrongParent);
+            return new FlashblockDecision.Refuse(FlashblockFault.WrongParent);
         }
 
         return incoming.BlockNumber == top + 1 ? new FlashblockDecision.Open() : new FlashblockDecision.Replace(incoming.BlockNumber);

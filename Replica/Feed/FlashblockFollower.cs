@@ -159,6 +159,19 @@ public sealed class FlashblockFollower
         return Step(new FeedOutcome.Noted());
     }
 
+    /// <summary>This node built a flashblock. Its build ends unless it is shown now, so it never waits.</summary>
+    internal FeedStep Built(Flashblock flashblock, DateTimeOffset now)
+    {
+        FlashblockPayload payload = flashblock.Payload;
+        FeedStep step = Arrived(new Validated<Flashblock>(flashblock, new Validity.Accepted(payload.Producer)), now);
+        if (step.Outcome is FeedOutcome.Held)
+        {
+            _held.Remove((payload.Slot, payload.Chunk, payload.Index));
+        }
+
+        return step;
+    }
+
     private FeedOutcome Take(Flashblock flashblock, DateTimeOffset now)
     {
         FlashblockPayload payload = flashblock.Payload;

@@ -188,7 +188,7 @@ internal sealed class ChainEngine
     internal FeedOutcome ShowOwn(
         Flashblock flashblock, ChunkPrefix built, Action<ulong, uint> shown, DateTimeOffset now)
     {
-        FeedStep step = _flashblocks.Arrived(new Validated<Flashblock>(flashblock, new Validity.Accepted(flashblock.Payload.Producer)), now);
+        FeedStep step = _flashblocks.Built(flashblock, now);
         foreach (FeedEffect effect in step.Effects)
         {
             if (effect is not FeedEffect.Show show || !ReferenceEquals(show.Flashblock, flashblock))

@@ -23,8 +23,10 @@ public sealed class FlashblockSequenceTests
     [Fact]
     public void S2_S21_S48_Index_0_of_the_next_height_opens_a_chunk_on_the_pending_one()
     {
-        AssertDecision(new FlashblockDecision.Open(), Payload(10, 5, 0, 102, parent: B.BlockHash));
-        AssertDecision(new FlashblockDecision.Open(), Payload(11, 0, 0, 102, parent: B.BlockHash));
+        Assert.Equal(new FlashblockDecision.Open(), FlashblockSequence.Decide([A], 99, Head, B0));
+        Assert.Equal(
+            new FlashblockDecision.Open(),
+            FlashblockSequence.Decide([A], 99, Head, Payload(11, 0, 0, 101, parent: A.BlockHash)));
         Assert.Equal(new FlashblockDecision.Open(), FlashblockSequence.Decide([], 99, Head, A0));
     }
 
@@ -68,8 +70,12 @@ public sealed class FlashblockSequenceTests
     public void S5_A_height_too_far_ahead_is_held() => AssertDecision(new FlashblockDecision.Hold(), Payload(11, 0, 0, 103, parent: Head));
 
     [Fact]
-    public void An_unknown_parent_above_an_open_chunk_is_held() =>
+    public void A_chunk_above_an_open_one_is_held_whatever_its_parent()
+    {
         AssertDecision(new FlashblockDecision.Hold(), Payload(10, 5, 0, 102, parent: Hash(7)));
+        AssertDecision(new FlashblockDecision.Hold(), Payload(10, 5, 0, 102, parent: B.BlockHash));
+        AssertDecision(new FlashblockDecision.Hold(), Payload(11, 0, 0, 102, parent: B.BlockHash));
+    }
 
     [Fact]
     public void A_wrong_parent_is_refused_and_nothing_is_dropped()

@@ -68,18 +68,44 @@ public sealed class FlashblockFollowerTests
         Assert.Equal(blocks, Shown);
     }
 
-    [Fact]
-    public void A_chunk_that_overtakes_the_end_of_the_one_before_is_shown_after_it_without_a_pull()
+    [Theory]
+    [InlineData(1, 1UL, 1U)]
+    [InlineData(2, 1UL, 1U)]
+    [InlineData(2, 2UL, 0U)]
+    public void A_chunk_that_overtakes_the_end_of_the_one_before_is_shown_after_it_without_a_pull(
+        int arrived, ulong slot, uint chunk)
     {
         TestFlashblocks first = new(_rollup, 1, 0, 11, Head);
-        Flashblock[] before = [first.Next(), first.Next(isLast: true)];
-        TestFlashblocks second = new(_rollup, 1, 1, 12, first.BlockHash);
+        Flashblock[] before = [first.Next(), first.Next(), first.End()];
+        TestFlashblocks second = new(_rollup, slot, chunk, 12, first.BlockHash);
         Flashblock[] after = [second.Next(), second.Next()];
 
-        Array.ForEach([before[0], after[0], after[1], before[1]], flashblock => Arrive(flashblock));
+        Array.ForEach([.. before[..arrived], .. after, .. before[arrived..]], flashblock => Arrive(flashblock));
 
         Assert.Equal([.. before, .. after], Shown);
         Assert.Null(_follower.NextDeadline());
+    }
+
+    [Fact]
+    public void A_chunk_above_one_whose_end_is_lost_is_shown_when_that_one_is_the_head()
+    {
+        TestFlashblocks first = new(_rollup, 1, 0, 11, Head);
+        Arrive(first.Next());
+        Flashblock next = new TestFlashblocks(_rollup, 1, 1, 12, first.BlockHash).Next();
+        Assert.IsType<FeedOutcome.Held>(Arrive(next));
+
+        Take(_follower.HeadMoved(11, first.BlockHash, _now));
+
+        Assert.Equal(next, Shown.Last());
+    }
+
+    [Fact]
+    public void An_own_flashblock_that_does_not_fit_is_not_shown_later()
+    {
+        Hash256 parent = TestRollup.Digest("parent");
+        Take(_follower.Built(new TestFlashblocks(_rollup, 1, 1, 12, parent).Next(), _now));
+        Take(_follower.HeadMoved(11, parent, _now));
+        Assert.Empty(Shown);
     }
 
     [Fact]

@@ -21,6 +21,17 @@ internal sealed class TestFlashblocks(TestRollup rollup, ulong slot, uint chunk,
     internal Flashblock Next(bool isLast, params ImmutableArray<byte[]> transactions)
     {
         BlockHash = TestRollup.Digest($"block {slot} {chunk} {_index} {variant}");
+        return Sign(isLast, transactions);
+    }
+
+    /// <summary>Ends the chunk without changing its block, as a window does in which nothing has arrived.</summary>
+    internal Flashblock End() => Sign(isLast: true, []);
+
+    internal static Validated<Flashblock> Valid(Flashblock flashblock) =>
+        new(flashblock, new Validity.Accepted(flashblock.Payload.Producer));
+
+    private Flashblock Sign(bool isLast, ImmutableArray<byte[]> transactions)
+    {
         FlashblockBase? fields = _index > 0
             ? null
             : new FlashblockBase(default, parent ?? TestRollup.Digest("parent"), default, default, number, 30_000_000, 0, default, UInt256.One);
@@ -32,6 +43,4 @@ internal sealed class TestFlashblocks(TestRollup rollup, ulong slot, uint chunk,
         _index++;
         return new Flashblock(rollup.Context, payload, rollup.Sign(rollup.ProposerOf(slot), payload.Statement));
     }
-
-    internal static Validated<Flashblock> Valid(Flashblock flashblock) => new(flashblock, new Validity.Accepted(flashblock.Payload.Producer));
 }
