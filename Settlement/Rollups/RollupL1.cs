@@ -300,11 +300,17 @@ public sealed class RollupL1 : IL1, IDisposable
             while (true)
             {
                 await _wake.WaitAsync(cancellationToken).ConfigureAwait(false);
-                if (!_options.IsPublisher())
+                bool isPublisher = _options.IsPublisher();
+                WatcherView? view = View;
+
+                // Around a handover, the former publisher can still queue a checkpoint.
+                if (!isPublisher || (_options.SharesQueue && view?.Head.Hash != looked))
                 {
                     publisher.Queue.Forget();
                 }
-                else if (View is { } view && (view.Head.Hash != looked || await HasWorkAsync(publisher, cancellationToken).ConfigureAwait(false)))
+
+                if (isPublisher && view is not null && (view.Head.Hash != looked
+                    || await HasWorkAsync(publisher, cancellationToken).ConfigureAwait(false)))
                 {
                     PublisherTick tick = await publisher.TickAsync(view, cancellationToken).ConfigureAwait(false);
                     looked = tick is { Failure: null, IsConflict: false } ? view.Head.Hash : null;

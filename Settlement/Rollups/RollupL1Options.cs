@@ -24,6 +24,9 @@ public sealed record RollupL1Options
     /// <summary>Whether this process is the one that publishes, where several share the publisher's queue. Asked before each look.</summary>
     public Func<bool> IsPublisher { get; init; } = static () => true;
 
+    /// <summary>Whether other processes write the publisher's queue too. It is then read at each L1 block.</summary>
+    public bool SharesQueue { get; init; }
+
     /// <summary>Whether blobs are proven while their slot is built: see <see cref="Publishing.EarlyProofs"/>.</summary>
     public bool ProvesEarly { get; init; }
 

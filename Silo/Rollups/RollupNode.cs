@@ -450,6 +450,7 @@ public sealed class RollupNode : IAsyncDisposable
                 PollInterval = _options.L1Poll,
                 ProvesEarly = _deployment.Genesis.SlotLimits.Blobs is not null,
                 IsPublisher = IsPublisher(presence),
+                SharesQueue = _options.SharesStorage,
             },
             _time);
         committees.Connect(l1);

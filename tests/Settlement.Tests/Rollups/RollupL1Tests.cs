@@ -22,6 +22,7 @@ public sealed class RollupL1Tests : IAsyncLifetime
 {
     private const uint SlotDuration = 1000;
     private readonly TemporaryFolder _folder = new();
+    private readonly MemoryPublicationStore _store = new();
     private Anvil _anvil = null!;
     private TestRollup _rollup = null!;
     private TestChain _chain = null!;
@@ -40,7 +41,7 @@ public sealed class RollupL1Tests : IAsyncLifetime
         await _anvil.AskAsync("anvil_setBalance", TestKeys.Signer("publisher 0").Address.ToString(), "0x56bc75e2d63100000");
         _beacon = new BeaconBlobSource(new BeaconOptions { Endpoint = _anvil.Address, BlockId = BeaconBlockId.Number }, TimeProvider.System);
         PublisherOptions options = new() { ChainId = Anvil.ChainId, Rollup = _rollup.Address, Policy = new PublishingPolicy { MaxWaitBlocks = 0 } };
-        _publisher = new Publisher(_anvil.Client, [TestKeys.Signer("publisher 0")], new MemoryPublicationStore(), options);
+        _publisher = new Publisher(_anvil.Client, [TestKeys.Signer("publisher 0")], _store, options);
         _proposer = new TestProposer(_rollup);
         _l1 = new RollupL1(
             _anvil.Client,
@@ -52,6 +53,7 @@ public sealed class RollupL1Tests : IAsyncLifetime
                 Context = _rollup.Context,
                 Clock = RollupClock.Of(_rollup.Parameters),
                 PollInterval = TimeSpan.FromMilliseconds(10),
+                SharesQueue = true,
             },
             TimeProvider.System);
     }
@@ -84,6 +86,30 @@ public sealed class RollupL1Tests : IAsyncLifetime
         Assert.Equal((1UL, publication.Header, AttestationVerdict.Valid), (landed.Number, landed.Header, landed.Verdict));
         Assert.Equal(isPrefix, landed.IsPrefix);
         Assert.NotEmpty(Directory.GetFiles(_folder.Path, "*", SearchOption.AllDirectories));
+    }
+
+    [Fact]
+    public async Task A_checkpoint_that_the_former_publisher_queued_after_this_one_had_read_the_queue_is_posted()
+    {
+        await _rollup.GoToSlotAsync(1);
+        await _publisher.Queue.ReadAsync(Cancel);
+        CheckpointPublication publication = Publication(1, default, 1);
+        PackingOutcome outcome;
+        while ((outcome = await _l1.PackAsync(publication, Cancel)) is PackingOutcome.Early)
+        {
+            await _l1.StepAsync(Cancel);
+        }
+
+        PublicationQueue former = new(_store, _publisher.Options);
+        await former.EnqueueAsync(_proposer.Sign(Assert.IsType<PackingOutcome.Packed>(outcome).Request)!, Cancel);
+
+        using CancellationTokenSource stop = CancellationTokenSource.CreateLinkedTokenSource(Cancel);
+        Task running = _l1.RunAsync(stop.Token);
+        RollupChange.CheckpointLanded landed =
+            await FirstAsync<RollupChange.CheckpointLanded>(null).WaitAsync(TimeSpan.FromMinutes(1), Cancel);
+        await stop.CancelAsync();
+        await running;
+        Assert.Equal(publication.Header, landed.Header);
     }
 
     [Fact]
