@@ -29,6 +29,8 @@ public sealed class AzuriteProcess : IAsyncDisposable
     /// <summary>The account's address; a container's name goes behind it.</summary>
     public Uri Address { get; }
 
+    internal int ProcessId => _process.Id;
+
     /// <summary>Finds the program that npm ci has installed in tests/azurite of the repository that the program runs in.</summary>
     /// <returns>Its path; null where it is not installed.</returns>
     public static string? Find() => Find(Blobs);

@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using System.Net;
 using Cloud.Cli.Clustering;
 using Cloud.Host.Tests.Fleet;
@@ -75,6 +76,28 @@ public sealed class StoreHealthTests : IDisposable
         await UntilAsync(silo, null);
         await blobs.DisposeAsync();
         await UntilAsync(silo, $"database does not answer: Connection refused (127.0.0.1:{blobs.Address.Port})");
+    }
+
+    [Fact]
+    public async Task Tables_that_stand_still_are_named_until_they_answer_again()
+    {
+        Assert.SkipWhen(AzuriteProcess.Find() is null, "Azurite is not installed");
+        await using AzuriteProcess blobs = await AzuriteProcess.StartAsync(_token);
+        await using AzuriteProcess tables = await AzuriteProcess.StartTablesAsync(_token);
+        await using LocalL1 l1 = await DeployAsync();
+        await using RollupHost silo = await StartAsync(l1, "Azure", blobs.ConnectionWith(tables));
+        await UntilAsync(silo, null);
+        await SignalAsync(tables, "-STOP");
+        await UntilAsync(silo, "database does not answer");
+        await SignalAsync(tables, "-CONT");
+        await UntilAsync(silo, null);
+    }
+
+    private async Task SignalAsync(AzuriteProcess service, string signal)
+    {
+        using Process kill = Process.Start("kill", [signal, $"{service.ProcessId}"]);
+        await kill.WaitForExitAsync(_token);
+        Assert.Equal(0, kill.ExitCode);
     }
 
     /// <summary>Waits until readiness fails with a cause; with null, until it says nothing of the database.</summary>
