@@ -121,12 +121,7 @@ public sealed class FlashblockFollower
     /// <returns>What follows.</returns>
     public FeedStep Sealed(ulong slot, uint chunk, ulong blockNumber, DateTimeOffset now)
     {
-        PendingChunk? open = Pending.FirstOrDefault(pending => (pending.Slot, pending.Chunk) == (slot, chunk));
-        if (open is not { IsComplete: true })
-        {
-            _wants.TryAdd((slot, chunk), new Want(blockNumber, open?.NextIndex ?? 0, now + _options.PullDelay, now + _options.FlashblockPatience));
-        }
-
+        WantRest(slot, chunk, blockNumber, now);
         return Step(new FeedOutcome.Noted());
     }
 
@@ -200,12 +195,29 @@ public sealed class FlashblockFollower
             case FlashblockDecision.Gap gap:
                 return Hold(flashblock, gap.Expected, now);
             case FlashblockDecision.Hold:
+                if (_open is [.., { Pending: var below }] && below.BlockNumber + 1 == payload.BlockNumber)
+                {
+                    WantRest(below.Slot, below.Chunk, below.BlockNumber, now);
+                }
+
                 return Hold(flashblock, payload.Index > 0 ? 0 : null, now);
             default:
                 break;
         }
 
         return new FeedOutcome.Decided(decision);
+    }
+
+    /// <summary>A chunk has ended, so what is missing of it exists.</summary>
+    private void WantRest(ulong slot, uint chunk, ulong blockNumber, DateTimeOffset now)
+    {
+        PendingChunk? open = Pending.FirstOrDefault(pending => (pending.Slot, pending.Chunk) == (slot, chunk));
+        if (open is not { IsComplete: true })
+        {
+            _wants.TryAdd(
+                (slot, chunk),
+                new(blockNumber, open?.NextIndex ?? 0, now + _options.PullDelay, now + _options.FlashblockPatience));
+        }
     }
 
     private FeedOutcome Hold(Flashblock flashblock, uint? missing, DateTimeOffset now)

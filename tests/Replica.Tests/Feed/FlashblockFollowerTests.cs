@@ -87,6 +87,17 @@ public sealed class FlashblockFollowerTests
     }
 
     [Fact]
+    public void The_end_of_a_chunk_is_pulled_when_the_next_one_begins()
+    {
+        TestFlashblocks first = new(_rollup, 1, 0, 11, Head);
+        Arrive(first.Next());
+        Arrive(new TestFlashblocks(_rollup, 1, 1, 12, first.BlockHash).Next());
+        _now = Assert.NotNull(_follower.NextDeadline());
+        Tick();
+        Assert.Equal(new FeedEffect.PullFlashblocks(1, 0, 1, 1), _effects[^1]);
+    }
+
+    [Fact]
     public void A_chunk_above_one_whose_end_is_lost_is_shown_when_that_one_is_the_head()
     {
         TestFlashblocks first = new(_rollup, 1, 0, 11, Head);
