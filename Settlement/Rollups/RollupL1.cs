@@ -309,8 +309,10 @@ public sealed class RollupL1 : IL1, IDisposable
                     publisher.Queue.Forget();
                 }
 
-                if (isPublisher && view is not null && (view.Head.Hash != looked
-                    || await HasWorkAsync(publisher, cancellationToken).ConfigureAwait(false)))
+                // Once everything is in a block, what is left changes only with L1's head: balances and depths.
+                if (isPublisher && view is not null
+                    && await ReadQueueAsync(publisher, cancellationToken).ConfigureAwait(false) is { } ledger
+                    && (view.Head.Hash != looked || !ledger.IsAllIncluded))
                 {
                     PublisherTick tick = await publisher.TickAsync(view, cancellationToken).ConfigureAwait(false);
                     looked = tick is { Failure: null, IsConflict: false } ? view.Head.Hash : null;
@@ -323,9 +325,20 @@ public sealed class RollupL1 : IL1, IDisposable
         }
     }
 
-    /// <summary>Whether something is not in a block yet. All else, balances and depths, changes with L1's head only.</summary>
-    private static async ValueTask<bool> HasWorkAsync(Publisher publisher, CancellationToken cancellationToken) =>
-        !(await publisher.Queue.ReadAsync(cancellationToken).ConfigureAwait(false)).IsAllIncluded;
+    /// <summary>Null while the store is away, which must not keep this process from following L1.</summary>
+    private async ValueTask<PublicationLedger?> ReadQueueAsync(Publisher publisher, CancellationToken cancellationToken)
+    {
+        try
+        {
+            return await publisher.Queue.ReadAsync(cancellationToken).ConfigureAwait(false);
+        }
+        catch (Exception exception) when (!cancellationToken.IsCancellationRequested)
+        {
+            Failed?.Invoke(new L1Failure.Unavailable(
+                $"Nothing is published, because the publisher's queue cannot be read: {exception.Message}"));
+            return null;
+        }
+    }
 
     private void Tell(PublisherTick tick)
     {

@@ -11,8 +11,12 @@ internal sealed class MemoryPublicationStore : IPublicationStore
     private readonly Lock _lock = new();
     private byte[] _ledger = PublicationLedgerCodec.Encode(PublicationLedger.Empty);
 
+    /// <summary>Whether reading the ledger fails.</summary>
+    internal bool IsAway { get; set; }
+
     /// <inheritdoc/>
-    public ValueTask<PublicationLedger> ReadAsync(CancellationToken cancellationToken = default) => ValueTask.FromResult(Current());
+    public ValueTask<PublicationLedger> ReadAsync(CancellationToken cancellationToken = default) =>
+        IsAway ? throw new IOException("No answer.") : ValueTask.FromResult(Current());
 
     /// <inheritdoc/>
     public ValueTask<bool> TryWriteAsync(PublicationLedger ledger, CancellationToken cancellationToken = default)

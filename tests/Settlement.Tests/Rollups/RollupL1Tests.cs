@@ -113,6 +113,25 @@ public sealed class RollupL1Tests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task L1_is_still_followed_while_the_queue_cannot_be_read_and_the_cause_is_reported()
+    {
+        await _rollup.GoToSlotAsync(1);
+        TaskCompletionSource<string> reported = new(TaskCreationOptions.RunContinuationsAsynchronously);
+        _l1.Failed += failure => reported.TrySetResult(failure.Message);
+        _store.IsAway = true;
+        using CancellationTokenSource stop = CancellationTokenSource.CreateLinkedTokenSource(Cancel);
+        Task running = _l1.RunAsync(stop.Token);
+
+        Assert.Same(reported.Task, await Task.WhenAny(running, reported.Task));
+        Assert.Contains("No answer.", await reported.Task, StringComparison.Ordinal);
+        await _rollup.SendAsync(RollupCalls.Deposit(Anvil.Rich, 50_000, []), UInt256.One);
+        await _l1.FollowAsync(null, Cancel).FirstAsync(update => update is L1Update.Block { Inbox.Count: 1 }, Cancel);
+        Assert.False(running.IsCompleted);
+        await stop.CancelAsync();
+        await running;
+    }
+
+    [Fact]
     public async Task Checkpoints_that_are_proven_and_forgotten_by_the_contract_are_read_back_by_who_starts_anew()
     {
         List<CheckpointPublication> posted = [];
