@@ -66,31 +66,31 @@ public sealed class StoreHealthTests : IDisposable
     }
 
     [Fact]
-    public async Task Blobs_that_are_away_are_named_although_the_tables_answer()
+    public Task Blobs_that_are_away_are_named_although_the_tables_answer() => OnAzureAsync(async (silo, blobs, _) =>
     {
-        Assert.SkipWhen(AzuriteProcess.Find() is null, "Azurite is not installed");
-        await using AzuriteProcess blobs = await AzuriteProcess.StartAsync(_token);
-        await using AzuriteProcess tables = await AzuriteProcess.StartTablesAsync(_token);
-        await using LocalL1 l1 = await DeployAsync();
-        await using RollupHost silo = await StartAsync(l1, "Azure", blobs.ConnectionWith(tables));
-        await UntilAsync(silo, null);
         await blobs.DisposeAsync();
         await UntilAsync(silo, $"database does not answer: Connection refused (127.0.0.1:{blobs.Address.Port})");
-    }
+    });
 
     [Fact]
-    public async Task Tables_that_stand_still_are_named_until_they_answer_again()
+    public Task Tables_that_stand_still_are_named_until_they_answer_again() => OnAzureAsync(async (silo, _, tables) =>
     {
-        Assert.SkipWhen(AzuriteProcess.Find() is null, "Azurite is not installed");
-        await using AzuriteProcess blobs = await AzuriteProcess.StartAsync(_token);
-        await using AzuriteProcess tables = await AzuriteProcess.StartTablesAsync(_token);
-        await using LocalL1 l1 = await DeployAsync();
-        await using RollupHost silo = await StartAsync(l1, "Azure", blobs.ConnectionWith(tables));
-        await UntilAsync(silo, null);
         await SignalAsync(tables, "-STOP");
         await UntilAsync(silo, "database does not answer");
         await SignalAsync(tables, "-CONT");
         await UntilAsync(silo, null);
+    });
+
+    /// <summary>Runs a test with a healthy silo, its blob service and its table service.</summary>
+    private async Task OnAzureAsync(Func<RollupHost, AzuriteProcess, AzuriteProcess, Task> test)
+    {
+        Assert.SkipWhen(AzuriteProcess.Find() is null, "Azurite is not installed");
+        await using AzuriteProcess blobs = await AzuriteProcess.StartAsync(_token);
+        await using AzuriteProcess tables = await AzuriteProcess.StartTablesAsync(_token);
+        await using LocalL1 l1 = await DeployAsync();
+        await using RollupHost silo = await StartAsync(l1, "Azure", blobs.ConnectionWith(tables));
+        await UntilAsync(silo, null);
+        await test(silo, blobs, tables);
     }
 
     private async Task SignalAsync(AzuriteProcess service, string signal)
