@@ -295,6 +295,7 @@ public sealed class RollupL1 : IL1, IDisposable
     private async Task PublishAsync(Publisher publisher, CancellationToken cancellationToken)
     {
         Hash256? looked = null;
+        Hash256? readAt = null;
         try
         {
             while (true)
@@ -304,9 +305,10 @@ public sealed class RollupL1 : IL1, IDisposable
                 WatcherView? view = View;
 
                 // Around a handover, the former publisher can still queue a checkpoint.
-                if (!isPublisher || (_options.SharesQueue && view?.Head.Hash != looked))
+                if (!isPublisher || (_options.SharesQueue && view?.Head.Hash != readAt))
                 {
                     publisher.Queue.Forget();
+                    readAt = isPublisher ? view?.Head.Hash : null;
                 }
 
                 // Once everything is in a block, what is left changes only with L1's head: balances and depths.

@@ -99,7 +99,7 @@ public sealed class SharedL1ClientTests
     }
 
     /// <summary>A node that gives one answer to everything.</summary>
-    private sealed class CountingRpc : IJsonRpc
+    internal sealed class CountingRpc : IJsonRpc
     {
         public string Endpoint => "counting";
 

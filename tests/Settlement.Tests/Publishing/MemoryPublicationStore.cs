@@ -14,9 +14,15 @@ internal sealed class MemoryPublicationStore : IPublicationStore
     /// <summary>Whether reading the ledger fails.</summary>
     internal bool IsAway { get; set; }
 
+    /// <summary>How often the ledger was asked for.</summary>
+    internal int Reads { get; private set; }
+
     /// <inheritdoc/>
-    public ValueTask<PublicationLedger> ReadAsync(CancellationToken cancellationToken = default) =>
-        IsAway ? throw new IOException("No answer.") : ValueTask.FromResult(Current());
+    public ValueTask<PublicationLedger> ReadAsync(CancellationToken cancellationToken = default)
+    {
+        Reads++;
+        return IsAway ? throw new IOException("No answer.") : ValueTask.FromResult(Current());
+    }
 
     /// <inheritdoc/>
     public ValueTask<bool> TryWriteAsync(PublicationLedger ledger, CancellationToken cancellationToken = default)

@@ -99,11 +99,10 @@ public sealed class PublicationQueueTests
 
         internal Task AfterWrite { get; set; } = Task.CompletedTask;
 
-        internal int Reads { get; private set; }
+        internal int Reads => _inner.Reads;
 
         public async ValueTask<PublicationLedger> ReadAsync(CancellationToken cancellationToken = default)
         {
-            Reads++;
             PublicationLedger ledger = await _inner.ReadAsync(cancellationToken);
             await AfterRead;
             return ledger;

@@ -6,9 +6,11 @@ using Cloud.Protocol.Primitives;
 using Cloud.Settlement.Blobs;
 using Cloud.Settlement.BlobStores;
 using Cloud.Settlement.Contracts;
+using Cloud.Settlement.L1;
 using Cloud.Settlement.L1Events;
 using Cloud.Settlement.Publishing;
 using Cloud.Settlement.Rollups;
+using Cloud.Settlement.Tests.L1;
 using Cloud.Settlement.Tests.Publishing;
 using Cloud.Settlement.Tests.Support;
 using Cloud.Settlement.Watching;
@@ -43,19 +45,7 @@ public sealed class RollupL1Tests : IAsyncLifetime
         PublisherOptions options = new() { ChainId = Anvil.ChainId, Rollup = _rollup.Address, Policy = new PublishingPolicy { MaxWaitBlocks = 0 } };
         _publisher = new Publisher(_anvil.Client, [TestKeys.Signer("publisher 0")], _store, options);
         _proposer = new TestProposer(_rollup);
-        _l1 = new RollupL1(
-            _anvil.Client,
-            _publisher,
-            new BlobArchive(new FileBlobStore(_folder.Path), _beacon),
-            new RollupL1Options
-            {
-                Watcher = new WatcherOptions { Rollup = _rollup.Address, GenesisHash = _rollup.Parameters.GenesisHash, ReorgDepth = 10, LogRange = 20 },
-                Context = _rollup.Context,
-                Clock = RollupClock.Of(_rollup.Parameters),
-                PollInterval = TimeSpan.FromMilliseconds(10),
-                SharesQueue = true,
-            },
-            TimeProvider.System);
+        _l1 = Open(_publisher);
     }
 
     public async ValueTask DisposeAsync()
@@ -129,6 +119,27 @@ public sealed class RollupL1Tests : IAsyncLifetime
         Assert.False(running.IsCompleted);
         await stop.CancelAsync();
         await running;
+    }
+
+    [Fact]
+    public async Task A_shared_queue_is_read_once_for_a_block_although_L1_fails_the_publisher_again_and_again()
+    {
+        SharedL1ClientTests.CountingRpc away = new() { Failure = new L1Failure.Unavailable("L1 is away.") };
+        using Publisher publisher =
+            new(new L1Client(away), [TestKeys.Signer("publisher 0")], _store, _publisher.Options);
+        using RollupL1 l1 = Open(publisher);
+        using SemaphoreSlim failures = new(0);
+        l1.Failed += _ => failures.Release();
+        using CancellationTokenSource stop = CancellationTokenSource.CreateLinkedTokenSource(Cancel);
+        Task running = l1.RunAsync(stop.Token);
+        for (int i = 0; i < 3; i++)
+        {
+            await failures.WaitAsync(Cancel);
+        }
+
+        await stop.CancelAsync();
+        await running;
+        Assert.Equal(1, _store.Reads);
     }
 
     [Fact]
@@ -272,6 +283,21 @@ public sealed class RollupL1Tests : IAsyncLifetime
         Assert.True(CheckpointPacker.Pack(publication).TryGet(out ImmutableArray<Bytes> blobs, out _));
         return Cloud.Settlement.Transactions.BlobSidecarBuilder.Build(blobs);
     }
+
+    private RollupL1 Open(Publisher publisher) =>
+        new(
+            _anvil.Client,
+            publisher,
+            new BlobArchive(new FileBlobStore(_folder.Path), _beacon),
+            new RollupL1Options
+            {
+                Watcher = new WatcherOptions { Rollup = _rollup.Address, GenesisHash = _rollup.Parameters.GenesisHash, ReorgDepth = 10, LogRange = 20 },
+                Context = _rollup.Context,
+                Clock = RollupClock.Of(_rollup.Parameters),
+                PollInterval = TimeSpan.FromMilliseconds(10),
+                SharesQueue = true,
+            },
+            TimeProvider.System);
 
     private Address Proposer(ulong slot) => _rollup.CommitteeOf(slot).ProposerAt(slot);
 
