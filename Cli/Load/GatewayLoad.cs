@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using System.Globalization;
+using Cloud.Cli.CommandLine;
 using Cloud.Cli.Funds;
 using Cloud.Protocol.Crypto;
 using Cloud.Protocol.Inputs;
@@ -20,9 +21,10 @@ internal sealed class GatewayLoad : ILoadWatch
     private const int FundingWave = 16;
     private const int ReceiptsAtOnce = 32;
     private static readonly TimeSpan Poll = TimeSpan.FromMilliseconds(250);
-    private static readonly TimeSpan ReceiptLimit = TimeSpan.FromSeconds(30);
-    private static readonly TimeSpan InclusionLimit = TimeSpan.FromMinutes(2);
     private static readonly TimeSpan RungLimit = TimeSpan.FromMinutes(10);
+
+    // What the pool has taken waits there while nobody builds, as for some slots after a restore.
+    private static readonly TimeSpan InclusionLimit = TimeSpan.FromMinutes(2);
 
     private readonly IJsonRpc _rpc;
     private readonly L1Client _client;
@@ -79,7 +81,7 @@ internal sealed class GatewayLoad : ILoadWatch
         progress($"funding {senders.Length} accounts from {_payer.Address}");
         if (await FundAsync(senders, cancellationToken).ConfigureAwait(false) is { } unfunded)
         {
-            return (null, unfunded, $"send ETH on the L2 to {_payer.Address}, or name another account with --keystore");
+            return (null, unfunded.Refusal, unfunded.Remedy);
         }
 
         progress(string.Create(CultureInfo.InvariantCulture, $"sending {_settings.Rate} tx/s for {_settings.Duration.TotalSeconds:0.#} s"));
@@ -130,13 +132,15 @@ internal sealed class GatewayLoad : ILoadWatch
     }
 
     /// <summary>Gives each account what its transactions can cost, where it has less.</summary>
-    private async Task<string?> FundAsync(LoadAccount[] senders, CancellationToken cancellationToken)
+    private async Task<(string Refusal, string Remedy)?> FundAsync(
+        LoadAccount[] senders, CancellationToken cancellationToken)
     {
+        string ifPoor = $"send ETH on the L2 to {_payer.Address}, or name another account with --keystore";
         ulong each = (ulong)Math.Ceiling(_settings.Rate * _settings.Duration.TotalSeconds / senders.Length) + 1;
         UInt256 needed = _maxFee * (TransferGas * each);
         if (!(await _client.GetNonceAsync(_payer.Address, BlockTag.Pending, cancellationToken).ConfigureAwait(false)).TryGet(out ulong nonce, out L1Failure? failure))
         {
-            return Chain.AboutL2(failure.Message);
+            return Unanswered(failure);
         }
 
         List<LoadAccount> unfunded = [];
@@ -145,7 +149,7 @@ internal sealed class GatewayLoad : ILoadWatch
             if (!(await _client.GetBalanceAsync(sender.Address, BlockTag.Pending, cancellationToken)
                 .ConfigureAwait(false)).TryGet(out UInt256 balance, out failure))
             {
-                return Chain.AboutL2(failure.Message);
+                return Unanswered(failure);
             }
 
             if (balance < needed)
@@ -157,15 +161,17 @@ internal sealed class GatewayLoad : ILoadWatch
         if (!(await _client.GetBalanceAsync(_payer.Address, BlockTag.Pending, cancellationToken).ConfigureAwait(false))
             .TryGet(out UInt256 funds, out failure))
         {
-            return Chain.AboutL2(failure.Message);
+            return Unanswered(failure);
         }
 
         // A payer that can fund only some of the accounts funds none.
         UInt256 total = (needed + (_maxFee * TransferGas)) * (ulong)unfunded.Count;
         if (funds < total)
         {
-            return $"{_payer.Address} has not enough on chain {_chainId}, the L2: {EtherAmount.Text(funds)}, "
-                + $"and funding {unfunded.Count} accounts needs {EtherAmount.Text(total)}";
+            return (
+                $"{_payer.Address} has not enough on chain {_chainId}, the L2: {EtherAmount.Text(funds)}, "
+                    + $"and funding {unfunded.Count} accounts needs {EtherAmount.Text(total)}",
+                ifPoor);
         }
 
         foreach (LoadAccount[] wave in unfunded.Chunk(FundingWave))
@@ -176,14 +182,16 @@ internal sealed class GatewayLoad : ILoadWatch
                 SignedL1Transaction transaction = await FundingAsync(nonce, sender.Address, needed, cancellationToken).ConfigureAwait(false);
                 if (!(await _client.SendAsync(transaction.Raw.Memory, cancellationToken).ConfigureAwait(false)).TryGet(out SendOutcome? sent, out failure))
                 {
-                    return Chain.AboutL2(failure.Message);
+                    return Unanswered(failure);
                 }
 
                 if (sent is not SendOutcome.Accepted and not SendOutcome.AlreadyKnown)
                 {
                     return sent is SendOutcome.InsufficientFunds
-                        ? $"{_payer.Address} has not enough on chain {_chainId} to give {senders.Length} accounts {needed} wei each"
-                        : $"the funding of {sender.Address} was rejected: {ReasonOf(sent)}";
+                        ? ($"{_payer.Address} has not enough on chain {_chainId} to give {senders.Length} accounts "
+                            + $"{needed} wei each", ifPoor)
+                        : ($"the funding of {sender.Address} was rejected: {ReasonOf(sent)}",
+                            "try again, or name another account with --keystore");
                 }
 
                 nonce++;
@@ -192,11 +200,16 @@ internal sealed class GatewayLoad : ILoadWatch
 
             if (last is { } hash && !await IsInBlockAsync(hash, cancellationToken).ConfigureAwait(false))
             {
-                return string.Create(CultureInfo.InvariantCulture, $"the funding {hash} was in no flashblock within {ReceiptLimit.TotalSeconds:0} s");
+                return (
+                    $"the funding {hash} was in no flashblock within {(int)InclusionLimit.TotalSeconds} s",
+                    $"see with {Launcher.Cli} status whether the chain produces blocks");
             }
         }
 
         return null;
+
+        static (string, string) Unanswered(L1Failure failure) =>
+            (Chain.AboutL2(failure.Message), GatewayClient.UnreachableRemedy);
     }
 
     private static string ReasonOf(SendOutcome? outcome) => outcome switch
@@ -210,7 +223,7 @@ internal sealed class GatewayLoad : ILoadWatch
     private async Task<bool> IsInBlockAsync(Hash256 hash, CancellationToken cancellationToken)
     {
         long start = _time.GetTimestamp();
-        while (_time.GetElapsedTime(start) < ReceiptLimit)
+        while (_time.GetElapsedTime(start) < InclusionLimit)
         {
             if ((await _client.GetReceiptAsync(hash, cancellationToken).ConfigureAwait(false)).TryGet(out L1Receipt? receipt, out _) && receipt is not null)
             {
@@ -248,7 +261,6 @@ internal sealed class GatewayLoad : ILoadWatch
         long sent = _time.GetTimestamp();
         while (lost > 0 && _time.GetElapsedTime(sent) < InclusionLimit)
         {
-            // What the pool has taken waits there while nobody builds, as for two slots after a restore.
             await Task.Delay(Poll, _time).ConfigureAwait(false);
             lost = await CountLostAsync(number => highest = Math.Max(highest, number)).ConfigureAwait(false);
         }

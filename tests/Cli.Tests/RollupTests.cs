@@ -100,7 +100,11 @@ public sealed class RollupTests : IDisposable
         }
 
         Assert.Contains(again.Replica.View.Recent, block => block.Number == height && block.Hash == hash);
-        await CloudProcess.JsonAsync(Payer, "load", "--url", again.Address.ToString(), "--tps", "5", "--duration", "2s", "--until", "checkpointed");
+
+        // The sixth account is new, so its funding has to wait until the validators sign again.
+        await CloudProcess.JsonAsync(
+            Payer, "load", "--url", again.Address.ToString(), "--tps", "6", "--duration", "2s",
+            "--until", "checkpointed");
     }
 
     [Fact]
