@@ -51,7 +51,10 @@ internal sealed class CachedLedger(IPublicationStore store)
         {
             lock (_gate)
             {
-                _ledger = isWritten && generation == _generation ? ledger : null;
+                // A read since the write began can have found another process's ledger on top of this one.
+                _ledger = !isWritten || generation != _generation ? null
+                    : _ledger?.Version > ledger.Version ? _ledger
+                    : ledger;
                 _generation++;
             }
         }

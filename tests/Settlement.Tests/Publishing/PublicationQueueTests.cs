@@ -62,6 +62,23 @@ public sealed class PublicationQueueTests
     }
 
     [Fact]
+    public async Task A_slow_write_does_not_hide_what_another_publisher_wrote_on_top_of_it()
+    {
+        PublicationLedger seen = await _queue.ReadAsync(Token);
+        TaskCompletionSource writeEnds = new();
+        _store.AfterWrite = writeEnds.Task;
+        Task write = ChangeAsync(seen);
+        _store.AfterWrite = Task.CompletedTask;
+        Assert.True(await _store.TryWriteAsync(seen with { Version = seen.Version + 2 }, Token));
+        await _queue.ReadAsync(Token);
+
+        writeEnds.SetResult();
+        await write;
+
+        Assert.Equal(seen.Version + 2, (await _queue.ReadAsync(Token)).Version);
+    }
+
+    [Fact]
     public async Task A_slow_read_does_not_hide_what_another_publisher_wrote_after_a_handover()
     {
         TaskCompletionSource readEnds = new();
