@@ -15,7 +15,7 @@ public sealed class FlashblockFollower
     private readonly ConsensusTimetable _timetable;
     private readonly FeedOptions _options;
     private readonly List<OpenChunk> _open = [];
-    private readonly SortedDictionary<(ulong Slot, uint Chunk, uint Index), Flashblock> _held = [];
+    private readonly HeldFlashblocks _held;
     private readonly SortedDictionary<(ulong Slot, uint Chunk), Want> _wants = [];
     private readonly HashSet<(ulong Slot, uint Chunk, uint Index)> _reported = [];
     private ImmutableArray<FeedEffect>.Builder _effects = ImmutableArray.CreateBuilder<FeedEffect>();
@@ -32,6 +32,7 @@ public sealed class FlashblockFollower
         ArgumentNullException.ThrowIfNull(timetable);
         _timetable = timetable;
         _options = options ?? new FeedOptions();
+        _held = new HeldFlashblocks(_options);
         _headNumber = headNumber;
         _headHash = headHash;
     }
@@ -62,7 +63,7 @@ public sealed class FlashblockFollower
         }
 
         FlashblockPayload payload = flashblock.Message.Payload;
-        ulong last = (_timetable.BuildingSlotAt(now) ?? 0) + _options.MaxSlotsAhead;
+        ulong last = BuildingSlotAt(now) + _options.MaxSlotsAhead;
         if (payload.Slot > last)
         {
             return Step(new FeedOutcome.TooFarAhead(payload.Slot, last));
@@ -97,17 +98,14 @@ public sealed class FlashblockFollower
         }
 
         (_headNumber, _headHash) = (number, hash);
-        foreach ((ulong, uint, uint) key in _held.Where(held => held.Value.Payload.BlockNumber <= number).Select(held => held.Key).ToArray())
-        {
-            _held.Remove(key);
-        }
-
+        ulong building = BuildingSlotAt(now);
+        _held.RemoveWhere(held => held.BlockNumber <= number || held.Slot + _options.SlotsBehind < building);
         foreach ((ulong Slot, uint Chunk) key in _wants.Where(want => want.Value.BlockNumber <= number).Select(want => want.Key).ToArray())
         {
             _wants.Remove(key);
         }
 
-        _reported.RemoveWhere(position => position.Slot + _options.SlotsBehind < (_timetable.BuildingSlotAt(now) ?? 0));
+        _reported.RemoveWhere(position => position.Slot + _options.SlotsBehind < building);
         IsDegraded = false;
         Release(now);
         return Step(new FeedOutcome.Noted());
@@ -135,11 +133,7 @@ public sealed class FlashblockFollower
             if (now > want.Deadline)
             {
                 _wants.Remove(key);
-                foreach ((ulong, uint, uint) held in _held.Keys.Where(held => (held.Slot, held.Chunk) == key).ToArray())
-                {
-                    _held.Remove(held);
-                }
-
+                _held.RemoveWhere(held => (held.Slot, held.Chunk) == key);
                 IsDegraded = true;
                 _effects.Add(new FeedEffect.Degraded(key.slot, key.chunk));
             }
@@ -161,11 +155,13 @@ public sealed class FlashblockFollower
         FeedStep step = Arrived(new Validated<Flashblock>(flashblock, new Validity.Accepted(payload.Producer)), now);
         if (step.Outcome is FeedOutcome.Held)
         {
-            _held.Remove((payload.Slot, payload.Chunk, payload.Index));
+            _held.Remove(payload);
         }
 
         return step;
     }
+
+    private ulong BuildingSlotAt(DateTimeOffset now) => _timetable.BuildingSlotAt(now) ?? 0;
 
     private FeedOutcome Take(Flashblock flashblock, DateTimeOffset now)
     {
@@ -223,8 +219,7 @@ public sealed class FlashblockFollower
     private FeedOutcome Hold(Flashblock flashblock, uint? missing, DateTimeOffset now)
     {
         FlashblockPayload payload = flashblock.Payload;
-        (ulong, uint, uint) key = (payload.Slot, payload.Chunk, payload.Index);
-        if (_held.TryGetValue(key, out Flashblock? known))
+        if (_held.At(payload) is { } known)
         {
             if (known.Payload.Hash == payload.Hash)
             {
@@ -235,18 +230,11 @@ public sealed class FlashblockFollower
             return new FeedOutcome.Equivocation();
         }
 
-        if (_held.Count >= _options.MaxHeldFlashblocks)
+        if (_held.Add(flashblock, BuildingSlotAt(now)) is { } refusal)
         {
-            (ulong, uint, uint) furthest = _held.Keys.Last();
-            if (furthest.CompareTo(key) <= 0)
-            {
-                return new FeedOutcome.LimitReached(nameof(FeedOptions.MaxHeldFlashblocks));
-            }
-
-            _held.Remove(furthest);
+            return refusal;
         }
 
-        _held.Add(key, flashblock);
         if (missing is { } from)
         {
             Want want = new(payload.BlockNumber, from, now + _options.PullDelay, now + _options.FlashblockPatience);
@@ -266,7 +254,7 @@ public sealed class FlashblockFollower
         {
             Flashblock? next = null;
             PendingChunk[] pending = [.. Pending];
-            foreach (Flashblock held in _held.Values)
+            foreach (Flashblock held in _held.All)
             {
                 FlashblockDecision decision = FlashblockSequence.Decide(pending, _headNumber, _headHash, held.Payload);
                 bool isRoom = decision is not FlashblockDecision.Open || _open.Count < _options.MaxPendingChunks;
@@ -282,7 +270,7 @@ public sealed class FlashblockFollower
                 return;
             }
 
-            _held.Remove((next.Payload.Slot, next.Payload.Chunk, next.Payload.Index));
+            _held.Remove(next.Payload);
             Take(next, now);
         }
     }
@@ -295,16 +283,20 @@ public sealed class FlashblockFollower
             _wants.Remove((payload.Slot, payload.Chunk));
         }
 
-        // Others of the chunk may wait beyond the next one; they ask again when a gap is left.
+        // Others may wait beyond the next one, in this chunk or in the one above; they ask again when a gap is left.
         uint next = payload.Index + 1;
-        if (_held.Keys.FirstOrDefault(key => (key.Slot, key.Chunk) == (payload.Slot, payload.Chunk) && key.Index > payload.Index) is { Index: > 0 } waiting
-            && waiting.Index > next && want is not null)
+        if (want is not null && !payload.IsLast && _held.All.Any(held => IsAfter(held.Payload, payload)))
         {
             _wants[(payload.Slot, payload.Chunk)] = new Want(payload.BlockNumber, next, want.NextAt, want.Deadline);
         }
 
         IsDegraded = false;
         _effects.Add(new FeedEffect.Show(flashblock));
+
+        static bool IsAfter(FlashblockPayload held, FlashblockPayload shown) =>
+            (held.Slot, held.Chunk) == (shown.Slot, shown.Chunk)
+                ? held.Index > shown.Index
+                : held is { Index: 0 } && held.BlockNumber == shown.BlockNumber + 1;
     }
 
     private void Withdraw(int from)

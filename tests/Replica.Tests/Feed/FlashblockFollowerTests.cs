@@ -11,11 +11,13 @@ namespace Cloud.Replica.Tests.Feed;
 
 public sealed class FlashblockFollowerTests
 {
+    private const ulong Never = 1UL << 60;
+
     private static readonly Hash256 Head = TestRollup.Digest("head");
 
     private readonly TestRollup _rollup = new();
-    private readonly FlashblockFollower _follower;
     private readonly List<FeedEffect> _effects = [];
+    private FlashblockFollower _follower;
     private DateTimeOffset _now;
 
     public FlashblockFollowerTests()
@@ -95,6 +97,65 @@ public sealed class FlashblockFollowerTests
         _now = Assert.NotNull(_follower.NextDeadline());
         Tick();
         Assert.Equal(new FeedEffect.PullFlashblocks(1, 0, 1, 1), _effects[^1]);
+    }
+
+    [Fact]
+    public void The_end_of_a_chunk_is_still_pulled_after_a_part_of_it_has_come_late()
+    {
+        TestFlashblocks first = new(_rollup, 1, 0, 11, Head);
+        Flashblock[] before = [first.Next(), first.Next()];
+        Arrive(before[0]);
+        Arrive(new TestFlashblocks(_rollup, 1, 1, 12, first.BlockHash).Next());
+        Arrive(before[1]);
+        _now = Assert.NotNull(_follower.NextDeadline());
+        Tick();
+        Assert.Equal(new FeedEffect.PullFlashblocks(1, 0, 2, 1), _effects[^1]);
+    }
+
+    [Fact]
+    public void Flashblocks_of_a_height_that_never_comes_are_forgotten_with_their_slot()
+    {
+        Arrive(new TestFlashblocks(_rollup, 1, 0, Never, Head).Next());
+        Take(_follower.HeadMoved(11, Head, _rollup.During(5)));
+        Assert.Equal(1, _follower.Held);
+        Take(_follower.HeadMoved(12, Head, _rollup.During(6)));
+        Assert.Equal(0, _follower.Held);
+    }
+
+    [Fact]
+    public void A_proposer_that_has_filled_the_buffer_takes_no_room_from_the_next_one()
+    {
+        _follower = new(_rollup.Timetable.Consensus, 10, Head, new FeedOptions { MaxHeldFlashblocks = 2 });
+        TestFlashblocks hostile = new(_rollup, 1, 0, Never, Head);
+        Array.ForEach([hostile.Next(), hostile.Next()], flashblock => Arrive(flashblock));
+        TestFlashblocks honest = new(_rollup, 2, 0, 11, Head);
+        Flashblock[] blocks = [honest.Next(), honest.Next(), honest.Next()];
+
+        // Until its slot begins, the next proposer takes no room either.
+        Assert.IsType<FeedOutcome.LimitReached>(Arrive(blocks[2]));
+        _now = _rollup.During(2);
+        Array.ForEach([blocks[2], blocks[1], blocks[0]], flashblock => Arrive(flashblock));
+
+        Assert.Equal(blocks, Shown);
+    }
+
+    [Fact]
+    public void The_bytes_that_wait_are_bounded_and_nearer_flashblocks_take_the_room_of_further_ones()
+    {
+        const int Mebibyte = 1 << 20;
+        TestFlashblocks chunk = new(_rollup, 1, 0, 11, Head);
+        int[] sizes = [0, 9, 9, 9, 9, 2, 2];
+        Flashblock[] blocks = [.. sizes.Select(size => chunk.Next(new byte[size * Mebibyte]))];
+        Array.ForEach(blocks[2..], flashblock => Assert.IsType<FeedOutcome.Held>(Arrive(flashblock)));
+
+        // 31 of 32 MiB are taken, and 9 more fit only without the last three.
+        Assert.IsType<FeedOutcome.Held>(Arrive(blocks[1]));
+        Assert.Equal(new FeedOutcome.LimitReached(nameof(FeedOptions.MaxHeldFlashblockBytes)), Arrive(blocks[4]));
+        Arrive(blocks[0]);
+        Assert.Equal(blocks[..4], Shown);
+
+        // What was shown takes no room.
+        Assert.IsType<FeedOutcome.Held>(Arrive(new TestFlashblocks(_rollup, 1, 2, 13).Next(new byte[9 * Mebibyte])));
     }
 
     [Fact]
