@@ -171,18 +171,18 @@ public sealed class FlashblockFollower
         {
             case FlashblockDecision.Extend:
                 _open[^1].Extend(flashblock);
-                Show(flashblock);
+                Show(flashblock, now);
                 break;
             case FlashblockDecision.Open when _open.Count >= _options.MaxPendingChunks:
                 return Hold(flashblock, null, now);
             case FlashblockDecision.Open:
                 _open.Add(new OpenChunk(flashblock));
-                Show(flashblock);
+                Show(flashblock, now);
                 break;
             case FlashblockDecision.Replace replace:
                 Withdraw(_open.FindIndex(open => open.Pending.BlockNumber >= replace.BlockNumber));
                 _open.Add(new OpenChunk(flashblock));
-                Show(flashblock);
+                Show(flashblock, now);
                 break;
             case FlashblockDecision.Equivocation equivocation:
                 OpenChunk chunk = _open.First(open => (open.Pending.Slot, open.Pending.Chunk) == (payload.Slot, payload.Chunk));
@@ -275,7 +275,7 @@ public sealed class FlashblockFollower
         }
     }
 
-    private void Show(Flashblock flashblock)
+    private void Show(Flashblock flashblock, DateTimeOffset now)
     {
         FlashblockPayload payload = flashblock.Payload;
         if (_wants.TryGetValue((payload.Slot, payload.Chunk), out Want? want) && payload.Index >= want.From)
@@ -284,19 +284,23 @@ public sealed class FlashblockFollower
         }
 
         // Others may wait beyond the next one, in this chunk or in the one above; they ask again when a gap is left.
-        uint next = payload.Index + 1;
         if (want is not null && !payload.IsLast && _held.All.Any(held => IsAfter(held.Payload, payload)))
         {
-            _wants[(payload.Slot, payload.Chunk)] = new Want(payload.BlockNumber, next, want.NextAt, want.Deadline);
+            DateTimeOffset pullAt = want.NextAt < now + _options.PullDelay ? want.NextAt : now + _options.PullDelay;
+            _wants[(payload.Slot, payload.Chunk)] =
+                new Want(payload.BlockNumber, payload.Index + 1, pullAt, now + _options.FlashblockPatience);
         }
 
         IsDegraded = false;
         _effects.Add(new FeedEffect.Show(flashblock));
 
         static bool IsAfter(FlashblockPayload held, FlashblockPayload shown) =>
-            (held.Slot, held.Chunk) == (shown.Slot, shown.Chunk)
-                ? held.Index > shown.Index
-                : held is { Index: 0 } && held.BlockNumber == shown.BlockNumber + 1;
+            (held.Slot, held.Chunk).CompareTo((shown.Slot, shown.Chunk)) switch
+            {
+                0 => held.Index > shown.Index,
+                > 0 => held.Index == 0 && held.BlockNumber == shown.BlockNumber + 1,
+                _ => false,
+            };
     }
 
     private void Withdraw(int from)

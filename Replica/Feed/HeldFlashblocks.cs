@@ -5,8 +5,8 @@ namespace Cloud.Replica.Feed;
 
 /// <summary>Flashblocks that wait for earlier ones, bounded in count and bytes. Not safe for several threads.</summary>
 /// <remarks>
-/// A proposer can sign flashblocks that never fit. So those of a slot that is over make room for a later slot's.
-/// Apart from that the furthest flashblock makes room, because it is needed last.
+/// A proposer can sign flashblocks that never fit, so those of past slots make room for all others. Within each of
+/// the two groups the furthest flashblock makes room, because it is needed last.
 /// </remarks>
 internal sealed class HeldFlashblocks(FeedOptions options)
 {
@@ -30,21 +30,22 @@ internal sealed class HeldFlashblocks(FeedOptions options)
     /// <returns>The limit that leaves no room for it; null if it is kept.</returns>
     internal FeedOutcome.LimitReached? Add(Flashblock flashblock, ulong buildingSlot)
     {
-        Position position = PositionOf(flashblock.Payload);
         long size = SizeOf(flashblock.Payload);
         while (ExceededLimit(size) is { } limit)
         {
-            if (FindVictim(position, buildingSlot) is not { } victim)
+            if (All.MaxBy(Rank) is not { } victim || Rank(victim).CompareTo(Rank(flashblock)) < 0)
             {
                 return new FeedOutcome.LimitReached(limit);
             }
 
-            Remove(victim);
+            Remove(victim.Payload);
         }
 
-        _held.Add(position, flashblock);
+        _held.Add(PositionOf(flashblock.Payload), flashblock);
         _bytes += size;
         return null;
+
+        (bool IsPast, Position) Rank(Flashblock one) => (one.Payload.Slot < buildingSlot, PositionOf(one.Payload));
     }
 
     /// <summary>Drops the one that waits at a payload's position.</summary>
@@ -67,10 +68,5 @@ internal sealed class HeldFlashblocks(FeedOptions options)
     private string? ExceededLimit(long size) =>
         _held.Count >= options.MaxHeldFlashblocks ? nameof(FeedOptions.MaxHeldFlashblocks)
         : _bytes + size > options.MaxHeldFlashblockBytes ? nameof(FeedOptions.MaxHeldFlashblockBytes)
-        : null;
-
-    private FlashblockPayload? FindVictim(Position incoming, ulong buildingSlot) =>
-        All.FirstOrDefault()?.Payload is { } oldest && oldest.Slot < Math.Min(buildingSlot, incoming.Slot) ? oldest
-        : All.LastOrDefault()?.Payload is { } furthest && PositionOf(furthest).CompareTo(incoming) > 0 ? furthest
         : null;
 }

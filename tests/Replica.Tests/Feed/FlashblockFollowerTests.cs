@@ -113,6 +113,44 @@ public sealed class FlashblockFollowerTests
     }
 
     [Fact]
+    public void A_second_gap_has_its_own_time_when_the_first_one_is_filled_late()
+    {
+        Flashblock[] blocks = Chunk(5);
+        Array.ForEach([blocks[0], blocks[2], blocks[4]], flashblock => Arrive(flashblock));
+        _now += TimeSpan.FromSeconds(1.9);
+        Tick();
+        Arrive(blocks[1]);
+        _now += TimeSpan.FromSeconds(0.2);
+        Tick();
+        Assert.Equal(new FeedEffect.PullFlashblocks(1, 0, 3, 1), _effects[^1]);
+        Arrive(blocks[3]);
+        Assert.Equal(blocks, Shown);
+    }
+
+    [Fact]
+    public void A_flashblock_of_an_abandoned_slot_does_not_keep_a_later_chunk_pulled()
+    {
+        Arrive(new TestFlashblocks(_rollup, 1, 1, 12).Next());
+        TestFlashblocks next = new(_rollup, 2, 0, 11, Head);
+        Flashblock[] blocks = [next.Next(), next.Next()];
+        Array.ForEach([blocks[1], blocks[0]], flashblock => Arrive(flashblock));
+        Assert.Equal(blocks, Shown);
+        Assert.Null(_follower.NextDeadline());
+    }
+
+    [Fact]
+    public void A_past_slot_gives_up_its_furthest_flashblock_first()
+    {
+        _follower = new(_rollup.Timetable.Consensus, 10, Head, new FeedOptions { MaxHeldFlashblocks = 2 });
+        Flashblock[] blocks = Chunk(3);
+        Array.ForEach(blocks[1..], flashblock => Arrive(flashblock));
+        _now = _rollup.During(2);
+        Assert.IsType<FeedOutcome.Held>(Arrive(new TestFlashblocks(_rollup, 2, 0, 12).Next()));
+        Arrive(blocks[0]);
+        Assert.Equal(blocks[..2], Shown);
+    }
+
+    [Fact]
     public void Flashblocks_of_a_height_that_never_comes_are_forgotten_with_their_slot()
     {
         Arrive(new TestFlashblocks(_rollup, 1, 0, Never, Head).Next());
@@ -134,7 +172,7 @@ public sealed class FlashblockFollowerTests
         // Until its slot begins, the next proposer takes no room either.
         Assert.IsType<FeedOutcome.LimitReached>(Arrive(blocks[2]));
         _now = _rollup.During(2);
-        Array.ForEach([blocks[2], blocks[1], blocks[0]], flashblock => Arrive(flashblock));
+        Array.ForEach([blocks[2], blocks[1], hostile.Next(), blocks[0]], flashblock => Arrive(flashblock));
 
         Assert.Equal(blocks, Shown);
     }
