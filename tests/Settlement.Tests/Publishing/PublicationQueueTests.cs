@@ -46,37 +46,15 @@ public sealed class PublicationQueueTests
     }
 
     [Fact]
-    public async Task A_slow_write_does_not_hide_the_next_one()
-    {
-        PublicationLedger seen = await _queue.ReadAsync(Token);
-        TaskCompletionSource firstEnds = new();
-        _store.AfterWrite = firstEnds.Task;
-        Task first = ChangeAsync(seen);
-        _store.AfterWrite = Task.CompletedTask;
-        await ChangeAsync(seen);
-
-        firstEnds.SetResult();
-        await first;
-
-        Assert.Equal(seen.Version + 2, (await _queue.ReadAsync(Token)).Version);
-    }
+    public Task A_slow_write_does_not_hide_the_next_one() => AssertSecondWriteIsSeenAsync(ChangeAsync);
 
     [Fact]
-    public async Task A_slow_write_does_not_hide_what_another_publisher_wrote_on_top_of_it()
-    {
-        PublicationLedger seen = await _queue.ReadAsync(Token);
-        TaskCompletionSource writeEnds = new();
-        _store.AfterWrite = writeEnds.Task;
-        Task write = ChangeAsync(seen);
-        _store.AfterWrite = Task.CompletedTask;
-        Assert.True(await _store.TryWriteAsync(seen with { Version = seen.Version + 2 }, Token));
-        await _queue.ReadAsync(Token);
-
-        writeEnds.SetResult();
-        await write;
-
-        Assert.Equal(seen.Version + 2, (await _queue.ReadAsync(Token)).Version);
-    }
+    public Task A_slow_write_does_not_hide_what_another_publisher_wrote_on_top_of_it() =>
+        AssertSecondWriteIsSeenAsync(async seen =>
+        {
+            Assert.True(await _store.TryWriteAsync(seen with { Version = seen.Version + 2 }, Token));
+            await _queue.ReadAsync(Token);
+        });
 
     [Fact]
     public async Task A_slow_read_does_not_hide_what_another_publisher_wrote_after_a_handover()
@@ -100,6 +78,22 @@ public sealed class PublicationQueueTests
         await _queue.ReadAsync(Token);
 
         Assert.Equal(1, _store.Reads);
+    }
+
+    /// <summary>Makes a second write while the answer to a first one is on its way.</summary>
+    private async Task AssertSecondWriteIsSeenAsync(Func<PublicationLedger, Task> writeSecond)
+    {
+        PublicationLedger seen = await _queue.ReadAsync(Token);
+        TaskCompletionSource firstEnds = new();
+        _store.AfterWrite = firstEnds.Task;
+        Task first = ChangeAsync(seen);
+        _store.AfterWrite = Task.CompletedTask;
+        await writeSecond(seen);
+
+        firstEnds.SetResult();
+        await first;
+
+        Assert.Equal(seen.Version + 2, (await _queue.ReadAsync(Token)).Version);
     }
 
     private Task<PublicationLedger?> ChangeAsync(PublicationLedger seen) =>
