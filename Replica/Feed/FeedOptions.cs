@@ -9,7 +9,7 @@ public sealed record FeedOptions
     /// <summary>Most flashblocks that wait for those before them (flashblocks 4.2).</summary>
     public int MaxHeldFlashblocks { get; init; } = 1024;
 
-    /// <summary>Most bytes of transactions in those flashblocks. The default fits three chunks of 10 MiB.</summary>
+    /// <summary>Most bytes of transactions in those flashblocks, each with an allowance for its memory.</summary>
     public long MaxHeldFlashblockBytes { get; init; } = 32 << 20;
 
     /// <summary>Slots ahead of the one under construction whose messages are taken.</summary>
