@@ -2,15 +2,17 @@
 # Installs what is missing, builds the benchmarks, and runs one subject.
 . "$(dirname "${BASH_SOURCE[0]}")/scripts/common.sh"
 
+[ $# -gt 0 ] || set -- --help
+show_help "$(program Bench)" "Runs one benchmark. docs/benchmarks.md lists them." "$@"
 install_all
 build "the benchmarks" "$root/bench/Bench"
-[ $# -gt 0 ] || set -- --help
 # Idle threads of the load generator would spin on the cores that it shares with the cluster.
 [ "$1" != cluster ] || export DOTNET_ThreadPool_UnfairSemaphoreSpinLimit=0
 if [ "$1" = cluster ] && [[ " $* " != *" --program"* ]]; then
   # A cluster runs the published program, of which more is precompiled than of the one that ./run.sh starts.
   say "publishing the node"
-  dotnet publish "$root/Host" -c "$configuration" -o "$root/artifacts/node" -v quiet --tl:off >&2
+  locked "the build" \
+    dotnet publish "$root/Host" -c "$configuration" -o "$root/artifacts/node" -v quiet --tl:off >&2
   set -- "$@" --program "$root/artifacts/node/preconf-cloud.dll"
 fi
 exec dotnet "$(program Bench)" "$@"

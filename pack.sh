@@ -27,7 +27,8 @@ mkdir -p "$packages"
 say "packing"
 log="$root/artifacts/pack.log"
 {
-  dotnet pack "$root/Packages.slnf" -c "$configuration" -o "$packages" -v quiet --tl:off -p:RunAnalyzers=false \
+  locked "the build" dotnet pack "$root/Packages.slnf" -c "$configuration" \
+    -o "$packages" -v quiet --tl:off -p:RunAnalyzers=false \
     && (cd "$root/clients/verify" && npm pack --silent --pack-destination "$packages")
 } >"$log" 2>&1 || { tail -n 40 "$log" >&2; fail "packing failed" "the whole log is in artifacts/pack.log"; }
 ls "$packages"

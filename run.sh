@@ -59,7 +59,8 @@ done
 
 if [ $build = yes ]; then
   install_product
-  "$root/scripts/precompile.sh" || true # The node also runs without it, and artifacts/precompile.log has the cause.
+  # The node also runs without it, and artifacts/precompile.log has the cause.
+  locked "the build" "$root/scripts/precompile.sh" || true
 fi
 program=$(fastest_program Host preconf-cloud)
 [ -f "$program" ] || fail "the program is not built" "run ./run.sh without --no-build"

@@ -19,6 +19,24 @@ fail() {
 
 have() { command -v "$1" >/dev/null 2>&1; }
 
+# locked NAME COMMAND...: runs a command while no other script of this checkout holds the lock of that name.
+locked() {
+  local name=$1 limit=1800 lock outcome
+  shift
+  have flock || fail "flock is missing" "install it (Debian: apt-get install util-linux)"
+  mkdir -p "$root/artifacts/locks"
+  exec {lock}>"$root/artifacts/locks/${name//\//-}"
+  if ! flock -n "$lock"; then
+    say "waiting for another script that works on $name"
+    flock -w $limit "$lock" || fail "another script has worked on $name for $limit s" "end it, and run this command again"
+  fi
+  # The command does not inherit the lock, since the compiler leaves servers behind that would hold it.
+  "$@" {lock}>&-
+  outcome=$?
+  exec {lock}>&-
+  return $outcome
+}
+
 as_root() {
   if [ "$(id -u)" = 0 ]; then "$@"
   elif have sudo; then sudo "$@"
@@ -28,7 +46,10 @@ as_root() {
 
 # install_debian PACKAGE...: none is fine.
 install_debian() {
-  [ $# -gt 0 ] || return 0
+  [ $# -eq 0 ] || locked "Debian packages" run_apt "$@"
+}
+
+run_apt() {
   debian_missing="$*"
   have apt-get || fail "this machine lacks: $debian_missing" "install these Debian packages, or what your system calls them"
   say "installing Debian packages: $debian_missing"
@@ -54,7 +75,9 @@ require_toolchains() {
 }
 
 # install_npm FOLDER: what its lockfile says, once for each content of the lockfile and major version of Node.js.
-install_npm() {
+install_npm() { locked "${1#"$root"/}" run_npm "$1"; }
+
+run_npm() {
   local folder=$1 stamp
   stamp="$folder/node_modules/.lockfile-sha256"
   local wanted
@@ -67,7 +90,9 @@ install_npm() {
 }
 
 # The static files that the gateway serves, built again when a source is newer than the last build.
-build_dashboard() {
+build_dashboard() { locked dashboard run_vite; }
+
+run_vite() {
   local folder="$root/dashboard"
   [ -f "$folder/package.json" ] || return 0
   if [ -f "$folder/dist/index.html" ] \
@@ -92,12 +117,16 @@ install_test_tools() {
   install_amsterdam
 }
 
+# run_micromamba FOLDER PROGRAM PACKAGE: unless another script has just installed it.
+run_micromamba() { [ -x "$1/bin/$2" ] || micromamba create -y -q -p "$1" -c conda-forge "$3" >/dev/null; }
+
 # Docker Compose reads the compose file of infra/ in a test, which is left out where neither it nor micromamba is here.
 install_compose() {
   local folder="$root/artifacts/tools"
   if ! have docker-compose && [ ! -x "$folder/bin/docker-compose" ] && have micromamba; then
     say "installing docker-compose"
-    micromamba create -y -q -p "$folder" -c conda-forge docker-compose >/dev/null || say "docker-compose could not be installed; its test is left out"
+    locked tools run_micromamba "$folder" docker-compose docker-compose \
+      || say "docker-compose could not be installed; its test is left out"
   fi
   export PATH="$PATH:$folder/bin"
 }
@@ -108,7 +137,7 @@ install_node22() {
   [ "$(node -p 'process.versions.node.split(".")[0]')" -lt 22 ] || return 0
   if [ ! -x "$folder/bin/node" ] && have micromamba; then
     say "installing Node.js 22"
-    micromamba create -y -q -p "$folder" -c conda-forge nodejs=22 >/dev/null \
+    locked tools run_micromamba "$folder" node nodejs=22 \
       || say "Node.js 22 could not be installed; the tests on Hardhat are left out"
   fi
 }
@@ -159,7 +188,9 @@ build_solution() {
 }
 
 # build WHAT PROJECT [OPTIONS]
-build() {
+build() { locked "the build" run_dotnet "$@"; }
+
+run_dotnet() {
   local what=$1 log="$root/artifacts/build.log"
   shift
   say "building $what"
@@ -172,6 +203,21 @@ build() {
 
 # program PROJECT [ASSEMBLY]: where the build puts it.
 program() { echo "$root/artifacts/bin/$1/${configuration,,}/${2:-Cloud.$1}.dll"; }
+
+# show_help PROGRAM SUMMARY ARGUMENT...: if an argument asks for help, prints it and exits, and installs nothing.
+show_help() {
+  local built=$1 summary=$2 argument
+  shift 2
+  for argument in "$@"; do
+    case $argument in
+      -h|--help|-\?)
+        [ ! -f "$built" ] || exec dotnet "$built" "$@"
+        printf 'Usage: %s [command] [options]\n\n%s\n' "$0" "$summary"
+        echo "Its first run installs and builds what it needs. After that, --help lists every command and option."
+        exit 0 ;;
+    esac
+  done
+}
 
 # Where precompile.sh puts both programs. It is as deep as the build's folders, by which they recognise a checkout.
 precompiled="$root/artifacts/precompiled/programs/${configuration,,}"
