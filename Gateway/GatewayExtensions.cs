@@ -1,3 +1,4 @@
+using Cloud.Duties;
 using Cloud.Gateway.Addresses;
 using Cloud.Gateway.Eth;
 using Cloud.Gateway.Events;
@@ -53,12 +54,11 @@ public static class GatewayExtensions
         AddSink<TransactionWaiters>(services);
         AddSink<SubscriptionHub>(services);
         AddSink<PositionGate>(services);
-        services.AddHostedService<EventPump>();
+        services.AddDuties<EventPump>();
         services.AddSingleton<FlashblockFeed>();
-        services.AddSingleton<IHostedService>(CreateFlashblockPump);
+        services.AddLoops(static all => CreateFlashblockPump(all).Loops());
         AddStatus(services);
-        services.AddSingleton<AddressIndexer>();
-        services.AddHostedService(provider => provider.GetRequiredService<AddressIndexer>());
+        services.AddDuties<AddressIndexer>();
         services.AddSingleton<LogMethods>();
         services.AddSingleton(CreateMethods);
         services.AddSingleton<JsonRpcServer>();
@@ -169,7 +169,7 @@ public static class GatewayExtensions
         services.TryAddSingleton<ITenantStore>(new MemoryTenantStore(TimeProvider.System));
         services.AddSingleton<KeyCache>();
         services.AddSingleton<UsageBook>();
-        services.AddHostedService<TenantSync>();
+        services.AddDuties<TenantSync>();
         services.AddSingleton<ClientResolver>();
         services.AddSingleton<DrainState>();
         services.AddSingleton<WebSocketDoor>();
@@ -203,11 +203,11 @@ public static class GatewayExtensions
         services.AddSingleton<StatusEndpoints>();
 
         // It stops after the pump, and so stores the last events. Receivers check its timestamps by the real time.
-        services.AddHostedService(static provider => ActivatorUtilities.CreateInstance<WebhookService>(
+        services.AddDuties(static provider => ActivatorUtilities.CreateInstance<WebhookService>(
             provider,
             TimeProvider.System,
             new Func<bool>(ActivatorUtilities.CreateInstance<ReplicaCurrency>(provider).IsCurrent)));
-        services.AddHostedService<StatusPump>();
+        services.AddDuties<StatusPump>();
         services.AddSingleton<AuditLog>();
         services.AddSingleton<OperatorEndpoints>();
         services.AddHealthChecks()
@@ -233,6 +233,7 @@ public static class GatewayExtensions
         services.GetRequiredService<TimeProvider>(),
         services.GetRequiredService<ILogger<EventPump>>())
     {
+        Name = "push-flashblocks",
         IsWanted = FlashblockFeed.Needs,
     };
 

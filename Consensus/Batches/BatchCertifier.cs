@@ -2,6 +2,7 @@ using Cloud.Consensus.Duties;
 using Cloud.Consensus.Ports;
 using Cloud.Consensus.Settings;
 using Cloud.Consensus.Signing;
+using Cloud.Duties;
 using Cloud.Protocol.Batches;
 using Cloud.Protocol.Committees;
 using Cloud.Protocol.Messages;

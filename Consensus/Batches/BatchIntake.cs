@@ -1,6 +1,7 @@
 using Cloud.Consensus.Duties;
 using Cloud.Consensus.Ports;
 using Cloud.Consensus.Settings;
+using Cloud.Duties;
 using Cloud.Protocol.Batches;
 using Cloud.Protocol.Messages;
 using Cloud.Protocol.Primitives;

@@ -1,6 +1,6 @@
-using Cloud.Consensus.Duties;
 using Cloud.Consensus.Ports;
 using Cloud.Consensus.Settings;
+using Cloud.Duties;
 using Cloud.Execution.Building;
 using Cloud.Grains.Hosting;
 using Cloud.Protocol.Batches;

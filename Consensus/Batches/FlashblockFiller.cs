@@ -1,4 +1,5 @@
 using Cloud.Consensus.Duties;
+using Cloud.Duties;
 using Cloud.Grains.Hosting;
 using Cloud.Protocol.Batches;
 using Cloud.Protocol.Flashblocks;

@@ -1,5 +1,6 @@
 using Cloud.Consensus.Duties;
 using Cloud.Consensus.Ports;
+using Cloud.Duties;
 using Cloud.Grains.Hosting;
 using Cloud.Protocol.Flashblocks;
 

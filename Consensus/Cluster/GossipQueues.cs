@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using Cloud.Consensus.Duties;
 using Cloud.Consensus.Ports;
+using Cloud.Duties;
 
 namespace Cloud.Consensus.Cluster;
 

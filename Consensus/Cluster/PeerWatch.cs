@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using Cloud.Consensus.Duties;
 using Cloud.Consensus.Ports;
+using Cloud.Duties;
 using Cloud.Grains.Hosting;
 
 namespace Cloud.Consensus.Cluster;

@@ -1,8 +1,8 @@
 using System.Collections.Immutable;
 using System.Diagnostics;
 using System.IO.Compression;
-using Cloud.Consensus.Duties;
 using Cloud.Consensus.Signing;
+using Cloud.Duties;
 using Cloud.Protocol.Flashblocks;
 using Cloud.Protocol.Messages;
 using Cloud.Protocol.Primitives;

@@ -1,7 +1,7 @@
-using Cloud.Consensus.Duties;
 using Cloud.Consensus.Ports;
 using Cloud.Consensus.Settings;
 using Cloud.Consensus.Signing;
+using Cloud.Duties;
 using Cloud.Protocol.Flashblocks;
 using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Validation;

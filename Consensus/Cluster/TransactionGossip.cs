@@ -2,6 +2,7 @@ using System.Collections.Concurrent;
 using Cloud.Consensus.Duties;
 using Cloud.Consensus.Feed;
 using Cloud.Consensus.Ports;
+using Cloud.Duties;
 using Cloud.Execution.Inclusion;
 using Cloud.Grains.Hosting;
 using Cloud.Protocol.Primitives;

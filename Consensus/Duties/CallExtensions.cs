@@ -1,4 +1,5 @@
 using System.Runtime.CompilerServices;
+using Cloud.Duties;
 
 namespace Cloud.Consensus.Duties;
 

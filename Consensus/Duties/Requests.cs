@@ -1,3 +1,5 @@
+using Cloud.Duties;
+
 namespace Cloud.Consensus.Duties;
 
 /// <summary>Calls whose caller asks again if no answer comes.</summary>

@@ -1,3 +1,5 @@
+using Cloud.Duties;
+
 namespace Cloud.Consensus.Duties;
 
 /// <summary>Runs a silo's duties one turn at a time, until the silo stops. Thread-safe.</summary>

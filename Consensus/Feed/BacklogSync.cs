@@ -2,6 +2,7 @@ using Cloud.Consensus.Attesting;
 using Cloud.Consensus.Duties;
 using Cloud.Consensus.Ports;
 using Cloud.Consensus.Settings;
+using Cloud.Duties;
 using Cloud.Grains.Hosting;
 using Cloud.Protocol.Locks;
 using Cloud.Protocol.Time;

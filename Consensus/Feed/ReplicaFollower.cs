@@ -4,6 +4,7 @@ using Cloud.Consensus.Duties;
 using Cloud.Consensus.Members;
 using Cloud.Consensus.Ports;
 using Cloud.Consensus.Settings;
+using Cloud.Duties;
 using Cloud.Grains.Hosting;
 using Cloud.Replica.Events;
 
@@ -46,18 +47,15 @@ internal sealed class ReplicaFollower(
 
                     // A burst can tell more than may wait. What was missed is still kept, and read from there on.
                     after = await FollowAsync(subscription, after ?? replica.Node.Events.Newest, cancellationToken);
-                    if (subscription.End == EventEnd.Closed)
-                    {
-                        return;
-                    }
-
                     break;
                 case Subscribing.TooOld gone:
                     transport.OfferPoolAgain();
                     after = gone.Oldest;
                     break;
                 case Subscribing.Closed:
-                    return;
+                    // The host stops when its replica has, and says why.
+                    await DutyLoop.IdleAsync(cancellationToken);
+                    break;
                 default:
                     await Task.Delay(options.ResendAfter, time, cancellationToken);
                     break;

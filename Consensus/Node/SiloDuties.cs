@@ -8,6 +8,7 @@ using Cloud.Consensus.Ports;
 using Cloud.Consensus.Proposing;
 using Cloud.Consensus.Settings;
 using Cloud.Consensus.Signing;
+using Cloud.Duties;
 using Cloud.Grains.Hosting;
 using Cloud.Protocol.Primitives;
 using Cloud.Replica.Work;
@@ -74,7 +75,7 @@ internal sealed class SiloDuties : ITransportInbox
         (Local, Residents, Turns) = (replica, residents, turns);
         CancellationToken stopped = turns.Stopped;
         _requests = new Requests(options.CallTimeout, duties.Failures, time, stopped);
-        _loops = new DutyLoops(duties, stopped);
+        _loops = new DutyLoops(duties, time, stopped);
         LockPacker packer = new(l1, replica, chunkTallies, options, time, logger, stopped);
         LockVoter locks = new(
             residents, packer, work, rollup, replica, committees, slotTallies, slasher, _requests, duties, time, logger,

@@ -1,7 +1,7 @@
 using System.Collections.Concurrent;
 using System.Collections.Immutable;
-using Cloud.Consensus.Duties;
 using Cloud.Consensus.Ports;
+using Cloud.Duties;
 using Cloud.Protocol.Crypto;
 using Cloud.Protocol.Messages;
 using Cloud.Protocol.Primitives;

@@ -1,6 +1,6 @@
-using Cloud.Consensus.Duties;
 using Cloud.Consensus.Settings;
 using Cloud.Consensus.Signing;
+using Cloud.Duties;
 using Cloud.Protocol.Messages;
 using Cloud.Protocol.Primitives;
 

@@ -6,6 +6,7 @@ using Cloud.Consensus.Feed;
 using Cloud.Consensus.Ports;
 using Cloud.Consensus.Settings;
 using Cloud.Consensus.Signing;
+using Cloud.Duties;
 using Cloud.Grains.Hosting;
 using Cloud.Protocol.Locks;
 using Cloud.Replica.Chains;

@@ -1,7 +1,7 @@
 using System.Collections.Immutable;
-using Cloud.Consensus.Duties;
 using Cloud.Consensus.Ports;
 using Cloud.Consensus.Settings;
+using Cloud.Duties;
 using Cloud.Protocol.Primitives;
 using Microsoft.Extensions.Logging;
 using static System.FormattableString;

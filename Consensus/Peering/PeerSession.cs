@@ -1,7 +1,7 @@
 using System.Security.Cryptography;
-using Cloud.Consensus.Duties;
 using Cloud.Consensus.Ports;
 using Cloud.Consensus.Settings;
+using Cloud.Duties;
 using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Validation;
 using static System.FormattableString;

@@ -1,7 +1,7 @@
-using Cloud.Consensus.Duties;
 using Cloud.Consensus.Feed;
 using Cloud.Consensus.Ports;
 using Cloud.Consensus.Signing;
+using Cloud.Duties;
 using Cloud.Protocol.Batches;
 using Cloud.Protocol.Flashblocks;
 using Cloud.Protocol.Messages;

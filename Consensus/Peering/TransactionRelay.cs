@@ -1,7 +1,7 @@
 using System.Collections.Immutable;
-using Cloud.Consensus.Duties;
 using Cloud.Consensus.Feed;
 using Cloud.Consensus.Ports;
+using Cloud.Duties;
 using Cloud.Execution.Pool;
 using Cloud.Protocol.Crypto;
 using Cloud.Protocol.Primitives;

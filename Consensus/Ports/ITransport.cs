@@ -1,5 +1,5 @@
-using Cloud.Consensus.Duties;
 using Cloud.Consensus.Signing;
+using Cloud.Duties;
 using Cloud.Protocol.Batches;
 using Cloud.Protocol.Flashblocks;
 using Cloud.Protocol.Messages;

@@ -1,12 +1,12 @@
 using System.Diagnostics;
 using Cloud.Consensus.Attesting;
 using Cloud.Consensus.Batches;
-using Cloud.Consensus.Duties;
 using Cloud.Consensus.Feed;
 using Cloud.Consensus.Members;
 using Cloud.Consensus.Ports;
 using Cloud.Consensus.Settings;
 using Cloud.Consensus.Signing;
+using Cloud.Duties;
 using Cloud.Grains.Hosting;
 using Cloud.Protocol.Attesting;
 using Cloud.Protocol.Crypto;

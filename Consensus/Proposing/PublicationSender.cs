@@ -1,6 +1,7 @@
 using Cloud.Consensus.Duties;
 using Cloud.Consensus.Ports;
 using Cloud.Consensus.Signing;
+using Cloud.Duties;
 using Cloud.Grains.Hosting;
 using Cloud.Settlement.L1Events;
 using Cloud.Settlement.Publishing;

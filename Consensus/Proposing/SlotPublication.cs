@@ -3,6 +3,7 @@ using Cloud.Consensus.Duties;
 using Cloud.Consensus.Ports;
 using Cloud.Consensus.Settings;
 using Cloud.Consensus.Signing;
+using Cloud.Duties;
 using Cloud.Grains.Hosting;
 using Cloud.Protocol.Messages;
 using Cloud.Protocol.Proposing;

@@ -1,3 +1,4 @@
+using Cloud.Duties;
 using Cloud.Protocol.Attesting;
 using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Proposing;
@@ -103,9 +104,5 @@ public sealed record PipelineOptions
     /// <summary>The wait before something is tried again.</summary>
     /// <param name="attempt">How often it was tried, from 1.</param>
     /// <returns>The wait.</returns>
-    public TimeSpan BackOff(int attempt)
-    {
-        TimeSpan wait = ResendAfter * Math.Pow(2, Math.Min(attempt - 1, 16));
-        return wait < LongestResend ? wait : LongestResend;
-    }
+    public TimeSpan BackOff(int attempt) => Backoff.After(attempt, ResendAfter, LongestResend);
 }

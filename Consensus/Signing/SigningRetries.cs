@@ -1,4 +1,4 @@
-using Cloud.Consensus.Duties;
+using Cloud.Duties;
 using Cloud.Protocol.Flashblocks;
 using Cloud.Protocol.Locks;
 using Cloud.Protocol.Messages;

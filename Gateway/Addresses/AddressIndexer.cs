@@ -1,8 +1,8 @@
+using Cloud.Duties;
 using Cloud.Replica.Node;
 using Cloud.Replica.Views;
 using Cloud.Settlement.Alarms;
 using Cloud.Storage;
-using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 
 namespace Cloud.Gateway.Addresses;
@@ -13,7 +13,8 @@ namespace Cloud.Gateway.Addresses;
 /// from before the index are added newest first. The node never waits for the index.
 /// </remarks>
 internal sealed partial class AddressIndexer(
-    ReplicaNode node, AlarmRegistry alarms, TimeProvider time, ILogger<AddressIndexer> logger) : BackgroundService
+    ReplicaNode node, AlarmRegistry alarms, TimeProvider time, ILogger<AddressIndexer> logger)
+    : IDutyService, IDisposable
 {
     /// <summary>The index's folder inside the node's.</summary>
     public const string FolderName = "addresses";
@@ -35,6 +36,8 @@ internal sealed partial class AddressIndexer(
     private readonly Lock _writing = new();
     private volatile AddressIndex? _index;
     private volatile bool _isDamaged;
+    private IDisposable? _damageWatch;
+    private TimeSpan _pause;
 
     // The blocks in memory at the last step. They have their senders, which stored blocks must recover again.
     private Dictionary<ulong, BlockView> _executed = [];
@@ -96,9 +99,9 @@ internal sealed partial class AddressIndexer(
     }
 
     /// <inheritdoc/>
-    public override void Dispose()
+    public void Dispose()
     {
-        base.Dispose();
+        _damageWatch?.Dispose();
         lock (_writing)
         {
             _index?.Dispose();
@@ -106,33 +109,36 @@ internal sealed partial class AddressIndexer(
     }
 
     /// <inheritdoc/>
-    protected override async Task ExecuteAsync(CancellationToken stoppingToken)
+    public IEnumerable<DutyLoop> Loops()
     {
-        using IDisposable watch = StorageDamage.Watch(Folder, _ => _isDamaged = _index is not null);
-        while (node.Disk is not null && !stoppingToken.IsCancellationRequested)
+        if (node.Disk is null)
         {
-            TimeSpan pause;
-            try
-            {
-                // On a thread of its own: a commit waits for the disk, and the pool's threads serve transactions.
-                pause = await Task.Factory
-                    .StartNew(Work, stoppingToken, TaskCreationOptions.LongRunning, TaskScheduler.Default)
-                    .ConfigureAwait(false);
-                alarms.Clear(Failed);
-            }
-            catch (StorageException) when (_isDamaged)
-            {
-                // The next step logs it, and starts a new index.
-                pause = PollInterval;
-            }
-            catch (Exception exception) when (!stoppingToken.IsCancellationRequested)
-            {
-                // An explorer's index is no reason to stop the chain.
-                alarms.Raise(Failed, $"Indexing addresses failed: {exception.Message}", exception: exception);
-                pause = FailureInterval;
-            }
+            return [];
+        }
 
-            await Task.Delay(pause, time, stoppingToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        _damageWatch = StorageDamage.Watch(Folder, _ => _isDamaged = _index is not null);
+        return [new(new DutyKind("index-addresses"), StepAsync, token => Task.Delay(_pause, time, token))];
+    }
+
+    private async Task StepAsync(CancellationToken token)
+    {
+        _pause = FailureInterval;
+        try
+        {
+            // On a thread of its own: a commit waits for the disk, and the pool's threads serve transactions.
+            _pause = await Task.Factory
+                .StartNew(Work, token, TaskCreationOptions.LongRunning, TaskScheduler.Default)
+                .ConfigureAwait(false);
+            alarms.Clear(Failed);
+        }
+        catch (StorageException) when (_isDamaged)
+        {
+            // The next step logs it, and starts a new index.
+            _pause = PollInterval;
+        }
+        catch (Exception exception) when (exception is IOException or UnauthorizedAccessException)
+        {
+            alarms.Raise(Failed, $"Indexing addresses failed: {exception.Message}", exception: exception);
         }
     }
 

@@ -1,7 +1,7 @@
+using Cloud.Duties;
 using Cloud.Replica.Events;
 using Cloud.Replica.Node;
 using Cloud.Replica.Statuses;
-using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 
 namespace Cloud.Gateway.Events;
@@ -11,68 +11,67 @@ namespace Cloud.Gateway.Events;
 /// <param name="sinks">Who hears them.</param>
 /// <param name="time">The clock.</param>
 /// <param name="logger">For defects.</param>
-internal sealed partial class EventPump(ReplicaNode node, IEnumerable<INodeEventSink> sinks, TimeProvider time, ILogger<EventPump> logger) : BackgroundService
+internal sealed partial class EventPump(ReplicaNode node, IEnumerable<INodeEventSink> sinks, TimeProvider time, ILogger<EventPump> logger) : IDutyService
 {
     private static readonly TimeSpan RetryDelay = TimeSpan.FromSeconds(1);
 
     private readonly INodeEventSink[] _sinks = [.. sinks];
 
+    // The last event that the sinks got; null to begin with the next one.
+    private long? _after;
+
+    /// <summary>Names its loop.</summary>
+    public string Name { get; init; } = "push-events";
+
     /// <summary>Chooses the events that the sinks get.</summary>
     public Func<ReplicaEvent, bool> IsWanted { get; init; } = IsPushed;
 
     /// <inheritdoc/>
-    protected override async Task ExecuteAsync(CancellationToken stoppingToken)
-    {
-        long? after = null;
-        while (!stoppingToken.IsCancellationRequested)
-        {
-            switch (node.Events.Subscribe(after, ReplicaEvents.WholeTurns, IsWanted))
-            {
-                case Subscribing.Subscribed subscribed:
-                    after = await ReadAsync(subscribed.Subscription, after, stoppingToken).ConfigureAwait(false);
-                    break;
-                case Subscribing.TooOld tooOld:
-                    LogGap(after ?? 0, tooOld.Oldest);
-                    foreach (INodeEventSink sink in _sinks)
-                    {
-                        Guard(sink, static (s, _) => s.HandleGap(), null);
-                    }
+    public IEnumerable<DutyLoop> Loops() =>
+        [new(new DutyKind(Name), FollowAsync, static _ => Task.CompletedTask) { Timeout = null }];
 
-                    after = null;
-                    break;
-                case Subscribing.Closed:
-                    return;
-                default:
-                    await Task.Delay(RetryDelay, time, stoppingToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-                    break;
-            }
+    private async Task FollowAsync(CancellationToken stoppingToken)
+    {
+        switch (node.Events.Subscribe(_after, ReplicaEvents.WholeTurns, IsWanted))
+        {
+            case Subscribing.Subscribed subscribed:
+                await ReadAsync(subscribed.Subscription, stoppingToken).ConfigureAwait(false);
+                break;
+            case Subscribing.TooOld tooOld:
+                LogGap(_after ?? 0, tooOld.Oldest);
+                foreach (INodeEventSink sink in _sinks)
+                {
+                    Guard(sink, static (s, _) => s.HandleGap(), null);
+                }
+
+                _after = null;
+                break;
+            case Subscribing.Closed:
+                await DutyLoop.IdleAsync(stoppingToken).ConfigureAwait(false);
+                break;
+            default:
+                await Task.Delay(RetryDelay, time, stoppingToken).ConfigureAwait(false);
+                break;
         }
     }
 
     /// <summary>Of statuses only a drop concerns a sink: the others are the status book's.</summary>
     private static bool IsPushed(ReplicaEvent nodeEvent) => nodeEvent is not ReplicaEvent.StatusChanged { Change.Status: not TransactionStatus.Dropped };
 
-    private async Task<long?> ReadAsync(EventSubscription subscription, long? after, CancellationToken stoppingToken)
+    private async Task ReadAsync(EventSubscription subscription, CancellationToken stoppingToken)
     {
         using (subscription)
         {
-            try
+            await foreach (ReplicaEvent nodeEvent in subscription.Reader.ReadAllAsync(stoppingToken).ConfigureAwait(false))
             {
-                await foreach (ReplicaEvent nodeEvent in subscription.Reader.ReadAllAsync(stoppingToken).ConfigureAwait(false))
+                _after = nodeEvent.Sequence;
+                foreach (INodeEventSink sink in _sinks)
                 {
-                    after = nodeEvent.Sequence;
-                    foreach (INodeEventSink sink in _sinks)
-                    {
-                        Guard(sink, static (s, e) => s.Handle(e!), nodeEvent);
-                    }
+                    Guard(sink, static (s, e) => s.Handle(e!), nodeEvent);
                 }
             }
-            catch (OperationCanceledException) when (stoppingToken.IsCancellationRequested)
-            {
-                return after;
-            }
 
-            return subscription.End == EventEnd.Closed ? null : after ?? node.Events.Newest;
+            _after ??= node.Events.Newest;
         }
     }
 

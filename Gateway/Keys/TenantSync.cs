@@ -1,8 +1,8 @@
 using System.Collections.Immutable;
+using Cloud.Duties;
 using Cloud.Gateway.Webhooks;
 using Cloud.Settlement.Alarms;
 using Cloud.Tenants;
-using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 
 namespace Cloud.Gateway.Keys;
@@ -15,7 +15,7 @@ internal sealed partial class TenantSync(
     KeyOptions keyOptions,
     WebhookOptions webhookOptions,
     ILogger<TenantSync> logger,
-    AlarmRegistry? alarms = null) : BackgroundService
+    AlarmRegistry? alarms = null) : IDutyService
 {
     // The store answers a watch at the next change. Asking again after this time is the poll behind that push.
     private static readonly TimeSpan WatchTimeout = TimeSpan.FromSeconds(5);
@@ -35,17 +35,12 @@ internal sealed partial class TenantSync(
     private readonly ImmutableArray<ITenantCommand> _imports = TenantFiles.Read(keyOptions, webhookOptions);
 
     /// <inheritdoc/>
-    public override async Task StartAsync(CancellationToken cancellationToken)
-    {
-        // A gateway may start before any silo, so a failure here is tried again in the background.
-        await TryAsync(LoadAsync, cancellationToken);
-        await base.StartAsync(cancellationToken);
-    }
+    /// <remarks>A gateway may start before any silo, so a failure here is tried again in the background.</remarks>
+    public Task StartAsync(CancellationToken cancellationToken) => TryAsync(LoadAsync, cancellationToken);
 
     /// <inheritdoc/>
-    public override async Task StopAsync(CancellationToken cancellationToken)
+    public async Task StopAsync(CancellationToken cancellationToken)
     {
-        await base.StopAsync(cancellationToken);
         if (usage.HasUnreported && await TryAsync(usage.SyncAsync, CancellationToken.None) is { } failure)
         {
             LogUnreported(failure.Message);
@@ -53,8 +48,7 @@ internal sealed partial class TenantSync(
     }
 
     /// <inheritdoc/>
-    protected override Task ExecuteAsync(CancellationToken stoppingToken) =>
-        Task.WhenAll(RepeatAsync("keys", WatchAsync, stoppingToken), RepeatAsync("usage", ReportAsync, stoppingToken));
+    public IEnumerable<DutyLoop> Loops() => [Sync("keys", WatchAsync), Sync("usage", ReportAsync)];
 
     private static async Task<TenantStoreException?> TryAsync(
         Func<CancellationToken, Task> step, CancellationToken token)
@@ -70,32 +64,28 @@ internal sealed partial class TenantSync(
         }
     }
 
-    private async Task RepeatAsync(string subject, Func<CancellationToken, Task> step, CancellationToken stopping)
+    /// <summary>A step that succeeds has waited already, so only a failure is followed by a pause.</summary>
+    private DutyLoop Sync(string subject, Func<CancellationToken, Task> step)
     {
         long worked = _time.GetTimestamp();
-        try
+        TenantStoreException? failure = null;
+        return new(
+            new DutyKind($"sync-{subject}"),
+            StepAsync,
+            token => failure is null ? Task.CompletedTask : Task.Delay(RetryDelay, _time, token));
+
+        async Task StepAsync(CancellationToken token)
         {
-            while (true)
+            failure = await TryAsync(step, token);
+            if (failure is null)
             {
-                stopping.ThrowIfCancellationRequested();
-                if (await TryAsync(step, stopping) is not { } failure)
-                {
-                    worked = _time.GetTimestamp();
-                    alarms?.Clear(Unavailable, subject);
-                    continue;
-                }
-
-                if (_time.GetElapsedTime(worked) > AlarmAfter)
-                {
-                    alarms?.Raise(Unavailable, $"The store of the {subject} does not respond.", subject, null, failure);
-                }
-
-                await Task.Delay(RetryDelay, _time, stopping);
+                worked = _time.GetTimestamp();
+                alarms?.Clear(Unavailable, subject);
             }
-        }
-        catch (OperationCanceledException) when (stopping.IsCancellationRequested)
-        {
-            // StopAsync reports once more.
+            else if (_time.GetElapsedTime(worked) > AlarmAfter)
+            {
+                alarms?.Raise(Unavailable, $"The store of the {subject} does not respond.", subject, null, failure);
+            }
         }
     }
 

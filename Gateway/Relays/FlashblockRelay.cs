@@ -1,15 +1,15 @@
 using System.Globalization;
 using System.Net.WebSockets;
+using Cloud.Duties;
 using Cloud.Gateway.Flashblocks;
 using Cloud.Protocol.Flashblocks;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
-using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 
 namespace Cloud.Gateway.Relays;
 
 /// <summary>Reads the flashblock stream of a gateway and puts it, frame by frame as it came, into a stream of its own: many readers cost the cluster one. It comes back after every loss, from where it was.</summary>
-internal sealed partial class FlashblockRelay(RelayOptions options, FlashblockStreams streams, TimeProvider time, ILogger<FlashblockRelay> logger) : BackgroundService, IHealthCheck
+internal sealed partial class FlashblockRelay(RelayOptions options, FlashblockStreams streams, TimeProvider time, ILogger<FlashblockRelay> logger) : IDutyService, IHealthCheck
 {
     private const int TooOldCode = 4410;
     private const int FirstRoom = 1 << 16;
@@ -18,50 +18,48 @@ internal sealed partial class FlashblockRelay(RelayOptions options, FlashblockSt
 
     private readonly FlashblockStream _stream = streams.Merged;
     private volatile bool _isConnected;
+    private bool _isResuming = true;
+    private int _attempts;
 
     /// <inheritdoc/>
     public Task<HealthCheckResult> CheckHealthAsync(HealthCheckContext context, CancellationToken cancellationToken = default) =>
         Task.FromResult(_isConnected ? HealthCheckResult.Healthy() : HealthCheckResult.Unhealthy($"{options.Upstream.GetLeftPart(UriPartial.Authority)} is not connected."));
 
     /// <inheritdoc/>
-    protected override async Task ExecuteAsync(CancellationToken stoppingToken)
+    public IEnumerable<DutyLoop> Loops() => [new(new DutyKind("relay"), RelayAsync, PauseAsync) { Timeout = null }];
+
+    private Task PauseAsync(CancellationToken token) =>
+        Task.Delay(Backoff.After(++_attempts, ShortestPause, LongestPause), time, token);
+
+    private async Task RelayAsync(CancellationToken stoppingToken)
     {
-        TimeSpan pause = ShortestPause;
-        bool isResuming = true;
-        while (!stoppingToken.IsCancellationRequested)
+        try
         {
-            try
+            using ClientWebSocket socket = new();
+            if (options.Key is { } key)
             {
-                using ClientWebSocket socket = new();
-                if (options.Key is { } key)
-                {
-                    socket.Options.SetRequestHeader("Authorization", $"Bearer {key}");
-                }
-
-                await socket.ConnectAsync(AddressAfter(isResuming ? _stream.Newest : null), stoppingToken).ConfigureAwait(false);
-                (_isConnected, isResuming, pause) = (true, true, ShortestPause);
-                await ReadAsync(socket, stoppingToken).ConfigureAwait(false);
-                if ((int?)socket.CloseStatus == TooOldCode)
-                {
-                    // What is between cannot be had here; readers get it where they can.
-                    isResuming = false;
-                    _stream.Break();
-                }
-
-                LogLost(options.Upstream.Authority, socket.CloseStatusDescription ?? "");
-            }
-            catch (Exception exception) when (exception is WebSocketException or HttpRequestException or IOException)
-            {
-                LogLost(options.Upstream.Authority, exception.GetBaseException().Message);
-            }
-            catch (OperationCanceledException) when (stoppingToken.IsCancellationRequested)
-            {
-                return;
+                socket.Options.SetRequestHeader("Authorization", $"Bearer {key}");
             }
 
+            await socket.ConnectAsync(AddressAfter(_isResuming ? _stream.Newest : null), stoppingToken).ConfigureAwait(false);
+            (_isConnected, _isResuming, _attempts) = (true, true, 0);
+            await ReadAsync(socket, stoppingToken).ConfigureAwait(false);
+            if ((int?)socket.CloseStatus == TooOldCode)
+            {
+                // What is between cannot be had here; readers get it where they can.
+                _isResuming = false;
+                _stream.Break();
+            }
+
+            LogLost(options.Upstream.Authority, socket.CloseStatusDescription ?? "");
+        }
+        catch (Exception exception) when (exception is WebSocketException or HttpRequestException or IOException)
+        {
+            LogLost(options.Upstream.Authority, exception.GetBaseException().Message);
+        }
+        finally
+        {
             _isConnected = false;
-            await Task.Delay(pause, time, stoppingToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-            pause = pause * 2 < LongestPause ? pause * 2 : LongestPause;
         }
     }
 

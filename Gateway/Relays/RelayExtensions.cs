@@ -1,3 +1,4 @@
+using Cloud.Duties;
 using Cloud.Gateway.Health;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.Extensions.Configuration;
@@ -18,8 +19,7 @@ public static class RelayExtensions
         ArgumentNullException.ThrowIfNull(services);
         GatewayExtensions.AddStreaming(services, configuration);
         services.AddSingleton(relay);
-        services.AddSingleton<FlashblockRelay>();
-        services.AddHostedService(provider => provider.GetRequiredService<FlashblockRelay>());
+        services.AddDuties<FlashblockRelay>();
         services.AddHealthChecks().AddCheck<FlashblockRelay>("upstream", tags: [HealthEndpoints.ReadyTag]);
         return services;
     }

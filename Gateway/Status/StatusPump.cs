@@ -1,16 +1,17 @@
+using Cloud.Duties;
 using Cloud.Gateway.Http;
 using Cloud.Gateway.Status.Documents;
 using Cloud.Replica.Events;
 using Cloud.Replica.Node;
+using Cloud.Settlement.Work;
 using Microsoft.Extensions.DependencyInjection;
-using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 
 namespace Cloud.Gateway.Status;
 
 /// <summary>Feeds the book: every event that the node still has, those of before the gateway's start too, then those to come; and what time alone changes.</summary>
 internal sealed partial class StatusPump(
-    ReplicaNode node, StatusBook book, SettlementBook settlement, StatusHealth health, PositionHeaders positions, DrainState drain, TimeProvider time, IServiceProvider services, ILogger<StatusPump> logger) : BackgroundService
+    ReplicaNode node, StatusBook book, SettlementBook settlement, StatusHealth health, PositionHeaders positions, DrainState drain, TimeProvider time, IServiceProvider services, ILogger<StatusPump> logger) : IDutyService
 {
     private static readonly TimeSpan RetryDelay = TimeSpan.FromSeconds(1);
 
@@ -21,141 +22,105 @@ internal sealed partial class StatusPump(
     private const ulong NewestReports = 16;
 
     private readonly IAttendanceSource? _attendance = services.GetService<IAttendanceSource>();
-    private Task _reading = Task.CompletedTask;
+    private CancellationTokenRegistration _closing;
+    private long _after;
+    private bool _hasSubscribed;
+    private long _beats;
     private bool _hasRead;
 
     /// <inheritdoc/>
-    protected override async Task ExecuteAsync(CancellationToken stoppingToken)
+    /// <remarks>Attendance has a loop of its own, because it comes from a silo that may not answer.</remarks>
+    public IEnumerable<DutyLoop> Loops()
     {
-        using CancellationTokenRegistration closing = drain.Token.UnsafeRegister(static state => ((StatusBook)state!).Log.Close("shutdown"), book);
-        await Task.WhenAll(FollowAsync(stoppingToken), BeatAsync(stoppingToken)).ConfigureAwait(false);
+        _closing = drain.Token.UnsafeRegister(static state => ((StatusBook)state!).Log.Close("shutdown"), book);
+        PollTimes beats = new(TimeSpan.FromSeconds(1) / _pace.BeatsPerSecond, time);
+        PollTimes polls = new(TimeSpan.FromSeconds(_pace.Seconds), time);
+        return
+        [
+            new(new DutyKind("index-statuses"), FollowAsync, static _ => Task.CompletedTask) { Timeout = null },
+            new(new DutyKind("status-beat"), BeatAsync, beats.NextAsync) { WaitsFirst = true },
+            new(new DutyKind("read-attendance"), ReadAttendanceAsync, polls.NextAsync) { WaitsFirst = true },
+        ];
     }
+
+    /// <inheritdoc/>
+    public Task StopAsync(CancellationToken cancellationToken) => _closing.DisposeAsync().AsTask();
 
     private async Task FollowAsync(CancellationToken stoppingToken)
     {
-        long? after = 0;
-        bool isFirst = true;
-        while (!stoppingToken.IsCancellationRequested)
+        switch (node.Events.Subscribe(_after, ReplicaEvents.WholeTurns))
         {
-            switch (node.Events.Subscribe(after, ReplicaEvents.WholeTurns))
-            {
-                case Subscribing.Subscribed subscribed:
-                    isFirst = false;
-                    after = await ReadAsync(subscribed.Subscription, after, stoppingToken).ConfigureAwait(false);
-                    break;
-                case Subscribing.TooOld tooOld when isFirst:
-                    after = tooOld.Oldest;
-                    book.SkipThrough(tooOld.Oldest);
-                    isFirst = false;
-                    break;
-                case Subscribing.TooOld tooOld:
-                    book.HandleGap();
-                    after = tooOld.Oldest;
-                    break;
-                case Subscribing.Closed:
-                    return;
-                default:
-                    await Task.Delay(RetryDelay, time, stoppingToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-                    break;
-            }
+            case Subscribing.Subscribed subscribed:
+                _hasSubscribed = true;
+                await ReadAsync(subscribed.Subscription, stoppingToken).ConfigureAwait(false);
+                break;
+            case Subscribing.TooOld tooOld when !_hasSubscribed:
+                (_after, _hasSubscribed) = (tooOld.Oldest, true);
+                book.SkipThrough(tooOld.Oldest);
+                break;
+            case Subscribing.TooOld tooOld:
+                book.HandleGap();
+                _after = tooOld.Oldest;
+                break;
+            case Subscribing.Closed:
+                await DutyLoop.IdleAsync(stoppingToken).ConfigureAwait(false);
+                break;
+            default:
+                await Task.Delay(RetryDelay, time, stoppingToken).ConfigureAwait(false);
+                break;
         }
     }
 
-    private async Task<long?> ReadAsync(EventSubscription subscription, long? after, CancellationToken stoppingToken)
+    private async Task ReadAsync(EventSubscription subscription, CancellationToken stoppingToken)
     {
         using (subscription)
         {
-            try
+            await foreach (ReplicaEvent nodeEvent in subscription.Reader.ReadAllAsync(stoppingToken).ConfigureAwait(false))
             {
-                await foreach (ReplicaEvent nodeEvent in subscription.Reader.ReadAllAsync(stoppingToken).ConfigureAwait(false))
+                _after = nodeEvent.Sequence;
+                try
                 {
-                    after = nodeEvent.Sequence;
-                    try
-                    {
-                        book.Handle(nodeEvent);
-                    }
-                    catch (Exception exception)
-                    {
-                        // One event that the book does not understand must not blind it for all others.
-                        LogDefect(nodeEvent.GetType().Name, exception);
-                    }
+                    book.Handle(nodeEvent);
+                }
+                catch (Exception exception)
+                {
+                    // One event that the book does not understand must not blind it for all others.
+                    LogDefect(nodeEvent.GetType().Name, exception);
                 }
             }
-            catch (OperationCanceledException) when (stoppingToken.IsCancellationRequested)
-            {
-                return after;
-            }
         }
-
-        return after;
     }
 
     private async Task BeatAsync(CancellationToken stoppingToken)
     {
-        using PeriodicTimer timer = new(TimeSpan.FromSeconds(1) / _pace.BeatsPerSecond, time);
-        int beat = 0;
-        try
+        long beat = _beats++;
+        if (beat % _pace.BeatsPerSecond == 0)
         {
-            while (await timer.WaitForNextTickAsync(stoppingToken).ConfigureAwait(false))
+            book.Log.Tell(EventNames.Heartbeat, book.Heartbeat(positions.Present));
+        }
+
+        if (beat % (_pace.BeatsPerSecond * _pace.Seconds) == 0)
+        {
+            await settlement.RefreshAsync(stoppingToken).ConfigureAwait(false);
+            await settlement.Stakes.RefreshAsync(node.Genesis.Rollup, book.Members, stoppingToken).ConfigureAwait(false);
+            if (await health.RefreshAsync(stoppingToken).ConfigureAwait(false) is { } changed)
             {
-                try
-                {
-                    if (beat % _pace.BeatsPerSecond == 0)
-                    {
-                        book.Log.Tell(EventNames.Heartbeat, book.Heartbeat(positions.Present));
-                    }
-
-                    if (beat++ % (_pace.BeatsPerSecond * _pace.Seconds) == 0)
-                    {
-                        await settlement.RefreshAsync(stoppingToken).ConfigureAwait(false);
-                        await settlement.Stakes.RefreshAsync(node.Genesis.Rollup, book.Members, stoppingToken).ConfigureAwait(false);
-                        if (await health.RefreshAsync(stoppingToken).ConfigureAwait(false) is { } changed)
-                        {
-                            book.Log.Add(EventNames.Health, changed);
-                        }
-
-                        TellPublishers();
-                        if (_reading.IsCompleted)
-                        {
-                            // Its source may be a silo that does not answer: the beat goes on without it.
-                            _reading = ReadAttendanceAsync(stoppingToken);
-                        }
-                    }
-
-                    book.Tick();
-                }
-                catch (Exception exception) when (exception is not OperationCanceledException)
-                {
-                    LogDefect("tick", exception);
-                }
+                book.Log.Add(EventNames.Health, changed);
             }
+
+            TellPublishers();
         }
-        catch (OperationCanceledException) when (stoppingToken.IsCancellationRequested)
-        {
-            // The gateway ends.
-        }
+
+        book.Tick();
     }
 
     private async Task ReadAttendanceAsync(CancellationToken stoppingToken)
     {
-        if (_attendance is null)
-        {
-            return;
-        }
-
-        try
+        if (_attendance is not null)
         {
             ulong newest = book.BuildingSlot(time.GetUtcNow()) ?? 0;
             book.Note(await _attendance.ReadAsync(_hasRead && newest > NewestReports ? newest - NewestReports : 0, newest, stoppingToken).ConfigureAwait(false));
             _hasRead = true;
-        }
-        catch (Exception exception) when (!stoppingToken.IsCancellationRequested)
-        {
-            LogDefect("attendance", exception);
-        }
-        catch (OperationCanceledException)
-        {
-            // The gateway ends.
         }
     }
 

@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using System.Text;
+using Cloud.Duties;
 using Cloud.Gateway.Status;
 using Cloud.Gateway.Status.Documents;
 using Cloud.Tenants;
@@ -124,14 +125,13 @@ internal sealed partial class WebhookDelivery(StoredWebhook hook, WebhookProgres
         }
 
         WebhookOptions options = shared.Options;
-        TimeSpan delay = options.FirstDelay;
         for (int attempt = 1; _progress.Position < queued.Number; attempt++)
         {
             if (attempt > 1)
             {
                 // Half of it at random, so that hooks that failed together do not come back together.
+                TimeSpan delay = Backoff.After(attempt - 1, options.FirstDelay, options.LongestDelay);
                 await Task.Delay(delay * (0.5 + (Random.Shared.NextDouble() / 2)), shared.Time, token);
-                delay = delay * 2 > options.LongestDelay ? options.LongestDelay : delay * 2;
             }
 
             await WaitAsync(queued.Number, token);

@@ -1,16 +1,16 @@
 using System.Collections.Frozen;
 using System.Collections.Immutable;
+using Cloud.Duties;
 using Cloud.Gateway.Keys;
 using Cloud.Gateway.Status;
 using Cloud.Tenants;
-using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 
 namespace Cloud.Gateway.Webhooks;
 
 /// <summary>Competes for the webhook lease. Its holder queues its events and delivers for the whole cluster.</summary>
 /// <remarks>Each webhook has its own pace: one that does not answer keeps no other waiting.</remarks>
-internal sealed partial class WebhookService : BackgroundService
+internal sealed partial class WebhookService : IDutyService, IDisposable
 {
     // A step is at most two writes of the queue, so this bounds the load on the store.
     private static readonly TimeSpan LeastPause = TimeSpan.FromMilliseconds(200);
@@ -46,9 +46,8 @@ internal sealed partial class WebhookService : BackgroundService
     }
 
     /// <summary>Stores the last events and positions, and hands the lease on.</summary>
-    public override async Task StopAsync(CancellationToken cancellationToken)
+    public async Task StopAsync(CancellationToken cancellationToken)
     {
-        await base.StopAsync(cancellationToken);
         foreach ((WebhookDelivery delivery, _) in _deliveries.Values)
         {
             await delivery.DisposeAsync();
@@ -73,48 +72,42 @@ internal sealed partial class WebhookService : BackgroundService
     }
 
     /// <inheritdoc/>
-    public override void Dispose()
+    public void Dispose()
     {
-        base.Dispose();
         _keys.Changed -= OnHooksChanged;
         _tap.Dispose();
         _shared.Poster.Dispose();
     }
 
     /// <inheritdoc/>
-    protected override async Task ExecuteAsync(CancellationToken stoppingToken)
+    public IEnumerable<DutyLoop> Loops()
     {
-        while (!stoppingToken.IsCancellationRequested)
+        Task moved = _shared.Moved.Next;
+        return [new(new DutyKind("queue-webhooks"), TryStepAsync, PauseAsync)];
+
+        async Task TryStepAsync(CancellationToken token)
         {
-            Task moved = _shared.Moved.Next;
+            moved = _shared.Moved.Next;
             try
             {
-                await StepAsync(isLast: false, stoppingToken);
+                await StepAsync(isLast: false, token);
             }
             catch (TenantStoreException exception)
             {
                 // The events wait in the backlog. An outage that lasts raises the alarm of the keys.
                 LogRetry(_logger, exception.Message);
             }
-            catch (OperationCanceledException) when (stoppingToken.IsCancellationRequested)
-            {
-                return;
-            }
-            catch (Exception exception)
-            {
-                // An event that cannot be written is lost, but must not stop the chain's process.
-                LogDefect(_logger, exception);
-            }
+        }
 
-            await Task.Delay(LeastPause, _shared.Time, stoppingToken)
-                .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        async Task PauseAsync(CancellationToken token)
+        {
+            await Task.Delay(LeastPause, _shared.Time, token);
             Task? ready = _tap.Ready;
             if (_term is null || _backlog.IsEmpty)
             {
                 Task woken = ready is null || _term is null ? moved : Task.WhenAny(moved, ready);
                 TimeSpan pause = ready is null && !_queueHasHooks ? Timeout.InfiniteTimeSpan : LongestPause;
-                await woken.WaitAsync(pause, _shared.Time, stoppingToken)
-                    .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+                await Pulse.WaitAsync(woken, pause, _shared.Time, token);
             }
         }
     }
@@ -124,9 +117,6 @@ internal sealed partial class WebhookService : BackgroundService
 
     [LoggerMessage(LogLevel.Warning, "The last webhook events and positions were not stored: {Reason}")]
     private static partial void LogUnstored(ILogger logger, string reason);
-
-    [LoggerMessage(LogLevel.Error, "Events for webhooks could not be queued.")]
-    private static partial void LogDefect(ILogger logger, Exception exception);
 
     private void OnHooksChanged()
     {

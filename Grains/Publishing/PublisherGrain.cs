@@ -2,6 +2,7 @@ using Cloud.Consensus.Duties;
 using Cloud.Consensus.Ports;
 using Cloud.Consensus.Proposing;
 using Cloud.Consensus.Settings;
+using Cloud.Duties;
 using Cloud.Grains.Interfaces;
 using Cloud.Grains.Interfaces.Feed;
 using Cloud.Grains.Interfaces.Publishing;

@@ -1,4 +1,4 @@
-using Cloud.Consensus.Duties;
+using Cloud.Duties;
 using Cloud.Grains.Interfaces;
 using Cloud.Protocol.Messages;
 using Microsoft.Extensions.Logging;

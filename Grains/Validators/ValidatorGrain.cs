@@ -9,6 +9,7 @@ using Cloud.Consensus.Ports;
 using Cloud.Consensus.Proposing;
 using Cloud.Consensus.Settings;
 using Cloud.Consensus.Signing;
+using Cloud.Duties;
 using Cloud.Grains.Hosting;
 using Cloud.Grains.Interfaces;
 using Cloud.Grains.Interfaces.Validators;

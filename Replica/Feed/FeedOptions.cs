@@ -1,3 +1,5 @@
+using Cloud.Duties;
+
 namespace Cloud.Replica.Feed;
 
 /// <summary>Bounds and waits of the feed's followers.</summary>
@@ -42,9 +44,5 @@ public sealed record FeedOptions
     /// <summary>The wait before a pull is repeated.</summary>
     /// <param name="attempt">How many were made, from 1.</param>
     /// <returns>The wait.</returns>
-    internal TimeSpan BackOff(int attempt)
-    {
-        double factor = Math.Pow(2, Math.Min(attempt - 1, 30));
-        return FirstBackOff.Ticks * factor >= LongestBackOff.Ticks ? LongestBackOff : FirstBackOff * factor;
-    }
+    internal TimeSpan BackOff(int attempt) => Backoff.After(attempt, FirstBackOff, LongestBackOff);
 }

@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using System.Collections.Immutable;
 using Cloud.Protocol.Primitives;
 using Cloud.Settlement.Contracts;
@@ -10,13 +11,13 @@ using Cloud.Settlement.Watching;
 namespace Cloud.Settlement.Keeping;
 
 /// <summary>Does what the contract needs somebody to do: draws committees, removes bad checkpoints, drops what was not proven in time. With a key of its own, since pools refuse
-/// other transactions of a key that posts blobs. Anybody may run one; a duty that somebody else has done costs nothing. Not safe for several threads.</summary>
+/// other transactions of a key that posts blobs. Anybody may run one; a duty that somebody else has done costs nothing. One thread may tick while another calls <see cref="Learn"/>.</summary>
 public sealed class Keeper
 {
     private readonly L1Sender _sender;
     private readonly Address _rollup;
     private readonly RollupClock _clock;
-    private readonly SortedDictionary<ulong, Accusation> _accusations = [];
+    private readonly ConcurrentDictionary<ulong, Accusation> _accusations = [];
     private ulong? _setUp;
     private Hash256? _refusedAt;
 
@@ -46,7 +47,7 @@ public sealed class Keeper
                 case FollowerEvent.RolledBack rolledBack:
                     foreach (ulong gone in _accusations.Keys.Where(number => number > rolledBack.Number).ToArray())
                     {
-                        _accusations.Remove(gone);
+                        _accusations.TryRemove(gone, out _);
                     }
 
                     break;
@@ -86,16 +87,20 @@ public sealed class Keeper
             return done.ToImmutable();
         }
 
-        // The lowest takes all above it along.
-        foreach ((ulong number, Accusation accusation) in _accusations.ToArray())
+        // The lowest takes all above it along. One that this view does not have yet stays for the next.
+        foreach (KeyValuePair<ulong, Accusation> known in _accusations.ToArray().OrderBy(static known => known.Key))
         {
-            _accusations.Remove(number);
-            if (number > state.Proven.Number && state.At(number)?.Record == accusation.Checkpoint)
+            (ulong number, Accusation accusation) = known;
+            if (number <= state.Proven.Number)
+            {
+                _accusations.TryRemove(known);
+            }
+            else if (state.At(number)?.Record == accusation.Checkpoint)
             {
                 SenderOutcome outcome = await _sender.SendAsync(new L1Request(_rollup, RollupCalls.Invalidate(accusation)), cancellationToken).ConfigureAwait(false);
-                if (outcome is not (SenderOutcome.Mined or SenderOutcome.NotSent { RevertData: not null }))
+                if (outcome is SenderOutcome.Mined or SenderOutcome.NotSent { RevertData: not null })
                 {
-                    _accusations[number] = accusation;
+                    _accusations.TryRemove(known);
                 }
 
                 done.Add(new KeeperAction($"invalidate {number}", outcome));

@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using System.Runtime.CompilerServices;
+using Cloud.Duties;
 using Cloud.Protocol.Locks;
 using Cloud.Protocol.Messages;
 using Cloud.Protocol.Primitives;
@@ -15,7 +16,7 @@ using Cloud.Settlement.Work;
 
 namespace Cloud.Settlement.Rollups;
 
-/// <summary>The real L1: what the contract does by its events, and the loop of the <see cref="Publisher"/>. <see cref="RunAsync"/> must be running. Safe for several threads.</summary>
+/// <summary>The real L1: what the contract does by its events, and the loop of the <see cref="Publisher"/>. Its <see cref="Loops"/> must be running. Safe for several threads.</summary>
 public sealed class RollupL1 : IL1, IDisposable
 {
     private const int PackedKept = 8;
@@ -30,6 +31,10 @@ public sealed class RollupL1 : IL1, IDisposable
     private readonly CheckpointReader _reader;
     private readonly PublicationPacker _packer;
     private readonly SemaphoreSlim _wake = new(0, 1);
+
+    // L1's head at the last tick that went well, and at the last reading of a shared queue.
+    private Hash256? _tickedAt;
+    private Hash256? _queueReadAt;
 
     // Blobs that were packed here last. They are not decoded again when they land.
     private ImmutableList<Hash256> _packed = [];
@@ -84,16 +89,23 @@ public sealed class RollupL1 : IL1, IDisposable
     /// <summary>L1 blocks that are still to be read before there is a first <see cref="View"/>.</summary>
     public ulong HistoryLeft => View is null ? _watcher.Behind : 0;
 
-    /// <summary>Looks at L1 and publishes, again and again.</summary>
-    /// <param name="cancellationToken">Ends it.</param>
-    public async Task RunAsync(CancellationToken cancellationToken)
+    /// <summary>Polls L1 and publishes. These are two loops, so that L1 is followed while blobs are proven.</summary>
+    internal DutyLoop[] Loops()
     {
-        // Two loops: L1 is followed also while blobs are proven. Neither ends before it is told to, but by a failure.
-        using CancellationTokenSource end = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
-        Task[] loops = _publisher is { } publisher ? [WatchAsync(end.Token), PublishAsync(publisher, end.Token)] : [WatchAsync(end.Token)];
-        await Task.WhenAny(loops).ConfigureAwait(false);
-        await end.CancelAsync().ConfigureAwait(false);
-        await Task.WhenAll(loops).ConfigureAwait(false);
+        _watcher.HasLoop = true;
+        bool hasMore = false;
+        DutyLoop watch = new(
+            new DutyKind("watch-l1"),
+            async token => hasMore = await StepAsync(token).ConfigureAwait(false),
+            token => hasMore ? Task.CompletedTask : _polls.NextAsync(token));
+        if (_publisher is not { } publisher)
+        {
+            return [watch];
+        }
+
+        // It waits first, because the view from before the first poll may have been stored long ago.
+        DutyLoop publish = new(new DutyKind("send-checkpoints"), token => PublishAsync(publisher, token), _wake.WaitAsync);
+        return [watch, publish with { WaitsFirst = true }];
     }
 
     /// <summary>Looks at L1 once.</summary>
@@ -269,61 +281,27 @@ public sealed class RollupL1 : IL1, IDisposable
         .. data.Chunks.Select(chunk => new ChunkProposal(_options.Context, chunk.Header, default, chunk.Transactions)),
     ];
 
-    private async Task WatchAsync(CancellationToken cancellationToken)
-    {
-        _watcher.HasLoop = true;
-        try
-        {
-            while (true)
-            {
-                if (!await StepAsync(cancellationToken).ConfigureAwait(false))
-                {
-                    await _polls.NextAsync(cancellationToken).ConfigureAwait(false);
-                }
-            }
-        }
-        catch (OperationCanceledException) when (cancellationToken.IsCancellationRequested)
-        {
-        }
-        finally
-        {
-            _watcher.HasLoop = false;
-        }
-    }
-
-    /// <summary>Does what is due after each look at L1, and at once where something was queued.</summary>
+    /// <summary>Does what is due after each poll of L1, and at once where something was queued.</summary>
     private async Task PublishAsync(Publisher publisher, CancellationToken cancellationToken)
     {
-        Hash256? looked = null;
-        Hash256? readAt = null;
-        try
+        bool isPublisher = _options.IsPublisher();
+        WatcherView? view = View;
+
+        // Around a handover, the former publisher can still queue a checkpoint.
+        if (!isPublisher || (_options.SharesQueue && view?.Head.Hash != _queueReadAt))
         {
-            while (true)
-            {
-                await _wake.WaitAsync(cancellationToken).ConfigureAwait(false);
-                bool isPublisher = _options.IsPublisher();
-                WatcherView? view = View;
-
-                // Around a handover, the former publisher can still queue a checkpoint.
-                if (!isPublisher || (_options.SharesQueue && view?.Head.Hash != readAt))
-                {
-                    publisher.Queue.Forget();
-                    readAt = isPublisher ? view?.Head.Hash : null;
-                }
-
-                // Once everything is in a block, what is left changes only with L1's head: balances and depths.
-                if (isPublisher && view is not null
-                    && await ReadQueueAsync(publisher, cancellationToken).ConfigureAwait(false) is { } ledger
-                    && (view.Head.Hash != looked || !ledger.IsAllIncluded))
-                {
-                    PublisherTick tick = await publisher.TickAsync(view, cancellationToken).ConfigureAwait(false);
-                    looked = tick is { Failure: null, IsConflict: false } ? view.Head.Hash : null;
-                    Tell(tick);
-                }
-            }
+            publisher.Queue.Forget();
+            _queueReadAt = isPublisher ? view?.Head.Hash : null;
         }
-        catch (OperationCanceledException) when (cancellationToken.IsCancellationRequested)
+
+        // Once everything is in a block, what is left changes only with L1's head: balances and depths.
+        if (isPublisher && view is not null
+            && await ReadQueueAsync(publisher, cancellationToken).ConfigureAwait(false) is { } ledger
+            && (view.Head.Hash != _tickedAt || !ledger.IsAllIncluded))
         {
+            PublisherTick tick = await publisher.TickAsync(view, cancellationToken).ConfigureAwait(false);
+            _tickedAt = tick is { Failure: null, IsConflict: false } ? view.Head.Hash : null;
+            Tell(tick);
         }
     }
 

@@ -7,14 +7,16 @@ using Cloud.Settlement.Deployment;
 using Cloud.Settlement.Following;
 using Cloud.Settlement.L1;
 using Cloud.Settlement.Publishing;
+using Cloud.Settlement.Watching;
 
 namespace Cloud.Settlement.Withdrawals;
 
-/// <summary>Tells the portal of the withdrawals in each proven state, as long as somebody has the state: afterwards users need nobody for their money. Anybody may run one. Not safe for several threads.</summary>
+/// <summary>Tells the portal of the withdrawals in each proven state, as long as somebody has the state: afterwards users need nobody for their money. Anybody may run one. One thread may tick while another calls <see cref="Learn"/>.</summary>
 public sealed class OutputProposer
 {
     private readonly L1Sender _sender;
     private readonly Address _portal;
+    private readonly Lock _gate = new();
 
     // A state may be gone when its proof lands: what will be needed of those with new withdrawals is taken as soon as it is there.
     private readonly SortedDictionary<ulong, (CheckpointRecord Record, CheckpointHeader Header, AccountProof Proof)> _ahead = [];
@@ -34,25 +36,37 @@ public sealed class OutputProposer
         _portal = portal;
     }
 
-    /// <summary>Proposes an output where a checkpoint is newly proven whose state has withdrawals that the one before had not, and waits for the transaction.</summary>
-    /// <param name="follower">Has rebuilt the proven checkpoint from L1. Called after each of its steps.</param>
-    /// <param name="cancellationToken">Ends the wait.</param>
-    /// <returns>The checkpoint and what became of its transaction; null where nothing was due.</returns>
-    public async Task<(ulong Number, SenderOutcome Outcome)?> TickAsync(Follower follower, CancellationToken cancellationToken = default)
+    /// <summary>Keeps what outputs will need of the states that a follower has.</summary>
+    /// <param name="follower">Has rebuilt checkpoints from L1. Call it after each of its steps, on their thread.</param>
+    public void Learn(Follower follower)
     {
         ArgumentNullException.ThrowIfNull(follower);
-        if (follower.View is not { } view)
+        if (follower.View is not null)
         {
-            return null;
+            lock (_gate)
+            {
+                LookAhead(follower);
+            }
         }
+    }
 
+    /// <summary>Proposes an output where a checkpoint is newly proven whose state has withdrawals that the one before had not, and waits for the transaction.</summary>
+    /// <param name="view">L1 as a watcher saw it last.</param>
+    /// <param name="cancellationToken">Ends the wait.</param>
+    /// <returns>The checkpoint and what became of its transaction; null where nothing was due.</returns>
+    public async Task<(ulong Number, SenderOutcome Outcome)?> TickAsync(WatcherView view, CancellationToken cancellationToken = default)
+    {
+        ArgumentNullException.ThrowIfNull(view);
         ulong number = view.State.Proven.Number;
         await CheckToldAsync(number, cancellationToken).ConfigureAwait(false);
-        LookAhead(follower);
-        if (number == _done || !_ahead.TryGetValue(number, out (CheckpointRecord Record, CheckpointHeader Header, AccountProof Proof) proven)
-            || proven.Record != view.State.Proven.Record || proven.Proof.StorageRoot == _told)
+        (CheckpointRecord Record, CheckpointHeader Header, AccountProof Proof) proven;
+        lock (_gate)
         {
-            return null;
+            if (number == _done || !_ahead.TryGetValue(number, out proven)
+                || proven.Record != view.State.Proven.Record || proven.Proof.StorageRoot == _told)
+            {
+                return null;
+            }
         }
 
         Bytes data = PortalCalls.ProposeOutput(number, proven.Record, proven.Header, proven.Proof.Nodes);
@@ -66,8 +80,11 @@ public sealed class OutputProposer
 
         if (outcome is SenderOutcome.Mined)
         {
-            (_told, _toldBlock) = (proven.Proof.StorageRoot, proven.Header.FirstBlock + proven.Header.Chunks - 1);
-            _checked = number;
+            lock (_gate)
+            {
+                (_told, _toldBlock) = (proven.Proof.StorageRoot, proven.Header.FirstBlock + proven.Header.Chunks - 1);
+                _checked = number;
+            }
         }
 
         return (number, outcome);
@@ -86,7 +103,10 @@ public sealed class OutputProposer
         if (await portal.HasOutputAsync(_toldBlock, cancellationToken).ConfigureAwait(false)
             is L1Result<bool>.Ok { Value: false })
         {
-            (_told, _toldBlock, _seen) = (Keccak256.OfEmptyRlpString, 0, default);
+            lock (_gate)
+            {
+                (_told, _toldBlock, _seen) = (Keccak256.OfEmptyRlpString, 0, default);
+            }
         }
     }
 

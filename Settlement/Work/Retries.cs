@@ -1,3 +1,5 @@
+using Cloud.Duties;
+
 namespace Cloud.Settlement.Work;
 
 /// <summary>When something that failed is tried again: after a wait that doubles with each attempt. Not safe for several threads.</summary>
@@ -18,8 +20,7 @@ public sealed class Retries(TimeSpan first, TimeSpan longest, TimeProvider time)
     /// <returns>Time until the next attempt.</returns>
     public TimeSpan Failed()
     {
-        TimeSpan wait = first * Math.Pow(2, Math.Min(_attempts++, 20));
-        wait = wait < longest ? wait : longest;
+        TimeSpan wait = Backoff.After(++_attempts, first, longest);
         Due = time.GetUtcNow() + wait;
         return wait;
     }

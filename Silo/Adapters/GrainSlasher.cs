@@ -1,5 +1,5 @@
-using Cloud.Consensus.Duties;
 using Cloud.Consensus.Ports;
+using Cloud.Duties;
 using Cloud.Grains.Interfaces;
 using Cloud.Grains.Tallies;
 using Cloud.Protocol.Messages;

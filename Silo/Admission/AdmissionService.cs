@@ -1,8 +1,9 @@
 using System.Diagnostics.Metrics;
+using Cloud.Duties;
 using Cloud.Replica.Node;
 using Cloud.Replica.Views;
 using Cloud.Settlement.Following;
-using Microsoft.Extensions.Hosting;
+using Cloud.Settlement.Work;
 using Microsoft.Extensions.Logging;
 
 namespace Cloud.Silo.Admission;
@@ -20,11 +21,11 @@ internal sealed partial class AdmissionService(
     Func<FollowerProgress?> followed,
     IMeterFactory meters,
     TimeProvider time,
-    ILogger<AdmissionService> logger) : BackgroundService
+    ILogger<AdmissionService> logger) : IDutyService
 {
     private double _share = 1;
 
-    protected override async Task ExecuteAsync(CancellationToken stoppingToken)
+    public IEnumerable<DutyLoop> Loops()
     {
         meters.Create("PreconfCloud.Admission").CreateObservableGauge(
             "preconf.admission.share",
@@ -32,19 +33,22 @@ internal sealed partial class AdmissionService(
             description: "Share of the chain's capacity that is admitted; below 1 while settlement is behind");
         TimeSpan slot = replica.Genesis.Timing.Slot;
         AdmissionPace pace = new(slot, replica.Genesis.Backlog?.MaxSlots ?? 0);
-        using PeriodicTimer timer = new(slot / AdmissionPace.StepsPerSlot, time);
-        while (await timer.WaitForNextTickAsync(stoppingToken).ConfigureAwait(false))
-        {
-            (SettlementLag lag, double load) = (Measure(), replica.Pool.Load);
-            double share = pace.Step(lag, load);
-            if (share < 1)
-            {
-                LogLimit(logger, _share == 1 ? LogLevel.Information : LogLevel.Debug, share, load, lag);
-            }
+        PollTimes steps = new(slot / AdmissionPace.StepsPerSlot, time);
+        return [new(new DutyKind("admit"), _ => StepAsync(pace), steps.NextAsync) { WaitsFirst = true }];
+    }
 
-            Volatile.Write(ref _share, share);
-            replica.Pool.LimitAdmission(share);
+    private Task StepAsync(AdmissionPace pace)
+    {
+        (SettlementLag lag, double load) = (Measure(), replica.Pool.Load);
+        double share = pace.Step(lag, load);
+        if (share < 1)
+        {
+            LogLimit(logger, _share == 1 ? LogLevel.Information : LogLevel.Debug, share, load, lag);
         }
+
+        Volatile.Write(ref _share, share);
+        replica.Pool.LimitAdmission(share);
+        return Task.CompletedTask;
     }
 
     private SettlementLag Measure()

@@ -1,7 +1,7 @@
 using System.Diagnostics.Metrics;
+using Cloud.Duties;
 using Cloud.Settlement.Alarms;
 using Cloud.Tenants;
-using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 
 namespace Cloud.Silo.Books;
@@ -15,7 +15,7 @@ internal sealed partial class Bookkeeper(
     ITenantStore store,
     AlarmRegistry alarms,
     IMeterFactory meters,
-    ILogger<Bookkeeper> logger) : BackgroundService
+    ILogger<Bookkeeper> logger) : IDutyService
 {
     private static readonly TimeSpan StopTimeout = TimeSpan.FromSeconds(3);
 
@@ -30,9 +30,8 @@ internal sealed partial class Bookkeeper(
     private static TimeProvider Time => TimeProvider.System;
 
     /// <inheritdoc/>
-    public override async Task StopAsync(CancellationToken cancellationToken)
+    public async Task StopAsync(CancellationToken cancellationToken)
     {
-        await base.StopAsync(cancellationToken);
         using CancellationTokenSource limit = new(StopTimeout, Time);
         try
         {
@@ -45,25 +44,20 @@ internal sealed partial class Bookkeeper(
     }
 
     /// <inheritdoc/>
-    protected override async Task ExecuteAsync(CancellationToken stoppingToken)
+    public IEnumerable<DutyLoop> Loops()
     {
         BooksMetrics.AddTo(meters.Create("PreconfCloud.Node"), () => _record?.As<RollupBooks>());
         long workedAt = Time.GetTimestamp();
-        try
+        Task added = sent.Added;
+        return [new(new DutyKind("keep-books"), StepAsync, token => Pulse.WaitAsync(added, poll, Time, token))];
+
+        async Task StepAsync(CancellationToken token)
         {
-            while (true)
-            {
-                Task added = sent.Added;
-                string? failure = await TryStepAsync(stoppingToken);
-                workedAt = failure is null ? Time.GetTimestamp() : workedAt;
-                bool isLate = Time.GetElapsedTime(workedAt) >= AlarmDelay;
-                alarms.Update(Behind, isLate ? $"The books are not updated: {failure}" : null);
-                await Pulse.WaitAsync(added, poll, Time, stoppingToken);
-            }
-        }
-        catch (OperationCanceledException) when (stoppingToken.IsCancellationRequested)
-        {
-            // StopAsync stores the rest.
+            added = sent.Added;
+            string? failure = await TryStepAsync(token);
+            workedAt = failure is null ? Time.GetTimestamp() : workedAt;
+            bool isLate = Time.GetElapsedTime(workedAt) >= AlarmDelay;
+            alarms.Update(Behind, isLate ? $"The books are not updated: {failure}" : null);
         }
     }
 

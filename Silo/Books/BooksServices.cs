@@ -1,3 +1,4 @@
+using Cloud.Duties;
 using Cloud.Replica.Node;
 using Cloud.Silo.Health;
 using Microsoft.Extensions.DependencyInjection;
@@ -13,7 +14,7 @@ internal static class BooksServices
         SentTransactions sent,
         KeyBalances balances,
         Func<IServiceProvider, Func<bool>> isPublisher) =>
-        services.AddHostedService(all => ActivatorUtilities.CreateInstance<Bookkeeper>(
+        services.AddDuties(all => ActivatorUtilities.CreateInstance<Bookkeeper>(
             all,
             sent,
             ActivatorUtilities.CreateInstance<BookingRounds>(all, balances),

@@ -1,8 +1,8 @@
 using System.Threading.Channels;
+using Cloud.Duties;
 using Cloud.Execution.Ordering;
 using Cloud.Gateway.Status;
 using Cloud.Tenants;
-using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 
 namespace Cloud.Silo.Builders;
@@ -14,7 +14,7 @@ internal sealed partial class BuilderBook(
     ExternalBuilder builder,
     BuilderStream stream,
     ITenantStore store,
-    ILogger<BuilderBook> logger) : BackgroundService, IBuilderBook
+    ILogger<BuilderBook> logger) : IDutyService, IBuilderBook
 {
     // The characters that are stored, by the value of BuiltBy.
     private const string Marks = "lb+";
@@ -62,10 +62,12 @@ internal sealed partial class BuilderBook(
         _notes.Writer.TryWrite(new NoteBuilt(slot, index, Marks[(int)by], fault?.Name, fault?.Detail));
     }
 
-    protected override Task ExecuteAsync(CancellationToken stoppingToken) => Task.WhenAll(
-        WatchAsync(TenantConfig.Part, TakeMode, stoppingToken),
-        WatchAsync(BuilderHistory.Part, record => _history = record.As<BuilderHistory>(), stoppingToken),
-        StoreAsync(stoppingToken));
+    public IEnumerable<DutyLoop> Loops() =>
+    [
+        Watch("builder-mode", TenantConfig.Part, TakeMode),
+        Watch("builder-history", BuilderHistory.Part, record => _history = record.As<BuilderHistory>()),
+        DutyLoop.Endless(new DutyKind("builder-notes"), StoreAsync),
+    ];
 
     private static BuiltBy? OfMark(char? mark) =>
         mark is { } known ? (BuiltBy)Marks.IndexOf(known, StringComparison.Ordinal) : null;
@@ -84,10 +86,11 @@ internal sealed partial class BuilderBook(
         }
     }
 
-    private async Task WatchAsync(string part, Action<TenantRecord> take, CancellationToken token)
+    private DutyLoop Watch(string name, string part, Action<TenantRecord> take)
     {
         // A silo that stops answers at once, hence the pause.
-        for (long known = -1; ; await Task.Delay(Pause, TimeProvider.System, token))
+        long known = -1;
+        return DutyLoop.Every(name, Pause, TimeProvider.System, async token =>
         {
             try
             {
@@ -101,7 +104,7 @@ internal sealed partial class BuilderBook(
             {
                 LogUnavailable(exception);
             }
-        }
+        });
     }
 
     private async Task StoreAsync(CancellationToken token)

@@ -1,9 +1,9 @@
 using System.Threading.Channels;
+using Cloud.Duties;
 using Cloud.Execution.Ordering;
 using Cloud.Protocol.Primitives;
 using Cloud.Replica.Events;
 using Cloud.Replica.Node;
-using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 
 namespace Cloud.Silo.Builders;
@@ -15,47 +15,41 @@ internal sealed partial class BuilderFeed(
     EngineClient engine,
     BuilderStream stream,
     ReplicaNode replica,
-    ILogger<BuilderFeed> logger) : BackgroundService
+    ILogger<BuilderFeed> logger) : IDutyService
 {
     private const int MaxBatch = 500;
     private const int MaxBatchBytes = 1 << 20;
 
     private static readonly TimeSpan Again = TimeSpan.FromSeconds(1);
 
-    protected override Task ExecuteAsync(CancellationToken stoppingToken) =>
-        Task.WhenAll(SendNewAsync(stoppingToken), SendPendingAsync(stoppingToken));
+    public IEnumerable<DutyLoop> Loops() =>
+    [
+        DutyLoop.Reading("builder-feed", SendNewAsync),
+        DutyLoop.Every("builder-resend", Again, TimeProvider.System, SendPendingAsync) with { WaitsFirst = true },
+    ];
 
     private async Task SendNewAsync(CancellationToken token)
     {
-        while (true)
+        // A subscription ends if a slow builder lets it fill. The pending ones are sent again anyway.
+        Subscribing subscribing = replica.Events.Subscribe(
+            null, 4096, static news => news is ReplicaEvent.TransactionAccepted { Conditions: null, Anchor: null });
+        if (subscribing is Subscribing.Subscribed subscribed)
         {
-            // A subscription ends if a slow builder lets it fill. The pending ones are sent again anyway.
-            Subscribing subscribing = replica.Events.Subscribe(
-                null, 4096, static news => news is ReplicaEvent.TransactionAccepted { Conditions: null, Anchor: null });
-            if (subscribing is Subscribing.Subscribed subscribed)
+            using EventSubscription subscription = subscribed.Subscription;
+            while (await subscription.Reader.WaitToReadAsync(token))
             {
-                using EventSubscription subscription = subscribed.Subscription;
-                while (await subscription.Reader.WaitToReadAsync(token))
-                {
-                    await SendAsync(TakeBatch(subscription.Reader), token);
-                }
+                await SendAsync(TakeBatch(subscription.Reader), token);
             }
-
-            await Task.Delay(Again, token);
         }
     }
 
-    private async Task SendPendingAsync(CancellationToken token)
+    private Task SendPendingAsync(CancellationToken token)
     {
-        while (true)
-        {
-            await Task.Delay(Again, token);
-            IEnumerable<Bytes> pending =
-                from one in replica.Pool.Unranked(_ => Again, MaxBatch, MaxBatchBytes)
-                where replica.Pool.TermsOf(one.Transaction.Hash) is { IsEmpty: true }
-                select one.Transaction.Raw;
-            await SendAsync([.. pending], token);
-        }
+        IEnumerable<Bytes> pending =
+            from one in replica.Pool.Unranked(_ => Again, MaxBatch, MaxBatchBytes)
+            where replica.Pool.TermsOf(one.Transaction.Hash) is { IsEmpty: true }
+            select one.Transaction.Raw;
+        return SendAsync([.. pending], token);
     }
 
     private static List<Bytes> TakeBatch(ChannelReader<ReplicaEvent> events)

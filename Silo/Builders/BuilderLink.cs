@@ -1,8 +1,8 @@
 using System.Text.Json;
 using System.Text.Json.Nodes;
+using Cloud.Duties;
 using Cloud.Execution.Ordering;
 using Cloud.Replica.Node;
-using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 
 namespace Cloud.Silo.Builders;
@@ -13,14 +13,16 @@ internal sealed partial class BuilderLink(
     EngineClient engine,
     BuilderStream stream,
     ReplicaNode replica,
-    ILogger<BuilderLink> logger) : BackgroundService
+    ILogger<BuilderLink> logger) : IDutyService
 {
     // A builder that follows the chain gets a parent a few milliseconds after the proposer.
     private static readonly TimeSpan SyncPause = TimeSpan.FromMilliseconds(5);
 
     private ulong? _previous;
 
-    protected override async Task ExecuteAsync(CancellationToken stoppingToken)
+    public IEnumerable<DutyLoop> Loops() => [DutyLoop.Endless(new DutyKind("builder-link"), ServeAsync)];
+
+    private async Task ServeAsync(CancellationToken stoppingToken)
     {
         await foreach (BuilderSession session in builder.Asked.ReadAllAsync(stoppingToken))
         {

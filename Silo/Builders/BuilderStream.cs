@@ -2,14 +2,14 @@ using System.Buffers;
 using System.Net.WebSockets;
 using System.Text.Json;
 using System.Threading.Channels;
+using Cloud.Duties;
 using Cloud.Execution.Ordering;
 using Cloud.Replica.Node;
-using Microsoft.Extensions.Hosting;
 
 namespace Cloud.Silo.Builders;
 
 /// <summary>Keeps the builder's WebSocket open, once the builder has shown that it is on this chain.</summary>
-internal sealed class BuilderStream(EngineClient engine, ReplicaNode replica) : BackgroundService
+internal sealed class BuilderStream(EngineClient engine, ReplicaNode replica) : IDutyService
 {
     private static readonly TimeSpan Redial = TimeSpan.FromMilliseconds(500);
 
@@ -22,22 +22,22 @@ internal sealed class BuilderStream(EngineClient engine, ReplicaNode replica) : 
     /// <summary>The newest connection's frames, which end with it; null before the first.</summary>
     internal ChannelReader<BuilderFrame>? Frames => _frames?.Reader;
 
-    protected override async Task ExecuteAsync(CancellationToken stoppingToken)
-    {
-        while (!stoppingToken.IsCancellationRequested)
-        {
-            try
-            {
-                _outage = await ReadAsync(stoppingToken);
-            }
-            catch (Exception exception)
-            {
-                _outage = EngineClient.Blame(exception);
-            }
+    public IEnumerable<DutyLoop> Loops() =>
+        [DutyLoop.Every("builder-stream", Redial, TimeProvider.System, DialAsync) with { Timeout = null }];
 
-            _frames?.Complete();
-            await Task.Delay(Redial, stoppingToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+    private async Task DialAsync(CancellationToken token)
+    {
+        try
+        {
+            _outage = await ReadAsync(token);
         }
+        catch (Exception exception)
+        {
+            // The health check of the builder shows it.
+            _outage = EngineClient.Blame(exception);
+        }
+
+        _frames?.Complete();
     }
 
     private async Task<BuilderFault> ReadAsync(CancellationToken token)

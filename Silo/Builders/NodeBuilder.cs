@@ -1,3 +1,4 @@
+using Cloud.Duties;
 using Cloud.Execution.Ordering;
 using Cloud.Gateway.Health;
 using Cloud.Gateway.Status;
@@ -33,13 +34,10 @@ internal sealed class NodeBuilder(BuilderSettings settings)
         }
 
         services.AddSingleton(builder).AddSingleton(_ => new EngineClient(settings, _secret));
-        services.AddSingleton(settings).AddSingleton<BuilderStream>().AddSingleton<BuilderBook>();
-        services.AddSingleton<BuilderMonitor>();
+        services.AddSingleton(settings).AddSingleton<BuilderMonitor>();
         services.AddSingleton<IBuilderBook>(static all => all.GetRequiredService<BuilderBook>());
         services.AddHostedService(static all => all.GetRequiredService<BuilderMonitor>());
-        services.AddHostedService(static all => all.GetRequiredService<BuilderBook>());
-        services.AddHostedService(static all => all.GetRequiredService<BuilderStream>());
-        services.AddHostedService<BuilderLink>().AddHostedService<BuilderFeed>();
+        services.AddDuties<BuilderBook>().AddDuties<BuilderStream>().AddDuties<BuilderLink>().AddDuties<BuilderFeed>();
         services.AddHealthChecks().AddCheck<BuilderMonitor>("builder", tags: [HealthEndpoints.ReadyTag]);
     }
 }

@@ -2,6 +2,7 @@ using System.Diagnostics.Metrics;
 using Cloud.Consensus.Ports;
 using Cloud.Consensus.Settings;
 using Cloud.Consensus.Signing;
+using Cloud.Duties;
 using Cloud.Grains.Feed;
 using Cloud.Replica.Node;
 using Cloud.Silo.States;
@@ -32,18 +33,17 @@ public static class ClusterHostExtensions
         builder.Services.AddSingleton(services => OpenPulse(services, options));
         builder.Services.AddSingleton<ILifecycleParticipant<ISiloLifecycle>>(
             static services => services.GetRequiredService<ClusterPulse>());
-        builder.Services.AddSingleton(services => new ClusterStoreWatch(
+        builder.Services.AddDuties(services => new ClusterStoreWatch(
             options,
             services.GetRequiredService<TimeProvider>(),
             services.GetRequiredService<ILogger<ClusterStoreWatch>>())
         {
             Check = token => CheckAsync(services).WaitAsync(token),
         });
-        builder.Services.AddHostedService(static services => services.GetRequiredService<ClusterStoreWatch>());
         builder.Services.AddHealthChecks().AddCheck<ClusterStoreWatch>("database", tags: [healthTag]);
         if (options is { GrainStorage: GrainStorageKind.PostgreSql, Role: not SiloRole.Gateway })
         {
-            builder.Services.AddHostedService<StateVacuum>();
+            builder.Services.AddDuties<StateVacuum>();
         }
     }
 

@@ -1,5 +1,5 @@
+using Cloud.Duties;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
-using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 
 namespace Cloud.Silo.Clustering;
@@ -8,7 +8,7 @@ namespace Cloud.Silo.Clustering;
 /// <param name="options">Which store.</param>
 /// <param name="time">The clock.</param>
 /// <param name="logger">The log.</param>
-public sealed partial class ClusterStoreWatch(SiloOptions options, TimeProvider time, ILogger<ClusterStoreWatch> logger) : BackgroundService, IHealthCheck
+public sealed partial class ClusterStoreWatch(SiloOptions options, TimeProvider time, ILogger<ClusterStoreWatch> logger) : IDutyService, IHealthCheck
 {
     private static readonly TimeSpan Pause = TimeSpan.FromSeconds(2);
 
@@ -33,36 +33,34 @@ public sealed partial class ClusterStoreWatch(SiloOptions options, TimeProvider 
             : HealthCheckResult.Healthy());
 
     /// <inheritdoc/>
-    protected override async Task ExecuteAsync(CancellationToken stoppingToken)
+    IEnumerable<DutyLoop> IDutyService.Loops() => [DutyLoop.Every("watch-database", Pause, time, StepAsync)];
+
+    private async Task StepAsync(CancellationToken cancellationToken)
     {
-        while (!stoppingToken.IsCancellationRequested)
+        long begin = time.GetTimestamp();
+        StoreFault? fault = await Check(cancellationToken).ConfigureAwait(false);
+        TimeSpan taken = time.GetElapsedTime(begin);
+        if (fault is { IsBearable: false } && fault.State != _fault?.State)
         {
-            long begin = time.GetTimestamp();
-            StoreFault? fault = await Check(stoppingToken).ConfigureAwait(false);
-            TimeSpan taken = time.GetElapsedTime(begin);
-            if (fault is { IsBearable: false } && fault.State != _fault?.State)
-            {
-                LogDown(logger, fault.State, fault.Reason, fault.Remedy);
-            }
-            else if (fault is not null && fault.State != _fault?.State)
-            {
-                LogBearable(logger, fault.State, fault.Reason, fault.Remedy);
-            }
-            else if (fault is null && _fault is not null)
-            {
-                LogUp(logger);
-            }
-
-            if (fault is null && taken >= Slow && !_isSlow)
-            {
-                LogSlow(logger, taken.TotalMilliseconds);
-            }
-
-            // Until it is well below, so that one at the edge is told of once.
-            _isSlow = taken >= Slow || (_isSlow && taken >= Slow / 2);
-            _fault = fault;
-            await Task.Delay(Pause, time, stoppingToken).ConfigureAwait(false);
+            LogDown(logger, fault.State, fault.Reason, fault.Remedy);
         }
+        else if (fault is not null && fault.State != _fault?.State)
+        {
+            LogBearable(logger, fault.State, fault.Reason, fault.Remedy);
+        }
+        else if (fault is null && _fault is not null)
+        {
+            LogUp(logger);
+        }
+
+        if (fault is null && taken >= Slow && !_isSlow)
+        {
+            LogSlow(logger, taken.TotalMilliseconds);
+        }
+
+        // Until it is well below, so that one at the edge is told of once.
+        _isSlow = taken >= Slow || (_isSlow && taken >= Slow / 2);
+        _fault = fault;
     }
 
     [LoggerMessage(1, LogLevel.Error, "The cluster's database {State}: {Reason}. Nothing is signed until that has passed; then this process goes on by itself. {Remedy}")]

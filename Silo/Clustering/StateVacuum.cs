@@ -1,5 +1,5 @@
 using System.Data.Common;
-using Microsoft.Extensions.Hosting;
+using Cloud.Duties;
 using Microsoft.Extensions.Logging;
 using Npgsql;
 
@@ -9,7 +9,7 @@ namespace Cloud.Silo.Clustering;
 /// <param name="hosts">The database. Where its role does not own the table, the server does nothing, and says so in its log.</param>
 /// <param name="time">The clock.</param>
 /// <param name="logger">The log.</param>
-internal sealed partial class StateVacuum(PostgreSqlHosts hosts, TimeProvider time, ILogger<StateVacuum> logger) : BackgroundService
+internal sealed partial class StateVacuum(PostgreSqlHosts hosts, TimeProvider time, ILogger<StateVacuum> logger) : IDutyService
 {
     /// <summary>Bytes up to which the table is left to the server.</summary>
     internal const long SmallTable = 16 << 20;
@@ -42,20 +42,19 @@ internal sealed partial class StateVacuum(PostgreSqlHosts hosts, TimeProvider ti
         return true;
     }
 
-    protected override async Task ExecuteAsync(CancellationToken stoppingToken)
+    public IEnumerable<DutyLoop> Loops() =>
+        [DutyLoop.Every("vacuum", Pause, time, StepAsync) with { WaitsFirst = true }];
+
+    private async Task StepAsync(CancellationToken cancellationToken)
     {
-        while (true)
+        try
         {
-            await Task.Delay(Pause, time, stoppingToken).ConfigureAwait(false);
-            try
-            {
-                await TryAsync(stoppingToken).ConfigureAwait(false);
-            }
-            catch (Exception exception) when (exception is DbException or TimeoutException)
-            {
-                // ClusterStoreWatch tells the operator of a database that is away.
-                LogFailed(logger, exception.Message);
-            }
+            await TryAsync(cancellationToken).ConfigureAwait(false);
+        }
+        catch (Exception exception) when (exception is DbException or TimeoutException)
+        {
+            // ClusterStoreWatch tells the operator of a database that is away.
+            LogFailed(logger, exception.Message);
         }
     }
 

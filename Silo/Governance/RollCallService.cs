@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using Cloud.Consensus.Members;
+using Cloud.Duties;
 using Cloud.Gateway.Operators;
 using Cloud.Grains.Interfaces;
 using Cloud.Grains.Interfaces.Faults;
@@ -12,7 +13,6 @@ using Cloud.Settlement.Deployment;
 using Cloud.Settlement.Keeping;
 using Cloud.Settlement.Keys;
 using Cloud.Settlement.L1;
-using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 
 namespace Cloud.Silo.Governance;
@@ -44,7 +44,7 @@ internal sealed partial class RollCallService(
     ILogger<RollCallService> logger,
     Residents residents,
     KeyHolders? cluster = null,
-    IValidatorControl? hosted = null) : BackgroundService
+    IValidatorControl? hosted = null) : IDutyService
 {
     /// <summary>So an answer that fails has several more chances.</summary>
     private const int StepsPerWindow = 8;
@@ -54,20 +54,26 @@ internal sealed partial class RollCallService(
     private DateTimeOffset _due;
 
     /// <inheritdoc/>
-    protected override async Task ExecuteAsync(CancellationToken stoppingToken)
+    public IEnumerable<DutyLoop> Loops() =>
+        [DutyLoop.Every("roll-call", replica.Genesis.Timing.Slot, time, RunAsync) with { WaitsFirst = true }];
+
+    private async Task RunAsync(CancellationToken cancellationToken)
     {
-        ConsensusTiming timing = replica.Genesis.Timing;
-        while (!stoppingToken.IsCancellationRequested)
+        if (!(isDuty() || Answering().Count > 0)
+            || replica.Timetable.Consensus.BuildingSlotAt(time.GetUtcNow()) is not { } slot)
         {
-            await Task.Delay(timing.Slot, time, stoppingToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-            if ((isDuty() || Answering().Count > 0)
-                && replica.Timetable.Consensus.BuildingSlotAt(time.GetUtcNow()) is { } slot)
-            {
-                // Late attestations still arrive for the newest slots. An answer does not wait for a failing count.
-                ulong through = slot - Math.Min(slot, (ulong)timing.InclusionWindow);
-                await TryAsync(token => CountAsync(through, token), stoppingToken);
-                await TryAsync(StepAsync, stoppingToken);
-            }
+            return;
+        }
+
+        try
+        {
+            // Late attestations still arrive for the newest slots.
+            await CountAsync(slot - Math.Min(slot, (ulong)replica.Genesis.Timing.InclusionWindow), cancellationToken);
+        }
+        finally
+        {
+            // A validator's answer must not depend on the count.
+            await StepAsync(cancellationToken);
         }
     }
 
@@ -76,21 +82,6 @@ internal sealed partial class RollCallService(
         ? keys()
         : [.. keys().Where(key =>
             residents.Validators.ContainsKey(key.Address) && cluster?.IsHeldBySome(key.Address) == true)];
-
-    private async Task TryAsync(Func<CancellationToken, Task> work, CancellationToken stoppingToken)
-    {
-        try
-        {
-            await work(stoppingToken);
-        }
-        catch (Exception exception)
-        {
-            if (!stoppingToken.IsCancellationRequested)
-            {
-                LogFailed(exception);
-            }
-        }
-    }
 
     private async Task CountAsync(ulong through, CancellationToken cancellationToken)
     {
@@ -137,7 +128,4 @@ internal sealed partial class RollCallService(
 
     [LoggerMessage(2, LogLevel.Warning, "Roll call: the {Step} for {Validator} failed, retrying: {Reason}")]
     private partial void LogDelayed(string step, Address validator, string reason);
-
-    [LoggerMessage(3, LogLevel.Warning, "The roll call failed; retrying")]
-    private partial void LogFailed(Exception exception);
 }

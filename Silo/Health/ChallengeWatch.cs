@@ -1,8 +1,8 @@
 using System.Diagnostics.Metrics;
+using Cloud.Duties;
 using Cloud.Settlement.Alarms;
 using Cloud.Settlement.Proving;
 using Cloud.Settlement.Rollups;
-using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 using static System.FormattableString;
 
@@ -25,34 +25,30 @@ internal sealed partial class ChallengeWatch(
     AlarmRegistry alarms,
     IMeterFactory meters,
     TimeProvider time,
-    ILogger<ChallengeWatch> logger) : BackgroundService
+    ILogger<ChallengeWatch> logger) : IDutyService
 {
     private string? _role;
 
     /// <inheritdoc/>
-    protected override async Task ExecuteAsync(CancellationToken stoppingToken)
+    public IEnumerable<DutyLoop> Loops()
     {
         AddInstruments(meters.Create("PreconfCloud.Node"));
-        while (!stoppingToken.IsCancellationRequested)
-        {
-            try
-            {
-                if (l1.View is { } view)
-                {
-                    await monitor.RefreshAsync(view, stoppingToken).ConfigureAwait(false);
-                    Report(monitor.Present!);
-                }
-            }
-            catch (OperationCanceledException) when (stoppingToken.IsCancellationRequested)
-            {
-                return;
-            }
-            catch (IOException exception)
-            {
-                LogPollFailed(exception.Message);
-            }
+        return [DutyLoop.Every("watch-proofs", interval, time, StepAsync)];
+    }
 
-            await Task.Delay(interval, time, stoppingToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+    private async Task StepAsync(CancellationToken cancellationToken)
+    {
+        try
+        {
+            if (l1.View is { } view)
+            {
+                await monitor.RefreshAsync(view, cancellationToken).ConfigureAwait(false);
+                Report(monitor.Present!);
+            }
+        }
+        catch (IOException exception)
+        {
+            LogPollFailed(exception.Message);
         }
     }
 

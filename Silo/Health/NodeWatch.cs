@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using System.Diagnostics.Metrics;
 using System.Numerics;
+using Cloud.Duties;
 using Cloud.Gateway.Operators;
 using Cloud.Grains.Interfaces;
 using Cloud.Grains.Interfaces.Faults;
@@ -18,13 +19,11 @@ using Cloud.Settlement.Watching;
 using Cloud.Silo.Operating;
 using Cloud.Silo.Rollups;
 using Cloud.Silo.Runtime;
-using Microsoft.Extensions.Hosting;
-using Microsoft.Extensions.Logging;
 
 namespace Cloud.Silo.Health;
 
 /// <summary>Polls the chain, the validators' duties and the keys' balances, for alarms and metrics.</summary>
-internal sealed partial class NodeWatch(
+internal sealed class NodeWatch(
     RollupNode node,
     RollupClock clock,
     KeyBalances balances,
@@ -34,8 +33,7 @@ internal sealed partial class NodeWatch(
     RollupGrains grains,
     IMeterFactory meters,
     TimeProvider time,
-    ILogger<NodeWatch> logger,
-    IHostedValidators? hosted = null) : BackgroundService
+    IHostedValidators? hosted = null) : IDutyService
 {
     private static readonly TimeSpan BalanceInterval = TimeSpan.FromSeconds(30);
 
@@ -59,41 +57,21 @@ internal sealed partial class NodeWatch(
     private TimeSpan ProofAge => l1.View is { } view ? _rules.ProofAgeOf(view.State, time.GetUtcNow()) : default;
 
     /// <inheritdoc/>
-    protected override Task ExecuteAsync(CancellationToken stoppingToken)
+    /// <remarks>Separate loops: when L1 or a silo does not answer, the stall must still be noticed.</remarks>
+    public IEnumerable<DutyLoop> Loops()
     {
         AddInstruments(meters.Create("PreconfCloud.Node"));
-
-        // Separate loops: when L1 or a silo does not answer, the stall must still be noticed.
-        return Task.WhenAll(
-            PollAsync("chain", CheckChain, stoppingToken),
-            PollAsync("prices", ReadPricesAsync, stoppingToken),
-            PollAsync("duties", ReadDutiesAsync, stoppingToken),
-            PollAsync("balances", ReadBalancesAsync, stoppingToken));
+        TimeSpan block = Replica.Genesis.Timing.L1Slot;
+        return
+        [
+            DutyLoop.Every("watch-chain", block, time, CheckChain),
+            DutyLoop.Every("watch-prices", block, time, ReadPricesAsync),
+            DutyLoop.Every("watch-duties", block, time, ReadDutiesAsync),
+            DutyLoop.Every("watch-balances", block, time, ReadBalancesAsync),
+        ];
     }
 
-    private async Task PollAsync(string name, Func<CancellationToken, Task> poll, CancellationToken stoppingToken)
-    {
-        while (!stoppingToken.IsCancellationRequested)
-        {
-            try
-            {
-                await poll(stoppingToken).ConfigureAwait(false);
-            }
-            catch (Exception) when (stoppingToken.IsCancellationRequested)
-            {
-                return;
-            }
-            catch (Exception exception)
-            {
-                LogPollFailed(name, exception);
-            }
-
-            await Task.Delay(Replica.Genesis.Timing.L1Slot, time, stoppingToken)
-                .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        }
-    }
-
-    private Task CheckChain(CancellationToken cancellationToken)
+    private void CheckChain()
     {
         Secp256k1Batch.EnsureTested();
         node.Alarms.Update(NodeAlarms.FastCryptoOff, FastPaths.Fault);
@@ -115,8 +93,6 @@ internal sealed partial class NodeWatch(
                 Volatile.Write(ref _runsFrom, slot + 1);
             }
         }
-
-        return Task.CompletedTask;
     }
 
     private bool IsBlockDue(ReplicaView view) =>
@@ -222,7 +198,4 @@ internal sealed partial class NodeWatch(
 
         IEnumerable<Measurement<double>> Runway() => publisherRunway() is { } runway ? [new(runway)] : [];
     }
-
-    [LoggerMessage(1, LogLevel.Warning, "The poll of {Poll} failed; retrying")]
-    private partial void LogPollFailed(string poll, Exception exception);
 }

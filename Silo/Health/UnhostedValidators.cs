@@ -3,12 +3,12 @@ using Cloud.Consensus.Peering;
 using Cloud.Consensus.Ports;
 using Cloud.Consensus.Settings;
 using Cloud.Consensus.Signing;
+using Cloud.Duties;
 using Cloud.Grains.Validators;
 using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Time;
 using Cloud.Protocol.Validation;
 using Cloud.Settlement.Alarms;
-using Microsoft.Extensions.Hosting;
 using static System.FormattableString;
 
 namespace Cloud.Silo.Health;
@@ -30,30 +30,29 @@ internal sealed class UnhostedValidators(
     RollupSettings rollup,
     AlarmRegistry alarms,
     TimeProvider time,
-    PeerNetwork? peers = null) : BackgroundService
+    PeerNetwork? peers = null) : IDutyService
 {
     private const int MaxNamed = 8;
     private const int SilentSlots = 3;
 
+    private Address[] _before = [];
+
     /// <inheritdoc/>
-    protected override async Task ExecuteAsync(CancellationToken stoppingToken)
+    public IEnumerable<DutyLoop> Loops() =>
+        [DutyLoop.Every("watch-keys", rollup.Timetable.Consensus.Timing.L1Slot, time, Check)];
+
+    private void Check()
     {
-        Address[] before = [];
-        while (!stoppingToken.IsCancellationRequested)
-        {
-            // Twice in a row, because a silo's metadata arrives a moment after the silo.
-            Address[] now = Find();
-            Address[] unhosted = [.. now.Intersect(before)];
-            string named = string.Join(", ", unhosted.Take(MaxNamed));
-            alarms.Update(
-                NodeAlarms.ValidatorWithoutSilo,
-                unhosted.Length == 0
-                    ? null
-                    : Invariant($"No running silo has the key of {unhosted.Length} of the validators: {named}."));
-            before = now;
-            await Task.Delay(rollup.Timetable.Consensus.Timing.L1Slot, time, stoppingToken)
-                .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        }
+        // Twice in a row, because a silo's metadata arrives a moment after the silo.
+        Address[] now = Find();
+        Address[] unhosted = [.. now.Intersect(_before)];
+        string named = string.Join(", ", unhosted.Take(MaxNamed));
+        alarms.Update(
+            NodeAlarms.ValidatorWithoutSilo,
+            unhosted.Length == 0
+                ? null
+                : Invariant($"No running silo has the key of {unhosted.Length} of the validators: {named}."));
+        _before = now;
     }
 
     private Address[] Find()

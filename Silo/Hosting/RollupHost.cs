@@ -1,4 +1,5 @@
 using System.Data.Common;
+using Cloud.Duties;
 using Cloud.Gateway;
 using Cloud.Gateway.Health;
 using Cloud.Gateway.Http;
@@ -281,14 +282,14 @@ public sealed class RollupHost : IAsyncDisposable
         bool lacksPromises = await Replica.BeginSyncAsync(Path.Combine(folder, "promises")).ConfigureAwait(false) > 0;
         bool hasPeers = silo.IsClustered || !_peering.Clients.IsEmpty;
         TimeSpan peerTimeout = hasPeers && lacksPromises ? Deployment.Genesis.Timing.Slot : TimeSpan.Zero;
-        services.AddHostedService(all => ActivatorUtilities.CreateInstance<NodeSync>(all, repair, peerTimeout));
+        services.AddDuties(all => ActivatorUtilities.CreateInstance<NodeSync>(all, repair, peerTimeout));
         if (snapshots is not null && silo.SnapshotInterval > TimeSpan.Zero)
         {
-            services.AddSingleton(all => snapshots.Schedule(
+            services.AddLoops(all => [snapshots.Schedule(
                 Replica.Disk!,
                 all.GetRequiredService<RollupL1>().Watcher,
                 () => !silo.IsClustered || all.GetRequiredService<PublisherPresence>().IsHere,
-                Alarms));
+                Alarms)]);
         }
     }
 

@@ -16,7 +16,18 @@ internal sealed class GrainPublisherSource(RollupGrains grains) : IPublisherSour
 
     internal async Task RefreshAsync(CancellationToken cancellationToken)
     {
-        PublisherView view = await grains.Publisher().Read().WaitAsync(cancellationToken).ConfigureAwait(false);
+        IPublisherGrain publisher;
+        try
+        {
+            publisher = grains.Publisher();
+        }
+        catch (ArgumentException)
+        {
+            // This gateway has started before the first silo, which alone has the grain.
+            return;
+        }
+
+        PublisherView view = await publisher.Read().WaitAsync(cancellationToken).ConfigureAwait(false);
         if (!view.Keys.IsEmpty)
         {
             Ledger = PublicationLedgerCodec.Decode(view.Ledger)

@@ -1,3 +1,4 @@
+using Cloud.Duties;
 using Cloud.Gateway.Health;
 using Cloud.Gateway.Operators;
 using Cloud.Gateway.Status;
@@ -37,7 +38,7 @@ internal sealed class OperatingServices(
             cipher,
             all.GetRequiredService<IHostApplicationLifetime>(),
             all.GetRequiredService<ILogger<SharedValidatorStore>>()));
-        AddPoll<SharedValidatorStore>(services, "hosted validators", static (store, _) => store.RefreshAsync());
+        AddPoll<SharedValidatorStore>(services, "read-validators", static (store, _) => store.RefreshAsync());
         if (cipher is not null)
         {
             services.AddSingleton(all => Hosted(all.GetRequiredService<SharedValidatorStore>()));
@@ -49,7 +50,7 @@ internal sealed class OperatingServices(
             services.AddSingleton<IHostedValidators, GrainHostedValidators>();
             services.AddSingleton<GrainPublisherSource>();
             services.AddSingleton<IPublisherSource>(all => all.GetRequiredService<GrainPublisherSource>());
-            AddPoll<GrainPublisherSource>(services, "publisher", static (source, token) => source.RefreshAsync(token));
+            AddPoll<GrainPublisherSource>(services, "read-publisher", static (one, token) => one.RefreshAsync(token));
         }
         else
         {
@@ -62,11 +63,14 @@ internal sealed class OperatingServices(
     private HostedValidators Hosted(IValidatorStore store) =>
         new(node.Add, registry, node.Replica.Genesis.Chain.ChainId, store, time) { RepeatWindow = proofWindow };
 
+    /// <summary>Copies something that the processes of a cluster share into this one, once in each L1 block.</summary>
     private void AddPoll<T>(IServiceCollection services, string name, Func<T, CancellationToken, Task> read)
-        where T : notnull => services.AddSingleton<IHostedService>(all => new ClusterPoll(
-        name,
-        token => read(all.GetRequiredService<T>(), token),
-        node.Replica.Genesis.Timing.L1Slot,
-        time,
-        all.GetRequiredService<ILogger<ClusterPoll>>()));
+        where T : notnull => services.AddLoops(all =>
+    [
+        DutyLoop.Every(
+            name,
+            node.Replica.Genesis.Timing.L1Slot,
+            time,
+            token => read(all.GetRequiredService<T>(), token).WaitAsync(token)),
+    ]);
 }

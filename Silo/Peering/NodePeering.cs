@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using Cloud.Consensus.Settings;
+using Cloud.Duties;
 using Cloud.Gateway.Health;
 using Cloud.Settlement.BlobStores;
 using Cloud.Settlement.Contracts;
@@ -61,7 +62,7 @@ internal sealed class NodePeering(PeerSettings settings, IEnumerable<Uri> named)
         if (!Clients.IsEmpty)
         {
             IReadOnlyList<PeerUrl> urls = [.. Clients.Select(static client => client.Url)];
-            services.AddHostedService(all => ActivatorUtilities.CreateInstance<PeerDialer>(all, urls));
+            services.AddDuties(all => ActivatorUtilities.CreateInstance<PeerDialer>(all, urls));
         }
     }
 

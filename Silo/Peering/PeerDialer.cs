@@ -1,15 +1,15 @@
 using System.Net;
 using System.Net.WebSockets;
 using Cloud.Consensus.Ports;
+using Cloud.Duties;
 using Cloud.Settlement.Alarms;
 using Cloud.Settlement.Joining;
-using Microsoft.Extensions.Hosting;
 
 namespace Cloud.Silo.Peering;
 
 /// <summary>Keeps a link to each peer that the settings name, and raises an alarm for one that stays away.</summary>
 internal sealed class PeerDialer(
-    IReadOnlyList<PeerUrl> peers, IPeerRouter router, AlarmRegistry alarms, TimeProvider time) : BackgroundService
+    IReadOnlyList<PeerUrl> peers, IPeerRouter router, AlarmRegistry alarms, TimeProvider time) : IDutyService
 {
     internal static readonly AlarmKind Unreachable = new(
         "peer-unreachable",
@@ -34,18 +34,24 @@ internal sealed class PeerDialer(
     /// <param name="refusal">Why the last link was closed; null if it was lost or never opened.</param>
     internal static TimeSpan PauseAfter(int failures, PeerRefusal? refusal) =>
         IsLasting(refusal) && failures > 1 ? PauseAfterRefusal
-        : TimeSpan.FromTicks(Math.Min(LongestPause.Ticks, FirstPause.Ticks << Math.Min(failures - 1, 16)));
+        : Backoff.After(failures, FirstPause, LongestPause);
 
-    protected override Task ExecuteAsync(CancellationToken stoppingToken) =>
-        Task.WhenAll(peers.Select(peer => KeepAsync(peer, stoppingToken)));
+    public IEnumerable<DutyLoop> Loops() => peers.Select(Keep);
 
     private static bool IsLasting(PeerRefusal? refusal) =>
         refusal?.Fault is not (null or PeerFault.NotRunning or PeerFault.Silent or PeerFault.TooSlow);
 
-    private async Task KeepAsync(PeerUrl peer, CancellationToken stoppingToken)
+    private DutyLoop Keep(PeerUrl peer)
     {
         int failures = 0;
-        while (!stoppingToken.IsCancellationRequested)
+        TimeSpan pause = FirstPause;
+        return new(new DutyKind("dial-peer"), LinkAsync, token => Task.Delay(pause, time, token))
+        {
+            Subject = peer.Name,
+            Timeout = null,
+        };
+
+        async Task LinkAsync(CancellationToken stoppingToken)
         {
             Task<Ending> link = DialAsync(peer, stoppingToken);
             if (await IsStableAsync(peer, link).ConfigureAwait(false))
@@ -62,8 +68,7 @@ internal sealed class PeerDialer(
             }
 
             // The jitter keeps the followers of a restarted gateway from returning all at once.
-            TimeSpan pause = PauseAfter(failures, refusal) * (0.75 + (Random.Shared.NextDouble() / 2));
-            await Task.Delay(pause, time, stoppingToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            pause = PauseAfter(failures, refusal) * (0.75 + (Random.Shared.NextDouble() / 2));
         }
     }
 
@@ -110,23 +115,13 @@ internal sealed class PeerDialer(
             return new Ending($"{peer} {why}.");
         }
 
-        try
-        {
-            PeerRefusal? refusal = await new PeerSocket(socket, router, peer.Name, isDialed: true, time)
-                .RunAsync(stoppingToken).ConfigureAwait(false);
-            return new Ending(
-                refusal is null ? $"The connection to {peer} was lost."
-                    : refusal.IsRemote ? $"{peer} closed the link. {refusal}"
-                    : $"This node closed the link to {peer}. {refusal}",
-                refusal);
-        }
-        catch (Exception exception)
-        {
-            // A bug on one link must not stop the node or its other links.
-            Ending ending = new($"The link to {peer} failed with {exception.GetType().Name}.");
-            alarms.Raise(Unreachable, ending.Cause, peer.Name, exception: exception);
-            return ending;
-        }
+        PeerRefusal? refusal = await new PeerSocket(socket, router, peer.Name, isDialed: true, time)
+            .RunAsync(stoppingToken).ConfigureAwait(false);
+        return new Ending(
+            refusal is null ? $"The connection to {peer} was lost."
+                : refusal.IsRemote ? $"{peer} closed the link. {refusal}"
+                : $"This node closed the link to {peer}. {refusal}",
+            refusal);
     }
 
     private sealed record Ending(string Cause, PeerRefusal? Refusal = null);

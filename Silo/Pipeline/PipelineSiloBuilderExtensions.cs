@@ -6,6 +6,7 @@ using Cloud.Consensus.Ports;
 using Cloud.Consensus.Proposing;
 using Cloud.Consensus.Settings;
 using Cloud.Consensus.Signing;
+using Cloud.Duties;
 using Cloud.Grains.Committees;
 using Cloud.Grains.Faults;
 using Cloud.Grains.Feed;

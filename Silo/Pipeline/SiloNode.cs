@@ -1,8 +1,8 @@
 using System.Diagnostics.Metrics;
-using Cloud.Consensus.Duties;
 using Cloud.Consensus.Node;
 using Cloud.Consensus.Peering;
 using Cloud.Consensus.Ports;
+using Cloud.Duties;
 using Cloud.Grains.Interfaces;
 using Cloud.Grains.Interfaces.Feed;
 using Cloud.Protocol.Primitives;

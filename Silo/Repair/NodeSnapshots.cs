@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using Cloud.Duties;
 using Cloud.Replica.Chains;
 using Cloud.Replica.Snapshots;
 using Cloud.Settlement.Alarms;
@@ -8,7 +9,6 @@ using Cloud.Settlement.L1;
 using Cloud.Settlement.Watching;
 using Cloud.Silo.Hosting;
 using Cloud.Silo.Rollups;
-using Microsoft.Extensions.Hosting;
 using static System.FormattableString;
 
 namespace Cloud.Silo.Repair;
@@ -78,14 +78,36 @@ internal sealed class NodeSnapshots(
         say($"{why} The node executes the chain from block 0.");
     }
 
-    /// <summary>The service that writes a snapshot whenever the store's newest is older than the interval.</summary>
+    /// <summary>The loop that writes a snapshot whenever the store's newest is older than the interval.</summary>
     /// <param name="storage">The node's storage.</param>
     /// <param name="watcher">The node's watcher.</param>
     /// <param name="isDuty">Whether this process is the one of its cluster that does it.</param>
     /// <param name="alarms">The node's alarms.</param>
-    internal IHostedService Schedule(
-        DiskChainStorage storage, StoredWatcher watcher, Func<bool> isDuty, AlarmRegistry alarms) =>
-        new Service(stoppingToken => RepeatAsync(storage, watcher, isDuty, alarms, stoppingToken));
+    internal DutyLoop Schedule(DiskChainStorage storage, StoredWatcher watcher, Func<bool> isDuty, AlarmRegistry alarms)
+    {
+        SnapshotStore store = new(NamedFolder.OrContainer(silo.Snapshots), deployment.Genesis.Rollup);
+        SnapshotWriter writer = new(store, deployment, client, time);
+        TimeSpan pause = silo.SnapshotInterval < LongestRetry ? silo.SnapshotInterval : LongestRetry;
+        return DutyLoop.Every("write-snapshot", pause, time, WriteAsync)
+            with { WaitsFirst = true, Alarm = Failed, Timeout = null };
+
+        async Task WriteAsync(CancellationToken token)
+        {
+            try
+            {
+                if (isDuty() && IsDue(await store.ListAsync(token).ConfigureAwait(false)))
+                {
+                    _ = await writer.CreateAsync(storage, watcher, token).ConfigureAwait(false);
+                }
+
+                alarms.Clear(Failed);
+            }
+            catch (SnapshotException failure)
+            {
+                alarms.Raise(Failed, failure.What, remedy: failure.Remedy);
+            }
+        }
+    }
 
     private static INamedStore[] SourcesOf(SiloOptions silo, IReadOnlyList<PeerClient> peers) =>
         silo.Snapshots is "" ? [.. peers] : [NamedFolder.OrContainer(silo.Snapshots), .. peers];
@@ -105,42 +127,6 @@ internal sealed class NodeSnapshots(
         return watcher is { HasDeployment: true };
     }
 
-    private async Task RepeatAsync(
-        DiskChainStorage storage,
-        StoredWatcher watcher,
-        Func<bool> isDuty,
-        AlarmRegistry alarms,
-        CancellationToken stoppingToken)
-    {
-        SnapshotStore store = new(NamedFolder.OrContainer(silo.Snapshots), deployment.Genesis.Rollup);
-        SnapshotWriter writer = new(store, deployment, client, time);
-        TimeSpan pause = silo.SnapshotInterval < LongestRetry ? silo.SnapshotInterval : LongestRetry;
-        while (true)
-        {
-            await Task.Delay(pause, time, stoppingToken).ConfigureAwait(false);
-            try
-            {
-                if (isDuty() && IsDue(await store.ListAsync(stoppingToken).ConfigureAwait(false)))
-                {
-                    _ = await writer.CreateAsync(storage, watcher, stoppingToken).ConfigureAwait(false);
-                }
-
-                alarms.Clear(Failed);
-            }
-            catch (Exception failure) when (!stoppingToken.IsCancellationRequested)
-            {
-                // A snapshot is no reason to stop the chain.
-                SnapshotException? known = failure as SnapshotException;
-                alarms.Raise(Failed, known?.What ?? failure.Message, remedy: known?.Remedy);
-            }
-        }
-    }
-
     private bool IsDue(ImmutableArray<SnapshotManifest> snapshots) =>
         snapshots.IsEmpty || (time.GetUtcNow() - snapshots[0].CreatedAt).Duration() >= silo.SnapshotInterval;
-
-    private sealed class Service(Func<CancellationToken, Task> run) : BackgroundService
-    {
-        protected override Task ExecuteAsync(CancellationToken stoppingToken) => run(stoppingToken);
-    }
 }

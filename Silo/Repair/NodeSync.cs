@@ -1,3 +1,4 @@
+using Cloud.Duties;
 using Cloud.Replica.Node;
 using Cloud.Replica.Views;
 using Cloud.Settlement.Alarms;
@@ -5,7 +6,6 @@ using Cloud.Settlement.L1;
 using Cloud.Settlement.L1Events;
 using Cloud.Settlement.Rollups;
 using Cloud.Settlement.Watching;
-using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 
 namespace Cloud.Silo.Repair;
@@ -25,7 +25,7 @@ internal sealed partial class NodeSync(
     RollupL1 l1,
     AlarmRegistry alarms,
     TimeProvider time,
-    ILogger<NodeSync> logger) : BackgroundService
+    ILogger<NodeSync> logger) : IDutyService
 {
     private static readonly TimeSpan Poll = TimeSpan.FromMilliseconds(20);
     private static readonly TimeSpan StableAfter = TimeSpan.FromMinutes(10);
@@ -36,19 +36,20 @@ internal sealed partial class NodeSync(
         "Wait until the node has caught up with L1. The log names a blob or an L1 block that is missing.");
 
     /// <inheritdoc/>
-    public override Task StartAsync(CancellationToken cancellationToken)
+    public Task StartAsync(CancellationToken cancellationToken)
     {
         // Before the gateway listens, so that it is never ready with the old chain's beginning.
         alarms.Update(Rebuilding, repair.Replaced is [.., var (_, cause)] ? $"The chain is rebuilt. {cause}" : null);
-        return base.StartAsync(cancellationToken);
+        return Task.CompletedTask;
     }
 
     /// <inheritdoc/>
-    protected override Task ExecuteAsync(CancellationToken stoppingToken) =>
-        Task.WhenAll(
-            SyncAsync(stoppingToken),
-            WatchAsync(replica.Contradicted, stoppingToken),
-            WatchAsync(replica.Diverged, stoppingToken));
+    public IEnumerable<DutyLoop> Loops() =>
+    [
+        DutyLoop.Once("sync", SyncAsync),
+        DutyLoop.Once("watch-contradiction", token => WatchAsync(replica.Contradicted, token)),
+        DutyLoop.Once("watch-divergence", token => WatchAsync(replica.Diverged, token)),
+    ];
 
     private async Task WatchAsync(Task<Contradiction> found, CancellationToken stoppingToken) =>
         repair.OnContradiction(await found.WaitAsync(stoppingToken).ConfigureAwait(false));

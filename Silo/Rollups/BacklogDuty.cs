@@ -1,12 +1,11 @@
 using System.Diagnostics.Metrics;
 using Cloud.Consensus.Peering;
-using Cloud.Settlement.Alarms;
+using Cloud.Duties;
 using Cloud.Settlement.LatePublishing;
 using Cloud.Settlement.Rollups;
+using Cloud.Settlement.Watching;
 using Cloud.Settlement.Work;
 using Cloud.Silo.Adapters;
-using Cloud.Silo.Health;
-using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 
 namespace Cloud.Silo.Rollups;
@@ -18,12 +17,9 @@ internal sealed partial class BacklogDuty(
     Func<bool> isPublisher,
     PollTimes polls,
     RollupL1 l1,
-    AlarmRegistry alarms,
     IMeterFactory meters,
-    ILogger<BacklogDuty> logger) : BackgroundService
+    ILogger<BacklogDuty> logger) : IDutyService
 {
-    private const string Subject = "backlog";
-
     private readonly Meter _meter = meters.Create(LockDuties.MeterName);
 
     /// <summary>Asks the validators' grains, and the members of other installations over the links.</summary>
@@ -33,7 +29,7 @@ internal sealed partial class BacklogDuty(
             own.SignAsync(member, batch.Checkpoints[0].Header.Hash, batch.Last.Header.Hash, batch.Blobs.Hash);
 
     /// <inheritdoc/>
-    protected override async Task ExecuteAsync(CancellationToken stoppingToken)
+    public IEnumerable<DutyLoop> Loops()
     {
         Instruments counts = new(
             LockDuties.CreateCounter(_meter),
@@ -41,27 +37,17 @@ internal sealed partial class BacklogDuty(
                 "preconf.locked.batches", "{batch}", "Batches of locked checkpoints, by outcome: posted or failed"),
             _meter.CreateCounter<long>("preconf.locked.batched", "{checkpoint}", "Checkpoints in posted batches"),
             _meter.CreateCounter<long>("preconf.locked.batch.blobs", "{blob}", "Blobs of posted batches"));
-        while (!stoppingToken.IsCancellationRequested)
+        return [L1Loops.AfterEachPoll("post-backlog", l1, StepAsync) with { Pause = polls.NextAsync }];
+
+        async Task StepAsync(WatcherView view, CancellationToken token)
         {
-            try
+            if (isPublisher())
             {
-                if (isPublisher() && l1.View is { } view)
+                foreach (BacklogStep step in await poster.StepAsync(view, token).ConfigureAwait(false))
                 {
-                    foreach (BacklogStep step in await poster.StepAsync(view, stoppingToken).ConfigureAwait(false))
-                    {
-                        Report(step, counts);
-                    }
+                    Report(step, counts);
                 }
-
-                alarms.Clear(NodeAlarms.L1DutiesFailed, Subject);
             }
-            catch (Exception exception) when (!stoppingToken.IsCancellationRequested)
-            {
-                string cause = $"Posting locked checkpoints failed with {exception.GetType().Name}.";
-                alarms.Raise(NodeAlarms.L1DutiesFailed, cause, Subject, exception: exception);
-            }
-
-            await polls.NextAsync(stoppingToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
     }
 

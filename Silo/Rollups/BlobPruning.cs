@@ -1,12 +1,12 @@
+using Cloud.Duties;
 using Cloud.Protocol.Primitives;
 using Cloud.Settlement.Alarms;
 using Cloud.Settlement.BlobStores;
-using Microsoft.Extensions.Hosting;
 
 namespace Cloud.Silo.Rollups;
 
 /// <summary>Prunes the data folder's blobs at the start and once an hour.</summary>
-internal sealed class BlobPruning(BlobPruner pruner, AlarmRegistry alarms) : BackgroundService
+internal sealed class BlobPruning(BlobPruner pruner, AlarmRegistry alarms) : IDutyService
 {
     /// <summary>A blob is read until its checkpoint is proven. Until then the node needs no archive.</summary>
     private static readonly TimeSpan Retention = TimeSpan.FromDays(1);
@@ -21,25 +21,15 @@ internal sealed class BlobPruning(BlobPruner pruner, AlarmRegistry alarms) : Bac
     private static TimeProvider Time => TimeProvider.System;
 
     /// <inheritdoc/>
-    protected override async Task ExecuteAsync(CancellationToken stoppingToken)
-    {
-        while (!stoppingToken.IsCancellationRequested)
-        {
-            try
-            {
-                (_, IReadOnlyList<Hash256> kept) =
-                    await pruner.PruneAsync(Time.GetUtcNow() - Retention, stoppingToken).ConfigureAwait(false);
-                alarms.Update(
-                    NotArchived,
-                    kept.Count == 0 ? null : $"The archive has no intact copy of {kept.Count} blobs, first {kept[0]}.");
-            }
-            catch (Exception exception) when (!stoppingToken.IsCancellationRequested)
-            {
-                // A disk that fills slowly is no reason to stop the chain.
-                alarms.Raise(NotArchived, $"Pruning local blobs failed: {exception.Message}", exception: exception);
-            }
+    public IEnumerable<DutyLoop> Loops() =>
+        [DutyLoop.Every("prune-blobs", Interval, Time, PruneAsync) with { Alarm = NotArchived, Timeout = null }];
 
-            await Task.Delay(Interval, Time, stoppingToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        }
+    private async Task PruneAsync(CancellationToken token)
+    {
+        (_, IReadOnlyList<Hash256> kept) =
+            await pruner.PruneAsync(Time.GetUtcNow() - Retention, token).ConfigureAwait(false);
+        alarms.Update(
+            NotArchived,
+            kept.Count == 0 ? null : $"The archive has no intact copy of {kept.Count} blobs, first {kept[0]}.");
     }
 }

@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using Cloud.Duties;
 using Cloud.Execution.State;
 using Cloud.Protocol.Blocks;
 using Cloud.Replica.Chains;
@@ -9,7 +10,6 @@ using Cloud.Settlement.Following;
 using Cloud.Settlement.L1;
 using Cloud.Settlement.Watching;
 using Cloud.Storage;
-using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 
 namespace Cloud.Silo.Rollups;
@@ -34,7 +34,7 @@ internal sealed partial class HistoryBackfill(
     string folder,
     AlarmRegistry alarms,
     TimeProvider time,
-    ILogger<HistoryBackfill> logger) : BackgroundService
+    ILogger<HistoryBackfill> logger) : IDutyService
 {
     private static readonly TimeSpan RetryInterval = TimeSpan.FromSeconds(5);
     private static readonly TimeSpan CheckInterval = TimeSpan.FromMinutes(1);
@@ -50,45 +50,41 @@ internal sealed partial class HistoryBackfill(
     // The block at which false events stopped the last attempt. Each new attempt gets that far again.
     private ulong _stoppedAt;
     private int _archive;
+    private volatile bool _isDamaged;
 
     /// <inheritdoc/>
-    protected override async Task ExecuteAsync(CancellationToken stoppingToken)
+    /// <remarks>It never ends: a watcher that repairs its log begins at the snapshot again.</remarks>
+    public IEnumerable<DutyLoop> Loops() =>
+        [DutyLoop.Every("restore-history", CheckInterval, time, StepAsync) with { Timeout = null }];
+
+    private async Task StepAsync(CancellationToken stoppingToken)
     {
-        bool isDamaged = false;
-        using IDisposable watch = StorageDamage.Watch(folder, _ => isDamaged = true);
-
-        // It never ends: a watcher that repairs its log begins at the snapshot again.
-        while (true)
+        using IDisposable watch = StorageDamage.Watch(folder, _ => _isDamaged = true);
+        try
         {
-            try
+            await watcher.WaitForPollAsync(stoppingToken).ConfigureAwait(false);
+            await ReadEventsAsync(stoppingToken).ConfigureAwait(false);
+            if (_isDamaged)
             {
-                await watcher.WaitForPollAsync(stoppingToken).ConfigureAwait(false);
-                await ReadEventsAsync(stoppingToken).ConfigureAwait(false);
-                if (isDamaged)
-                {
-                    isDamaged = false;
-                    Directory.Delete(folder, recursive: true);
-                }
-
-                if (storage.MissingBlocks > 0)
-                {
-                    await RestoreAsync(stoppingToken).ConfigureAwait(false);
-                }
-
-                if (Directory.Exists(folder))
-                {
-                    Directory.Delete(folder, recursive: true);
-                }
-
-                alarms.Clear(Incomplete);
-            }
-            catch (Exception exception) when (!stoppingToken.IsCancellationRequested)
-            {
-                // Old blocks are no reason to stop the chain.
-                alarms.Raise(Incomplete, $"Restoring old blocks failed: {exception.Message}", exception: exception);
+                _isDamaged = false;
+                Directory.Delete(folder, recursive: true);
             }
 
-            await Task.Delay(CheckInterval, time, stoppingToken).ConfigureAwait(false);
+            if (storage.MissingBlocks > 0)
+            {
+                await RestoreAsync(stoppingToken).ConfigureAwait(false);
+            }
+
+            if (Directory.Exists(folder))
+            {
+                Directory.Delete(folder, recursive: true);
+            }
+
+            alarms.Clear(Incomplete);
+        }
+        catch (Exception exception) when (exception is IOException or InvalidDataException)
+        {
+            alarms.Raise(Incomplete, $"Restoring old blocks failed: {exception.Message}", exception: exception);
         }
     }
 

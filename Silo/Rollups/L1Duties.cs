@@ -1,3 +1,4 @@
+using Cloud.Duties;
 using Cloud.Protocol.Primitives;
 using Cloud.Settlement.Alarms;
 using Cloud.Settlement.Deployment;
@@ -10,13 +11,12 @@ using Cloud.Settlement.Watching;
 using Cloud.Settlement.Withdrawals;
 using Cloud.Settlement.Work;
 using Cloud.Silo.Health;
-using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 
 namespace Cloud.Silo.Rollups;
 
 /// <summary>What somebody has to do on L1 for a rollup, by what L1 alone shows: draw committees, remove bad checkpoints, prove epochs; bring evidence of contradictory signatures there, and locked checkpoints that their proposers have not posted.</summary>
-public sealed partial class L1Duties : BackgroundService
+public sealed partial class L1Duties : IDutyService
 {
     private readonly Prover _prover;
     private readonly Keeper _keeper;
@@ -27,7 +27,6 @@ public sealed partial class L1Duties : BackgroundService
     private readonly Func<bool> _isDuty;
     private readonly PollTimes _polls;
     private readonly ILogger<L1Duties> _logger;
-    private readonly AlarmRegistry _alarms;
     private readonly RollupL1 _l1;
     private readonly ProvingAlarms _proving;
 
@@ -54,7 +53,6 @@ public sealed partial class L1Duties : BackgroundService
         _isDuty = isDuty;
         _polls = new PollTimes(poll, time);
         _logger = logger;
-        _alarms = alarms;
         _l1 = l1;
         _proving = new ProvingAlarms(alarms);
     }
@@ -69,25 +67,29 @@ public sealed partial class L1Duties : BackgroundService
     internal Func<WatcherView, bool> HasUpkeepTurn { get; init; } = static _ => true;
 
     /// <inheritdoc/>
-    /// <remarks>Locked checkpoints have a loop of their own: the chain waits for them, and not for a proof.</remarks>
-    protected override Task ExecuteAsync(CancellationToken stoppingToken) => Task.WhenAll(
-        new L1DutyLoop("Proving, committee selection or evidence", "", _alarms)
-            .RunAsync(StepAsync, AwaitL1Async, stoppingToken),
-        new L1DutyLoop("Late publication", "late publication", _alarms)
-            .RunAsync(PostLockedAsync, _polls.NextAsync, stoppingToken));
+    /// <remarks>Each duty has a loop of its own, so a prover that waits for blobs holds up no committee.</remarks>
+    IEnumerable<DutyLoop> IDutyService.Loops() =>
+    [
+        new(new DutyKind("prove"), ProveAsync, _l1.Watcher.WaitForPollAsync) { Alarm = NodeAlarms.L1DutiesFailed },
+        OnDuty("upkeep", KeepUpAsync),
+        OnDuty("post-outputs", PostOutputAsync),
 
-    /// <summary>The next step must see the transactions that this one sent, or it would send them again.</summary>
-    private Task AwaitL1Async(CancellationToken cancellationToken) => _l1.Watcher.WaitForPollAsync(cancellationToken);
+        // These wait for no turn: a member that is not drawn has none, and may be the only one with the evidence.
+        OnDuty("send-evidence", _evidence.StepAsync),
+        OnDuty("collect-rewards", CollectAsync),
+        OnDuty("post-late", PostLockedAsync) with { Pause = _polls.NextAsync },
+    ];
 
-    private Task PostLockedAsync(CancellationToken cancellationToken) => _locks is not null && _isDuty() && _l1.View is { } view
-        ? _locks.StepAsync(view, cancellationToken)
-        : Task.CompletedTask;
+    private DutyLoop OnDuty(string name, Func<WatcherView, CancellationToken, Task> step) =>
+        L1Loops.AfterEachPoll(name, _l1, (view, token) => _isDuty() ? step(view, token) : Task.CompletedTask);
 
-    private async Task StepAsync(CancellationToken cancellationToken)
+    private Task PostLockedAsync(WatcherView view, CancellationToken cancellationToken) =>
+        _locks?.StepAsync(view, cancellationToken) ?? Task.CompletedTask;
+
+    private async Task ProveAsync(CancellationToken cancellationToken)
     {
         // Somebody does it once; the others follow, so that they know what there is to do when it is their turn.
-        bool isDuty = _isDuty();
-        ProverStep step = isDuty || ProvesAlways
+        ProverStep step = _isDuty() || ProvesAlways
             ? await _prover.StepAsync(cancellationToken).ConfigureAwait(false)
             : new ProverStep(await _prover.Follower.StepAsync(cancellationToken).ConfigureAwait(false), null, 0, null, null);
         foreach (FollowerEvent found in step.Events)
@@ -115,34 +117,36 @@ public sealed partial class L1Duties : BackgroundService
 
         _proving.Observe(step, Followed.L1Block, _prover.Follower.View?.State.Pending.Number);
         _keeper.Learn(step.Events);
-        if (!isDuty || _prover.Follower.View is not { } view)
+        _outputs?.Learn(_prover.Follower);
+    }
+
+    private async Task KeepUpAsync(WatcherView view, CancellationToken cancellationToken)
+    {
+        if (!HasUpkeepTurn(view))
         {
             return;
         }
 
-        if (HasUpkeepTurn(view))
+        foreach (KeeperAction action in await _keeper.TickAsync(view, cancellationToken).ConfigureAwait(false))
         {
-            foreach (KeeperAction action in await _keeper.TickAsync(view, cancellationToken).ConfigureAwait(false))
+            if (action.Outcome is SenderOutcome.Mined)
             {
-                if (action.Outcome is SenderOutcome.Mined)
-                {
-                    LogDuty(action.Duty);
-                }
-                else
-                {
-                    LogDutyFailed(action.Duty, action.Outcome.ToString());
-                }
+                LogDuty(action.Duty);
             }
-
-            if (_outputs is not null && await _outputs.TickAsync(_prover.Follower, cancellationToken).ConfigureAwait(false) is var (number, outcome))
+            else
             {
-                LogOutput(number, outcome.GetType().Name);
+                LogDutyFailed(action.Duty, action.Outcome.ToString());
             }
         }
+    }
 
-        // These wait for no turn: a member that is not drawn has none, and may be the only one with the evidence.
-        await _evidence.StepAsync(view, cancellationToken).ConfigureAwait(false);
-        await CollectAsync(view, cancellationToken).ConfigureAwait(false);
+    private async Task PostOutputAsync(WatcherView view, CancellationToken cancellationToken)
+    {
+        if (_outputs is not null && HasUpkeepTurn(view)
+            && await _outputs.TickAsync(view, cancellationToken).ConfigureAwait(false) is var (number, outcome))
+        {
+            LogOutput(number, outcome.GetType().Name);
+        }
     }
 
     private async Task CollectAsync(WatcherView view, CancellationToken cancellationToken)

@@ -1,5 +1,6 @@
 using Cloud.Consensus.Peering;
 using Cloud.Consensus.Ports;
+using Cloud.Duties;
 using Cloud.Replica.Node;
 using Cloud.Settlement.BlobStores;
 using Cloud.Settlement.Keys;
@@ -70,7 +71,7 @@ internal sealed class NodePosting(
                 clock);
             return new BacklogPoster(publisher, drafter, turns(all), time);
         });
-        services.AddHostedService(all =>
+        services.AddDuties(all =>
             ActivatorUtilities.CreateInstance<BacklogDuty>(all, isPublisher(all), new PollTimes(options.L1Poll, time)));
     }
 }

@@ -1,3 +1,4 @@
+using Cloud.Duties;
 using Cloud.Gateway.Health;
 using Cloud.Settlement.Deployment;
 using Cloud.Settlement.Following;
@@ -34,7 +35,7 @@ internal sealed class NodeProving(RollupDeployment deployment, RollupKeys? keys,
         if (HasVetoes)
         {
             services.AddSingleton(new ProvingMonitor(new ProofReader(client, deployment.Genesis.Rollup), Key?.Address));
-            services.AddHostedService(
+            services.AddDuties(
                 all => ActivatorUtilities.CreateInstance<ChallengeWatch>(all, named is not null, L1BlockTime));
             services.AddHealthChecks().AddCheck<ProverHealthCheck>("prover", tags: [HealthEndpoints.ReadyTag]);
         }

@@ -1,37 +1,25 @@
+using Cloud.Duties;
 using Cloud.Settlement.L1;
 using Cloud.Settlement.Publishing;
 using Cloud.Settlement.Rollups;
-using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 
 namespace Cloud.Silo.Rollups;
 
 /// <summary>Keeps <see cref="RollupL1"/> running, and writes down what a person should look at.</summary>
-internal sealed partial class RollupL1Service(RollupL1 l1, TimeProvider time, ILogger<RollupL1Service> logger) : BackgroundService
+internal sealed partial class RollupL1Service(RollupL1 l1, TimeProvider time, ILogger<RollupL1Service> logger) : IDutyService
 {
-    private static readonly TimeSpan Pause = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan Repeat = TimeSpan.FromMinutes(1);
 
     private readonly Lock _gate = new();
     private readonly Dictionary<string, long> _said = [];
 
-    protected override async Task ExecuteAsync(CancellationToken stoppingToken)
+    public IEnumerable<DutyLoop> Loops()
     {
         l1.Alarmed += OnAlarm;
         l1.Failed += OnFailure;
         l1.Published += OnPublished;
-        while (!stoppingToken.IsCancellationRequested)
-        {
-            try
-            {
-                await l1.RunAsync(stoppingToken).ConfigureAwait(false);
-            }
-            catch (Exception exception) when (exception is not OperationCanceledException)
-            {
-                LogStopped(exception);
-                await Task.Delay(Pause, time, stoppingToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-            }
-        }
+        return l1.Loops();
     }
 
     private void OnAlarm(LaneAlarm alarm)
@@ -65,9 +53,6 @@ internal sealed partial class RollupL1Service(RollupL1 l1, TimeProvider time, IL
             return _said.TryAdd(sentence, time.GetTimestamp());
         }
     }
-
-    [LoggerMessage(1, LogLevel.Error, "Following L1 failed; it starts again")]
-    private partial void LogStopped(Exception exception);
 
     [LoggerMessage(2, LogLevel.Warning, "The publisher needs attention: {Alarm}")]
     private partial void LogAlarm(string alarm);

@@ -2,6 +2,7 @@ using System.Collections.Immutable;
 using System.Diagnostics.Metrics;
 using Cloud.Consensus.Ports;
 using Cloud.Consensus.Settings;
+using Cloud.Duties;
 using Cloud.Execution.Pool;
 using Cloud.Execution.State;
 using Cloud.Gateway.Status;
@@ -294,8 +295,8 @@ public sealed class RollupNode : IAsyncDisposable
         Posting.AddPackerTo(services);
 
         // L1 is followed before the silo starts, and until it has stopped.
-        services.AddHostedService<RollupL1Service>();
-        services.AddHostedService(services => new HistoryBackfill(
+        services.AddDuties<RollupL1Service>();
+        services.AddDuties(services => new HistoryBackfill(
             _deployment,
             services.GetRequiredService<RollupL1>().Watcher,
             NodeSnapshots.LogsOf(silo, _options.Peering?.Clients ?? []),
@@ -309,16 +310,16 @@ public sealed class RollupNode : IAsyncDisposable
         if (_options.BlobStore is { } archive)
         {
             FileBlobStore local = new(Path.Combine(_options.DataFolder, BlobsFolder));
-            services.AddHostedService(_ => new BlobPruning(new BlobPruner(local, archive), Alarms));
+            services.AddDuties(_ => new BlobPruning(new BlobPruner(local, archive), Alarms));
         }
 
         ProofQueue proofs = new();
-        services.AddHostedService(services => ActivatorUtilities.CreateInstance<AdmissionService>(
+        services.AddDuties(services => ActivatorUtilities.CreateInstance<AdmissionService>(
             services, proofs, () => services.GetService<L1Duties>()?.Followed, _time));
         if (_publisher is not null && _deployment.Genesis.SlotLimits.Blobs is not null)
         {
-            services.AddHostedService(services => new EarlyProofsService(
-                Replica, proofs, IsPublisher(services.GetRequiredService<PublisherPresence>()), _time, services.GetRequiredService<ILogger<EarlyProofsService>>()));
+            services.AddDuties(services => new EarlyProofsService(
+                Replica, proofs, IsPublisher(services.GetRequiredService<PublisherPresence>()), _time));
         }
 
         builder.UseOrleans(host =>
@@ -351,20 +352,19 @@ public sealed class RollupNode : IAsyncDisposable
 
         if (silo.IsClustered)
         {
-            services.AddHostedService(all => ActivatorUtilities.CreateInstance<UnhostedValidators>(
+            services.AddDuties(all => ActivatorUtilities.CreateInstance<UnhostedValidators>(
                 all, IsFounder ? _deployment.Genesis.Validators : []));
         }
 
         services.AddTenants(_options.DataFolder, silo.IsClustered);
         KeyBalances balances = OpenBalances();
         services.AddBooks(_sent, balances, all => IsPublisher(all.GetRequiredService<PublisherPresence>()));
-        services.AddHostedService(services => OpenWatch(services, balances));
-        services.AddSingleton(Replica.Rules.Governance!).AddHostedService<GovernanceService>();
+        services.AddDuties(services => OpenWatch(services, balances));
+        services.AddSingleton(Replica.Rules.Governance!).AddDuties<GovernanceService>();
         _proving.AddWatchTo(services);
         if (_options.DoesL1Duties && _keys is not null)
         {
             NodeSenders senders = SendersOf(_keys.Keeper, _keys.Prover);
-            services.AddSingleton(services => OpenDuties(services, silo, senders));
 
             // The treasury refills the founder's keys, and pays nobody else for this.
             if (silo.CollectsFees && IsFounder)
@@ -381,19 +381,16 @@ public sealed class RollupNode : IAsyncDisposable
                 _time);
             if (_deployment.Version >= 3)
             {
-                services.AddHostedService(services => OpenRollCall(services, silo, senders));
+                services.AddDuties(services => OpenRollCall(services, silo, senders));
             }
 
-            services.AddHostedService(static services => services.GetRequiredService<L1Duties>());
+            services.AddDuties(services => OpenDuties(services, silo, senders));
         }
         else if (_options.Watchtower is { } key)
         {
             NodeSenders senders = SendersOf(key, spare: null);
-            services.AddHostedService(all => new Watchtower(
-                OpenEvidence(all, silo, senders),
-                OpenLockDuties(all, silo, senders),
-                all.GetRequiredService<RollupL1>(),
-                Alarms));
+            services.AddLoops(all => L1Loops.OfWatchtower(
+                OpenEvidence(all, silo, senders), OpenLockDuties(all, silo, senders), all.GetRequiredService<RollupL1>()));
         }
     }
 

@@ -1,14 +1,14 @@
 using System.Text.Json;
+using Cloud.Duties;
 using Cloud.Settlement.Alarms;
 using Cloud.Storage;
 using Cloud.Tenants;
-using Microsoft.Extensions.Hosting;
 
 namespace Cloud.Silo.Tenants;
 
 /// <summary>Keeps a copy of the tenants' state in the data folder, where a backup or a move finds it.</summary>
 /// <remarks>At the start it first restores each part that is newer in the file than in the grains.</remarks>
-internal sealed class TenantBackup(ITenantStore store, string file, AlarmRegistry alarms) : BackgroundService
+internal sealed class TenantBackup(ITenantStore store, string file, AlarmRegistry alarms) : IDutyService
 {
     // Keys and webhooks are copied when they change, and the rest at this pace.
     private static readonly TimeSpan Interval = TimeSpan.FromMinutes(1);
@@ -50,47 +50,36 @@ internal sealed class TenantBackup(ITenantStore store, string file, AlarmRegistr
     }
 
     /// <inheritdoc/>
-    public override async Task StartAsync(CancellationToken cancellationToken)
-    {
-        // A gateway may start before any silo, so a failure here is tried again in the background.
-        await TryAsync(() => RestoreAsync(cancellationToken));
-        await base.StartAsync(cancellationToken);
-    }
+    /// <remarks>A gateway may start before any silo, so a failure here is tried again in the background.</remarks>
+    public Task StartAsync(CancellationToken cancellationToken) => TryAsync(() => RestoreAsync(cancellationToken));
 
     /// <summary>The gateway has stopped by now, so this copy is complete, with the undelivered events.</summary>
-    public override async Task StopAsync(CancellationToken cancellationToken)
+    public async Task StopAsync(CancellationToken cancellationToken)
     {
-        await base.StopAsync(cancellationToken);
         IOException? failure = await TryAsync(() => CopyAsync(withBacklog: true, CancellationToken.None));
         IsFinal = failure is null;
         Report(failure);
     }
 
     /// <inheritdoc/>
-    protected override async Task ExecuteAsync(CancellationToken stoppingToken)
+    public IEnumerable<DutyLoop> Loops()
     {
         long copiedAt = Time.GetTimestamp();
-        try
+        return [DutyLoop.Every("copy-tenants", Pause, Time, StepAsync)];
+
+        async Task StepAsync(CancellationToken token)
         {
-            while (true)
+            IOException? failure = await TryAsync(async () =>
             {
-                IOException? failure = await TryAsync(async () =>
+                long known = _written?.Config.Version ?? -1;
+                if (await store.WatchAsync(TenantConfig.Part, known, WatchTimeout, token) is not null
+                    || Time.GetElapsedTime(copiedAt) >= Interval)
                 {
-                    long known = _written?.Config.Version ?? -1;
-                    if (await store.WatchAsync(TenantConfig.Part, known, WatchTimeout, stoppingToken) is not null
-                        || Time.GetElapsedTime(copiedAt) >= Interval)
-                    {
-                        await CopyAsync(withBacklog: false, stoppingToken);
-                        copiedAt = Time.GetTimestamp();
-                    }
-                });
-                Report(Time.GetElapsedTime(copiedAt) >= Interval ? failure : null);
-                await Task.Delay(Pause, Time, stoppingToken);
-            }
-        }
-        catch (OperationCanceledException) when (stoppingToken.IsCancellationRequested)
-        {
-            // StopAsync copies once more.
+                    await CopyAsync(withBacklog: false, token);
+                    copiedAt = Time.GetTimestamp();
+                }
+            });
+            Report(Time.GetElapsedTime(copiedAt) >= Interval ? failure : null);
         }
     }
 

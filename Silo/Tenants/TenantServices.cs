@@ -1,3 +1,4 @@
+using Cloud.Duties;
 using Cloud.Grains.Interfaces;
 using Cloud.Grains.Interfaces.Feed;
 using Cloud.Settlement.Deployment;
@@ -17,7 +18,6 @@ internal static class TenantServices
             all.GetRequiredService<RollupGrains>(),
             isClustered ? () => all.GetRequiredKeyedService<IStreamProvider>(FeedStreams.Provider) : null));
         string file = Path.Combine(folder, RollupBackup.TenantsFile);
-        services.AddSingleton(all => ActivatorUtilities.CreateInstance<TenantBackup>(all, file));
-        services.AddHostedService(static all => all.GetRequiredService<TenantBackup>());
+        services.AddDuties(all => ActivatorUtilities.CreateInstance<TenantBackup>(all, file));
     }
 }

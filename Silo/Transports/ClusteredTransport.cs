@@ -5,6 +5,7 @@ using Cloud.Consensus.Members;
 using Cloud.Consensus.Ports;
 using Cloud.Consensus.Settings;
 using Cloud.Consensus.Signing;
+using Cloud.Duties;
 using Cloud.Grains.Feed;
 using Cloud.Grains.Hosting;
 using Cloud.Protocol.Batches;

@@ -3,6 +3,7 @@ using Cloud.Consensus.Cluster;
 using Cloud.Consensus.Duties;
 using Cloud.Consensus.Ports;
 using Cloud.Consensus.Settings;
+using Cloud.Duties;
 using Cloud.Grains.Interfaces.Feed;
 using Cloud.Silo.Adapters;
 using Microsoft.Extensions.DependencyInjection;

@@ -1,7 +1,7 @@
-using Cloud.Consensus.Duties;
 using Cloud.Consensus.Ports;
 using Cloud.Consensus.Proposing;
 using Cloud.Consensus.Signing;
+using Cloud.Duties;
 using Cloud.Protocol.Batches;
 using Cloud.Protocol.Flashblocks;
 using Cloud.Protocol.Messages;

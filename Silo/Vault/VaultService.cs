@@ -1,5 +1,5 @@
+using Cloud.Duties;
 using Cloud.Replica.Node;
-using Cloud.Settlement.Alarms;
 using Cloud.Settlement.Deployment;
 using Cloud.Settlement.Governance;
 using Cloud.Settlement.L1;
@@ -8,7 +8,6 @@ using Cloud.Settlement.Vault;
 using Cloud.Silo.Health;
 using Cloud.Silo.Rollups;
 using Microsoft.Extensions.DependencyInjection;
-using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 
 namespace Cloud.Silo.Vault;
@@ -20,12 +19,9 @@ internal sealed partial class VaultService(
     ReplicaNode replica,
     RollupL1 l1,
     GovernanceWatch governance,
-    AlarmRegistry alarms,
     TimeProvider time,
-    ILogger<VaultService> logger) : BackgroundService
+    ILogger<VaultService> logger) : IDutyService
 {
-    private const string Subject = "vault";
-
     /// <summary>
     /// Adds the service where the rollup has a vault. Fees that were paid with unbacked ether would take users'
     /// deposits out of the portal, so such a rollup gets none.
@@ -39,7 +35,7 @@ internal sealed partial class VaultService(
         if (deployment is { Portal: { } portal, Genesis: { UnbackedEther.IsZero: true } genesis }
             && VaultContract.TreasuryOf(genesis) is not null)
         {
-            services.AddHostedService(all =>
+            services.AddDuties(all =>
             {
                 ReplicaL2Reader l2 = new(all.GetRequiredService<ReplicaNode>());
                 VaultReader reader = new(all.GetRequiredService<IL1Client>(), l2, genesis.Rollup, portal);
@@ -50,29 +46,11 @@ internal sealed partial class VaultService(
     }
 
     /// <inheritdoc/>
-    protected override async Task ExecuteAsync(CancellationToken stoppingToken)
-    {
-        while (!stoppingToken.IsCancellationRequested)
-        {
-            try
-            {
-                await StepAsync(stoppingToken);
-                alarms.Clear(NodeAlarms.L1DutiesFailed, Subject);
-            }
-            catch (Exception) when (stoppingToken.IsCancellationRequested)
-            {
-                return;
-            }
-            catch (Exception exception)
-            {
-                string cause = $"Collecting the vault's fees failed with {exception.GetType().Name}.";
-                alarms.Raise(NodeAlarms.L1DutiesFailed, cause, Subject, exception: exception);
-            }
-
-            await Task.Delay(replica.Genesis.Timing.Slot, time, stoppingToken)
-                .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        }
-    }
+    public IEnumerable<DutyLoop> Loops() =>
+    [
+        DutyLoop.Every("collect-fees", replica.Genesis.Timing.Slot, time, StepAsync)
+            with { Alarm = NodeAlarms.L1DutiesFailed },
+    ];
 
     private async Task StepAsync(CancellationToken cancellationToken)
     {

@@ -7,10 +7,15 @@ public sealed partial class DutyTests
     [Fact]
     public void The_duty_runner_knows_neither_orleans_nor_the_rest_of_grains()
     {
-        string[] runner = Sources(static _ => true, "Consensus/Duties/");
-        Assert.Contains("Consensus/Duties/DutyRunner.cs", runner);
+        Assert.Contains("Duties/DutyRunner.cs", Sources(static _ => true, "Duties/"));
+        Assert.Empty(Sources(Runtime().IsMatch, "Duties/"));
         Assert.Empty(Sources(Runtime().IsMatch, "Consensus/Duties/"));
     }
+
+    [Fact]
+    public void Only_the_runner_has_a_background_service() => Assert.Equal(
+        ["Duties/DutyHost.cs"],
+        Sources(static text => text.Contains("BackgroundService", StringComparison.Ordinal), ""));
 
     [Fact]
     public void Only_gossip_is_sent_and_forgotten() => Assert.Equal(
@@ -25,8 +30,7 @@ public sealed partial class DutyTests
 
     private static string[] Sources(Func<string, bool> matches, string folder) =>
     [
-        .. Repository.SourceFiles("Consensus").Concat(Repository.SourceFiles("Grains"))
-            .Concat(Repository.SourceFiles("Silo"))
+        .. Repository.ProductProjects.Keys.SelectMany(Repository.SourceFiles)
             .Where(source => matches(File.ReadAllText(source)))
             .Select(Repository.Relative)
             .Where(path => path.StartsWith(folder, StringComparison.Ordinal))

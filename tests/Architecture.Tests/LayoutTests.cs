@@ -8,7 +8,7 @@ public sealed partial class LayoutTests
     /// <summary>A project may use only projects that stand before it. The program is last: where no L1 is named, it starts one of <c>DevNet</c>, which production start-up in <c>Silo</c> does not know.</summary>
     private static readonly string[] Order =
     [
-        "Protocol", "Storage", "Execution", "Settlement", "Traffic", "Replica", "Consensus", "Tenants",
+        "Protocol", "Storage", "Duties", "Execution", "Settlement", "Traffic", "Replica", "Consensus", "Tenants",
         "Grains.Interfaces", "Grains", "Gateway", "Silo", "Cli", "EpochProver", "DevNet", "Testing", "Host",
     ];
 
@@ -16,6 +16,8 @@ public sealed partial class LayoutTests
     private static readonly (string Path, string Namespace)[] Released =
     [
         ("DevNet", "Cloud.Testing"),
+        ("Duties/Alarms", "Cloud.Settlement.Alarms"),
+        ("Duties/Spans.cs", "Cloud.Replica.Work"),
         ("Consensus/Settings/PipelineOptions.cs", "Cloud.Grains.Hosting"),
         ("Consensus/Ports/ICommitteeSource.cs", "Cloud.Grains.Committees"),
         ("Consensus/Ports/IReexecution.cs", "Cloud.Grains.Faults"),
@@ -72,7 +74,7 @@ public sealed partial class LayoutTests
     [Fact]
     public void Domain_code_never_sees_a_grain()
     {
-        string[] domain = ["Protocol", "Storage", "Execution", "Settlement", "Replica", "Consensus"];
+        string[] domain = ["Protocol", "Storage", "Duties", "Execution", "Settlement", "Replica", "Consensus"];
         List<string> violations = [];
         foreach (string project in domain.Where(Repository.ProductProjects.ContainsKey))
         {

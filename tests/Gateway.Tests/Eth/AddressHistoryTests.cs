@@ -1,4 +1,5 @@
 using System.Text.Json;
+using Cloud.Duties;
 using Cloud.Execution.State;
 using Cloud.Gateway.Addresses;
 using Cloud.Gateway.Eth;
@@ -10,7 +11,9 @@ using Cloud.Replica.Genesis;
 using Cloud.Replica.Node;
 using Cloud.Replica.Views;
 using Cloud.Settlement.Alarms;
+using Cloud.Tests;
 using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Cloud.Gateway.Tests.Eth;
@@ -137,7 +140,8 @@ public sealed class AddressHistoryTests
         await chain.SendAsync(chain.Transfer(0, 0, Receiver));
         await SettleAsync(chain);
         AddressIndexer first = chain.Services.GetRequiredService<AddressIndexer>();
-        await first.StopAsync(Token);
+        await chain.Services.GetServices<IHostedService>().OfType<DutyHost>().Single(host => host.Service == first)
+            .StopAsync(Token);
         AddressIndex index = CatchUp(chain);
         index.Clear();
         index.Add([], new IndexedRange(0, 2, Keccak256.OfEmpty), 0);
@@ -154,10 +158,10 @@ public sealed class AddressHistoryTests
 
         AlarmRegistry alarms = new(TimeProvider.System);
         using AddressIndexer second = new(chain.Node, alarms, TimeProvider.System, NullLogger<AddressIndexer>.Instance);
-        await second.StartAsync(Token);
+        TestDuties running = await TestDuties.StartAsync(second);
         IndexedRange whole = new(0, chain.Node.View.Latest.Number, chain.Node.View.Latest.Hash);
         await TestChain.UntilAsync(() => second.Index?.ReadRange() == whole, () => string.Join(' ', alarms.Active));
-        await second.StopAsync(Token);
+        await running.DisposeAsync();
         Assert.Equal(1UL, second.Index!.FindNearest(Receiver, whole.High, isDescending: true)?.Block);
     }
 

@@ -5,6 +5,7 @@ using Cloud.Gateway.Keys;
 using Cloud.Gateway.Status;
 using Cloud.Gateway.Webhooks;
 using Cloud.Tenants;
+using Cloud.Tests;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Hosting.Server;
 using Microsoft.AspNetCore.Hosting.Server.Features;
@@ -173,11 +174,12 @@ public sealed partial class WebhookTests
         public const int Attempts = 4;
 
         private readonly WebhookService _service;
+        private readonly Task<TestDuties> _running;
         private readonly ITenantStore _store;
         private readonly StoredWebhook _hook;
 
         private Hook(WebhookService service, ITenantStore store, StoredWebhook hook) =>
-            (_service, _store, _hook) = (service, store, hook);
+            (_service, _store, _hook, _running) = (service, store, hook, TestDuties.StartAsync(service));
 
         // A store in memory answers at once.
         public WebhookQueue Queue => _store.ReadAsync(WebhookQueue.Part, Token).Result.As<WebhookQueue>();
@@ -211,13 +213,12 @@ public sealed partial class WebhookTests
             keys.Update(TenantRecord.None);
             WebhookService service =
                 new(log, options, keys, store, TimeProvider.System, NullLogger<WebhookDelivery>.Instance, () => true);
-            _ = service.StartAsync(Token);
             return new Hook(service, store, WebhookRules.AllOf(options, TenantConfig.Empty).Single());
         }
 
         public async ValueTask DisposeAsync()
         {
-            await _service.StopAsync(CancellationToken.None);
+            await (await _running).DisposeAsync();
             _service.Dispose();
         }
     }

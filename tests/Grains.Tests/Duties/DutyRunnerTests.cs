@@ -1,5 +1,5 @@
 using System.Diagnostics;
-using Cloud.Consensus.Duties;
+using Cloud.Duties;
 using Cloud.Replica.Work;
 using Cloud.Settlement.Alarms;
 using Microsoft.Extensions.Logging;

@@ -1,7 +1,7 @@
 using System.Collections.Concurrent;
 using Cloud.Consensus.Cluster;
-using Cloud.Consensus.Duties;
 using Cloud.Consensus.Signing;
+using Cloud.Duties;
 using Cloud.Grains.Signing;
 using Cloud.Grains.State;
 using Cloud.Protocol.Primitives;

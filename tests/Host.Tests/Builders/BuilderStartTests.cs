@@ -1,6 +1,7 @@
 using Cloud.Execution.Ordering;
 using Cloud.Silo.Builders;
 using Cloud.Tenants;
+using Cloud.Tests;
 using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Cloud.Host.Tests.Builders;
@@ -20,13 +21,13 @@ public sealed class BuilderStartTests
     [Fact]
     public async Task Processes_that_share_a_store_agree_on_the_mode_and_on_who_built_a_chunk()
     {
-        CancellationToken token = TestContext.Current.CancellationToken;
         MemoryTenantStore store = new(TimeProvider.System);
-        using BuilderStream unconnected = new(null!, null!);
+        BuilderStream unconnected = new(null!, null!);
         ExternalBuilder proposer = NewBuilder();
-        using BuilderBook gateway = NewBook(NewBuilder());
-        using BuilderBook silo = NewBook(proposer);
-        await Task.WhenAll(gateway.StartAsync(token), silo.StartAsync(token));
+        BuilderBook gateway = NewBook(NewBuilder());
+        BuilderBook silo = NewBook(proposer);
+        await using TestDuties first = await TestDuties.StartAsync(gateway);
+        await using TestDuties second = await TestDuties.StartAsync(silo);
         Assert.True(await gateway.TrySetModeAsync("dry-run"));
         silo.Note(5, 1, BuiltBy.Both);
         Assert.True(SpinWait.SpinUntil(

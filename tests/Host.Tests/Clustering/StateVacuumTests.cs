@@ -24,7 +24,7 @@ public sealed class StateVacuumTests
         await RunAsync(database, "ALTER TABLE OrleansStorage SET (autovacuum_enabled = false)");
         await RunAsync(database, "INSERT INTO OrleansStorage VALUES (0, 0, 0, 0, 'ledger', '', 'rollup', '', now(), 1)");
         await using PostgreSqlHosts hosts = new(server.Connection, TimeSpan.FromMinutes(1));
-        using StateVacuum vacuum = new(hosts, TimeProvider.System, NullLogger<StateVacuum>.Instance);
+        StateVacuum vacuum = new(hosts, TimeProvider.System, NullLogger<StateVacuum>.Instance);
 
         List<bool> vacuumed = [];
         for (int round = 0; round < 12; round++)

@@ -6,6 +6,7 @@ using Cloud.Gateway.Http;
 using Cloud.Settlement.Alarms;
 using Cloud.Settlement.Joining;
 using Cloud.Silo.Peering;
+using Cloud.Tests;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Hosting;
 using Microsoft.AspNetCore.Http;
@@ -47,7 +48,7 @@ public sealed class PeerSocketTests : IAsyncLifetime
     [Fact]
     public async Task Frames_up_to_the_limit_arrive_whole_and_in_order_in_both_directions()
     {
-        using PeerDialer dialer = await DialAsync();
+        await using TestDuties dialer = await DialAsync();
         (IPeerLink dialed, IPeerLink accepted) = await LinksAsync();
         int[] lengths = [1, 16 << 10, (16 << 10) + 1, _server.MaxFrameBytes, 7];
         byte[][] frames = [.. lengths.Select(RandomNumberGenerator.GetBytes)];
@@ -92,7 +93,7 @@ public sealed class PeerSocketTests : IAsyncLifetime
     [Fact]
     public async Task A_refused_dialer_raises_an_alarm_without_its_key_and_clears_it_when_a_new_link_lasts()
     {
-        using PeerDialer dialer = await DialAsync();
+        await using TestDuties dialer = await DialAsync();
         (_, IPeerLink accepted) = await LinksAsync();
         accepted.Close(new PeerRefusal(PeerFault.UnknownKey, "Register it."));
         await LinksAsync();
@@ -125,12 +126,8 @@ public sealed class PeerSocketTests : IAsyncLifetime
         await new PeerSocket(socket, _server, "client", isDialed: false, TimeProvider.System).RunAsync(Token);
     }
 
-    private async Task<PeerDialer> DialAsync()
-    {
-        PeerDialer dialer = new([Url], _client, _alarms, TimeProvider.System);
-        await dialer.StartAsync(Token);
-        return dialer;
-    }
+    private Task<TestDuties> DialAsync() =>
+        TestDuties.StartAsync(new PeerDialer([Url], _client, _alarms, TimeProvider.System));
 
     private async Task<(IPeerLink Dialed, IPeerLink Accepted)> LinksAsync() =>
         (await _client.Links.Reader.ReadAsync(Token), await _server.Links.Reader.ReadAsync(Token));

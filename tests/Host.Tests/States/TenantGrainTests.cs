@@ -8,6 +8,7 @@ using Cloud.Silo;
 using Cloud.Silo.Tenants;
 using Cloud.Tenants;
 using Cloud.Testing;
+using Cloud.Tests;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Orleans.Streams;
@@ -79,11 +80,11 @@ public sealed class TenantGrainTests : IDisposable
         MemoryTenantStore store = new(TimeProvider.System);
         TenantRecord older = (await store.ExecuteAsync(new ImportConfig([key], []), Token)).Record;
         await store.ExecuteAsync(new RemoveKey(key.Hash), Token);
-        using TenantBackup backup = new(store, file, new AlarmRegistry(TimeProvider.System));
-        await backup.StartAsync(Token);
+        TenantBackup backup = new(store, file, new AlarmRegistry(TimeProvider.System));
+        TestDuties running = await TestDuties.StartAsync(backup);
         await Fleet.HostApi.UntilAsync(() => Task.FromResult(File.Exists(file)));
         await store.ExecuteAsync(new RollBack(older), Token);
-        await backup.StopAsync(Token);
+        await running.DisposeAsync();
 
         Assert.True(backup.IsFinal);
         Assert.Empty(TenantBackup.Load(file)!.Config.State.Keys);

@@ -1,4 +1,4 @@
-namespace Cloud.Consensus.Duties;
+namespace Cloud.Duties;
 
 /// <summary>How long <see cref="DutyRunner.RetryAsync"/> repeats an attempt.</summary>
 /// <param name="Deadline">The last instant that is still in time.</param>

@@ -1,4 +1,4 @@
-namespace Cloud.Consensus.Duties;
+namespace Cloud.Duties;
 
 /// <summary>Whoever starts duties and can end before the runner does.</summary>
 internal interface IDutyOwner

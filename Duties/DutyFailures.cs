@@ -3,7 +3,7 @@ using Cloud.Settlement.Alarms;
 using Microsoft.Extensions.Logging;
 using static System.FormattableString;
 
-namespace Cloud.Consensus.Duties;
+namespace Cloud.Duties;
 
 /// <summary>Turns the failure of a duty into an error in the log, a count and an alarm. Thread-safe.</summary>
 /// <param name="alarms">The rollup's alarms.</param>
@@ -13,16 +13,22 @@ namespace Cloud.Consensus.Duties;
 internal sealed partial class DutyFailures(
     AlarmRegistry alarms, Meter? meter, Func<Exception, bool> isTransient, ILogger logger)
 {
-    private static readonly AlarmKind TaskFailed = new(
+    internal static readonly AlarmKind TaskFailed = new(
         "task-failed",
         AlarmSeverity.Degraded,
-        "The log has the cause under this slot. Check the disk, the database, the signer and L1.")
+        "The log has the cause under the task's name. Check the disk, the database, the signer and L1.")
     {
         Lifetime = TimeSpan.FromMinutes(5),
     };
 
     private readonly Counter<long>? _failed =
         meter?.CreateCounter<long>("preconf.tasks.failed", "{task}", "Failed background tasks, by task");
+
+    /// <summary>The rollup's alarms.</summary>
+    public AlarmRegistry Alarms => alarms;
+
+    /// <summary>Whether an exception only says that a peer has stopped or cannot be reached.</summary>
+    public bool IsTransient(Exception exception) => isTransient(exception);
 
     /// <summary>Starts each series at zero, so that Prometheus sees the first failure as an increase.</summary>
     public void PublishZeros()
@@ -86,6 +92,23 @@ internal sealed partial class DutyFailures(
         LogLost(logger, level, call, exception);
     }
 
+    /// <summary>Logs a failed step of a loop.</summary>
+    public void Log(DutyKind kind, int attempt, bool isError, Exception exception)
+    {
+        if (isError)
+        {
+            LogFailed(logger, kind.Name, exception.Message, exception);
+        }
+        else
+        {
+            LogResuming(logger, kind.Name, attempt, exception.Message, exception);
+        }
+    }
+
+    /// <summary>Adds to the metric of failures.</summary>
+    public void Count(DutyKind kind, long failures) =>
+        _failed?.Add(failures, new KeyValuePair<string, object?>("task", kind.Name));
+
     private void Record(DutyKind kind, ulong? slot, string reason, Exception? exception)
     {
         if (slot is { } number)
@@ -100,9 +123,6 @@ internal sealed partial class DutyFailures(
         Count(kind, 1);
     }
 
-    private void Count(DutyKind kind, long failures) =>
-        _failed?.Add(failures, new KeyValuePair<string, object?>("task", kind.Name));
-
     [LoggerMessage(EventId = 90, Message = "The background call {Call} failed")]
     private static partial void LogLost(ILogger logger, LogLevel level, string call, Exception exception);
 
@@ -115,6 +135,10 @@ internal sealed partial class DutyFailures(
 
     [LoggerMessage(93, LogLevel.Error, "The task {Task} failed: {Reason}")]
     private static partial void LogFailed(ILogger logger, string task, string reason, Exception? exception);
+
+    [LoggerMessage(95, LogLevel.Warning, "Retrying the task {Task} after attempt {Attempt}: {Reason}")]
+    private static partial void LogResuming(
+        ILogger logger, string task, int attempt, string reason, Exception exception);
 
     [LoggerMessage(EventId = 94, Message = "Retrying the task {Task} after attempt {Attempt} (slot {Slot})")]
     private static partial void LogRetrying(

@@ -1,6 +1,6 @@
 using System.Collections.Immutable;
 
-namespace Cloud.Consensus.Duties;
+namespace Cloud.Duties;
 
 /// <summary>A kind of background work.</summary>
 /// <param name="Name">The name in logs and spans, and the <c>task</c> label of metrics: never rename it.</param>

@@ -1,9 +1,9 @@
 using System.Diagnostics;
 using Cloud.Replica.Work;
 
-namespace Cloud.Consensus.Duties;
+namespace Cloud.Duties;
 
-/// <summary>Runs all background work of the committee, so that none of it fails in silence. Thread-safe.</summary>
+/// <summary>Runs all background work, so that none of it fails in silence. Thread-safe.</summary>
 /// <remarks>
 /// A duty starts at once on the caller's thread and continues on the caller's scheduler. The runner never uses the
 /// thread pool or the wall clock, which keeps the simulator deterministic and adds no hop to the flashblock path.
@@ -12,7 +12,7 @@ namespace Cloud.Consensus.Duties;
 /// <param name="backoff">The wait after a failed attempt, by its number from 1.</param>
 /// <param name="failures">Where failures go.</param>
 /// <param name="spans">Where spans go.</param>
-internal sealed class DutyRunner(TimeProvider time, Func<int, TimeSpan> backoff, DutyFailures failures, Spans spans)
+internal class DutyRunner(TimeProvider time, Func<int, TimeSpan> backoff, DutyFailures failures, Spans spans)
 {
     private volatile bool _isStopping;
 
@@ -125,6 +125,72 @@ internal sealed class DutyRunner(TimeProvider time, Func<int, TimeSpan> backoff,
             }
 
             await Task.Delay(policy.Pause ?? backoff(number), time, cancellationToken);
+        }
+    }
+
+    /// <summary>Repeats a loop until the stop token ends it. Any other end is reported, and the loop resumes.</summary>
+    /// <param name="loop">The loop.</param>
+    /// <param name="clock">For its timeout and its backoff.</param>
+    /// <param name="stop">Ends it.</param>
+    /// <returns>A task that never fails.</returns>
+    public virtual async Task RepeatAsync(DutyLoop loop, TimeProvider clock, CancellationToken stop)
+    {
+        LoopHealth health = new(loop, failures, clock);
+        for (bool waits = loop.WaitsFirst; !stop.IsCancellationRequested; waits = true)
+        {
+            if (waits && loop.Pause is { } pause)
+            {
+                await AttemptAsync(() => pause(stop));
+            }
+
+            if (!stop.IsCancellationRequested)
+            {
+                await AttemptAsync(loop.Pause is null ? RunEndlessAsync : StepAsync);
+            }
+        }
+
+        async Task StepAsync()
+        {
+            await health.WatchAsync(loop.Step(stop));
+            health.Succeeded();
+        }
+
+        async Task RunEndlessAsync()
+        {
+            long begin = clock.GetTimestamp();
+            try
+            {
+                await loop.Step(stop);
+                throw new InvalidOperationException("Its loop ended although the process does not stop.");
+            }
+            finally
+            {
+                // Longer than the timeout of any call, so it has done its work in between.
+                if (clock.GetElapsedTime(begin) >= LoopHealth.Grace * 4)
+                {
+                    health.Succeeded();
+                }
+            }
+        }
+
+        async Task AttemptAsync(Func<Task> work)
+        {
+            try
+            {
+                await work();
+                return;
+            }
+            catch (Exception exception) when (_isStopping || stop.IsCancellationRequested)
+            {
+                failures.ReportStopped(loop.Kind, null, exception);
+            }
+            catch (Exception exception)
+            {
+                health.Failed(exception);
+            }
+
+            await Task.Delay(backoff(Math.Max(1, health.Failures)), clock, stop).ConfigureAwait(
+                ConfigureAwaitOptions.ContinueOnCapturedContext | ConfigureAwaitOptions.SuppressThrowing);
         }
     }
 

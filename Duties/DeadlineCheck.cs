@@ -1,4 +1,4 @@
-namespace Cloud.Consensus.Duties;
+namespace Cloud.Duties;
 
 /// <summary>When a <see cref="RetryPolicy"/> compares the clock with its deadline.</summary>
 internal enum DeadlineCheck
