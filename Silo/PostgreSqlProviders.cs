@@ -19,7 +19,8 @@ internal static class PostgreSqlProviders
     /// <summary>Adds the providers.</summary>
     public static ISiloBuilder Add(ISiloBuilder silo, SiloOptions options)
     {
-        silo.Services.AddSingleton(_ => new PostgreSqlHosts(options.StorageConnection, options.StorageTimeout));
+        silo.Services.AddSingleton(
+            _ => new PostgreSqlHosts(options.StorageConnection, options.StorageTimeout, !options.AcceptsLostWrites));
         silo.UseAdoNetClustering(static (OptionsBuilder<AdoNetClusteringSiloOptions> clustering) =>
             clustering.Configure<PostgreSqlHosts>(
                 static (its, hosts) => (its.Invariant, its.DataSource) = (Invariant, hosts)));

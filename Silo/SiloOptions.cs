@@ -29,6 +29,9 @@ public sealed class SiloOptions
     /// <summary>How long a request to a cluster's store may take before it is tried anew, 1 s to 1 min.</summary>
     public TimeSpan StorageTimeout { get; set; } = TimeSpan.FromSeconds(1);
 
+    /// <summary>Whether to use a PostgreSQL database that can lose writes which it has acknowledged.</summary>
+    public bool AcceptsLostWrites { get; set; }
+
     /// <summary>The newest format that this process lets its cluster start: this release's or the one before.</summary>
     public int ClusterFormat { get; set; } = Clustering.ClusterFormats.Newest;
 

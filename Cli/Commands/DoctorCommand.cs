@@ -1,10 +1,13 @@
 using System.CommandLine;
+using System.Data.Common;
 using System.Globalization;
 using System.Net;
 using System.Text.Json;
 using Cloud.Cli.CommandLine;
 using Cloud.Protocol.Crypto;
 using Cloud.Replica.Recovery;
+using Cloud.Silo;
+using Cloud.Silo.Clustering;
 using Cloud.Storage;
 using Spectre.Console;
 
@@ -37,6 +40,11 @@ internal static class DoctorCommand
     private static async Task<int> RunAsync(Terminal terminal, string url, DirectoryInfo data, bool isJson, CancellationToken cancellationToken)
     {
         List<Finding> findings = [Library("secp256k1", Secp256k1.EnsureLoaded), Library("kzg", Kzg.EnsureLoaded), Disk(data)];
+        if (await DatabaseAsync(cancellationToken).ConfigureAwait(false) is { } database)
+        {
+            findings.Add(database);
+        }
+
         using (GatewayClient? client = CommonOptions.Connect(terminal, url))
         {
             if (client is null)
@@ -115,6 +123,36 @@ internal static class DoctorCommand
         long free = new DriveInfo(existing.FullName).AvailableFreeSpace;
         string said = string.Create(CultureInfo.InvariantCulture, $"{free / (double)(1L << 30):F1} GiB free below {existing.FullName}");
         return new Finding("disk", said, free < LeastFree ? $"free at least {LeastFree >> 30} GiB: a full disk stops the node" : null);
+    }
+
+    /// <summary>Asks the database of the silos' variables itself, because a node that refuses it does not run.</summary>
+    private static async Task<Finding?> DatabaseAsync(CancellationToken cancellationToken)
+    {
+        const string Name = "durability";
+        if (!Is("Silo__GrainStorage", nameof(GrainStorageKind.PostgreSql))
+            || Environment.GetEnvironmentVariable("Silo__StorageConnection") is not { Length: > 0 } connection)
+        {
+            return null;
+        }
+
+        try
+        {
+            SiloOptions options = new() { GrainStorage = GrainStorageKind.PostgreSql, StorageConnection = connection };
+            return await ClusterStore.FindRiskAsync(options, cancellationToken).ConfigureAwait(false) switch
+            {
+                null => new Finding(Name, "the database keeps the writes that it acknowledges", null),
+                var risk when Is("Silo__AcceptsLostWrites", "true") =>
+                    new Finding(Name, $"{risk}. Silo:AcceptsLostWrites accepts that.", null),
+                var risk => new Finding(Name, risk, ClusterStore.DurabilityRemedy),
+            };
+        }
+        catch (Exception exception) when (exception is DbException or ArgumentException or TimeoutException)
+        {
+            return new Finding(Name, $"the database does not answer: {exception.Message}", ClusterStore.Remedy);
+        }
+
+        static bool Is(string variable, string value) =>
+            value.Equals(Environment.GetEnvironmentVariable(variable), StringComparison.OrdinalIgnoreCase);
     }
 
     private static async Task AskAsync(Terminal terminal, GatewayClient client, List<Finding> findings, CancellationToken cancellationToken)

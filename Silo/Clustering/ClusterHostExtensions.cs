@@ -90,9 +90,13 @@ public static class ClusterHostExtensions
 
     private static async Task<StoreFault?> CheckOnceAsync(IServiceProvider services)
     {
-        StoreFault? fault = await services.GetRequiredService<ClusterPulse>().CheckAsync().ConfigureAwait(false);
         try
         {
+            // First, so that the write below is refused for what this finds.
+            await (services.GetService<PostgreSqlHosts>()?.RefreshRiskAsync() ?? Task.CompletedTask)
+                .ConfigureAwait(false);
+            StoreFault? fault = await services.GetRequiredService<ClusterPulse>().CheckAsync().ConfigureAwait(false);
+
             // On Azure the cluster's record is a blob, and signatures also need the table service.
             await (services.GetService<AzureLedgerTable>()?.ProbeAsync() ?? Task.CompletedTask).ConfigureAwait(false);
             return fault;

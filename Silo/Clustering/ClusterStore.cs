@@ -10,6 +10,11 @@ public static class ClusterStore
     public const string Remedy =
         "Check that it runs, that Silo:StorageConnection is right, and that it has its tables: cloud cluster init makes them.";
 
+    /// <summary>What an operator can do about a database that can lose acknowledged writes.</summary>
+    public const string DurabilityRemedy =
+        "Turn fsync and synchronous_commit on, keep the tables logged, and give several hosts a synchronous standby. "
+        + "Or set Silo:AcceptsLostWrites: a lost write can then break promises and cost validators their stake.";
+
     // The first connection of a process also loads and compiles the driver.
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(4);
 
@@ -36,6 +41,28 @@ public static class ClusterStore
         }
 
         return null;
+    }
+
+    /// <summary>Asks PostgreSQL whether it keeps what it acknowledges. Stores of other kinds are not asked.</summary>
+    /// <param name="options">Which one.</param>
+    /// <param name="cancellationToken">Ends the wait.</param>
+    /// <returns>A sentence without a full stop that says why it does not; null where it does.</returns>
+    /// <exception cref="DbException">It does not answer.</exception>
+    public static async Task<string?> FindRiskAsync(SiloOptions options, CancellationToken cancellationToken = default)
+    {
+        ArgumentNullException.ThrowIfNull(options);
+        if (options.GrainStorage != GrainStorageKind.PostgreSql)
+        {
+            return null;
+        }
+
+        await using PostgreSqlHosts hosts = new(options.StorageConnection, Patience);
+
+        // Unlike the question, this tries again where the first connection is slow.
+        await (await hosts.OpenAsync(cancellationToken).ConfigureAwait(false)).DisposeAsync().ConfigureAwait(false);
+        return await hosts.RefreshRiskAsync(cancellationToken).ConfigureAwait(false) is { } risk
+            ? $"The cluster's database {StoreFault.LosesWrites}: {risk}"
+            : null;
     }
 
     /// <summary>Reads who lives in a PostgreSQL database, of all clusters. Stores of other kinds are not asked.</summary>

@@ -24,6 +24,10 @@ internal sealed class PostgreSqlHosts : DbDataSource
     private static readonly TimeSpan Poll = TimeSpan.FromMilliseconds(250);
 
     private readonly NpgsqlDataSource[] _hosts;
+    private readonly bool _refusesLoss;
+
+    // For each host, why it could lose an acknowledged write when it was last asked.
+    private readonly string?[] _risks;
     private readonly Lock _gate = new();
     private readonly CancellationTokenSource _ended = new();
     private readonly TaskCompletionSource _hasPrimary = new(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -34,7 +38,8 @@ internal sealed class PostgreSqlHosts : DbDataSource
 
     /// <param name="connection">The operator's connection string.</param>
     /// <param name="timeout">How long a statement may take, where the string does not say.</param>
-    internal PostgreSqlHosts(string connection, TimeSpan timeout)
+    /// <param name="refusesLoss">Whether no connection is given out while there is a <see cref="Risk"/>.</param>
+    internal PostgreSqlHosts(string connection, TimeSpan timeout, bool refusesLoss = false)
     {
         NpgsqlConnectionStringBuilder settings = SettingsOf(connection, timeout);
         _hosts =
@@ -42,10 +47,14 @@ internal sealed class PostgreSqlHosts : DbDataSource
             .. (settings.Host ?? "").Split(',', StringSplitOptions.TrimEntries).Select(host =>
                 SourceOf(new NpgsqlConnectionStringBuilder(settings.ConnectionString) { Host = host })),
         ];
+        (_refusesLoss, _risks) = (refusesLoss, new string?[_hosts.Length]);
         _chosen = _hosts.Length == 1 ? Task.CompletedTask : ChooseAsync();
     }
 
     public override string ConnectionString => _hosts[_choice.Host].ConnectionString;
+
+    /// <summary>Why the primary could lose an acknowledged write when it was last asked; null if it could not.</summary>
+    internal string? Risk => Volatile.Read(ref _risks[_choice.Host]);
 
     /// <summary>The operator's settings over the defaults.</summary>
     internal static NpgsqlConnectionStringBuilder SettingsOf(string connection, TimeSpan timeout)
@@ -69,6 +78,11 @@ internal sealed class PostgreSqlHosts : DbDataSource
         for (int attempt = 1; ; attempt++)
         {
             Choice choice = _choice;
+            if (_refusesLoss && Volatile.Read(ref _risks[choice.Host]) is { } risk)
+            {
+                throw new LossyDatabaseException(risk);
+            }
+
             Task<NpgsqlConnection> opening = _hosts[choice.Host].OpenConnectionAsync(cancellationToken).AsTask();
 
             // Npgsql does not heed a token while it waits for a server's first byte.
@@ -81,6 +95,15 @@ internal sealed class PostgreSqlHosts : DbDataSource
 
             CloseAsync(opening).Ignore();
         }
+    }
+
+    /// <summary>Asks the primary for its settings again, since a reload changes them under open connections.</summary>
+    /// <returns>The new <see cref="Risk"/>.</returns>
+    internal async Task<string?> RefreshRiskAsync(CancellationToken cancellationToken = default)
+    {
+        await _chosen.WaitAsync(cancellationToken).ConfigureAwait(false);
+        await ReadRiskAsync(_choice.Host, cancellationToken).ConfigureAwait(false);
+        return Risk;
     }
 
     /// <summary>Closes idle connections. Each one to a vanished server would cost a caller a timeout.</summary>
@@ -162,6 +185,12 @@ internal sealed class PostgreSqlHosts : DbDataSource
             await using NpgsqlCommand command = _hosts[host].CreateCommand(Timeline);
             if (await command.ExecuteScalarAsync(ended).ConfigureAwait(false) is string digits)
             {
+                if (host != _choice.Host || !Volatile.Read(ref _isPrimary))
+                {
+                    // Before it is chosen: a standby that was just promoted often commits alone.
+                    await ReadRiskAsync(host, ended).ConfigureAwait(false);
+                }
+
                 timeline = long.Parse(digits, NumberStyles.HexNumber, CultureInfo.InvariantCulture);
             }
         }
@@ -176,6 +205,13 @@ internal sealed class PostgreSqlHosts : DbDataSource
             await left.Left.CancelAsync().ConfigureAwait(false);
             _hosts[left.Host].Clear();
         }
+    }
+
+    private async Task ReadRiskAsync(int host, CancellationToken cancellationToken)
+    {
+        DatabaseDurability found =
+            await DatabaseDurability.ReadAsync(_hosts[host], cancellationToken).ConfigureAwait(false);
+        Volatile.Write(ref _risks[host], found.FindRisk(_hosts.Length));
     }
 
     /// <returns>The choice that this answer has ended; null if it stays.</returns>

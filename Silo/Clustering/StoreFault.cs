@@ -8,6 +8,8 @@ namespace Cloud.Silo.Clustering;
 /// <param name="Remedy">What to do, a sentence.</param>
 internal sealed record StoreFault(string State, string Reason, string Remedy)
 {
+    internal const string LosesWrites = "can lose acknowledged writes";
+
     /// <summary>Whether validators sign all the same.</summary>
     internal bool IsBearable { get; init; }
 
@@ -29,6 +31,7 @@ internal sealed record StoreFault(string State, string Reason, string Remedy)
         return exception switch
         {
             ClusterFormatException format => new("has another format", reason, format.Remedy),
+            LossyDatabaseException lossy => new(LosesWrites, lossy.Risk, ClusterStore.DurabilityRemedy),
             PostgresException { SqlState: PostgresErrorCodes.ReadOnlySqlTransaction } => new(
                 "is read-only", reason, "Promote it, make it writable, or add the primary to Silo:StorageConnection."),
             _ when IsFull(exception) => new("is full", reason, "Give it more disk space."),

@@ -201,10 +201,7 @@ public sealed class RollupHost : IAsyncDisposable
             found?.CheckGenesis(_options.DataFolder);
         }
 
-        if (await ClusterStore.FindFaultAsync(silo, cancellationToken).ConfigureAwait(false) is { } fault)
-        {
-            throw DatabaseFault(fault);
-        }
+        await CheckDatabaseAsync(silo, cancellationToken).ConfigureAwait(false);
 
         // Seconds that the first checkpoint has not got, while the start waits for L1. Where it fails, the first use says why.
         _ = Task.Run(Kzg.EnsureLoaded, cancellationToken);
@@ -244,6 +241,29 @@ public sealed class RollupHost : IAsyncDisposable
         if (_options.Progress is { } say)
         {
             _ = RebuildProgress.ShowAsync(Services.GetRequiredService<RollupL1>(), Replica, say, _application.Lifetime.ApplicationStopping);
+        }
+    }
+
+    private async Task CheckDatabaseAsync(SiloOptions silo, CancellationToken cancellationToken)
+    {
+        if (await ClusterStore.FindFaultAsync(silo, cancellationToken).ConfigureAwait(false) is { } fault)
+        {
+            throw DatabaseFault(fault);
+        }
+
+        try
+        {
+            if (await ClusterStore.FindRiskAsync(silo, cancellationToken).ConfigureAwait(false) is { } risk)
+            {
+                string accepted = silo.AcceptsLostWrites
+                    ? $"warning: {risk}. Silo:AcceptsLostWrites accepts that."
+                    : throw new RollupStartException($"{risk}.", ClusterStore.DurabilityRemedy);
+                _options.Progress?.Invoke(accepted);
+            }
+        }
+        catch (DbException unanswered)
+        {
+            throw DatabaseFault(unanswered.Message, unanswered);
         }
     }
 

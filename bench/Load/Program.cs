@@ -130,6 +130,7 @@ silos.SetAction(async (arguments, cancellation) =>
     {
         WarmUp = TimeSpan.FromSeconds(arguments.GetValue(unmeasured)),
         Before = TimeSpan.FromSeconds(arguments.GetValue(before)),
+        AcceptsLostWrites = hasStandby,
         Freezes = arguments.GetValue(freezes),
         Frozen = TimeSpan.FromSeconds(arguments.GetValue(frozen)),
         Restarts = arguments.GetValue(restarts),

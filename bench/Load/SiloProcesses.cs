@@ -83,6 +83,9 @@ internal sealed class SiloProcesses(SiloRunOptions options, string folder, strin
             start.Environment["Silo__ServiceId"] = Path.GetFileName(folder);
             start.Environment["Silo__GrainStorage"] = options.IsAzure ? "Azure" : "PostgreSql";
             start.Environment["Silo__StorageConnection"] = options.Database;
+
+            // After each failover the drill's promoted standby commits alone, and --restore loses writes on purpose.
+            start.Environment["Silo__AcceptsLostWrites"] = $"{options.AcceptsLostWrites}";
             start.Environment["Silo__AdvertisedAddress"] = "127.0.0.1";
             start.Environment["Silo__SiloPort"] = $"{options.Port + 100 + number}";
             start.Environment["Silo__ClientPort"] = $"{options.Port + 200 + number}";

@@ -31,6 +31,9 @@ internal sealed record SiloRunOptions(string Program, string Database, int Silos
     /// <summary>How long the load lasts before the first fault.</summary>
     internal TimeSpan Before { get; init; }
 
+    /// <summary>Whether the processes use a database that can lose acknowledged writes.</summary>
+    internal bool AcceptsLostWrites { get; init; }
+
     /// <summary>How often a silo stands still, after the kills.</summary>
     internal int Freezes { get; init; }
 

@@ -25,6 +25,8 @@ public sealed class PostgreSqlHostsTests
         await using PostgreSqlHosts hosts = new(connection, TimeSpan.FromSeconds(1));
         PostgreSqlLogStore logs = new(hosts, "rollup");
         await HostApi.UntilAsync(() => HasTermAsync("confirmed", begins: true));
+        await using PostgreSqlHosts strict = new(connection, TimeSpan.FromSeconds(1), refusesLoss: true);
+        await (await strict.OpenAsync(token)).DisposeAsync();
         await standby.FreezeAsync();
         NpgsqlException late = await Assert.ThrowsAsync<NpgsqlException>(() => logs.BeginAsync("late", "0", 1));
         Assert.Contains("synchronous standby", StoreFault.Of(late).Reason, StringComparison.Ordinal);
@@ -41,6 +43,23 @@ public sealed class PostgreSqlHostsTests
         await using NpgsqlConnection opened = await opening.WaitAsync(TimeSpan.FromMinutes(1), token);
         Assert.Equal(standby.Port, opened.Port);
         await HostApi.UntilAsync(() => HasTermAsync("confirmed", begins: false));
+
+        // The promoted standby commits alone, so not one connection to it is given out.
+        await Assert.ThrowsAsync<LossyDatabaseException>(() => HostApi.UntilAsync(async () =>
+        {
+            try
+            {
+                await using NpgsqlConnection given = await strict.OpenAsync(token);
+                Assert.Equal(primary.Port, given.Port);
+            }
+            catch (NpgsqlException exception) when (exception.IsTransient)
+            {
+                strict.Clear();
+            }
+
+            return false;
+        }));
+
         await primary.ThawAsync();
         await HostApi.UntilAsync(() => HasTermAsync("after", begins: true));
 

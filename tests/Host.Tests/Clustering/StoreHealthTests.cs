@@ -46,6 +46,13 @@ public sealed class StoreHealthTests : IDisposable
             await server.SetAsync("default_transaction_read_only", "off");
             await UntilAsync(silo, null);
 
+            await server.SetAsync("fsync", "off");
+            await UntilAsync(silo, "database can lose acknowledged writes: fsync is off");
+            await Assert.ThrowsAnyAsync<System.Data.Common.DbException>(
+                () => silo.Services.GetRequiredService<ClusterGuard>().WriteAsync(static record => record));
+            await server.SetAsync("fsync", "on");
+            await UntilAsync(silo, null);
+
             // As on a full disk, only a write that needs new room fails.
             await server.QueryAsync("""
                 CREATE FUNCTION NoRoom() RETURNS trigger LANGUAGE plpgsql AS $$ BEGIN RAISE disk_full; END $$;
