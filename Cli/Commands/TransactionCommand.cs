@@ -89,6 +89,11 @@ internal static class TransactionCommand
             : transaction.Field("waiting").Text("message") is { } wait ? $": {wait}"
             : "";
         terminal.Say($"{hash} is {transaction.Text("state")}{ending}");
+        foreach (JsonElement broken in transaction.GetProperty("broken").EnumerateArray())
+        {
+            terminal.Say($"broken: it was {broken.Text("lost")}. {broken.Field("reason").Text("message")}");
+        }
+
         Table table = new Table().Border(TableBorder.Simple).AddColumns("rung", "at", "after ms", "proof", "slashable");
         foreach (JsonElement rung in transaction.GetProperty("rungs").EnumerateArray())
         {

@@ -112,8 +112,10 @@ internal sealed class IncidentStore
         }
 
         ImmutableArray<BrokenPromiseDocument> earlier = BrokenOf(broken.Transaction);
-        if (isReplayed
-            && (IsOld(broken.At) || earlier.Any(known => known.Lost == broken.Lost && !IsBefore(known.At, broken.At))))
+
+        // A replay may not know which status was lost, so the reason identifies a break too.
+        if (isReplayed && (IsOld(broken.At) || earlier.Any(known =>
+            (known.Lost == broken.Lost || known.Reason.Code == broken.Reason.Code) && !IsBefore(known.At, broken.At))))
         {
             return null;
         }

@@ -419,7 +419,8 @@ internal sealed partial class StatusBook : IDisposable
         StatusHistory history = _transactions.HistoryOf(change.Transaction);
         StatusEntry? before = history.Last;
         StatusEntry entry = new(change.Status, change.At, change.Broken);
-        if (before == entry || (entry.Status.Level >= 6 && before?.Status.Level == entry.Status.Level))
+        if (before == entry
+            || (entry is { Broken: null, Status.Level: >= 6 } && before?.Status.Level == entry.Status.Level))
         {
             return;
         }
@@ -431,15 +432,17 @@ internal sealed partial class StatusBook : IDisposable
         if (change.Broken is { } reason)
         {
             _lastBreak = reason;
-            if (before is { } promised)
+            BrokenPromiseDocument unnamed = new(
+                "",
+                change.At,
+                change.Transaction,
+                LostBy(change, before),
+                StatusDocuments.StateOf(change.Status),
+                StatusDocuments.Of(reason));
+            if (_incidents.TryAdd(unnamed, _isReplay) is { } broken)
             {
-                BrokenPromiseDocument unnamed = new(
-                    "", change.At, change.Transaction, StatusDocuments.StateOf(promised.Status), StatusDocuments.StateOf(change.Status), StatusDocuments.Of(reason));
-                if (_incidents.TryAdd(unnamed, _isReplay) is { } broken)
-                {
-                    _metrics.Broken(broken.Reason.Code);
-                    isNewIncident = EmitIncident(EventNames.Broken, broken);
-                }
+                _metrics.Broken(broken.Reason.Code);
+                isNewIncident = EmitIncident(EventNames.Broken, broken);
             }
         }
         else if (change.Status.Level >= 2 && (before?.Status.Order ?? 2) < change.Status.Order)
@@ -451,6 +454,21 @@ internal sealed partial class StatusBook : IDisposable
         {
             Log.Add(new TransactionStep(_ladders, change.Transaction, _lastHistory));
         }
+    }
+
+    /// <summary>The status that a break has taken. Where nobody remembers it, the least that it can have been.</summary>
+    private TransactionState LostBy(StatusChange change, StatusEntry? before)
+    {
+        // Steps before a loss of data are those of the rebuilt chain, and not those that were promised.
+        if (change.Broken is BreakReason.DataLost lost)
+        {
+            return lost.WasInBlock ? TransactionState.Preconfirmed : TransactionState.Pending;
+        }
+
+        // Under load the node remembers more transactions than this index.
+        ImmutableArray<StatusEntry> steps = before is null ? _node.FindReport(change.Transaction)?.History ?? [] : [];
+        int at = steps.IndexOf(new StatusEntry(change.Status, change.At, change.Broken));
+        return StatusDocuments.StateOf(before?.Status ?? (at > 0 ? steps[at - 1].Status : change.Status));
     }
 
     private void Count(StatusChange change, StatusEntry? first, StatusEntry? before)

@@ -52,15 +52,19 @@ internal sealed class TransactionDocuments(
         Transaction? transaction = found?.Transaction;
         if (transaction is null && !node.Pool.TryGet(in hash, out transaction))
         {
+            // Null where only its hash has outlived a loss of data.
             transaction = transactions.Find(in hash);
-            if (transaction is null)
-            {
-                return null;
-            }
         }
 
         StatusEntry present = history[^1];
-        Address from = node.Senders.TryGetSender(transaction, out Address sender) ? sender : default;
+        if (transaction is null && present.Status is not TransactionStatus.Dropped)
+        {
+            return null;
+        }
+
+        Address? from = transaction is null ? null
+            : node.Senders.TryGetSender(transaction, out Address sender) ? sender
+            : default(Address);
         ChunkRecord? chunk = found is null ? null : slots.At(found.Block.Number);
         ImmutableArray<RungDocument> rungs = RungsOf(hash, history, view);
         return new TransactionDocument(
@@ -68,11 +72,11 @@ internal sealed class TransactionDocuments(
             StatusDocuments.StateOf(present.Status),
             present.At,
             from,
-            transaction.To,
-            transaction.Nonce,
-            transaction.Value,
-            (int)transaction.Type,
-            transaction.GasLimit,
+            transaction?.To,
+            transaction?.Nonce,
+            transaction?.Value,
+            (int?)transaction?.Type,
+            transaction?.GasLimit,
             PositionOf(found, chunk, history),
             found is null ? null : ReceiptOf(found),
             rungs,
@@ -159,7 +163,7 @@ internal sealed class TransactionDocuments(
         ImmutableArray<StatusEntry> remembered = transactions.HistoryOf(in hash).ToSteps();
         if (node.FindReport(in hash) is not { } report)
         {
-            return remembered;
+            return remembered.IsEmpty ? LossOf(in hash) : remembered;
         }
 
         ImmutableArray<StatusEntry> known = report.History.Length >= remembered.Length ? report.History : remembered;
@@ -171,6 +175,18 @@ internal sealed class TransactionDocuments(
         // Settled before this process remembers: the block's own time is the only one that is left.
         DateTimeOffset at = found is null ? time.GetUtcNow() : DateTimeOffset.FromUnixTimeSeconds((long)Math.Min(found.Block.Header.Timestamp, 253_402_300_799));
         return [new StatusEntry(report.Status, at, null)];
+    }
+
+    /// <summary>The last step of a transaction that the node has lost, once only its stored incident knows it.</summary>
+    private ImmutableArray<StatusEntry> LossOf(in Hash256 hash)
+    {
+        // It may have been sent again since, and be in a block that this node lacks.
+        ReplicaView view = node.View;
+        return incidents.BrokenOf(hash) is [.., { Now: TransactionState.Dropped } last]
+            && view.FindPrunedTransaction(in hash) is null
+            && (view.Oldest == 0 || view.FindHeader(view.Oldest)?.Timestamp <= (ulong)last.At.ToUnixTimeSeconds())
+                ? [new StatusEntry(TransactionStatus.Dropped.Lost, last.At, new BreakReason.DataLost())]
+                : [];
     }
 
     /// <summary>Whether rungs end at a status. After a restart the gateway may lack a slot's first chunks.</summary>

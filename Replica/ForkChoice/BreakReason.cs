@@ -69,7 +69,11 @@ public abstract record BreakReason
     public sealed record FlashblockAbandoned(ulong Slot, uint Chunk, Evidence? Evidence) : BreakReason;
 
     /// <summary>The node has lost or set aside the data that held it, and the rebuilt chain differs.</summary>
-    public sealed record DataLost : BreakReason;
+    public sealed record DataLost : BreakReason
+    {
+        /// <summary>Whether it is known to have been in a block. A replay of the journal does not know.</summary>
+        public bool WasInBlock { get; init; }
+    }
 
     /// <summary>Its batch expired before a proposer could build it in.</summary>
     /// <param name="Batch">The batch.</param>

@@ -100,10 +100,10 @@ internal sealed class LostPromises(
     }
 
     /// <summary>Journals a broken promise, and emits it. Called in turns only.</summary>
-    internal void Break(Hash256 hash, DateTimeOffset now)
+    internal void Break(Hash256 hash, DateTimeOffset now, bool wasInBlock = false)
     {
         journal.Record(new NodeRecord.PromiseLost(now, hash));
-        BreakReason reason = new BreakReason.DataLost();
+        BreakReason reason = new BreakReason.DataLost { WasInBlock = wasInBlock };
         journal.Raise(
             statuses.Find(in hash) is null && storage.TryFindTransaction(in hash, out _)
                 && reports.Find(in hash) is { } settled
@@ -129,7 +129,7 @@ internal sealed class LostPromises(
             return false;
         }
 
-        Break(hash, now);
+        Break(hash, now, wasInBlock: promise.Block != PromiseLog.Accepted);
         return true;
     }
 

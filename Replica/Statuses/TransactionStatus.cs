@@ -26,6 +26,9 @@ public abstract record TransactionStatus
     /// <param name="Reason">Why, for the user.</param>
     public sealed record Dropped(string Reason) : TransactionStatus
     {
+        /// <summary>The status of a transaction whose bytes the node has lost.</summary>
+        public static Dropped Lost { get; } = new("The node has lost it. Send it again.");
+
         /// <inheritdoc/>
         public override int Level => 0;
     }

@@ -68,7 +68,7 @@ public sealed class TransactionStatuses
     internal ImmutableArray<StatusChange> Lost(in Hash256 transaction, BreakReason reason, DateTimeOffset now)
     {
         TransactionStatus? known = Find(in transaction)?.Status;
-        Set(transaction, known ?? new TransactionStatus.Dropped("The node has lost it. Send it again."), reason, now);
+        Set(transaction, known ?? TransactionStatus.Dropped.Lost, reason, now);
         if (known is null)
         {
             _dropped.Enqueue(transaction);

@@ -51,7 +51,7 @@ export function transactionPage(context: Context, hash: string): Page {
 function transactionView(
   context: Context, transaction: Transaction, withdrawals: Withdrawals | null, execution: Deferred<Execution>,
 ): View {
-  const { position, receipt } = transaction;
+  const { position, receipt, from, to, value, nonce, type, gasLimit } = transaction;
   const onward = html`<a href=${rooted(`/bridge?withdrawal=${transaction.hash}`)}>Continue on the bridge</a>`;
   return html`<div class="title"><h1>Transaction</h1><span aria-live="polite">${badge(transaction.state)}</span>${receipt?.status === 'reverted' ? html`<span class="tone-warn">Reverted</span>` : nothing}</div>
     <p class="full-hash">${hex(transaction.hash, { full: true })}</p>
@@ -64,7 +64,10 @@ function transactionView(
     <div class="grid-tx">
       ${panel('Ladder', ladder(transaction, context.model.network, context.now()), { aside: transaction.rungs.some((rung) => rung.proof !== null) ? html`<a class="button" href=${rooted(`/api/v1/transactions/${transaction.hash}/proof`)} download>Download strongest proof</a>` : nothing })}
       <div class="stack">
-        ${panel('Details', facts(['From', addressLink(transaction.from)], ['To', transaction.to === null ? 'creates a contract' : addressLink(transaction.to)], ['Value', etherFact(transaction.value)], ['Nonce', count(transaction.nonce)], ['Type', typeName(transaction.type)], ['Gas limit', count(transaction.gasLimit)],
+        ${from === null || value === null || nonce === null || type === null || gasLimit === null ? nothing : panel(
+          'Details', facts(['From', addressLink(from)], ['To', to === null ? 'creates a contract' : addressLink(to)],
+          ['Value', etherFact(value)], ['Nonce', count(nonce)], ['Type', typeName(type)],
+          ['Gas limit', count(gasLimit)],
           position === null ? null : ['Position', html`chunk ${chunkLink(position.slot, position.chunk)}${position.flashblock === null ? nothing : html`, flashblock <span class="num">${position.flashblock}</span>`}${position.index === null ? nothing : html`, index <span class="num">${position.index}</span>`}`]))}
         ${receipt === null ? nothing : panel('Receipt', facts(['Status', html`<span class=${`tone-${receipt.status === 'success' ? 'good' : 'warn'}`}>${words(receipt.status)}</span>`], ['Gas used', count(receipt.gasUsed)], ['Gas price', ether(receipt.effectiveGasPrice)], ['Fee', etherFact(BigInt(receipt.effectiveGasPrice) * BigInt(receipt.gasUsed))], ['Logs', plural(receipt.logs, 'log')], receipt.contractAddress === null ? null : ['Contract', addressLink(receipt.contractAddress)]))}
         ${(withdrawals?.withdrawals ?? []).map((withdrawal) => panel('Withdrawal', facts(['To', html`${hex(withdrawal.target)} on L1`], ['Value', ether(withdrawal.value)], ['Step', badge(withdrawal.step)], ['Next', withdrawal.next]),
