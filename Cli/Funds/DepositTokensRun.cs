@@ -16,6 +16,9 @@ internal sealed class DepositTokensRun(BridgeSession session, Address portal, bo
     private const string Purpose = "the deposit";
     private static readonly TimeSpan Poll = TimeSpan.FromSeconds(1);
 
+    // For a transaction that was sent to be in a block.
+    private static readonly TimeSpan InclusionLimit = TimeSpan.FromMinutes(15);
+
     private readonly TokenBridgeGuide _guide = new(session.L1.Client, session.L2.Client, session.Rollup.Bridge);
 
     // The withdrawal that opens the bridge must not add a JSON document of its own.
@@ -111,6 +114,7 @@ internal sealed class DepositTokensRun(BridgeSession session, Address portal, bo
     private async Task<Refusal?> PrepareAsync(BridgedPair pair, CancellationToken cancellationToken)
     {
         Hash256 delivered = default;
+        long? waitsSince = null;
         while (true)
         {
             if (!(await _guide.FindNextAsync(pair, cancellationToken).ConfigureAwait(false))
@@ -120,8 +124,13 @@ internal sealed class DepositTokensRun(BridgeSession session, Address portal, bo
             }
 
             Refusal? refusal = null;
+            waitsSince = step is TokenBridgeStep.Wait ? waitsSince ?? session.Terminal.Time.GetTimestamp() : null;
             switch (step)
             {
+                case TokenBridgeStep.Wait when IsOverdue(waitsSince!.Value):
+                    return new Refusal(
+                        $"the L2 has not sealed the bridge's announcement within {InclusionLimit.TotalMinutes} minutes",
+                        "check the rollup with cloud doctor, and repeat the command");
                 case TokenBridgeStep.Ready:
                     return null;
                 case TokenBridgeStep.Send send:
@@ -176,11 +185,22 @@ internal sealed class DepositTokensRun(BridgeSession session, Address portal, bo
                     + "such as one with geth's --rpc.allow-unprotected-txs");
         }
 
+        long sentAt = session.Terminal.Time.GetTimestamp();
         while ((await chain.CodeAsync(TokenBridge.Deployer, cancellationToken).ConfigureAwait(false)).IsEmpty)
         {
+            if (IsOverdue(sentAt))
+            {
+                return new Refusal(
+                    $"{chain.Name} has not included the transaction that creates {TokenBridge.Deployer} "
+                        + $"within {InclusionLimit.TotalMinutes} minutes",
+                    "its gas price is fixed: repeat the command when fees are lower");
+            }
+
             await Task.Delay(Poll, session.Terminal.Time, cancellationToken).ConfigureAwait(false);
         }
 
         return null;
     }
+
+    private bool IsOverdue(long since) => session.Terminal.Time.GetElapsedTime(since) > InclusionLimit;
 }

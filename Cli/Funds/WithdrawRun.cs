@@ -16,6 +16,9 @@ internal sealed class WithdrawRun(BridgeSession session, Address portal, bool wa
     private const string Purpose = "the withdrawal";
     private static readonly TimeSpan Poll = TimeSpan.FromSeconds(2);
 
+    // A mistyped hash never gets a receipt.
+    private static readonly TimeSpan ReceiptLimit = TimeSpan.FromMinutes(30);
+
     private string _printed = "";
 
     /// <summary>Who gets the ether in place of the withdrawal's target; null for the target.</summary>
@@ -130,12 +133,14 @@ internal sealed class WithdrawRun(BridgeSession session, Address portal, bool wa
     {
         const string Remedy = "give the hash that cloud withdraw --amount printed, and after --forced wait some slots";
         L1Receipt? receipt;
+        long start = session.Terminal.Time.GetTimestamp();
         do
         {
             receipt = session.L2.Require(
                 await session.L2.Client.GetReceiptAsync(transaction, cancellationToken).ConfigureAwait(false));
         }
-        while (receipt is null && await WaitsAsync(cancellationToken).ConfigureAwait(false));
+        while (receipt is null && session.Terminal.Time.GetElapsedTime(start) < ReceiptLimit
+            && await WaitsAsync(cancellationToken).ConfigureAwait(false));
 
         if (receipt is null)
         {

@@ -29,6 +29,9 @@ internal sealed partial class SharedValidatorStore(
     ILogger<SharedValidatorStore> logger) : IValidatorStore, IDisposable
 {
     private const string State = "hosted-validators";
+    // One of the silos that write at once succeeds in each round.
+    private const int Attempts = 60;
+
     private static readonly TimeSpan RetryDelay = TimeSpan.FromSeconds(1);
 
     private readonly GrainId _id = GrainId.Create(State, node.Replica.Genesis.Rollup.ToString());
@@ -110,7 +113,7 @@ internal sealed partial class SharedValidatorStore(
                 return;
             }
             catch (Exception exception) when (exception is DbException or RequestFailedException or TimeoutException
-                or AggregateException or IOException)
+                or AggregateException or IOException or InconsistentStateException)
             {
                 LogNotBooked(exception.Message);
                 await Task.Delay(RetryDelay, lifetime.ApplicationStopping).ConfigureAwait(false);
@@ -165,7 +168,7 @@ internal sealed partial class SharedValidatorStore(
     /// <summary>Writes the state if the change returns true.</summary>
     private async Task UpdateAsync(Func<SharedValidatorState, bool> change)
     {
-        while (true)
+        for (int attempt = 1; ; attempt++)
         {
             GrainState<SharedValidatorState> found = await ReadAsync().ConfigureAwait(false);
             if (!change(found.State!))
@@ -178,7 +181,7 @@ internal sealed partial class SharedValidatorStore(
                 await storage.WriteStateAsync(State, _id, found).ConfigureAwait(false);
                 return;
             }
-            catch (InconsistentStateException)
+            catch (InconsistentStateException) when (attempt < Attempts)
             {
                 // Another silo wrote in between: the change is applied to what it wrote.
                 await Task.Delay(RetryDelay, lifetime.ApplicationStopping).ConfigureAwait(false);
