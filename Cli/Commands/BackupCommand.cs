@@ -65,6 +65,7 @@ internal static class BackupCommand
             }
 
             terminal.Console.WriteLine($"run it with: {Launcher.Node} --l1 URL --l1-beacon URL --data {folder}");
+            terminal.Say("the restore is complete when that node has built a block: /health/ready then answers 200");
             return CloudCommand.Right;
 
             void Restore()

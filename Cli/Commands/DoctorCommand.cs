@@ -4,6 +4,7 @@ using System.Globalization;
 using System.Net;
 using System.Text.Json;
 using Cloud.Cli.CommandLine;
+using Cloud.Cli.Funds;
 using Cloud.Protocol.Crypto;
 using Cloud.Replica.Recovery;
 using Cloud.Silo;
@@ -125,7 +126,7 @@ internal static class DoctorCommand
         return new Finding("disk", said, free < LeastFree ? $"free at least {LeastFree >> 30} GiB: a full disk stops the node" : null);
     }
 
-    /// <summary>Asks the database of the silos' variables itself, because a node that refuses it does not run.</summary>
+    /// <summary>Asks the database of the silos' variables itself: a node that refuses it does not run.</summary>
     private static async Task<Finding?> DatabaseAsync(CancellationToken cancellationToken)
     {
         const string Name = "durability";
@@ -163,12 +164,12 @@ internal static class DoctorCommand
         if (document is not { } overview)
         {
             // A silo has no status API, and in a cluster most alarms are the silos'.
-            JsonElement? health = client.LastStatus == HttpStatusCode.NotFound
-                ? await client.GetHealthReasonsAsync(cancellationToken).ConfigureAwait(false)
-                : null;
-            findings.AddRange(health is { } reasons
-                ? [new Finding("silo", "answers", null), .. reasons.EnumerateArray().Select(FindingOf)]
-                : [new Finding("gateway", refusal!, GatewayClient.UnreachableRemedy)]);
+            bool isOther = client.LastStatus == HttpStatusCode.NotFound;
+            IEnumerable<Finding>? found = !isOther ? null
+                : await client.GetHealthReasonsAsync(cancellationToken).ConfigureAwait(false) is { } reasons
+                    ? [new Finding("silo", "answers", null), .. reasons.EnumerateArray().Select(FindingOf)]
+                : await AskHostAsync(client, cancellationToken).ConfigureAwait(false);
+            findings.AddRange(found ?? [new Finding("gateway", refusal!, GatewayClient.UnreachableRemedy)]);
             return;
         }
 
@@ -196,6 +197,15 @@ internal static class DoctorCommand
                 check.GetProperty("name").GetString()!, said, isOk ? null : check.GetProperty("reason").GetString()));
         }
 
+        // The overview has the checks of its last poll, which may be old, or none. Readiness runs them now.
+        if (await client.GetHealthReasonsAsync(cancellationToken).ConfigureAwait(false) is { } present)
+        {
+            Finding[] news = [.. present.EnumerateArray().Select(FindingOf)
+                .Where(one => !findings.Exists(known => known.Name == one.Name && known.Remedy is not null))];
+            findings.RemoveAll(known => Array.Exists(news, one => one.Name == known.Name));
+            findings.AddRange(news);
+        }
+
         foreach (JsonElement publisher in overview.GetProperty("publishers").EnumerateArray())
         {
             string address = publisher.GetProperty("address").GetString()!;
@@ -205,10 +215,31 @@ internal static class DoctorCommand
         }
     }
 
+    /// <summary>A line for each rollup of a process that hosts several; null if it is none.</summary>
+    private static async Task<IEnumerable<Finding>?> AskHostAsync(GatewayClient client, CancellationToken token)
+    {
+        (byte[]? list, string? refusal) =
+            await client.OperateAsync(HttpMethod.Get, "rollups", null, token).ConfigureAwait(false);
+        if (list is null)
+        {
+            return client.LastStatus == HttpStatusCode.Unauthorized
+                ? [new Finding("host", refusal!, $"set {CommonOptions.KeyVariable}, or end --url with /NAME/")]
+                : null;
+        }
+
+        return JsonElement.Parse(list).EnumerateArray()
+            .Select(static rollup => new Finding(
+                rollup.Text("name")!,
+                rollup.Text("state")!,
+                rollup.Text("state") == "running" ? null
+                    : rollup.Text("reason") ?? rollup.Field("progress").Text("text") ?? "wait until it runs"))
+            .Prepend(new Finding("host", "answers", null));
+    }
+
     private static Finding FindingOf(JsonElement reason) => new(
         reason.GetProperty("check").GetString()!,
         reason.GetProperty("reason").GetString()!,
-        reason.TryGetProperty("remedy", out JsonElement remedy) ? remedy.GetString() : "see the silo's log");
+        reason.TryGetProperty("remedy", out JsonElement remedy) ? remedy.GetString() : "see the node's log");
 
     private sealed record Finding(string Name, string Said, string? Remedy);
 }

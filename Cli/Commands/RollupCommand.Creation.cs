@@ -96,7 +96,9 @@ internal static partial class RollupCommand
 
             Warn(terminal, JsonElement.Parse(accepted));
             bool isJson = arguments.GetValue(json);
-            return await FollowAsync(terminal, client, rollup, isJson, token).ConfigureAwait(false) is { } running
+            Following creation = new(
+                FailureTimeout, Continues, ($"the creation of {rollup} was cancelled", "create it again"), isJson);
+            return await FollowAsync(terminal, client, rollup, creation, token).ConfigureAwait(false) is { } running
                 ? await FinishAsync(terminal, client, running, isJson, token).ConfigureAwait(false)
                 : CloudCommand.Wrong;
         }));
@@ -137,10 +139,12 @@ internal static partial class RollupCommand
 
     /// <summary>Prints each step until the rollup runs; null where it does not, and then that was said.</summary>
     private static async Task<JsonElement?> FollowAsync(
-        Terminal terminal, GatewayClient client, string name, bool isJson, CancellationToken token)
+        Terminal terminal, GatewayClient client, string name, Following following, CancellationToken token)
     {
         HashSet<string> said = [];
-        long lastWell = terminal.Time.GetTimestamp();
+        long begin = terminal.Time.GetTimestamp();
+        long lastWell = begin;
+        string step = "starting";
         while (true)
         {
             (byte[]? answer, string? failure) =
@@ -152,28 +156,27 @@ internal static partial class RollupCommand
                     return rollup;
                 }
 
-                failure = rollup.GetProperty("reason").GetString();
-                if (!isJson && (ProgressOf(rollup) ?? "starting") is var step && said.Add(step))
+                (failure, step) = (rollup.GetProperty("reason").GetString(), ProgressOf(rollup) ?? "starting");
+                if (!following.IsQuiet && said.Add(step))
                 {
                     terminal.Say(step);
                 }
             }
             else if (client.LastStatus == HttpStatusCode.NotFound)
             {
-                terminal.Fail($"the creation of {name} was cancelled", "create it again");
+                terminal.Fail(following.Gone.What, following.Gone.Remedy);
                 return null;
             }
 
-            if (failure is null)
+            lastWell = failure is null ? terminal.Time.GetTimestamp() : lastWell;
+            if (terminal.Time.GetElapsedTime(lastWell) > following.FailureTimeout
+                || terminal.Time.GetElapsedTime(begin) > ChangePatience)
             {
-                lastWell = terminal.Time.GetTimestamp();
-            }
-            else if (terminal.Time.GetElapsedTime(lastWell) > FailureTimeout)
-            {
-                terminal.Fail(failure, Continues);
+                terminal.Fail(failure ?? $"{name} does not run after an hour: {step}", following.Remedy);
                 return null;
             }
-            else if (said.Add(failure))
+
+            if (failure is not null && said.Add(failure))
             {
                 terminal.Warn(failure);
             }
@@ -231,4 +234,11 @@ internal static partial class RollupCommand
             }
         }
     }
+
+    /// <param name="FailureTimeout">How long the host may report a failure without a break.</param>
+    /// <param name="Remedy">What to do after that.</param>
+    /// <param name="Gone">What to say if the host no longer has the rollup.</param>
+    /// <param name="IsQuiet">Whether the steps are left out.</param>
+    private sealed record Following(
+        TimeSpan FailureTimeout, string Remedy, (string What, string Remedy) Gone, bool IsQuiet = false);
 }

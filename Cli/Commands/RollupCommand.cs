@@ -15,6 +15,9 @@ internal static partial class RollupCommand
     // A removal waits for L1, for up to ten slots.
     private static readonly TimeSpan ChangePatience = TimeSpan.FromHours(1);
 
+    // The host retries a failed start several times within this, and calls a rollup stuck only after a while.
+    private static readonly TimeSpan StartFailureTimeout = TimeSpan.FromSeconds(30);
+
     /// <summary>Makes the command.</summary>
     public static Command Create(Terminal terminal) => new("rollup", $"Manages the rollups of a process that hosts several. Needs its operator's key in {CommonOptions.KeyVariable}.")
     {
@@ -64,7 +67,9 @@ internal static partial class RollupCommand
         Option<string> url = CommonOptions.Url();
         Option<DirectoryInfo?> data = new("--data") { Description = "Data folder of the rollup, as cloud deploy makes it" };
         Option<FileInfo?> backup = new("--backup") { Description = "A backup of it, as cloud backup writes it, in place of --data" };
-        Command add = new("add", "Adds a rollup to the running process. Stop the node that ran it first.") { name, data, backup, url };
+        const string Description = "Adds a rollup to the running process, and waits until it has built a block. "
+            + "Stop the node that ran it first.";
+        Command add = new("add", Description) { name, data, backup, url };
         add.SetAction((arguments, cancellationToken) => With(terminal, arguments.GetRequiredValue(url), async client =>
         {
             client.Patience = ChangePatience;
@@ -86,7 +91,11 @@ internal static partial class RollupCommand
                 return CloudCommand.Unusable;
             }
 
-            return await PutAsync(terminal, client, arguments.GetRequiredValue(name), content, cancellationToken).ConfigureAwait(false);
+            string rollup = arguments.GetRequiredValue(name);
+            int code = await PutAsync(terminal, client, rollup, content, cancellationToken).ConfigureAwait(false);
+            return code == CloudCommand.Right
+                ? await AwaitBlockAsync(terminal, client, rollup, cancellationToken).ConfigureAwait(false)
+                : code;
         }));
         return add;
     }
@@ -128,7 +137,8 @@ internal static partial class RollupCommand
         Option<string> to = new("--to") { Description = "URL of the process that takes over; it must accept the same operator's key", Required = true };
         Option<bool> force = Force();
         const string Description = "Waits until a rollup's transactions are on L1, and moves it to another process "
-            + "with its API keys, usage and web-hooks. It skips the slots that it may have signed before.";
+            + "with its API keys, usage and web-hooks. It skips the slots that it may have signed before. "
+            + "The command succeeds once the rollup has built a block there.";
         Command move = new("move", Description) { name, to, force, url };
         move.SetAction((arguments, cancellationToken) => With(terminal, arguments.GetRequiredValue(url), async from =>
         {
@@ -150,11 +160,32 @@ internal static partial class RollupCommand
             string path = RemovalPath(rollup, arguments.GetValue(force));
             (byte[]? content, refusal) =
                 await from.OperateAsync(HttpMethod.Delete, path, null, cancellationToken).ConfigureAwait(false);
-            return content is null
+            int code = content is null
                 ? Fail(terminal, refusal!)
                 : await HandOverAsync(terminal, from, target, rollup, content).ConfigureAwait(false);
+            return code == CloudCommand.Right
+                ? await AwaitBlockAsync(terminal, target, rollup, cancellationToken).ConfigureAwait(false)
+                : code;
         }));
         return move;
+    }
+
+    /// <summary>A host calls a restored rollup running once it has built a block.</summary>
+    private static async Task<int> AwaitBlockAsync(
+        Terminal terminal, GatewayClient host, string name, CancellationToken cancellationToken)
+    {
+        Following start = new(
+            StartFailureTimeout,
+            $"the new host has {name}, has built no block, and keeps trying. Mend the cause and see cloud rollup list, "
+                + "or take it elsewhere with cloud rollup move --force",
+            ($"{name} was removed from the new host", "ask who removed it for the backup"));
+        if (await FollowAsync(terminal, host, name, start, cancellationToken).ConfigureAwait(false) is null)
+        {
+            return CloudCommand.Wrong;
+        }
+
+        terminal.Say($"{name} runs");
+        return CloudCommand.Right;
     }
 
     /// <summary>The rollup runs nowhere at this point, so nothing here can be cancelled.</summary>

@@ -108,7 +108,15 @@ internal sealed class CommitteeDocuments(
 
         Address wanted = address;
         ImmutableArray<EvidenceDocument> evidence = [.. incidents.Evidences(null).Where(item => item.Offender == wanted).Select(WithPunishment)];
-        return isKnown || !evidence.IsEmpty ? new ValidatorDocument(address, index >= 0, index < 0 ? null : index, total, [.. duties], evidence) : null;
+        ImmutableArray<PenaltyDocument> penalties = [..
+            from one in settlement.StakeLog?.PenaltiesOf(address) ?? []
+            select new PenaltyDocument(one.Kind, one.Slot, one.Transaction, one.Block, one.Amount, one.Reporter)];
+        return isKnown || !evidence.IsEmpty || !penalties.IsEmpty
+            ? new ValidatorDocument(address, index >= 0, index < 0 ? null : index, total, [.. duties], evidence)
+            {
+                Penalties = penalties,
+            }
+            : null;
     }
 
     /// <summary>Roles of an address.</summary>

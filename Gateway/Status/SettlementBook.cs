@@ -44,6 +44,7 @@ internal sealed class SettlementBook
         _client = services.GetService<IL1Client>();
         _time = time;
         Stakes = new StakeBook(_client, time);
+        StakeLog = services.GetService<StakeLog>();
         if (_l1 is not null)
         {
             _costs = new L1CostReader(_l1.Watcher.Client, services.GetRequiredService<ReplicaNode>().Genesis.Rollup);
@@ -68,6 +69,9 @@ internal sealed class SettlementBook
 
     /// <summary>What the committee has at stake.</summary>
     public StakeBook Stakes { get; }
+
+    /// <summary>What L1 has done to validators; null where the host follows none.</summary>
+    public StakeLog? StakeLog { get; }
 
     /// <summary>Why L1 could not be read, since the last time that it could.</summary>
     public L1Failure? Failure => Volatile.Read(ref _failure);

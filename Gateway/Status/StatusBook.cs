@@ -456,7 +456,7 @@ internal sealed partial class StatusBook : IDisposable
         }
     }
 
-    /// <summary>The status that a break has taken. Where nobody remembers it, the least that it can have been.</summary>
+    /// <summary>The status that a break has taken. If nobody remembers it, the least that it can have been.</summary>
     private TransactionState LostBy(StatusChange change, StatusEntry? before)
     {
         // Steps before a loss of data are those of the rebuilt chain, and not those that were promised.

@@ -27,18 +27,24 @@ internal sealed partial class StatusPump(
     private bool _hasSubscribed;
     private long _beats;
     private bool _hasRead;
+    private bool _hasChecked;
 
     /// <inheritdoc/>
-    /// <remarks>Attendance has a loop of its own, because it comes from a silo that may not answer.</remarks>
+    /// <remarks>Health and attendance have loops of their own, because L1 or a silo may not answer.</remarks>
     public IEnumerable<DutyLoop> Loops()
     {
         _closing = drain.Token.UnsafeRegister(static state => ((StatusBook)state!).Log.Close("shutdown"), book);
         PollTimes beats = new(TimeSpan.FromSeconds(1) / _pace.BeatsPerSecond, time);
         PollTimes polls = new(TimeSpan.FromSeconds(_pace.Seconds), time);
+        PollTimes checks = new(TimeSpan.FromSeconds(_pace.Seconds), time);
+        TimeSpan first = TimeSpan.FromSeconds(1) / _pace.BeatsPerSecond;
+        Task NextCheckAsync(CancellationToken token) =>
+            _hasChecked ? checks.NextAsync(token) : Task.Delay(first, time, token);
         return
         [
             new(new DutyKind("index-statuses"), FollowAsync, static _ => Task.CompletedTask) { Timeout = null },
             new(new DutyKind("status-beat"), BeatAsync, beats.NextAsync) { WaitsFirst = true },
+            new(new DutyKind("check-health"), CheckHealthAsync, NextCheckAsync) { WaitsFirst = true },
             new(new DutyKind("read-attendance"), ReadAttendanceAsync, polls.NextAsync) { WaitsFirst = true },
         ];
     }
@@ -103,15 +109,19 @@ internal sealed partial class StatusPump(
         {
             await settlement.RefreshAsync(stoppingToken).ConfigureAwait(false);
             await settlement.Stakes.RefreshAsync(node.Genesis.Rollup, book.Members, stoppingToken).ConfigureAwait(false);
-            if (await health.RefreshAsync(stoppingToken).ConfigureAwait(false) is { } changed)
-            {
-                book.Log.Add(EventNames.Health, changed);
-            }
-
             TellPublishers();
         }
 
         book.Tick();
+    }
+
+    private async Task CheckHealthAsync(CancellationToken stoppingToken)
+    {
+        _hasChecked = true;
+        if (await health.RefreshAsync(stoppingToken).ConfigureAwait(false) is { } changed)
+        {
+            book.Log.Add(EventNames.Health, changed);
+        }
     }
 
     private async Task ReadAttendanceAsync(CancellationToken stoppingToken)

@@ -177,7 +177,7 @@ internal sealed class TransactionDocuments(
         return [new StatusEntry(report.Status, at, null)];
     }
 
-    /// <summary>The last step of a transaction that the node has lost, once only its stored incident knows it.</summary>
+    /// <summary>The last step of a transaction that the node has lost, once only its incident knows it.</summary>
     private ImmutableArray<StatusEntry> LossOf(in Hash256 hash)
     {
         // It may have been sent again since, and be in a block that this node lacks.

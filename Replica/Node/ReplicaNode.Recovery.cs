@@ -11,6 +11,11 @@ public sealed partial class ReplicaNode
 {
     private static readonly TimeSpan SyncPoll = TimeSpan.FromMilliseconds(20);
 
+    private volatile TaskCompletionSource? _syncing;
+
+    /// <summary>Completes once the node has L1's chain and has reported the promises that it has lost.</summary>
+    public Task Synced => _syncing?.Task ?? Task.CompletedTask;
+
     /// <summary>Completes if L1 removes settled blocks. Only a rebuild helps then.</summary>
     public Task<Contradiction> Contradicted => _engine.Contradicted;
 
@@ -31,6 +36,7 @@ public sealed partial class ReplicaNode
     public Task<int> BeginSyncAsync(string promiseFile)
     {
         _production.IsSynced = false;
+        _syncing = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         return _turns.AskAsync(_ => _promises.Start(promiseFile));
     }
 
@@ -66,9 +72,16 @@ public sealed partial class ReplicaNode
             cancellationToken);
         _production.IsSynced = true;
         await Task.Delay(peerTimeout, _time, cancellationToken);
-        return await _promises.ReportAsync(
+        int broken = await _promises.ReportAsync(
             salvaged, setAside.SelectMany(folder => Salvage.ReadRevertedBlocks(folder, View)));
+        _syncing?.TrySetResult();
+        return broken;
     }
+
+    /// <summary>How far the node has followed L1.</summary>
+    /// <returns>The newest L1 block that it has handled, and whether it lacks the blocks of a checkpoint.</returns>
+    public Task<(ulong L1Block, bool LacksCheckpoint)> FindL1ProgressAsync() =>
+        _turns.AskAsync(_ => (_tree.Tips.L1Head?.Number ?? 0, _tree.Tips.IsBehindL1));
 
     private async Task UntilAsync(Func<DateTimeOffset, bool> holds, CancellationToken cancellationToken)
     {

@@ -39,6 +39,7 @@ public static class ClusterHostExtensions
             services.GetRequiredService<ILogger<ClusterStoreWatch>>())
         {
             Check = token => CheckAsync(services).WaitAsync(token),
+            Risk = () => services.GetService<PostgreSqlHosts>()?.Risk,
         });
         builder.Services.AddHealthChecks().AddCheck<ClusterStoreWatch>("database", tags: [healthTag]);
         if (options is { GrainStorage: GrainStorageKind.PostgreSql, Role: not SiloRole.Gateway })

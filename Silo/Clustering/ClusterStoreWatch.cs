@@ -24,13 +24,18 @@ public sealed partial class ClusterStoreWatch(SiloOptions options, TimeProvider 
             ? StoreFault.Silent(reason)
             : null;
 
+    /// <summary>Gives the reason why the store could lose an acknowledged write; null if it could not.</summary>
+    internal Func<string?> Risk { get; init; } = static () => null;
+
     /// <inheritdoc/>
     public Task<HealthCheckResult> CheckHealthAsync(HealthCheckContext context, CancellationToken cancellationToken = default) =>
         Task.FromResult(_fault is { } fault
             ? new HealthCheckResult(
                 fault.IsBearable ? HealthStatus.Degraded : HealthStatus.Unhealthy,
                 $"the cluster's database {fault.State}: {fault.Reason}. {fault.Remedy}")
-            : HealthCheckResult.Healthy());
+            : HealthCheckResult.Healthy(options.AcceptsLostWrites && Risk() is { } risk
+                ? $"it {StoreFault.LosesWrites}, which Silo:AcceptsLostWrites accepts: {risk}"
+                : null));
 
     /// <inheritdoc/>
     IEnumerable<DutyLoop> IDutyService.Loops() => [DutyLoop.Every("watch-database", Pause, time, StepAsync)];

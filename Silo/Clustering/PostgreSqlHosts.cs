@@ -53,7 +53,7 @@ internal sealed class PostgreSqlHosts : DbDataSource
 
     public override string ConnectionString => _hosts[_choice.Host].ConnectionString;
 
-    /// <summary>Why the primary could lose an acknowledged write when it was last asked; null if it could not.</summary>
+    /// <summary>Why the primary could lose an acknowledged write when it was last asked; null if not.</summary>
     internal string? Risk => Volatile.Read(ref _risks[_choice.Host]);
 
     /// <summary>The operator's settings over the defaults.</summary>

@@ -39,12 +39,12 @@ internal sealed partial class FleetFront
             return ResultOf(change);
         }
 
-        RollupDocument? document = RollupDocument.Find(_fleet, name, request);
+        RollupDocument? document = await RollupDocument.FindAsync(_fleet, name, request).ConfigureAwait(false);
         IReadOnlyList<string> warnings = document?.Warnings ?? [];
         while (wait != false && document is { Reason: null, State: not RollupDocument.Running })
         {
             await Task.Delay(CreationPoll, aborted).ConfigureAwait(false);
-            document = RollupDocument.Find(_fleet, name, request);
+            document = await RollupDocument.FindAsync(_fleet, name, request).ConfigureAwait(false);
         }
 
         if (document is null)

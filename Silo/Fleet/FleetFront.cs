@@ -57,7 +57,7 @@ internal sealed partial class FleetFront : IAsyncDisposable
         DashboardFiles.MapConsole(_application, dashboard ?? RollupHost.FindDashboard());
         _application.UseRoutingWithHead();
         _application.MapGet("/health/live", static () => Results.Text("Healthy"));
-        _application.MapGet("/health/ready", ReadReady);
+        _application.MapGet("/health/ready", ReadReadyAsync);
         _application.MapGet("/operator/v1/openapi.json", static () => Results.Stream(
             typeof(FleetFront).Assembly.GetManifestResourceStream("fleet.openapi.json")!, "application/json"));
         RouteGroupBuilder host = _application.MapGroup("/operator/v1");
@@ -65,8 +65,8 @@ internal sealed partial class FleetFront : IAsyncDisposable
         host.AddEndpointFilter(_key);
         host.MapGet("/usage", (HttpRequest request) => FleetUsage.ExportAsync(_fleet.All, request));
         host.MapGet("/payer", ReadPayerAsync);
-        operators.MapGet("/", (HttpRequest request) => Results.Json(RollupDocument.AllOf(_fleet, request)));
-        operators.MapGet("/{name}", Read);
+        operators.MapGet("/", (HttpRequest request) => RollupDocument.AllOfAsync(_fleet, request));
+        operators.MapGet("/{name}", ReadAsync);
         operators.MapPost("/", CreateAsync);
         operators.MapPost("/{name}/cancel", CancelAsync);
         operators.MapPut("/{name}", AddAsync);
@@ -124,12 +124,14 @@ internal sealed partial class FleetFront : IAsyncDisposable
         _ => throw new InvalidOperationException("A change of an unknown kind."),
     };
 
-    private IResult Read(string name, HttpRequest request) =>
-        RollupDocument.Find(_fleet, name, request) is { } document ? Results.Json(document) : Unknown(name);
+    private async Task<IResult> ReadAsync(string name, HttpRequest request) =>
+        await RollupDocument.FindAsync(_fleet, name, request).ConfigureAwait(false) is { } document
+            ? Results.Json(document)
+            : Unknown(name);
 
     /// <summary>The names are those of customers, so only the host gets them.</summary>
-    private IResult ReadReady(HttpContext context) =>
-        Results.Json((_key.Admits(context) ? RollupDocument.AllOf(_fleet, context.Request) : [])
+    private async Task<IResult> ReadReadyAsync(HttpRequest request) => Results.Json(
+        (_key.Admits(request.HttpContext) ? await RollupDocument.AllOfAsync(_fleet, request).ConfigureAwait(false) : [])
             .ToDictionary(rollup => rollup.Name, rollup => rollup.State));
 
     private async Task<IResult> AddAsync(string name, HttpRequest request)

@@ -4,6 +4,8 @@ using Cloud.Execution.Pool;
 using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Transactions;
 using Cloud.Replica.Node;
+using Cloud.Settlement.Deployment;
+using Cloud.Silo.Health;
 using Cloud.Storage;
 
 namespace Cloud.Silo.Fleet;
@@ -82,7 +84,10 @@ internal sealed record HandedOverPool(ulong Block, IReadOnlyList<PooledTransacti
     /// <returns>How many the mempool accepted.</returns>
     public async Task<int> SubmitAsync(ReplicaNode replica, string folder, CancellationToken cancellationToken)
     {
-        while (replica.View.Latest.Number < Block)
+        // If L1 has lost blocks meanwhile, the chain may go on below that height.
+        ulong signFrom = RollupBackup.SignFrom(folder);
+        RestorePause pause = new(replica.Timetable.Consensus, signFrom);
+        while (replica.View.Latest.Number < Block && !(signFrom > 0 && pause.IsOver(replica.View)))
         {
             await Task.WhenAny(replica.Completion, Task.Delay(Poll, cancellationToken)).Unwrap().ConfigureAwait(false);
             ObjectDisposedException.ThrowIf(replica.Completion.IsCompleted, replica);

@@ -8,6 +8,7 @@ using Cloud.Silo.Tenants;
 using Cloud.Storage;
 using Cloud.Tenants;
 using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Diagnostics.HealthChecks;
 
 namespace Cloud.Silo.Fleet;
 
@@ -19,6 +20,8 @@ internal sealed class HostedRollup(string name, RollupHostOptions options, Semap
 {
     private const int DrainSlots = 10;
     private static readonly TimeSpan DrainPoll = TimeSpan.FromMilliseconds(50);
+
+    private static readonly TimeSpan StartPatience = TimeSpan.FromMinutes(10);
 
     private readonly CancellationTokenSource _ended = new();
     private readonly Retries _retries = new(TimeSpan.FromSeconds(1), TimeSpan.FromMinutes(1), TimeProvider.System);
@@ -56,8 +59,15 @@ internal sealed class HostedRollup(string name, RollupHostOptions options, Semap
     internal async Task<FleetChange> DrainAsync(Func<Task<FleetChange>> drained, CancellationToken cancellationToken)
     {
         const string Force = "--force removes it at once, and loses what is not on L1.";
+        long asked = TimeProvider.System.GetTimestamp();
         while (_state is HostedState.Starting && !_life.IsCompleted)
         {
+            if (TimeProvider.System.GetElapsedTime(asked) > StartPatience)
+            {
+                return new FleetChange.Refused(
+                    $"The rollup {name} is still being started; it was not removed.", $"Try again later. {Force}");
+            }
+
             await Task.Delay(DrainPoll, cancellationToken).ConfigureAwait(false);
         }
 
@@ -184,7 +194,11 @@ internal sealed class HostedRollup(string name, RollupHostOptions options, Semap
             Tenants = host.Services.GetRequiredService<ITenantStore>();
             TenantBackup = host.Services.GetRequiredService<TenantBackup>();
             _state = new HostedState.Running(
-                host.Address, host.Deployment.Genesis.Rollup, host.ChainId, host.Services.GetService<AdmissionGate>());
+                host.Address,
+                host.Deployment.Genesis.Rollup,
+                host.ChainId,
+                host.Services.GetService<AdmissionGate>(),
+                host.Services.GetRequiredService<HealthCheckService>());
             options.Progress?.Invoke($"runs, chain id {host.ChainId}");
             if (HandedOverPool.Load(Folder) is { } pool)
             {

@@ -1,5 +1,6 @@
 using Cloud.Gateway.Eth;
 using Cloud.Protocol.Primitives;
+using Microsoft.Extensions.Diagnostics.HealthChecks;
 
 namespace Cloud.Silo.Fleet;
 
@@ -18,7 +19,9 @@ internal abstract record HostedState
     /// <param name="Rollup">Its contract.</param>
     /// <param name="ChainId">Chain id of the L2.</param>
     /// <param name="Admission">Its gateway's gate for transactions; null in a process that is only a silo.</param>
-    internal sealed record Running(Uri Address, Address Rollup, ulong ChainId, AdmissionGate? Admission) : HostedState;
+    /// <param name="Health">Its health checks. It may run and do nothing.</param>
+    internal sealed record Running(
+        Uri Address, Address Rollup, ulong ChainId, AdmissionGate? Admission, HealthCheckService Health) : HostedState;
 
     /// <summary>It could not start or go on, and will be tried again.</summary>
     /// <param name="Reason">Why, with the remedy where one is known.</param>

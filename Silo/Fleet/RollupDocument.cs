@@ -6,11 +6,11 @@ namespace Cloud.Silo.Fleet;
 
 /// <summary>A rollup of a fleet as its API shows it.</summary>
 /// <param name="Name">Its name.</param>
-/// <param name="State">creating, starting, running or failed.</param>
+/// <param name="State">creating, starting, running, stuck or failed.</param>
 /// <param name="Rollup">Its contract; null unless it runs.</param>
 /// <param name="ChainId">Null where its genesis cannot be read.</param>
-/// <param name="Reason">Why its start or a step of its creation has failed.</param>
-/// <param name="Progress">Null unless it is being created.</param>
+/// <param name="Reason">Why it is stuck, or its start or a step of its creation has failed.</param>
+/// <param name="Progress">Null unless it is being created, or catches up after its start.</param>
 /// <param name="Urls">Its addresses, as the request has reached the fleet.</param>
 /// <param name="Warnings">What the host should know of it.</param>
 internal sealed record RollupDocument(
@@ -30,17 +30,22 @@ internal sealed record RollupDocument(
     public JsonElement? Key { get; init; }
 
     // A finished creation becomes a rollup before it leaves the creations, so these are read first.
-    internal static RollupDocument? Find(RollupFleet fleet, string name, HttpRequest request) =>
+    internal static async Task<RollupDocument?> FindAsync(RollupFleet fleet, string name, HttpRequest request) =>
         fleet.FindCreation(name) is { } creation ? Of(creation, request)
-        : fleet.Find(name) is { } rollup ? Of(rollup, fleet, request)
+        : fleet.Find(name) is { } rollup ? await OfAsync(rollup, fleet, request).ConfigureAwait(false)
         : null;
 
-    internal static RollupDocument[] AllOf(RollupFleet fleet, HttpRequest request) =>
-    [
-        .. fleet.Creations.Select(creation => Of(creation, request))
-            .UnionBy(fleet.All.Select(rollup => Of(rollup, fleet, request)), document => document.Name)
-            .OrderBy(document => document.Name, StringComparer.Ordinal),
-    ];
+    internal static async Task<RollupDocument[]> AllOfAsync(RollupFleet fleet, HttpRequest request)
+    {
+        RollupDocument[] creations = [.. fleet.Creations.Select(creation => Of(creation, request))];
+        List<RollupDocument> rollups = [];
+        foreach (HostedRollup rollup in fleet.All)
+        {
+            rollups.Add(await OfAsync(rollup, fleet, request).ConfigureAwait(false));
+        }
+
+        return [.. creations.UnionBy(rollups, one => one.Name).OrderBy(one => one.Name, StringComparer.Ordinal)];
+    }
 
     private static RollupDocument Of(RollupCreation creation, HttpRequest request) => new(
         creation.Name,
@@ -54,16 +59,17 @@ internal sealed record RollupDocument(
             ? []
             : ["No deposit backs the ETH in alloc. Its holders can withdraw what others deposit."]);
 
-    private static RollupDocument Of(HostedRollup rollup, RollupFleet fleet, HttpRequest request)
+    private static async Task<RollupDocument> OfAsync(HostedRollup rollup, RollupFleet fleet, HttpRequest request)
     {
         HostedState state = rollup.State;
+        HostedCondition condition = await HostedCondition.OfAsync(state).ConfigureAwait(false);
         return new RollupDocument(
             rollup.Name,
-            state switch { HostedState.Starting => "starting", HostedState.Running => Running, _ => "failed" },
+            condition.State,
             (state as HostedState.Running)?.Rollup.ToString(),
             rollup.ChainId,
-            (state as HostedState.Failed)?.Reason,
-            null,
+            condition.Reason,
+            condition.Step is { } step ? new CreationProgress(0, 0, step) : null,
             UrlsOf(rollup.Name, request),
             fleet.WarningsOf(rollup));
     }

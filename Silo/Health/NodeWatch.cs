@@ -15,10 +15,12 @@ using Cloud.Settlement.Alarms;
 using Cloud.Settlement.Fees;
 using Cloud.Settlement.L1;
 using Cloud.Settlement.Rollups;
+using Cloud.Settlement.Slashing;
 using Cloud.Settlement.Watching;
 using Cloud.Silo.Operating;
 using Cloud.Silo.Rollups;
 using Cloud.Silo.Runtime;
+using Microsoft.Extensions.Logging;
 
 namespace Cloud.Silo.Health;
 
@@ -31,14 +33,18 @@ internal sealed class NodeWatch(
     RollupL1 l1,
     IL1Client client,
     RollupGrains grains,
+    SyncWatch sync,
+    StakeLog stakes,
     IMeterFactory meters,
     TimeProvider time,
+    ILogger<NodeWatch> logger,
     IHostedValidators? hosted = null) : IDutyService
 {
     private static readonly TimeSpan BalanceInterval = TimeSpan.FromSeconds(30);
 
     private readonly ChainRules _rules = new(clock, node.Alarms);
     private readonly MissedDuties _duties = new(node.Alarms);
+    private readonly StakeAlarms _stakes = new(node.Alarms, logger);
     private readonly L1PriceWatch _prices =
         new(client, node.Replica.Fees, node.Alarms, node.Replica.Genesis.Timing.L1Slot);
 
@@ -65,6 +71,8 @@ internal sealed class NodeWatch(
         return
         [
             DutyLoop.Every("watch-chain", block, time, CheckChain),
+            DutyLoop.Every("watch-sync", block, time, sync.PollAsync),
+            DutyLoop.Every("watch-stakes", block, time, CheckStakes),
             DutyLoop.Every("watch-prices", block, time, ReadPricesAsync),
             DutyLoop.Every("watch-duties", block, time, ReadDutiesAsync),
             DutyLoop.Every("watch-balances", block, time, ReadBalancesAsync),
@@ -84,14 +92,24 @@ internal sealed class NodeWatch(
         {
             ReplicaView view = Replica.View;
             bool? hasCommittee = l1.View?.State.Committees.ContainsKey(clock.EpochOf(slot));
+            bool isBlockDue = sync.IsBlockDue(slot) ?? IsBlockDue(view);
             _rules.Observe(new ChainObservation(
-                slot, view.Tips.Attested.Number, IsBlockDue(view), hasCommittee, ProofAge, view.MissingLocked?.Slot));
+                slot, view.Tips.Attested.Number, isBlockDue, hasCommittee, ProofAge, view.MissingLocked?.Slot));
             RunAheadStop? stop = Replica.RunAhead?.FindStop();
             _backlog?.Observe(slot, Replica.RunAhead!.Slots, stop);
             if (stop is not null)
             {
                 Volatile.Write(ref _runsFrom, slot + 1);
             }
+        }
+    }
+
+    private void CheckStakes()
+    {
+        if (l1.View is { } view)
+        {
+            stakes.Refresh(view);
+            _stakes.Observe(stakes.Recent, node.Validators);
         }
     }
 

@@ -18,6 +18,7 @@ using Cloud.Settlement.JsonRpc;
 using Cloud.Settlement.Keys;
 using Cloud.Settlement.L1;
 using Cloud.Settlement.Rollups;
+using Cloud.Settlement.Slashing;
 using Cloud.Settlement.Watching;
 using Cloud.Silo.Builders;
 using Cloud.Silo.Clustering;
@@ -44,6 +45,9 @@ public sealed class RollupHost : IAsyncDisposable
 {
     /// <summary>How often an L1 that is down is tried: the chain waits for it, so its return must be seen at once.</summary>
     private static readonly TimeSpan OutagePoll = TimeSpan.FromMilliseconds(500);
+
+    /// <summary>How long a start waits for the replica to catch up with L1.</summary>
+    private static readonly TimeSpan SyncPatience = TimeSpan.FromSeconds(15);
 
     private readonly List<Func<ValueTask>> _owned = [];
     private readonly RollupHostOptions _options;
@@ -242,6 +246,12 @@ public sealed class RollupHost : IAsyncDisposable
         {
             _ = RebuildProgress.ShowAsync(Services.GetRequiredService<RollupL1>(), Replica, say, _application.Lifetime.ApplicationStopping);
         }
+
+        // An ordinary start returns a node that answers. One that rebuilds goes on behind its guard, and says so.
+        await Task.WhenAny(Replica.Synced, Replica.Completion, Task.Delay(SyncPatience, cancellationToken))
+            .ConfigureAwait(false);
+        cancellationToken.ThrowIfCancellationRequested();
+        Services.GetRequiredService<SyncWatch>().ClearIfSynced();
     }
 
     private async Task CheckDatabaseAsync(SiloOptions silo, CancellationToken cancellationToken)
@@ -462,15 +472,12 @@ public sealed class RollupHost : IAsyncDisposable
             ? builder.Services.AddGateway(builder.Configuration)
             : builder.Services.AddMetricsExport().AddAlarms();
         builder.Services.AddHealthChecks().AddCheck<NodeHealthCheck>("silo", tags: [HealthEndpoints.ReadyTag]);
+        AddWatches(builder.Services, silo, keys is not null);
         builder.AddClusterStoreWatch(silo, HealthEndpoints.ReadyTag);
         _options.Configure?.Invoke(builder);
         _application = builder.Build();
         Own(() => _application.DisposeAsync());
-        if (!_repair.Replaced.IsEmpty)
-        {
-            _application.Use(next => RebuildGuard.Before(next, _repair));
-        }
-
+        _application.Use(next => RebuildGuard.Before(next, Replica));
         _application.MapHealth();
         _application.Services.GetService<SiloDrain>()?.Map(_application);
         _ = IsGateway ? _application.MapGateway() : _application.MapMetrics();
@@ -494,6 +501,23 @@ public sealed class RollupHost : IAsyncDisposable
         }
 
         Address = new Uri(_application.Services.GetRequiredService<IServer>().Features.Get<IServerAddressesFeature>()!.Addresses.First());
+    }
+
+    private void AddWatches(IServiceCollection services, SiloOptions silo, bool hasKeys)
+    {
+        RestorePause pause = new(Replica.Timetable.Consensus, hasKeys ? RollupBackup.SignFrom(_options.DataFolder) : 0);
+        services.AddSingleton(all => new SyncWatch(
+            Replica,
+            all.GetRequiredService<RollupL1>(),
+            Alarms,
+            _repair,
+            pause,
+            () => silo is { IsClustered: true, LongestRest.Ticks: > 0 }
+                && all.GetRequiredService<IClusterMembershipService>().CurrentSnapshot.Members.Values
+                    .Count(static member => member.Status == SiloStatus.Active) > 1));
+        services.AddHealthChecks().AddCheck<SyncWatch>(SyncWatch.Name, tags: [HealthEndpoints.ReadyTag]);
+        services.AddSingleton(
+            all => new StakeLog(all.GetRequiredService<RollupL1>().Watcher, Deployment.Genesis.Timing.L1Slot));
     }
 
     private void AddOperating(IServiceCollection services, SiloOptions silo, RollupKeys? keys)

@@ -1,7 +1,6 @@
 using Cloud.Duties;
 using Cloud.Replica.Node;
 using Cloud.Replica.Views;
-using Cloud.Settlement.Alarms;
 using Cloud.Settlement.L1;
 using Cloud.Settlement.L1Events;
 using Cloud.Settlement.Rollups;
@@ -15,7 +14,6 @@ namespace Cloud.Silo.Repair;
 /// <param name="peerTimeout">How long peers get to bring back lost blocks; zero where there are none.</param>
 /// <param name="replica">The replica.</param>
 /// <param name="l1">L1.</param>
-/// <param name="alarms">The node's alarms.</param>
 /// <param name="time">The clock.</param>
 /// <param name="logger">The log.</param>
 internal sealed partial class NodeSync(
@@ -23,25 +21,11 @@ internal sealed partial class NodeSync(
     TimeSpan peerTimeout,
     ReplicaNode replica,
     RollupL1 l1,
-    AlarmRegistry alarms,
     TimeProvider time,
     ILogger<NodeSync> logger) : IDutyService
 {
     private static readonly TimeSpan Poll = TimeSpan.FromMilliseconds(20);
     private static readonly TimeSpan StableAfter = TimeSpan.FromMinutes(10);
-
-    private static readonly AlarmKind Rebuilding = new(
-        "rebuilding",
-        AlarmSeverity.NotReady,
-        "Wait until the node has caught up with L1. The log names a blob or an L1 block that is missing.");
-
-    /// <inheritdoc/>
-    public Task StartAsync(CancellationToken cancellationToken)
-    {
-        // Before the gateway listens, so that it is never ready with the old chain's beginning.
-        alarms.Update(Rebuilding, repair.Replaced is [.., var (_, cause)] ? $"The chain is rebuilt. {cause}" : null);
-        return Task.CompletedTask;
-    }
 
     /// <inheritdoc/>
     public IEnumerable<DutyLoop> Loops() =>
@@ -76,7 +60,6 @@ internal sealed partial class NodeSync(
             repair.Finish(replica.Disk!.MissingBlocks == 0 && view.FindHeader(view.Tips.Checkpointed.Number) is { } last
                 ? DateTimeOffset.FromUnixTimeSeconds((long)last.Timestamp)
                 : DateTimeOffset.MinValue);
-            alarms.Clear(Rebuilding);
             await Task.Delay(StableAfter, time, stoppingToken).ConfigureAwait(false);
             repair.ForgetStarts();
         }

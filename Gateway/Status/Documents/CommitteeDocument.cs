@@ -2,6 +2,8 @@ using System.Collections.Immutable;
 using Cloud.Protocol.Faults;
 using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Tallies;
+using Cloud.Settlement.L1Events;
+using Cloud.Settlement.Slashing;
 
 namespace Cloud.Gateway.Status.Documents;
 
@@ -17,7 +19,14 @@ internal sealed record SlotAttendanceDocument(ulong Slot, int? Proposer, SlotRes
 
 /// <summary>Schema Validator.</summary>
 internal sealed record ValidatorDocument(
-    Address Address, bool InCommittee, int? Index, ValidatorRecord Record, ImmutableArray<DutyDocument> Duties, ImmutableArray<EvidenceDocument> Evidence);
+    Address Address, bool InCommittee, int? Index, ValidatorRecord Record, ImmutableArray<DutyDocument> Duties, ImmutableArray<EvidenceDocument> Evidence)
+{
+    public ImmutableArray<PenaltyDocument> Penalties { get; init; } = [];
+}
+
+/// <summary>Schema Penalty.</summary>
+internal sealed record PenaltyDocument(
+    StakeEventKind Kind, ulong? Slot, Hash256 Transaction, L1BlockRef Block, UInt256 Amount, Address? Reporter);
 
 /// <summary>What a validator did in a slot.</summary>
 internal sealed record DutyDocument(ulong Slot, bool IsProposer, SlotResult? Result, Attendance? Attendance);

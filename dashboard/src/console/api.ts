@@ -3,7 +3,7 @@ import { rooted } from '../root.js';
 
 export interface Rollup {
   name: string;
-  state: 'creating' | 'starting' | 'running' | 'failed';
+  state: 'creating' | 'starting' | 'running' | 'stuck' | 'failed';
   rollup: string | null;
   chainId: number | null;
   reason: string | null;

@@ -31,7 +31,7 @@ export function rollupsPage(context: Context): Page {
     };
     const question = `Abandon the creation of ${name}? What was paid is not returned.`;
     return [
-      state === 'running' ? html`<a href=${`#/rollups/${name}/overview`}>${name}</a>` : name,
+      state === 'running' || state === 'stuck' ? html`<a href=${`#/rollups/${name}/overview`}>${name}</a>` : name,
       badge(state),
       String(chainId ?? none),
       html`${progress?.text}${reason === null ? nothing : html`<p class="tone-bad">${plain(reason, 1000)}</p>`}

@@ -37,7 +37,7 @@ public sealed class LostPromiseTests : IDisposable
 
         async Task AssertBrokenAsync(StatusChain chain)
         {
-            foreach ((Hash256 hash, string lost) in ((Hash256, string)[])[(shown, "preconfirmed"), (waiting, "pending")])
+            foreach ((Hash256 hash, string lost) in new[] { (shown, "preconfirmed"), (waiting, "pending") })
             {
                 JsonElement found = await chain.GetUntilAsync(
                     $"/api/v1/transactions/{hash}", static one => one.GetProperty("broken").GetArrayLength() > 0);

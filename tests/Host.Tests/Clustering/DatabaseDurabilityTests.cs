@@ -1,4 +1,5 @@
 using Cloud.Cli.Clustering;
+using Cloud.Host.Tests.Fleet;
 using Cloud.Silo;
 using Cloud.Silo.Hosting;
 using Cloud.Testing;
@@ -21,6 +22,7 @@ public sealed class DatabaseDurabilityTests : IDisposable
         await using PostgreSqlServer? server = await PostgreSqlServer.StartAsync();
         Assert.SkipWhen(server is null, "PostgreSQL is not installed");
         Assert.Null(await ClusterTables.CreateAsync(server.Connection, _token));
+        FleetListTests.Store(_folder, 1, 7357);
         string twoHosts = server.ConnectionWith(server);
 
         await server.SetAsync("fsync", "off");

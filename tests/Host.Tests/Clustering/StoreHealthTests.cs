@@ -1,3 +1,4 @@
+using System.Data.Common;
 using System.Diagnostics;
 using System.Net;
 using Cloud.Cli.Clustering;
@@ -48,7 +49,7 @@ public sealed class StoreHealthTests : IDisposable
 
             await server.SetAsync("fsync", "off");
             await UntilAsync(silo, "database can lose acknowledged writes: fsync is off");
-            await Assert.ThrowsAnyAsync<System.Data.Common.DbException>(
+            await Assert.ThrowsAnyAsync<DbException>(
                 () => silo.Services.GetRequiredService<ClusterGuard>().WriteAsync(static record => record));
             await server.SetAsync("fsync", "on");
             await UntilAsync(silo, null);

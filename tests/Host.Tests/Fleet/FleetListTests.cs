@@ -144,7 +144,7 @@ public sealed class FleetListTests : IAsyncLifetime
         }
     }
 
-    private static string Store(string folder, int contract, ulong chainId)
+    internal static string Store(string folder, int contract, ulong chainId)
     {
         Directory.CreateDirectory(folder);
         _ = RollupKeys.LoadOrCreate(Path.Combine(folder, RollupKeys.FileName), 1);

@@ -2,6 +2,8 @@ using System.Net;
 using System.Net.Http.Json;
 using System.Text.Json;
 using Cloud.Protocol.Transactions;
+using Cloud.Replica.Views;
+using Cloud.Settlement.Deployment;
 using Cloud.Silo.Fleet;
 using Cloud.Testing;
 
@@ -52,15 +54,12 @@ public sealed partial class FleetTests
         JsonElement receipt = await CallAsync(from, "", "eth_getTransactionReceipt", promised.Hash.ToString());
 
         Task<Dictionary<Transaction, string?>> load = LoadUntilRefusedAsync(from);
-        (int code, _, string errors) = await Command.RunAsync(
-            _folder,
-            new Dictionary<string, string?> { ["PRECONF_API_KEY"] = OperatorKey },
-            "dotnet",
-            Path.Combine(AppContext.BaseDirectory, "cloud.dll"),
-            "rollup", "move", "bakery", "--url", from.Address.ToString(), "--to", to.Address.ToString());
+        (int code, _, string errors) = await MoveAsync(from, to);
         Assert.True(code == 0, errors);
 
         Assert.Equal(["brewery"], from.Names);
+        ReplicaView built = to.Find("bakery")!.Replica!.View;
+        Assert.True(built.Latest.Slot >= RollupBackup.SignFrom(to.Find("bakery")!.Folder));
         await UntilAsync(async () => await ChainIdAsync(to, "bakery/rpc") == 701);
         JsonElement usage = (await OperateAsync(to, "bakery", "usage")).EnumerateArray().Last();
         Assert.Equal(2, usage.GetProperty("total").GetProperty("requests").GetInt32());

@@ -154,7 +154,7 @@ public sealed partial class FleetTests : IAsyncLifetime, IDisposable
         StartInAsync("rollups", settings);
 
     private Task<RollupFleet> StartInAsync(
-        string folder, KeyValuePair<string, string?>[] settings) => RollupFleet.StartAsync(
+        string folder, KeyValuePair<string, string?>[] settings, Uri? beacon = null) => RollupFleet.StartAsync(
         new FleetOptions
         {
             Folder = Path.Combine(_folder, folder),
@@ -168,6 +168,7 @@ public sealed partial class FleetTests : IAsyncLifetime, IDisposable
                 Plan = PreconfCloudOptions.Quick,
                 Payer = LocalL1.Rich,
                 L1 = [_l1.Address],
+                L1Beacon = beacon,
                 Settings = new ConfigurationBuilder().AddInMemoryCollection([new("Gateway:Keys:OperatorKey", OperatorKey), .. settings]).Build(),
             },
         },

@@ -1,0 +1,62 @@
+using Cloud.Settlement.Alarms;
+using static System.FormattableString;
+
+namespace Cloud.Silo.Health;
+
+/// <summary>Decides when the replica is rebuilding, and when it is stuck behind L1. Polled once per L1 slot.</summary>
+internal sealed class SyncRules(AlarmRegistry alarms)
+{
+    /// <summary>An ordinary start takes fewer polls, and raises no alarm.</summary>
+    internal const int StartPolls = 5;
+
+    /// <summary>Polls without progress. Reading and executing one checkpoint takes far fewer.</summary>
+    internal const int StuckPolls = 20;
+
+    private int _polls;
+    private int _idlePolls;
+    private (ulong, ulong) _position;
+    private volatile string? _failure;
+
+    internal static AlarmKind Rebuilding { get; } = new(
+        "rebuilding", AlarmSeverity.NotReady, "Wait until the node has caught up with L1.");
+
+    internal static AlarmKind Stuck { get; } = new(
+        "sync-stuck",
+        AlarmSeverity.NotReady,
+        "Check the L1 endpoint. For a missing blob, name a beacon node (--l1-beacon) or a store (--blobs) that has "
+        + "it, or a snapshot (Silo:Snapshots). The node keeps trying.");
+
+    /// <summary>Records why L1 or a blob could not be read. May be called from any thread.</summary>
+    public void RecordFailure(string message) => _failure = message;
+
+    /// <summary>Raises and clears the alarms.</summary>
+    /// <param name="now">The replica.</param>
+    /// <param name="isSynced">Whether it has caught up since its start.</param>
+    /// <param name="repair">The cause of the repair that runs; null for none.</param>
+    public void Observe(in SyncObservation now, bool isSynced, string? repair)
+    {
+        string? lag = now.L1Head is not { } head
+            ? now.HistoryLeft == 0
+                ? "It has not read L1."
+                : Invariant($"It has {now.HistoryLeft} L1 blocks left to read.")
+            : now.LacksCheckpoint ? Invariant($"It is at block {now.Latest}, and lacks those of a checkpoint on L1.")
+            : now.Followed < head ? Invariant($"It has followed L1 up to block {now.Followed} of {head}.")
+            : null;
+
+        // L1's blocks keep coming while a checkpoint is missing, and the chain can run ahead of an L1 that is not read.
+        (ulong, ulong) position = (now.HistoryLeft, now.LacksCheckpoint ? now.Latest : now.Followed);
+        _idlePolls = lag is null || position != _position ? 0 : _idlePolls + 1;
+        _position = position;
+        if (lag is null)
+        {
+            _failure = null;
+        }
+
+        bool isRebuilding = !isSynced && (repair is not null || ++_polls > StartPolls);
+        alarms.Update(Rebuilding, isRebuilding ? Join("The node is catching up with L1.", lag, repair) : null);
+        string? failure = _failure is { } last ? $"The last failure was: {last}" : null;
+        alarms.Update(Stuck, _idlePolls >= StuckPolls ? Join("The node makes no progress.", lag, failure) : null);
+    }
+
+    private static string Join(params string?[] sentences) => string.Join(' ', sentences.OfType<string>());
+}

@@ -1,0 +1,96 @@
+using Cloud.Replica.Node;
+using Cloud.Settlement.Alarms;
+using Cloud.Settlement.Rollups;
+using Cloud.Silo.Repair;
+using Microsoft.Extensions.Diagnostics.HealthChecks;
+using static System.FormattableString;
+
+namespace Cloud.Silo.Health;
+
+/// <summary>Keeps a node unready until its answers are current and, after a restore, its chain has a block.</summary>
+internal sealed class SyncWatch : IHealthCheck
+{
+    /// <summary>The name of the health check.</summary>
+    internal const string Name = "sync";
+
+    private readonly ReplicaNode _replica;
+    private readonly RollupL1 _l1;
+    private readonly AlarmRegistry _alarms;
+    private readonly NodeRepair _repair;
+    private readonly RestorePause _pause;
+    private readonly Func<bool> _restsElsewhere;
+    private readonly SyncRules _rules;
+    private volatile bool _hasBuilt;
+
+    /// <param name="replica">The replica.</param>
+    /// <param name="l1">L1.</param>
+    /// <param name="alarms">The node's alarms.</param>
+    /// <param name="repair">The node's repairs.</param>
+    /// <param name="pause">The pause of its validators.</param>
+    /// <param name="restsElsewhere">Whether other processes, which were not restored, may let the chain idle.</param>
+    internal SyncWatch(
+        ReplicaNode replica,
+        RollupL1 l1,
+        AlarmRegistry alarms,
+        NodeRepair repair,
+        RestorePause pause,
+        Func<bool> restsElsewhere)
+    {
+        (_replica, _l1, _alarms, _repair, _pause) = (replica, l1, alarms, repair, pause);
+        (_restsElsewhere, _rules) = (restsElsewhere, new SyncRules(alarms));
+        l1.Failed += failure => _rules.RecordFailure(failure.Message);
+    }
+
+    internal static AlarmKind RestoreIncomplete { get; } = new(
+        "restore-incomplete",
+        AlarmSeverity.NotReady,
+        "Wait: restored validators sit out the slots that they may have signed. If no block follows, the alarm "
+        + "chain-stalled is raised.");
+
+    private bool IsSynced => _replica.Synced.IsCompleted;
+
+    private bool HasBuilt => _hasBuilt || (_hasBuilt = _pause.IsOver(_replica.View)) || _restsElsewhere();
+
+    /// <inheritdoc/>
+    public Task<HealthCheckResult> CheckHealthAsync(
+        HealthCheckContext context, CancellationToken cancellationToken = default) => Task.FromResult(
+        !IsSynced ? HealthCheckResult.Unhealthy("the node is catching up with L1")
+        : !HasBuilt ? HealthCheckResult.Unhealthy("the node has built no block since its restore")
+        : HealthCheckResult.Healthy());
+
+    /// <summary>Whether a block is due in a slot; null if that is not for the start to say.</summary>
+    internal bool? IsBlockDue(ulong slot) => !IsSynced ? false : HasBuilt ? null : slot >= _pause.EndSlot;
+
+    /// <summary>Raises and clears the alarms. Call it once per L1 slot.</summary>
+    internal async Task PollAsync(CancellationToken cancellationToken)
+    {
+        if (_replica.Completion.IsCompleted)
+        {
+            // The host reports why the replica has stopped.
+            return;
+        }
+
+        // L1's head first, so that a block which arrives in between is no lag.
+        ulong? head = _l1.View?.Head.Number;
+        (ulong followed, bool lacks) =
+            await _replica.FindL1ProgressAsync().WaitAsync(cancellationToken).ConfigureAwait(false);
+        _rules.Observe(
+            new SyncObservation(head, _l1.HistoryLeft, followed, lacks, _replica.View.Latest.Number),
+            IsSynced,
+            _repair.Replaced is [.., var (_, cause)] ? cause : null);
+        _alarms.Update(
+            RestoreIncomplete,
+            IsSynced && !HasBuilt
+                ? Invariant($"The node has built no block since its restore. One is due by slot {_pause.EndSlot}.")
+                : null);
+    }
+
+    /// <summary>Ends the alarm of a slow start at once, so that readiness does not wait for the next poll.</summary>
+    internal void ClearIfSynced()
+    {
+        if (IsSynced)
+        {
+            _alarms.Clear(SyncRules.Rebuilding);
+        }
+    }
+}
