@@ -85,6 +85,7 @@ public sealed record ChunkContext
     private sealed class HashesWithParent(ChunkContext context) : IBlockHashes
     {
         public Hash256 GetBlockHash(ulong number) =>
-            number + 1 == context.Number ? context.ParentHash : context.BlockHashes?.GetBlockHash(number) ?? default;
+            number + 1 == context.Number ? context.ParentHash
+            : context.BlockHashes?.GetBlockHash(number) ?? throw new AncestorUnavailableException(number);
     }
 }

@@ -33,7 +33,7 @@ public sealed record BlockContext
     /// <summary>Base fee in wei per blob gas (EIP-7516).</summary>
     public UInt256 BlobBaseFee { get; init; } = UInt256.One;
 
-    /// <summary>Hashes of earlier blocks; null where there are none.</summary>
+    /// <summary>Hashes of earlier blocks; without them, asking for one is an error.</summary>
     public IBlockHashes? BlockHashes { get; init; }
 
     /// <summary>Precompiled contracts; null for the fork's, and others only in simulations.</summary>

@@ -7,6 +7,7 @@ public interface IBlockHashes
 {
     /// <summary>The hash of a block on the chain that the running block extends.</summary>
     /// <param name="number">Height, within the last 256 blocks.</param>
-    /// <returns>The hash; zero where the block is not known.</returns>
+    /// <returns>The hash.</returns>
+    /// <exception cref="AncestorUnavailableException">The block is not known here.</exception>
     Hash256 GetBlockHash(ulong number);
 }

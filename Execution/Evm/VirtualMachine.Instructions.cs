@@ -235,7 +235,9 @@ public sealed unsafe partial class VirtualMachine
         UInt256 number = sp[-1];
         ulong current = _block.Number;
         bool isRecent = number.IsUInt64 && number.U0 < current && current - number.U0 <= 256;
-        sp[-1] = isRecent && _block.BlockHashes is { } hashes ? Words.Of(hashes.GetBlockHash(number.U0)) : default;
+        sp[-1] = isRecent
+            ? Words.Of(_block.BlockHashes?.GetBlockHash(number.U0) ?? throw new AncestorUnavailableException(number.U0))
+            : default;
     }
 
     private void BlobHash(UInt256* sp)

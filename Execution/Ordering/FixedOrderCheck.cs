@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using Cloud.Execution.Building;
+using Cloud.Execution.Evm;
 using Cloud.Execution.Processing;
 using Cloud.Execution.State;
 using Cloud.Protocol.Primitives;
@@ -55,8 +56,8 @@ public static class FixedOrderCheck
                 return transaction.GasLimit > context.GasLimit - Math.Min(context.GasLimit, execution.Used.Gas)
                     || execution.Execute(transaction, in sender) is TransactionResult.Included;
             }
-            catch (Exception exception)
-                when (exception is not (StateUnavailableException or ObjectDisposedException or StorageException))
+            catch (Exception exception) when (exception is not (StateUnavailableException or StateCorruptException
+                or AncestorUnavailableException or ObjectDisposedException or StorageException))
             {
                 faulted(transaction, exception);
                 execution.Recover();

@@ -48,6 +48,7 @@ public sealed record BlockOverride
 
     private sealed class SomeHashes(FrozenDictionary<ulong, Hash256> given, IBlockHashes? others) : IBlockHashes
     {
-        public Hash256 GetBlockHash(ulong number) => given.TryGetValue(number, out Hash256 hash) ? hash : others?.GetBlockHash(number) ?? default;
+        public Hash256 GetBlockHash(ulong number) => given.TryGetValue(number, out Hash256 hash) ? hash
+            : others?.GetBlockHash(number) ?? throw new AncestorUnavailableException(number);
     }
 }

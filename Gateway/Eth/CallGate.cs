@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using Cloud.Execution.Evm;
 using Cloud.Execution.Processing;
 using Cloud.Execution.State;
 using Cloud.Gateway.JsonRpc;
@@ -49,6 +50,10 @@ internal sealed class CallGate(RpcOptions options) : IDisposable
         catch (StateUnavailableException)
         {
             return new RpcError(RpcErrorCode.Pruned, "pruned history unavailable: the state was given up while it was read");
+        }
+        catch (AncestorUnavailableException missing)
+        {
+            return PrunedErrors.OfHash(missing.BlockNumber);
         }
         finally
         {

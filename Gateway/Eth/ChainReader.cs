@@ -157,15 +157,4 @@ internal sealed class ChainReader
         JsonRpc.BlockTag.Finalized => NodeTag.Finalized,
         _ => NodeTag.Earliest,
     };
-
-    /// <summary>Hashes of the chain's blocks, as sealed: never that of a flashblock's prefix unless its block stands below another one.</summary>
-    private sealed class ViewHashes(ReplicaView view) : IBlockHashes
-    {
-        public Hash256 GetBlockHash(ulong number)
-        {
-            ulong floor = view.Recent[0].Number;
-            return number >= floor && number <= view.Latest.Number ? view.Recent[(int)(number - floor)].Hash
-                : view.FindHeader(number)?.ComputeHash() ?? default;
-        }
-    }
 }

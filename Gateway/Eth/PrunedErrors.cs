@@ -31,6 +31,10 @@ internal static class PrunedErrors
         ? OfState(view, number)
         : Error($"more than 250,000 accounts, slots or blocks changed since block {number}; prove a later block");
 
+    /// <summary>The error for a call whose BLOCKHASH reaches below the headers that are kept.</summary>
+    public static RpcError OfHash(ulong number) =>
+        Error($"BLOCKHASH needs block {number}, which is not kept here; ask a node that keeps all blocks");
+
     private static RpcError Error(FormattableString detail) =>
         new(RpcErrorCode.Pruned, $"pruned history unavailable: {detail.ToString(CultureInfo.InvariantCulture)}");
 }

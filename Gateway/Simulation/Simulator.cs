@@ -86,7 +86,7 @@ internal sealed class Simulator(ChainReader chain, Scene scene, SimulationReques
             GasLimit = _parent.GasLimit,
             BaseFee = request.Validates ? chain.Rules.BaseFeeAfter(_parent) : UInt256.Zero,
             BaseFeeVault = scene.Block.BaseFeeVault,
-            BlockHashes = new SimulatedHashes(_hashes, scene.Block.BlockHashes, scene.Header.Number, scene.Header.ComputeHash()),
+            BlockHashes = new SimulatedHashes(_hashes, scene.Block.BlockHashes!),
         });
         ForkRules rules = chain.Rules.Chain.RulesAt(timestamp);
         if (StateOverrides.MovePrecompiles(ref context, rules, wanted.States) is { } misplaced)
@@ -174,11 +174,9 @@ internal sealed class Simulator(ChainReader chain, Scene scene, SimulationReques
         return null;
     }
 
-    private sealed class SimulatedHashes(Dictionary<ulong, Hash256> simulated, IBlockHashes? below, ulong ground, Hash256 groundHash) : IBlockHashes
+    private sealed class SimulatedHashes(Dictionary<ulong, Hash256> simulated, IBlockHashes below) : IBlockHashes
     {
-        public Hash256 GetBlockHash(ulong number) => simulated.TryGetValue(number, out Hash256 hash) ? hash
-            : number == ground ? groundHash
-            : number < ground ? below?.GetBlockHash(number) ?? default
-            : default;
+        public Hash256 GetBlockHash(ulong number) =>
+            simulated.TryGetValue(number, out Hash256 hash) ? hash : below.GetBlockHash(number);
     }
 }

@@ -118,8 +118,8 @@ internal sealed class AcceptedOrder(
 
         (ulong slot, uint index) = (block.Slot!.Value, block.Proposal!.Header.Index);
         ChunkContext context = rules.ContextOf(
-            parent.Header, parent.Hash, slot, index, block.Header.FeeRecipient, tree.HashesAbove(parent.Hash),
-            block.Header.ExtraData) with
+            parent.Header, parent.Hash, slot, index, block.Header.FeeRecipient,
+            pending.HashesAbove(parent.Hash, parent.Header.Number), block.Header.ExtraData) with
         {
             Deposits = L1Inbox.Leading(block.Transactions),
         };

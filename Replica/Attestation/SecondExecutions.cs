@@ -3,6 +3,7 @@ using Cloud.Execution.Building;
 using Cloud.Execution.Verification;
 using Cloud.Protocol.Attesting;
 using Cloud.Protocol.Blocks;
+using Cloud.Protocol.Deposits;
 using Cloud.Protocol.Flashblocks;
 using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Transactions;
@@ -14,10 +15,15 @@ namespace Cloud.Replica.Node;
 /// Holds back the verdict on what this process built, and on all that builds on it, until an execution besides the
 /// builder's gave the same block hash. Nothing is attested without a verdict. Called in turns only.
 /// </summary>
-/// <remarks>Nothing here is journaled: a replay executes every flashblock and chunk with the verifier anyway.</remarks>
+/// <remarks>
+/// Only a proposer's choices are taken from the builder. Ancestors and the base fee come from the headers below, the
+/// fork from the slot's time, and deposits from L1's inbox. Nothing here is journaled: a replay executes every
+/// flashblock and chunk with the verifier anyway.
+/// </remarks>
 internal sealed class SecondExecutions(
     BlockTree tree,
     PendingChunks pending,
+    L1Inbox inbox,
     BlockRules rules,
     ChunkVerifier verifier,
     ChunkVerdicts verdicts,
@@ -45,7 +51,8 @@ internal sealed class SecondExecutions(
         else
         {
             // A chunk that is resumed has earlier flashblocks, which the fork needs too.
-            session.Second = second = Open(session.Slot, session.Chunk, block.Header, block.Transactions);
+            session.Second = second =
+                Open(session.Slot, session.Chunk, pending.InHashOf(session), block.Header, block.Transactions);
         }
 
         if (block.IsComplete)
@@ -67,7 +74,7 @@ internal sealed class SecondExecutions(
             return session.Second;
         }
 
-        SecondExecution whole = Open(slot, index, built.Header, built.Transactions);
+        SecondExecution whole = Open(slot, index, built.Proposal.Header.InHash, built.Header, built.Transactions);
         whole.End();
         turns.Afterwards(whole.Run);
         return whole;
@@ -168,19 +175,27 @@ internal sealed class SecondExecutions(
         return pending.FindComplete(hash) is { } session ? (session.Second, session.ParentHash) : null;
     }
 
-    private SecondExecution Open(ulong slot, uint index, BlockHeader header, ImmutableArray<Transaction> transactions)
+    private SecondExecution Open(
+        ulong slot, uint index, Hash256? inHash, BlockHeader header, ImmutableArray<Transaction> transactions)
     {
         if (pending.FindParent(header.ParentHash) is not { } parent)
         {
             return Start(() => throw new ForkDiscardedException(header.Number));
         }
 
+        if (parent.InHash is not { } before || inHash is not { } after
+            || inbox.Expect(in before, index, in after) is not DepositOutcome.Expected deposits)
+        {
+            return Start(() => throw new InvalidOperationException(
+                $"L1's inbox does not have the deposits of block {header.Number}."));
+        }
+
         ChunkLimits limits = rules.LimitsAfter(parent.UsedInSlot(slot));
         ChunkContext context = rules.ContextOf(
-            parent.Header, parent.Hash, slot, index, header.FeeRecipient, tree.HashesAbove(parent.Hash),
-            header.ExtraData) with
+            parent.Header, parent.Hash, slot, index, header.FeeRecipient,
+            pending.HashesAbove(parent.Hash, parent.Header.Number), header.ExtraData) with
         {
-            Deposits = L1Inbox.Leading(transactions),
+            Deposits = deposits.Transactions,
         };
         return Start(() => verifier.Open(parent.State, context, limits));
 

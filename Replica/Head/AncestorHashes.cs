@@ -1,42 +1,43 @@
 using Cloud.Execution.Evm;
+using Cloud.Protocol.Blocks;
 using Cloud.Protocol.Primitives;
+using Cloud.Replica.Chain;
 using Cloud.Replica.Chains;
 
 namespace Cloud.Replica.Node;
 
-/// <summary>Hashes of the blocks below one, for BLOCKHASH: of the branch in memory, then of the stored chain.</summary>
-internal sealed class AncestorHashes(IChainStorage storage)
+/// <summary>The hashes for BLOCKHASH in one execution of one block, read from the headers below it.</summary>
+/// <remarks>
+/// Each header must have the hash that its child names. So the parent's hash alone decides every answer, and an
+/// execution shares nothing with another one that could make both wrong.
+/// </remarks>
+/// <param name="parent">The block below the one that runs.</param>
+/// <param name="unstored">Headers from the parent downwards, as far as the storage may lack them.</param>
+/// <param name="storage">Has the older headers.</param>
+internal sealed class AncestorHashes(BlockId parent, IReadOnlyList<BlockHeader> unstored, IChainStorage storage)
+    : IBlockHashes
 {
-    private const int Depth = 256;
+    private readonly Lock _gate = new();
 
-    private Dictionary<Hash256, (ulong Number, Hash256 Parent)> _links = [];
+    // From the parent downwards, as far as was asked.
+    private readonly List<Hash256> _hashes = [parent.Hash];
 
-    /// <summary>Makes a block known. Called in turns only; readers get a copy of the part that they need.</summary>
-    internal void Add(in Hash256 hash, ulong number, in Hash256 parent) => _links[hash] = (number, parent);
-
-    internal void ForgetBelow(ulong number) => _links = _links.Where(link => link.Value.Number + Depth >= number).ToDictionary();
-
-    /// <summary>The hashes that a block on top of another one can ask for.</summary>
-    internal IBlockHashes Above(in Hash256 parent)
+    public Hash256 GetBlockHash(ulong number)
     {
-        List<Hash256> branch = [];
-        ulong top = 0;
-        Hash256 at = parent;
-        while (branch.Count < Depth && _links.TryGetValue(at, out (ulong Number, Hash256 Parent) link))
+        int depth = checked((int)(parent.Number - number));
+        lock (_gate)
         {
-            top = branch.Count == 0 ? link.Number : top;
-            branch.Add(at);
-            at = link.Parent;
+            while (_hashes.Count <= depth)
+            {
+                int at = _hashes.Count - 1;
+                BlockHeader? header =
+                    at < unstored.Count ? unstored[at] : storage.TryGetHeader(parent.Number - (ulong)at);
+                _hashes.Add(header is not null && header.ComputeHash() == _hashes[at]
+                    ? header.ParentHash
+                    : throw new AncestorUnavailableException(number));
+            }
+
+            return _hashes[depth];
         }
-
-        return new Hashes(storage, top, branch);
-    }
-
-    private sealed class Hashes(IChainStorage storage, ulong top, List<Hash256> branch) : IBlockHashes
-    {
-        public Hash256 GetBlockHash(ulong number) =>
-            number > top ? default
-            : top - number < (ulong)branch.Count ? branch[(int)(top - number)]
-            : storage.TryGetHeader(number)?.ComputeHash() ?? default;
     }
 }

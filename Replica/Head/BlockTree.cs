@@ -1,7 +1,6 @@
 using System.Collections.Immutable;
 using System.Diagnostics.CodeAnalysis;
 using Cloud.Execution.Building;
-using Cloud.Execution.Evm;
 using Cloud.Protocol.Blocks;
 using Cloud.Protocol.Messages;
 using Cloud.Protocol.Primitives;
@@ -21,7 +20,6 @@ internal sealed class BlockTree
     private readonly IChainStorage _storage;
     private readonly Timetable _timetable;
     private readonly ChainOptions _options;
-    private readonly AncestorHashes _hashes;
     private Hash256 _groundInHash;
     private bool _isStoring;
 
@@ -34,7 +32,6 @@ internal sealed class BlockTree
         _storage = storage;
         _timetable = timetable;
         _options = options;
-        _hashes = new AncestorHashes(storage);
         ExecutedBlock ground = new() { Header = storage.Head!, Hash = storage.Head!.ComputeHash(), State = storage.OpenHead() };
         Chain = [ground];
         Restart(new ChainStart(ground.Id));
@@ -79,7 +76,6 @@ internal sealed class BlockTree
         _executed.Add(
             start.Block.Hash,
             start.Block == ground.Id ? ground : new ExecutedBlock { Header = header, Hash = start.Block.Hash, State = ground.State });
-        _hashes.Add(start.Block.Hash, start.Block.Number, _executed[start.Block.Hash].Header.ParentHash);
     }
 
     /// <summary>The journal starts at this block now.</summary>
@@ -87,13 +83,9 @@ internal sealed class BlockTree
     {
         GroundCheckpoint = start.CheckpointHash;
         _groundInHash = start.InHash;
-        _hashes.ForgetBelow(start.Block.Number);
     }
 
     internal ExecutedBlock? Find(in Hash256 hash) => _executed.GetValueOrDefault(hash);
-
-    /// <summary>Hashes for BLOCKHASH in a block on top of another one.</summary>
-    internal IBlockHashes HashesAbove(in Hash256 parent) => _hashes.Above(in parent);
 
     /// <summary>The running hash of the inbox that a block's slot names.</summary>
     internal Hash256 InHashOf(ExecutedBlock block) =>
@@ -108,7 +100,6 @@ internal sealed class BlockTree
     {
         Abandoned = Abandoned.WithoutSlotsBefore(Tips.Restart.Slot + 1 ?? 0);
         bool isNew = _executed.TryAdd(block.Hash, block);
-        _hashes.Add(block.Hash, block.Number, block.Header.ParentHash);
         ChainStep step = Tips.Executed(new ChainChunk(block.Proposal!.Header, block.Id), now);
         if (isNew && step.Outcome is not ChainOutcome.Accepted)
         {

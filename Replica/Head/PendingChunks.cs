@@ -1,10 +1,12 @@
 using System.Collections.Immutable;
 using Cloud.Execution.Building;
 using Cloud.Execution.Verification;
+using Cloud.Protocol.Blocks;
 using Cloud.Protocol.Deposits;
 using Cloud.Protocol.Flashblocks;
 using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Transactions;
+using Cloud.Replica.Chain;
 using Cloud.Replica.Chains;
 
 namespace Cloud.Replica.Node;
@@ -14,6 +16,8 @@ internal sealed class PendingChunks(BlockTree tree, L1Inbox inbox, IChainStorage
 {
     // What is stored or was checked by its hash is not checked again for length.
     internal static readonly TransactionRules BodyRules = new() { AllowDeposits = true, MaxLength = int.MaxValue };
+
+    private const int BlockHashDepth = 256;
 
     private readonly List<PendingSession> _sessions = [];
 
@@ -83,6 +87,24 @@ internal sealed class PendingChunks(BlockTree tree, L1Inbox inbox, IChainStorage
         }
 
         return null;
+    }
+
+    /// <summary>Hashes for BLOCKHASH in a block on top of one that <see cref="FindParent"/> finds.</summary>
+    internal AncestorHashes HashesAbove(Hash256 parent, ulong number)
+    {
+        List<BlockHeader> unstored = [];
+        for (Hash256 at = parent; unstored.Count < BlockHashDepth; at = unstored[^1].ParentHash)
+        {
+            if ((tree.Find(in at)?.Header ?? FindComplete(at)?.Block!.Header) is not { } header
+                || header.Number <= tree.Chain[0].Number)
+            {
+                break;
+            }
+
+            unstored.Add(header);
+        }
+
+        return new AncestorHashes(new BlockId(number, parent), unstored, storage);
     }
 
     /// <summary>The running hash of the inbox up to which a chunk consumes it; null as long as that is not known here.</summary>
@@ -220,7 +242,7 @@ internal sealed class PendingChunks(BlockTree tree, L1Inbox inbox, IChainStorage
         session.UsedBelow = parent.UsedInSlot(session.Slot);
         ChunkContext context = rules.ContextOf(
             parent.Header, session.ParentHash, session.Slot, session.Chunk, session.Base.FeeRecipient,
-            tree.HashesAbove(parent.Hash), session.Base.ExtraData) with
+            HashesAbove(parent.Hash, parent.Header.Number), session.Base.ExtraData) with
         {
             Deposits = deposits is DepositOutcome.Expected expected ? expected.Transactions : [],
         };

@@ -390,7 +390,7 @@ internal sealed class ChunkExecutions(
             Parent = parent.State,
             Context = rules.ContextOf(
                 parent.Header, parent.Hash, header.Slot, header.Index, header.Block.FeeRecipient,
-                tree.HashesAbove(parent.Hash), header.Block.ExtraData) with { Deposits = deposits },
+                pending.HashesAbove(parent.Hash, parent.Number), header.Block.ExtraData) with { Deposits = deposits },
             Limits = rules.LimitsAfter(in used),
             Header = header.Block,
             TransactionHashes = header.Transactions,

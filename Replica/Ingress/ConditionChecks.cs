@@ -1,11 +1,9 @@
 using System.Runtime.ExceptionServices;
 using Cloud.Execution.Building;
-using Cloud.Execution.Evm;
 using Cloud.Execution.Inclusion;
 using Cloud.Execution.Pool;
 using Cloud.Execution.State;
 using Cloud.Protocol.Blocks;
-using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Time;
 using Cloud.Protocol.Transactions;
 using Cloud.Replica.Chains;
@@ -89,14 +87,9 @@ internal sealed class ConditionChecks(
         ulong slot = timetable.BuildingSlotAt(now) ?? 0;
         uint index = (uint)Math.Clamp((now - timetable.FrameStart(slot)) / timetable.Timing.Chunk, 0, int.MaxValue);
         ChunkContext next =
-            rules.ContextOf(parent, parent.ComputeHash(), slot, index, newest.FeeRecipient, new Hashes(chain));
+            rules.ContextOf(parent, parent.ComputeHash(), slot, index, newest.FeeRecipient, new ViewHashes(chain));
         return (
             pending?.State ?? chain.Latest.State,
             next with { Timestamp = Math.Max(next.Timestamp, newest.Timestamp) });
-    }
-
-    private sealed class Hashes(ReplicaView chain) : IBlockHashes
-    {
-        public Hash256 GetBlockHash(ulong number) => chain.FindHeader(number)?.ComputeHash() ?? default;
     }
 }

@@ -104,7 +104,7 @@ public sealed partial class ReplicaNode
         // Attestation has its own lane, so that the quorum does not wait while settled blocks go to disk.
         _secondLane = new WorkLane(_work, _turns);
         _verdicts = new ChunkVerdicts(_turns);
-        _second = new SecondExecutions(_tree, pending, Rules, _verifier, _verdicts, _turns, _secondLane);
+        _second = new SecondExecutions(_tree, pending, inbox, Rules, _verifier, _verdicts, _turns, _secondLane);
         _checkpoints = new CheckpointBook(_tree, consensus, genesis, _turns, _second);
         _second.Progressed += _checkpoints.Answer;
 

@@ -87,7 +87,7 @@ internal sealed class OwnChunks(
             Parent = parent.State,
             Context = rules.ContextOf(
                 parent.Header, parent.Hash, request.Slot, request.Index, in feeRecipient,
-                tree.HashesAbove(parent.Hash), extraData) with { Deposits = deposits },
+                pending.HashesAbove(parent.Hash, parent.Header.Number), extraData) with { Deposits = deposits },
             Limits = rules.ShareAfter(in used, request.ChunksLeft),
             Schedule = timetable.Flashblocks(begun > earliest ? begun : earliest, request.Deadline, request.Index == 0),
             MaxTransactionGas = options.MaxTransactionGas,
@@ -210,14 +210,16 @@ internal sealed class OwnChunks(
         PendingBlock? open = pending.FindSoundOn(head.Hash);
         if (open is not null && open.Slot < slot && MayBeSealed(open, now))
         {
-            if (!open.IsComplete || pending.FindSoundOn(open.Hash) is not null)
+            if (!open.IsComplete || pending.FindSoundOn(open.Hash) is not null || LastHeaderOf(open) is not { } last)
             {
                 return new ParentChoice.ChunkOpen(open.Slot, open.Chunk);
             }
 
             // Beside it nothing is built either: what its flashblocks promised would be broken.
             return open.Slot == headSlot || openSlots < limit
-                ? new ParentChoice.Chosen(new BlockId(open.Number, open.Hash), open.Slot, CheckpointEndingWith(open, head), true, tree.Tips.FirstSkipped)
+                ? new ParentChoice.Chosen(
+                    new BlockId(open.Number, open.Hash), open.Slot, checkpoints.EndingWith(last, open.Hash, head), true,
+                    tree.Tips.FirstSkipped)
                 : new ParentChoice.TooDeep(openSlots + 1, limit);
         }
 
@@ -254,7 +256,12 @@ internal sealed class OwnChunks(
         if (pending.FindSoundOn(tree.Head.Hash) is { } open && (open.Slot, open.Chunk) == (slot, (uint)chunks.Count)
             && chunks is not [.., { Header.IsLast: true }])
         {
-            last = new(context, LastHeaderOf(open), default, [.. open.Transactions.Select(static one => one.Raw)]);
+            if (LastHeaderOf(open) is not { } closed)
+            {
+                return null;
+            }
+
+            last = new(context, closed, default, [.. open.Transactions.Select(static one => one.Raw)]);
             chunks.Add(new CandidateChunk(last.Header, open.Hash, ChunkStanding.Expected));
         }
 
@@ -332,20 +339,19 @@ internal sealed class OwnChunks(
         return request.Index > 0 ? ([], before) : inbox.Choose(in before);
     }
 
-    /// <summary>The checkpoint that a slot's proposer will propose if its last chunk is the one under construction.</summary>
-    private Hash256 CheckpointEndingWith(PendingBlock open, ExecutedBlock head) =>
-        checkpoints.EndingWith(LastHeaderOf(open), open.Hash, head);
-
     /// <summary>A chunk under construction as the last one of its slot, if it ended now.</summary>
-    private ChunkHeader LastHeaderOf(PendingBlock open) =>
-        new(
-            open.Slot,
-            open.Flashblocks[0].Payload.Producer,
-            open.Chunk,
-            isLast: true,
-            pending.Find(open.Slot, open.Chunk) is { } session ? pending.InHashOf(session) ?? Hash256.Zero : Hash256.Zero,
-            open.Header,
-            [.. open.Transactions.Select(transaction => transaction.Hash)]);
+    /// <returns>Null until L1 has shown the chunk's deposits, as after a restart.</returns>
+    private ChunkHeader? LastHeaderOf(PendingBlock open) =>
+        pending.Find(open.Slot, open.Chunk) is { } session && pending.InHashOf(session) is { } inHash
+            ? new(
+                open.Slot,
+                open.Flashblocks[0].Payload.Producer,
+                open.Chunk,
+                isLast: true,
+                inHash,
+                open.Header,
+                [.. open.Transactions.Select(transaction => transaction.Hash)])
+            : null;
 
     private sealed record Built(BuiltChunk Chunk, IStateLayer State, ChunkLimits UsedInSlot);
 }

@@ -578,7 +578,8 @@ public sealed class Follower
         private readonly Dictionary<ulong, Hash256> _hashes = [];
         private ulong _oldest;
 
-        public Hash256 GetBlockHash(ulong number) => _hashes.GetValueOrDefault(number);
+        public Hash256 GetBlockHash(ulong number) =>
+            _hashes.TryGetValue(number, out Hash256 hash) ? hash : throw new AncestorUnavailableException(number);
 
         public void Add(ulong number, in Hash256 hash) => _hashes[number] = hash;
 

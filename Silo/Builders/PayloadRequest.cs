@@ -1,6 +1,5 @@
 using System.Text.Json;
 using Cloud.Execution.Building;
-using Cloud.Execution.Evm;
 using Cloud.Protocol.Blocks;
 using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Time;
@@ -71,9 +70,4 @@ internal sealed record PayloadRequest(ChunkPlan Plan, TimeSpan Interval)
         is TransactionDecoding.Decoded { Transaction: { Type: TransactionType.Deposit } deposit }
         ? deposit
         : throw new FormatException("transactions has only deposits.");
-
-    private sealed class ViewHashes(ReplicaView view) : IBlockHashes
-    {
-        public Hash256 GetBlockHash(ulong number) => view.FindHeader(number)?.ComputeHash() ?? default;
-    }
 }
