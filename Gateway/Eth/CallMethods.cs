@@ -18,6 +18,8 @@ internal sealed class CallMethods(ChainReader chain, CallGate gate, RpcOptions o
     private const int CallCost = 10;
     private const int SearchCost = 20;
 
+    private readonly CallScenes _scenes = new(chain);
+
     /// <summary>The methods.</summary>
     /// <returns>One for each name.</returns>
     public IEnumerable<RpcMethod> All() =>
@@ -54,7 +56,7 @@ internal sealed class CallMethods(ChainReader chain, CallGate gate, RpcOptions o
         prepared = null!;
         RpcParameters parameters = call.Parameters;
         JsonElement request = parameters.Object(0);
-        BlockReference reference = parameters.Block(1, standard);
+        BlockReference reference = BlockOf(parameters, standard);
         if (parameters.Error is { } error)
         {
             return error;
@@ -81,7 +83,7 @@ internal sealed class CallMethods(ChainReader chain, CallGate gate, RpcOptions o
             return RpcError.Server("block override \"beaconRoot\" is supported only by eth_simulateV1");
         }
 
-        if (scene is null && chain.FindScene(chain.View, reference, out scene) is { } missing)
+        if (scene is null && _scenes.Find(chain.View, reference, out scene) is { } missing)
         {
             return missing;
         }
@@ -98,6 +100,10 @@ internal sealed class CallMethods(ChainReader chain, CallGate gate, RpcOptions o
             // A call that pays nothing cannot be in a block with a base fee: contracts see none, as on go-ethereum.
             context = context with { BaseFee = UInt256.Zero };
         }
+        else if (wanted.Fields.MaxFeePerGas < context.BaseFee && block.BaseFeePerGas is null)
+        {
+            context = context with { BaseFee = scene.LeastBaseFee ?? context.BaseFee };
+        }
 
         ForkRules rules = chain.Rules.Chain.RulesAt(context.Timestamp);
         if (StateOverrides.MovePrecompiles(ref context, rules, states) is { } misplaced)
@@ -109,6 +115,10 @@ internal sealed class CallMethods(ChainReader chain, CallGate gate, RpcOptions o
         prepared = new PreparedCall(wanted, state, context, rules);
         return null;
     }
+
+    /// <summary>A method whose standard is pending prepares a transaction, which cannot get into latest.</summary>
+    private static BlockReference BlockOf(RpcParameters parameters, BlockReference standard) =>
+        parameters.Block(1, standard) is var named && named == BlockReference.Latest ? standard : named;
 
     private static RpcError Refused(ExecutionRefusal refusal) => RpcError.Server(refusal.Message);
 
@@ -152,7 +162,8 @@ internal sealed class CallMethods(ChainReader chain, CallGate gate, RpcOptions o
 
     private ValueTask<RpcError?> EstimateAsync(RpcCall call)
     {
-        bool isNow = call.Parameters.Block(1, BlockReference.Pending) == BlockReference.Pending && !call.Parameters.Has(3);
+        bool isNow = BlockOf(call.Parameters, BlockReference.Pending) == BlockReference.Pending
+            && !call.Parameters.Has(3);
         return Prepare(call, BlockReference.Pending, out PreparedCall prepared) is { } error ? new(error) : gate.RunAsync(
             execution =>
             {
@@ -194,7 +205,9 @@ internal sealed class CallMethods(ChainReader chain, CallGate gate, RpcOptions o
         }
 
         GasEstimate EstimateIn(BlockContext block) =>
-            GasEstimator.Estimate(execution, prepared.State, prepared.Rules, block, prepared.Request.Fields, prepared.Request.Sender, options.CallGasLimit);
+            GasEstimator.Estimate(
+                execution, prepared.State, chain.Rules.Chain.RulesAt(block.Timestamp), block, prepared.Request.Fields,
+                prepared.Request.Sender, options.CallGasLimit);
     }
 
     private ValueTask<RpcError?> CreateAccessListAsync(RpcCall call) => Prepare(call, BlockReference.Pending, out PreparedCall prepared) is { } error

@@ -68,14 +68,14 @@ internal sealed class ChainReader
         _ => FindBlock(view, reference)?.Number,
     };
 
-    /// <summary>Finds the state after the block that a caller names. The latest one is that of the newest flashblock: clients that have a receipt read there next.</summary>
+    /// <summary>Finds the state after the block that a caller names.</summary>
     /// <param name="view">The view to look in.</param>
     /// <param name="reference">Which block.</param>
     /// <param name="state">The state.</param>
     /// <returns>Why there is none, or null.</returns>
     public static RpcError? FindState(ReplicaView view, BlockReference reference, out IStateReader state)
     {
-        reference = NewestState(reference);
+        reference = WithReceiptsShown(view, reference);
         IStateReader? found = reference is BlockReference.Tagged tagged ? view.FindState(TagOf(tagged.Tag)) : null;
         if (found is null && NumberOf(view, reference) is { } number && (reference is not BlockReference.ByNumber || number <= view.Latest.Number))
         {
@@ -99,7 +99,7 @@ internal sealed class ChainReader
     public RpcError? FindScene(ReplicaView view, BlockReference reference, out Scene scene)
     {
         scene = null!;
-        reference = NewestState(reference);
+        reference = WithReceiptsShown(view, reference);
         if (FindHeader(view, reference) is not { } block)
         {
             return PrunedErrors.OfBlock(view, reference) ?? HeaderNotFound;
@@ -144,7 +144,15 @@ internal sealed class ChainReader
         _ => "block not found",
     });
 
-    private static BlockReference NewestState(BlockReference reference) => reference == BlockReference.Latest ? BlockReference.Pending : reference;
+    /// <summary>
+    /// Latest is the newest sealed block. Once a later block has shown a receipt, its state is read instead, since
+    /// clients read at latest right after a receipt. Calls then run in that block too: a contract must not see a time
+    /// or a height before the one that a transaction has stored.
+    /// </summary>
+    private static BlockReference WithReceiptsShown(ReplicaView view, BlockReference reference) =>
+        reference == BlockReference.Latest && view.PendingBlocks.Any(static block => !block.Transactions.IsEmpty)
+            ? BlockReference.Pending
+            : reference;
 
     private static NodeTag TagOf(JsonRpc.BlockTag tag) => tag switch
     {

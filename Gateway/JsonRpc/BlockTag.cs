@@ -24,6 +24,6 @@ internal enum BlockTag
     /// <summary>The newest sealed block, and the newest state that was shown; <c>unsafe</c> is another word for it.</summary>
     Latest,
 
-    /// <summary>The newest flashblock.</summary>
+    /// <summary>The block that a transaction sent now would get into, as far as it exists.</summary>
     Pending,
 }

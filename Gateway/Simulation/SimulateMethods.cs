@@ -33,15 +33,19 @@ internal sealed class SimulateMethods(ChainReader chain, CallGate gate, RpcOptio
             return new(fault);
         }
 
-        if (chain.FindScene(chain.View, reference, out Scene scene) is { } missing)
+        ReplicaView view = chain.View;
+        if (chain.FindScene(view, reference, out Scene scene) is { } missing)
         {
             return new(missing);
         }
 
+        (ulong slot, uint index) = chain.Node.NextPlace(view);
+        ulong earliest =
+            reference == BlockReference.Pending ? chain.Node.Timetable.Consensus.ChunkTimestamp(slot, index) : 0;
         return gate.RunAsync(
             execution =>
             {
-                Simulator simulator = new(chain, scene, request, options, call.Cancellation);
+                Simulator simulator = new(chain, scene, request, options, call.Cancellation) { Earliest = earliest };
                 if (simulator.Run(execution) is { } refusal)
                 {
                     return refusal;

@@ -29,6 +29,9 @@ internal sealed class Simulator(ChainReader chain, Scene scene, SimulationReques
     // Where the ground has a trie, the blocks get true state roots.
     private IStateLayer? _layer = scene.State as IStateLayer;
 
+    /// <summary>Unix seconds that the first block has at least, unless the request gives its time.</summary>
+    public ulong Earliest { get; init; }
+
     /// <summary>The blocks that were run.</summary>
     public List<SimulatedBlock> Blocks { get; } = [];
 
@@ -71,7 +74,8 @@ internal sealed class Simulator(ChainReader chain, Scene scene, SimulationReques
     private RpcError? RunBlock(BlockExecution execution, SimulationRequest.Block wanted)
     {
         cancellationToken.ThrowIfCancellationRequested();
-        ulong timestamp = wanted.Overrides.Timestamp ?? (_parent.Timestamp + _blockTime);
+        ulong timestamp = wanted.Overrides.Timestamp
+            ?? Math.Max(_parent.Timestamp + _blockTime, Blocks.Count == 0 ? Earliest : 0);
         if (timestamp <= _parent.Timestamp)
         {
             return new RpcError(SimulationErrors.BlockTime, $"block timestamps must be in order: {timestamp} <= {_parent.Timestamp}");
