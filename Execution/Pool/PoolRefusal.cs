@@ -191,6 +191,16 @@ public abstract record PoolRefusal
         public override string Message => "a rollup with certified batches takes no conditions and no bundles";
     }
 
+    /// <summary>It calls one of the <see cref="Processing.ReservedAddresses"/> that has no code.</summary>
+    /// <param name="To">The address.</param>
+    public sealed record NoContract(Address To) : PoolRefusal
+    {
+        /// <inheritdoc/>
+        public override string Message =>
+            $"no contract at {To}: the OP Stack has one there and this chain does not, so a call would do nothing "
+            + "and its ether would be lost";
+    }
+
     /// <summary>The pool is full, and nothing in it may be evicted for a transaction that cannot run yet.</summary>
     public sealed record Full : PoolRefusal
     {

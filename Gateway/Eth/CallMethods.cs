@@ -1,5 +1,6 @@
 using System.Text.Json;
 using Cloud.Execution.Evm;
+using Cloud.Execution.Pool;
 using Cloud.Execution.Processing;
 using Cloud.Execution.Simulation;
 using Cloud.Execution.State;
@@ -187,6 +188,11 @@ internal sealed class CallMethods(ChainReader chain, CallGate gate, RpcOptions o
     internal RpcError? Estimate(BlockExecution execution, PreparedCall prepared, bool isNow, out ulong gas)
     {
         gas = 0;
+        if (prepared.Request.Fields.To is { } to && ReservedAddresses.IsVacant(prepared.State, in to))
+        {
+            return RpcError.Server(new PoolRefusal.NoContract(to).Message);
+        }
+
         switch (EstimateIn(prepared.Block))
         {
             case GasEstimate.Found found:

@@ -1,5 +1,7 @@
+using System.Diagnostics.CodeAnalysis;
 using Cloud.Execution.Inclusion;
 using Cloud.Execution.Pool;
+using Cloud.Execution.Processing;
 using Cloud.Protocol.Batches;
 using Cloud.Protocol.Crypto;
 using Cloud.Protocol.Primitives;
@@ -57,7 +59,7 @@ internal sealed class TransactionIngress(
                 await KeepTermsAsync(raw.ToArray(), terms, origin);
             }
         }
-        else if (pool.TryScreen(raw.Span, out Transaction? transaction, out PoolRefusal? refusal))
+        else if (TryScreen(raw.Span, out Transaction? transaction, out PoolRefusal? refusal))
         {
             if (runAhead?.Reject() is { } stop)
             {
@@ -83,7 +85,7 @@ internal sealed class TransactionIngress(
         List<Transaction> transactions = [];
         foreach (Bytes raw in raws)
         {
-            if (!pool.TryScreen(raw.Span, out Transaction? transaction, out PoolRefusal? refusal))
+            if (!TryScreen(raw.Span, out Transaction? transaction, out PoolRefusal? refusal))
             {
                 return new SubmitOutcome.Refused(refusal);
             }
@@ -238,6 +240,26 @@ internal sealed class TransactionIngress(
         Drop(in hash, reason, now);
         return true;
     });
+
+    /// <summary>The checks of a client's transaction that need no sender. Thread-safe.</summary>
+    private bool TryScreen(
+        ReadOnlySpan<byte> raw,
+        [NotNullWhen(true)] out Transaction? transaction,
+        [NotNullWhen(false)] out PoolRefusal? refusal)
+    {
+        if (!pool.TryScreen(raw, out transaction, out refusal))
+        {
+            return false;
+        }
+
+        if (transaction.Fields.To is { } to && ReservedAddresses.IsVacant(view.Value.Latest.State, in to))
+        {
+            refusal = new PoolRefusal.NoContract(to);
+            return false;
+        }
+
+        return true;
+    }
 
     /// <summary>Keeps the terms of another node's transaction that this one gets, or has got, in a block.</summary>
     private Task<bool> KeepTermsAsync(byte[] raw, InclusionTerms terms, TermsOrigin origin)

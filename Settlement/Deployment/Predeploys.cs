@@ -102,6 +102,16 @@ public static class Predeploys
         }
     }
 
+    /// <summary>Adds code that reverts at each of the <see cref="ReservedAddresses"/> that has no account.</summary>
+    /// <param name="accounts">The other accounts of a new genesis.</param>
+    /// <returns>All its accounts.</returns>
+    public static ImmutableArray<GenesisAccount> FillReserved(ImmutableArray<GenesisAccount> accounts) =>
+    [
+        .. accounts,
+        .. ReservedAddresses.All.Except(accounts.Select(static account => account.Address))
+            .Select(static address => new GenesisAccount(address, UInt256.Zero, 1, ReservedAddresses.RevertingCode)),
+    ];
+
     private static List<GenesisAccount> CreatedIn(StateChanges changes)
     {
         List<GenesisAccount> created = [];

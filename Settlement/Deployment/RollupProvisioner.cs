@@ -200,14 +200,14 @@ public sealed class RollupProvisioner
             Committee = plan.Committee,
             Fees = FeeRules.ForNewRollup(initialBaseFee ?? FeeTerms.Default.MinFloor),
             Backlog = plan.Backlog.Rules,
-            Accounts =
+            Accounts = Predeploys.FillReserved(
             [
                 .. plan.Accounts,
                 new GenesisAccount(Withdrawal.MessagePasser, UInt256.Zero, 1, ContractArtifact.MessagePasser.Code),
                 VaultContract.InGenesis(treasury),
                 .. (plan.WithPredeploys ? Predeploys.Create(plan.ChainId) : [])
                     .ExceptBy(plan.Accounts.Select(account => account.Address), account => account.Address),
-            ],
+            ]),
         });
 
     /// <summary>A plan that fits a development chain may not fit the longer default periods of this L1.</summary>

@@ -1,3 +1,4 @@
+using Cloud.Execution.Processing;
 using Cloud.Execution.State;
 using Cloud.Protocol.Primitives;
 using Cloud.Replica.Genesis;
@@ -32,6 +33,7 @@ public sealed class NewChainTests
             }
         }
 
+        Assert.All(ReservedAddresses.All, address => Assert.False(ReservedAddresses.IsVacant(state, in address)));
         Assert.Equal(10, cloud.Accounts.Length);
         foreach (TestAccount account in cloud.Accounts)
         {

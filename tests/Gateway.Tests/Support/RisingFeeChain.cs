@@ -38,6 +38,6 @@ internal sealed class RisingFeeChain : TestChain
             genesis.Timing.Profile, genesis.Timing.Genesis, TimeSpan.FromMinutes(20), genesis.Timing.L1Slot,
             genesis.Timing.Chunk),
         SlotLimits = genesis.SlotLimits with { Gas = 36_000_000_000, DataBytes = 60_000_000 },
-        Accounts = [.. genesis.Accounts, .. Predeploys.Create(ChainId)],
+        Accounts = Predeploys.FillReserved([.. genesis.Accounts, .. Predeploys.Create(ChainId)]),
     };
 }
