@@ -12,6 +12,7 @@ Accepts every option and environment variable of preconf-cloud; docs/settings.md
   --duration TIME    send load for this long (such as 120s), wait until all of it is on L1, report and exit;
                      the exit code is 0 only if no accepted transaction was lost and no promise broken
   --tps N            transactions per second to send, 1 to 5000 (default: 20)
+  --programs SEED    make a quarter of the load random programs that read what a block offers
   --report FILE      write the report as JSON; needs --duration
   --data FOLDER      folder for all persistent data (default: data in this folder)
   --listen URL       address of the gateway (default: http://127.0.0.1:8080)

@@ -221,7 +221,12 @@ internal static class Node
 
     private static async Task<LoadReport> LoadAsync(RollupHost host, RunOptions options, CancellationToken cancellationToken)
     {
-        LoadOptions load = new() { Duration = options.Duration, Rate = options.Rate ?? 20 };
+        LoadOptions load = new()
+        {
+            Duration = options.Duration,
+            Rate = options.Rate ?? 20,
+            ProgramSeed = options.ProgramSeed,
+        };
         using LoadRun run = new(host, options.Duration is null ? load with { SettleLimit = TimeSpan.Zero } : load);
         return await run.RunAsync(Say, cancellationToken).ConfigureAwait(false);
     }

@@ -71,6 +71,12 @@ internal sealed class RunCommand : RootCommand
     private readonly Option<bool> _demo = new("--demo") { Description = "Send transfers, token transfers and Uniswap V2 swaps" };
     private readonly Option<TimeSpan?> _duration = new("--duration") { Description = "Send load for this long, wait until all of it is on L1, report and exit", CustomParser = OptionValues.Duration };
     private readonly Option<int?> _rate = new("--tps") { Description = "Transactions per second to send, 1 to 5000 (default: 20)", CustomParser = result => OptionValues.Number(result, 1, 5000) };
+    private readonly Option<int?> _programs = new("--programs")
+    {
+        Description = "Seed of random programs that read what a block offers; they become a quarter of the load",
+        CustomParser = result => OptionValues.Number(result, 0, int.MaxValue),
+    };
+
     private readonly Option<FileInfo?> _report = new("--report") { Description = "File for the report as JSON; needs --duration" };
 
     /// <summary>Makes the command, without an action.</summary>
@@ -81,7 +87,8 @@ internal sealed class RunCommand : RootCommand
             _data, _rollups, _follow, _join, _listen, _l1, _realisticL1, _l1Beacon, _blobs, _passwordFile,
             _builder, _builderSecret,
             _committee, _profile, _slot, _chunk, _l1Block, _maxGas, _maxData, _maxBlobs,
-            _maxBacklog, _ingest, _batchInterval, _batchSignatures, _l1Reserve, _flashblock, _demo, _duration, _rate, _report, Config])
+            _maxBacklog, _ingest, _batchInterval, _batchSignatures, _l1Reserve, _flashblock, _demo, _duration, _rate,
+            _programs, _report, Config])
         {
             Options.Add(option);
         }
@@ -136,6 +143,7 @@ internal sealed class RunCommand : RootCommand
             Demo = arguments.GetValue(_demo),
             Duration = arguments.GetValue(_duration),
             Rate = arguments.GetValue(_rate),
+            ProgramSeed = arguments.GetValue(_programs),
             Report = arguments.GetValue(_report)?.FullName,
         };
     }

@@ -92,13 +92,15 @@ internal sealed record RunOptions
 
     public int? Rate { get; init; }
 
+    public int? ProgramSeed { get; init; }
+
     public string? Report { get; init; }
 
     /// <summary>Settings of silo and gateway from a file; null for none.</summary>
     public IConfiguration? Settings { get; init; }
 
     /// <summary>Whether there is a load at all.</summary>
-    public bool HasLoad => Demo || Duration is not null || Rate is not null;
+    public bool HasLoad => Demo || Duration is not null || Rate is not null || ProgramSeed is not null;
 
     /// <summary>The rollup that a folder without one gets.</summary>
     public RollupPlan Plan

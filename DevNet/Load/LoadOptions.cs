@@ -12,6 +12,9 @@ public sealed record LoadOptions
     /// <summary>Accounts that send, 1 to 500.</summary>
     public int Senders { get; init; } = DefaultSenders;
 
+    /// <summary>Seed of random programs that replace a quarter of the load; null for none.</summary>
+    public int? ProgramSeed { get; init; }
+
     /// <summary>How long after the last transaction everything has to be on L1.</summary>
     public TimeSpan SettleLimit { get; init; } = TimeSpan.FromMinutes(3);
 

@@ -95,6 +95,12 @@ public sealed class LoadRun : IDisposable
     /// <summary>Of twenty transactions eleven are transfers, five transfers of a token, and four swaps; transfers alone where Uniswap is not installed.</summary>
     private TransactionFields Next(LoadAccount from, long number)
     {
+        // In place of five of the transfers.
+        if (_options.ProgramSeed is { } seed && number % 20 is < 10 and var turn && turn % 2 == 0)
+        {
+            return FieldsOf(null, RandomProgram.Create(seed, number), RandomProgram.Gas);
+        }
+
         Address to = _senders[Random.Shared.Next(_senders.Length)].Address;
         ulong some = (ulong)Random.Shared.Next(1_000_000);
         return (number % 20, _contracts) switch

@@ -44,6 +44,7 @@ public sealed class SettingsTests : IDisposable
         ["--demo"] = "true",
         ["--duration"] = "2m",
         ["--tps"] = "7",
+        ["--programs"] = "1",
         ["--report"] = "/tmp/report.json",
     };
 
