@@ -1,3 +1,4 @@
+using Cloud.Protocol.Inputs;
 using Cloud.Silo.Clustering;
 using Microsoft.Extensions.Options;
 
@@ -74,6 +75,8 @@ public sealed class SiloOptionsValidator : IValidateOptions<SiloOptions>
                     && to != default),
             nameof(options.FeeRecipient),
             "must be an address other than zero, 0x and 40 hex digits, or empty for the proposer's key");
+        RequireChecksum(failures, options.PublicationFund, nameof(options.PublicationFund));
+        RequireChecksum(failures, options.FeeRecipient, nameof(options.FeeRecipient));
         Require(failures, Enum.IsDefined(options.Role), nameof(options.Role), $"must be {string.Join(", ", Enum.GetNames<SiloRole>())}");
         Require(
             failures,
@@ -88,6 +91,9 @@ public sealed class SiloOptionsValidator : IValidateOptions<SiloOptions>
             $"is required where {nameof(options.GrainStorage)} is {options.GrainStorage}");
         return failures.Count == 0 ? ValidateOptionsResult.Success : ValidateOptionsResult.Fail(failures);
     }
+
+    private static void RequireChecksum(List<string> failures, string address, string option) =>
+        Require(failures, !TypedAddress.HasWrongChecksum(address), option, $"is {TypedAddress.WrongChecksum}");
 
     private static void Require(List<string> failures, bool holds, string option, string rule)
     {

@@ -1,5 +1,6 @@
 using System.CommandLine.Parsing;
 using System.Globalization;
+using Cloud.Protocol.Inputs;
 using Cloud.Protocol.Time;
 
 namespace Cloud.Cli.CommandLine;
@@ -105,7 +106,7 @@ internal static class OptionValues
     /// <param name="result">The option's text.</param>
     /// <returns>The address; null with an error where it is none.</returns>
     public static Protocol.Primitives.Address? Account(ArgumentResult result) =>
-        Addresses.Read(TextOf(result), out Protocol.Primitives.Address address) is { } rule
+        TypedAddress.Read(TextOf(result), out Protocol.Primitives.Address address) is { } rule
             ? Refuse<Protocol.Primitives.Address>(result, rule)
             : address;
 
@@ -117,7 +118,7 @@ internal static class OptionValues
         List<Protocol.Primitives.Address> accounts = [];
         foreach (Token token in result.Tokens)
         {
-            if (Addresses.Read(token.Value, out Protocol.Primitives.Address account) is { } rule)
+            if (TypedAddress.Read(token.Value, out Protocol.Primitives.Address account) is { } rule)
             {
                 result.AddError($"{(result.Parent as OptionResult)?.Option.Name} is '{token.Value}'; it is {rule}.");
                 return null;

@@ -1,6 +1,7 @@
 using System.CommandLine;
 using Cloud.Cli.CommandLine;
 using Cloud.Cli.Funds;
+using Cloud.Protocol.Inputs;
 using Cloud.Protocol.Primitives;
 using Cloud.Settlement.Contracts;
 using Cloud.Settlement.Deployment;
@@ -204,7 +205,7 @@ internal static class ValidatorCommand
             Address[] addresses = new Address[result.Tokens.Count];
             for (int i = 0; i < addresses.Length; i++)
             {
-                if (Addresses.Read(result.Tokens[i].Value, out addresses[i]) is { } rule)
+                if (TypedAddress.Read(result.Tokens[i].Value, out addresses[i]) is { } rule)
                 {
                     result.AddError($"The validator is '{result.Tokens[i].Value}'; it is {rule}.");
                     return null;

@@ -1,8 +1,8 @@
-using System.Globalization;
 using Cloud.Cli.CommandLine;
 using Cloud.Execution.Pool;
 using Cloud.Execution.State;
 using Cloud.Protocol.Crypto;
+using Cloud.Protocol.Inputs;
 using Cloud.Protocol.Primitives;
 using Cloud.Replica.Chains;
 using Cloud.Replica.Genesis;
@@ -58,9 +58,10 @@ internal static class ProverProcess
     {
         TimeProvider time = terminal.Time;
         GenesisConfig genesis = ReadGenesis(settings.Genesis);
-        if (!Address.TryParse(settings.Rollup, CultureInfo.InvariantCulture, out Address rollup))
+        if (TypedAddress.Read(settings.Rollup, out Address rollup) is { } rule)
         {
-            throw new SettingException($"--rollup is not an address: {settings.Rollup}", "give the address of the rollup contract, 0x and 40 hex digits");
+            throw new SettingException(
+                $"--rollup is not an address: {settings.Rollup}", $"it is {rule}");
         }
 
         L1Options l1 = new() { Endpoints = [.. settings.Endpoints.Select(text => ParseUri(text, "--l1"))], ChainId = 1, Rollup = rollup };

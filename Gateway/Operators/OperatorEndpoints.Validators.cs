@@ -103,6 +103,11 @@ internal sealed partial class OperatorEndpoints
             return Problems.Invalid("keystore", "A keystore as a JSON object is expected, or no password either.");
         }
 
+        if (TypedAddress.HasWrongChecksum(request.Withdrawer))
+        {
+            return Problems.Invalid("withdrawer", $"This is {TypedAddress.WrongChecksum}.");
+        }
+
         Address withdrawer = default;
         if (request.Withdrawer is { } named
             && (!Address.TryParse(named, null, out withdrawer) || withdrawer == default))

@@ -84,6 +84,7 @@ internal sealed record CreationRequest
         Rule(ChainId is null or (>= 1 and <= MaxChainId), "chainId", $"chainId is a number from 1 to {MaxChainId}.");
         Rule(Committee is null or (>= 1 and <= 128), "committee", "committee is a number from 1 to 128.");
         Rule(Budget is not null, "budgetEther", "budgetEther is an amount of ETH such as 7.5, with up to 18 decimals.");
+        Rule(!TypedAddress.HasWrongChecksum(Owner), "owner", $"owner is {TypedAddress.WrongChecksum}.");
         Rule(
             Owner is null || (Address.TryParse(Owner, null, out owner) && !owner.IsZero),
             "owner",
@@ -148,6 +149,9 @@ internal sealed record CreationRequest
                 from field in account.Value.EnumerateObject()
                 where !AccountFields.Contains(field.Name)
                 select $"alloc has no field {field.Name}; an account has {string.Join(", ", AccountFields)}.",
+                .. from account in alloc.EnumerateObject()
+                where TypedAddress.HasWrongChecksum(account.Name)
+                select $"{account.Name} in alloc is {TypedAddress.WrongChecksum}.",
                 .. from account in accounts
                 where system.Contains(account.Address)
                 select $"alloc cannot replace the system contract {account.Address}.",

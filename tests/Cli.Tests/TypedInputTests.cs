@@ -1,5 +1,5 @@
-using Cloud.Cli.CommandLine;
 using Cloud.Cli.Funds;
+using Cloud.Protocol.Inputs;
 using Cloud.Protocol.Primitives;
 using Spectre.Console;
 
@@ -17,7 +17,7 @@ public sealed class TypedInputTests
     [InlineData("0xF39FD6E51AAD88F6F4CE6AB8827279CFFFB92266")]
     public void An_address_is_read_with_its_checksum_or_in_one_case(string text)
     {
-        Assert.Null(Addresses.Read(text, out Address address));
+        Assert.Null(TypedAddress.Read(text, out Address address));
         Assert.Equal("0xf39fd6e51aad88f6f4ce6ab8827279cfffb92266", address.ToString());
     }
 

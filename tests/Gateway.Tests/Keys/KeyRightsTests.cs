@@ -172,6 +172,7 @@ public sealed class KeyRightsTests : IDisposable
             ("POST validators", """{"withdrawer":null,"withdrawer":null}""", "body"),
             ("POST validators", """{"keystore":null,"password":"a word"}""", "keystore"),
             ("POST validators", $$"""{"withdrawer":"0x{{new string('0', 40)}}"}""", "withdrawer"),
+            ("POST validators", """{"withdrawer":"0xf39Fd6e51aad88F6F4ce6aB8827279cffFb92267"}""", "withdrawer"),
             ("POST keys", """{"id":".."}""", "id"),
             ("POST keys", """{"id":"."}""", "id"),
             ("POST keys", """{"id":"configured-operator"}""", "id"),
