@@ -264,6 +264,7 @@ public static class GatewayExtensions
             .. new ConfigMethods(chain).All(),
             .. calls.All(),
             .. new FillMethods(chain, calls, gate).All(),
+            .. new BundleCallMethods(chain, gate, options).All(),
             .. new SimulateMethods(chain, gate, options).All(),
             .. traces.All(),
             .. new OtterscanMethods(chain, traces, indexer).All(),

@@ -46,7 +46,7 @@ public sealed partial class ChunkBuilder
                 Include(candidate);
                 break;
             case TrialOutcome.Fails failure:
-                _pool.Fail(candidate, failure.Reason);
+                _pool.FailIn(candidate, failure.Reason, _plan.Context.Number, _plan.Context.Timestamp);
                 break;
             default:
                 break;

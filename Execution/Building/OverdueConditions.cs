@@ -37,7 +37,7 @@ public static class OverdueConditions
             {
                 if (trial.Run(candidate, state, gasUsed: 0) is TrialOutcome.Fails failure)
                 {
-                    pool.Fail(candidate, failure.Reason);
+                    pool.FailIn(candidate, failure.Reason, next.Number, next.Timestamp);
                 }
                 else
                 {

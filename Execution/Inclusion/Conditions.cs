@@ -16,6 +16,9 @@ public sealed class Conditions : IEquatable<Conditions>
     /// <summary>The most transactions in <see cref="Bundle"/>.</summary>
     public const int MaxBundle = 16;
 
+    /// <summary>The most ranges that the copies of one bundle may ask for.</summary>
+    internal const int MaxRanges = 64;
+
     // A known value counts as much as a cold read of a slot (EIP-2929).
     private const ulong GasPerValue = 2_100;
 
@@ -51,10 +54,16 @@ public sealed class Conditions : IEquatable<Conditions>
     /// <summary>The form in the journal and between nodes: one RLP list.</summary>
     public ReadOnlySpan<byte> Encoded => (_encoding ??= Encode()).Bytes;
 
+    /// <summary>The range that the bounds above give, and those of the bundle's other copies.</summary>
+    internal ImmutableArray<InclusionRange> Ranges =>
+        [new(MinBlock, MaxBlock, MinTimestamp, MaxTimestamp), .. OtherRanges];
+
     /// <summary>The work of comparing <see cref="Known"/> with a state, in gas.</summary>
     internal ulong ReadGas => GasPerValue * (ulong)Known.Length;
 
     internal Hash256 Hash => (_encoding ??= Encode()).Hash;
+
+    private ImmutableArray<InclusionRange> OtherRanges { get; init; } = [];
 
     /// <summary>Reads <see cref="Encoded"/>.</summary>
     /// <returns>Null if the bytes are something else, or exceed a limit.</returns>
@@ -67,6 +76,7 @@ public sealed class Conditions : IEquatable<Conditions>
             && fields.TryReadUInt256(out UInt256 pays)
             && fields.TryReadList(out RlpReader values) && ReadKnown(ref values) is { } known
             && fields.TryReadList(out RlpReader members) && ReadBundle(ref members) is { } bundle && fields.TryEnd()
+            && known.Select(InclusionRange.FromKnown).OfType<InclusionRange>().ToList() is { Count: < MaxRanges } others
                 ? new Conditions
                 {
                     Stamp = stamp,
@@ -75,25 +85,19 @@ public sealed class Conditions : IEquatable<Conditions>
                     MinTimestamp = minTimestamp,
                     MaxTimestamp = maxTimestamp,
                     PaysCoinbase = pays,
-                    Known = [.. known],
+                    Known = [.. known.Where(static value => InclusionRange.FromKnown(value) is null)],
+                    OtherRanges = [.. others],
                     Bundle = [.. bundle],
                 }
                 : null;
     }
 
-    /// <summary>Says why neither a block nor any later one is in the range; null if one can be.</summary>
-    public string? FindEnd(ulong number, ulong timestamp) =>
-        MinBlock > MaxBlock ? $"the first block {MinBlock} is after the last block {MaxBlock}"
-        : MinTimestamp > MaxTimestamp ? $"the first timestamp {MinTimestamp} is after the last one, {MaxTimestamp}"
-        : number > MaxBlock ? $"block {number} is after the last block {MaxBlock}"
-        : timestamp > MaxTimestamp ? $"timestamp {timestamp} is after the last timestamp {MaxTimestamp}"
-        : null;
+    /// <summary>Says why neither a block nor any later one is in a range; null if one can be.</summary>
+    public string? FindEnd(ulong number, ulong timestamp) => InclusionRange.FindEnd(Ranges, number, timestamp);
 
-    /// <summary>Says why a block is before the range; null if it is not.</summary>
+    /// <summary>Says why a block is before every range; null if it is not.</summary>
     public string? FindDelay(ulong number, ulong timestamp) =>
-        number < MinBlock ? $"block {number} is before the first block {MinBlock}"
-        : timestamp < MinTimestamp ? $"timestamp {timestamp} is before the first timestamp {MinTimestamp}"
-        : null;
+        Ranges.Any(range => range.FindDelay(number, timestamp) is null) ? null : Ranges[0].FindDelay(number, timestamp);
 
     /// <summary>Names the first known value that a state lacks; null if it has all.</summary>
     public string? FindMismatch(IStateReader state) =>
@@ -107,6 +111,40 @@ public sealed class Conditions : IEquatable<Conditions>
 
     /// <inheritdoc/>
     public override int GetHashCode() => Hash.GetHashCode();
+
+    /// <summary>Whether both are one bundle, whatever their ranges and stamps. Known values rule copies out.</summary>
+    internal bool IsCopyOf(Conditions? other) =>
+        other is { Bundle.IsEmpty: false, Known.IsEmpty: true } && Known.IsEmpty
+        && PaysCoinbase == other.PaysCoinbase && Bundle.SequenceEqual(other.Bundle);
+
+    /// <summary>Adds the ranges of a copy. The order in which copies come does not matter.</summary>
+    /// <param name="copy">The same bundle.</param>
+    /// <param name="next">The next block's number. Ranges that end before it make room if there are too many.</param>
+    /// <returns>Null if there are more than <see cref="MaxRanges"/>.</returns>
+    internal Conditions? Join(Conditions copy, ulong next)
+    {
+        List<InclusionRange> ranges =
+        [
+            .. Ranges.Union(copy.Ranges)
+                .OrderBy(static one => (one.MinBlock, one.MaxBlock, one.MinTimestamp, one.MaxTimestamp)),
+        ];
+        if (ranges.Count > MaxRanges)
+        {
+            ranges.RemoveAll(range => range.MaxBlock < next);
+        }
+
+        return ranges.Count is 0 or > MaxRanges ? null : new Conditions
+        {
+            Stamp = Math.Max(Stamp, copy.Stamp),
+            MinBlock = ranges[0].MinBlock,
+            MaxBlock = ranges[0].MaxBlock,
+            MinTimestamp = ranges[0].MinTimestamp,
+            MaxTimestamp = ranges[0].MaxTimestamp,
+            OtherRanges = [.. ranges.Skip(1)],
+            PaysCoinbase = PaysCoinbase,
+            Bundle = Bundle,
+        };
+    }
 
     private static List<KnownValue>? ReadKnown(ref RlpReader items)
     {
@@ -154,7 +192,7 @@ public sealed class Conditions : IEquatable<Conditions>
         writer.Write(MaxTimestamp);
         writer.Write(PaysCoinbase);
         int values = writer.BeginList();
-        foreach (KnownValue known in Known)
+        foreach (KnownValue known in Known.Concat(OtherRanges.Select(static range => range.ToKnown())))
         {
             writer.Write(known.Address);
             writer.Write((int)known.Part);

@@ -24,12 +24,12 @@ internal sealed class Trial(ForkRules rules, BlockContext block) : IDisposable
     public TrialOutcome Run(Candidate candidate, IStateReader state, ulong gasUsed)
     {
         Conditions conditions = candidate.Conditions;
-        if (conditions.FindEnd(block.Number, block.Timestamp) is { } end)
+        if (InclusionRange.FindEnd(candidate.Ranges, block.Number, block.Timestamp) is { } end)
         {
             return new TrialOutcome.Fails(end);
         }
 
-        if (conditions.FindDelay(block.Number, block.Timestamp) is not null || !IsNext(candidate, state))
+        if (!candidate.Ranges.Any(range => range.Contains(block.Number, block.Timestamp)) || !IsNext(candidate, state))
         {
             return new TrialOutcome.Waits();
         }

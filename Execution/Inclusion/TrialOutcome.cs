@@ -13,6 +13,6 @@ internal abstract record TrialOutcome
     /// <summary>Its range has not begun, a nonce is not next, or a fee cap is below the base fee.</summary>
     internal sealed record Waits : TrialOutcome;
 
-    /// <summary>It must be dropped.</summary>
+    /// <summary>It must be dropped, unless a copy asks for a later block.</summary>
     internal sealed record Fails(string Reason) : TrialOutcome;
 }

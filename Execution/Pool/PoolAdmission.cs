@@ -15,7 +15,12 @@ public abstract record PoolAdmission
     /// <param name="Sender">Who sent it.</param>
     /// <param name="IsPending">Whether it can run now; otherwise it is queued behind a gap.</param>
     /// <param name="Replaced">The transaction whose nonce it took over, or null.</param>
-    public sealed record Added(Transaction Transaction, Address Sender, bool IsPending, Hash256? Replaced) : PoolAdmission;
+    public sealed record Added(Transaction Transaction, Address Sender, bool IsPending, Hash256? Replaced)
+        : PoolAdmission
+    {
+        /// <summary>Whether it waited already, and a copy of its bundle has only added to its ranges.</summary>
+        public bool IsCopy { get; init; }
+    }
 
     /// <summary>The pool does not take it; nothing has changed.</summary>
     /// <param name="Reason">Why.</param>

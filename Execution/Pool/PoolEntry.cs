@@ -15,6 +15,12 @@ internal sealed class PoolEntry(Transaction transaction, Address sender, in UInt
     /// <summary>Most that it can cost in wei; the largest number where that has more than 256 bits.</summary>
     public UInt256 Cost { get; } = cost;
 
+    /// <summary>The wei that its sender must have for it to be pending. Inside a bundle the trial decides.</summary>
+    public UInt256 Reserved => IsInsideBundle ? UInt256.Zero : Cost;
+
+    /// <summary>Whether it runs after another transaction of its bundle, which may fund it.</summary>
+    public bool IsInsideBundle => Conditions is { Bundle: [var first, ..] } && first.Hash != Transaction.Hash;
+
     /// <summary>Accounts that it delegates (EIP-7702).</summary>
     public ImmutableArray<Address> Authorities { get; } = transaction.RecoverAuthorities();
 
@@ -24,16 +30,25 @@ internal sealed class PoolEntry(Transaction transaction, Address sender, in UInt
     /// <summary>When it may be included; null for always.</summary>
     public Conditions? Conditions { get; set; } = terms.Conditions;
 
+    /// <summary>What is left of its ranges after a failure; null if it has not failed.</summary>
+    public ImmutableArray<InclusionRange>? RangesLeft { get; set; }
+
+    /// <summary>The ranges in which it is still to be tried; none without conditions.</summary>
+    public ImmutableArray<InclusionRange> Ranges => RangesLeft ?? Conditions?.Ranges ?? [];
+
     /// <summary>Where its conditions come from.</summary>
     public TermsOrigin Origin { get; set; }
 
-    /// <summary>Whether it counts against its sender's <see cref="FailureBudget"/>.</summary>
+    /// <summary>Whose <see cref="FailureBudget"/> it uses: its sender's, or its sponsor's if it lacks funds.</summary>
+    public Address Payer { get; set; } = sender;
+
+    /// <summary>Whether it counts against its payer's <see cref="FailureBudget"/>.</summary>
     public bool IsCharged { get; set; }
 
     public ulong Nonce => Transaction.Nonce;
 
-    /// <summary>The bytes that it came with.</summary>
-    public int Size { get; } = transaction.Raw.Length + (terms.Conditions?.Encoded.Length ?? 0);
+    /// <summary>The bytes of it and its conditions. It may change only while it is in no chain.</summary>
+    public int Size { get; set; } = transaction.Raw.Length + (terms.Conditions?.Encoded.Length ?? 0);
 
     /// <summary>Order of arrival: among equal tips the lower one goes first.</summary>
     public long Sequence { get; set; }

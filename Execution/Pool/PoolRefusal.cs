@@ -184,6 +184,14 @@ public abstract record PoolRefusal
         public override string Message => $"limit exceeded: the gas limits are {Gas} together, and may be {Limit}";
     }
 
+    /// <summary>The copies of a waiting bundle ask for too many different blocks or ranges.</summary>
+    public sealed record TooManyCopies : PoolRefusal
+    {
+        /// <inheritdoc/>
+        public override string Message =>
+            $"limit exceeded: a bundle may wait for {Inclusion.Conditions.MaxRanges} blocks or ranges at once";
+    }
+
     /// <summary>The rollup orders by certified batches, which carry no conditions.</summary>
     public sealed record ConditionsUnsupported : PoolRefusal
     {

@@ -87,7 +87,7 @@ internal sealed class SenderChain(Address sender)
         Entries.RemoveAt(0);
         Bytes -= head.Size;
         Nonce++;
-        Balance -= head.Cost;
+        Balance -= head.Reserved;
         PendingCount--;
         return head;
     }
@@ -113,7 +113,8 @@ internal sealed class SenderChain(Address sender)
         UInt256 spent = default;
         ulong next = Nonce;
         int count = 0;
-        while (count < Entries.Count && Entries[count].Nonce == next && !UInt256.AddOverflows(spent, Entries[count].Cost, out spent) && spent <= Balance)
+        while (count < Entries.Count && Entries[count].Nonce == next
+            && !UInt256.AddOverflows(spent, Entries[count].Reserved, out spent) && spent <= Balance)
         {
             Entries[count].IsPending = true;
             next++;

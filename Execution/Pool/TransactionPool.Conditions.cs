@@ -84,13 +84,10 @@ public sealed partial class TransactionPool
                 return null;
             }
 
-            SenderChain chain = _chains[entry.Sender];
-            Unrank(chain);
-            (entry.Conditions, entry.Anchor, entry.Origin) = (null, anchor, TermsOrigin.Trusted);
-            Rank(chain);
+            SetConditions(entry, null);
+            (entry.Anchor, entry.Origin) = (anchor, TermsOrigin.Trusted);
             _conditional.Remove(entry);
             Refund(entry);
-            _selections.ForEach(selection => selection.Notify(entry.Sender));
             return new PoolAdmission.Added(entry.Transaction, entry.Sender, entry.IsPending, null);
         }
     }
@@ -99,7 +96,7 @@ public sealed partial class TransactionPool
     /// <returns>The admission of each, or one refusal.</returns>
     public IReadOnlyList<PoolAdmission> AddAll(IReadOnlyList<Transaction> transactions, Conditions conditions)
     {
-        if (CheckTogether(transactions) is { } refusal)
+        if (((PoolRefusal?)CheckTogether(transactions) ?? CheckCopies(transactions, conditions)) is { } refusal)
         {
             return [Refuse(refusal)];
         }
@@ -107,11 +104,12 @@ public sealed partial class TransactionPool
         List<PoolAdmission> admissions = [];
         foreach (Transaction transaction in transactions)
         {
-            PoolAdmission admission = Add(transaction, new InclusionTerms(null, conditions));
+            PoolAdmission admission =
+                Add(transaction, new InclusionTerms(null, conditions), TermsOrigin.Trusted, isClients: true);
             if (admission is PoolAdmission.Refused)
             {
-                // The others go with the first one.
-                _ = admissions.Count > 0 && Remove(transactions[0].Hash);
+                // The others go with the first one. A bundle that waited before this copy stays.
+                _ = admissions is [PoolAdmission.Added { IsCopy: false }, ..] && Remove(transactions[0].Hash);
                 return [admission];
             }
 
@@ -197,7 +195,7 @@ public sealed partial class TransactionPool
         lock (_gate)
         {
             return _conditional.Any(entry => entry is { IsPending: true, Flashblock: null }
-                && entry.Conditions!.FindDelay(number, timestamp) is null);
+                && entry.Ranges.Any(range => number <= range.MaxBlock && range.FindDelay(number, timestamp) is null));
         }
     }
 
@@ -236,7 +234,7 @@ public sealed partial class TransactionPool
                 Conditions conditions = entry.Conditions!;
                 TimeSpan age = _time.GetElapsedTime(entry.AddedAt);
                 string? end = age >= Conditions.Lifetime ? $"not included within {Conditions.Lifetime}"
-                    : age >= patience ? conditions.FindEnd(number, timestamp)
+                    : age >= patience ? InclusionRange.FindEnd(entry.Ranges, number, timestamp)
                     : null;
                 if (end is not null)
                 {
@@ -286,22 +284,42 @@ public sealed partial class TransactionPool
             ? [FindWaiting(entry.Transaction.Hash, conditions)]
             : [.. conditions.Bundle.Select(member => FindWaiting(member.Hash, conditions))];
         return members.Contains(entry) && !members.Contains(null)
-            ? new Candidate(conditions, [.. members.Select(static member => (member!.Transaction, member.Sender))])
+            ? new Candidate(
+                members[0]!.Conditions!,
+                members[0]!.Ranges,
+                [.. members.Select(static member => (member!.Transaction, member.Sender))])
             : null;
     }
 
     /// <summary>The conditions must match, so that no bundle can take a transaction that is not its own.</summary>
+    /// <remarks>The ranges may differ, because a copy reaches a bundle's transactions one by one.</remarks>
     private PoolEntry? FindWaiting(in Hash256 hash, Conditions conditions) =>
         _byHash.TryGetValue(hash, out PoolEntry? entry) && entry.Flashblock is null
-            && conditions.Equals(entry.Conditions) ? entry : null;
+            && (conditions.Equals(entry.Conditions) || conditions.IsCopyOf(entry.Conditions)) ? entry : null;
 
     private PoolRefusal? CheckConditional(PoolEntry entry, Conditions conditions) =>
         Order is not null ? new PoolRefusal.ConditionsUnsupported()
         : Remembered(entry.Transaction.Hash) is PoolStatus.Dropped { Reason: DropReason.ConditionFailed failed }
             && failed.Conditions == conditions.Hash ? new PoolRefusal.ConditionFailed(failed.Detail)
-        : entry.Origin != TermsOrigin.Returning && !_failures.Allows(entry.Sender, entry.Transaction.GasLimit)
-            ? new PoolRefusal.OverBudget(entry.Sender)
         : null;
+
+    private PoolRefusal.OverBudget? CheckBudget(PoolEntry entry) =>
+        entry is { Conditions: not null, Origin: not TermsOrigin.Returning }
+            && !_failures.Allows(entry.Payer, entry.Transaction.GasLimit)
+            ? new PoolRefusal.OverBudget(entry.Payer)
+            : null;
+
+    /// <summary>Gives a waiting transaction other conditions, and offers it to the builders again.</summary>
+    private void SetConditions(PoolEntry entry, Conditions? conditions)
+    {
+        SenderChain chain = _chains[entry.Sender];
+        Unlink(chain, entry);
+        (entry.Conditions, entry.RangesLeft) = (conditions, null);
+        entry.Size = entry.Transaction.Raw.Length + (conditions?.Encoded.Length ?? 0);
+        Link(chain, entry);
+        Settle(chain);
+        _selections.ForEach(selection => selection.Notify(chain.Sender));
+    }
 
     /// <summary>A transaction is in a block, so it has not failed.</summary>
     private void Refund(PoolEntry entry)
@@ -309,7 +327,7 @@ public sealed partial class TransactionPool
         if (entry.IsCharged)
         {
             entry.IsCharged = false;
-            _failures.Refund(entry.Sender, entry.Transaction.GasLimit);
+            _failures.Refund(entry.Payer, entry.Transaction.GasLimit);
         }
     }
 
@@ -337,14 +355,13 @@ public sealed partial class TransactionPool
 
     private void DropAll(IEnumerable<Hash256> hashes, Conditions conditions, string detail)
     {
-        DropReason reason = new DropReason.ConditionFailed(detail, conditions.Hash, !conditions.Bundle.IsEmpty);
         foreach (Hash256 hash in hashes)
         {
             if (FindWaiting(in hash, conditions) is { } entry)
             {
                 SenderChain chain = _chains[entry.Sender];
                 Unlink(chain, entry);
-                Drop(entry, reason);
+                Drop(entry, new DropReason.ConditionFailed(detail, entry.Conditions!.Hash, !conditions.Bundle.IsEmpty));
                 Settle(chain);
             }
         }

@@ -100,47 +100,7 @@ public sealed partial class TransactionPool
 
     /// <summary>Takes a transaction with its terms, or says why not. The builder checks the conditions.</summary>
     public PoolAdmission Add(Transaction transaction, in InclusionTerms terms, TermsOrigin origin = TermsOrigin.Trusted)
-    {
-        if (CheckAlone(transaction) is { } alone)
-        {
-            return Refuse(alone);
-        }
-
-        if (!_senderCache.TryGetSender(transaction, out Address sender))
-        {
-            return Refuse(new PoolRefusal.Invalid(new TransactionRefusal.InvalidSignature(SignatureFault.None)));
-        }
-
-        PoolEntry entry = NewEntry(transaction, in sender, in terms);
-        entry.Origin = origin;
-        PoolAdmission? admission = null;
-        while (admission is null)
-        {
-            IStateReader view;
-            long version;
-            lock (_gate)
-            {
-                (view, version) = (_view, _version);
-                if (_byHash.ContainsKey(transaction.Hash))
-                {
-                    return Refuse(new PoolRefusal.AlreadyKnown());
-                }
-            }
-
-            // The account may come from disk, so it is read outside the lock, and once more where the head moved meanwhile.
-            SenderAccount account = ReadAccount(view, in sender);
-            lock (_gate)
-            {
-                if (version == _version)
-                {
-                    admission = Admit(entry, in account);
-                }
-            }
-        }
-
-        Publish();
-        return admission;
-    }
+        => Add(transaction, in terms, origin, isClients: false);
 
     /// <summary>Where a transaction is.</summary>
     /// <param name="hash">The transaction.</param>
@@ -278,6 +238,51 @@ public sealed partial class TransactionPool
         return dropped;
     }
 
+    private PoolAdmission Add(Transaction transaction, in InclusionTerms terms, TermsOrigin origin, bool isClients)
+    {
+        if (CheckAlone(transaction) is { } alone)
+        {
+            return Refuse(alone);
+        }
+
+        if (!_senderCache.TryGetSender(transaction, out Address sender))
+        {
+            return Refuse(new PoolRefusal.Invalid(new TransactionRefusal.InvalidSignature(SignatureFault.None)));
+        }
+
+        PoolEntry entry = NewEntry(transaction, in sender, in terms);
+        entry.Origin = origin;
+        PoolAdmission? admission = null;
+        while (admission is null)
+        {
+            IStateReader view;
+            long version;
+            lock (_gate)
+            {
+                (view, version) = (_view, _version);
+                if (_byHash.TryGetValue(transaction.Hash, out PoolEntry? known))
+                {
+                    return AdmitCopy(known, entry, isClients);
+                }
+            }
+
+            // The account may come from disk, so it is read outside the lock, and again if the head moved meanwhile.
+            SenderAccount account = ReadAccount(view, in sender);
+            lock (_gate)
+            {
+                if (version == _version)
+                {
+                    admission = _byHash.TryGetValue(transaction.Hash, out PoolEntry? known)
+                        ? AdmitCopy(known, entry, isClients)
+                        : Admit(entry, in account);
+                }
+            }
+        }
+
+        Publish();
+        return admission;
+    }
+
     private bool TryDecode(ReadOnlySpan<byte> raw, [NotNullWhen(true)] out Transaction? transaction, [NotNullWhen(false)] out PoolRefusal? refusal)
     {
         TransactionDecoding decoding = Transaction.Decode(raw, _rules);
@@ -352,11 +357,6 @@ public sealed partial class TransactionPool
     /// <summary>Puts an entry where it belongs if nothing speaks against it. On a refusal everything is as before.</summary>
     private PoolAdmission Admit(PoolEntry entry, in SenderAccount account)
     {
-        if (_byHash.ContainsKey(entry.Transaction.Hash))
-        {
-            return Refuse(new PoolRefusal.AlreadyKnown());
-        }
-
         if (entry.Nonce < account.Nonce)
         {
             return Refuse(new PoolRefusal.NonceTooLow(entry.Nonce, account.Nonce));
@@ -375,7 +375,9 @@ public sealed partial class TransactionPool
         SenderChain chain = CurrentChain(entry.Sender, in account, out bool isNew);
         int index = chain.IndexOf(entry.Nonce);
         PoolEntry? incumbent = index >= 0 ? chain.Entries[index] : null;
-        PoolRefusal? refusal = CheckAgainstChain(entry, chain, incumbent, account.IsDelegated);
+        PoolRefusal? refusal = CheckFunds(entry, chain, incumbent)
+            ?? CheckBudget(entry)
+            ?? CheckAgainstChain(entry, chain, incumbent, account.IsDelegated);
         if (refusal is not null)
         {
             return Refuse(refusal);
@@ -407,7 +409,7 @@ public sealed partial class TransactionPool
         if (entry is { Conditions: not null, Origin: not TermsOrigin.Returning })
         {
             entry.IsCharged = true;
-            _failures.Charge(entry.Sender, entry.Transaction.GasLimit);
+            _failures.Charge(entry.Payer, entry.Transaction.GasLimit);
         }
 
         _ = EffectiveTip.TryGet(entry.Transaction, _head.BaseFeePerGas, out UInt256 tip);
@@ -444,14 +446,17 @@ public sealed partial class TransactionPool
         return chain ?? new SenderChain(sender) { Nonce = account.Nonce, Balance = account.Balance };
     }
 
-    private PoolRefusal? CheckAgainstChain(PoolEntry entry, SenderChain chain, PoolEntry? incumbent, bool isDelegated)
+    private PoolRefusal.InsufficientFunds? CheckFunds(PoolEntry entry, SenderChain chain, PoolEntry? incumbent)
     {
         UInt256 waiting = chain.TotalCost(incumbent);
-        if (UInt256.AddOverflows(waiting, entry.Cost, out UInt256 total) || total > chain.Balance)
-        {
-            return new PoolRefusal.InsufficientFunds(chain.Balance, waiting, entry.Cost);
-        }
+        bool isCovered = !UInt256.AddOverflows(waiting, entry.Cost, out UInt256 total) && total <= chain.Balance;
+        return isCovered || TrySponsor(entry)
+            ? null
+            : new PoolRefusal.InsufficientFunds(chain.Balance, waiting, entry.Cost);
+    }
 
+    private PoolRefusal? CheckAgainstChain(PoolEntry entry, SenderChain chain, PoolEntry? incumbent, bool isDelegated)
+    {
         if (incumbent is not null)
         {
             return Outbids(entry.Transaction, incumbent.Transaction)

@@ -1,5 +1,6 @@
 using System.Text.Json;
 using Cloud.Execution.Inclusion;
+using Cloud.Execution.Simulation;
 using Cloud.Gateway.JsonRpc;
 using Cloud.Protocol.Crypto;
 using Cloud.Protocol.Primitives;
@@ -7,7 +8,7 @@ using Cloud.Protocol.Primitives;
 namespace Cloud.Gateway.Eth;
 
 /// <summary>Reads the options of a conditional transaction, or a bundle. The parameters keep the first fault.</summary>
-/// <remarks>An unknown field is a fault, because a condition that is ignored costs its sender money.</remarks>
+/// <remarks>An unknown field that is set is a fault: a condition that is ignored costs its sender money.</remarks>
 internal sealed class ConditionReader(RpcParameters parameters, int position, ulong stamp)
 {
     private readonly JsonElement _options = parameters.Object(position);
@@ -44,13 +45,7 @@ internal sealed class ConditionReader(RpcParameters parameters, int position, ul
         RefuseUnknown(
             "txs", "revertingTxHashes", "blockNumber", "minBlockNumber", "maxBlockNumber", "minTimestamp",
             "maxTimestamp");
-        Bytes[] transactions = [.. List("txs").Select(item => Data("txs", item))];
-        Hash256[] hashes = [.. transactions.Select(static raw => Keccak256.Hash(raw.Span))];
-        if (hashes.Length == 0 || hashes.Distinct().Count() < hashes.Length)
-        {
-            Refuse("txs", "at least one transaction is expected, and none twice");
-        }
-
+        (Bytes[] transactions, Hash256[] hashes) = ReadTransactions();
         HashSet<Hash256> reverting = [];
         foreach (JsonElement item in List("revertingTxHashes"))
         {
@@ -60,26 +55,86 @@ internal sealed class ConditionReader(RpcParameters parameters, int position, ul
             reverting.Add(hash);
         }
 
-        // Clients of L1's relays send 0 for a bound that they do not set.
-        ulong? block = Bound("blockNumber") is > 0 and var only ? only : null;
-        ulong last = Bound("maxBlockNumber") ?? ulong.MaxValue;
+        ulong? block = SetBound("blockNumber");
+        ulong last = SetBound("maxBlockNumber") ?? ulong.MaxValue;
         return (transactions, new Conditions
         {
             Stamp = stamp,
-            MinBlock = Math.Max(block ?? 0, Bound("minBlockNumber") ?? 0),
+            MinBlock = Math.Max(block ?? 0, SetBound("minBlockNumber") ?? 0),
             MaxBlock = Math.Min(block ?? last, last),
-            MinTimestamp = Bound("minTimestamp") ?? 0,
-            MaxTimestamp = Bound("maxTimestamp") is > 0 and var latest ? latest : ulong.MaxValue,
+            MinTimestamp = SetBound("minTimestamp") ?? 0,
+            MaxTimestamp = SetBound("maxTimestamp") ?? ulong.MaxValue,
             Bundle = [.. hashes.Select(hash => new BundleMember(hash, reverting.Contains(hash)))],
+        });
+    }
+
+    /// <summary>Reads a bundle to simulate, the state to run it on, and what it pretends of its block.</summary>
+    public (Bytes[] Transactions, BlockReference State, BlockOverride Block) ReadSimulation()
+    {
+        // The EVM has no difficulty to show, and the node's own timeout holds.
+        RefuseUnknown(
+            "txs", "blockNumber", "stateBlockNumber", "timestamp", "coinbase", "gasLimit", "baseFee", "difficulty",
+            "timeout");
+        Refuse("transactionIndex", IsGiven("transactionIndex", out _) ? "a bundle runs after a whole block" : null);
+        BlockReference state = BlockReference.Latest;
+        if (IsGiven("stateBlockNumber", out JsonElement named))
+        {
+            if (named.ValueKind == JsonValueKind.Number)
+            {
+                state = new BlockReference.ByNumber(Bound("stateBlockNumber") ?? 0);
+            }
+            else
+            {
+                Refuse("stateBlockNumber", RpcValues.TryReadBlock(named, out state));
+            }
+        }
+
+        Address? coinbase = null;
+        if (IsGiven("coinbase", out JsonElement recipient))
+        {
+            Refuse("coinbase", RpcValues.TryReadAddress(recipient, out Address address));
+            coinbase = address;
+        }
+
+        return (ReadTransactions().Raws, state, new BlockOverride
+        {
+            Number = SetBound("blockNumber"),
+            Timestamp = SetBound("timestamp"),
+            GasLimit = SetBound("gasLimit"),
+            FeeRecipient = coinbase,
+            BaseFeePerGas = IsGiven("baseFee", out JsonElement fee) ? Number("baseFee", fee) : default(UInt256?),
         });
     }
 
     private static UInt256 WordOf(in Hash256 hash) => UInt256.FromBigEndian(Hash256.AsSpan(in hash));
 
+    /// <summary>Libraries send every field that they know, with its type's zero where the caller gave none.</summary>
+    private static bool IsSet(JsonElement value) => value.ValueKind switch
+    {
+        JsonValueKind.Array => value.GetArrayLength() > 0,
+        JsonValueKind.Object => value.GetPropertyCount() > 0,
+        JsonValueKind.Number => !value.TryGetUInt64(out ulong number) || number != 0,
+        JsonValueKind.String => RpcValues.Text(value) is not { } text
+            || text.AsSpan(text.StartsWith("0x", StringComparison.Ordinal) ? 2 : 0).ContainsAnyExcept('0', '-'),
+        _ => value.ValueKind == JsonValueKind.True,
+    };
+
+    private (Bytes[] Raws, Hash256[] Hashes) ReadTransactions()
+    {
+        Bytes[] transactions = [.. List("txs").Select(item => Data("txs", item))];
+        Hash256[] hashes = [.. transactions.Select(static raw => Keccak256.Hash(raw.Span))];
+        if (hashes.Length == 0 || hashes.Distinct().Count() < hashes.Length)
+        {
+            Refuse("txs", "at least one transaction is expected, and none twice");
+        }
+
+        return (transactions, hashes);
+    }
+
     private IEnumerable<KnownValue> ReadAccounts()
     {
         const string Name = "knownAccounts";
-        if (!IsGiven(Name, out JsonElement accounts))
+        if (!IsGiven(Name, out JsonElement accounts) || !IsSet(accounts))
         {
             yield break;
         }
@@ -135,6 +190,9 @@ internal sealed class ConditionReader(RpcParameters parameters, int position, ul
         return [.. list.EnumerateArray()];
     }
 
+    /// <summary>In a bundle, zero is no bound. In ERC-7796 it is one.</summary>
+    private ulong? SetBound(string name) => IsGiven(name, out JsonElement value) && IsSet(value) ? Bound(name) : null;
+
     private ulong? Bound(string name)
     {
         if (!IsGiven(name, out JsonElement element))
@@ -176,7 +234,7 @@ internal sealed class ConditionReader(RpcParameters parameters, int position, ul
 
     private void RefuseUnknown(params ReadOnlySpan<string> known)
     {
-        if (_options.ValueKind == JsonValueKind.Object && JsonFields.UnknownIn(_options, known) is { } fault)
+        if (_options.ValueKind == JsonValueKind.Object && JsonFields.UnknownIn(_options, IsSet, known) is { } fault)
         {
             parameters.Refuse(position, fault);
         }

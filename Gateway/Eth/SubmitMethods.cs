@@ -49,6 +49,7 @@ internal sealed class SubmitMethods(
             new RpcError(RpcErrorCode.TransactionRejected, failed.Message),
         SubmitOutcome.Refused { Reason: PoolRefusal.OverBudget or PoolRefusal.BundleTooLarge } over =>
             RpcError.Limit(over.Reason.Message),
+        SubmitOutcome.Refused { Reason: PoolRefusal.TooManyCopies copies } => RpcError.Limit(copies.Message),
         SubmitOutcome.Refused refused => RpcError.Server(refused.Reason.Message),
         SubmitOutcome.AnchorUnknown unknown => RpcError.Server($"anchor not in the chain: {unknown.Anchor}"),
         SubmitOutcome.Overloaded overloaded => RpcError.Limit($"server busy: {overloaded.Limit} is reached"),
@@ -109,17 +110,27 @@ internal sealed class SubmitMethods(
 
         SubmitOutcome? outcome =
             await admission.SubmitAsync(transactions, conditions).WaitAsync(call.Cancellation).ConfigureAwait(false);
-        if (outcome is SubmitOutcome.Accepted accepted)
+        Hash256[] hashes = [.. conditions.Bundle.Select(static member => member.Hash)];
+
+        // The copy for one block can land while those for the next blocks are still on their way.
+        bool isLateCopy = outcome is SubmitOutcome.Refused && conditions.MinBlock == conditions.MaxBlock
+            && HasLanded(hashes, conditions.MaxBlock);
+        if (!isLateCopy && ErrorOf(outcome) is { } refusal)
         {
-            byte[] hashes = [.. conditions.Bundle.SelectMany(static member => member.Hash.ToArray())];
-            Hash256 bundle = transactions.Length == 1 ? accepted.Hash : Keccak256.Hash(hashes);
-            call.Result.WriteStartObject();
-            call.Result.WriteString("bundleHash"u8, bundle.ToString());
-            call.Result.WriteEndObject();
+            return refusal;
         }
 
-        return ErrorOf(outcome);
+        call.Result.WriteStartObject();
+        call.Result.WriteHash("bundleHash"u8, hashes is [var only] ? only : BundleCallMethods.HashOf(hashes));
+        call.Result.WriteEndObject();
+        return null;
     }
+
+    /// <summary>Whether transactions follow each other in one block, at a height or below it.</summary>
+    private bool HasLanded(Hash256[] hashes, ulong latest) =>
+        chain.View.FindTransaction(in hashes[0]) is { } first && first.Block.Number <= latest
+        && first.Block.Transactions.Skip(first.Index).Take(hashes.Length).Select(static one => one.Hash)
+            .SequenceEqual(hashes);
 
     private async ValueTask<RpcError?> SendSyncAsync(RpcCall call)
     {
@@ -208,13 +219,9 @@ internal sealed class SubmitMethods(
 
         JsonElement element = parameters.Raw(1);
         ulong milliseconds = element.ValueKind == JsonValueKind.Number && element.TryGetUInt64(out ulong number) ? number : parameters.UInt64(1);
-        if (milliseconds > options.MaxSyncWait.TotalMilliseconds || milliseconds == 0)
-        {
-            parameters.Refuse(1, string.Create(CultureInfo.InvariantCulture, $"timeout must be from 1 to {options.MaxSyncWait.TotalMilliseconds} ms"));
-            return options.DefaultSyncWait;
-        }
-
-        return TimeSpan.FromMilliseconds(milliseconds);
+        return milliseconds == 0 || milliseconds > options.MaxSyncWait.TotalMilliseconds
+            ? options.MaxSyncWait
+            : TimeSpan.FromMilliseconds(milliseconds);
     }
 
     private ValueTask<RpcError?> GetPoolStatus(RpcCall call)

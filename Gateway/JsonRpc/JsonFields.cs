@@ -42,7 +42,16 @@ internal static class JsonFields
     /// <param name="element">An object.</param>
     /// <param name="known">The names that are read.</param>
     /// <returns>What is wrong, or null.</returns>
-    public static string? UnknownIn(JsonElement element, params ReadOnlySpan<string> known)
+    public static string? UnknownIn(JsonElement element, params ReadOnlySpan<string> known) =>
+        UnknownIn(element, static _ => true, known);
+
+    /// <summary>Finds a field that nobody reads, and whose value matters.</summary>
+    /// <param name="element">An object.</param>
+    /// <param name="matters">Whether a value asks for anything.</param>
+    /// <param name="known">The names that are read.</param>
+    /// <returns>What is wrong, or null.</returns>
+    public static string? UnknownIn(
+        JsonElement element, Func<JsonElement, bool> matters, params ReadOnlySpan<string> known)
     {
         foreach (JsonProperty property in element.EnumerateObject())
         {
@@ -52,7 +61,7 @@ internal static class JsonFields
                 isKnown |= name.Equals(property.Name, StringComparison.OrdinalIgnoreCase);
             }
 
-            if (!isKnown)
+            if (!isKnown && matters(property.Value))
             {
                 const int MaxShown = 64;
                 string shown = property.Name.Length <= MaxShown ? property.Name : property.Name[..MaxShown];

@@ -60,7 +60,7 @@ public sealed class RpcOptions
     /// <summary>Most slots of one eth_getProof, from 1.</summary>
     public int MaxProofSlots { get; set; } = 1024;
 
-    /// <summary>Longest wait of eth_sendRawTransactionSync that a caller may ask for.</summary>
+    /// <summary>Longest wait of eth_sendRawTransactionSync, whatever a caller asks for.</summary>
     public TimeSpan MaxSyncWait { get; set; } = TimeSpan.FromSeconds(6);
 
     /// <summary>How long eth_sendRawTransactionSync waits where the caller does not say.</summary>

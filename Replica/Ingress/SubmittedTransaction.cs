@@ -76,7 +76,7 @@ internal sealed class SubmittedTransaction(
     /// <summary>Nobody has it on disk: who sends it again must not hear that it is known.</summary>
     private void Forget()
     {
-        if (_added is not null)
+        if (_added is { IsCopy: false })
         {
             pool.Remove(_added.Transaction.Hash);
         }

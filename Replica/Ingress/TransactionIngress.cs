@@ -197,6 +197,13 @@ internal sealed class TransactionIngress(
         PoolAdmission.Added added, InclusionTerms terms, bool isOwn, DateTimeOffset now)
     {
         Hash256 hash = added.Transaction.Hash;
+
+        // The newest record counts, so it has the ranges of all copies of a bundle, whichever turn comes last.
+        if (terms.Conditions is not null && pool.TermsOf(in hash) is { Conditions: not null } joined)
+        {
+            terms = joined;
+        }
+
         book.Set(in hash, terms);
         NodeRecord.Submitted record = new(now, added.Transaction.Raw, hash, isOwn, terms);
         journal.Record(record);

@@ -203,7 +203,25 @@ public sealed class PendingTests
         (int code, string message, string? data) = await chain.ErrorAsync("eth_sendRawTransactionSync", transfer.Raw.ToString(), "0x32");
         Assert.Equal((4, transfer.Hash.ToString()), (code, data));
         Assert.StartsWith("transaction confirmation timeout", message, StringComparison.Ordinal);
-        Assert.Equal(-32602, (await chain.ErrorAsync("eth_sendRawTransactionSync", transfer.Raw.ToString(), 6001)).Code);
+        Assert.Equal(-32602, (await chain.ErrorAsync("eth_sendRawTransactionSync", $"{transfer.Raw}", -1)).Code);
+    }
+
+    [Theory]
+    [InlineData(0UL)]
+    [InlineData(10_000UL)]
+    [InlineData(ulong.MaxValue)]
+    public async Task A_wait_of_zero_or_above_the_limit_sends_and_waits_as_long_as_the_node_allows(ulong wait)
+    {
+        await using TestChain chain = await TestChain.StartAsync(configure: static builder =>
+        {
+            builder.Configuration["Gateway:Rpc:DefaultSyncWait"] = "00:00:00.020";
+            builder.Configuration["Gateway:Rpc:MaxSyncWait"] = "00:00:00.050";
+        });
+        Transaction transfer = chain.Transfer(0, 0);
+        (int code, string message, _) = await chain.ErrorAsync("eth_sendRawTransactionSync", $"{transfer.Raw}", wait);
+        Assert.Equal(4, code);
+        Assert.EndsWith("within 50 ms", message, StringComparison.Ordinal);
+        Assert.True(chain.Node.Pool.TryGet(transfer.Hash, out _));
     }
 
     [Fact]

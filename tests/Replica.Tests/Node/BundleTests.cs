@@ -1,6 +1,7 @@
 using Cloud.Execution.Inclusion;
 using Cloud.Execution.Pool;
 using Cloud.Protocol.Messages;
+using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Transactions;
 using Cloud.Replica.Node;
 using Cloud.Replica.Statuses;
@@ -38,6 +39,38 @@ public sealed class BundleTests
             node = restartsAfter ? await node.RestartAsync() : node;
             Assert.Empty((await node.BuildAsync(3, 0)).Header.Transactions);
             Assert.EndsWith($"after the last timestamp {last}", ReasonOf(node, _second), StringComparison.Ordinal);
+        });
+
+    [Theory]
+    [InlineData(false, false)]
+    [InlineData(true, false)]
+    [InlineData(false, true)]
+    public void Copies_and_a_funded_sender_come_back_from_a_lost_slot(bool restartsBefore, bool restartsAfter) =>
+        VirtualRun.Run(_time, async () =>
+        {
+            TestNode node = await TestNode.OpenAsync(_rollup, _time);
+            Address empty = _rollup.Genesis.Validators[0];
+            Transaction rescue = _rollup.Send(empty, 0);
+            Transaction funds = _rollup.Send(_rollup.Accounts[0], 0, empty, 1_000_000_000_000_000);
+            foreach (ulong slot in (ulong[])[4, 1])
+            {
+                // Each transaction comes alone, as from a peer.
+                ulong at = _rollup.Timetable.Consensus.ChunkTimestamp(slot, 0);
+                InclusionTerms terms = new(
+                    null, new() { MinTimestamp = at, MaxTimestamp = at, Bundle = BundleOf(funds, rescue).Bundle });
+                foreach (Bytes raw in (Bytes[])[funds.Raw, rescue.Raw])
+                {
+                    Assert.IsType<SubmitOutcome.Accepted>(await node.Node.TransactionArrivedAsync(raw.Memory, terms));
+                }
+            }
+
+            Assert.Equal([funds.Hash, rescue.Hash], (await node.BuildAsync(1, 0)).Header.Transactions);
+            node = restartsBefore ? await node.RestartAsync() : node;
+            await node.Node.L1MovedAsync(NodeRollup.L1(100, 24));
+            Assert.Equal(0UL, node.Node.View.Latest.Number);
+            node = restartsAfter ? await node.RestartAsync() : node;
+            Assert.Empty((await node.BuildAsync(3, 0)).Header.Transactions);
+            Assert.Equal([funds.Hash, rescue.Hash], (await node.BuildAsync(4, 0)).Header.Transactions);
         });
 
     [Theory]

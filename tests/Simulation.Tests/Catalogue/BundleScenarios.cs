@@ -41,4 +41,26 @@ public sealed class BundleScenarios
             }
         },
         isFollower ? Installations.Of(new PeerLayout { Installations = [0, 1], Members = 1 }) : new PipelineSetup());
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void A_later_copy_of_a_bundle_reaches_the_proposer(bool isFollower) => PipelineTest.Run(
+        async pipeline =>
+        {
+            await pipeline.UntilSlot(1, TimeSpan.FromSeconds(0.5));
+            ulong chain = pipeline.Genesis.Chain.ChainId;
+            Bytes[] raws = [.. Enumerable.Range(0, 2).Select(user => SimulatedPipeline.Transfer(chain, user, 0))];
+            BundleMember[] members = [.. raws.Select(static raw => new BundleMember(Keccak256.Hash(raw.Span), false))];
+            foreach (ulong first in (ulong[])[1_000, 0])
+            {
+                Assert.IsType<SubmitOutcome.Accepted>(await pipeline.Replica(1)
+                    .SubmitAsync(raws, new Conditions { Bundle = [.. members], MinBlock = first }));
+            }
+
+            await pipeline.UntilSlot(2, TimeSpan.FromSeconds(3));
+            Assert.All(pipeline.Replicas.Values, node => Assert.Equal(
+                [0, 1], members.Select(member => node.View.FindTransaction(member.Hash)?.Index ?? -1)));
+        },
+        isFollower ? Installations.Of(new PeerLayout { Installations = [0, 1], Members = 1 }) : new PipelineSetup());
 }
