@@ -204,7 +204,8 @@ public sealed class L1Sender
 
             if (_time.GetUtcNow() >= deadline)
             {
-                string cause = $"Transaction {pending.NewestHash} of {Address} was not mined within {_timeout}.";
+                string cause = $"Transaction {pending.NewestHash} of {Address} was not mined within {_timeout}. "
+                    + (pending.Obstacle ?? "L1 has made no block with it, and has named no reason.");
                 Alarms?.Raise(AlarmKind.L1TransactionStuck, cause, Address.ToString());
                 Journal.Turn.TimedOut = request.Name.Length == 0 ? this : Journal.Turn.TimedOut;
                 return new SenderOutcome.NotMined(pending.NewestHash, _timeout);

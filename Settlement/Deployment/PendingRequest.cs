@@ -28,6 +28,9 @@ internal sealed class PendingRequest(
     /// <summary>Whether another transaction of the key took its nonce, such as one from before a restart.</summary>
     public bool WasOvertaken => _takenNonce is not null;
 
+    /// <summary>What held it up at the last step, in full sentences; null if it only waited in the mempool.</summary>
+    public string? Obstacle { get; private set; }
+
     private LaneItem? Item => journal.Find(manager.Address, _id);
 
     private IEnumerable<Hash256> Hashes => (Item?.Attempts ?? []).Select(attempt => attempt.Hash).OfType<Hash256>();
@@ -79,6 +82,9 @@ internal sealed class PendingRequest(
         }
 
         LaneStep step = await manager.StepAsync(this, view, policy, cancellationToken).ConfigureAwait(false);
+        SenderOutcome.NotSent? alarmed =
+            step.Alarms.Select(alarm => SendRefusals.Of(alarm, request, view, policy)).FirstOrDefault();
+        Obstacle = step.Failure?.Message ?? alarmed?.Message;
         _steppedAt = step.Failure is null && (isNew || Item is not null) ? head.Hash : null;
         if (_takenNonce is { } nonce)
         {
@@ -91,10 +97,9 @@ internal sealed class PendingRequest(
             return null;
         }
 
-        SenderOutcome.NotSent? refusal = step.Alarms.Select(alarm => SendRefusals.Of(alarm, request, view, policy))
-            .FirstOrDefault() ?? (!ownsKey && Item is { Last.IsUnderpriced: true } outbid
-                ? SendRefusals.Underpriced(manager.Address, outbid)
-                : null);
+        SenderOutcome.NotSent? refusal = alarmed ?? (!ownsKey && Item is { Last.IsUnderpriced: true } outbid
+            ? SendRefusals.Underpriced(manager.Address, outbid)
+            : null);
         if (refusal is not null)
         {
             Forget();
@@ -135,8 +140,11 @@ internal sealed class PendingRequest(
 
     private void Forget() => journal.Store(manager.Address, _id, null);
 
-    private SenderOutcome.NotSent? UnlessSigned(SenderOutcome.NotSent refusal) =>
-        Item is { MayBeSent: true } ? null : refusal;
+    private SenderOutcome.NotSent? UnlessSigned(SenderOutcome.NotSent refusal)
+    {
+        Obstacle = refusal.Message;
+        return Item is { MayBeSent: true } ? null : refusal;
+    }
 
     private async Task<L1Result<LaneView>> ReadViewAsync(L1Block head, CancellationToken cancellationToken)
     {

@@ -54,6 +54,8 @@ internal static class SendRefusals
         LaneAlarm alarm, L1Request request, LaneView view, PublishingPolicy policy) =>
         new(alarm switch
         {
+            LaneAlarm.FeeCeiling { MaxTip: { } tip } =>
+                $"A replacement needs a tip above {tip} wei. Wait for a lower price, or raise Silo:MaxTipGwei.",
             LaneAlarm.FeeCeiling when view.Market.BlobBaseFee > policy.MaxBlobFeeCap =>
                 $"A unit of blob gas costs {view.Market.BlobBaseFee} wei on L1, and may cost {policy.MaxBlobFeeCap}. "
                 + "Wait for a lower price, or raise the ceiling.",

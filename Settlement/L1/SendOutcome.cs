@@ -68,13 +68,14 @@ public abstract record SendOutcome
 
     private static ImmutableArray<string> TooLittleGas { get; } = ["intrinsic gas", "floor data gas"];
 
-    /// <summary>Parts of what nodes say, the more telling ones first: of geth, reth and anvil, Erigon, Nethermind and Besu.</summary>
+    /// <summary>Parts of what nodes say, the more telling ones first: of geth, reth and anvil, Erigon, Nethermind, Besu and EthereumJS.</summary>
     private static ImmutableArray<(string Words, SendOutcome Outcome)> Known { get; } =
     [
         ("already known", new AlreadyKnown()),
         ("AlreadyKnown", new AlreadyKnown()),
         ("already imported", new AlreadyKnown()),
         ("already exists", new AlreadyKnown()),
+        ("already in the TxPool", new AlreadyKnown()),
         ("known transaction", new AlreadyKnown()),
         ("existing tx with same hash", new AlreadyKnown()),
         ("nonce too low", new NonceTooLow()),
@@ -82,6 +83,8 @@ public abstract record SendOutcome
         ("OldNonce", new NonceTooLow()),
         ("nonce too high", new NonceGap()),
         ("nonce too distant", new NonceGap()),
+        ("nonce too far in future", new NonceGap()),
+        ("NonceTooFarInFuture", new NonceGap()),
         ("gapped", new NonceGap()),
         ("nonce gap", new NonceGap()),
         ("NonceGap", new NonceGap()),
@@ -89,19 +92,26 @@ public abstract record SendOutcome
         ("ReplacementNotAllowed", new ReplacementUnderpriced()),
         ("replacement not allowed", new ReplacementUnderpriced()),
         ("could not replace existing tx", new ReplacementUnderpriced()),
+        ("replacement gas too low", new ReplacementUnderpriced()),
+        ("replacement blob gas too low", new ReplacementUnderpriced()),
         ("already reserved", new WrongKind()),
         ("PendingTxsOfConflictingType", new WrongKind()),
+        ("transaction type conflict", new WrongKind()),
         ("account limit exceeded", new PoolFull()),
         ("pool is full", new PoolFull()),
+        ("max amount of txs", new PoolFull()),
         ("insufficient funds", new InsufficientFunds()),
         ("InsufficientFunds", new InsufficientFunds()),
         ("insufficient balance", new InsufficientFunds()),
         ("exceeds account balance", new InsufficientFunds()),
+        ("does not have enough balance", new InsufficientFunds()),
         ("underpriced", new Underpriced()),
         ("below minimum", new Underpriced()),
         ("below configured minimum", new Underpriced()),
         ("below current b", new Underpriced()),
         ("fee cap less than", new Underpriced()),
+        ("cannot pay basefee", new Underpriced()),
+        ("does not pay the minimum gas price", new Underpriced()),
         ("max fee per gas less than", new Underpriced()),
         ("max fee per blob gas less than", new Underpriced()),
         ("fee too low", new Underpriced()),

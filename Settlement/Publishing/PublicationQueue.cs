@@ -13,6 +13,9 @@ namespace Cloud.Settlement.Publishing;
 /// </remarks>
 public sealed class PublicationQueue
 {
+    /// <summary>A write loses only against another that won, and few processes write: so many are a fault.</summary>
+    private const int MaxAttempts = 100;
+
     private readonly IPublicationStore _store;
     private readonly PublisherOptions _options;
     private readonly CachedLedger _ledger;
@@ -45,7 +48,7 @@ public sealed class PublicationQueue
         PublicationPayload payload = request.Payload;
         Hash256 checkpoint = payload.Header.Hash;
         bool isKept = false;
-        while (true)
+        for (int attempt = 1; ; attempt++)
         {
             PublicationLedger ledger = await ReadAsync(cancellationToken);
             if (ledger.History.LastOrDefault(record => record.Job.Checkpoint == checkpoint) is { } ended)
@@ -69,7 +72,8 @@ public sealed class PublicationQueue
                 isKept = true;
             }
 
-            if (await TryWriteAsync(ledger with { Queue = ledger.Queue.AddRange(TransactionsOf(request)) }, cancellationToken) is not null)
+            PublicationLedger longer = ledger with { Queue = ledger.Queue.AddRange(TransactionsOf(request)) };
+            if (await TryWriteAsync(longer, attempt, cancellationToken) is not null)
             {
                 Queued?.Invoke();
                 return new EnqueueOutcome.Queued();
@@ -124,7 +128,7 @@ public sealed class PublicationQueue
     {
         ArgumentNullException.ThrowIfNull(seen);
         ArgumentNullException.ThrowIfNull(change);
-        while (true)
+        for (int attempt = 1; ; attempt++)
         {
             PublicationLedger ledger = await ReadAsync(cancellationToken);
             if (!HaveSameLanes(ledger, seen))
@@ -133,7 +137,7 @@ public sealed class PublicationQueue
                 return null;
             }
 
-            if (await TryWriteAsync(change(ledger), cancellationToken) is { } next)
+            if (await TryWriteAsync(change(ledger), attempt, cancellationToken) is { } next)
             {
                 return next;
             }
@@ -165,19 +169,19 @@ public sealed class PublicationQueue
         CancellationToken cancellationToken)
     {
         PublicationLedger ledger;
-        IEnumerable<QueuedPublication> transactions;
+        int attempt = 0;
         do
         {
             // An earlier attempt with the same content stays in its lane until L1 is final, so the id must differ.
             ledger = await ReadAsync(cancellationToken);
             Hash256 id = Keccak256.Hash([.. posting.Calldata.Span, .. BitConverter.GetBytes(ledger.Version)]);
-            transactions = parts
+            IEnumerable<QueuedPublication> transactions = parts
                 .Select((blobs, i) => Transaction(
                     id, new(id, i + 1), posting with { Calldata = RollupCalls.PostBlobs(), Blobs = blobs }))
                 .Append(Transaction(id, null, posting));
+            ledger = ledger with { Queue = ledger.Queue.AddRange(transactions) };
         }
-        while (await TryWriteAsync(ledger with { Queue = ledger.Queue.AddRange(transactions) }, cancellationToken)
-            is null);
+        while (await TryWriteAsync(ledger, ++attempt, cancellationToken) is null);
         Queued?.Invoke();
 
         QueuedPublication Transaction(Hash256 id, PublicationPart? part, LockedPosting sent)
@@ -211,9 +215,14 @@ public sealed class PublicationQueue
 
     private static byte[] LanesOf(PublicationLedger ledger) => PublicationLedgerCodec.Encode(PublicationLedger.Empty with { Lanes = ledger.Lanes });
 
-    private async ValueTask<PublicationLedger?> TryWriteAsync(PublicationLedger ledger, CancellationToken cancellationToken)
+    private async ValueTask<PublicationLedger?> TryWriteAsync(
+        PublicationLedger ledger, int attempt, CancellationToken cancellationToken)
     {
         PublicationLedger next = ledger with { Version = ledger.Version + 1 };
-        return await _ledger.TryWriteAsync(next, cancellationToken) ? next : null;
+        return await _ledger.TryWriteAsync(next, cancellationToken) ? next
+            : attempt < MaxAttempts ? null
+            : throw new IOException(
+                $"The store refused {MaxAttempts} writes of the publisher's queue in a row, the last on top of "
+                + $"version {ledger.Version}: it reads an old version, or another process writes without pause.");
     }
 }

@@ -17,9 +17,13 @@ public abstract record LaneAlarm
     /// <param name="Market">What L1 charges.</param>
     public sealed record FeeCeiling(ulong Slot, MarketFees Market) : LaneAlarm
     {
+        /// <summary>The highest tip in wei, if that is the ceiling in the way of a replacement; else null.</summary>
+        public UInt256? MaxTip { get; init; }
+
         /// <inheritdoc/>
-        public override string Message =>
-            $"Posting slot {Slot} costs more than allowed: base fee {Market.BaseFee} wei, blob base fee {Market.BlobBaseFee} wei. Raise Silo:CheckpointMaxGwei or Silo:CheckpointMaxBlobGwei, or wait.";
+        public override string Message => MaxTip is { } tip
+            ? $"A replacement for slot {Slot} needs a tip above {tip} wei. Raise Silo:MaxTipGwei, or wait."
+            : $"Posting slot {Slot} costs more than allowed: base fee {Market.BaseFee} wei, blob base fee {Market.BlobBaseFee} wei. Raise Silo:CheckpointMaxGwei or Silo:CheckpointMaxBlobGwei, or wait.";
     }
 
     /// <summary>The key cannot pay for the next publication.</summary>

@@ -15,6 +15,12 @@ public static class PublicationLane
     /// <summary>Blocks after which blobs count as outbid. The first may have been built before they arrived.</summary>
     private const ulong OutbidBlocks = 2;
 
+    /// <summary>How often the fee caps of a bid that cannot be replaced are doubled in advance.</summary>
+    private const int LastBidDoublings = 4;
+
+    /// <summary>Blocks for which a pool may have no room for a transaction before the operator is told.</summary>
+    private const ulong NoRoomBlocks = 8;
+
     /// <summary>Decides.</summary>
     /// <param name="state">What the lane remembers.</param>
     /// <param name="view">What L1 looks like.</param>
@@ -68,6 +74,10 @@ public static class PublicationLane
             SendOutcome.WrongKind => (state, new LaneAlarm.WrongKind(state.Publisher)),
             SendOutcome.InsufficientFunds => (state, new LaneAlarm.Unfunded(state.Publisher, default, MaxCost(item.Job, item.Last.Fees))),
             SendOutcome.Refused refused => (state, new LaneAlarm.Refused(item.Job.Slot, refused.Reason)),
+            SendOutcome.PoolFull or SendOutcome.NonceGap when head >= item.Last.DecidedAt + NoRoomBlocks =>
+                (state, new LaneAlarm.Refused(item.Job.Slot, outcome is SendOutcome.PoolFull
+                    ? "the mempool has no room for more of this key"
+                    : $"the mempool lacks a nonce of this key below {nonce}")),
             _ => (state, null),
         };
     }
@@ -159,7 +169,7 @@ public static class PublicationLane
                     continue;
                 }
 
-                FeeBid fees = policy.For(job.GasLimit, view.Market).Suggest(view.Market);
+                FeeBid fees = WithRoom(job, policy.For(job, view.Market).Suggest(view.Market));
                 if (!fees.Covers(view.Market, policy.MinTip))
                 {
                     Actions.Add(new LaneAction.Alarm(new LaneAlarm.FeeCeiling(job.Slot, view.Market)));
@@ -266,7 +276,8 @@ public static class PublicationLane
                 return;
             }
 
-            if (isDue && IsOutbid(item) && ReplacementFor(item, item.HighestFees) is { } higher && CanAfford(item, higher))
+            if (isDue && IsOutbid(item) && ReplacementFor(item, item.HighestFees, policy) is { } higher
+                && CanAfford(item, higher))
             {
                 Attempt(item, higher, last.IsCancel);
                 return;
@@ -295,13 +306,32 @@ public static class PublicationLane
                 && (blobsCompete || item.Last.Fees.Tip < policy.TipFor(view.Market));
         }
 
-        /// <summary>Bids never fall. One that is raised by choice leaves room and funds for a cancel after it.</summary>
+        /// <summary>Bids never fall. One that is raised by choice leaves the fee caps and funds for another.</summary>
         private bool CanAfford(LaneItem item, FeeBid higher) =>
-            higher.Tip <= policy.MaxTip && ReplacementFor(item, higher) is { } next && MaxCost(item.Job, next) <= view.Balance;
+            ReplacementFor(item, higher, policy with { MaxTip = policy.MaxTip * 2UL }) is { } next
+            && MaxCost(item.Job, next) <= view.Balance;
 
-        private FeeBid? ReplacementFor(LaneItem item, FeeBid highest)
+        /// <summary>A tip that cannot double is the last, so its bid gets room for a spike at once.</summary>
+        /// <remarks>
+        /// Higher fee caps cost nothing, but pools want a balance for them, so a share of it is used. They stay within
+        /// half the ceilings, so that a higher <see cref="PublishingPolicy.MaxTip"/> is enough for a replacement.
+        /// </remarks>
+        private FeeBid WithRoom(PublicationJob job, FeeBid bid)
         {
-            PublishingPolicy bounds = policy.For(item.Job.GasLimit, view.Market);
+            PublishingPolicy bounds = policy.For(job, view.Market);
+            bounds = bounds with { MaxFeeCap = bounds.MaxFeeCap / 2UL, MaxBlobFeeCap = bounds.MaxBlobFeeCap / 2UL };
+            for (int i = 0; i < LastBidDoublings && bid.Tip * 2UL > policy.MaxTip; i++)
+            {
+                FeeBid wider = bid.Max(bounds.Clamp(bid.Doubled() with { Tip = bid.Tip }));
+                bid = MaxCost(job, wider) <= view.Balance / (2UL * (ulong)policy.MaxInFlight) ? wider : bid;
+            }
+
+            return bid;
+        }
+
+        private FeeBid? ReplacementFor(LaneItem item, FeeBid highest, PublishingPolicy caps)
+        {
+            PublishingPolicy bounds = caps.For(item.Job, view.Market);
             return item.Job.Blobs > 0
                 ? bounds.Replace(highest, view.Market)
                 : bounds.ReplaceWithoutBlobs(highest, view.Market);
@@ -309,7 +339,8 @@ public static class PublicationLane
 
         private void Attempt(LaneItem item, FeeBid fees, bool isCancel)
         {
-            Items.Add(item with { Attempts = item.Attempts.Add(new LaneAttempt(fees, isCancel, view.Head.Number)) });
+            LaneAttempt attempt = new(WithRoom(item.Job, fees), isCancel, view.Head.Number);
+            Items.Add(item with { Attempts = item.Attempts.Add(attempt) });
             Actions.Add(new LaneAction.Sign(item.Nonce));
         }
 
@@ -327,14 +358,29 @@ public static class PublicationLane
 
         private void Replace(LaneItem item, bool isCancel)
         {
-            if (ReplacementFor(item, item.HighestFees) is { } fees)
+            if (ReplacementFor(item, item.HighestFees, policy) is { } fees)
             {
                 Attempt(item, fees, isCancel);
                 return;
             }
 
+            // No pool takes this in the place of the bid before. One that has lost that bid does, and without it the
+            // nonce would stay unused and block the key for ever.
+            PublishingPolicy bounds = policy.For(item.Job, view.Market);
+            FeeBid capped = bounds.Clamp(item.HighestFees.Max(bounds.Suggest(view.Market)));
+            bool isBetter = item.Last.IsCancel != isCancel || !item.Last.Fees.Covers(view.Market, policy.MinTip);
+            if (isBetter && capped.Covers(view.Market, policy.MinTip))
+            {
+                Attempt(item, capped, isCancel);
+                return;
+            }
+
             Items.Add(item);
-            Actions.Add(new LaneAction.Alarm(new LaneAlarm.FeeCeiling(item.Job.Slot, view.Market)));
+            ulong percent = item.Job.Blobs > 0 ? 200UL : 110UL;
+            bool isTip = capped.Covers(view.Market, policy.MinTip)
+                && item.HighestFees.Tip * percent > policy.MaxTip * 100UL;
+            Actions.Add(new LaneAction.Alarm(
+                new LaneAlarm.FeeCeiling(item.Job.Slot, view.Market) { MaxTip = isTip ? policy.MaxTip : null }));
 
             // The pool may have lost it. A publication whose time has passed must not be sent again.
             if (item.Last.IsCancel == isCancel)

@@ -1,21 +1,19 @@
 using Cloud.Protocol.Primitives;
 using Cloud.Settlement.L1;
+using Cloud.Settlement.Transactions;
 
 namespace Cloud.Settlement.Publishing;
 
 /// <summary>How much to pay and how long to wait. The section Publishing of the configuration.</summary>
 public sealed record PublishingPolicy
 {
-    /// <summary>Wei for gas above which geth and others reject a transaction by default (--rpc.txfeecap).</summary>
+    /// <summary>Wei above which nodes reject a transaction (--rpc.txfeecap). Reth counts blob gas in it too.</summary>
     internal static readonly UInt256 MostFee = 1_000_000_000_000_000_000UL;
 
     /// <summary>Least tip in wei, from 1. The default is the least that geth builds blocks with.</summary>
     public UInt256 MinTip { get; init; } = 1_000_000UL;
 
-    /// <summary>
-    /// Highest tip in wei that is offered to follow the market or to outbid other blobs. A replacement that a higher
-    /// base fee forces may go above it, since mempools demand a higher tip for every replacement.
-    /// </summary>
+    /// <summary>Highest tip in wei of any bid, also of a replacement or a cancel.</summary>
     public UInt256 MaxTip { get; init; } = 10_000_000_000UL;
 
     /// <summary>Least blob fee cap in wei.</summary>
@@ -94,9 +92,7 @@ public sealed record PublishingPolicy
     public FeeBid Suggest(in MarketFees market)
     {
         UInt256 tip = TipFor(market);
-        FeeBid bid = new(tip, tip + (market.BaseFee * 2UL), Max(market.BlobBaseFee * 2UL, MinBlobFeeCap));
-        UInt256 feeCap = Min(bid.FeeCap, MaxFeeCap);
-        return new FeeBid(Min(bid.Tip, feeCap), feeCap, Min(bid.BlobFeeCap, MaxBlobFeeCap));
+        return Clamp(new FeeBid(tip, tip + (market.BaseFee * 2UL), Max(market.BlobBaseFee * 2UL, MinBlobFeeCap)));
     }
 
     /// <summary>A bid that pools take in the place of the highest one so far.</summary>
@@ -106,7 +102,14 @@ public sealed record PublishingPolicy
     public FeeBid? Replace(in FeeBid highest, in MarketFees market)
     {
         FeeBid bid = highest.Doubled().Max(Suggest(market));
-        return bid.FeeCap > MaxFeeCap || bid.BlobFeeCap > MaxBlobFeeCap || !bid.Covers(market, MinTip) ? null : bid;
+        return Clamp(bid) == bid && bid.Covers(market, MinTip) ? bid : null;
+    }
+
+    /// <summary>A bid with each price lowered to its ceiling.</summary>
+    internal FeeBid Clamp(in FeeBid bid)
+    {
+        UInt256 feeCap = Min(bid.FeeCap, MaxFeeCap);
+        return new FeeBid(Min(Min(bid.Tip, MaxTip), feeCap), feeCap, Min(bid.BlobFeeCap, MaxBlobFeeCap));
     }
 
     /// <summary>Whether the next block comes too late for a job.</summary>
@@ -118,18 +121,30 @@ public sealed record PublishingPolicy
     /// <summary>A replacement for a transaction without blobs: a tenth more is enough where the ceiling is near.</summary>
     internal FeeBid? ReplaceWithoutBlobs(in FeeBid highest, in MarketFees market)
     {
-        FeeBid wanted = highest.Doubled().Max(Suggest(market));
-        UInt256 feeCap = Min(wanted.FeeCap, MaxFeeCap);
-        FeeBid bid = new(Min(wanted.Tip, feeCap), feeCap, highest.BlobFeeCap);
+        FeeBid bid = Clamp(highest.Doubled().Max(Suggest(market))) with { BlobFeeCap = highest.BlobFeeCap };
         bool isEnough = bid.Tip * 10UL > highest.Tip * 11UL && bid.FeeCap * 10UL > highest.FeeCap * 11UL;
         return isEnough && bid.Covers(market, MinTip) ? bid : null;
     }
 
-    /// <summary>Lowers the ceiling to what nodes accept for so much gas, as long as the next block's fee fits.</summary>
-    internal PublishingPolicy For(ulong gasLimit, in MarketFees market)
+    /// <summary>Lowers the ceilings to what nodes accept for a job, as long as the next block's fees fit.</summary>
+    internal PublishingPolicy For(PublicationJob job, in MarketFees market)
     {
-        UInt256 nextBlock = TipFor(market) + (market.BaseFee * 9UL / 8UL);
-        return this with { MaxFeeCap = Min(MaxFeeCap, Max(MostFee / Math.Max(gasLimit, 1), nextBlock)) };
+        (ulong gas, ulong blobGas) = (Math.Max(job.GasLimit, 1), (ulong)job.Blobs * BlobSidecar.GasPerBlob);
+        UInt256 price = TipFor(market) + (market.BaseFee * 9UL / 8UL);
+        UInt256 blobPrice = Min(market.BlobBaseFee, MaxBlobFeeCap) * 9UL / 8UL;
+        UInt256 needed = (price * gas) + (blobPrice * blobGas);
+        if (blobGas == 0 || needed > MostFee)
+        {
+            return this with { MaxFeeCap = Min(MaxFeeCap, Max(MostFee / gas, price)) };
+        }
+
+        // Gas and blob gas each get half of what the next block leaves.
+        UInt256 spare = (MostFee - needed) / 2UL;
+        return this with
+        {
+            MaxFeeCap = Min(MaxFeeCap, price + (spare / gas)),
+            MaxBlobFeeCap = Min(MaxBlobFeeCap, blobPrice + (spare / blobGas)),
+        };
     }
 
     private static UInt256 Max(in UInt256 left, in UInt256 right) => left > right ? left : right;

@@ -14,7 +14,6 @@ namespace Cloud.Settlement.Publishing;
 /// </remarks>
 internal sealed class TransactionManager(IL1Client client, IL1Signer signer, ulong chainId)
 {
-    /// <summary>Pools replace a transaction that has blobs only by another one that has blobs.</summary>
     private static readonly Lazy<BlobSidecar> CancelBlob =
         new(() => BlobSidecarBuilder.Build([new byte[BlobSidecar.BlobLength]], parallelism: 1));
 
@@ -55,6 +54,19 @@ internal sealed class TransactionManager(IL1Client client, IL1Signer signer, ulo
         }
 
         return new LaneStep([.. run.Alarms], run.Failure);
+    }
+
+    /// <summary>Pools replace a transaction with blobs only by one with blobs, Nethermind by no fewer.</summary>
+    private static BlobSidecar? CancelBlobs(int count)
+    {
+        return count == 0 ? null : new BlobSidecar(
+            Repeat(CancelBlob.Value.Blobs),
+            Repeat(CancelBlob.Value.Commitments),
+            Repeat(CancelBlob.Value.CellProofs),
+            Repeat(CancelBlob.Value.VersionedHashes));
+
+        ImmutableArray<T> Repeat<T>(ImmutableArray<T> items) =>
+            [.. Enumerable.Repeat(items, count).SelectMany(static all => all)];
     }
 
     private async Task<L1Result<ImmutableDictionary<Hash256, Inclusion>>> FindIncludedAsync(
@@ -153,6 +165,12 @@ internal sealed class TransactionManager(IL1Client client, IL1Signer signer, ulo
                 return true;
             }
 
+            // A stored cancel of an earlier release was signed with one blob.
+            if (item is { Last.IsCancel: true, Job.Blobs: > 1 } && transaction.With(item.Last.Signature).Hash != hash)
+            {
+                transaction = transaction with { Sidecar = CancelBlobs(1) };
+            }
+
             sending?.Invoke(new SentTransaction(signer.Address, item.Nonce, hash));
             L1Result<SendOutcome> result = await SendRawAsync(transaction).ConfigureAwait(false);
 
@@ -189,7 +207,7 @@ internal sealed class TransactionManager(IL1Client client, IL1Signer signer, ulo
         {
             LaneAttempt attempt = item.Last;
             L1Request? request = attempt.IsCancel
-                ? new L1Request(signer.Address, default) { Sidecar = item.Job.Blobs > 0 ? CancelBlob.Value : null }
+                ? new L1Request(signer.Address, default) { Sidecar = CancelBlobs(item.Job.Blobs) }
                 : await owner.RequestOfAsync(item).ConfigureAwait(false);
             return request is null ? null : new L1Transaction
             {

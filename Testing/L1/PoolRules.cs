@@ -87,6 +87,12 @@ internal sealed class PoolRules(UInt256 maxFee)
             return $"too many blobs in transaction: have {transaction.Blobs}, permitted {MaxBlobs}";
         }
 
+        // Nethermind's rule.
+        if (transaction.Blobs < old?.Blobs)
+        {
+            return "ReplacementNotAllowed";
+        }
+
         if (old is not null)
         {
             return transaction.HasBlobs

@@ -21,6 +21,15 @@ public sealed class SendOutcomeTests
     [InlineData("Upfront cost exceeds account balance", typeof(SendOutcome.InsufficientFunds))]
     [InlineData("intrinsic gas too low: gas 21000, minimum needed 204600", typeof(SendOutcome.Refused))]
     [InlineData("insufficient gas for floor data gas cost: gas 30000, minimum needed 47000", typeof(SendOutcome.Refused))]
+    [InlineData("0x12: this transaction is already in the TxPool", typeof(SendOutcome.AlreadyKnown))]
+    [InlineData("replacement gas too low, got tip 1, min: 2", typeof(SendOutcome.ReplacementUnderpriced))]
+    [InlineData("replacement blob gas too low, got: 1, min: 2", typeof(SendOutcome.ReplacementUnderpriced))]
+    [InlineData("Tx cannot pay basefee of 9, have 1", typeof(SendOutcome.Underpriced))]
+    [InlineData("0x12 does not have enough balance to cover transaction costs", typeof(SendOutcome.InsufficientFunds))]
+    [InlineData("already have max amount of txs for this account", typeof(SendOutcome.PoolFull))]
+    [InlineData("pending transaction type conflict", typeof(SendOutcome.WrongKind))]
+    [InlineData("nonce too far in future", typeof(SendOutcome.NonceGap))]
+    [InlineData("NonceTooFarInFuture", typeof(SendOutcome.NonceGap))]
     [InlineData("exceeds block gas limit", typeof(SendOutcome.Refused))]
     public void What_a_pool_did_is_told_from_every_clients_words(string message, Type outcome) => Assert.IsType(outcome, SendOutcome.Classify(message));
 }

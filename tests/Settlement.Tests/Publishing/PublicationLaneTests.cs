@@ -163,6 +163,60 @@ public sealed class PublicationLaneTests
         Assert.Equal(state.Items[0].Last.Fees.Doubled(), decision.State.Items[0].Last.Fees);
     }
 
+    [Theory]
+    [InlineData(0, 9_000)]
+    [InlineData(2, 9_000)]
+    [InlineData(2, 9_988)]
+    public void A_pool_that_refuses_every_bid_gets_none_above_the_caps_and_the_operator_is_told(int blobs, ulong time)
+    {
+        LaneDecision decision = Decide(Empty, View(waiting: [Job with { Blobs = blobs }]));
+        for (byte head = 101; head < 130; head++)
+        {
+            LaneState state = PublicationLane.Signed(decision.State, 7, Hash(head));
+            (state, _) = PublicationLane.Sent(state, 7, Hash(head), head, new SendOutcome.ReplacementUnderpriced());
+            decision = Decide(state, View(head: head, time: time));
+        }
+
+        LaneItem item = decision.State.Items[0];
+        Assert.Equal(blobs == 0 ? Policy.MaxTip : Gwei(8), item.HighestFees.Tip);
+        Assert.True(item.HighestFees.FeeCap <= Policy.MaxFeeCap && item.HighestFees.BlobFeeCap <= Policy.MaxBlobFeeCap);
+        Assert.InRange(item.Attempts.Length, 4, 5);
+        LaneAlarm alarm = Assert.Single(decision.Actions.OfType<LaneAction.Alarm>()).Reason;
+        Assert.Contains("Silo:MaxTipGwei", alarm.Message, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void A_cancel_that_cannot_outbid_is_offered_all_the_same_since_the_pool_may_have_lost_the_publication()
+    {
+        PublishingPolicy tight = Policy with { MaxFeeCap = Gwei(30) };
+        LaneDecision decision = PublicationLane.Decide(Pending(), View(head: 101, time: 9_988), tight);
+        Assert.Equal([new LaneAction.Sign(7)], decision.Actions);
+        Assert.True(decision.State.Items[0].Last is { IsCancel: true, Fees: var fees } && fees.FeeCap <= Gwei(30));
+    }
+
+    [Fact]
+    public void A_bid_whose_tip_can_never_be_raised_has_room_for_a_spike()
+    {
+        MarketFees crowded = Cheap with { Tip = Gwei(50) };
+        FeeBid bid = Decide(Empty, View(waiting: [Job], market: crowded)).State.Items[0].Last.Fees;
+        Assert.Equal(Policy.MaxTip, bid.Tip);
+        Assert.True(bid.Covers(new MarketFees(Cheap.BaseFee * 16UL, Gwei(50), Cheap.BlobBaseFee * 16UL), bid.Tip));
+
+        // It is not refused for lack of funds that the usual bid does not need.
+        UInt256 usual = PublicationLane.MaxCost(Job, Policy.Suggest(crowded));
+        Assert.Single(Decide(Empty, View(waiting: [Job], market: crowded, balance: usual)).State.Items);
+    }
+
+    [Fact]
+    public void Gas_and_blob_gas_together_stay_within_the_one_ether_that_reth_allows()
+    {
+        PublicationJob full = Job with { Blobs = 6 };
+        MarketFees dear = new(Gwei(100), Gwei(1), Gwei(800));
+        FeeBid bid = Decide(Empty, View(waiting: [full], market: dear)).State.Items[0].Last.Fees;
+        Assert.True(bid.Covers(dear, Policy.MinTip));
+        Assert.True(PublicationLane.MaxCost(full, bid) <= Gwei(1_000_000_000));
+    }
+
     [Fact]
     public void Nonce_too_low_means_to_look_for_any_of_the_attempts_in_the_chain()
     {
@@ -320,6 +374,16 @@ public sealed class PublicationLaneTests
         Assert.Equal(new LaneAlarm.Refused(5, "odd"), PublicationLane.Sent(Signed(), 7, First, 100, new SendOutcome.Refused("odd")).Alarm);
         Assert.Null(PublicationLane.Sent(Signed(), 7, Second, 100, new SendOutcome.Refused("of an older attempt")).Alarm);
         Assert.Null(PublicationLane.Sent(Signed(), 9, First, 100, new SendOutcome.Refused("of no item")).Alarm);
+    }
+
+    [Fact]
+    public void A_pool_that_has_no_room_for_long_is_an_alarm()
+    {
+        foreach (SendOutcome outcome in (SendOutcome[])[new SendOutcome.PoolFull(), new SendOutcome.NonceGap()])
+        {
+            Assert.Null(PublicationLane.Sent(Signed(), 7, First, 107, outcome).Alarm);
+            Assert.IsType<LaneAlarm.Refused>(PublicationLane.Sent(Signed(), 7, First, 108, outcome).Alarm);
+        }
     }
 
     [Fact]

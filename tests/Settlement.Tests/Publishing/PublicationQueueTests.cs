@@ -80,6 +80,15 @@ public sealed class PublicationQueueTests
         Assert.Equal(1, _store.Reads);
     }
 
+    [Fact]
+    public async Task A_store_that_refuses_every_write_ends_the_change_with_the_cause()
+    {
+        _store.Refusals = 10_000;
+        IOException failure =
+            await Assert.ThrowsAsync<IOException>(async () => await ChangeAsync(await _queue.ReadAsync(Token)));
+        Assert.Contains("publisher's queue", failure.Message, StringComparison.Ordinal);
+    }
+
     /// <summary>Makes a second write while the answer to a first one is on its way.</summary>
     private async Task AssertSecondWriteIsSeenAsync(Func<PublicationLedger, Task> writeSecond)
     {
@@ -106,6 +115,8 @@ public sealed class PublicationQueueTests
 
         internal Task AfterRead { get; set; } = Task.CompletedTask;
 
+        internal int Refusals { get; set; }
+
         internal Task BeforeWrite { get; set; } = Task.CompletedTask;
 
         internal Task AfterWrite { get; set; } = Task.CompletedTask;
@@ -123,7 +134,7 @@ public sealed class PublicationQueueTests
             PublicationLedger ledger, CancellationToken cancellationToken = default)
         {
             await BeforeWrite;
-            bool isWritten = await _inner.TryWriteAsync(ledger, cancellationToken);
+            bool isWritten = Refusals-- <= 0 && await _inner.TryWriteAsync(ledger, cancellationToken);
             await AfterWrite;
             return isWritten;
         }

@@ -91,7 +91,10 @@ public sealed class PublisherFaultTests(ITestOutputHelper output)
     [InlineData(Course.Reorganisation)]
     public async Task Killed_at_every_step_of_a_publication_it_lands_once_or_is_reported_expired(Course course)
     {
-        await using PublisherWorld world = await PublisherWorld.StartAsync(1, 0, policy: new PublishingPolicy { MaxWaitBlocks = 0, MaxFeeCap = 1_000_000_000_000_000_000UL });
+        // Prices rise 32,768-fold here, and no cap of the operator is in the way of a replacement or a cancel.
+        const ulong Ether = 1_000_000_000_000_000_000;
+        PublishingPolicy policy = new() { MaxWaitBlocks = 0, MaxFeeCap = Ether, MaxTip = Ether };
+        await using PublisherWorld world = await PublisherWorld.StartAsync(1, 0, policy: policy);
         List<Hash256> checkpoints = [];
         int killed = 0;
         int stride = Number("SETTLEMENT_TESTS_STRIDE", 7);

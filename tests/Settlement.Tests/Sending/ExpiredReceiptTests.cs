@@ -19,7 +19,7 @@ public sealed class ExpiredReceiptTests
         IL1Signer key = TestKeys.Signer("expired receipt");
         LaneAttempt attempt = new(new FeeBid(1UL, 2UL, 1UL), IsCancel: false, 9) { Hash = Keccak256.Hash([1]) };
         PublicationJob job = new(Keccak256.Hash([2]), 1, 100, 200_000, 1);
-        Owner owner = new(new LaneState(
+        MemoryLaneOwner owner = new(new LaneState(
             key.Address, [new LaneItem(0, job, [attempt], new Inclusion(10, Keccak256.Hash([3]), Succeeded: true))]));
         TransactionManager manager = new(new L1Client(new Expired()), key, Anvil.ChainId);
         PublishingPolicy policy = new();
@@ -42,24 +42,5 @@ public sealed class ExpiredReceiptTests
             string method, JsonArray parameters, CancellationToken cancellationToken = default) =>
             Task.FromResult<L1Result<JsonElement>>(new L1Result<JsonElement>.Failed(
                 new L1Failure.Refused(Endpoint, method, L1Failure.Refused.PrunedHistory, "pruned history", default)));
-    }
-
-    private sealed class Owner(LaneState lane) : ILaneOwner
-    {
-        private LaneState _lane = lane;
-
-        public LaneState LaneOf(Address key) => _lane;
-
-        public Task<bool> StoreAsync(LaneDecision decision)
-        {
-            _lane = decision.State;
-            return Task.FromResult(true);
-        }
-
-        public Task<L1Request?> RequestOfAsync(LaneItem item) => Task.FromResult<L1Request?>(null);
-
-        public Inclusion? KnownInclusion(LaneItem item, Hash256 attempt) => null;
-
-        public bool Accepts(L1Receipt receipt) => true;
     }
 }

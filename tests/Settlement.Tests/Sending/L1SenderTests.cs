@@ -1,6 +1,7 @@
 using System.Text.Json;
 using System.Text.Json.Nodes;
 using Cloud.Protocol.Primitives;
+using Cloud.Settlement.Alarms;
 using Cloud.Settlement.Deployment;
 using Cloud.Settlement.JsonRpc;
 using Cloud.Settlement.Keys;
@@ -250,6 +251,22 @@ public sealed class L1SenderTests : IAsyncLifetime
 
         Assert.Contains(words, Assert.IsType<SenderOutcome.NotSent>(outcome).Message, StringComparison.Ordinal);
         await AssertPaidAsync(times: 0);
+    }
+
+    [Fact]
+    public async Task The_alarm_of_a_transaction_that_is_not_mined_in_time_has_the_cause()
+    {
+        _l1.Spike(afterBlocks: 1, blocks: 100);
+        AlarmRegistry alarms = new(_time);
+        L1Sender sender = new(new L1Client(_l1), Key, Anvil.ChainId, Block * 4, Block, _time)
+        {
+            FeeCap = 50 * Gwei,
+            Alarms = alarms,
+        };
+
+        Assert.IsType<SenderOutcome.NotMined>(await sender.SendAsync(Payment, Cancel));
+
+        Assert.Contains("may cost 50000000000", Assert.Single(alarms.Active).Cause, StringComparison.Ordinal);
     }
 
     [Fact]
