@@ -1,5 +1,4 @@
 using System.Collections.Concurrent;
-using System.Collections.Immutable;
 using System.Text.Json;
 using System.Text.Json.Nodes;
 using Cloud.Protocol.Crypto;
@@ -12,8 +11,8 @@ namespace Cloud.Testing.L1;
 /// <summary>Shows a node's chain with the header fields of later forks, and with the hashes that these give.</summary>
 /// <remarks>It encodes headers by itself, so that it tests the product's encoding and does not repeat it.</remarks>
 /// <param name="node">The node, whose own hashes are called real here.</param>
-/// <param name="forks">See <see cref="L1Habits.Forks"/>. A fork may be added above the newest block.</param>
-internal sealed class ForkedHeaders(IJsonRpc node, Func<ImmutableArray<ulong>> forks)
+/// <param name="habits">The forks. One may be added above the newest block.</param>
+internal sealed class ForkedHeaders(IJsonRpc node, Func<L1Habits> habits)
 {
     private static readonly string[] OsakaFields =
     [
@@ -100,9 +99,9 @@ internal sealed class ForkedHeaders(IJsonRpc node, Func<ImmutableArray<ulong>> f
         _ => [],
     };
 
-    private bool IsForked(JsonNode? number) => forks() is [var first, ..] && NumberOf(number) >= first;
+    private bool IsForked(JsonNode? number) => habits().Forks is [var first, ..] && NumberOf(number) >= first;
 
-    private IEnumerable<string> AddedFields(JsonObject block) => forks()
+    private IEnumerable<string> AddedFields(JsonObject block) => habits().Forks
         .TakeWhile(height => NumberOf(block["number"]) >= height)
         .SelectMany(IEnumerable<string> (_, index) =>
             index == 0 ? ["blockAccessListHash", "slotNumber"] : [$"futureRoot{index}"]);
@@ -134,6 +133,11 @@ internal sealed class ForkedHeaders(IJsonRpc node, Func<ImmutableArray<ulong>> f
     {
         string real = TextOf(block["hash"])!;
         block["parentHash"] = parent;
+        if (NumberOf(block["number"]) >= habits().EmptyBloomsFrom)
+        {
+            block["logsBloom"] = "0x";
+        }
+
         foreach (string field in AddedFields(block))
         {
             block[field] = TextOf(block[Quantities.Contains(field) ? "number" : "hash"]);

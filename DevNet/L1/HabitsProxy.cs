@@ -26,7 +26,7 @@ internal sealed class HabitsProxy : IAsyncDisposable
         _anvil = anvil;
         _habits = habits;
         _server = server;
-        _headers = new ForkedHeaders(anvil.Rpc, () => _habits.Forks);
+        _headers = new ForkedHeaders(anvil.Rpc, () => _habits);
     }
 
     public Uri Address => new(_server.Urls.First());
@@ -126,6 +126,8 @@ internal sealed class HabitsProxy : IAsyncDisposable
             "eth_getBlockByNumber" or "eth_getBlockByHash" => result?["number"],
             "eth_getBlockReceipts" => (await FindBlockAsync(first, cancellationToken).ConfigureAwait(false))?["number"],
             "eth_getTransactionByHash" or "eth_getTransactionReceipt" => result?["blockNumber"],
+            "eth_getLogs" when (first as JsonObject)?["blockHash"] is { } hash =>
+                (await FindBlockAsync(hash, cancellationToken).ConfigureAwait(false))?["number"],
             "eth_getLogs" => (first as JsonObject)?["fromBlock"],
             _ => null,
         };

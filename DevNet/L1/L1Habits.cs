@@ -15,6 +15,9 @@ public sealed record L1Habits
     /// </summary>
     public ImmutableArray<ulong> Forks { get; init; } = [128];
 
+    /// <summary>The one of <see cref="Forks"/> from which blooms have no bytes (EIP-7668); null for none.</summary>
+    public ulong? EmptyBloomsFrom { get; init; }
+
     /// <summary>How many of the newest blocks are served; older ones get error 4444. Null serves all.</summary>
     public ulong? HistoryBlocks { get; init; } = 8192;
 

@@ -12,6 +12,12 @@ public sealed record AlarmKind(string Name, AlarmSeverity Severity, string Remed
         AlarmSeverity.Degraded,
         "L1 has had a fork that this release does not know. Upgrade Preconf Cloud.");
 
+    /// <summary>An endpoint of L1 fails, or is slow or behind. The subject is its place and host.</summary>
+    public static AlarmKind L1EndpointFailing { get; } = new(
+        "l1-endpoint-failing",
+        AlarmSeverity.Degraded,
+        "Repair or replace that endpoint. Meanwhile the node uses the others of --l1, if there are any.");
+
     /// <summary>A transaction on L1 cannot be sent or is stuck. The subject is the sender's address.</summary>
     public static AlarmKind L1TransactionStuck { get; } = new(
         "l1-transaction-stuck",

@@ -1,40 +1,50 @@
-using System.Net;
+using System.Collections.Immutable;
 using System.Text.Json;
 using System.Text.Json.Nodes;
 using Cloud.Settlement.L1;
 
 namespace Cloud.Settlement.JsonRpc;
 
-/// <summary>Several servers as one. A call goes to the first that is not resting; one that fails rests, longer each time, and the next one is asked.</summary>
+/// <summary>Several servers as one. A call goes to the best, and to the others if that gives no answer.</summary>
+/// <remarks><see cref="ServerRanking"/> decides which is the best.</remarks>
 public sealed class FailoverJsonRpc : IJsonRpc, IDisposable
 {
-    /// <summary>A fallback that hangs must not hold up the answers of a server that works.</summary>
-    private static readonly TimeSpan SecondOpinionTimeout = TimeSpan.FromSeconds(2);
+    /// <summary>A server that hangs must not hold up the answers of one that works for longer.</summary>
+    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(2);
 
-    private readonly Server[] _servers;
+    private readonly ImmutableArray<RpcServer> _servers;
+    private readonly ServerRanking _ranking;
     private readonly int _attempts;
-    private readonly TimeSpan _backoff;
-    private readonly TimeSpan _maxBackoff;
     private readonly TimeProvider _time;
-    private readonly Lock _lock = new();
-    private Server? _last;
 
-    /// <summary>Makes one server of several.</summary>
+    /// <summary>Null where the servers are judged by their answers to calls alone, and not by time.</summary>
+    private readonly ServerSurvey? _survey;
+    private volatile RpcServer? _last;
+
+    /// <summary>Makes one server of several. It sends nothing but the calls, one attempt at a time.</summary>
     /// <param name="servers">Best first, at least one.</param>
     /// <param name="attempts">How often a call is tried, at least once.</param>
     /// <param name="backoff">First rest of a server that failed.</param>
     /// <param name="maxBackoff">Longest rest.</param>
     /// <param name="time">The clock of the rests.</param>
     public FailoverJsonRpc(IReadOnlyList<IJsonRpc> servers, int attempts, TimeSpan backoff, TimeSpan maxBackoff, TimeProvider time)
+        : this([.. servers.Select(static server => new RpcServer(server))], attempts, backoff, maxBackoff, time, false)
     {
-        ArgumentNullException.ThrowIfNull(servers);
-        ArgumentOutOfRangeException.ThrowIfZero(servers.Count);
+    }
+
+    private FailoverJsonRpc(
+        ImmutableArray<RpcServer> servers,
+        int attempts,
+        TimeSpan backoff,
+        TimeSpan maxBackoff,
+        TimeProvider time,
+        bool compares)
+    {
+        ArgumentOutOfRangeException.ThrowIfZero(servers.Length);
         ArgumentOutOfRangeException.ThrowIfLessThan(attempts, 1);
-        _servers = [.. servers.Select(server => new Server(server))];
-        _attempts = attempts;
-        _backoff = backoff;
-        _maxBackoff = maxBackoff;
-        _time = time;
+        (_servers, _attempts, _time) = (servers, attempts, time);
+        _ranking = new ServerRanking(servers, backoff, maxBackoff, time);
+        _survey = compares && servers.Length > 1 ? new ServerSurvey(servers, _ranking, Patience, time) : null;
     }
 
     /// <summary>
@@ -43,7 +53,7 @@ public sealed class FailoverJsonRpc : IJsonRpc, IDisposable
     /// </summary>
     public TimeSpan LongestWait { get; init; } = TimeSpan.MaxValue;
 
-    /// <summary>Connects to servers as every part of the product does: what fails in passing is tried again, and the next one is asked.</summary>
+    /// <summary>Connects to servers as the whole product does: their heads and speeds are compared too.</summary>
     /// <param name="endpoints">Their addresses, best first, at least one: http, https, ws or wss.</param>
     /// <param name="time">The clock of time-outs and rests.</param>
     /// <param name="options">Time-outs and attempts; null for their defaults.</param>
@@ -52,85 +62,37 @@ public sealed class FailoverJsonRpc : IJsonRpc, IDisposable
     {
         L1Options how = options ?? new L1Options();
         return new FailoverJsonRpc(
-            [.. endpoints.Select(IJsonRpc (endpoint) => endpoint.Scheme is "ws" or "wss"
-                ? new WebSocketJsonRpc(endpoint, how.RequestTimeout, how.MaxReplyLength, time)
-                : new HttpJsonRpc(endpoint, how.RequestTimeout, how.MaxReplyLength, time))],
+            [.. endpoints.Select(endpoint => new RpcServer(Open(endpoint), endpoint))],
             how.Attempts,
             how.Backoff,
             how.MaxBackoff,
-            time)
+            time,
+            compares: true)
         {
             LongestWait = how.LongestWait,
         };
+
+        IJsonRpc Open(Uri endpoint) => endpoint.Scheme is "ws" or "wss"
+            ? new WebSocketJsonRpc(endpoint, how.RequestTimeout, how.MaxReplyLength, time)
+            : new HttpJsonRpc(endpoint, how.RequestTimeout, how.MaxReplyLength, time);
     }
 
     /// <inheritdoc/>
-    public string Endpoint
-    {
-        get
-        {
-            lock (_lock)
-            {
-                return (_last ?? Choose()).Rpc.Endpoint;
-            }
-        }
-    }
+    public string Endpoint => (_last ?? _servers[0]).Name;
 
     /// <inheritdoc/>
-    public async Task<L1Result<JsonElement>> CallAsync(string method, JsonArray parameters, CancellationToken cancellationToken = default)
+    public Task<L1Result<JsonElement>> CallAsync(
+        string method, JsonArray parameters, CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(parameters);
-        bool wasLost = false;
-        for (int attempt = 1; ; attempt++)
-        {
-            Server server;
-            TimeSpan wait;
-            lock (_lock)
-            {
-                server = Choose();
-                wait = server.RestsUntil - _time.GetUtcNow();
-                if (wait > LongestWait && !server.AskedForQuiet)
-                {
-                    wait = LongestWait;
-                }
-            }
+        return AnswerAsync(new RpcQuestion(method, parameters), cancellationToken);
+    }
 
-            if (wait > TimeSpan.Zero)
-            {
-                await Task.Delay(wait, _time, cancellationToken).ConfigureAwait(false);
-            }
-
-            L1Result<JsonElement> result =
-                await AskAsync(server, method, parameters, cancellationToken).ConfigureAwait(false);
-            if (result is L1Result<JsonElement>.Failed { Failure: L1Failure.Refused { IsPruned: true } })
-            {
-                // The server is healthy, so it does not rest. Only this call goes on to the others.
-                foreach (Server other in Awake().Where(other => other != server))
-                {
-                    if (await AskAsync(other, method, parameters, cancellationToken).ConfigureAwait(false)
-                        is L1Result<JsonElement>.Ok found)
-                    {
-                        (server, result) = (other, found);
-                        break;
-                    }
-                }
-            }
-
-            lock (_lock)
-            {
-                _last = server;
-            }
-
-            _ = result.TryGet(out _, out L1Failure? failure);
-            if (failure is not { IsTransient: true } || attempt >= _attempts)
-            {
-                return wasLost && failure is L1Failure.Refused refused
-                    ? new L1Result<JsonElement>.Failed(refused with { FollowsLostAttempt = true })
-                    : result;
-            }
-
-            wasLost |= failure is not L1Failure.Refused { IsInconclusive: false };
-        }
+    /// <inheritdoc/>
+    public Task<L1Result<JsonElement>> GetHeaderAsync(string block, CancellationToken cancellationToken = default)
+    {
+        ArgumentNullException.ThrowIfNull(block);
+        return AnswerAsync(RpcQuestion.ForHeader(block), cancellationToken);
     }
 
     /// <inheritdoc/>
@@ -138,25 +100,23 @@ public sealed class FailoverJsonRpc : IJsonRpc, IDisposable
         string except, string method, JsonArray parameters, CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(parameters);
+        RpcQuestion question = new(method, parameters, method is "eth_getBlockByNumber" or "eth_getBlockByHash");
         List<(string, JsonElement)> results = [];
-        foreach (Server other in Awake().Where(other => other.Rpc.Endpoint != except))
+        foreach (RpcServer other in _ranking.StandIns(except: null).Where(other => other.Name != except))
         {
-            using CancellationTokenSource deadline = new(SecondOpinionTimeout, TimeProvider.System);
-            using CancellationTokenSource both = CancellationTokenSource.CreateLinkedTokenSource(deadline.Token, cancellationToken);
+            using CancellationTokenSource deadline = new(Patience, TimeProvider.System);
+            using CancellationTokenSource both =
+                CancellationTokenSource.CreateLinkedTokenSource(deadline.Token, cancellationToken);
             try
             {
-                if (await AskAsync(other, method, parameters, both.Token).ConfigureAwait(false)
-                    is L1Result<JsonElement>.Ok answer)
+                if (await AskAsync(other, question, both.Token).ConfigureAwait(false) is L1Result<JsonElement>.Ok ok)
                 {
-                    results.Add((other.Rpc.Endpoint, answer.Value));
+                    results.Add((other.Name, ok.Value));
                 }
             }
             catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested)
             {
-                lock (_lock)
-                {
-                    other.RestsUntil = _time.GetUtcNow() + _maxBackoff;
-                }
+                _ranking.Suspend(other, new L1Failure.TimedOut(other.Name, method, Patience));
             }
         }
 
@@ -166,85 +126,114 @@ public sealed class FailoverJsonRpc : IJsonRpc, IDisposable
     /// <inheritdoc/>
     public void Distrust()
     {
-        lock (_lock)
+        if (_last is { } last && _servers.Length > 1)
         {
-            if (_last is { } last && _servers.Length > 1)
-            {
-                last.RestsUntil = _time.GetUtcNow() + _maxBackoff;
-            }
+            _ranking.Suspend(
+                last, new L1Failure.Lie(last.Name, "its blocks, events and contract state disagree, as the log shows"));
         }
     }
+
+    /// <inheritdoc/>
+    public IReadOnlyList<EndpointStatus> Report(DateTimeOffset chainTime) => _ranking.Report(chainTime);
 
     /// <summary>Closes the connections to all servers.</summary>
     public void Dispose()
     {
-        foreach (Server server in _servers)
+        _survey?.Dispose();
+        foreach (RpcServer server in _servers)
         {
             (server.Rpc as IDisposable)?.Dispose();
         }
     }
 
-    private async Task<L1Result<JsonElement>> AskAsync(
-        Server server, string method, JsonArray parameters, CancellationToken cancellationToken)
+    /// <summary>Whether every server would say the same.</summary>
+    private static bool IsFinal(L1Result<JsonElement> result) =>
+        result.TryGet(out _, out L1Failure? failure) || failure is L1Failure.Refused { IsVerdict: true };
+
+    /// <summary>Whether a node may have carried out a call that gave no answer.</summary>
+    private static bool IsLost(L1Result<JsonElement> result) =>
+        !result.TryGet(out _, out L1Failure? failure) && failure is not L1Failure.Refused { IsInconclusive: false };
+
+    private async Task<L1Result<JsonElement>> AnswerAsync(RpcQuestion question, CancellationToken token)
     {
-        L1Result<JsonElement> result = await server.Rpc
-            .CallAsync(method, (JsonArray)parameters.DeepClone(), cancellationToken).ConfigureAwait(false);
-        _ = result.TryGet(out _, out L1Failure? failure);
-        lock (_lock)
+        await (_survey?.BeginAsync() ?? Task.CompletedTask).WaitAsync(token).ConfigureAwait(false);
+        bool wasLost = false;
+        for (int attempt = 1; ; attempt++)
         {
-            server.Failures = failure is { IsTransient: true } ? server.Failures + 1 : 0;
-            server.RestsUntil = server.Failures > 0 ? _time.GetUtcNow() + RestAfter(server.Failures) : default;
-            server.AskedForQuiet =
-                failure is L1Failure.Refused { IsRateLimit: true, Code: not (long)HttpStatusCode.ServiceUnavailable };
-        }
-
-        return result;
-    }
-
-    private Server[] Awake()
-    {
-        lock (_lock)
-        {
-            DateTimeOffset now = _time.GetUtcNow();
-            return Array.FindAll(_servers, server => server.RestsUntil <= now);
-        }
-    }
-
-    private TimeSpan RestAfter(int failures)
-    {
-        double rest = _backoff.TotalMilliseconds * Math.Pow(2, Math.Min(failures - 1, 30));
-        return TimeSpan.FromMilliseconds(Math.Min(rest, _maxBackoff.TotalMilliseconds));
-    }
-
-    /// <summary>The first that does not rest, else the one that rests least long.</summary>
-    private Server Choose()
-    {
-        DateTimeOffset now = _time.GetUtcNow();
-        Server best = _servers[0];
-        foreach (Server server in _servers)
-        {
-            if (server.RestsUntil <= now)
+            (RpcServer server, TimeSpan rest, bool askedForQuiet) = _ranking.Choose(needsProof: _survey is not null);
+            TimeSpan wait = rest > LongestWait && !askedForQuiet ? LongestWait : rest;
+            if (wait > TimeSpan.Zero)
             {
-                return server;
+                await Task.Delay(wait, _time, token).ConfigureAwait(false);
             }
 
-            if (server.RestsUntil < best.RestsUntil)
-            {
-                best = server;
-            }
-        }
+            (server, L1Result<JsonElement> result, bool wasRaced) =
+                await RaceAsync(server, question, token).ConfigureAwait(false);
+            wasLost |= wasRaced;
+            bool isTransient = result is L1Result<JsonElement>.Failed { Failure.IsTransient: true };
 
-        return best;
+            // Any other refusal may be this server's alone: expired history, a closed method, a quota, a revoked key.
+            foreach (RpcServer other in isTransient || IsFinal(result) ? [] : _ranking.StandIns(server))
+            {
+                L1Result<JsonElement> second = await AskAsync(other, question, token).ConfigureAwait(false);
+                wasLost |= IsLost(second) || IsLost(result);
+                if (IsFinal(second))
+                {
+                    (server, result) = (other, second);
+                    break;
+                }
+            }
+
+            _last = server;
+            if (!isTransient || attempt >= _attempts)
+            {
+                return wasLost && result is L1Result<JsonElement>.Failed { Failure: L1Failure.Refused refused }
+                    ? new L1Result<JsonElement>.Failed(refused with { FollowsLostAttempt = true })
+                    : result;
+            }
+
+            wasLost |= IsLost(result);
+        }
     }
 
-    private sealed class Server(IJsonRpc rpc)
+    /// <summary>Asks a server, and the next one too if it takes long. One that is overtaken loses its place.</summary>
+    private async Task<(RpcServer Server, L1Result<JsonElement> Result, bool WasRaced)> RaceAsync(
+        RpcServer server, RpcQuestion question, CancellationToken token)
     {
-        public IJsonRpc Rpc { get; } = rpc;
+        if (_survey is null)
+        {
+            return (server, await AskAsync(server, question, token).ConfigureAwait(false), false);
+        }
 
-        public int Failures { get; set; }
+        using CancellationTokenSource race = CancellationTokenSource.CreateLinkedTokenSource(token);
+        try
+        {
+            Task<L1Result<JsonElement>> first = AskAsync(server, question, race.Token);
+            if (await Task.WhenAny(first, Task.Delay(Patience, _time, race.Token)).ConfigureAwait(false) == first
+                || _ranking.StandIns(server) is not [var next, ..])
+            {
+                return (server, await first.ConfigureAwait(false), false);
+            }
 
-        public DateTimeOffset RestsUntil { get; set; }
+            Task<L1Result<JsonElement>> second = AskAsync(next, question, race.Token);
+            if (await Task.WhenAny(first, second).ConfigureAwait(false) == second
+                && await second.ConfigureAwait(false) is var answer && IsFinal(answer))
+            {
+                _ranking.Suspend(server, new L1Failure.TimedOut(server.Name, question.Method, Patience));
+                return (next, answer, true);
+            }
 
-        public bool AskedForQuiet { get; set; }
+            return (server, await first.ConfigureAwait(false), true);
+        }
+        finally
+        {
+            await race.CancelAsync().ConfigureAwait(false);
+        }
+    }
+
+    private async Task<L1Result<JsonElement>> AskAsync(RpcServer server, RpcQuestion question, CancellationToken token)
+    {
+        ServerRanking.Asking asking = _ranking.Begin(server, question);
+        return _ranking.End(asking, await server.AskAsync(question, token).ConfigureAwait(false));
     }
 }

@@ -17,7 +17,24 @@ public interface IJsonRpc
     /// <returns>The result, which may be JSON's null, or why there is none.</returns>
     Task<L1Result<JsonElement>> CallAsync(string method, JsonArray parameters, CancellationToken cancellationToken = default);
 
+    /// <summary>Asks for a block, of which the header is enough.</summary>
+    /// <param name="block">Its tag, height or hash, as JSON-RPC has them.</param>
+    /// <param name="cancellationToken">Ends the wait.</param>
+    /// <returns>An object with the header's fields, JSON's null, or why there is neither.</returns>
+    Task<L1Result<JsonElement>> GetHeaderAsync(string block, CancellationToken cancellationToken = default)
+    {
+        ArgumentNullException.ThrowIfNull(block);
+        RpcQuestion question = RpcQuestion.ForHeader(block);
+        return CallAsync(question.Method, question.Parameters, cancellationToken);
+    }
+
+    /// <summary>How each of the servers is doing. A plain connection keeps no record.</summary>
+    /// <param name="chainTime">The time by which the chain's blocks are made.</param>
+    /// <returns>The same servers in the same order each time.</returns>
+    IReadOnlyList<EndpointStatus> Report(DateTimeOffset chainTime) => [];
+
     /// <summary>Asks each of the other servers once, for a second opinion. A single server has no others.</summary>
+    /// <remarks>Of a block only the header may come.</remarks>
     /// <param name="except">The <see cref="Endpoint"/> that gave the first opinion.</param>
     /// <param name="method">Name of the method.</param>
     /// <param name="parameters">Its parameters in their order.</param>

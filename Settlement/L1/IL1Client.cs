@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using Cloud.Protocol.Primitives;
+using Cloud.Settlement.JsonRpc;
 
 namespace Cloud.Settlement.L1;
 
@@ -11,6 +12,11 @@ public interface IL1Client
 
     /// <summary>Says that the last answer cannot be true: where there are other endpoints, the one that gave it is not asked for a while.</summary>
     void Distrust();
+
+    /// <summary>How each endpoint is doing. Nothing is asked of L1.</summary>
+    /// <param name="chainTime">The time by which L1's blocks are made.</param>
+    /// <returns>The same endpoints in the same order each time.</returns>
+    IReadOnlyList<EndpointStatus> Report(DateTimeOffset chainTime) => [];
 
     /// <summary>The chain id (EIP-155).</summary>
     Task<L1Result<ulong>> GetChainIdAsync(CancellationToken cancellationToken = default);
@@ -26,6 +32,13 @@ public interface IL1Client
     /// <param name="cancellationToken">Ends the wait.</param>
     /// <returns>The header; null where the node does not know it.</returns>
     Task<L1Result<L1Block?>> GetBlockAsync(Hash256 hash, CancellationToken cancellationToken = default);
+
+    /// <summary>A block's header, if the node still has the block's content: it may keep headers for longer.</summary>
+    /// <param name="number">Its height.</param>
+    /// <param name="cancellationToken">Ends the wait.</param>
+    /// <returns>The header; null where there is no such block.</returns>
+    Task<L1Result<L1Block?>> GetKeptBlockAsync(ulong number, CancellationToken cancellationToken = default) =>
+        GetBlockAsync(BlockTag.Of(number), cancellationToken);
 
     /// <summary>An account's next nonce.</summary>
     /// <param name="account">The account.</param>
@@ -85,7 +98,7 @@ public interface IL1Client
     async Task<L1Result<L1Logs>> GetFirstLogsAsync(LogFilter filter, CancellationToken cancellationToken = default) =>
         (await GetLogsAsync(filter, cancellationToken).ConfigureAwait(false)).Map(logs => new L1Result<L1Logs>.Ok(new L1Logs(filter.To, logs)));
 
-    /// <summary>All events of a contract in a block: the block's receipts are checked against its header, so that none can be missing.</summary>
+    /// <summary>The events of a contract in a block, as the node's index of events has them.</summary>
     /// <param name="block">The block.</param>
     /// <param name="contract">The contract.</param>
     /// <param name="cancellationToken">Ends the wait.</param>

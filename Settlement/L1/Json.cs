@@ -5,14 +5,18 @@ using System.Text.Json;
 using System.Text.Json.Nodes;
 using Cloud.Protocol.Blocks;
 using Cloud.Protocol.Primitives;
-using Cloud.Protocol.Transactions;
+using Cloud.Settlement.JsonRpc;
 
 namespace Cloud.Settlement.L1;
 
 /// <summary>Reads the execution API's JSON. Every method throws <see cref="FormatException"/> with the field's name for a value that is not what it must be.</summary>
 internal static class Json
 {
-    private const ulong MaxTransactionType = 0x7f;
+    /// <summary>The last type of transaction that Osaka has (EIP-7702).</summary>
+    private const ulong LastKnownType = 4;
+
+    /// <summary>Stands for a bloom without bytes (EIP-7668), which rules no event out.</summary>
+    private static readonly Bloom FullBloom = Bloom.FromBytes([.. Enumerable.Repeat(byte.MaxValue, Bloom.Length)]);
 
     /// <summary>A block's keys: the header's up to Amsterdam, then those that nodes add and no hash covers.</summary>
     private static readonly FrozenSet<string> BlockKeys =
@@ -54,7 +58,12 @@ internal static class Json
             StateRoot = Hash(Field(block, "stateRoot")),
             TransactionsRoot = Hash(Field(block, "transactionsRoot")),
             ReceiptsRoot = Hash(Field(block, "receiptsRoot")),
-            LogsBloom = Data(Field(block, "logsBloom")) is { Length: Bloom.Length } bloom ? Bloom.FromBytes(bloom.Span) : throw new FormatException("The bloom is too long or too short."),
+            LogsBloom = BloomOf(block) switch
+            {
+                { IsEmpty: true } => FullBloom,
+                { Length: Bloom.Length } bloom => Bloom.FromBytes(bloom.Span),
+                _ => throw new FormatException("The bloom is too long or too short."),
+            },
             Number = ULong(Field(block, "number")),
             GasLimit = ULong(Field(block, "gasLimit")),
             GasUsed = ULong(Field(block, "gasUsed")),
@@ -71,11 +80,23 @@ internal static class Json
         Hash(Field(block, "hash")),
         Optional(block, "blockAccessListHash") is { } accessList ? Hash(accessList) : null,
         Optional(block, "slotNumber") is { } slot ? Number(slot) : null,
-        UnknownKeys(block));
+        UnknownKeys(block))
+    {
+        HasEmptyBloom = BloomOf(block).IsEmpty,
+    };
 
-    /// <summary>A block's receipts as its root commits to them, with the events of each.</summary>
-    public static ImmutableArray<(Receipt Receipt, ImmutableArray<L1Log> Logs)> Receipts(JsonElement receipts) =>
-        receipts.ValueKind == JsonValueKind.Array ? [.. receipts.EnumerateArray().Select(Committed)] : throw new FormatException("The receipts are not an array.");
+    /// <summary>Height and time of a block; null where it has none, which its reader reports.</summary>
+    public static ServerHead? HeadIn(JsonElement block) =>
+        NumberIn(Optional(block, "number")) is { } number && NumberIn(Optional(block, "timestamp")) is { } timestamp
+            ? new ServerHead(number, timestamp)
+            : null;
+
+    /// <summary>A quantity of up to 64 bits; null for anything else.</summary>
+    public static ulong? NumberIn(JsonElement? value) =>
+        value is { ValueKind: JsonValueKind.String } text && UInt256.TryParse(text.GetString(), out UInt256 number)
+        && number.IsUInt64
+            ? (ulong)number
+            : null;
 
     public static L1Receipt Receipt(JsonElement receipt) => new(
         Hash(Field(receipt, "transactionHash")),
@@ -96,7 +117,7 @@ internal static class Json
 
     public static L1TransactionData Transaction(JsonElement transaction) => new(
         Hash(Field(transaction, "hash")),
-        Data(Field(transaction, "input")),
+        InputOf(transaction),
         Optional(transaction, "blobVersionedHashes") is { ValueKind: JsonValueKind.Array } hashes ? [.. hashes.EnumerateArray().Select(Hash)] : []);
 
     /// <summary>A transaction of a block that was asked for with its transactions; null where it has none of that hash.</summary>
@@ -175,19 +196,22 @@ internal static class Json
 
     private static Address Account(JsonElement value) => Address.Parse(Text(value));
 
-    private static (Receipt Receipt, ImmutableArray<L1Log> Logs) Committed(JsonElement receipt)
+    private static Bytes BloomOf(JsonElement block) =>
+        Optional(block, "logsBloom") is { } bloom ? Data(bloom) : default;
+
+    /// <summary>A later type need not have one input. A frame transaction (EIP-8141) has data in each frame.</summary>
+    private static Bytes InputOf(JsonElement transaction)
     {
-        ImmutableArray<L1Log> logs = Logs(Field(receipt, "logs"));
-        ulong type = Optional(receipt, "type") is { } named ? ULong(named) : 0;
-        return (
-            new Receipt
-            {
-                Type = type <= MaxTransactionType ? (TransactionType)type : throw new FormatException($"{type} is no type of a transaction."),
-                Succeeded = ULong(Field(receipt, "status")) == 1,
-                CumulativeGasUsed = ULong(Field(receipt, "cumulativeGasUsed")),
-                Logs = [.. logs.Select(log => new Protocol.Blocks.Log(log.Address, log.Topics, log.Data))],
-            },
-            logs);
+        if (!(NumberIn(Optional(transaction, "type")) > LastKnownType))
+        {
+            return Data(Field(transaction, "input"));
+        }
+
+        IEnumerable<JsonElement> calls = Optional(transaction, "frames") is { ValueKind: JsonValueKind.Array } frames
+            ? frames.EnumerateArray()
+            : (JsonElement[])[transaction];
+        return calls.Select(static call => Optional(call, "data") ?? Optional(call, "input")).OfType<JsonElement>()
+            .SelectMany(static data => Data(data).ToArray()).ToArray();
     }
 
     private static L1Log Log(JsonElement log)

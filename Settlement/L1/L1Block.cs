@@ -15,7 +15,7 @@ namespace Cloud.Settlement.L1;
 public sealed record L1Block(
     ulong Number, Hash256 Hash, Hash256 ParentHash, ulong Timestamp, UInt256 BaseFeePerGas, ulong GasLimit, ulong BlobGasUsed, ulong ExcessBlobGas)
 {
-    /// <summary>Filter over all events.</summary>
+    /// <summary>Filter over all events; a full one where the header has none.</summary>
     public Bloom LogsBloom { get; init; } = Bloom.Empty;
 
     /// <summary>Root of the receipts, with all events.</summary>

@@ -2,7 +2,6 @@ using System.Collections.Concurrent;
 using System.Collections.Immutable;
 using System.Text.Json;
 using System.Text.Json.Nodes;
-using Cloud.Protocol.Blocks;
 using Cloud.Protocol.Primitives;
 using Cloud.Settlement.JsonRpc;
 
@@ -49,16 +48,28 @@ public sealed class L1Client : IL1Client
     public void Distrust() => _rpc.Distrust();
 
     /// <inheritdoc/>
+    public IReadOnlyList<EndpointStatus> Report(DateTimeOffset chainTime) => _rpc.Report(chainTime);
+
+    /// <inheritdoc/>
     public Task<L1Result<ulong>> GetChainIdAsync(CancellationToken cancellationToken = default) =>
         AskAsync("eth_chainId", [], Json.ULong, cancellationToken);
 
     /// <inheritdoc/>
     public Task<L1Result<L1Block?>> GetBlockAsync(BlockTag block, CancellationToken cancellationToken = default) =>
-        AskBlockAsync("eth_getBlockByNumber", block.Text, cancellationToken);
+        AskHeaderAsync(block.Text, cancellationToken);
 
     /// <inheritdoc/>
     public Task<L1Result<L1Block?>> GetBlockAsync(Hash256 hash, CancellationToken cancellationToken = default) =>
-        AskBlockAsync("eth_getBlockByHash", hash.ToString(), cancellationToken);
+        AskHeaderAsync(hash.ToString(), cancellationToken);
+
+    /// <inheritdoc/>
+    public async Task<L1Result<L1Block?>> GetKeptBlockAsync(ulong number, CancellationToken cancellationToken = default)
+    {
+        string which = BlockTag.Of(number).Text;
+        L1Result<JsonElement> result =
+            await _rpc.CallAsync("eth_getBlockByNumber", [which, false], cancellationToken).ConfigureAwait(false);
+        return await ReadBlockAsync(which, result, cancellationToken).ConfigureAwait(false);
+    }
 
     /// <inheritdoc/>
     public Task<L1Result<ulong>> GetNonceAsync(Address account, BlockTag block, CancellationToken cancellationToken = default) =>
@@ -182,20 +193,20 @@ public sealed class L1Client : IL1Client
             return new L1Result<ImmutableArray<L1Log>?>.Ok([]);
         }
 
-        return LogsOf(await GetAllLogsAsync(block, cancellationToken).ConfigureAwait(false), contract);
-    }
+        JsonObject filter = new() { ["address"] = contract.ToString(), ["blockHash"] = block.Hash.ToString() };
+        if (!(await AskAsync("eth_getLogs", [filter], Json.Logs, cancellationToken).ConfigureAwait(false))
+            .TryGet(out ImmutableArray<L1Log> logs, out L1Failure? failure))
+        {
+            return failure is L1Failure.Refused refused && IsUnknownBlock(refused)
+                ? new L1Result<ImmutableArray<L1Log>?>.Ok(null)
+                : new L1Result<ImmutableArray<L1Log>?>.Failed(failure);
+        }
 
-    /// <summary>A contract's part of what <see cref="GetAllLogsAsync"/> gave.</summary>
-    internal static L1Result<ImmutableArray<L1Log>?> LogsOf(L1Result<ImmutableArray<L1Log>?> all, Address contract) =>
-        all.Map(logs => new L1Result<ImmutableArray<L1Log>?>.Ok(logs?.Where(log => log.Address == contract).ToImmutableArray()));
-
-    /// <summary>The events of all contracts in a block, checked against its header; null where the node does not have it.</summary>
-    internal async Task<L1Result<ImmutableArray<L1Log>?>> GetAllLogsAsync(L1Block block, CancellationToken cancellationToken)
-    {
-        const string Method = "eth_getBlockReceipts";
-        L1Result<JsonElement> result = await _rpc.CallAsync(Method, [block.Hash.ToString()], cancellationToken).ConfigureAwait(false);
-        return result.Map(value => value.ValueKind == JsonValueKind.Null ? new L1Result<ImmutableArray<L1Log>?>.Ok(null)
-            : Parse(Method, value, Json.Receipts).Map(receipts => LogsOf(receipts, block)));
+        return logs.All(log => (log.Address, log.BlockHash, log.BlockNumber) == (contract, block.Hash, block.Number))
+            && logs.Zip(logs.Skip(1)).All(static pair => pair.First.Index < pair.Second.Index)
+                ? new L1Result<ImmutableArray<L1Log>?>.Ok(logs)
+                : new L1Result<ImmutableArray<L1Log>?>.Failed(new L1Failure.Lie(
+                    _rpc.Endpoint, $"its events of block {block.Number} are not those asked for, or out of order"));
     }
 
     /// <inheritdoc/>
@@ -216,22 +227,13 @@ public sealed class L1Client : IL1Client
     public Task<L1Result<BlobSchedule>> GetBlobScheduleAsync(CancellationToken cancellationToken = default) =>
         AskAsync("eth_config", [], Json.Schedule, cancellationToken);
 
-    private L1Result<ImmutableArray<L1Log>?> LogsOf(ImmutableArray<(Receipt Receipt, ImmutableArray<L1Log> Logs)> receipts, L1Block block)
-    {
-        if (Block.ReceiptsRootOf([.. receipts.Select(receipt => receipt.Receipt)]) != block.ReceiptsRoot)
-        {
-            return new L1Result<ImmutableArray<L1Log>?>.Failed(
-                new L1Failure.Lie(_rpc.Endpoint, $"the receipts of block {block.Number} are not those that its header commits to: events are missing, added or changed"));
-        }
+    private async Task<L1Result<L1Block?>> AskHeaderAsync(string which, CancellationToken token) =>
+        await ReadBlockAsync(which, await _rpc.GetHeaderAsync(which, token).ConfigureAwait(false), token)
+            .ConfigureAwait(false);
 
-        // Where a log is, the root does not say.
-        return new L1Result<ImmutableArray<L1Log>?>.Ok(
-            [.. receipts.SelectMany(receipt => receipt.Logs).Select((log, index) => log with { BlockNumber = block.Number, BlockHash = block.Hash, Index = (uint)index })]);
-    }
-
-    private async Task<L1Result<L1Block?>> AskBlockAsync(string method, string which, CancellationToken cancellationToken)
+    private async Task<L1Result<L1Block?>> ReadBlockAsync(
+        string which, L1Result<JsonElement> result, CancellationToken cancellationToken)
     {
-        L1Result<JsonElement> result = await _rpc.CallAsync(method, [which, false], cancellationToken).ConfigureAwait(false);
         if (!result.TryGet(out JsonElement value, out L1Failure? failure))
         {
             return failure is L1Failure.Refused refused && IsNoSuchBlock(which, refused)
@@ -240,15 +242,19 @@ public sealed class L1Client : IL1Client
         }
 
         return value.ValueKind == JsonValueKind.Null ? new L1Result<L1Block?>.Ok(null)
-            : Parse(method, value, Json.Header).TryGet(out L1Header? header, out failure)
+            : Parse(RpcQuestion.ForHeader(which).Method, value, Json.Header).TryGet(out L1Header? header, out failure)
                 ? await _headers.CheckAsync(header, which == BlockTag.Latest.Text, cancellationToken).ConfigureAwait(false)
             : new L1Result<L1Block?>.Failed(failure);
     }
 
     /// <summary>Nodes that were started lately have no final block yet: some say null, others refuse.</summary>
     private static bool IsNoSuchBlock(string which, L1Failure.Refused refused) =>
-        (which == BlockTag.Finalized.Text || which == BlockTag.Safe.Text)
-        && (refused.Code == UnknownBlock || refused.Reason.Contains("not found", StringComparison.OrdinalIgnoreCase) || refused.Reason.Contains("unknown block", StringComparison.OrdinalIgnoreCase));
+        (which == BlockTag.Finalized.Text || which == BlockTag.Safe.Text) && IsUnknownBlock(refused);
+
+    private static bool IsUnknownBlock(L1Failure.Refused refused) =>
+        refused.Code is not (L1Failure.Refused.MethodNotFound or L1Failure.Refused.PrunedHistory)
+        && (refused.Code == UnknownBlock || refused.Reason.Contains("not found", StringComparison.OrdinalIgnoreCase)
+            || refused.Reason.Contains("unknown block", StringComparison.OrdinalIgnoreCase));
 
     private async Task<L1Result<T>> AskAsync<T>(string method, JsonArray parameters, Func<JsonElement, T> parse, CancellationToken cancellationToken)
     {

@@ -97,6 +97,11 @@ public abstract record L1Failure
         /// <summary>Whether the call was executed and reverted.</summary>
         public bool IsRevert => Code == 3 || Reason.Contains("revert", StringComparison.OrdinalIgnoreCase);
 
+        /// <summary>Whether it is about the transaction, so that every node would say the same.</summary>
+        internal bool IsVerdict => IsRevert
+            || (Method is "eth_sendRawTransaction" or "eth_estimateGas" or "eth_call"
+                && SendOutcome.Classify(Reason) is not SendOutcome.Refused);
+
         /// <summary>Geth's answer in place of null, for a transaction it has not found while it indexes.</summary>
         internal bool IsIndexing => Reason.Contains("indexing is in progress", StringComparison.OrdinalIgnoreCase);
 
@@ -105,12 +110,36 @@ public abstract record L1Failure
 
         /// <inheritdoc/>
         /// <remarks>Behind one address there may be several nodes, of which one does not have the newest block yet.</remarks>
-        public override bool IsTransient => IsRateLimit || Reason.Contains("header not found", StringComparison.OrdinalIgnoreCase);
+        public override bool IsTransient => IsRateLimit
+            || Reason.Contains("header not found", StringComparison.OrdinalIgnoreCase)
+            || (Reason.Contains("syncing", StringComparison.OrdinalIgnoreCase) && !IsRevert);
 
         private bool IsAboutLength =>
             Method == "eth_getLogs" && LengthWords.Any(word => Reason.Contains(word, StringComparison.OrdinalIgnoreCase));
 
         private static ImmutableArray<string> LengthWords { get; } = ["range", "results", "blocks", "response size", "too large", "duration"];
+    }
+
+    /// <summary>An endpoint's newest block is old.</summary>
+    /// <param name="Endpoint">Where.</param>
+    /// <param name="Lag">How far it is behind what.</param>
+    public sealed record Behind(string Endpoint, string Lag) : L1Failure
+    {
+        /// <inheritdoc/>
+        public override string Message =>
+            $"L1 endpoint {Endpoint} is {Lag}. Check that it is in sync, and that its consensus client runs.";
+
+        /// <inheritdoc/>
+        public override bool IsTransient => true;
+    }
+
+    /// <summary>An endpoint simulates a transaction with blobs as one without.</summary>
+    /// <param name="Endpoint">Where.</param>
+    public sealed record DropsBlobHashes(string Endpoint) : L1Failure
+    {
+        /// <inheritdoc/>
+        public override string Message => $"L1 endpoint {Endpoint} drops blobVersionedHashes from calls, so no "
+            + "checkpoint can be simulated on it. Name another endpoint with --l1.";
     }
 
     /// <summary>The contract is of another version.</summary>

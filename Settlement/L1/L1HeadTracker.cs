@@ -50,14 +50,24 @@ public sealed class L1HeadTracker
     /// <param name="cancellationToken">Ends the wait.</param>
     /// <returns>The change, empty where there is none; or why L1 did not answer, with nothing changed.</returns>
     public Task<L1Result<L1HeadChange>> PollAsync(CancellationToken cancellationToken = default) =>
-        PollAsync(ulong.MaxValue, cancellationToken);
+        PollAsync(0, ulong.MaxValue, cancellationToken);
 
     /// <summary>Looks at the chain up to a height, so that a gap of any length can be closed piece by piece.</summary>
-    internal async Task<L1Result<L1HeadChange>> PollAsync(ulong highest, CancellationToken cancellationToken)
+    /// <param name="final">Height of a final block. A head below it is of a node that is syncing.</param>
+    /// <param name="highest">The height.</param>
+    /// <param name="cancellationToken">Ends the wait.</param>
+    internal async Task<L1Result<L1HeadChange>> PollAsync(
+        ulong final, ulong highest, CancellationToken cancellationToken)
     {
         L1Result<L1Block?> latest = await _client.GetBlockAsync(BlockTag.Latest, cancellationToken).ConfigureAwait(false);
         if (latest is L1Result<L1Block?>.Ok { Value.Number: var newest })
         {
+            if (newest < final)
+            {
+                return new L1Result<L1HeadChange>.Failed(
+                    new L1Failure.Behind(_client.Endpoint, $"at block {newest}, below the final block {final}"));
+            }
+
             NewestNumber = newest;
             latest = newest > highest ? await _client.GetBlockAsync(BlockTag.Of(highest), cancellationToken).ConfigureAwait(false) : latest;
         }

@@ -15,15 +15,28 @@ namespace Cloud.Settlement.L1;
 internal sealed record L1Header(
     BlockHeader Fields, Hash256 Hash, Hash256? AccessListHash, ulong? SlotNumber, ImmutableArray<string> UnknownFields)
 {
+    /// <summary>The place of the bloom among a header's fields, from 0.</summary>
+    private const int BloomField = 6;
+
+    /// <summary>Whether its bloom has no bytes (EIP-7668). <see cref="Fields"/> then has a full one.</summary>
+    public bool HasEmptyBloom { get; init; }
+
     /// <summary>Whether the known fields alone give the hash.</summary>
     public bool IsComplete => Keccak256.Hash(Encode()) == Hash;
+
+    private static ReadOnlySpan<byte> EmptyString => [0x80];
 
     /// <summary>The RLP list of the known fields.</summary>
     public byte[] Encode()
     {
         using RlpWriter writer = RlpWriter.Rent();
         int list = writer.BeginList();
-        writer.WriteRaw(PayloadOf(Fields.Encode()));
+        RlpReader fields = new(PayloadOf(Fields.Encode()));
+        for (int i = 0; fields.TryReadItem(out ReadOnlySpan<byte> field); i++)
+        {
+            writer.WriteRaw(HasEmptyBloom && i == BloomField ? EmptyString : field);
+        }
+
         if (AccessListHash is { } accessList)
         {
             writer.Write(accessList);
@@ -56,8 +69,9 @@ internal sealed record L1Header(
     {
         LogsBloom = Fields.LogsBloom,
         ReceiptsRoot = Fields.ReceiptsRoot,
-        Fork = !isComplete ? L1Fork.Unknown : AccessListHash is null ? L1Fork.Osaka : L1Fork.Amsterdam,
-        UnknownFields = isComplete ? "" : string.Join(", ", UnknownFields),
+        Fork = !isComplete || HasEmptyBloom ? L1Fork.Unknown : AccessListHash is null ? L1Fork.Osaka : L1Fork.Amsterdam,
+        UnknownFields = string.Join(
+            ", ", (isComplete ? [] : UnknownFields).Concat(HasEmptyBloom ? ["an empty logsBloom"] : [])),
     };
 
     /// <summary>The items of an RLP list without its prefix; empty for other bytes.</summary>

@@ -6,8 +6,7 @@ namespace Cloud.Settlement.L1;
 /// <typeparam name="T">What is asked for.</typeparam>
 /// <param name="freshness">For how long an answer counts.</param>
 /// <param name="time">The clock.</param>
-/// <param name="lasts">Whether an answer counts for those who come later; null where each does.</param>
-internal sealed class SharedAnswers<T>(TimeSpan freshness, TimeProvider time, Func<T, bool>? lasts = null)
+internal sealed class SharedAnswers<T>(TimeSpan freshness, TimeProvider time)
 {
     private readonly ConcurrentDictionary<string, Answer> _answers = new(StringComparer.Ordinal);
     private long _swept = time.GetTimestamp();
@@ -38,7 +37,7 @@ internal sealed class SharedAnswers<T>(TimeSpan freshness, TimeProvider time, Fu
     /// <summary>What failed is asked again by the next one. What takes long is waited for, and not asked twice.</summary>
     private bool IsGood(Answer answer) =>
         !answer.Result.IsValueCreated || !answer.Result.Value.IsCompleted
-        || (time.GetElapsedTime(answer.AskedAt) <= freshness && answer.Result.Value is { IsCompletedSuccessfully: true, Result: L1Result<T>.Ok ok } && (lasts?.Invoke(ok.Value) ?? true));
+        || (time.GetElapsedTime(answer.AskedAt) <= freshness && answer.Result.Value is { IsCompletedSuccessfully: true, Result: L1Result<T>.Ok });
 
     private sealed record Answer(Lazy<Task<L1Result<T>>> Result, long AskedAt);
 }

@@ -1,19 +1,16 @@
 using System.Collections.Immutable;
 using Cloud.Protocol.Primitives;
+using Cloud.Settlement.JsonRpc;
 
 namespace Cloud.Settlement.L1;
 
-/// <summary>One L1 for many followers in a process: what all of them ask for again and again (blocks, their events, fees) is asked once and told to each. Everything else goes through. Safe for several threads.</summary>
+/// <summary>One L1 for many followers in a process: what all of them ask for again and again (blocks, fees) is asked once and told to each. Everything else goes through. Safe for several threads.</summary>
 /// <param name="client">L1.</param>
 /// <param name="freshness">For how long a block or a fee counts for others too; far below an L1 slot.</param>
 /// <param name="time">The clock.</param>
 public sealed class SharedL1Client(L1Client client, TimeSpan freshness, TimeProvider time) : IL1Client
 {
-    // A block's events never change. Every follower has looked at L1 within this time.
-    private static readonly TimeSpan LogsFreshness = TimeSpan.FromSeconds(4);
-
     private readonly SharedAnswers<L1Block?> _blocks = new(freshness, time);
-    private readonly SharedAnswers<ImmutableArray<L1Log>?> _logs = new(LogsFreshness, time, static logs => logs is not null);
     private readonly SharedAnswers<UInt256> _fees = new(freshness, time);
 
     /// <inheritdoc/>
@@ -24,7 +21,6 @@ public sealed class SharedL1Client(L1Client client, TimeSpan freshness, TimeProv
     {
         client.Distrust();
         _blocks.Clear();
-        _logs.Clear();
         _fees.Clear();
     }
 
@@ -35,6 +31,13 @@ public sealed class SharedL1Client(L1Client client, TimeSpan freshness, TimeProv
     /// <inheritdoc/>
     public Task<L1Result<L1Block?>> GetBlockAsync(Hash256 hash, CancellationToken cancellationToken = default) =>
         _blocks.AskAsync(hash.ToString(), () => client.GetBlockAsync(hash, CancellationToken.None), cancellationToken);
+
+    /// <inheritdoc/>
+    public Task<L1Result<L1Block?>> GetKeptBlockAsync(ulong number, CancellationToken cancellationToken = default) =>
+        client.GetKeptBlockAsync(number, cancellationToken);
+
+    /// <inheritdoc/>
+    public IReadOnlyList<EndpointStatus> Report(DateTimeOffset chainTime) => client.Report(chainTime);
 
     /// <inheritdoc/>
     public Task<L1Result<ulong>> GetChainIdAsync(CancellationToken cancellationToken = default) => client.GetChainIdAsync(cancellationToken);
@@ -75,13 +78,9 @@ public sealed class SharedL1Client(L1Client client, TimeSpan freshness, TimeProv
     public Task<L1Result<L1Logs>> GetFirstLogsAsync(LogFilter filter, CancellationToken cancellationToken = default) => client.GetFirstLogsAsync(filter, cancellationToken);
 
     /// <inheritdoc/>
-    public async Task<L1Result<ImmutableArray<L1Log>?>> GetLogsAsync(L1Block block, Address contract, CancellationToken cancellationToken = default)
-    {
-        ArgumentNullException.ThrowIfNull(block);
-        return block.LogsBloom.MayContain(Address.AsSpan(in contract))
-            ? L1Client.LogsOf(await _logs.AskAsync(block.Hash.ToString(), () => client.GetAllLogsAsync(block, CancellationToken.None), cancellationToken).ConfigureAwait(false), contract)
-            : new L1Result<ImmutableArray<L1Log>?>.Ok([]);
-    }
+    public Task<L1Result<ImmutableArray<L1Log>?>> GetLogsAsync(
+        L1Block block, Address contract, CancellationToken cancellationToken = default) =>
+        client.GetLogsAsync(block, contract, cancellationToken);
 
     /// <inheritdoc/>
     public Task<L1Result<L1TransactionData?>> GetTransactionAsync(Hash256 transaction, CancellationToken cancellationToken = default) =>

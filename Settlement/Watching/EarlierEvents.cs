@@ -166,7 +166,8 @@ internal sealed class EarlierEvents(IL1Client l1, StoredWatcher watcher, LogArch
     private async Task<L1Result<List<LoggedBlock>>> ReadBlocksAsync(LogFilter range, CancellationToken token)
     {
         // An endpoint may answer with no events for blocks that it has deleted.
-        if (!(await ReadHeaderAsync(range.From, token).ConfigureAwait(false)).TryGet(out _, out L1Failure? failure)
+        L1Result<L1Block?> first = await l1.GetKeptBlockAsync(range.From, token).ConfigureAwait(false);
+        if (!Require(first, range.From).TryGet(out _, out L1Failure? failure)
             || !(await l1.GetLogsAsync(range, token).ConfigureAwait(false))
                 .TryGet(out ImmutableArray<L1Log> logs, out failure))
         {
@@ -196,8 +197,10 @@ internal sealed class EarlierEvents(IL1Client l1, StoredWatcher watcher, LogArch
     }
 
     private async Task<L1Result<L1Block>> ReadHeaderAsync(ulong number, CancellationToken token) =>
-        (await l1.GetBlockAsync(BlockTag.Of(number), token).ConfigureAwait(false)).Map<L1Block>(
-            block => block is not null
-                ? new L1Result<L1Block>.Ok(block)
-                : new L1Result<L1Block>.Failed(new L1Failure.Unavailable($"L1 lacks block {number}.")));
+        Require(await l1.GetBlockAsync(BlockTag.Of(number), token).ConfigureAwait(false), number);
+
+    private static L1Result<L1Block> Require(L1Result<L1Block?> answer, ulong number) => answer.Map<L1Block>(
+        block => block is not null
+            ? new L1Result<L1Block>.Ok(block)
+            : new L1Result<L1Block>.Failed(new L1Failure.Unavailable($"L1 lacks block {number}.")));
 }

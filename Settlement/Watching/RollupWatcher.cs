@@ -1,6 +1,4 @@
 using System.Collections.Immutable;
-using Cloud.Protocol.Primitives;
-using Cloud.Settlement.Contracts;
 using Cloud.Settlement.L1;
 using Cloud.Settlement.L1Events;
 
@@ -8,8 +6,8 @@ namespace Cloud.Settlement.Watching;
 
 /// <summary>Follows the rollup contract by its events, block by block, through reorganisations. Nothing is taken from a node that contradicts itself. Not safe for several threads.</summary>
 /// <remarks>
-/// Blocks further down than the reorganisation depth are read in ranges, and what they gave is compared with the contract itself when the newest block is reached; above it each block's events
-/// are those that its header commits to. So events that an endpoint leaves out are missed.
+/// Blocks further down than the reorganisation depth are read in ranges, the others one by one. The events up to L1's
+/// newest block are taken only if the contract agrees with them: see <see cref="ContractCheck"/>.
 /// </remarks>
 public sealed class RollupWatcher : IWatchSteps
 {
@@ -108,7 +106,7 @@ public sealed class RollupWatcher : IWatchSteps
     /// <summary>Why L1 cannot be read from the first needed block on; null if it can.</summary>
     internal static async Task<L1Failure?> ProbeHistoryAsync(
         IL1Client client, WatcherOptions options, CancellationToken cancellationToken) =>
-        (await client.GetBlockAsync(BlockTag.Of(options.StartBlock), cancellationToken).ConfigureAwait(false))
+        (await client.GetKeptBlockAsync(options.StartBlock, cancellationToken).ConfigureAwait(false))
             .TryGet(out L1Block? block, out L1Failure? failure) && block is null
             ? new L1Failure.Unavailable(
                 $"L1 lacks block {options.StartBlock}. Add an endpoint with full history to --l1.")
@@ -190,9 +188,17 @@ public sealed class RollupWatcher : IWatchSteps
                 return failure ?? new L1Failure.Lie(_client.Endpoint, $"block {inBlock.Key} has events and is missing");
             }
 
-            if (Apply(header, [.. inBlock], state, out WatchedBlock watched) is { } fault)
+            if (inBlock.FirstOrDefault(log => log.Address != _options.Rollup) is { } foreign)
             {
-                return fault;
+                return new L1Failure.Lie(
+                    _client.Endpoint, $"an event of {foreign.Address} was given for {_options.Rollup}");
+            }
+
+            (WatchedBlock watched, string? fault) = WatchedBlock.Of(header, [.. inBlock], state);
+            if (fault is not null)
+            {
+                _isContradicted = true;
+                return new L1Failure.Lie(_client.Endpoint, $"in block {header.Number} {fault}");
             }
 
             state = watched.After;
@@ -229,64 +235,43 @@ public sealed class RollupWatcher : IWatchSteps
         return null;
     }
 
-    /// <summary>Compares what the events of history gave, and those of the blocks since, with what the contract says of itself at the newest block.</summary>
-    private async Task<L1Failure?> CompareAsync(CancellationToken cancellationToken)
+    private Task<L1Result<string?>> CompareAsync(
+        RollupState state, ulong height, IReadOnlyList<WatchedBlock> added, CancellationToken token) =>
+        new ContractCheck(_client, _options.Rollup, height, token).FindDifferenceAsync(state, added);
+
+    /// <summary>Finds out what is to blame for new events that cannot be true, and were not taken.</summary>
+    /// <remarks>
+    /// A node's index may lag behind its blocks for a moment, so the events are first read again. Everything is read
+    /// again only if the contract does not confirm what was taken before them.
+    /// </remarks>
+    private async Task<L1Failure> BlameAsync(L1Block head, string what, CancellationToken token)
     {
-        (string? difference, L1Failure? failure) = await FindDifferenceAsync(cancellationToken).ConfigureAwait(false);
-        if (difference is null)
+        string endpoint = _client.Endpoint;
+        L1Result<L1Block?> again = await _client.GetBlockAsync(BlockTag.Of(head.Number), token).ConfigureAwait(false);
+        if (!again.TryGet(out L1Block? same, out L1Failure? failure) || same?.Hash != head.Hash)
         {
-            _isUncertain = failure is not null;
-            return failure;
+            return failure ?? LeftTheChain(head.Number);
         }
 
-        L1Block head = Head!;
-        L1Result<L1Block?> again = await _client.GetBlockAsync(BlockTag.Of(head.Number), cancellationToken).ConfigureAwait(false);
-        if (!again.TryGet(out L1Block? same, out failure) || same?.Hash != head.Hash)
+        bool isLasting = ++_doubts >= MaxDoubts;
+        if (isLasting || _isUncertain)
         {
-            return failure ?? new L1Failure.Unavailable($"Block {head.Number} of L1 left the chain while it was read; retrying at the next poll.");
+            _ = (await CompareAsync(State, Position!.Value.Number, [], token).ConfigureAwait(false))
+                .TryGet(out string? earlier, out failure);
+            _mustStartAgain = earlier is not null || (isLasting && failure is { IsTransient: false });
         }
 
-        _mustStartAgain = true;
-        return new L1Failure.Lie(_client.Endpoint, $"up to block {head.Number} its events give {difference}");
+        if (!isLasting && !_mustStartAgain)
+        {
+            return new L1Failure.Unavailable($"L1 endpoint {endpoint} is asked again at the next poll: {what}.");
+        }
+
+        _doubts = 0;
+        return new L1Failure.Lie(endpoint, what);
     }
 
-    private async Task<(string? Difference, L1Failure? Failure)> FindDifferenceAsync(CancellationToken cancellationToken)
-    {
-        RollupState state = State;
-        PostedCheckpoint pending = state.Pending;
-        ulong epoch = state.Committees.Count == 0 ? 0 : state.Committees.Keys.Max() + 1;
-        (string Function, ulong? Argument)[] questions = [("tips", null), ("checkpointHash", pending.Number), ("depositCount", null), ("committees", epoch)];
-        Bytes[] answers = new Bytes[questions.Length];
-        for (int i = 0; i < questions.Length; i++)
-        {
-            L1Call call = new(_options.Rollup, RollupCalls.Query(questions[i].Function, questions[i].Argument));
-            if (!(await _client.CallAsync(call, BlockTag.Of(Head!.Number), cancellationToken).ConfigureAwait(false)).TryGet(out CallOutcome? outcome, out L1Failure? failure))
-            {
-                return (null, failure);
-            }
-
-            answers[i] = outcome is CallOutcome.Returned returned ? returned.Data : default;
-        }
-
-        // The block may be older than the contract.
-        bool isUntouched = pending.Number == 0 && state.Inbox.Count == 0 && state.Committees.Count == 0;
-        if (isUntouched && answers.All(answer => answer.IsEmpty))
-        {
-            return (null, null);
-        }
-
-        RollupTips? tips = RollupTips.Read(answers[0]);
-        AbiReader deposits = new(answers[2].Span);
-        return (
-            tips is null ? "a rollup that its contract does not know"
-            : tips.PendingNumber != pending.Number ? $"checkpoint {pending.Number} as the last one, and the contract has {tips.PendingNumber}"
-            : tips.ProvenNumber != state.Proven.Number ? $"checkpoint {state.Proven.Number} as proven, and the contract has {tips.ProvenNumber}"
-            : !answers[1].Span.SequenceEqual(pending.Record.Hash().ToArray()) ? $"another checkpoint {pending.Number} than the contract's"
-            : deposits.UInt64() != state.Inbox.Count || deposits.Failed ? $"{state.Inbox.Count} messages to L2, and the contract has another number of them"
-            : answers[3].Span.ContainsAnyExcept((byte)0) ? $"no committee of epoch {epoch}, and the contract has one"
-            : null,
-            null);
-    }
+    private static L1Failure.Unavailable LeftTheChain(ulong number) =>
+        new($"Block {number} of L1 left the chain while it was read; retrying at the next poll.");
 
     private async Task<L1Failure?> FollowAsync(L1HeadTracker tracker, List<WatchStep> steps, CancellationToken cancellationToken)
     {
@@ -294,7 +279,8 @@ public sealed class RollupWatcher : IWatchSteps
         // of its memory for a reorganisation. Reading everything again would look like one back to the deployment.
         // The first piece after a restart is one block, which leaves all of it for a reorganisation across the stop.
         ulong highest = Position!.Value.Number + (_isResuming ? 1 : (ulong)Math.Max(1, _options.ReorgDepth * 3 / 4));
-        if (!(await tracker.PollAsync(highest, cancellationToken).ConfigureAwait(false)).TryGet(out L1HeadChange? change, out L1Failure? failure))
+        if (!(await tracker.PollAsync(Finalized?.Number ?? 0, highest, cancellationToken).ConfigureAwait(false))
+            .TryGet(out L1HeadChange? change, out L1Failure? failure))
         {
             return failure;
         }
@@ -327,13 +313,10 @@ public sealed class RollupWatcher : IWatchSteps
             // Nothing is decided by an old block.
             _isUncertain = true;
         }
-        else if (failure is null && _isUncertain && _blocks.Count > 0)
+
+        if (_mustStartAgain)
         {
-            failure = await CompareAsync(cancellationToken).ConfigureAwait(false);
-            if (_mustStartAgain)
-            {
-                return failure;
-            }
+            return failure;
         }
 
         Trim();
@@ -354,15 +337,36 @@ public sealed class RollupWatcher : IWatchSteps
 
             if (logs is not { } own)
             {
-                return new L1Failure.Unavailable($"Block {number} of L1 left the chain while it was read; retrying at the next poll.");
+                return LeftTheChain(number);
             }
 
-            if (Apply(header, own, added.Count > 0 ? added[^1].After : State, out WatchedBlock watched) is { } fault)
+            (WatchedBlock watched, string? fault) = WatchedBlock.Of(header, own, added.LastOrDefault()?.After ?? State);
+            if (fault is not null)
             {
-                return fault;
+                return await BlameAsync(head, $"in block {number} {fault}", cancellationToken).ConfigureAwait(false);
             }
 
             added.Add(watched);
+        }
+
+        // Few nodes have old states, so older blocks are compared when the newest one is reached.
+        bool mayHaveEvents = added.Exists(block => block.Header.LogsBloom.MayContain(_options.Rollup.ToArray()));
+        if (head.Number == tracker.NewestNumber && (mayHaveEvents || _isUncertain) && _blocks.Count + added.Count > 0)
+        {
+            RollupState after = added.LastOrDefault()?.After ?? State;
+            if (!(await CompareAsync(after, head.Number, added, cancellationToken).ConfigureAwait(false))
+                .TryGet(out string? difference, out L1Failure? unanswered))
+            {
+                return unanswered;
+            }
+
+            if (difference is not null)
+            {
+                string what = $"up to block {head.Number} its events give {difference}";
+                return await BlameAsync(head, what, cancellationToken).ConfigureAwait(false);
+            }
+
+            _isUncertain = false;
         }
 
         _blocks.AddRange(added);
@@ -395,20 +399,6 @@ public sealed class RollupWatcher : IWatchSteps
         Finalized = new L1BlockRef(block.Number, block.Hash);
         steps.Add(new WatchStep.Finalized(Finalized.Value));
         return null;
-    }
-
-    private L1Failure.Lie? Apply(L1Block header, ImmutableArray<L1Log> logs, RollupState before, out WatchedBlock watched)
-    {
-        if (logs.FirstOrDefault(log => log.Address != _options.Rollup) is { } foreign)
-        {
-            watched = new WatchedBlock(header, [], before, before);
-            return new L1Failure.Lie(
-                _client.Endpoint, $"an event of {foreign.Address} was given for {_options.Rollup}");
-        }
-
-        (watched, string? fault) = WatchedBlock.Of(header, logs, before);
-        _isContradicted |= fault is not null;
-        return fault is null ? null : new L1Failure.Lie(_client.Endpoint, $"in block {header.Number} {fault}");
     }
 
     private void Trim()

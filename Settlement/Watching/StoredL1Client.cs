@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using Cloud.Protocol.Primitives;
+using Cloud.Settlement.JsonRpc;
 using Cloud.Settlement.L1;
 
 namespace Cloud.Settlement.Watching;
@@ -79,6 +80,11 @@ internal sealed class StoredL1Client(IL1Client l1, StoredWatcher watcher) : IL1C
 
     public Task<L1Result<L1Block?>> GetBlockAsync(BlockTag block, CancellationToken cancellationToken = default) =>
         l1.GetBlockAsync(block, cancellationToken);
+
+    public Task<L1Result<L1Block?>> GetKeptBlockAsync(ulong number, CancellationToken cancellationToken = default) =>
+        l1.GetKeptBlockAsync(number, cancellationToken);
+
+    public IReadOnlyList<EndpointStatus> Report(DateTimeOffset chainTime) => l1.Report(chainTime);
 
     public Task<L1Result<ulong>> GetChainIdAsync(CancellationToken cancellationToken = default) =>
         l1.GetChainIdAsync(cancellationToken);

@@ -88,6 +88,11 @@ internal sealed class NodeWatch(
             l1.View?.Head is { Fork: L1Fork.Unknown } head
                 ? $"L1's headers have unknown fields: {head.UnknownFields}."
                 : null);
+        foreach ((string endpoint, string? fault) in client.Report(time.GetUtcNow()))
+        {
+            node.Alarms.Update(AlarmKind.L1EndpointFailing, fault, endpoint);
+        }
+
         if (Slot is { } slot)
         {
             ReplicaView view = Replica.View;

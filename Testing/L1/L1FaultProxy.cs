@@ -253,7 +253,8 @@ public sealed class L1FaultProxy : IAsyncDisposable
         ProviderLimits limits = _options.Limits;
         switch (method)
         {
-            case "eth_getLogs" when limits.LogBlocks is { } most && request["params"]![0] is JsonObject filter:
+            case "eth_getLogs" when limits.LogBlocks is { } most && request["params"]![0] is JsonObject filter
+                && !filter.ContainsKey("blockHash"):
                 ulong blocks = NumberOf(filter["toBlock"]) - NumberOf(filter["fromBlock"]) + 1;
                 return blocks > most ? Error(request, -32602, $"eth_getLogs is limited to a {most} range") : null;
             case "eth_getBlockByNumber" when limits.HasNoFinalBlock && request["params"]![0]!.GetValue<string>() is "finalized" or "safe":
@@ -271,7 +272,8 @@ public sealed class L1FaultProxy : IAsyncDisposable
     {
         JsonNode? height = OldestBlock == 0 ? null : method switch
         {
-            "eth_getLogs" => request["params"]![0]!["fromBlock"],
+            "eth_getLogs" => request["params"]![0]!["fromBlock"]
+                ?? (JsonNode.Parse(reply)!["result"] as JsonArray)?.FirstOrDefault()?["blockNumber"],
             "eth_getBlockByNumber" or "eth_getBlockByHash" => JsonNode.Parse(reply)!["result"]?["number"],
             "eth_getTransactionByHash" => JsonNode.Parse(reply)!["result"]?["blockNumber"],
             _ => null,

@@ -74,6 +74,20 @@ public sealed class ForkTests : IDisposable
     }
 
     [Fact]
+    public async Task A_header_whose_bloom_has_no_bytes_is_of_an_unknown_fork_and_may_have_any_event()
+    {
+        await using LocalL1 l1 = await StartAsync(_folder, new L1Habits { Forks = [3], EmptyBloomsFrom = 3 });
+        using FailoverJsonRpc rpc = Connect(l1);
+
+        L1Block block = await BlockAsync(l1.Client, 4);
+
+        Assert.Equal((L1Fork.Unknown, "an empty logsBloom"), (block.Fork, block.UnknownFields));
+        Assert.True(block.LogsBloom.MayContain(Anvil.Rich.ToArray()));
+        string lie = LieIn(await new L1Client(Changing(rpc, "gasLimit")).GetBlockAsync(BlockTag.Of(4), Cancel));
+        Assert.Contains("does not give its hash", lie, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task A_key_that_the_hash_does_not_cover_is_no_sign_of_a_fork()
     {
         await using LocalL1 l1 = await StartAsync(_folder, Forks);

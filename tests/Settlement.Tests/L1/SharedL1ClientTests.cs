@@ -1,6 +1,5 @@
 using System.Text.Json;
 using System.Text.Json.Nodes;
-using Cloud.Protocol.Blocks;
 using Cloud.Protocol.Primitives;
 using Cloud.Settlement.JsonRpc;
 using Cloud.Settlement.L1;
@@ -58,21 +57,6 @@ public sealed class SharedL1ClientTests
         _client.Distrust();
         await _client.GetBlockAsync(BlockTag.Latest, Cancel);
         Assert.Equal(3, _rpc.Asked);
-    }
-
-    [Fact]
-    public async Task The_receipts_of_a_block_are_read_once_for_all_rollups_as_soon_as_the_node_has_them()
-    {
-        L1Block block = new(1, default, default, 0, 0, 0, 0, 0) { LogsBloom = Bloom.FromBytes([.. Enumerable.Repeat(byte.MaxValue, Bloom.Length)]) };
-        Assert.Null((await _client.GetLogsAsync(block, Address.Zero, Cancel)).Require());
-        _rpc.Result = Array.Empty<object>();
-        foreach (char digit in "123")
-        {
-            Assert.NotNull((await _client.GetLogsAsync(block, Address.Parse(new string(digit, 40)), Cancel)).Require());
-            _time.Pass(Freshness * 2);
-        }
-
-        Assert.Equal(2, _rpc.Asked);
     }
 
     [Fact]

@@ -29,9 +29,8 @@ internal sealed class ExpiringRpc(IJsonRpc inner) : IJsonRpc
         {
             "eth_getBlockByNumber" when first!.ToString() is "latest" or "finalized" => null,
             "eth_getBlockByNumber" or "eth_getBlockByHash" => answer?["number"],
-            "eth_getBlockReceipts" => answer?.AsArray().FirstOrDefault()?["blockNumber"],
             "eth_getTransactionByHash" => answer?["blockNumber"],
-            "eth_getLogs" => first!["fromBlock"],
+            "eth_getLogs" => first!["fromBlock"] ?? answer?.AsArray().FirstOrDefault()?["blockNumber"],
             _ => null,
         };
         return height is not null

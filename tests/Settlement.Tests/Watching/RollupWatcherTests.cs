@@ -117,7 +117,7 @@ public sealed class RollupWatcherTests(Anvil anvil)
                 await anvil.AskAsync("evm_mine");
                 if (block == 0 || watcher.Problem is not null)
                 {
-                    proxy.Expect("eth_getBlockReceipts", L1Fault.ServerError);
+                    proxy.Expect("eth_getLogs", L1Fault.ServerError);
                 }
 
                 await watcher.PollAsync(Cancel);
@@ -135,7 +135,7 @@ public sealed class RollupWatcherTests(Anvil anvil)
     [InlineData("events left out")]
     [InlineData("events added")]
     [InlineData("events changed")]
-    [InlineData("no receipts")]
+    [InlineData("events of another block")]
     public async Task An_endpoint_that_lies_about_a_block_is_named_with_the_setting_and_another_one_is_asked(string what)
     {
         (TestRollup rollup, WatcherOptions options) = await StartAsync();
@@ -152,14 +152,13 @@ public sealed class RollupWatcherTests(Anvil anvil)
         {
             ("a header that does not give its hash", "eth_getBlockByNumber") => With(answer, "parentHash"),
             ("a parent that is not there", "eth_getBlockByHash") => first.DeepClone(),
-            ("events left out", "eth_getBlockReceipts") => WithLogs(answer, _ => []),
-            ("events added", "eth_getBlockReceipts") => WithLogs(answer, logs => [.. logs.Select(log => log!.DeepClone()), .. logs.Select(log => log!.DeepClone())]),
-            ("events changed", "eth_getBlockReceipts") => WithLogs(answer, logs => [.. logs.Select(log => With(log!, "data"))]),
-            ("no receipts", "eth_getBlockReceipts") => new JsonArray(),
+            ("events left out", "eth_getLogs") => new JsonArray(),
+            ("events added", "eth_getLogs") => Each(answer, log => [log, log]),
+            ("events changed", "eth_getLogs") => Each(answer, log => [With(log, "data")]),
+            ("events of another block", "eth_getLogs") => Each(answer, log => [With(log, "blockHash")]),
             _ => null,
         };
-        await watcher.PollAsync(Cancel);
-        L1Failure.Lie failure = Assert.IsType<L1Failure.Lie>(watcher.Problem);
+        L1Failure.Lie failure = await LieAsync(watcher);
         Assert.StartsWith("L1 endpoint liar gave data that cannot be true: ", failure.Message, StringComparison.Ordinal);
         Assert.EndsWith("Take it out of --l1.", failure.Message, StringComparison.Ordinal);
         Assert.Equal(0UL, watcher.State.Pending.Number);
@@ -207,6 +206,105 @@ public sealed class RollupWatcherTests(Anvil anvil)
         Assert.Equal((1UL, 1UL), (watcher.State.Proven.Number, watcher.State.Inbox.Count));
     }
 
+    [Theory]
+    [InlineData("DepositQueued")]
+    [InlineData("CommitteeDrawn")]
+    [InlineData("EpochProven")]
+    [InlineData("CheckpointCalled")]
+    public async Task A_new_event_that_an_endpoint_leaves_out_is_found_in_the_contracts_state(string missing)
+    {
+        (TestRollup rollup, WatcherOptions options) = await StartAsync();
+        await rollup.ProposeInAsync(1);
+        LyingRpc liar = new(anvil.Rpc);
+        RollupWatcher watcher = new(ClientOf(liar), options);
+        await CatchUpAsync(watcher);
+        liar.Lie = (method, answer) => method == "eth_getLogs"
+            ? Each(answer, log => $"{log["topics"]![0]}" == TopicOf(missing) ? [] : [log])
+            : null;
+        await (missing switch
+        {
+            "DepositQueued" => rollup.SendAsync(RollupCalls.Deposit(Anvil.Rich, 100_000, []), UInt256.One),
+            "CommitteeDrawn" => rollup.SetUpAtAsync(4 * 10),
+            "EpochProven" => rollup.SendAsync(rollup.SubmitProof(1, rollup.Tip, null, await rollup.ProofAsync(1))),
+            _ => CallAsync(),
+        });
+
+        Assert.Contains("and the contract has", (await LieAsync(watcher)).Message, StringComparison.Ordinal);
+
+        Assert.DoesNotContain((await watcher.PollAsync(Cancel)).Require(), step => step is WatchStep.Reorged);
+        Assert.Equal((await anvil.HeadAsync()).Hash, watcher.View!.Head.Hash);
+
+        async Task<L1Receipt> CallAsync()
+        {
+            await rollup.GoToSlotAsync(2 + rollup.Parameters.InclusionWindow);
+            return await rollup.SendAsync(SlashingCalls.CallForCheckpoint(
+                rollup.Tip.BlobsHash, 0, rollup.Lock(rollup.Header(2), blobs: Sidecars.One), rollup.CommitteeOf(2)));
+        }
+    }
+
+    [Fact]
+    public async Task A_deposit_that_an_endpoint_invents_is_not_taken()
+    {
+        (TestRollup rollup, WatcherOptions options) = await StartAsync();
+        LyingRpc liar = new(anvil.Rpc);
+        RollupWatcher watcher = new(new L1Client(liar), options);
+        await CatchUpAsync(watcher);
+
+        // A well-formed event with the right running hash, from a block that is then taken back.
+        JsonNode before = (await anvil.AskAsync("evm_snapshot")).GetString()!;
+        L1Receipt gone = await rollup.SendAsync(RollupCalls.Deposit(Anvil.Rich, 100_000, []), 1_000UL);
+        JsonNode invented =
+            JsonNode.Parse((await anvil.AskAsync("eth_getTransactionReceipt", $"{gone.TransactionHash}")).GetRawText())!
+                ["logs"]!.AsArray().Single(log => $"{log!["topics"]![0]}" == TopicOf("DepositQueued"))!;
+        await anvil.AskAsync("evm_revert", before);
+        anvil.ForgetNonce();
+        L1Receipt real = await rollup.SendAsync(RollupCalls.Deposit(Anvil.Rich, 100_000, []), 1UL);
+        invented["blockHash"] = $"{real.BlockHash}";
+        liar.Lie = (method, _) => method == "eth_getLogs" ? new JsonArray(invented.DeepClone()) : null;
+
+        Assert.Contains("other messages to L2", (await LieAsync(watcher)).Message, StringComparison.Ordinal);
+        Assert.Equal(0UL, watcher.State.Inbox.Count);
+    }
+
+    [Fact]
+    public async Task Events_that_an_endpoint_has_only_at_the_next_poll_are_no_lie()
+    {
+        (TestRollup rollup, WatcherOptions options) = await StartAsync();
+        LyingRpc late = new(anvil.Rpc);
+        RollupWatcher watcher = new(new L1Client(late), options);
+        await CatchUpAsync(watcher);
+        await rollup.ProposeInAsync(1);
+        late.Lie = (method, _) => method == "eth_getLogs" ? new JsonArray() : null;
+
+        await watcher.PollAsync(Cancel);
+        Assert.IsType<L1Failure.Unavailable>(watcher.Problem);
+        late.Lie = null;
+        await watcher.PollAsync(Cancel);
+
+        Assert.Null(watcher.Problem);
+        Assert.Equal(1UL, watcher.State.Pending.Number);
+    }
+
+    [Fact]
+    public async Task An_only_endpoint_that_syncs_again_from_below_a_final_block_is_waited_for()
+    {
+        (_, WatcherOptions options) = await StartAsync();
+        await anvil.AskAsync("anvil_mine", 80);
+        await using L1Front front = await L1Front.StartAsync(anvil.Address);
+        using FailoverJsonRpc rpc = FailoverJsonRpc.Connect([front.Address], TimeProvider.System);
+        RollupWatcher watcher = new(new L1Client(rpc), options with { LogRange = 1_000 });
+        await CatchUpAsync(watcher);
+        L1Block head = watcher.Head!;
+
+        front.Head = watcher.Finalized!.Value.Number - 1;
+        await watcher.PollAsync(Cancel);
+
+        Assert.IsType<L1Failure.Behind>(watcher.Problem);
+        front.Head = null;
+        Assert.Empty((await watcher.PollAsync(Cancel)).Require());
+        Assert.Equal(head, watcher.Head);
+    }
+
     [Fact]
     public async Task A_lie_that_was_believed_is_found_by_what_contradicts_it_and_everything_is_read_again()
     {
@@ -237,12 +335,19 @@ public sealed class RollupWatcherTests(Anvil anvil)
         return changed;
     }
 
-    private static JsonArray WithLogs(JsonNode receipts, Func<JsonArray, JsonNode[]> change) => new([.. receipts.AsArray().Select(receipt =>
+    private static JsonArray Each(JsonNode logs, Func<JsonNode, JsonNode[]> change) =>
+        new([.. logs.AsArray().SelectMany(log => change(log!)).Select(log => log.DeepClone())]);
+
+    /// <summary>Polls until the endpoint is blamed. Until then nothing is taken, and nothing is taken back.</summary>
+    private static async Task<L1Failure.Lie> LieAsync(RollupWatcher watcher)
     {
-        JsonNode changed = receipt!.DeepClone();
-        changed["logs"] = new JsonArray(change(receipt["logs"]!.AsArray()));
-        return changed;
-    })]);
+        for (int look = 0; look < 3 && watcher.Problem is not L1Failure.Lie; look++)
+        {
+            Assert.False((await watcher.PollAsync(Cancel)).TryGet(out _, out _), "steps were reported");
+        }
+
+        return Assert.IsType<L1Failure.Lie>(watcher.Problem);
+    }
 
     private static string TopicOf(string name) => ContractArtifact.Rollup.Topic(name).ToString();
 

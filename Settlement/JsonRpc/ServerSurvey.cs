@@ -1,0 +1,85 @@
+using System.Collections.Immutable;
+using System.Text.Json;
+using Cloud.Settlement.L1;
+
+namespace Cloud.Settlement.JsonRpc;
+
+/// <summary>Asks all servers for their heads, beside the calls. Thread-safe.</summary>
+/// <remarks>
+/// This shows that the server in use stands still, that a spare one is broken, and that one which failed is back.
+/// </remarks>
+/// <param name="servers">All servers.</param>
+/// <param name="ranking">Told of the answers.</param>
+/// <param name="patience">The longest that a good server takes to answer.</param>
+/// <param name="time">The clock.</param>
+internal sealed class ServerSurvey(
+    ImmutableArray<RpcServer> servers, ServerRanking ranking, TimeSpan patience, TimeProvider time) : IDisposable
+{
+    /// <summary>Half a slot of Ethereum.</summary>
+    private static readonly TimeSpan Interval = TimeSpan.FromSeconds(6);
+
+    private readonly Dictionary<RpcServer, Task> _probes = servers.ToDictionary(one => one, _ => Task.CompletedTask);
+    private readonly CancellationTokenSource _closed = new();
+    private readonly Lock _gate = new();
+    private DateTimeOffset _due;
+    private Task? _first;
+
+    /// <summary>Begins a round if one is due.</summary>
+    /// <returns>Ends with the first round, or an interval: no answer is believed before a comparison.</returns>
+    public Task BeginAsync()
+    {
+        lock (_gate)
+        {
+            if (_closed.IsCancellationRequested || time.GetUtcNow() < _due)
+            {
+                return _first ?? Task.CompletedTask;
+            }
+
+            _due = time.GetUtcNow() + Interval;
+            RpcServer inUse = ranking.Choose(needsProof: true).Server;
+            Task spares = Task.WhenAll(ranking.Awake(except: inUse).Select(spare => Probe(spare, Task.CompletedTask)));
+
+            // Last, so that its head is compared with the others' new ones.
+            if (ranking.Awake(except: null).Contains(inUse))
+            {
+                _ = Probe(inUse, Task.WhenAny(spares, Task.Delay(patience, time, _closed.Token)));
+            }
+
+            return _first ??= Task.WhenAny(Task.WhenAll(_probes.Values), Task.Delay(Interval, time, _closed.Token));
+        }
+    }
+
+    public void Dispose()
+    {
+        lock (_gate)
+        {
+            if (!_closed.IsCancellationRequested)
+            {
+                _closed.Cancel();
+                _closed.Dispose();
+            }
+        }
+    }
+
+    /// <summary>A server that has not answered the last probe gets no further one.</summary>
+    private Task Probe(RpcServer server, Task after) =>
+        _probes[server] = _probes[server].IsCompleted ? ProbeAsync(server, after, _closed.Token) : _probes[server];
+
+    private async Task ProbeAsync(RpcServer server, Task after, CancellationToken closed)
+    {
+        await server.LearnChainAsync(closed).ConfigureAwait(false);
+        await after.ConfigureAwait(false);
+        closed.ThrowIfCancellationRequested();
+        ServerRanking.Asking asking = ranking.Begin(server, RpcQuestion.ForHeader(BlockTag.Latest.Text));
+        long start = time.GetTimestamp();
+        L1Result<JsonElement> head = await server.AskAsync(asking.Question, closed).ConfigureAwait(false);
+        if (head is L1Result<JsonElement>.Ok && time.GetElapsedTime(start) > patience
+            && ranking.StandIns(server).Length > 0)
+        {
+            // Before the answer is noted, so that it tells the head and does not end the fault.
+            ranking.Suspend(server, new L1Failure.TimedOut(server.Name, asking.Question.Method, patience));
+        }
+
+        _ = ranking.End(asking, head);
+    }
+}
