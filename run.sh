@@ -28,7 +28,7 @@ Accepts every option and environment variable of preconf-cloud; docs/settings.md
   --no-build         start the output of the last build
   --l1 URL           L1's JSON-RPC URL; a comma-separated list is tried in order (default: the variable PRECONF_L1,
                      else a local L1). PRECONF_L1_KEY holds the private key that pays for the deployment
-  --l1-beacon URL    beacon node that serves blobs (default: PRECONF_L1_BEACON, else the L1's URL)
+  --l1-beacon URL    beacon nodes for blobs, with commas between (default: PRECONF_L1_BEACON, else --l1)
 
 These options apply only to a new rollup. An existing data folder keeps its values.
   --committee N      committee size, 1 to 128 (default: 4)

@@ -139,6 +139,7 @@ internal static class Node
         L1 = options.L1 is { } l1 ? [l1, .. options.L1Fallbacks] : [],
         OwnL1 = options.L1 is null ? new DevNetL1(Say) { Habits = options.L1Habits } : null,
         L1Beacon = options.L1Beacon,
+        L1BeaconFallbacks = options.L1BeaconFallbacks,
         Participation = options.Participation,
         Peers = options.Join ?? options.Follow ?? [],
         Listen = options.Listen,

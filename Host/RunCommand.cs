@@ -51,7 +51,13 @@ internal sealed class RunCommand : RootCommand
             + "Amsterdam's headers from block 128, and history that expires after 8,192 blocks",
     };
 
-    private readonly Option<Uri?> _l1Beacon = new("--l1-beacon") { Description = "Beacon node of the L1, for blobs (default: the same address as the L1)", CustomParser = OptionValues.Server };
+    private readonly Option<IReadOnlyList<Uri>?> _l1Beacon = new("--l1-beacon")
+    {
+        Description = "Beacon node of the L1, for blobs; a comma-separated list is tried in order (default: as --l1)",
+        Arity = ArgumentArity.ExactlyOne,
+        CustomParser = OptionValues.HttpServers,
+    };
+
     private readonly Option<string?> _blobs = new("--blobs") { Description = "Folder or Azure Blob container that keeps the blobs of all checkpoints, which L1 prunes after 18 days (default: the data folder only)" };
     private readonly Option<FileInfo?> _passwordFile = new("--password-file") { Description = $"File with the password that encrypts the keys in the data folder (default: the variable {KeystoreFile.PasswordVariable}; without either, they are unencrypted in a file that only its owner may read)" };
     private readonly Option<int?> _committee = new("--committee") { Description = "Members of the committee of a new rollup, 1 to 128 (default: 4)", CustomParser = result => OptionValues.Number(result, 1, 128) };
@@ -111,6 +117,7 @@ internal sealed class RunCommand : RootCommand
     public RunOptions Read(ParseResult arguments)
     {
         IReadOnlyList<Uri> servers = arguments.GetValue(_l1) ?? [];
+        IReadOnlyList<Uri> beacons = arguments.GetValue(_l1Beacon) ?? [];
         return new RunOptions
         {
             Data = arguments.GetRequiredValue(_data).FullName,
@@ -123,7 +130,8 @@ internal sealed class RunCommand : RootCommand
             L1 = servers.Count > 0 ? servers[0] : null,
             L1Fallbacks = [.. servers.Skip(1)],
             L1Habits = arguments.GetValue(_realisticL1) ? new L1Habits() : null,
-            L1Beacon = arguments.GetValue(_l1Beacon),
+            L1Beacon = beacons.Count > 0 ? beacons[0] : null,
+            L1BeaconFallbacks = [.. beacons.Skip(1)],
             Blobs = arguments.GetValue(_blobs),
             PasswordFile = arguments.GetValue(_passwordFile)?.FullName,
             Committee = arguments.GetValue(_committee),

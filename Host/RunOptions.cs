@@ -53,6 +53,9 @@ internal sealed record RunOptions
 
     public Uri? L1Beacon { get; init; }
 
+    /// <summary>Where blobs are asked for when the first beacon node does not give them, best first.</summary>
+    public IReadOnlyList<Uri> L1BeaconFallbacks { get; init; } = [];
+
     /// <summary>Where the blobs of all checkpoints are kept for ever.</summary>
     public string? Blobs { get; init; }
 

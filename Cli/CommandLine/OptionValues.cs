@@ -83,6 +83,20 @@ internal static class OptionValues
         return null;
     }
 
+    /// <summary>Addresses of servers that have no WebSocket, separated by commas.</summary>
+    /// <param name="result">The option as it was given.</param>
+    /// <returns>The addresses; null where they are refused.</returns>
+    public static IReadOnlyList<Uri>? HttpServers(ArgumentResult result)
+    {
+        if (TryReadServers(TextOf(result)) is { } servers && servers.All(server => server.Scheme is "http" or "https"))
+        {
+            return servers;
+        }
+
+        _ = Refuse<int>(result, "an http or https address, or several, separated by commas");
+        return null;
+    }
+
     /// <summary>Reads addresses of servers, separated by commas, best first.</summary>
     /// <param name="text">The text.</param>
     /// <returns>The addresses, at least one; null where one is none.</returns>

@@ -1,31 +1,14 @@
-using System.Buffers;
 using System.Collections.Immutable;
-using System.Globalization;
-using System.Net;
-using System.Text.Json;
 using Cloud.Protocol.Primitives;
-using Cloud.Settlement.L1;
 using Cloud.Settlement.L1Events;
-using Cloud.Settlement.Work;
 
 namespace Cloud.Settlement.BlobStores;
 
-/// <summary>Reads blobs from a beacon node (Beacon API, /eth/v1/beacon/blobs). Each blob is checked against its hash, so that the node need not be trusted. Safe for several threads.</summary>
+/// <summary>Reads blobs from beacon nodes: first from the one that gave the last ones. Thread-safe.</summary>
 public sealed class BeaconBlobSource : IBlobSource, IDisposable
 {
-    // All blobs of a block in hex, as some nodes send: 21 at present, and forks raise it.
-    private const int MaxReplyLength = 64 << 20;
-    private const int MaxWords = 300;
-
-    /// <summary>A node that follows is now and then a slot or two behind.</summary>
-    private const ulong MaxSlotsBehind = 8;
-
-    private const string Retention = "nodes keep blobs for 4,096 epochs, 18 days on Ethereum";
-
-    private readonly BeaconOptions _options;
-    private readonly TimeProvider _time;
-    private readonly HttpClient _http = new() { Timeout = Timeout.InfiniteTimeSpan, MaxResponseContentBufferSize = MaxReplyLength };
-    private Dialect? _dialect;
+    private readonly ImmutableArray<BeaconEndpoint> _nodes;
+    private volatile BeaconEndpoint _working;
 
     /// <summary>Makes a source.</summary>
     /// <param name="options">Settings that passed <see cref="BeaconOptions.Check"/>.</param>
@@ -33,173 +16,58 @@ public sealed class BeaconBlobSource : IBlobSource, IDisposable
     public BeaconBlobSource(BeaconOptions options, TimeProvider time)
     {
         ArgumentNullException.ThrowIfNull(options);
-        _options = options;
-        _time = time;
+        _nodes =
+        [
+            .. options.Fallbacks.Prepend(options.Endpoint)
+                .Select(address => new BeaconEndpoint(options with { Endpoint = address }, time)),
+        ];
+        _working = _nodes[0];
     }
 
     /// <inheritdoc/>
-    public async Task<BlobReading> ReadAsync(L1BlockRef block, ulong timestamp, ImmutableArray<Hash256> versionedHashes, CancellationToken cancellationToken = default)
+    public async Task<BlobReading> ReadAsync(
+        L1BlockRef block,
+        ulong timestamp,
+        ImmutableArray<Hash256> versionedHashes,
+        CancellationToken cancellationToken = default)
     {
-        try
+        List<string> refusals = [];
+        foreach (BeaconEndpoint node in _nodes.Prepend(_working).Distinct())
         {
-            Dialect dialect = _dialect ??= await FindDialectAsync(cancellationToken).ConfigureAwait(false);
-            string path = $"eth/v1/beacon/blobs/{dialect.IdOf(block, timestamp)}";
-            string query = dialect.IsBySlot
-                ? string.Join('&', versionedHashes.Select(hash => $"versioned_hashes={hash}"))
-                : $"versioned_hashes={string.Join(',', versionedHashes)}";
-            (JsonDocument? reply, string refusal) = await GetAsync($"{path}?{query}", cancellationToken).ConfigureAwait(false);
-            using JsonDocument? given = reply;
-            return given is null
-                ? Missing(block, refusal)
-                : await BackgroundWork.RunAsync(() => Pick(given.RootElement, block, versionedHashes), cancellationToken).ConfigureAwait(false);
+            BlobReading reading =
+                await node.ReadAsync(block, timestamp, versionedHashes, cancellationToken).ConfigureAwait(false);
+            if (reading is not BlobReading.Unavailable refusal)
+            {
+                _working = node;
+                return reading;
+            }
+
+            refusals.Add(refusal.Message);
         }
-        catch (Exception exception) when (exception is HttpRequestException or JsonException or FormatException or OperationCanceledException or InvalidOperationException or KeyNotFoundException
-            && !cancellationToken.IsCancellationRequested)
-        {
-            return Missing(block, exception is OperationCanceledException ? $"no answer within {_options.RequestTimeout.TotalSeconds:0.#} s" : exception.Message);
-        }
+
+        return new BlobReading.Unavailable(string.Join(' ', refusals));
     }
 
-    /// <summary>Looks whether it is a node of L1 that has caught up, before its blobs are needed.</summary>
+    /// <summary>Looks whether each is a node of L1 that has caught up and has blobs, before they are needed.</summary>
     /// <param name="chainId">L1's chain id.</param>
     /// <param name="cancellationToken">Ends the wait.</param>
-    /// <returns>What is wrong; null where nothing is, or the node does not say.</returns>
+    /// <returns>What is wrong; null where nothing is, or the nodes do not say.</returns>
     public async Task<BeaconFault?> FindFaultAsync(ulong chainId, CancellationToken cancellationToken = default)
     {
-        try
-        {
-            (JsonDocument? genesis, string refusal) = await GetAsync("eth/v1/beacon/genesis", cancellationToken).ConfigureAwait(false);
-            genesis?.Dispose();
-            if (genesis is null)
-            {
-                return Fault($"answers no Beacon API ({refusal}), as execution nodes do", "Name a beacon node with --l1-beacon, or a store that keeps all blobs with --blobs");
-            }
-
-            (JsonDocument? configuration, _) = await GetAsync("eth/v1/config/spec", cancellationToken).ConfigureAwait(false);
-            using JsonDocument? spec = configuration;
-            if (spec is not null && Number(spec.RootElement.GetProperty("data"), "DEPOSIT_CHAIN_ID") is { } its && its != chainId)
-            {
-                return Fault($"is of the network with chain id {its}, and L1 is chain {chainId}", "Name a beacon node of the same network with --l1-beacon") with { IsLasting = true };
-            }
-
-            (JsonDocument? state, _) = await GetAsync("eth/v1/node/syncing", cancellationToken).ConfigureAwait(false);
-            using JsonDocument? syncing = state;
-            return syncing is not null && Number(syncing.RootElement.GetProperty("data"), "sync_distance") is { } behind && behind > MaxSlotsBehind
-                ? Fault($"is {behind} slots behind", "Wait until it is in sync, or name another one with --l1-beacon")
-                : null;
-        }
-        catch (Exception exception) when (exception is HttpRequestException or JsonException or OperationCanceledException or InvalidOperationException or KeyNotFoundException && !cancellationToken.IsCancellationRequested)
-        {
-            return Fault($"does not answer ({(exception is OperationCanceledException ? $"within {_options.RequestTimeout.TotalSeconds:0.#} s" : exception.Message.TrimEnd('.'))})", "Check it, or name another one with --l1-beacon");
-        }
+        BeaconFault?[] found =
+            await Task.WhenAll(_nodes.Select(node => node.FindFaultAsync(chainId, cancellationToken)))
+                .ConfigureAwait(false);
+        BeaconFault[] faults = [.. found.OfType<BeaconFault>()];
+        return faults.Length == 0 ? null : new BeaconFault(
+            string.Join(' ', faults.Select(static fault => fault.Message)), faults.Any(static one => one.IsLasting));
     }
 
     /// <inheritdoc/>
-    public void Dispose() => _http.Dispose();
-
-    private BeaconFault Fault(string what, string remedy) => new($"The beacon node {_options.Endpoint.GetLeftPart(UriPartial.Authority)} {what}: blobs that are not stored here cannot be read from it. {remedy}.", false);
-
-    private BlobReading.Unavailable Missing(L1BlockRef block, string why) =>
-        new($"The blobs of L1 block {block.Number} cannot be read from {_options.Endpoint.GetLeftPart(UriPartial.Authority)}: {why}. Name a beacon node that has all blobs (--l1-beacon), or a store that keeps them (--blobs); {Retention}.");
-
-    private BlobReading Pick(JsonElement reply, L1BlockRef block, ImmutableArray<Hash256> versionedHashes)
+    public void Dispose()
     {
-        // Nodes give them in the order of the block, and some give all of it: the hash decides which is which.
-        Dictionary<Hash256, Bytes> found = [];
-        foreach (JsonElement item in reply.GetProperty("data").EnumerateArray())
+        foreach (BeaconEndpoint node in _nodes)
         {
-            Bytes blob = Json.Data(item);
-            foreach (Hash256 hash in versionedHashes)
-            {
-                if (!found.ContainsKey(hash) && BlobCheck.Is(blob.Span, hash))
-                {
-                    found[hash] = blob;
-                    break;
-                }
-            }
+            node.Dispose();
         }
-
-        return versionedHashes.All(found.ContainsKey)
-            ? new BlobReading.Found([.. versionedHashes.Select(hash => found[hash])])
-            : Missing(block, $"it gave {found.Count} of {versionedHashes.Length} blobs");
-    }
-
-    private async Task<Dialect> FindDialectAsync(CancellationToken cancellationToken)
-    {
-        if (_options.BlockId == BeaconBlockId.Number)
-        {
-            return new Dialect(false, 0, _options.SecondsPerSlot);
-        }
-
-        (JsonDocument? configuration, _) = await GetAsync("eth/v1/config/spec", cancellationToken).ConfigureAwait(false);
-        using JsonDocument? spec = configuration;
-        if (spec is null && _options.BlockId == BeaconBlockId.Detected)
-        {
-            return new Dialect(false, 0, _options.SecondsPerSlot);
-        }
-
-        ulong seconds = spec is null ? _options.SecondsPerSlot : SecondsOf(spec.RootElement.GetProperty("data")) ?? _options.SecondsPerSlot;
-        (JsonDocument? reply, string refusal) = await GetAsync("eth/v1/beacon/genesis", cancellationToken).ConfigureAwait(false);
-        using JsonDocument genesis = reply ?? throw new FormatException($"it names no genesis time ({refusal})");
-        return new Dialect(true, Number(genesis.RootElement.GetProperty("data"), "genesis_time") ?? throw new FormatException("it names no genesis time"), seconds);
-    }
-
-    /// <summary>The slot's length has two names in the specification, of which newer nodes may have only the second.</summary>
-    private static ulong? SecondsOf(JsonElement spec) => Number(spec, "SECONDS_PER_SLOT") ?? Number(spec, "SLOT_DURATION_MS") / 1000;
-
-    private static ulong? Number(JsonElement container, string name) =>
-        container.TryGetProperty(name, out JsonElement value) && ulong.TryParse(value.ToString(), NumberStyles.None, CultureInfo.InvariantCulture, out ulong number) && number > 0 ? number : null;
-
-    /// <summary>An answer, or the node's words where it has none: that it is syncing, has pruned the blobs, or keeps too few of their columns to put them together.</summary>
-    private async Task<(JsonDocument? Reply, string Refusal)> GetAsync(string path, CancellationToken cancellationToken)
-    {
-        using CancellationTokenSource limit = new(_options.RequestTimeout, _time);
-        using CancellationTokenSource both = CancellationTokenSource.CreateLinkedTokenSource(limit.Token, cancellationToken);
-        using HttpResponseMessage response = await _http.GetAsync(AddressOf(path), both.Token).ConfigureAwait(false);
-        byte[] body = await response.Content.ReadAsByteArrayAsync(both.Token).ConfigureAwait(false);
-        if (response.IsSuccessStatusCode)
-        {
-            return (JsonDocument.Parse(new ReadOnlySequence<byte>(body)), "");
-        }
-
-        // What is only wrong now must not be taken for an answer.
-        string words = WordsOf(response.StatusCode, body);
-        return response.StatusCode is HttpStatusCode.RequestTimeout or HttpStatusCode.TooManyRequests or >= HttpStatusCode.InternalServerError
-            ? throw new HttpRequestException(words)
-            : (null, words);
-    }
-
-    /// <summary>Below the path of the endpoint, which may hold a provider's access key, and with its query.</summary>
-    private Uri AddressOf(string path)
-    {
-        UriBuilder address = new(_options.Endpoint);
-        string[] parts = path.Split('?', 2);
-        address.Path = $"{address.Path.TrimEnd('/')}/{parts[0]}";
-        address.Query = string.Join('&', ((string[])[address.Query.TrimStart('?'), .. parts[1..]]).Where(part => part.Length > 0));
-        return address.Uri;
-    }
-
-    private static string WordsOf(HttpStatusCode status, byte[] body)
-    {
-        try
-        {
-            using JsonDocument reply = JsonDocument.Parse(body);
-            return reply.RootElement.ValueKind == JsonValueKind.Object && reply.RootElement.TryGetProperty("message", out JsonElement message) && message.ToString() is { Length: > 0 } words
-                ? $"HTTP status {(int)status}, {(words.Length > MaxWords ? words[..MaxWords] : words)}"
-                : $"HTTP status {(int)status}";
-        }
-        catch (JsonException)
-        {
-            return $"HTTP status {(int)status}";
-        }
-    }
-
-    /// <summary>How the node names blocks.</summary>
-    private sealed record Dialect(bool IsBySlot, ulong GenesisTime, ulong SecondsPerSlot)
-    {
-        public ulong IdOf(L1BlockRef block, ulong timestamp) =>
-            !IsBySlot ? block.Number
-            : timestamp >= GenesisTime ? (timestamp - GenesisTime) / SecondsPerSlot
-            : throw new FormatException($"its chain began at {GenesisTime}, after the block ({timestamp}): it is on another network");
     }
 }

@@ -6,6 +6,9 @@ public sealed record BeaconOptions
     /// <summary>The node's REST interface, http or https.</summary>
     public required Uri Endpoint { get; init; }
 
+    /// <summary>Further nodes, which are asked for the blobs that one does not give.</summary>
+    public IReadOnlyList<Uri> Fallbacks { get; init; } = [];
+
     /// <summary>How it names blocks.</summary>
     public BeaconBlockId BlockId { get; init; }
 

@@ -367,7 +367,13 @@ public sealed class RollupHost : IAsyncDisposable
         if (!HasOwnL1)
         {
             await check.KeepsTimeAsync(Clock, cancellationToken).ConfigureAwait(false);
-            if (await check.FindFaultAsync(new BeaconOptions { Endpoint = _options.L1Beacon ?? L1Address, RequestTimeout = TimeSpan.FromSeconds(5) }, cancellationToken).ConfigureAwait(false) is { } fault)
+            BeaconOptions beacon = new()
+            {
+                Endpoint = _options.L1Beacon ?? L1Address,
+                Fallbacks = _options.FurtherBeacons,
+                RequestTimeout = TimeSpan.FromSeconds(5),
+            };
+            if (await check.FindFaultAsync(beacon, cancellationToken).ConfigureAwait(false) is { } fault)
             {
                 _options.Progress?.Invoke(fault);
             }
@@ -428,6 +434,7 @@ public sealed class RollupHost : IAsyncDisposable
         SharesStorage = silo.IsClustered,
         BlobStore = _options.Blobs is { } blobs ? BlobStoreAddress.Open(blobs) : null,
         Beacon = HasOwnL1 ? L1Address : _options.L1Beacon ?? L1Address,
+        BeaconFallbacks = HasOwnL1 ? [] : _options.FurtherBeacons,
         FlashblockInterval = _options.FlashblockInterval,
         L1Reserve = _options.Plan.L1Reserve,
         MaxFeeCap = (UInt256)silo.CheckpointMaxGwei * 1_000_000_000UL,

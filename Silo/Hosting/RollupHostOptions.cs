@@ -36,6 +36,14 @@ public sealed record RollupHostOptions
     /// <summary>The beacon node of <see cref="L1"/>; null for the same address.</summary>
     public Uri? L1Beacon { get; init; }
 
+    /// <summary>Further beacon nodes, for blobs that <see cref="L1Beacon"/> does not give.</summary>
+    public IReadOnlyList<Uri> L1BeaconFallbacks { get; init; } = [];
+
+    /// <summary>The beacon nodes after the first: those that are named, else L1's other HTTP endpoints.</summary>
+    internal IReadOnlyList<Uri> FurtherBeacons => L1Beacon is null
+        ? [.. L1.Skip(1).Where(static address => address.Scheme is "http" or "https")]
+        : L1BeaconFallbacks;
+
     /// <summary>Puts something between this process and its L1; null for nothing.</summary>
     /// <remarks>Gets the address of L1, and answers with the one to ask in its place.</remarks>
     public Func<Uri, CancellationToken, Task<Uri>>? L1Route { get; init; }

@@ -116,7 +116,15 @@ public sealed class RollupNode : IAsyncDisposable
             (uint)genesis.Committee.ValidatorSetLag,
             deployment.ProofWindow);
         ulong l1Slot = (ulong)genesis.Timing.L1Slot.TotalSeconds;
-        _beacon = options.Beacon is { } beacon ? new BeaconBlobSource(new BeaconOptions { Endpoint = beacon, BlockId = BeaconBlockId.Detected, SecondsPerSlot = l1Slot }, time) : null;
+        _beacon = options.Beacon is not { } beacon ? null : new BeaconBlobSource(
+            new BeaconOptions
+            {
+                Endpoint = beacon,
+                Fallbacks = options.BeaconFallbacks,
+                BlockId = BeaconBlockId.Detected,
+                SecondsPerSlot = l1Slot,
+            },
+            time);
         FileBlobStore own = new(Path.Combine(options.DataFolder, BlobsFolder));
         _blobs = new BlobArchive(
             options.BlobStore is { } shared ? new BlobStorePair(own, shared) : own,

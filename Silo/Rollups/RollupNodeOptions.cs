@@ -26,6 +26,9 @@ public sealed record RollupNodeOptions
     /// <summary>L1's beacon node, for blobs that are not in the data folder; null for none.</summary>
     public Uri? Beacon { get; init; }
 
+    /// <summary>Further beacon nodes, for blobs that <see cref="Beacon"/> does not give.</summary>
+    public IReadOnlyList<Uri> BeaconFallbacks { get; init; } = [];
+
     /// <summary>Keeps the blobs of all checkpoints for ever, also where this machine is gone; null for the data folder alone.</summary>
     public IBlobStore? BlobStore { get; init; }
 

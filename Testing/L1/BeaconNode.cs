@@ -154,6 +154,12 @@ public sealed class BeaconNode : IAsyncDisposable
 
         // In anvil's way: by height, and the hashes in one parameter.
         string?[] hashes = [.. request.Query["versioned_hashes"]];
+        if (hashes.Distinct().Count() < hashes.Length)
+        {
+            // Lodestar's rule.
+            return Refusal(HttpStatusCode.BadRequest, "A versioned hash is named twice");
+        }
+
         string query = hashes.Length == 0 ? "" : $"?versioned_hashes={string.Join(',', hashes)}";
         JsonNode? reply = await _anvil.GetFromJsonAsync<JsonNode>($"eth/v1/beacon/blobs/{found.Number}{query}", cancellationToken).ConfigureAwait(false);
         return Data(reply!["data"]!.DeepClone(), await IsFinalAsync(found, cancellationToken).ConfigureAwait(false));

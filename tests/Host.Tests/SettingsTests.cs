@@ -24,7 +24,7 @@ public sealed class SettingsTests : IDisposable
         ["--listen"] = "http://127.0.0.1:9000",
         ["--l1"] = "http://one.example,http://two.example/key",
         ["--realistic-l1"] = "true",
-        ["--l1-beacon"] = "http://beacon.example",
+        ["--l1-beacon"] = "http://beacon.example,http://second.example",
         ["--blobs"] = "/tmp/blobs",
         ["--password-file"] = "/tmp/password",
         ["--committee"] = "48",
@@ -196,7 +196,7 @@ public sealed class SettingsTests : IDisposable
         ParseResult parsed = command.Parse(settings.Arguments);
         Assert.Empty(parsed.Errors);
         RunOptions options = command.Read(parsed);
-        return $"{options} {string.Join(' ', options.L1Fallbacks)}";
+        return $"{options} {string.Join(' ', options.L1Fallbacks.Concat(options.L1BeaconFallbacks))}";
     }
 
     private static string OtherThan(HostSetting setting) =>

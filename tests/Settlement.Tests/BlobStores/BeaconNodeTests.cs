@@ -41,6 +41,38 @@ public sealed class BeaconNodeTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task A_blob_that_a_transaction_names_twice_is_asked_for_once_and_given_twice()
+    {
+        L1Block block = await PostAsync(missed: 0);
+        await using BeaconNode node = await BeaconNode.StartAsync(new() { Execution = _anvil.Address }, Cancel);
+        using BeaconBlobSource source = new(new BeaconOptions { Endpoint = node.Address }, TimeProvider.System);
+
+        BlobReading reading =
+            await source.ReadAsync(new(block.Number, block.Hash), block.Timestamp, [Hashes[0], Hashes[0]], Cancel);
+
+        Assert.Equal([Sidecars.One.Blobs[0], Sidecars.One.Blobs[0]], Assert.IsType<BlobReading.Found>(reading).Blobs);
+    }
+
+    [Theory]
+    [InlineData(401)]
+    [InlineData(503)]
+    public async Task A_node_that_refuses_is_named_at_the_start_and_the_next_one_gives_the_blobs(int status)
+    {
+        L1Block block = await PostAsync(missed: 2);
+        await using L1Front broken = await L1Front.StartAsync(_anvil.Address);
+        broken.Status = status;
+        await using BeaconNode good = await BeaconNode.StartAsync(new() { Execution = _anvil.Address }, Cancel);
+        using BeaconBlobSource source =
+            new(new BeaconOptions { Endpoint = broken.Address, Fallbacks = [good.Address] }, TimeProvider.System);
+
+        BeaconFault? fault = await source.FindFaultAsync(Anvil.ChainId, Cancel);
+        BlobReading reading = await source.ReadAsync(new(block.Number, block.Hash), block.Timestamp, Hashes, Cancel);
+
+        Assert.Matches($"{broken.Name} .*HTTP status {status}", fault?.Message);
+        Assert.Equal(Sidecars.One.Blobs, Assert.IsType<BlobReading.Found>(reading).Blobs);
+    }
+
+    [Fact]
     public async Task Why_there_are_no_blobs_is_said_in_the_nodes_words_with_the_option_and_the_remedy()
     {
         L1Block block = await PostAsync(missed: 0);
@@ -60,11 +92,14 @@ public sealed class BeaconNodeTests : IAsyncLifetime
         await using BeaconNode good = await BeaconNode.StartAsync(new BeaconNodeOptions { Execution = _anvil.Address }, Cancel);
         await using BeaconNode late = await BeaconNode.StartAsync(new BeaconNodeOptions { Execution = _anvil.Address, SlotsBehind = 500 }, Cancel);
         await using BeaconNode other = await BeaconNode.StartAsync(new BeaconNodeOptions { Execution = _anvil.Address, ChainId = 11_155_111 }, Cancel);
+        await using BeaconNode small =
+            await BeaconNode.StartAsync(new() { Execution = _anvil.Address, HasFewColumns = true }, Cancel);
         Assert.Null(await FaultAsync(good.Address));
         Assert.Null(await FaultAsync(_anvil.Address));
         (Uri Node, string Sentence, bool IsLasting)[] cases =
         [
             (other.Address, "is of the network with chain id 11155111, and L1 is chain 31337", true),
+            (small.Address, "--supernode", false),
             (late.Address, "is 500 slots behind", false),
             (new Uri(good.Address, "elsewhere"), "answers no Beacon API (HTTP status 404, NOT_FOUND)", false),
             (new Uri("http://127.0.0.1:1"), "does not answer", false),
