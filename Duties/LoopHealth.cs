@@ -21,7 +21,7 @@ internal sealed class LoopHealth(DutyLoop loop, DutyFailures failures, TimeProvi
     private static readonly AlarmKind Stuck = new(
         "task-stuck",
         AlarmSeverity.Degraded,
-        "Check L1, the database, the signer and the disk. If they answer, restart the node and report the task's name.");
+        "Check L1, the database, the signer and the disk. If they answer, restart the node and report the task.");
 
     private long _firstFailure;
     private (long At, Type Exception, bool IsError)? _logged;
@@ -75,8 +75,10 @@ internal sealed class LoopHealth(DutyLoop loop, DutyFailures failures, TimeProvi
             await EndOf(step.WaitAsync(timeout, time));
             if (!step.IsCompleted)
             {
-                string cause = Invariant($"The task {loop.Kind.Name} has not ended a step in {timeout.TotalSeconds} s.");
-                failures.Alarms.Raise(Stuck, cause, loop.Subject);
+                failures.Alarms.Raise(
+                    Stuck,
+                    Invariant($"The task {loop.Kind.Name} has not ended a step in {timeout.TotalSeconds} s."),
+                    loop.Subject);
                 await EndOf(step);
                 failures.Alarms.Clear(Stuck, loop.Subject);
             }
