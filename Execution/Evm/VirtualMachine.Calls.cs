@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using Cloud.Execution.Journal;
 using Cloud.Execution.Precompiles;
 using Cloud.Protocol.Crypto;
@@ -143,6 +144,7 @@ public sealed unsafe partial class VirtualMachine
         _returnLength = 0;
         if (frame.Depth == GasSchedule.MaxCallDepth || (sendsValue && frame.Account.Balance < value))
         {
+            TraceUnpaid(frame, kind, target.Address, value, given, ranges[-1].U0, inputLength);
             result = default;
             return gas + given;
         }
@@ -183,6 +185,21 @@ public sealed unsafe partial class VirtualMachine
 
         _callee = callee;
         return gas;
+    }
+
+    /// <summary>A call or creation whose value the caller lacks never begins, and traces show it as a failed one.</summary>
+    [MethodImpl(MethodImplOptions.NoInlining)]
+    private void TraceUnpaid(Frame caller, CallKind kind, Address to, UInt256 value, long gas, ulong offset, ulong length)
+    {
+        if (_tracer is not null && kind is not (CallKind.DelegateCall or CallKind.StaticCall) && caller.Account.Balance < value)
+        {
+            _tracer.OnEnter(new CallInfo
+            {
+                Kind = kind, Depth = caller.Depth + 1, From = caller.Account.Address, To = to, Value = value, Gas = gas,
+                Input = length == 0 ? default : new ReadOnlySpan<byte>(caller.Memory + offset, (int)length),
+            });
+            _tracer.OnExit(0, [], isReverted: false, HaltReason.InsufficientBalance);
+        }
     }
 
     private static readonly UInt256 AddressMask = new(ulong.MaxValue, ulong.MaxValue, uint.MaxValue);
@@ -317,6 +334,7 @@ public sealed unsafe partial class VirtualMachine
         ulong nonce = creator.Nonce;
         if (frame.Depth == GasSchedule.MaxCallDepth || creator.Balance < value || nonce == ulong.MaxValue)
         {
+            TraceUnpaid(frame, kind, default, value, given, sp[-2].U0, (ulong)length);
             result = default;
             return gas + given;
         }

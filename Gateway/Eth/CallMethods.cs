@@ -63,6 +63,22 @@ internal sealed class CallMethods(ChainReader chain, CallGate gate, RpcOptions o
             return error;
         }
 
+        return scene is null && _scenes.Find(chain.View, reference, out scene) is { } missing
+            ? missing
+            : Prepare(request, scene, stateOverrides, blockOverrides, out prepared);
+    }
+
+    /// <summary>Reads a call and its overrides, for a block that is found already.</summary>
+    /// <param name="request">The call.</param>
+    /// <param name="scene">Where to run it.</param>
+    /// <param name="stateOverrides">State overrides; undefined for none.</param>
+    /// <param name="blockOverrides">Block overrides; undefined for none.</param>
+    /// <param name="prepared">What to run on what.</param>
+    /// <returns>Why it cannot be run, or null.</returns>
+    internal RpcError? Prepare(
+        JsonElement request, Scene scene, JsonElement stateOverrides, JsonElement blockOverrides, out PreparedCall prepared)
+    {
+        prepared = null!;
         CallRequest wanted = CallRequest.Read(request, chain.Genesis.Chain.ChainId, out RpcError? fault);
         if (fault is not null)
         {
@@ -82,11 +98,6 @@ internal sealed class CallMethods(ChainReader chain, CallGate gate, RpcOptions o
         if (blockOverrides.Field("beaconRoot"u8).ValueKind != JsonValueKind.Undefined)
         {
             return RpcError.Server("block override \"beaconRoot\" is supported only by eth_simulateV1");
-        }
-
-        if (scene is null && _scenes.Find(chain.View, reference, out scene) is { } missing)
-        {
-            return missing;
         }
 
         BlockContext context = block.Apply(scene.Block);

@@ -6,6 +6,7 @@ using Cloud.Gateway.JsonRpc;
 using Cloud.Gateway.Tracing;
 using Cloud.Protocol.Crypto;
 using Cloud.Protocol.Primitives;
+using Cloud.Protocol.Transactions;
 using Cloud.Replica.Views;
 
 namespace Cloud.Gateway.Otterscan;
@@ -34,7 +35,7 @@ internal sealed class OtterscanMethods(ChainReader chain, TraceMethods traces, A
         new("ots_getBlockDetailsByHash", 1, call => GetDetails(call, new BlockReference.ByHash(call.Parameters.Hash(0)))) { Cost = BlockCost },
         new("ots_getBlockTransactions", 3, GetTransactions) { Cost = BlockCost },
         new("ots_getTransactionBySenderAndNonce", 2, GetBySenderAndNonce) { Cost = BlockCost, Duration = RpcDuration.Call },
-        new("ots_getContractCreator", 1, GetCreator) { Cost = BlockCost, Duration = RpcDuration.Call },
+        new("ots_getContractCreator", 1, GetCreator) { Cost = TraceCost, Duration = RpcDuration.Call },
         new("ots_getInternalOperations", 1, call => traces.TraceTransactionAsync(call, budget => new OperationsTracer(budget))) { Cost = TraceCost, Duration = RpcDuration.Trace },
         new("ots_traceTransaction", 1, call => traces.TraceTransactionAsync(call, budget => new EntriesTracer(budget))) { Cost = TraceCost, Duration = RpcDuration.Trace },
         new("ots_getTransactionError", 1, call => traces.TraceTransactionAsync(call, budget => new ErrorTracer(budget))) { Cost = TraceCost, Duration = RpcDuration.Trace },
@@ -124,7 +125,7 @@ internal sealed class OtterscanMethods(ChainReader chain, TraceMethods traces, A
         writer.WriteStartObject("block"u8);
         BlockJson.WriteHeaderFields(writer, block, hasBloom: false);
         writer.WriteQuantity("size"u8, (ulong)new Protocol.Blocks.Block(block.Header, block.Transactions).Encode().Length);
-        writer.WriteQuantity("transactionCount"u8, (ulong)block.Transactions.Length);
+        writer.WriteNumber("transactionCount"u8, block.Transactions.Length);
         writer.WriteStartArray("uncles"u8);
         writer.WriteEndArray();
         writer.WriteEndObject();
@@ -162,7 +163,7 @@ internal sealed class OtterscanMethods(ChainReader chain, TraceMethods traces, A
         writer.WriteStartObject();
         writer.WriteStartObject("fullblock"u8);
         BlockJson.WriteHeaderFields(writer, block, hasBloom: false);
-        writer.WriteQuantity("transactionCount"u8, (ulong)block.Transactions.Length);
+        writer.WriteNumber("transactionCount"u8, block.Transactions.Length);
         writer.WriteStartArray("uncles"u8);
         writer.WriteEndArray();
         writer.WriteStartArray("transactions"u8);
@@ -176,7 +177,7 @@ internal sealed class OtterscanMethods(ChainReader chain, TraceMethods traces, A
         writer.WriteStartArray("receipts"u8);
         for (long i = start; i < end; i++)
         {
-            WriteReceipt(writer, block, (int)i);
+            WriteReceipt(writer, block, (int)i, hasLogs: false);
         }
 
         writer.WriteEndArray();
@@ -184,10 +185,10 @@ internal sealed class OtterscanMethods(ChainReader chain, TraceMethods traces, A
         return default;
     }
 
-    private static void WriteReceipt(Utf8JsonWriter writer, BlockView block, int index)
+    private static void WriteReceipt(Utf8JsonWriter writer, BlockView block, int index, bool hasLogs)
     {
         writer.WriteStartObject();
-        BlockJson.WriteReceiptFields(writer, block, index, hasLogs: false);
+        BlockJson.WriteReceiptFields(writer, block, index, hasLogs: hasLogs);
         writer.WriteNumber("timestamp"u8, block.Header.Timestamp);
         writer.WriteEndObject();
     }
@@ -207,77 +208,107 @@ internal sealed class OtterscanMethods(ChainReader chain, TraceMethods traces, A
     {
         Address sender = call.Parameters.Address(0);
         ulong nonce = UInt64At(call.Parameters, 1);
-        return FindFirst(
-            call,
-            state => state.TryGetAccount(in sender, out Account account) && account.Nonce > nonce,
-            (block, i) => block.Transactions[i].Nonce == nonce && block.Transactions[i].TryGetSender(out Address from) && from == sender,
-            (block, i) => call.Result.WriteHash(block.Transactions[i].Hash));
-    }
-
-    private ValueTask<RpcError?> GetCreator(RpcCall call)
-    {
-        Address contract = call.Parameters.Address(0);
-        return FindFirst(
-            call,
-            state => state.TryGetAccount(in contract, out Account account) && account.CodeHash != Keccak256.OfEmpty,
-            (block, i) => Participants.CreatedBy(block, i) == contract,
-            (block, i) =>
-            {
-                _ = block.Transactions[i].TryGetSender(out Address creator);
-                call.Result.WriteStartObject();
-                call.Result.WriteHash("hash"u8, block.Transactions[i].Hash);
-                call.Result.WriteAddress("creator"u8, in creator);
-                call.Result.WriteEndObject();
-            },
-            known: new AddressHistory(indexer.Index, chain, call.Cancellation).FindCreation(contract));
-    }
-
-    /// <summary>Finds the block after which something holds that did not before, by halves, and in it the transaction that brought it about.</summary>
-    /// <remarks>A block that is <c>known</c> from the index needs no search, and so no old state.</remarks>
-    private ValueTask<RpcError?> FindFirst(
-        RpcCall call,
-        Func<IStateReader, bool> holds,
-        Func<BlockView, int, bool> isIt,
-        Action<BlockView, int> write,
-        ulong? known = null)
-    {
         if (call.Parameters.Error is { } error)
         {
             return new(error);
         }
 
         ReplicaView view = chain.View;
-        ulong oldest = view.OldestState;
-        ulong low = known ?? oldest;
-        ulong high = known ?? view.NumberOf(Replica.Views.BlockTag.Pending);
+        if (FindFirst(view, HasUsed) is not { } number)
+        {
+            return WriteNull(call, null);
+        }
+
+        Transaction? found = view.FindBlock(number)?.Transactions.FirstOrDefault(
+            one => one.Nonce == nonce && one.TryGetSender(out Address from) && from == sender);
+        if (found is null)
+        {
+            return WriteNull(call, WhyUnknown(view, number));
+        }
+
+        call.Result.WriteHash(found.Hash);
+        return default;
+
+        bool HasUsed(IStateReader state) => state.TryGetAccount(in sender, out Account account) && account.Nonce > nonce;
+    }
+
+    private ValueTask<RpcError?> GetCreator(RpcCall call)
+    {
+        Address contract = call.Parameters.Address(0);
+        if (call.Parameters.Error is { } error)
+        {
+            return new(error);
+        }
+
+        // The index knows the contracts that a transaction deploys itself, so these need no old state.
+        ulong? indexed = new AddressHistory(indexer.Index, chain, call.Cancellation).FindCreation(contract);
+        ReplicaView view = chain.View;
+        if ((indexed ?? FindFirst(view, HasCode)) is not ({ } number and > 0))
+        {
+            return WriteNull(call, null);
+        }
+
+        if (view.FindBlock(number) is not { } block)
+        {
+            return WriteNull(call, WhyUnknown(view, number));
+        }
+
+        for (int i = 0; i < block.Transactions.Length; i++)
+        {
+            if (Participants.CreatedBy(block, i) == contract && block.Transactions[i].TryGetSender(out Address sender))
+            {
+                Write((i, sender));
+                return default;
+            }
+        }
+
+        return number == view.OldestState
+            ? new(WhyUnknown(view, number))
+            : traces.FindCreationAsync(call, view, block, contract, Write);
+
+        bool HasCode(IStateReader state) =>
+            state.TryGetAccount(in contract, out Account account) && account.CodeHash != Keccak256.OfEmpty;
+
+        void Write((int Index, Address Creator)? creation)
+        {
+            if (creation is not var (index, creator))
+            {
+                // An account that delegates by EIP-7702 has code, and no creator.
+                call.Result.WriteNullValue();
+                return;
+            }
+
+            call.Result.WriteStartObject();
+            call.Result.WriteHash("hash"u8, block.Transactions[index].Hash);
+            call.Result.WriteAddress("creator"u8, in creator);
+            call.Result.WriteEndObject();
+        }
+    }
+
+    /// <summary>The first block with a state after which something holds, by binary search; null if it does not hold now.</summary>
+    private static ulong? FindFirst(ReplicaView view, Func<IStateReader, bool> holds)
+    {
+        (ulong low, ulong high) = (view.OldestState, view.NumberOf(Replica.Views.BlockTag.Pending));
+        if (!Holds(high))
+        {
+            return null;
+        }
+
         while (low < high)
         {
             ulong middle = low + ((high - low) / 2);
-            if (view.FindState(middle) is { } state && holds(state))
-            {
-                high = middle;
-            }
-            else
-            {
-                low = middle + 1;
-            }
+            (low, high) = Holds(middle) ? (low, middle) : (middle + 1, high);
         }
 
-        if (view.FindBlock(high) is { } block)
-        {
-            for (int i = 0; i < block.Transactions.Length; i++)
-            {
-                if (isIt(block, i))
-                {
-                    write(block, i);
-                    return default;
-                }
-            }
-        }
+        return high;
 
-        bool isOlder = high == oldest && oldest > 0 && view.FindState(high) is { } first && holds(first);
-        return WriteNull(call, isOlder ? PrunedErrors.OfState(view, high - 1) : PrunedErrors.OfBlock(view, high));
+        bool Holds(ulong number) => view.FindState(number) is { } state && holds(state);
     }
+
+    /// <summary>What holds in the oldest state may have come about in any block up to it.</summary>
+    private static RpcError? WhyUnknown(ReplicaView view, ulong number) => number == view.OldestState && number > 0
+        ? PrunedErrors.OfState(view, number - 1)
+        : PrunedErrors.OfBlock(view, number);
 
     private ValueTask<RpcError?> Search(RpcCall call, bool isBefore)
     {
@@ -319,7 +350,7 @@ internal sealed class OtterscanMethods(ChainReader chain, TraceMethods traces, A
         writer.WriteStartArray("receipts"u8);
         foreach ((BlockView block, int index) in found)
         {
-            WriteReceipt(writer, block, index);
+            WriteReceipt(writer, block, index, hasLogs: true);
         }
 
         writer.WriteEndArray();

@@ -23,6 +23,29 @@ internal abstract class CallTreeRecorder(TraceBudget budget, bool onlyTop = fals
     /// <summary>The call that runs; null where it is not recorded.</summary>
     protected CallNode? Current => _open.Peek();
 
+    /// <summary>The creations that took effect, in order.</summary>
+    public IEnumerable<CallNode> Creations()
+    {
+        Stack<CallNode> open = new([Root]);
+        while (open.TryPop(out CallNode? call))
+        {
+            if (call.HasFailed)
+            {
+                continue;
+            }
+
+            if (call.IsCreation)
+            {
+                yield return call;
+            }
+
+            for (int i = call.Calls.Count - 1; i >= 0; i--)
+            {
+                open.Push(call.Calls[i]);
+            }
+        }
+    }
+
     /// <inheritdoc/>
     public sealed override void OnEnter(in CallInfo call)
     {

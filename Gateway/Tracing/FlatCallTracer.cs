@@ -30,7 +30,12 @@ internal sealed class FlatCallTracer(TraceRequest request, TraceBudget budget) :
     public void WriteCalls(
         Utf8JsonWriter writer, TraceSubject subject, bool withPlace, Func<CallNode, bool>? accept = null)
     {
-        CompleteRoot(subject);
+        // For reth the first call is a call like the others, without the intrinsic gas and the refund.
+        if (!request.IsReth)
+        {
+            CompleteRoot(subject);
+        }
+
         List<int> place = [];
         Visit(Root);
 
@@ -73,6 +78,25 @@ internal sealed class FlatCallTracer(TraceRequest request, TraceBudget budget) :
         _ => CallErrors.TextOf(call.Halt),
     };
 
+    private static string RethText(CallNode call) => call.Halt switch
+    {
+        HaltReason.StackUnderflow => "StackUnderflow",
+        HaltReason.WriteProtection => "StateChangeDuringStaticCall",
+        HaltReason.ReturnDataOutOfBounds => "OutOfOffset",
+        HaltReason.InitCodeTooLarge => "CreateInitCodeSizeLimit",
+        HaltReason.CodeTooLarge => "CreateContractSizeLimit",
+        HaltReason.InvalidCode => "CreateContractStartingWithEF",
+        HaltReason.AddressCollision => "CreateCollision",
+        HaltReason.NonceOverflow => "NonceOverflow",
+        HaltReason.InsufficientBalance => "Insufficient balance for transfer",
+        _ => ParityText(call),
+    };
+
+    private string ErrorOf(CallNode call) => request.IsReth ? RethText(call)
+        : request.ConvertParityErrors ? ParityText(call)
+        : call.IsReverted ? "execution reverted"
+        : CallErrors.TextOf(call.Halt);
+
     private void Write(Utf8JsonWriter writer, TraceSubject? subject, CallNode call, List<int> place, int subtraces)
     {
         writer.WriteStartObject();
@@ -87,13 +111,17 @@ internal sealed class FlatCallTracer(TraceRequest request, TraceBudget budget) :
 
         if (call.HasFailed)
         {
-            writer.WriteString("error"u8, request.ConvertParityErrors ? ParityText(call) : call.IsReverted ? "execution reverted" : CallErrors.TextOf(call.Halt));
+            writer.WriteString("error"u8, ErrorOf(call));
         }
 
         // What reverted has its reason as output; what halted has nothing.
         if (call.Kind is not null && call.Halt == HaltReason.None)
         {
             WriteResult(writer, call);
+        }
+        else if (request.IsReth)
+        {
+            writer.WriteNull("result"u8);
         }
 
         writer.WriteNumber("subtraces"u8, subtraces);
@@ -108,7 +136,9 @@ internal sealed class FlatCallTracer(TraceRequest request, TraceBudget budget) :
         writer.WriteEndObject();
     }
 
-    private static bool IsPrecompile(TraceSubject subject, CallNode call) => call.Kind is CallKind.Call or CallKind.StaticCall && subject.Precompiles.Contains(call.To);
+    /// <summary>Whether a call is left out as that of a precompile. reth keeps those that carry a value.</summary>
+    private bool IsPrecompile(TraceSubject subject, CallNode call) => subject.Precompiles.Contains(call.To)
+        && (request.IsReth ? call.Kind is not null && call.Value.IsZero : call.Kind is CallKind.Call or CallKind.StaticCall);
 
     private static void WriteAction(Utf8JsonWriter writer, CallNode call)
     {
@@ -128,6 +158,7 @@ internal sealed class FlatCallTracer(TraceRequest request, TraceBudget budget) :
         if (call.IsCreation)
         {
             writer.WriteHex("init"u8, call.Input.Span);
+            writer.WriteString("creationMethod"u8, call.Kind == CallKind.Create2 ? "create2"u8 : "create"u8);
         }
         else
         {
@@ -139,7 +170,7 @@ internal sealed class FlatCallTracer(TraceRequest request, TraceBudget budget) :
         writer.WriteEndObject();
     }
 
-    private static void WriteResult(Utf8JsonWriter writer, CallNode call)
+    private void WriteResult(Utf8JsonWriter writer, CallNode call)
     {
         writer.WriteStartObject("result"u8);
         writer.WriteQuantity("gasUsed"u8, (ulong)call.GasUsed);
@@ -149,7 +180,7 @@ internal sealed class FlatCallTracer(TraceRequest request, TraceBudget budget) :
         }
         else
         {
-            if (!call.IsReverted)
+            if (!call.IsReverted || request.IsReth)
             {
                 writer.WriteAddress("address"u8, call.To);
             }

@@ -22,7 +22,10 @@ internal sealed class FlatTraceMethods(ChainReader chain, CallGate gate, RpcOpti
     public IEnumerable<RpcMethod> All() =>
     [
         Method("trace_transaction", 1, TransactionCost, call => OfTransactionAsync(call, null)),
+        Method("trace_get", 2, TransactionCost, GetAsync),
         Method("trace_replayTransaction", 2, TransactionCost, call => OfTransactionAsync(call, ReadParts(call))),
+        Method("trace_transactionOpcodeGas", 1, TransactionCost, OpcodesOfTransactionAsync),
+        Method("trace_blockOpcodeGas", 1, BlockCost, OpcodesOfBlockAsync) with { BlockAt = 0 },
         Method("trace_block", 1, BlockCost, call => OfBlockAsync(call, null)) with { BlockAt = 0 },
         Method("trace_replayBlockTransactions", 2, BlockCost, call => OfBlockAsync(call, ReadParts(call)))
             with { BlockAt = 0 },
@@ -32,20 +35,7 @@ internal sealed class FlatTraceMethods(ChainReader chain, CallGate gate, RpcOpti
     private static RpcMethod Method(string name, int parameters, int cost, RpcHandler handler) =>
         new(name, parameters, handler) { Cost = cost, Duration = RpcDuration.Trace };
 
-    private static ReplayParts ReadParts(RpcCall call)
-    {
-        JsonElement types = call.Parameters.Raw(1);
-        string?[] names = types.ValueKind == JsonValueKind.Array
-            ? [.. types.EnumerateArray().Select(RpcValues.Text)]
-            : [null];
-        if (names.Any(static name => name is not ("trace" or "stateDiff")))
-        {
-            call.Parameters.Refuse(
-                1, "an array of trace and stateDiff is expected; vmTrace is not supported, use debug_traceTransaction");
-        }
-
-        return new ReplayParts(names.Contains("trace"), names.Contains("stateDiff"));
-    }
+    private static ReplayParts ReadParts(RpcCall call) => ReplayParts.Read(call.Parameters, 1);
 
     private static ValueTask<RpcError?> NotFound(RpcCall call, RpcError? pruned)
     {
@@ -57,81 +47,113 @@ internal sealed class FlatTraceMethods(ChainReader chain, CallGate gate, RpcOpti
         return new(pruned);
     }
 
-    private ValueTask<RpcError?> OfTransactionAsync(RpcCall call, ReplayParts? parts)
+    private ValueTask<RpcError?> OfTransactionAsync(RpcCall call, ReplayParts? parts) => WithTransactionAsync(
+        call, (replay, block, index) => Trace(call, replay, block, index, parts));
+
+    private ValueTask<RpcError?> OfBlockAsync(RpcCall call, ReplayParts? parts) => WithBlockAsync(
+        call, (replay, block) => Trace(call, replay, block, null, parts));
+
+    private ValueTask<RpcError?> WithTransactionAsync(RpcCall call, Func<BlockReplay, BlockView, int, RpcError?> trace)
     {
         Hash256 hash = call.Parameters.Hash(0);
         ReplicaView view = chain.View;
         return call.Parameters.Error is { } error ? new(error)
-            : view.FindTransaction(in hash) is { } found ? TraceAsync(call, view, found.Block, found.Index, parts)
+            : view.FindTransaction(in hash) is { } found
+                ? ReplayAsync(call, view, replay => trace(replay, found.Block, found.Index))
             : NotFound(call, PrunedErrors.OfTransaction(view, in hash));
     }
 
-    private ValueTask<RpcError?> OfBlockAsync(RpcCall call, ReplayParts? parts)
+    private ValueTask<RpcError?> WithBlockAsync(RpcCall call, Func<BlockReplay, BlockView, RpcError?> trace)
     {
         BlockReference reference = call.Parameters.RequiredBlock(0);
         ReplicaView view = chain.View;
         return call.Parameters.Error is { } error ? new(error)
-            : ChainReader.FindBlock(view, reference) is { } block ? TraceAsync(call, view, block, null, parts)
+            : ChainReader.FindBlock(view, reference) is { } block
+                ? ReplayAsync(call, view, replay => trace(replay, block))
             : NotFound(call, PrunedErrors.OfBlock(view, reference));
     }
 
-    private ValueTask<RpcError?> TraceAsync(
-        RpcCall call, ReplicaView view, BlockView block, int? only, ReplayParts? parts) => gate.RunAsync(
-        execution =>
-        {
-            // Only the replay of one transaction is an object.
-            bool isArray = parts is null || only is null;
-            if (isArray)
-            {
-                call.Result.WriteStartArray();
-            }
+    private ValueTask<RpcError?> ReplayAsync(RpcCall call, ReplicaView view, Func<BlockReplay, RpcError?> trace) =>
+        gate.RunAsync(
+            execution => trace(new BlockReplay(chain, view, execution, call.Cancellation)), call.Cancellation);
 
-            TraceBudget budget = new(options, call.Cancellation);
-            RpcError? error = new BlockReplay(chain, view, execution, call.Cancellation).Run(
-                block,
-                only,
-                () => new FlatCallTracer(TraceRequest.Parity, budget),
-                (tracer, subject) => Write(call.Result, tracer, subject, parts));
-            if (isArray)
-            {
-                call.Result.WriteEndArray();
-            }
-
-            return error;
-        },
-        call.Cancellation);
-
-    private static void Write(Utf8JsonWriter writer, FlatCallTracer tracer, TraceSubject subject, ReplayParts? parts)
+    private RpcError? Trace(RpcCall call, BlockReplay replay, BlockView block, int? only, ReplayParts? parts)
     {
-        if (parts is null)
+        // Only the replay of one transaction is an object.
+        bool isArray = parts is null || only is null;
+        if (isArray)
         {
-            tracer.WriteCalls(writer, subject, withPlace: true);
-            return;
+            call.Result.WriteStartArray();
         }
 
-        writer.WriteStartObject();
-        writer.WriteHex("output"u8, tracer.Output.Span);
-        writer.WritePropertyName("stateDiff"u8);
-        if (parts.StateDiff)
+        TraceBudget budget = new(options, call.Cancellation);
+        RpcError? error = replay.Run(block, only, () => new FlatCallTracer(TraceRequest.Parity, budget), Write);
+        if (isArray)
         {
-            StateDiffJson.Write(writer, subject);
-        }
-        else
-        {
-            writer.WriteNullValue();
+            call.Result.WriteEndArray();
         }
 
-        writer.WriteStartArray("trace"u8);
-        if (parts.Trace)
-        {
-            tracer.WriteCalls(writer, subject, withPlace: false);
-        }
+        return error;
 
-        writer.WriteEndArray();
-        writer.WriteNull("vmTrace"u8);
-        writer.WriteHash("transactionHash"u8, subject.Block!.Transactions[subject.Index].Hash);
-        writer.WriteEndObject();
+        void Write(FlatCallTracer tracer, TraceSubject subject)
+        {
+            if (parts is null)
+            {
+                tracer.WriteCalls(call.Result, subject, withPlace: true);
+            }
+            else
+            {
+                parts.Write(call.Result, tracer, subject);
+            }
+        }
     }
+
+    /// <summary>As in reth, one index counts the calls from 0, and any other list finds none.</summary>
+    private ValueTask<RpcError?> GetAsync(RpcCall call)
+    {
+        JsonElement indexes = call.Parameters.Raw(1);
+        ulong wanted = ulong.MaxValue;
+        if (indexes.ValueKind != JsonValueKind.Array
+            || (indexes.GetArrayLength() == 1 && TraceFilter.ReadNumber(indexes[0], "index", ref wanted) is not null))
+        {
+            call.Parameters.Refuse(1, "an array with the index of a call is expected");
+        }
+
+        return WithTransactionAsync(call, (replay, block, index) => replay.Run(
+            block,
+            index,
+            () => new FlatCallTracer(TraceRequest.Parity, new TraceBudget(options, call.Cancellation)),
+            (tracer, subject) =>
+            {
+                ulong seen = 0;
+                tracer.WriteCalls(call.Result, subject, withPlace: true, _ => seen++ == wanted);
+                if (seen <= wanted)
+                {
+                    call.Result.WriteNullValue();
+                }
+            }));
+    }
+
+    private ValueTask<RpcError?> OpcodesOfTransactionAsync(RpcCall call) =>
+        WithTransactionAsync(call, (replay, block, index) => CountOpcodes(call, replay, block, index));
+
+    private ValueTask<RpcError?> OpcodesOfBlockAsync(RpcCall call) => WithBlockAsync(call, (replay, block) =>
+    {
+        call.Result.WriteStartObject();
+        call.Result.WriteHashOrNull("blockHash"u8, block.IsPending ? null : block.Hash);
+        call.Result.WriteNumber("blockNumber"u8, block.Number);
+        call.Result.WriteStartArray("transactions"u8);
+        RpcError? error = CountOpcodes(call, replay, block, null);
+        call.Result.WriteEndArray();
+        call.Result.WriteEndObject();
+        return error;
+    });
+
+    private RpcError? CountOpcodes(RpcCall call, BlockReplay replay, BlockView block, int? only) => replay.Run(
+        block,
+        only,
+        () => new OpcodeGasTracer(new TraceBudget(options, call.Cancellation)),
+        (tracer, subject) => tracer.Write(call.Result, subject));
 
     private ValueTask<RpcError?> FilterAsync(RpcCall call)
     {
@@ -188,6 +210,4 @@ internal sealed class FlatTraceMethods(ChainReader chain, CallGate gate, RpcOpti
         call.Result.WriteEndArray();
         return null;
     }
-
-    private sealed record ReplayParts(bool Trace, bool StateDiff);
 }

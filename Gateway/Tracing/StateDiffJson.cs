@@ -1,6 +1,7 @@
 using System.Text.Json;
 using Cloud.Execution.State;
 using Cloud.Gateway.JsonRpc;
+using Cloud.Protocol.Crypto;
 using Cloud.Protocol.Primitives;
 
 namespace Cloud.Gateway.Tracing;
@@ -8,13 +9,20 @@ namespace Cloud.Gateway.Tracing;
 /// <summary>Writes what a transaction changed as the <c>stateDiff</c> of the trace_ methods.</summary>
 internal static class StateDiffJson
 {
+    private static readonly Account Empty = new(0, UInt256.Zero, Keccak256.OfEmpty);
+
     /// <summary>Writes an object with each changed account.</summary>
-    public static void Write(Utf8JsonWriter writer, TraceSubject subject)
+    /// <param name="writer">Where to.</param>
+    /// <param name="subject">What was traced.</param>
+    /// <param name="created">Its new contracts. As in reth, any other new account changes from an empty one.</param>
+    public static void Write(Utf8JsonWriter writer, TraceSubject subject, HashSet<Address> created)
     {
         writer.WriteStartObject();
-        foreach ((Address address, AccountChange change, Account? before, List<UInt256> slots) in subject.FindChanges())
+        foreach ((Address address, AccountChange change, Account? was, List<UInt256> slots) in subject.FindChanges())
         {
-            Account? after = change.After;
+            bool isAdded = created.Contains(address) && was is not { Balance.IsZero: false };
+            Account? before = isAdded ? null : was ?? Empty;
+            Account? after = change.After ?? Empty;
             writer.WriteStartObject(address.ToString());
             writer.WritePropertyName("balance"u8);
             WriteDiff(writer, before?.Balance, after?.Balance, balance => writer.WriteQuantity(in balance));
@@ -29,7 +37,7 @@ internal static class StateDiffJson
                 WriteDiff(
                     writer,
                     before is null ? (UInt256?)null : subject.Before.GetStorage(in address, in slot),
-                    after is null ? (UInt256?)null : change.Storage![slot],
+                    change.Storage![slot],
                     value => writer.WriteWord(in value));
             }
 

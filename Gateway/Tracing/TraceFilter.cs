@@ -108,7 +108,8 @@ internal sealed class TraceFilter
         return null;
     }
 
-    private static string? ReadNumber(JsonElement element, string name, ref ulong value) =>
+    /// <summary>Reads a JSON number or a quantity, if the element is there. Returns what is wrong, or null.</summary>
+    internal static string? ReadNumber(JsonElement element, string name, ref ulong value) =>
         element.ValueKind == JsonValueKind.Undefined
         || (element.ValueKind == JsonValueKind.Number && element.TryGetUInt64(out value))
         || RpcValues.TryReadUInt64(element, out value) is null

@@ -27,6 +27,7 @@ internal sealed class TraceMethods(ChainReader chain, CallMethods calls, CallGat
         new("debug_traceBlockByNumber", 2, TraceBlockAsync) { Cost = BlockCost, Duration = RpcDuration.Trace, BlockAt = 0 },
         new("debug_traceBlockByHash", 2, TraceBlockAsync) { Cost = BlockCost, Duration = RpcDuration.Trace },
         .. new FlatTraceMethods(chain, gate, options).All(),
+        .. new FlatCallMethods(chain, calls, gate, options).All(),
     ];
 
     /// <summary>Runs a transaction again, and writes what a tracer tells of it.</summary>
@@ -41,6 +42,35 @@ internal sealed class TraceMethods(ChainReader chain, CallMethods calls, CallGat
             : view.FindTransaction(in hash) is { } found ? gate.RunAsync(execution => Replay(execution, view, found.Block, found.Index, create, call), call.Cancellation)
             : new(PrunedErrors.OfTransaction(view, in hash) ?? RpcError.Server("transaction not found"));
     }
+
+    /// <summary>Executes a block again to find the call that created a contract.</summary>
+    /// <param name="call">The request.</param>
+    /// <param name="view">The view that the block is of.</param>
+    /// <param name="block">A block after genesis.</param>
+    /// <param name="contract">The contract.</param>
+    /// <param name="found">Gets the transaction's index and the creator; null if the block has no such call.</param>
+    /// <returns>Why the block cannot be traced, or null.</returns>
+    internal ValueTask<RpcError?> FindCreationAsync(
+        RpcCall call, ReplicaView view, BlockView block, Address contract, Action<(int Index, Address Creator)?> found) =>
+        gate.RunAsync(
+            execution =>
+            {
+                (int, Address)? creation = null;
+                RpcError? error = new BlockReplay(chain, view, execution, call.Cancellation).Run(
+                    block,
+                    only: null,
+                    () => new FlatCallTracer(TraceRequest.Parity, new TraceBudget(options, call.Cancellation)),
+                    (tracer, subject) => creation = tracer.Creations().LastOrDefault(one => one.To == contract) is { } its
+                        ? (subject.Index, its.From)
+                        : creation);
+                if (error is null)
+                {
+                    found(creation);
+                }
+
+                return error;
+            },
+            call.Cancellation);
 
     private ValueTask<RpcError?> TraceTransactionAsync(RpcCall call) => TraceRequest.TryRead(call.Parameters.Raw(1), out TraceRequest request) is { } fault
         ? new(RpcError.InvalidArgument(1, fault))

@@ -14,7 +14,10 @@ internal sealed record TraceRequest
         + "noopTracer";
 
     /// <summary>The flat calls of the trace_ methods.</summary>
-    public static TraceRequest Parity { get; } = new() { Kind = TracerKind.FlatCalls, ConvertParityErrors = true };
+    public static TraceRequest Parity { get; } = new() { Kind = TracerKind.FlatCalls, IsReth = true };
+
+    /// <summary>flatCallTracer: whether its fields are those of reth's trace_ methods, and not go-ethereum's.</summary>
+    public bool IsReth { get; private init; }
 
     /// <summary>muxTracer: the tracers that it runs.</summary>
     public ImmutableArray<(string Name, TraceRequest Request)> Tracers { get; private init; } = [];

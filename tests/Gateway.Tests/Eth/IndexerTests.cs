@@ -63,7 +63,7 @@ public sealed class IndexerTests
             (await chain.ResultAsync("trace_replayBlockTransactions", "0x1", (string[])["trace", "stateDiff"]))[0];
         Assert.Equal(1, replayed.GetProperty("trace").GetArrayLength());
         JsonElement balance = replayed.GetProperty("stateDiff").GetProperty(from).GetProperty("balance");
-        Assert.Equal("0x5", balance.GetProperty("+").GetString());
+        Same(new { from = "0x0", to = "0x5" }, balance.GetProperty("*"));
     }
 
     [Fact]
@@ -130,7 +130,11 @@ public sealed class IndexerTests
         JsonElement calls = await chain.ResultAsync("trace_transaction", hash);
         Assert.Equal([$"{forwarder}", $"{counter}"],
             calls.EnumerateArray().Select(call => call.GetProperty("action").GetProperty("to").GetString()));
-        Same(await chain.ResultAsync("debug_traceTransaction", hash, new { tracer = "flatCallTracer" }), calls);
+
+        // Only in go-ethereum's tracer does the first call have the intrinsic gas.
+        JsonElement geth = await chain.ResultAsync("debug_traceTransaction", hash, new { tracer = "flatCallTracer" });
+        Assert.Equal($"0x{200_000:x}", geth[0].GetProperty("action").GetProperty("gas").GetString());
+        Same(geth[1], calls[1]);
         Same(calls, await chain.ResultAsync("trace_block", "0x2"));
         Assert.Equal(0, (await chain.ResultAsync("trace_block", "0x0")).GetArrayLength());
         Assert.Equal(JsonValueKind.Null, (await chain.ResultAsync("trace_transaction", $"0x{7:x64}")).ValueKind);

@@ -135,7 +135,7 @@ public sealed class NewMethodTests
         Assert.Equal(8, (await chain.ResultAsync("ots_getApiLevel")).GetInt32());
         Assert.True((await chain.ResultAsync("ots_hasCode", contract.ToString(), "latest")).GetBoolean());
         Assert.Equal("0x2", (await chain.ResultAsync("erigon_getHeaderByNumber", 2)).GetProperty("number").GetString());
-        Assert.Equal("0x1", (await chain.ResultAsync("ots_getBlockDetails", 2)).GetProperty("block").GetProperty("transactionCount").GetString());
+        Assert.Equal(1, (await chain.ResultAsync("ots_getBlockDetails", 2)).GetProperty("block").GetProperty("transactionCount").GetInt32());
         Assert.Equal(hash.ToString(), (await chain.ResultAsync("ots_getTransactionBySenderAndNonce", user, 1)).GetString());
         Assert.Equal(user, (await chain.ResultAsync("ots_getContractCreator", contract.ToString())).GetProperty("creator").GetString());
         Assert.Equal("0x", (await chain.ResultAsync("ots_getTransactionError", hash.ToString())).GetString());
@@ -144,9 +144,11 @@ public sealed class NewMethodTests
         Assert.Equal(JsonValueKind.Null, page.GetProperty("receipts")[0].GetProperty("logs").ValueKind);
         JsonElement newest = await chain.ResultAsync("ots_searchTransactionsBefore", contract.ToString(), 0, 1);
         Assert.Equal((hash.ToString(), true, false), (newest.GetProperty("txs")[0].GetProperty("hash").GetString(), newest.GetProperty("firstPage").GetBoolean(), newest.GetProperty("lastPage").GetBoolean()));
+        Assert.Equal(JsonValueKind.Array, newest.GetProperty("receipts")[0].GetProperty("logs").ValueKind);
         JsonElement older = await chain.ResultAsync("ots_searchTransactionsBefore", contract.ToString(), 2, 10);
         Assert.Equal((1, true), (older.GetProperty("txs").GetArrayLength(), older.GetProperty("lastPage").GetBoolean()));
         JsonElement later = await chain.ResultAsync("ots_searchTransactionsAfter", contract.ToString(), 1, 10);
+        Assert.Equal(JsonValueKind.Array, later.GetProperty("receipts")[0].GetProperty("logs").ValueKind);
         Assert.Equal((1, true), (later.GetProperty("txs").GetArrayLength(), later.GetProperty("firstPage").GetBoolean()));
     }
 

@@ -1,0 +1,181 @@
+using System.Text.Json;
+using Cloud.Execution.Processing;
+using Cloud.Execution.Simulation;
+using Cloud.Execution.State;
+using Cloud.Gateway.Eth;
+using Cloud.Gateway.JsonRpc;
+using Cloud.Protocol.Primitives;
+using Cloud.Protocol.Transactions;
+
+namespace Cloud.Gateway.Tracing;
+
+/// <summary>The trace_ methods for calls and transactions that are in no block.</summary>
+/// <param name="chain">The chain.</param>
+/// <param name="calls">Reads calls.</param>
+/// <param name="gate">Where they run.</param>
+/// <param name="options">Bounds.</param>
+internal sealed class FlatCallMethods(ChainReader chain, CallMethods calls, CallGate gate, RpcOptions options)
+{
+    private const int OneCost = 50;
+    private const int ManyCost = 200;
+
+    private readonly CallScenes _scenes = new(chain);
+
+    /// <summary>The methods.</summary>
+    public IEnumerable<RpcMethod> All() =>
+    [
+        new("trace_call", 5, CallAsync) { Cost = OneCost, Duration = RpcDuration.Trace, BlockAt = 2 },
+        new("trace_callMany", 2, CallManyAsync) { Cost = ManyCost, Duration = RpcDuration.Trace, BlockAt = 1 },
+        new("trace_rawTransaction", 3, RawAsync) { Cost = OneCost, Duration = RpcDuration.Trace, BlockAt = 2 },
+    ];
+
+    private ValueTask<RpcError?> CallAsync(RpcCall call)
+    {
+        RpcParameters parameters = call.Parameters;
+        JsonElement request = parameters.Object(0);
+        ReplayParts parts = ReplayParts.Read(parameters, 1);
+        if (FindScene(parameters, 2, BlockReference.Latest, out Scene scene) is { } missing)
+        {
+            return new(missing);
+        }
+
+        return calls.Prepare(request, scene, parameters.Raw(3), parameters.Raw(4), out PreparedCall one) is { } fault
+            ? new(fault)
+            : gate.RunAsync(
+                execution => Simulate(execution, one, calls.GasOf(one), parts, call, BudgetOf(call), out _),
+                call.Cancellation);
+    }
+
+    private ValueTask<RpcError?> CallManyAsync(RpcCall call)
+    {
+        JsonElement list = call.Parameters.Raw(0);
+        if (list.ValueKind != JsonValueKind.Array || !list.EnumerateArray().All(IsPair))
+        {
+            call.Parameters.Refuse(0, "an array of [call, trace types] is expected");
+        }
+        else if (list.EnumerateArray().Any(static pair => ReplayParts.Read(pair[1]) is null))
+        {
+            call.Parameters.Refuse(0, ReplayParts.Rule);
+        }
+
+        return FindScene(call.Parameters, 1, BlockReference.Pending, out Scene scene) is { } missing
+            ? new(missing)
+            : gate.RunAsync(execution => SimulateAll(execution, list, scene, call), call.Cancellation);
+
+        static bool IsPair(JsonElement pair) => pair.ValueKind == JsonValueKind.Array
+            && pair.GetArrayLength() == 2 && pair[0].ValueKind == JsonValueKind.Object;
+    }
+
+    /// <summary>Runs each call on the state after the one before. They share the gas limit of one request.</summary>
+    private RpcError? SimulateAll(BlockExecution execution, JsonElement list, Scene scene, RpcCall call)
+    {
+        TraceBudget budget = BudgetOf(call);
+        StateChanges earlier = new();
+        ulong left = options.CallGasLimit;
+        call.Result.WriteStartArray();
+        foreach (JsonElement pair in list.EnumerateArray())
+        {
+            Scene now = scene with { State = new OverlaidState(scene.State, earlier) };
+            if (calls.Prepare(pair[0], now, default, default, out PreparedCall one) is { } fault)
+            {
+                return fault;
+            }
+
+            ulong gas = Math.Min(calls.GasOf(one), left);
+            RpcError? error = Simulate(
+                execution, one, gas, ReplayParts.Read(pair[1])!, call, budget, out TraceSubject? traced);
+
+            // A call that ran out of the request's gas would look as if it had failed by itself.
+            if (gas < calls.GasOf(one) && (traced is null || traced.Included.GasUsed == gas))
+            {
+                return RpcError.Limit($"the calls need more than {options.CallGasLimit} gas together (CallGasLimit)");
+            }
+
+            if (traced is null)
+            {
+                return error;
+            }
+
+            left -= traced.Included.GasUsed;
+            earlier.Append(traced.Changes);
+        }
+
+        call.Result.WriteEndArray();
+        return null;
+    }
+
+    private ValueTask<RpcError?> RawAsync(RpcCall call)
+    {
+        Bytes raw = call.Parameters.Bytes(0);
+        ReplayParts parts = ReplayParts.Read(call.Parameters, 1);
+        if (FindScene(call.Parameters, 2, BlockReference.Latest, out Scene scene) is { } missing)
+        {
+            return new(missing);
+        }
+
+        TransactionDecoding decoding = Transaction.Decode(raw.Span, new() { ChainId = chain.Genesis.Chain.ChainId });
+        if (decoding is not TransactionDecoding.Decoded { Transaction: var transaction })
+        {
+            return new(RpcError.Server(((TransactionDecoding.Refused)decoding).Reason.Message));
+        }
+
+        return transaction.GasLimit > options.CallGasLimit
+            ? new(RpcError.Limit($"the transaction has more than {options.CallGasLimit} gas (CallGasLimit)"))
+            : gate.RunAsync(Trace, call.Cancellation);
+
+        RpcError? Trace(BlockExecution execution)
+        {
+            execution.Open(scene.State, scene.Rules, scene.Block);
+            FlatCallTracer tracer = new(TraceRequest.Parity, BudgetOf(call));
+            TransactionResult result = execution.Execute(transaction, tracer);
+            return Write(execution, result, tracer, transaction.GasLimit, scene.State, parts, call, out _);
+        }
+    }
+
+    private static RpcError? Simulate(
+        BlockExecution execution,
+        PreparedCall one,
+        ulong gas,
+        ReplayParts parts,
+        RpcCall call,
+        TraceBudget budget,
+        out TraceSubject? traced)
+    {
+        execution.Open(one.State, one.Rules, one.Block);
+        FlatCallTracer tracer = new(TraceRequest.Parity, budget);
+        TransactionResult result =
+            execution.Simulate(one.Request.Fields with { GasLimit = gas }, one.Request.Sender, tracer, keep: true);
+        return Write(execution, result, tracer, gas, one.State, parts, call, out traced);
+    }
+
+    private static RpcError? Write(
+        BlockExecution execution,
+        TransactionResult result,
+        FlatCallTracer tracer,
+        ulong gas,
+        IStateReader before,
+        ReplayParts parts,
+        RpcCall call,
+        out TraceSubject? traced)
+    {
+        traced = null;
+        if (result is not TransactionResult.Included included)
+        {
+            return RpcError.Server(((TransactionResult.Refused)result).Refusal.Message);
+        }
+
+        traced = new(included, gas, before, execution.TakeChanges(), execution.Block.Coinbase, execution.Rules);
+        parts.Write(call.Result, tracer, traced);
+        return null;
+    }
+
+    private TraceBudget BudgetOf(RpcCall call) => new(options, call.Cancellation);
+
+    /// <summary>Also returns the first fault of the arguments that were read before.</summary>
+    private RpcError? FindScene(RpcParameters parameters, int position, BlockReference standard, out Scene scene)
+    {
+        BlockReference reference = parameters.Block(position, standard);
+        scene = null!;
+        return parameters.Error ?? _scenes.Find(chain.View, reference, out scene);
+    }
+}

@@ -1,0 +1,221 @@
+using System.Globalization;
+using System.Net.Http.Json;
+using System.Text.Json;
+using System.Text.Json.Nodes;
+using Cloud.Gateway.Tests.Support;
+using Cloud.Protocol.Primitives;
+using Cloud.Protocol.Transactions;
+using Cloud.Testing.L1;
+
+namespace Cloud.Gateway.Tests.Eth;
+
+/// <summary>The trace_ methods, and what Otterscan learns from traces.</summary>
+public sealed class FlatTraceTests
+{
+    private static readonly string[] Calls = ["trace"];
+
+    private static CancellationToken Token => TestContext.Current.CancellationToken;
+
+    /// <summary>Anvil makes its traces with the library that reth uses.</summary>
+    [Fact]
+    [Trait("Category", "EndToEnd")]
+    public async Task Calls_and_state_diffs_equal_those_of_anvil_in_every_field()
+    {
+        Assert.SkipWhen(AnvilProcess.Find() is null, "anvil is not installed: run ./test.sh");
+        await using TestChain chain = await TestChain.StartAsync();
+        await using AnvilProcess anvil = await AnvilProcess.StartAsync(
+            ["--chain-id", TestChain.ChainId.ToString(CultureInfo.InvariantCulture), "--hardfork", "osaka"], Token);
+        await anvil.AskAsync("anvil_setBalance", [$"{chain.User(0)}", "0x21e19e0c9bab2400000"], Token);
+        string[] programs =
+        [
+            Contracts.Counter, Contracts.Reverter, Contracts.Destroyer, Contracts.ProxyOf($"0x{4:x40}"),
+            "50", "fe", "600156", "5b5f56", "60015f5f3e", // Each halts in its own way.
+            "5f5f5f5f600160045af1", // One wei for a precompile.
+            "5f5f5f5f60ff60aa5af1", "5f5f60fff0", // More wei than it has, for a call and for a creation.
+            "5f5f5f5f600160ab5af1", // One wei for a new account.
+            "5f5f5f5ff55f5f5f5ff5", // The same CREATE2 twice.
+            "625f5ffd5f526003601d5ff0", // A creation that reverts.
+            "6460015f55005f526005601b5ff0", // A creation that writes a slot.
+            "36600e575f5f60015f305afa00005b60015f55", // A write in a static call.
+        ];
+        List<Transaction> transactions = [chain.Transfer(0, 0, gas: 50_000)];
+        foreach (string program in programs)
+        {
+            ulong nonce = (ulong)transactions.Count;
+            Address contract = Execution.Evm.VirtualMachine.ContractAddress(chain.User(0), nonce);
+            transactions.Add(chain.Transfer(0, nonce, null, 0, 300_000, Contracts.InitCode(program), creates: true));
+            transactions.Add(chain.Transfer(0, nonce + 1, contract, value: 2, gas: 300_000));
+        }
+
+        foreach (Transaction transaction in transactions)
+        {
+            await chain.SendAsync(transaction);
+            await anvil.AskAsync("eth_sendRawTransactionSync", [$"{transaction.Raw}"], Token);
+        }
+
+        await chain.SealAsync();
+        List<string> differences = [];
+        foreach (Transaction transaction in transactions)
+        {
+            JsonNode ours = await AskAsync(chain.Address, "trace_transaction", $"{transaction.Hash}");
+            JsonNode theirs = await AskAsync(anvil.Address, "trace_transaction", $"{transaction.Hash}");
+            string block = $"0x{(int)theirs[0]!["blockNumber"]!:x}";
+            Compare(Without(theirs), Without(ours));
+
+            string[] types = ["stateDiff"];
+            Compare(
+                Without((await AskAsync(anvil.Address, "trace_replayBlockTransactions", block, types))[0]!),
+                Without(await AskAsync(chain.Address, "trace_replayTransaction", $"{transaction.Hash}", types)));
+        }
+
+        Assert.True(differences.Count == 0, string.Join('\n', differences));
+
+        void Compare(JsonNode theirs, JsonNode ours)
+        {
+            if (!JsonNode.DeepEquals(theirs, ours))
+            {
+                differences.Add($"anvil {theirs.ToJsonString()}\nours  {ours.ToJsonString()}");
+            }
+        }
+
+        // The chains differ in their blocks, and so in what the sender pays and who gets it.
+        JsonNode Without(JsonNode answer)
+        {
+            foreach (JsonObject call in (answer as JsonArray ?? []).Cast<JsonObject>())
+            {
+                Array.ForEach(["blockHash", "blockNumber", "transactionPosition"], name => call.Remove(name));
+            }
+
+            if (answer is JsonObject && answer["stateDiff"] is JsonObject diff)
+            {
+                Address[] paid = [chain.User(0), default, chain.Node.View.Latest.Header.FeeRecipient];
+                Array.ForEach(paid, account => diff.Remove($"{account}"));
+            }
+
+            return answer;
+        }
+
+        async Task<JsonNode> AskAsync(Uri node, string method, params object[] parameters)
+        {
+            using HttpResponseMessage response = await chain.Http.PostAsJsonAsync(
+                node, new { jsonrpc = "2.0", id = 1, method, @params = parameters }, Token);
+            JsonNode answer = JsonNode.Parse(await response.Content.ReadAsStringAsync(Token))!;
+            return answer["result"] ?? throw new InvalidOperationException($"{method}: {answer}");
+        }
+    }
+
+    [Fact]
+    public async Task The_first_call_of_a_transfer_leaves_out_the_intrinsic_gas()
+    {
+        await using TestChain chain = await TestChain.StartAsync();
+        string hash = $"{await chain.SendAsync(chain.Transfer(0, 0, gas: 50_000))}";
+        await chain.SealAsync();
+        JsonElement first = (await chain.ResultAsync("trace_transaction", hash))[0];
+        Assert.Equal($"0x{29_000:x}", first.GetProperty("action").GetProperty("gas").GetString());
+        Assert.Equal("0x0", first.GetProperty("result").GetProperty("gasUsed").GetString());
+        Assert.True(JsonElement.DeepEquals(first, await chain.ResultAsync("trace_get", hash, (string[])["0x0"])));
+        Assert.Equal(JsonValueKind.Null, (await chain.ResultAsync("trace_get", hash, (int[])[1])).ValueKind);
+    }
+
+    /// <summary>Here anvil differs from reth, and shows both.</summary>
+    [Theory]
+    [InlineData("0x5f5f5f5f5f60045af1", 1)]
+    [InlineData("0x5f5f5f5f600160045af1", 2)]
+    public async Task A_call_of_a_precompile_is_shown_only_if_it_carries_a_value(string code, int calls)
+    {
+        await using TestChain chain = await TestChain.StartAsync();
+        object call = new { from = $"{chain.User(1)}", data = code, value = "0x1" };
+        Assert.Equal(calls, (await chain.ResultAsync("trace_call", call, Calls)).GetProperty("trace").GetArrayLength());
+    }
+
+    [Fact]
+    public async Task Calls_that_are_not_sent_are_traced_each_on_the_state_after_the_one_before()
+    {
+        await using TestChain chain = await TestChain.StartAsync();
+        Address counter = await chain.DeployAsync(Contracts.Counter, 0, 0);
+        object call = new { from = $"{chain.User(1)}", to = $"{counter}" };
+        object[] pair = [call, Calls];
+        Assert.Equal(Word(1), Output(await chain.ResultAsync("trace_call", call, Calls, "latest")));
+        Assert.Equal(
+            [Word(1), Word(2), Word(3)],
+            (await chain.ResultAsync("trace_callMany", (object[])[pair, pair, pair], "latest"))
+                .EnumerateArray().Select(Output));
+
+        Dictionary<string, object> code = new() { [$"{counter}"] = new { code = "0x60075f5260205ff3" } };
+        Assert.Equal(Word(7), Output(await chain.ResultAsync("trace_call", call, Calls, "latest", code)));
+
+        string raw = $"{chain.Transfer(1, 0, counter, 0, 100_000).Raw}";
+        JsonElement signed = await chain.ResultAsync("trace_rawTransaction", raw, (string[])["stateDiff"]);
+        Assert.Equal(Word(1), Output(signed));
+        Assert.True(signed.GetProperty("stateDiff").TryGetProperty($"{counter}", out _));
+        Assert.Contains(
+            "nonce too high",
+            (await chain.ErrorAsync("trace_rawTransaction", $"{chain.Transfer(1, 9).Raw}", Calls)).Message,
+            StringComparison.Ordinal);
+
+        static string Word(int value) => $"0x{value:x64}";
+
+        static string? Output(JsonElement result) => result.GetProperty("output").GetString();
+    }
+
+    [Fact]
+    public async Task Calls_above_the_gas_of_one_request_and_malformed_lists_are_refused_by_name()
+    {
+        await using TestChain chain = await TestChain.StartAsync(
+            configure: builder => builder.Configuration["Gateway:Rpc:CallGasLimit"] = "50000");
+        object[] pair = [new { to = $"{chain.User(1)}" }, Calls];
+        Assert.Equal(2, (await chain.ResultAsync("trace_callMany", (object[])[pair, pair], "latest")).GetArrayLength());
+        (int code, string message, _) =
+            await chain.ErrorAsync("trace_callMany", (object[])[pair, pair, pair], "latest");
+        Assert.Equal((-32005, "the calls need more than 50000 gas together (CallGasLimit)"), (code, message));
+        Assert.Equal(-32602, (await chain.ErrorAsync("trace_callMany", pair, "latest")).Code);
+        Assert.Equal(-32602, (await chain.ErrorAsync("trace_call", pair[0], (string[])["vmTrace"])).Code);
+    }
+
+    [Fact]
+    public async Task The_gas_of_opcodes_leaves_out_that_of_the_calls_that_they_make()
+    {
+        await using TestChain chain = await TestChain.StartAsync();
+        Address counter = await chain.DeployAsync(Contracts.Counter, 0, 0);
+        Address forwarder = await chain.DeployAsync(Contracts.Forwarder, 0, 1);
+        await chain.SealAsync();
+        byte[] target = [.. new byte[12], .. counter.ToArray()];
+        string hash = $"{await chain.SendAsync(chain.Transfer(1, 0, forwarder, 0, 200_000, target))}";
+        await chain.SealAsync();
+
+        JsonElement counted = await chain.ResultAsync("trace_transactionOpcodeGas", hash);
+        Dictionary<string, (int Count, int Gas)> opcodes = counted.GetProperty("opcodeGas").EnumerateArray()
+            .ToDictionary(
+                one => one.GetProperty("opcode").GetString()!,
+                one => (one.GetProperty("count").GetInt32(), one.GetProperty("gasUsed").GetInt32()));
+
+        // A cold account, and one word of memory for the result.
+        Assert.Equal((1, 2600 + 3), opcodes["CALL"]);
+        Assert.Equal((1, 20_000), opcodes["SSTORE"]);
+        JsonElement root = (await chain.ResultAsync("trace_transaction", hash))[0].GetProperty("result");
+        Assert.Equal($"0x{opcodes.Values.Sum(one => one.Gas):x}", root.GetProperty("gasUsed").GetString());
+        JsonElement block = await chain.ResultAsync("trace_blockOpcodeGas", "0x2");
+        Assert.True(JsonElement.DeepEquals(counted, block.GetProperty("transactions")[0]));
+    }
+
+    [Fact]
+    public async Task A_contract_from_a_factory_has_that_factory_and_its_transaction_as_its_creator()
+    {
+        await using TestChain chain = await TestChain.StartAsync();
+        Address factory = await chain.DeployAsync(Contracts.Creator, 0, 0);
+        await chain.SealAsync();
+        await chain.SendAsync(chain.Transfer(1, 0));
+        byte[] initCode = Contracts.InitCode(Contracts.Counter);
+        string hash = $"{await chain.SendAsync(chain.Transfer(1, 1, factory, 0, 500_000, initCode))}";
+        await chain.SealAsync();
+        await chain.SealAsync();
+
+        JsonElement creation = (await chain.ResultAsync("trace_transaction", hash))[1].GetProperty("result");
+        JsonElement found =
+            await chain.ResultAsync("ots_getContractCreator", creation.GetProperty("address").GetString());
+        Assert.Equal(
+            (hash, $"{factory}"), (found.GetProperty("hash").GetString(), found.GetProperty("creator").GetString()));
+        Assert.Equal(
+            JsonValueKind.Null, (await chain.ResultAsync("ots_getContractCreator", $"{chain.User(1)}")).ValueKind);
+    }
+}
