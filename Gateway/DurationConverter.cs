@@ -14,8 +14,6 @@ public sealed class DurationConverter : TimeSpanConverter
     /// <exception cref="FormatException">The text is no duration, or has no unit.</exception>
     public override object? ConvertFrom(ITypeDescriptorContext? context, CultureInfo? culture, object value) =>
         value is not string text ? base.ConvertFrom(context, culture, value)
-        : Durations.TryParse(text.Trim(), out TimeSpan duration) ? duration
-        : text.Contains(':', StringComparison.Ordinal) && TimeSpan.TryParse(text, CultureInfo.InvariantCulture, out TimeSpan clock) ? clock
-        : text.Trim() == "0" ? TimeSpan.Zero
+        : Durations.Parse(text) is { } duration ? duration
         : throw new FormatException($"'{text}' is not a duration; write one with its unit, such as 200ms, 12s or 00:00:12.");
 }

@@ -1,6 +1,7 @@
 using System.Net.Sockets;
 using Cloud.Gateway;
 using Cloud.Protocol.Batches;
+using Cloud.Protocol.Inputs;
 using Cloud.Settlement.Deployment;
 using Cloud.Settlement.Keys;
 using Cloud.Silo.Hosting;
@@ -33,7 +34,7 @@ internal static class Preflight
     /// <summary>Finds the first mistake; null for none.</summary>
     public static (string What, string Remedy)? Check(RunOptions options)
     {
-        if (!Uri.TryCreate(options.Listen, UriKind.Absolute, out Uri? address) || address.Scheme is not ("http" or "https"))
+        if (TypedUrl.Http(options.Listen) is null)
         {
             return ($"--listen is not an http address: {options.Listen}", $"give one such as {RunOptions.DefaultListen}");
         }

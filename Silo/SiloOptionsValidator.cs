@@ -89,6 +89,12 @@ public sealed class SiloOptionsValidator : IValidateOptions<SiloOptions>
             options.GrainStorage is GrainStorageKind.Local or GrainStorageKind.Memory || !string.IsNullOrWhiteSpace(options.StorageConnection),
             nameof(options.StorageConnection),
             $"is required where {nameof(options.GrainStorage)} is {options.GrainStorage}");
+        if (options is { GrainStorage: GrainStorageKind.PostgreSql, StorageConnection.Length: > 0 }
+            && DatabaseConnection.FindFault(options.StorageConnection) is { } fault)
+        {
+            failures.Add($"{SiloOptions.Section}:{nameof(options.StorageConnection)} cannot be read: {fault}.");
+        }
+
         return failures.Count == 0 ? ValidateOptionsResult.Success : ValidateOptionsResult.Fail(failures);
     }
 

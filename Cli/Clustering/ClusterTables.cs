@@ -1,4 +1,5 @@
 using System.Data.Common;
+using Cloud.Silo.Clustering;
 using Npgsql;
 
 namespace Cloud.Cli.Clustering;
@@ -23,7 +24,7 @@ public static class ClusterTables
     {
         try
         {
-            NpgsqlConnectionStringBuilder settings = new(connection);
+            NpgsqlConnectionStringBuilder settings = DatabaseConnection.Parse(connection);
             if (settings.Host?.Contains(',', StringComparison.Ordinal) == true)
             {
                 settings.TargetSessionAttributes = "primary";

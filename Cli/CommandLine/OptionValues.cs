@@ -14,7 +14,9 @@ internal static class OptionValues
     public static TimeSpan? Duration(ArgumentResult result)
     {
         string text = TextOf(result);
-        return Durations.TryParse(text, out TimeSpan parsed) ? parsed : Refuse<TimeSpan>(result, "a duration such as 200ms, 12s or 2m");
+        return Durations.TryParse(text, out TimeSpan parsed) ? parsed
+            : Durations.Parse(text) is null ? Refuse<TimeSpan>(result, "a duration such as 200ms, 12s or 2m")
+            : Refuse<TimeSpan>(result, "a duration above zero and of at most 365d");
     }
 
     /// <summary>Reads a whole number.</summary>
@@ -60,12 +62,12 @@ internal static class OptionValues
     /// <returns>The address; null with an error where it is none.</returns>
     public static Uri? Server(ArgumentResult result)
     {
-        if (Uri.TryCreate(TextOf(result), UriKind.Absolute, out Uri? address) && address.Scheme is "http" or "https")
+        if (TypedUrl.Http(TextOf(result)) is { } address)
         {
             return address;
         }
 
-        _ = Refuse<int>(result, "an http or https address");
+        _ = Refuse<int>(result, TypedUrl.HttpRule);
         return null;
     }
 
@@ -79,7 +81,7 @@ internal static class OptionValues
             return servers;
         }
 
-        _ = Refuse<int>(result, "an http or https address, or several, separated by commas");
+        _ = Refuse<int>(result, $"{TypedUrl.HttpRule}, or several, separated by commas");
         return null;
     }
 
@@ -105,7 +107,7 @@ internal static class OptionValues
         List<Uri> servers = [];
         foreach (string part in (text ?? "").Split(',', StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries))
         {
-            if (!Uri.TryCreate(part, UriKind.Absolute, out Uri? address) || address.Scheme is not ("http" or "https" or "ws" or "wss"))
+            if (TypedUrl.HttpOrSocket(part) is not { } address)
             {
                 return null;
             }

@@ -1,5 +1,6 @@
 using System.CommandLine;
 using Cloud.Cli.Clustering;
+using Cloud.Silo.Clustering;
 
 namespace Cloud.Cli.Commands;
 
@@ -16,7 +17,7 @@ internal static class ClusterCommand
         {
             if (Environment.GetEnvironmentVariable(ConnectionVariable) is not { Length: > 0 } connection)
             {
-                terminal.Fail($"{ConnectionVariable} is not set", "set it to the connection string of the database, such as 'Host=127.0.0.1;Username=preconf;Database=preconf'");
+                terminal.Fail($"{ConnectionVariable} is not set", $"set it to {DatabaseConnection.Forms}");
                 return CloudCommand.Unusable;
             }
 

@@ -1,4 +1,5 @@
 using System.CommandLine;
+using Cloud.Protocol.Inputs;
 using Cloud.Settlement.JsonRpc;
 
 namespace Cloud.Cli.Commands;
@@ -34,22 +35,27 @@ internal static class CommonOptions
     /// <returns>Null where the address is none.</returns>
     public static GatewayClient? Connect(Terminal terminal, string url)
     {
-        if (!Uri.TryCreate(url.TrimEnd('/') + "/", UriKind.Absolute, out Uri? address) || address.Scheme is not ("http" or "https"))
+        if (TypedUrl.Http(url.Trim().TrimEnd('/') + "/") is not { } address)
         {
             terminal.Fail($"{url} is not an http address", "give one such as http://127.0.0.1:8080 with --url");
             return null;
         }
 
-        return new GatewayClient(address, Environment.GetEnvironmentVariable(KeyVariable));
+        return new GatewayClient(address, KeyFor(url));
     }
+
+    /// <summary>The key before the URL's host, or else that of the variable.</summary>
+    /// <param name="url">An http address.</param>
+    public static string? KeyFor(string url) =>
+        TypedUrl.KeyIn(new Uri(url)) ?? Environment.GetEnvironmentVariable(KeyVariable);
 
     /// <summary>A client of the gateway's JSON-RPC.</summary>
     /// <param name="terminal">Has the clock.</param>
     /// <param name="url">An address that <see cref="Connect"/> has accepted.</param>
     public static HttpJsonRpc ConnectRpc(Terminal terminal, string url)
     {
-        string? key = Environment.GetEnvironmentVariable(KeyVariable);
+        string? key = KeyFor(url);
         string path = string.IsNullOrEmpty(key) ? "rpc" : $"rpc/{Uri.EscapeDataString(key)}";
-        return new HttpJsonRpc(new Uri($"{url.TrimEnd('/')}/{path}"), RpcTimeout, MaxReplyLength, terminal.Time);
+        return new HttpJsonRpc(new Uri($"{url.Trim().TrimEnd('/')}/{path}"), RpcTimeout, MaxReplyLength, terminal.Time);
     }
 }

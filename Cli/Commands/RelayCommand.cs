@@ -2,6 +2,7 @@ using System.CommandLine;
 using Cloud.Gateway;
 using Cloud.Gateway.Http;
 using Cloud.Gateway.Relays;
+using Cloud.Protocol.Inputs;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Hosting;
 using Microsoft.Extensions.Hosting;
@@ -29,7 +30,7 @@ internal static class RelayCommand
     {
         foreach ((string name, string text) in ((string, string)[])[("--url", url), ("--listen", listen)])
         {
-            if (!Uri.TryCreate(text, UriKind.Absolute, out Uri? address) || address.Scheme is not ("http" or "https"))
+            if (TypedUrl.Http(text) is null)
             {
                 terminal.Fail($"{name} is not an http address: {text}", $"give one such as {DefaultListen}");
                 return CloudCommand.Unusable;
@@ -45,7 +46,7 @@ internal static class RelayCommand
             return CloudCommand.Unusable;
         }
 
-        string? key = Environment.GetEnvironmentVariable(CommonOptions.KeyVariable);
+        string? key = CommonOptions.KeyFor(url);
         builder.Services.AddFlashblockRelay(new RelayOptions(new Uri(url), string.IsNullOrEmpty(key) ? null : key), builder.Configuration);
         await using WebApplication application = builder.Build();
         application.MapFlashblockRelay();

@@ -81,8 +81,7 @@ internal static class ChangeInput
         : null;
 
     private static UInt256? Seconds(string text) =>
-        text is "0" or "0s" ? UInt256.Zero
-        : Durations.TryParse(text, out TimeSpan period) && period.Ticks % TimeSpan.TicksPerSecond == 0
+        Durations.Parse(text) is { TotalDays: <= 365 } period && period.Ticks % TimeSpan.TicksPerSecond == 0
             ? (UInt256)(ulong)period.TotalSeconds
             : (UInt256?)null;
 }

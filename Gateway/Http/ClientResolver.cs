@@ -14,7 +14,6 @@ internal sealed class ClientResolver(LimitOptions options, KeyCache keys)
 {
     private const string ForwardedFor = "X-Forwarded-For";
     private const string KeyHeader = "X-Api-Key";
-    private const string Bearer = "Bearer ";
     private const string KeyRouteValue = "key";
 
     /// <summary>Finds the client of a request.</summary>
@@ -26,15 +25,15 @@ internal sealed class ClientResolver(LimitOptions options, KeyCache keys)
     {
         key = null;
         client = ClientId.Of(AddressOf(context));
-        if (ShownKey(context) is not var (text, isBearer))
+        if (ShownKey(context) is not var (text, isAuthorization))
         {
             return true;
         }
 
-        key = Find(context, text, isBearer);
+        key = Find(context, text, isAuthorization);
         if (key is null)
         {
-            return false;
+            return isAuthorization && AuthorizationHeader.Parse(text) is null or { MayBeAnothers: true };
         }
 
         client = ClientId.Of(client.Address, key.Id, key.Rate, key.Quota) with { ApiKey = key };
@@ -60,7 +59,7 @@ internal sealed class ClientResolver(LimitOptions options, KeyCache keys)
             : null;
     }
 
-    private static (string Text, bool IsBearer)? ShownKey(HttpContext context)
+    private static (string Text, bool IsAuthorization)? ShownKey(HttpContext context)
     {
         if (context.Request.RouteValues.TryGetValue(KeyRouteValue, out object? route) && route is string { Length: > 0 } inPath)
         {
@@ -73,12 +72,12 @@ internal sealed class ClientResolver(LimitOptions options, KeyCache keys)
         }
 
         string authorization = context.Request.Headers.Authorization.ToString();
-        return authorization.StartsWith(Bearer, StringComparison.OrdinalIgnoreCase) ? (authorization, true) : null;
+        return authorization.Length > 0 ? (authorization, true) : null;
     }
 
     /// <summary>Hashes a header once for each connection. Whether the key is still valid is asked each time.</summary>
     /// <remarks>Kestrel gives a header that a connection repeats the same string, so no secrets are compared.</remarks>
-    private ApiKey? Find(HttpContext context, string text, bool isBearer)
+    private ApiKey? Find(HttpContext context, string text, bool isAuthorization)
     {
         IDictionary<object, object?>? state = context.Features.Get<IPersistentStateFeature>()?.State;
         if (state is not null && state.TryGetValue(this, out object? kept)
@@ -87,7 +86,8 @@ internal sealed class ClientResolver(LimitOptions options, KeyCache keys)
             return keys.FindValid(last.Hash);
         }
 
-        ApiKey? key = keys.Find(isBearer ? text[Bearer.Length..].Trim() : text);
+        string[] candidates = isAuthorization ? AuthorizationHeader.Parse(text)?.Keys ?? [] : [text];
+        ApiKey? key = candidates.Select(keys.Find).FirstOrDefault(static found => found is not null);
         if (state is not null && key is not null)
         {
             state[this] = new LastKey(text, key.Hash);

@@ -119,14 +119,31 @@ internal sealed partial class JsonRpcServer
         output.Write(id.ValueKind == JsonValueKind.Undefined ? "null"u8 : JsonMarshal.GetRawUtf8Value(id));
     }
 
+    /// <summary>Clients match answers by id, so the error gets that of the first request, as in go-ethereum.</summary>
+    private static RpcReply RefuseBatch(JsonElement batch, PooledBuffer output, Utf8JsonWriter writer, RpcError error)
+    {
+        JsonElement first = batch.EnumerateArray()
+            .Select(static request => request.ValueKind == JsonValueKind.Object && TryGetId(request, out JsonElement id) ? id : default)
+            .FirstOrDefault(static id => id.ValueKind != JsonValueKind.Undefined);
+        output.Write("["u8);
+        WriteError(output, writer, first, error);
+        output.Write("]"u8);
+        return new RpcReply(true, null);
+    }
+
     private async ValueTask<RpcReply> HandleBatchAsync(
         JsonElement batch, RpcSession session, PooledBuffer output, Utf8JsonWriter writer, CancellationToken cancellationToken)
     {
         int count = batch.GetArrayLength();
-        if (count == 0 || count > _options.MaxBatch)
+        if (count == 0)
         {
-            WriteError(output, writer, default, RpcError.InvalidRequest(count == 0 ? "empty batch" : $"batch too large: {count} requests, at most {_options.MaxBatch} are allowed"));
+            WriteError(output, writer, default, RpcError.InvalidRequest("empty batch"));
             return new RpcReply(true, null);
+        }
+
+        if (count > _options.MaxBatch)
+        {
+            return RefuseBatch(batch, output, writer, RpcError.InvalidRequest($"batch too large: {count} requests, at most {_options.MaxBatch} are allowed"));
         }
 
         long start = _time.GetTimestamp();
@@ -157,8 +174,7 @@ internal sealed partial class JsonRpcServer
                 // Not even the error of this one has room: the batch as a whole is refused.
                 writer.Reset();
                 output.TruncateTo(0);
-                WriteError(output, writer, default, new RpcError(RpcErrorCode.ResponseTooLarge, $"response too large: at most {_options.MaxResponseBytes} bytes"));
-                return new RpcReply(true, null);
+                return RefuseBatch(batch, output, writer, new RpcError(RpcErrorCode.ResponseTooLarge, $"response too large: at most {_options.MaxResponseBytes} bytes"));
             }
 
             if (output.Length == begin)

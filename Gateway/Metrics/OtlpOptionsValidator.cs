@@ -1,3 +1,4 @@
+using Cloud.Protocol.Inputs;
 using Microsoft.Extensions.Options;
 
 namespace Cloud.Gateway.Metrics;
@@ -12,7 +13,7 @@ internal sealed class OtlpOptionsValidator : IValidateOptions<OtlpOptions>
     public ValidateOptionsResult Validate(string? name, OtlpOptions options)
     {
         List<string> faults = [];
-        if (options.Endpoint.Length > 0 && (!Uri.TryCreate(options.Endpoint, UriKind.Absolute, out Uri? endpoint) || (endpoint.Scheme != Uri.UriSchemeHttp && endpoint.Scheme != Uri.UriSchemeHttps)))
+        if (options.Endpoint.Length > 0 && TypedUrl.Http(options.Endpoint) is null)
         {
             faults.Add($"{OtlpOptions.Section}:{nameof(OtlpOptions.Endpoint)} must be empty or an http or https address, is {options.Endpoint}.");
         }

@@ -87,12 +87,12 @@ public static partial class DashboardFiles
     private static async Task<byte[]> ReadPageAsync(IFileInfo file, HttpContext context)
     {
         context.Response.Headers.Append("Vary", PrefixHeader);
-        string prefix = context.Request.Headers[PrefixHeader].ToString();
+        string prefix = context.Request.Headers[PrefixHeader].ToString().TrimEnd('/');
         string page = await File.ReadAllTextAsync(file.PhysicalPath!, context.RequestAborted).ConfigureAwait(false);
         return Encoding.UTF8.GetBytes(PlainPath().IsMatch(prefix) ? page.Replace("=\"/", $"=\"{prefix}/", StringComparison.Ordinal) : page);
     }
 
     // Anybody can send the header: it may name neither markup nor another host.
-    [GeneratedRegex(@"^(/[A-Za-z0-9_-]+)+\z")]
+    [GeneratedRegex(@"^(/(?!\.\.?(/|\z))[A-Za-z0-9_.~-]+)+\z")]
     private static partial Regex PlainPath();
 }

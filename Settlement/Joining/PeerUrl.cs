@@ -1,6 +1,8 @@
+using Cloud.Protocol.Inputs;
+
 namespace Cloud.Settlement.Joining;
 
-/// <summary>The gateway of another node of the rollup. The URL's user name, if it has one, is an API key.</summary>
+/// <summary>The gateway of another node of the rollup. What stands before the URL's host is an API key.</summary>
 public sealed class PeerUrl
 {
     /// <summary>The header in which a gateway expects an API key.</summary>
@@ -11,7 +13,7 @@ public sealed class PeerUrl
     public PeerUrl(Uri url)
     {
         ArgumentNullException.ThrowIfNull(url);
-        ApiKey = url.UserInfo.Split(':')[0] is { Length: > 0 } user ? user : null;
+        ApiKey = TypedUrl.KeyIn(url);
         string scheme = url.Scheme is "https" or "wss" ? "https" : "http";
         Name = $"{scheme}://{url.Authority}{url.AbsolutePath.TrimEnd('/')}";
     }

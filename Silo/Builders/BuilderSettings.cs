@@ -1,3 +1,5 @@
+using Cloud.Protocol.Inputs;
+
 namespace Cloud.Silo.Builders;
 
 /// <summary>The settings of an external block builder, for either side of the Engine API.</summary>
@@ -31,7 +33,7 @@ public sealed class BuilderSettings
         : new UriBuilder(Url) { Scheme = new Uri(Url).Scheme == "https" ? "wss" : "ws" }.Uri;
 
     internal string? FindFault(bool isFollower) =>
-        !IsAddress(Url, "http", "https") ? $"{Section}:{nameof(Url)} must be an http or https address."
+        !IsAddress(Url, "http", "https") ? $"{Section}:{nameof(Url)} must be {TypedUrl.HttpRule}."
         : !IsAddress(StreamUrl, "ws", "wss") ? $"{Section}:{nameof(StreamUrl)} must be a ws or wss address."
         : !IsAddress(Listen, "http") ? $"{Section}:{nameof(Listen)} must be an http address."
         : BuilderNames.ModeOf(Mode) is null ? $"{Section}:{nameof(Mode)} must be {BuilderNames.Modes}."
@@ -43,5 +45,5 @@ public sealed class BuilderSettings
         : null;
 
     private static bool IsAddress(string text, params string[] schemes) =>
-        text.Length == 0 || (Uri.TryCreate(text, UriKind.Absolute, out Uri? url) && schemes.Contains(url.Scheme));
+        text.Length == 0 || TypedUrl.Read(text, schemes) is not null;
 }

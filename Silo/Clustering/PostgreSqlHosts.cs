@@ -67,7 +67,7 @@ internal sealed class PostgreSqlHosts : DbDataSource
 
         // A late statement loses its connection. Npgsql first tries to cancel it, for as long as a new one may take.
         NpgsqlConnectionStringBuilder settings =
-            new($"{defaults};{new NpgsqlConnectionStringBuilder(connection)}") { CancellationTimeout = -1 };
+            new($"{defaults};{DatabaseConnection.Parse(connection)}") { CancellationTimeout = -1 };
         settings.Remove("Target Session Attributes");
         return settings;
     }

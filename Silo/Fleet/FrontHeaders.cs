@@ -18,7 +18,8 @@ internal sealed class FrontHeaders : HttpTransformer
         string client = httpContext.Connection.RemoteIpAddress?.ToString() ?? "";
         proxyRequest.Headers.Remove(ForwardedFor);
         proxyRequest.Headers.TryAddWithoutValidation(ForwardedFor, before.Length > 0 ? $"{before}, {client}" : client);
+        string prefix = httpContext.Request.Headers[ForwardedPrefix].ToString().TrimEnd('/');
         proxyRequest.Headers.Remove(ForwardedPrefix);
-        proxyRequest.Headers.TryAddWithoutValidation(ForwardedPrefix, $"{httpContext.Request.Headers[ForwardedPrefix]}{httpContext.Request.PathBase}");
+        proxyRequest.Headers.TryAddWithoutValidation(ForwardedPrefix, $"{prefix}{httpContext.Request.PathBase}");
     }
 }

@@ -1,5 +1,6 @@
 using System.Security.Cryptography;
 using System.Text;
+using Cloud.Gateway.Http;
 using Cloud.Gateway.Keys;
 using Microsoft.AspNetCore.Http;
 
@@ -9,8 +10,6 @@ namespace Cloud.Silo.Hosting;
 /// <param name="key">The key; one that is shorter than <see cref="KeyOptions.LeastSecret"/> admits nobody.</param>
 internal sealed class HostKeyFilter(string key) : IEndpointFilter
 {
-    private const string Scheme = "Bearer ";
-
     private static readonly string Refusal = "Send the operator's key of this process: Authorization: Bearer KEY. "
         + $"Gateway:Keys:OperatorKey must have at least {KeyOptions.LeastSecret} characters.";
 
@@ -21,9 +20,9 @@ internal sealed class HostKeyFilter(string key) : IEndpointFilter
 
     internal bool Admits(HttpContext context)
     {
-        string shown = context.Request.Headers.Authorization.ToString();
-        return key.Length >= KeyOptions.LeastSecret && shown.StartsWith(Scheme, StringComparison.OrdinalIgnoreCase)
-            && CryptographicOperations.FixedTimeEquals(HashOf(shown[Scheme.Length..].Trim()), HashOf(key));
+        string[] shown = AuthorizationHeader.Parse(context.Request.Headers.Authorization.ToString())?.Keys ?? [];
+        return key.Length >= KeyOptions.LeastSecret
+            && shown.Any(text => CryptographicOperations.FixedTimeEquals(HashOf(text), HashOf(key)));
     }
 
     private static byte[] HashOf(string text) => SHA256.HashData(Encoding.UTF8.GetBytes(text));

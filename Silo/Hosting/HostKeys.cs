@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using Cloud.Protocol.Inputs;
 using Cloud.Protocol.Primitives;
 using Cloud.Settlement.Deployment;
 using Cloud.Settlement.Keys;
@@ -27,7 +28,7 @@ internal sealed class HostKeys : IDisposable
         _http = Connect(settings, _password);
         if (settings.Signer.Length > 0)
         {
-            _signer = Uri.TryCreate(settings.Signer.Trim(), UriKind.Absolute, out Uri? server) && server.Scheme is "http" or "https"
+            _signer = TypedUrl.Http(settings.Signer) is { } server
                 ? new Web3Signer(_http, server, SignerSetting, settings.SignerTimeout, time)
                 : throw Wrong(nameof(KeySettings.Signer), $"is '{settings.Signer}'", "Give the http or https address of a Web3Signer.");
         }

@@ -1,3 +1,5 @@
+using Cloud.Protocol.Inputs;
+
 namespace Cloud.Silo.Peering;
 
 /// <summary>Links to other installations and followers. Bound from the section <c>Silo:Peers</c>.</summary>
@@ -30,9 +32,7 @@ public sealed class PeerSettings
     /// <summary>The entries of <see cref="Urls"/>; null for one that is no URL.</summary>
     internal IEnumerable<Uri?> ReadUrls() =>
         from text in Urls.Split(',', StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries)
-        select Uri.TryCreate(text, UriKind.Absolute, out Uri? url) && url.Scheme is "http" or "https" or "ws" or "wss"
-            ? url
-            : null;
+        select TypedUrl.HttpOrSocket(text);
 
     /// <summary>The first broken rule; null for none.</summary>
     internal string? FindFault() =>

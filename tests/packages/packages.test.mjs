@@ -57,8 +57,8 @@ test('a new xunit project has a chain and a client after one package', () => {
   run('dotnet', ['add', 'package', 'PreconfCloud.Testing'], project);
   const manual = readFileSync(join(root, 'docs', 'testing.md'), 'utf8');
   const [, cluster] = /### A cluster[\s\S]*?```csharp\n([\s\S]*?)```/.exec(manual);
-  writeFileSync(join(project, 'UnitTest1.cs'), `using Cloud.Testing;
-
+  const [, usings, first] = /```csharp\n((?:using .*\n)+)([\s\S]*?)```/.exec(manual);
+  writeFileSync(join(project, 'UnitTest1.cs'), `${usings}
 public class ChainTests
 {
     [Fact]
@@ -73,14 +73,20 @@ public class ChainTests
     }
 
     [Fact]
+    public async Task The_first_example_of_the_manual_runs()
+    {
+${first}
+    }
+
+    [Fact]
     public async Task The_cluster_of_the_manual_runs()
     {
 ${cluster}
     }
 }
 `);
-  // The cluster takes a minute, so by default it is only compiled.
-  const [filter, count] = process.env.WITH_CLUSTER ? [[], 2] : [['--filter', 'An_account_sends_money'], 1];
+  // The manual's examples take a minute each, so by default they are only compiled.
+  const [filter, count] = process.env.WITH_CLUSTER ? [[], 3] : [['--filter', 'An_account_sends_money'], 1];
   assert.match(run('dotnet', ['test', ...filter], project), new RegExp(`(Passed|succeeded):\\s+${count}`));
 });
 

@@ -137,8 +137,10 @@ public sealed class JsonRpcServerTests
     public async Task A_batch_with_too_many_requests_is_refused_with_the_limit()
     {
         using TestServer server = new(options: new RpcOptions { MaxBatch = 3 });
-        string batch = $"[{string.Join(',', Enumerable.Repeat("""{"id":1,"method":"net_version"}""", 4))}]";
-        Assert.Equal((-32600, "batch too large: 4 requests, at most 3 are allowed"), await server.ErrorAsync(batch));
+        string calls = string.Join(',', Enumerable.Range(5, 3).Select(id => $$"""{"id":{{id}},"method":"net_version"}"""));
+        Assert.Equal(
+            """[{"jsonrpc":"2.0","id":5,"error":{"code":-32600,"message":"batch too large: 4 requests, at most 3 are allowed"}}]""",
+            await server.SendAsync($$"""[{"method":"net_version"},{{calls}}]"""));
     }
 
     [Fact]

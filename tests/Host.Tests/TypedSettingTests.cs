@@ -1,0 +1,85 @@
+using System.Text.Json;
+using System.Text.RegularExpressions;
+using Cloud.Gateway.Tests.Status;
+using Cloud.Protocol.Inputs;
+using Cloud.Protocol.Time;
+using Cloud.Silo.Clustering;
+using Cloud.Silo.Hosting;
+using Microsoft.Extensions.Configuration;
+using Npgsql;
+
+namespace Cloud.Host.Tests;
+
+/// <summary>Durations, URLs and connection strings in their usual spellings.</summary>
+public sealed class TypedSettingTests
+{
+    [Theory]
+    [InlineData(0d, "0", "0s", "0ms", "00:00:00")]
+    [InlineData(0.2, "200ms", ".2s", "200 MS", "00:00:00.2")]
+    [InlineData(5400d, "90m", "1.5h", "1h30m", "1h 30min", " 90 minutes\r", "01:30:00", "1:30")]
+    [InlineData(172_800d, "2d", "48h", "2 days", "48:00:00", "2.00:00:00", "2:00:00:00")]
+    [InlineData(null, "", "5", "-1s", "1M", "1,5s", "5 parsecs", "s", "1e9d", "00:61:00", "99999999999d", "NaNs")]
+    public void Spellings_of_a_duration_give_the_same(double? seconds, params string[] spellings) =>
+        Assert.All(spellings, text => Assert.Equal(seconds, Durations.Parse(text)?.TotalSeconds));
+
+    /// <summary>Another test holds these defaults against those that docs/settings.md prints.</summary>
+    [Fact]
+    public void Each_setting_accepts_its_printed_default() => Assert.All(
+        HostSettings.Defaults.Where(static setting => setting.Value.Length > 0),
+        setting =>
+        {
+            IConfiguration configuration =
+                new ConfigurationBuilder().AddInMemoryCollection([new(setting.Name, setting.Value)]).Build();
+            Assert.Equal(HostSettings.Defaults, HostSettings.ValuesIn(configuration));
+        });
+
+    [Theory]
+    [InlineData("postgres://rollup:p%40ss%3Bw@db.example:5433/chain?sslmode=verify-full")]
+    [InlineData(" postgresql://rollup:p@ss;w@db.example:5433/chain?sslmode=verify-full&sslrootcert=system")]
+    [InlineData("jdbc:postgresql://db.example:5433/chain?user=rollup&password=p%40ss%3Bw&sslmode=verify-full")]
+    [InlineData("host=db.example:5433 dbname=chain user=rollup password='p@ss;w' sslmode=verify-full")]
+    [InlineData("Host=db.example:5433;Database=chain;Username=rollup;Password='p@ss;w';SSL Mode=VerifyFull")]
+    public void Spellings_of_a_database_give_the_same(string text)
+    {
+        NpgsqlConnectionStringBuilder read = PostgreSqlHosts.SettingsOf(text, TimeSpan.FromSeconds(1));
+        Assert.Equal(
+            ("db.example:5433", "chain", "rollup", "p@ss;w", SslMode.VerifyFull, null),
+            (read.Host, read.Database, read.Username, read.Password, read.SslMode, read.RootCertificate));
+    }
+
+    [Fact]
+    public void A_url_can_name_several_hosts() =>
+        Assert.Equal("one:5432,two:5433", DatabaseConnection.Parse("postgres://one:5432,two:5433/chain").Host);
+
+    [Theory]
+    [InlineData("mysql://rollup:some-word@db.example/chain")]
+    [InlineData("postgres://rollup:some-word@db.example/chain?pool=3")]
+    [InlineData("postgres://rollup:some-word@db.example/chain?sslmode=some-word")]
+    [InlineData("postgres://rollup:some-word/x@db.example/chain")]
+    [InlineData("Hots=db.example;Password=some-word")]
+    [InlineData("Database=chain;Password=some-word")]
+    public void A_database_that_cannot_be_read_gets_the_accepted_forms_and_keeps_its_password(string text)
+    {
+        string fault = Assert.Throws<ArgumentException>(() => DatabaseConnection.Parse(text)).ToString();
+        Assert.Contains(DatabaseConnection.Forms, fault, StringComparison.Ordinal);
+        Assert.DoesNotContain("some-word", fault, StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData(" HTTP://a%2Bb@host:1/x\r", "a+b")]
+    [InlineData("https://:key@host", "key")]
+    [InlineData("https://host", null)]
+    public void A_url_has_its_key_before_the_host(string text, string? key) =>
+        Assert.Equal(key, TypedUrl.KeyIn(TypedUrl.Http(text)!));
+
+    [Fact]
+    public void The_sample_of_the_api_guide_knows_every_status()
+    {
+        string guide = File.ReadAllText(Path.Combine(Tools.Root!, "docs/api-guide.md"));
+        string sample = Regex.Match(guide, @"const order = \[[^`]*`[^`]*`[^`]*").Value;
+        JsonElement states = JsonElement
+            .Parse(File.ReadAllText(Path.Combine(Tools.Root!, "Gateway/Status/status.openapi.json")))
+            .GetProperty("components").GetProperty("schemas").GetProperty("TransactionState").GetProperty("enum");
+        Assert.All(states.EnumerateArray(), state => Assert.Contains($"'{state}'", sample, StringComparison.Ordinal));
+    }
+}
