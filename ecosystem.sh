@@ -4,10 +4,11 @@
 
 usage() {
   cat <<'TEXT'
-Usage: ./ecosystem.sh [tools|indexers] [--no-build]
+Usage: ./ecosystem.sh [tools|indexers] [--follower] [--no-build]
 
   tools        viem's multicall, forge script with a salt, and a user operation through the bundler alto
   indexers     ponder and subsquid follow failed deposits and a reorg; their rows must equal those of a replay
+  --follower   the tools speak to a follower of the chain
   --no-build   install and build nothing
 
 Without a name it runs both. The first run installs about 600 MB of npm packages in tests/ecosystem.
@@ -18,6 +19,7 @@ runs=() build=yes
 for argument in "$@"; do
   case $argument in
     tools|indexers) runs+=("$argument.test.mjs") ;;
+    --follower) export ECOSYSTEM_FOLLOWER=1 ;;
     --no-build) build=no ;;
     -h|--help) usage; exit 0 ;;
     *) fail "unknown argument: $argument" "see ./ecosystem.sh --help" ;;

@@ -256,9 +256,11 @@ public static class GatewayExtensions
         TransactionWaiters waiters = services.GetRequiredService<TransactionWaiters>();
         AddressIndexer indexer = services.GetRequiredService<AddressIndexer>();
         SealGate seals = new(chain, services.GetRequiredService<PositionGate>());
+        StandingMethods standing = new(chain, services.GetService<INodeStanding>());
         IEnumerable<RpcMethod> methods =
         [
             .. new NodeMethods(chain.Genesis.Chain.ChainId).All(),
+            .. standing.All(),
             .. new BlockMethods(chain).All(),
             .. new StateMethods(chain, gate, options).All(),
             .. new ConfigMethods(chain).All(),
@@ -278,6 +280,6 @@ public static class GatewayExtensions
                 services.GetRequiredService<Spans>()).All(),
             .. new SubscriptionMethods(services.GetRequiredService<SubscriptionHub>(), options).All(),
         ];
-        return new RpcMethodTable(methods.Select(seals.Guard));
+        return new RpcMethodTable(methods.Select(seals.Guard).Select(standing.Guard));
     }
 }

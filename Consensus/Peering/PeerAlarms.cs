@@ -22,7 +22,7 @@ internal sealed class PeerAlarms(
     private const int SilentSlots = 2;
     private const int NamedMembers = 5;
 
-    private static readonly AlarmKind NoPeers = new(
+    internal static readonly AlarmKind NoPeers = new(
         "no-peers",
         AlarmSeverity.Degraded,
         "Check the peers' URLs, the network between the nodes, and that the peers run. Name more than one peer.");

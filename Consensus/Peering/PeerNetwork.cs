@@ -131,6 +131,12 @@ internal sealed class PeerNetwork : IFrameHandler
 
     internal bool HasCaughtUp => _sync.HasCaughtUp;
 
+    /// <summary>The block that more than half of the members and dialed peers have reached; null without one.</summary>
+    internal ulong? PeersHead =>
+        _sync.Statuses.Select(static peer => peer.Head).Order().ToArray() is { Length: > 0 } heads
+            ? heads[(heads.Length - 1) / 2]
+            : null;
+
     internal bool AwaitsPeers => _contact.IsBehind || _closer.IsDue;
 
     public void OnActive()

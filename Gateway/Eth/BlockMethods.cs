@@ -18,7 +18,6 @@ internal sealed class BlockMethods(ChainReader chain)
     [
         new("eth_chainId", 0, call => Quantity(call, chain.Genesis.Chain.ChainId)),
         new("eth_blockNumber", 0, GetNumber),
-        new("eth_syncing", 0, GetSyncing),
         new("eth_accounts", 0, GetAccounts),
         new("eth_pendingTransactions", 0, GetAccounts),
         new("eth_flashblocksEnabled", 0, call => Boolean(call, !chain.View.IsDegraded)),
@@ -64,8 +63,6 @@ internal sealed class BlockMethods(ChainReader chain)
         chain.Node.NoteAwaited();
         return Quantity(call, chain.View.Latest.Number);
     }
-
-    private static ValueTask<RpcError?> GetSyncing(RpcCall call) => Boolean(call, false);
 
     private static ValueTask<RpcError?> GetAccounts(RpcCall call)
     {
@@ -222,7 +219,8 @@ internal sealed class BlockMethods(ChainReader chain)
         {
             BlockJson.WriteReceipt(call.Result, found.Block, found.Index);
         }
-        else if (PrunedErrors.OfTransaction(chain.View, in hash) is { } pruned)
+        else if (PrunedErrors.OfTransaction(chain.View, in hash) is { } pruned
+            && !chain.Node.Pool.TryGet(in hash, out _) && chain.View.FindTransaction(in hash) is null)
         {
             return new(pruned);
         }

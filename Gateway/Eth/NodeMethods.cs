@@ -26,7 +26,6 @@ internal sealed class NodeMethods(ulong chainId)
         new("web3_sha3", 1, WriteSha3),
         new("net_version", 0, WriteNetVersion),
         new("net_listening", 0, WriteListening),
-        new("net_peerCount", 0, WritePeerCount),
         new("rpc_modules", 0, WriteModules),
         new("op_supportedCapabilities", 0, WriteCapabilities),
     ];
@@ -47,13 +46,6 @@ internal sealed class NodeMethods(ulong chainId)
     private static ValueTask<RpcError?> WriteListening(RpcCall call)
     {
         call.Result.WriteBooleanValue(true);
-        return default;
-    }
-
-    private static ValueTask<RpcError?> WritePeerCount(RpcCall call)
-    {
-        // Replicas of the cluster are no peers in the sense of devp2p.
-        call.Result.WriteQuantity(0);
         return default;
     }
 

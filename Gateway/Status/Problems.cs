@@ -24,6 +24,8 @@ internal static class Problems
     public static ProblemDocument NoTransaction(ReplicaView view, in Hash256 hash) =>
         view.FindPrunedTransaction(in hash) is { } block
             ? Pruned($"Transaction {hash} is in block {block}, which is pruned here. Ask a node that keeps all blocks.")
+        : view.LacksOldBlocks
+            ? NotReady($"Transaction {hash} may be in the blocks before {view.Oldest}, which are still being restored.")
             : NotFound($"Transaction {hash} is not known here.");
 
     /// <summary>The gateway cannot answer now.</summary>

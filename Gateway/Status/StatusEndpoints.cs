@@ -230,6 +230,7 @@ internal sealed class StatusEndpoints(
         return number is not { } wanted ? Problems.Invalid("block", $"A height, a hash, or one of {Tags} is expected.")
             : book.Chunk(wanted) is { } document ? document
             : wanted <= view.Latest.Number ? Problems.Pruned($"The chunk of block {wanted} is no longer retained; JSON-RPC may still have the block.")
+            : wanted == ulong.MaxValue && view.LacksOldBlocks ? Problems.NotReady($"The blocks before {view.Oldest} are still being restored.")
             : Problems.NotFound("There is no such block.");
     }
 

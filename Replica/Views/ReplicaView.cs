@@ -162,6 +162,9 @@ public sealed class ReplicaView
     /// <summary>The block from which on none is pruned.</summary>
     public ulong Oldest => _storage.Oldest;
 
+    /// <summary>Whether the blocks before a snapshot are not restored yet, so that an unknown hash may be in them.</summary>
+    public bool LacksOldBlocks => Oldest > 0 && _storage.TryGetHeader(0) is null;
+
     /// <summary>The oldest block whose state can be read.</summary>
     public ulong OldestState => _storage.OldestState;
 
@@ -218,6 +221,9 @@ public sealed class ReplicaView
         return InMemory(number) is { } block ? ViewOf(block)
             : _storage.TryGetBlock(number) is { } stored && _storage.TryGetReceipts(number) is { IsDefault: false } receipts
                 ? new BlockView(stored.Header, stored.Hash, stored.Transactions, receipts)
+
+            // Indexers ask for block 0 at every start. It has no transactions, so its header is all of it.
+            : number == 0 && _storage.TryGetHeader(0) is { } genesis ? new BlockView(genesis, genesis.ComputeHash(), [], [])
             : null;
     }
 

@@ -469,7 +469,7 @@ public sealed class RollupHost : IAsyncDisposable
         builder.Services.AddSingleton(Options.Create(silo));
         builder.Services.AddSingleton(Clock);
         Node.AddTo(builder, silo);
-        _peering.AddTo(builder.Services);
+        _peering.AddTo(builder.Services, _options.Participation);
         _blockBuilder?.AddTo(builder.Services, Replica);
         IsGateway = silo.Role != SiloRole.Silo;
         AddOperating(builder.Services, silo, keys);

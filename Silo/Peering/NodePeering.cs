@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using Cloud.Consensus.Settings;
 using Cloud.Duties;
+using Cloud.Gateway.Eth;
 using Cloud.Gateway.Health;
 using Cloud.Settlement.BlobStores;
 using Cloud.Settlement.Contracts;
@@ -56,8 +57,11 @@ internal sealed class NodePeering(PeerSettings settings, IEnumerable<Uri> named)
     };
 
     /// <summary>Call it after the silo is added, so that the dialer starts after it and stops before it.</summary>
-    internal void AddTo(IServiceCollection services)
+    internal void AddTo(IServiceCollection services, Participation participation)
     {
+        services.AddSingleton(
+            all => ActivatorUtilities.CreateInstance<NodeStanding>(all, participation == Participation.Follower));
+        services.AddSingleton<INodeStanding>(static all => all.GetRequiredService<NodeStanding>());
         services.AddHealthChecks().AddCheck<PeerHealthCheck>("peers", tags: [HealthEndpoints.ReadyTag]);
         if (!Clients.IsEmpty)
         {

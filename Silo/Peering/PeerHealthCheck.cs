@@ -6,8 +6,8 @@ using static System.FormattableString;
 
 namespace Cloud.Silo.Peering;
 
-/// <summary>Counts the links to peers. Any number is healthy: a peer that is missing has an alarm.</summary>
-internal sealed class PeerHealthCheck(IPeerRouter router) : IHealthCheck
+/// <summary>Counts the links to peers. Only a follower is unhealthy without them, or behind them.</summary>
+internal sealed class PeerHealthCheck(IPeerRouter router, NodeStanding standing) : IHealthCheck
 {
     public Task<HealthCheckResult> CheckHealthAsync(
         HealthCheckContext context, CancellationToken cancellationToken = default)
@@ -17,7 +17,11 @@ internal sealed class PeerHealthCheck(IPeerRouter router) : IHealthCheck
         string note = peers.IsEmpty ? "no links to other nodes"
             : Invariant($"links to members: {members}, to followers: {peers.Length - members}, ")
                 + Invariant($"longest round trip: {peers.Max(static peer => peer.RoundTrip).TotalMilliseconds:F0} ms");
-        return Task.FromResult(HealthCheckResult.Healthy(
-            note, new Dictionary<string, object> { [StatusHealth.Value] = (double)peers.Length }));
+        Dictionary<string, object> data = new() { [StatusHealth.Value] = (double)peers.Length };
+        string? fault = standing.IsCutOff ? "this follower has no link, so it has old blocks and rejects transactions"
+            : standing.Lag is { } lag ? Invariant($"this follower is {lag} blocks behind its peers")
+            : null;
+        return Task.FromResult(
+            fault is null ? HealthCheckResult.Healthy(note, data) : HealthCheckResult.Unhealthy(fault, data: data));
     }
 }

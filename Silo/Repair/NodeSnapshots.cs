@@ -43,6 +43,13 @@ internal sealed class NodeSnapshots(
             return;
         }
 
+        // A snapshot has only its own state, so an archive takes one only if it cannot begin at block 0.
+        if (silo.Archive && await HasHistoryAsync(dataFolder, cancellationToken).ConfigureAwait(false))
+        {
+            say("Silo:Archive is set, so the node executes the chain from block 0.");
+            return;
+        }
+
         List<string> faults = [];
         foreach (INamedStore source in SourcesOf(silo, peers))
         {

@@ -65,13 +65,23 @@ export async function freePort() {
   return port;
 }
 
-// The chain is defined by what ./run.sh prints.
+async function startRun(name, options, env) {
+  const place = ['--data', join(folder, name), '--listen', `http://127.0.0.1:${await freePort()}`];
+  const node = start(name, pathOf('../../run.sh'), ['--no-build', ...place, ...options], { env });
+  await until(`the ${name} ran`, () => node.output.includes('Stop with Ctrl-C'));
+  await until(`the ${name} was ready`, async () => (await fetch(`${place[3]}/health/ready`)).ok);
+  return { output: node.output, gateway: place[3] };
+}
+
+// The chain is defined by what ./run.sh prints. With ECOSYSTEM_FOLLOWER the tools get only a follower's gateway.
 export async function startChain(env) {
-  const options = ['--no-build', '--data', join(folder, 'data'), '--listen', `http://127.0.0.1:${await freePort()}`];
-  const node = start('run.sh', pathOf('../../run.sh'), options, { env });
-  await until('the chain ran', () => node.output.includes('Stop with Ctrl-C'));
-  const chain = defineChain(JSON.parse(/defineChain\((.*)\)/.exec(node.output)[1]));
-  const [, rollup, l1Url] = /rollup +(0x\w+) on L1 chain \d+ at (\S+)/.exec(node.output);
+  const leader = await startRun('chain', [], env);
+  const [, rollup, l1Url] = /rollup +(0x\w+) on L1 chain \d+ at (\S+)/.exec(leader.output);
+  const { gateway } = process.env.ECOSYSTEM_FOLLOWER
+    ? await startRun('follower', ['--follow', leader.gateway, '--l1', l1Url], env)
+    : leader;
+  const definition = /defineChain\((.*)\)/.exec(leader.output)[1];
+  const chain = defineChain(JSON.parse(definition.replaceAll(new URL(leader.gateway).host, new URL(gateway).host)));
   const connect = (config) => createWalletClient({ pollingInterval: 250, ...config }).extend(publicActions);
   return {
     chain,

@@ -69,6 +69,11 @@ public sealed class HistoryTests
 
         await chain.GetAsync($"/api/v1/transactions/{logged}/withdrawals", HttpStatusCode.Gone);
 
+        JsonElement genesis = await chain.ResultAsync("eth_getBlockByNumber", "0x0", true);
+        string genesisHash = genesis.GetProperty("hash").GetString()!;
+        Assert.Equal($"{genesis}", $"{await chain.ResultAsync("eth_getBlockByHash", genesisHash, true)}");
+        Assert.Equal(0, (await chain.ResultAsync("eth_getBlockReceipts", "0x0")).GetArrayLength());
+
         // What never existed is no error: clients poll for receipts.
         Assert.Equal(
             JsonValueKind.Null, (await chain.ResultAsync("eth_getTransactionReceipt", $"0x{7:x64}")).ValueKind);

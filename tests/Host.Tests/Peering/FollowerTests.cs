@@ -89,6 +89,39 @@ public sealed class FollowerTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task A_follower_that_has_lost_its_last_link_is_not_ready_is_syncing_and_rejects_transactions()
+    {
+        await using RollupHost first = await RollupHost.StartAsync(Following(_founder.Address, "first"), Token);
+        await using RollupHost second = await RollupHost.StartAsync(Following(first.Address, "second"), Token);
+        await UntilReadinessAsync(second, isReady: true);
+        Assert.Equal("0x1", $"{await CallAsync(second, "net_peerCount")}");
+        while (await CallAsync(second, "eth_syncing") is JsonObject)
+        {
+            await Task.Delay(Poll, Token);
+        }
+
+        await first.DisposeAsync();
+        while (!second.Alarms.Active.Any(static alarm => alarm.Kind.Name == "no-peers"))
+        {
+            await Task.Delay(Poll, Token);
+        }
+
+        await UntilReadinessAsync(second, isReady: false);
+        Assert.NotNull((await CallAsync(second, "eth_syncing"))["highestBlock"]);
+        Assert.Equal("0x0", $"{await CallAsync(second, "net_peerCount")}");
+        JsonNode refused = await RandomQuestions.AskAsync(second, "eth_sendRawTransaction", "0x00");
+        Assert.Contains("no link to a peer", $"{refused["error"]}", StringComparison.Ordinal);
+
+        async Task UntilReadinessAsync(RollupHost node, bool isReady)
+        {
+            while ((await _http.GetAsync($"{node.Address}health/ready", Token)).IsSuccessStatusCode != isReady)
+            {
+                await Task.Delay(Poll, Token);
+            }
+        }
+    }
+
+    [Fact]
     [Trait("Category", "Long")]
     public async Task A_watchtower_posts_what_is_locked_and_has_a_proposer_slashed_that_signs_twice()
     {

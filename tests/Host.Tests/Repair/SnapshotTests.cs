@@ -25,6 +25,9 @@ public sealed class SnapshotTests(StoppedChain chain) : IAsyncDisposable
     private readonly CancellationTokenSource _limit = new(TimeSpan.FromMinutes(8));
     private readonly List<L1FaultProxy> _proxies = [];
 
+    // L1 itself, which has expired nothing.
+    private Uri? _l1;
+
     private CancellationToken Token => _limit.Token;
 
     public async ValueTask DisposeAsync()
@@ -88,6 +91,8 @@ public sealed class SnapshotTests(StoppedChain chain) : IAsyncDisposable
                     host);
                 Assert.Contains("cloud snapshot create", HistoryAlarmOf(host)!.Remedy, StringComparison.Ordinal);
                 Assert.Null(host.Replica.View.FindTransaction(chain.First));
+                await host.Replica.Synced.WaitAsync(Token);
+                await RandomQuestions.AssertNoNullAsync(host, chain.First);
             },
             new() { ["Silo:Snapshots"] = $"{store}-older" },
             ExpiringBelow(deployment.DeploymentBlock + 1));
@@ -242,7 +247,21 @@ public sealed class SnapshotTests(StoppedChain chain) : IAsyncDisposable
         };
         await using (RollupHost follower = await RollupHost.StartAsync(options, Token))
         {
+            await using RollupHost archive = await RollupHost.StartAsync(
+                options with
+                {
+                    DataFolder = $"{folder}-archive",
+                    L1 = [_l1!],
+                    Overrides = new Dictionary<string, string?> { ["Silo:Archive"] = "true" },
+                    Progress = null,
+                },
+                Token);
+            await RandomQuestions.AssertAlikeAsync(peer, [follower, archive], seed: 1);
             await chain.AssertHistoryAsync(follower);
+            await chain.AssertHistoryAsync(archive);
+            Assert.NotNull(archive.Replica.View.FindState(1));
+            Assert.Null(follower.Replica.View.FindState(1));
+            await RandomQuestions.AssertAlikeAsync(archive, [peer, follower], seed: 2);
         }
 
         await using RollupHost restarted = await RollupHost.StartAsync(options, Token);
@@ -259,7 +278,7 @@ public sealed class SnapshotTests(StoppedChain chain) : IAsyncDisposable
     private Func<Uri, CancellationToken, Task<Uri>> ExpiringBelow(ulong block) => async (l1, token) =>
     {
         L1FaultProxy proxy = await L1FaultProxy.StartAsync(new() { Target = l1, PoolRules = false }, token);
-        proxy.OldestBlock = block;
+        (proxy.OldestBlock, _l1) = (block, l1);
         _proxies.Add(proxy);
         return proxy.Address;
     };
