@@ -18,6 +18,7 @@ internal sealed record HandedOverPool(ulong Block, IReadOnlyList<PooledTransacti
     /// <summary>Its file in a data folder and in a backup.</summary>
     public const string FileName = "pool.json";
 
+    private static readonly TimeSpan LongWait = TimeSpan.FromMinutes(1);
     private static readonly TimeSpan Poll = TimeSpan.FromMilliseconds(100);
 
     private static readonly JsonSerializerOptions Json = new(JsonSerializerDefaults.Web)
@@ -82,7 +83,9 @@ internal sealed record HandedOverPool(ulong Block, IReadOnlyList<PooledTransacti
 
     /// <summary>Submits the transactions once the chain is rebuilt from L1, and deletes the folder's file.</summary>
     /// <returns>How many the mempool accepted.</returns>
-    public async Task<int> SubmitAsync(ReplicaNode replica, string folder, CancellationToken cancellationToken)
+    /// <remarks>Giving up would lose accepted transactions, so a long wait is only reported.</remarks>
+    public async Task<int> SubmitAsync(
+        ReplicaNode replica, string folder, Action<string>? say, CancellationToken cancellationToken)
     {
         // If L1 has lost blocks meanwhile, the chain may go on below that height.
         ulong signFrom = RollupBackup.SignFrom(folder);
@@ -102,12 +105,25 @@ internal sealed record HandedOverPool(ulong Block, IReadOnlyList<PooledTransacti
 
             // The former host has accepted it, so neither congestion nor a full backlog may turn it away.
             SubmitOutcome outcome;
+            long since = TimeProvider.System.GetTimestamp();
             while ((outcome = await replica.TakeOverAsync(transaction.Raw, terms).WaitAsync(cancellationToken)
                 .ConfigureAwait(false)) is SubmitOutcome.WaitsForL1 or SubmitOutcome.Overloaded or SubmitOutcome.Refused
                 {
                     Reason: PoolRefusal.Congested or PoolRefusal.NoRoom or PoolRefusal.SettlementBehind,
                 })
             {
+                if (TimeProvider.System.GetElapsedTime(since) > LongWait)
+                {
+                    since = TimeProvider.System.GetTimestamp();
+                    string why = outcome switch
+                    {
+                        SubmitOutcome.Refused full => full.Reason.Message,
+                        SubmitOutcome.WaitsForL1 => "the chain waits for L1",
+                        _ => "the node is overloaded",
+                    };
+                    say?.Invoke($"handed-over transactions still wait: {why}");
+                }
+
                 await Task.Delay(Poll, cancellationToken).ConfigureAwait(false);
             }
 

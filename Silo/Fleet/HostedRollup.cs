@@ -202,7 +202,8 @@ internal sealed class HostedRollup(string name, RollupHostOptions options, Semap
             options.Progress?.Invoke($"runs, chain id {host.ChainId}");
             if (HandedOverPool.Load(Folder) is { } pool)
             {
-                int accepted = await pool.SubmitAsync(host.Replica, Folder, _ended.Token).ConfigureAwait(false);
+                int accepted = await pool.SubmitAsync(host.Replica, Folder, options.Progress, _ended.Token)
+                    .ConfigureAwait(false);
                 options.Progress?.Invoke($"accepted {accepted} of {pool.Transactions.Count} handed-over transactions");
             }
 

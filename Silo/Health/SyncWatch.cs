@@ -1,7 +1,6 @@
 using Cloud.Replica.Node;
 using Cloud.Settlement.Alarms;
 using Cloud.Settlement.Rollups;
-using Cloud.Silo.Repair;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
 using static System.FormattableString;
 
@@ -16,7 +15,7 @@ internal sealed class SyncWatch : IHealthCheck
     private readonly ReplicaNode _replica;
     private readonly RollupL1 _l1;
     private readonly AlarmRegistry _alarms;
-    private readonly NodeRepair _repair;
+    private readonly Func<string?> _repair;
     private readonly RestorePause _pause;
     private readonly Func<bool> _restsElsewhere;
     private readonly SyncRules _rules;
@@ -25,14 +24,14 @@ internal sealed class SyncWatch : IHealthCheck
     /// <param name="replica">The replica.</param>
     /// <param name="l1">L1.</param>
     /// <param name="alarms">The node's alarms.</param>
-    /// <param name="repair">The node's repairs.</param>
+    /// <param name="repair">Gives the cause of the repair that runs; null for none.</param>
     /// <param name="pause">The pause of its validators.</param>
     /// <param name="restsElsewhere">Whether other processes, which were not restored, may let the chain idle.</param>
     internal SyncWatch(
         ReplicaNode replica,
         RollupL1 l1,
         AlarmRegistry alarms,
-        NodeRepair repair,
+        Func<string?> repair,
         RestorePause pause,
         Func<bool> restsElsewhere)
     {
@@ -77,7 +76,7 @@ internal sealed class SyncWatch : IHealthCheck
         _rules.Observe(
             new SyncObservation(head, _l1.HistoryLeft, followed, lacks, _replica.View.Latest.Number),
             IsSynced,
-            _repair.Replaced is [.., var (_, cause)] ? cause : null);
+            _repair());
         _alarms.Update(
             RestoreIncomplete,
             IsSynced && !HasBuilt

@@ -517,7 +517,7 @@ public sealed class RollupHost : IAsyncDisposable
             Replica,
             all.GetRequiredService<RollupL1>(),
             Alarms,
-            _repair,
+            () => _repair.Replaced is [.., var (_, cause)] ? cause : null,
             pause,
             () => silo is { IsClustered: true, LongestRest.Ticks: > 0 }
                 && all.GetRequiredService<IClusterMembershipService>().CurrentSnapshot.Members.Values
