@@ -128,8 +128,7 @@ internal sealed class ChallengeCommand(Terminal terminal)
 
         L1Client client = rollup.L1.Client;
         Uri beacon = arguments.GetValue(_beacon) ?? L1Options.Servers(arguments.GetValue(_payer.L1))![0];
-        using BeaconBlobSource blobs =
-            new(new BeaconOptions { Endpoint = beacon, BlockId = BeaconBlockId.Detected }, terminal.Time);
+        using BeaconBlobSource blobs = new(new BeaconOptions { Endpoint = beacon }, terminal.Time);
         SlotOnL1 slot = rollup.L1.Require(await SlotOnL1.ReadAsync(
             client,
             blobs,

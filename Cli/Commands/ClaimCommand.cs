@@ -108,7 +108,7 @@ internal static class ClaimCommand
             }
 
             using BeaconBlobSource? source = arguments.GetValue(beacon) is { } node
-                ? new BeaconBlobSource(new BeaconOptions { Endpoint = node, BlockId = BeaconBlockId.Number, SecondsPerSlot = (ulong)deployment.Genesis.Timing.L1Slot.TotalSeconds }, terminal.Time)
+                ? new BeaconBlobSource(new BeaconOptions { Endpoint = node, SecondsPerSlot = (ulong)deployment.Genesis.Timing.L1Slot.TotalSeconds }, terminal.Time)
                 : null;
             FileBlobStore own = new(Path.Combine(folder.FullName, "blobs"));
             BlobArchive blobs =

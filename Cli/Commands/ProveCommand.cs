@@ -11,7 +11,7 @@ internal static class ProveCommand
     {
         Option<string[]> l1 = new("--l1") { Description = "JSON-RPC of an L1 execution node, best first; can be repeated", Required = true };
         Option<string> beacon = new("--beacon") { Description = "Beacon node for the blobs of L1" };
-        Option<bool> byNumber = new("--beacon-by-number") { Description = "The beacon endpoint names blocks by number, as anvil's does" };
+        Option<bool> byNumber = new("--beacon-by-number") { Description = "The beacon endpoint names blocks by number (default: it is asked)" };
         Option<string> rollup = new("--rollup") { Description = "Address of the rollup contract", Required = true };
         Option<ulong> deploymentBlock = new("--deployment-block") { Description = "L1 block of the rollup's deployment, or one before it" };
         Option<FileInfo> genesis = new("--genesis") { Description = "Genesis file of the rollup", Required = true };

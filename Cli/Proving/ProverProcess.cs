@@ -182,7 +182,7 @@ internal static class ProverProcess
     }
 
     private static BeaconBlobSource? Beacon(ProverSettings settings, TimeProvider time) => settings.Beacon is { } endpoint
-        ? new BeaconBlobSource(new BeaconOptions { Endpoint = ParseUri(endpoint, "--beacon"), BlockId = settings.BeaconByNumber ? BeaconBlockId.Number : BeaconBlockId.Slot }, time)
+        ? new BeaconBlobSource(new BeaconOptions { Endpoint = ParseUri(endpoint, "--beacon"), BlockId = settings.BeaconByNumber ? BeaconBlockId.Number : BeaconBlockId.Detected }, time)
         : null;
 
     private static Uri ParseUri(string text, string option) => Uri.TryCreate(text, UriKind.Absolute, out Uri? address)

@@ -9,8 +9,8 @@ public sealed record BeaconOptions
     /// <summary>Further nodes, which are asked for the blobs that one does not give.</summary>
     public IReadOnlyList<Uri> Fallbacks { get; init; } = [];
 
-    /// <summary>How it names blocks.</summary>
-    public BeaconBlockId BlockId { get; init; }
+    /// <summary>How it names blocks. By default the node is asked.</summary>
+    public BeaconBlockId BlockId { get; init; } = BeaconBlockId.Detected;
 
     /// <summary>Seconds of an L1 slot, where the node does not tell them.</summary>
     public ulong SecondsPerSlot { get; init; } = 12;
