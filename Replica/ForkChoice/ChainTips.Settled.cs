@@ -11,12 +11,14 @@ namespace Cloud.Replica.Chain;
 public sealed partial class ChainTips
 {
     private readonly SettledL1 _settledL1;
+    private readonly LostCheckpoints _lost = new();
 
     // Slots of locked checkpoints whose deposits a settled L1 block has displaced.
     private readonly HashSet<ulong> _displaced = [];
 
     /// <summary>The locked checkpoints that L1 can never take, lowest first. They bind nobody.</summary>
-    internal ImmutableArray<CheckpointHeader> VoidLocks => _void ??= [.. FindVoidLocks()];
+    internal ImmutableArray<CheckpointHeader> VoidLocks => _void ??=
+        [.. FindVoidLocks().Union(_lost.Newest is { } newest ? [newest] : []).OrderBy(static header => header.Slot)];
 
     /// <summary>The newest slots before one that L1 has passed for good without a checkpoint.</summary>
     /// <returns>None while L1 has a checkpoint that is not in this chain yet.</returns>
@@ -82,18 +84,37 @@ public sealed partial class ChainTips
         return Step(ChainOutcome.Accepted.Instance);
     }
 
+    /// <summary>L1 prunes when the window of the first of these has ended, so none can be posted again.</summary>
+    private void Lose(LandedCheckpoint[] pruned, L1BlockRef block)
+    {
+        if (pruned is [var first, ..] && first.Header.Slot < _lockedFrom)
+        {
+            Array.ForEach(pruned, landed => _lost.Add(landed.Header, landed.Skipped is null, block.Number));
+        }
+    }
+
+    /// <summary>A checkpoint whose lock has expired is lost, unless L1 has it.</summary>
+    private void Lose(CheckpointHeader expired, L1BlockRef block)
+    {
+        if (expired.FirstBlock > _root.Block.Number && !_landed.All.Any(landed => landed.Header == expired))
+        {
+            _lost.Add(expired, binds: false, block.Number);
+        }
+    }
+
     private IEnumerable<CheckpointHeader> FindVoidLocks()
     {
-        HashSet<Hash256>? found = null;
+        HashSet<Hash256> found = [.. _lost.Hashes];
         foreach (CheckpointHeader header in _locks.Values.Select(static held => held.Checkpoint))
         {
             // A start without a slot is genesis, or stored blocks whose checkpoint is not known.
             bool skipsSettled = header.Slot > _rootSlot
                 && header.FirstBlock <= _root.Block.Number + 1
                 && header.Parent != _settled.CheckpointHash;
-            if (skipsSettled || _displaced.Contains(header.Slot) || found?.Contains(header.Parent) == true)
+            if (skipsSettled || _displaced.Contains(header.Slot) || found.Contains(header.Hash)
+                || found.Contains(header.Parent))
             {
-                (found ??= []).Add(header.Hash);
+                found.Add(header.Hash);
                 yield return header;
             }
         }

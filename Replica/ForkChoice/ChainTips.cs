@@ -113,6 +113,12 @@ public sealed partial class ChainTips
     /// <summary>Different slots of the chain that are not on L1.</summary>
     public int UnpublishedSlots => _chain.Where(node => node.Block.Number > Tips.Checkpointed.Number).Select(node => node.Slot).Distinct().Count();
 
+    /// <summary>Whether the chain still lacks a checkpoint that L1 has under a number, or that is locked.</summary>
+    internal bool Lacks(ulong? number, CheckpointHeader header) => LastBlockOf(header) > Tips.Checkpointed.Number
+        && (number is null
+            ? FindLock(header.Slot)?.Checkpoint == header && !_nodes.ContainsKey(header.BlockHash)
+            : _landed.All.Any(landed => landed.Number == number && landed.Skipped is null && landed.Header == header));
+
     /// <summary>Whether a block stands on another, or is it.</summary>
     /// <param name="ancestor">Hash of the lower block.</param>
     /// <param name="descendant">Hash of the higher block.</param>
@@ -362,6 +368,7 @@ public sealed partial class ChainTips
         RecordHead(block);
         Forget();
         SettleDeep(block.Id);
+        AnchorLocks();
         return Step(ChainOutcome.Accepted.Instance);
     }
 
@@ -379,6 +386,7 @@ public sealed partial class ChainTips
         }
 
         _settledL1.Rewind(reorged.Ancestor.Number);
+        _lost.Rewind(reorged.Ancestor.Number);
 
         // Which slots are over is for the blocks to come to say.
         _overThrough = null;
@@ -421,6 +429,7 @@ public sealed partial class ChainTips
         _effects.Add(new ChainEffect.TipMoved(Tip.Finalized, from, last.LastBlock));
         SettleThrough(last.LastBlock.Number);
         _landed.Settle(last.Number);
+        AnchorLocks();
         return Step(ChainOutcome.Accepted.Instance);
     }
 
@@ -449,6 +458,7 @@ public sealed partial class ChainTips
                 Choose(new BreakReason.CheckpointInvalidated(invalidated.Number, block));
                 break;
             case RollupChange.ChainPruned pruned:
+                Lose([.. before.Where(landed => landed.Number > pruned.ProvenNumber)], block);
                 RemoveFrom(before, pruned.ProvenNumber + 1);
                 Choose(new BreakReason.EpochUnproven(pruned.ProvenNumber, block));
                 break;
@@ -477,7 +487,8 @@ public sealed partial class ChainTips
     {
         while (_options.Late is not null && _locks.Count > 0 && _locks.First().Key is var slot && slot < _lockedFrom)
         {
-            _locks.Remove(slot);
+            _locks.Remove(slot, out LockCertificate? expired);
+            Lose(expired!.Checkpoint, block);
             Choose(new BreakReason.SlotUnpublished(slot, block));
         }
     }
@@ -519,6 +530,16 @@ public sealed partial class ChainTips
         }
     }
 
+    /// <summary>A lock whose parent's lock is not here, as after a rebuild, counts once the parent settles.</summary>
+    private void AnchorLocks()
+    {
+        if (_options.Late is not null && _locks.Values.Any(
+            held => LastBlockOf(held.Checkpoint) > Tips.Locked.Number && _held.Contains(held.Checkpoint.BlockHash)))
+        {
+            Choose(null);
+        }
+    }
+
     private BlockId? Lower(BlockId tip) => tip.Number < _settled.Block.Number ? tip : null;
 
     private void Forget()
@@ -535,6 +556,7 @@ public sealed partial class ChainTips
         }
 
         _displaced.RemoveWhere(displaced => displaced <= _rootSlot);
+        _lost.ForgetThrough(_rootSlot);
     }
 
     private ChainStep Step(ChainOutcome outcome)

@@ -1,3 +1,4 @@
+using Cloud.Protocol.Locks;
 using Cloud.Protocol.Messages;
 using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Tallies;
@@ -109,15 +110,17 @@ public sealed partial class ReplicaNode
 
         Hash256 tip = _driver.FindL1Tip().Checkpoint ?? default;
         ulong last = 0;
-        foreach (NodeRecord.Locked locked in salvaged.OfType<NodeRecord.Locked>())
+        foreach (LockCertificate locked in salvaged.OfType<NodeRecord.Locked>().Select(static one => one.Certificate)
+            .OrderBy(static one => one.Checkpoint.Slot))
         {
-            CheckpointHeader header = locked.Certificate.Checkpoint;
+            // Also those on L1: until they settle, a lock on top of them counts only through theirs.
+            _ = _driver.HandleLock(locked, null, now);
+            CheckpointHeader header = locked.Checkpoint;
             if (header.Parent != tip)
             {
                 continue;
             }
 
-            _ = _driver.HandleLock(locked.Certificate, null, now);
             foreach (NodeRecord record in salvaged)
             {
                 if (record is NodeRecord.Executed { Proposal: var chunk } && chunk.Header.Slot == header.Slot)

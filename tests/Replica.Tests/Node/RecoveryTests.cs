@@ -175,6 +175,34 @@ public sealed class RecoveryTests : IDisposable
     });
 
     [Fact]
+    public void A_lock_comes_back_at_once_although_its_parent_on_L1_has_not_settled() =>
+        VirtualRun.Run(_time, async () =>
+    {
+        ReplicaOptions options =
+            Options with { Chain = new ChainOptions { Late = new LateInclusion(32, 30), SettleDepth = 12 } };
+        TestNode first = await TestNode.OpenAsync(_rollup, _time, options: options);
+        ChunkProposal chunk = await first.BuildAsync(1, 0, isLast: true);
+        CheckpointHeader posted = first.Checkpoint(1);
+        SignerSet signers = _rollup.Certify(chunk.Header).Signers;
+        await first.Node.LockArrivedAsync(new LockCertificate(_rollup.Genesis.Context, posted, signers));
+        await first.BuildAsync(2, 0, isLast: true);
+        CheckpointHeader waiting = first.Checkpoint(2, posted.Hash);
+        await first.Node.LockArrivedAsync(new LockCertificate(_rollup.Genesis.Context, waiting, signers));
+        await first.Node.DisposeAsync();
+        string aside = Path.Combine(_folder.Path, "aside");
+        Assert.True(Task.Run(() => WriteAsync(first.Journal, aside)).Wait(TimeSpan.FromMinutes(1)));
+
+        await using ReplicaNode node = (await TestNode.OpenAsync(_rollup, _time, options: options)).Node;
+        node.Connect(new OneCheckpoint(chunk));
+        await node.BeginSyncAsync(PromiseFile);
+        await node.L1MovedAsync(
+            NodeRollup.L1(100, 24, "", new RollupChange.CheckpointLanded(1, posted, AttestationVerdict.Valid)));
+        await node.SyncAsync(100, [aside], TimeSpan.Zero);
+        Assert.Equal((2UL, 2UL), (node.View.Latest.Number, node.View.Tips.Locked.Number));
+        Assert.Equal(waiting, Assert.Single(node.View.Locks).Checkpoint);
+    });
+
+    [Fact]
     public void A_journal_that_was_set_aside_supplies_the_chunks_of_a_lock_that_it_has_lost() =>
         VirtualRun.Run(_time, async () =>
     {

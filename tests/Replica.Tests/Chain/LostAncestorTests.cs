@@ -1,0 +1,77 @@
+using System.Collections.Immutable;
+using Cloud.Protocol.Locks;
+using Cloud.Protocol.Messages;
+using Cloud.Replica.Chain;
+using Cloud.Settlement.L1Events;
+
+namespace Cloud.Replica.Tests.Chain;
+
+/// <summary>Slots 1, 5 and 6 build on each other. The proof windows end with slots 7, 11 and 11.</summary>
+public sealed class LostAncestorTests
+{
+    private const double Slot = 36;
+
+    private readonly ChainDriver _d = new(new ChainOptions { Late = new LateInclusion(4, 1), SettleDepth = 3 });
+    private readonly ImmutableArray<ChainChunk> _one;
+    private readonly ImmutableArray<ChainChunk> _five;
+    private readonly CheckpointHeader _first;
+    private readonly CheckpointHeader _second;
+    private readonly CheckpointHeader _third;
+
+    public LostAncestorTests()
+    {
+        _one = _d.Slot(1, 1);
+        _five = _d.Slot(5, 1, _one[0]);
+        _first = _d.Checkpoint(_one.AsSpan());
+        _second = _d.Checkpoint(_five.AsSpan(), _first.Hash);
+        _third = _d.Checkpoint(_d.Slot(6, 1, _five[0]).AsSpan(), _second.Hash);
+    }
+
+    [Fact]
+    public void A_prune_voids_what_it_removes_and_the_locks_on_top_of_that()
+    {
+        _d.L1(Slot, ChainDriver.Landed(1, _first));
+        _d.L1(5 * Slot, ChainDriver.Landed(2, _second));
+        _d.L1(8 * Slot, new RollupChange.ChainPruned(0));
+        Assert.Equal(_second, _d.Tips.VoidLocks.LastOrDefault());
+
+        _d.Lock(_third);
+        Assert.Equal(_third, _d.Tips.VoidLocks[^1]);
+
+        _d.Reorg(1);
+        Assert.Empty(_d.Tips.VoidLocks);
+    }
+
+    [Fact]
+    public void A_pruned_checkpoint_without_a_quorum_frees_nobody()
+    {
+        _d.L1(Slot, ChainDriver.Landed(1, _first));
+        _d.L1(5 * Slot, ChainDriver.Landed(2, _second, AttestationVerdict.Insufficient));
+        _d.L1(8 * Slot, new RollupChange.ChainPruned(0));
+        Assert.DoesNotContain(_second, _d.Tips.VoidLocks);
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void A_lock_that_expires_voids_those_on_top_of_it_unless_L1_has_its_checkpoint(bool isPosted)
+    {
+        Array.ForEach([_first, _second, _third], _d.Lock);
+        _d.L1(Slot, isPosted ? [ChainDriver.Landed(1, _first)] : []);
+        _d.L1(8 * Slot);
+        Assert.Equal(isPosted ? null : _third, _d.Tips.VoidLocks.LastOrDefault());
+    }
+
+    [Fact]
+    public void A_lock_counts_as_soon_as_its_parent_settles_although_the_lock_of_the_parent_is_not_here()
+    {
+        _d.Execute(_one.AsSpan());
+        _d.L1(Slot, ChainDriver.Landed(1, _first));
+        _d.Execute(_five.AsSpan());
+        _d.Lock(_second);
+        Assert.Empty(_d.Tips.Unpublished);
+
+        Array.ForEach([1, 2, 3], block => _d.L1((5 * Slot) + block));
+        Assert.Equal(_second, Assert.Single(_d.Tips.Unpublished).Checkpoint);
+    }
+}
