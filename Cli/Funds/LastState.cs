@@ -88,6 +88,11 @@ internal sealed class LastState(ulong number, Hash256 hash, IBlobSource blobs) :
             ? Task.FromResult<BlobReading>(new BlobReading.Unavailable("The chain has ended before this checkpoint."))
             : blobs.ReadAsync(block, timestamp, versionedHashes, cancellationToken);
 
+    /// <inheritdoc/>
+    public Task<ImmutableArray<Hash256>?> FindListAsync(
+        Hash256 blobsHash, CancellationToken cancellationToken = default) =>
+        blobs.FindListAsync(blobsHash, cancellationToken);
+
     private Refusal Missed(ulong reached) => new(
         $"the last state could not be rebuilt: checkpoint {reached} of {number} was reached",
         "delete the folder claim in the data folder and try again");

@@ -64,7 +64,7 @@ public static class RebuiltRollup
         ArgumentNullException.ThrowIfNull(watcher);
         return new Follower(
             watcher,
-            ReaderOf(deployment.Genesis, watcher.Client, blobs),
+            ReaderOf(deployment.Genesis, watcher, blobs),
             world,
             RulesOf(deployment.Genesis, watcher.Client),
             new ChunkVerifier(senders, time, 1),
@@ -86,7 +86,7 @@ public static class RebuiltRollup
         ArgumentNullException.ThrowIfNull(watcher);
         return Follower.OfHistory(
             watcher,
-            ReaderOf(deployment.Genesis, watcher.Client, blobs),
+            ReaderOf(deployment.Genesis, watcher, blobs),
             world,
             RulesOf(deployment.Genesis, watcher.Client),
             new ChunkVerifier(new SenderCache(), time, 1),
@@ -139,6 +139,9 @@ public static class RebuiltRollup
 
     private static CheckpointReader ReaderOf(GenesisConfig genesis, IL1Client client, IBlobSource blobs) =>
         new(client, blobs, new SigningDomains(genesis.Context), (uint)genesis.Committee.SlotsPerEpoch);
+
+    private static CheckpointReader ReaderOf(GenesisConfig genesis, StoredWatcher watcher, IBlobSource blobs) =>
+        new(watcher, blobs, new SigningDomains(genesis.Context), (uint)genesis.Committee.SlotsPerEpoch);
 
     private static BlockRules RulesOf(GenesisConfig genesis, IL1Client client) =>
         new(genesis, ConsensusTimetable.Create(genesis.Timing).OrThrow())

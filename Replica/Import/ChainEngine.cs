@@ -17,6 +17,7 @@ using Cloud.Replica.Feed;
 using Cloud.Replica.Genesis;
 using Cloud.Replica.Statuses;
 using Cloud.Replica.Views;
+using Cloud.Settlement.Alarms;
 
 namespace Cloud.Replica.Node;
 
@@ -74,7 +75,8 @@ internal sealed class ChainEngine
         SecondExecutions second,
         CheckpointBook checkpoints,
         FlashblockNews news,
-        SettledBlocks settled)
+        SettledBlocks settled,
+        AlarmRegistry? alarms)
     {
         _genesis = genesis;
         _timetable = timetable;
@@ -97,7 +99,7 @@ internal sealed class ChainEngine
         _news = news;
         _settled = settled;
         settled.Released += statuses.Forget;
-        _fetches = new CheckpointFetches(pulls, options.Feed, (fetched, now) =>
+        _fetches = new CheckpointFetches(pulls, options.Feed, alarms, (number, header) => tree.Tips.Lacks(number, header), (fetched, now) =>
         {
             foreach (ChunkProposal chunk in fetched)
             {
@@ -551,7 +553,7 @@ internal sealed class ChainEngine
                         work.NextPull = ChunkExecutions.TakeBodies(work, bodies) > 0 ? at : work.NextPull;
                         Advance(work, at);
                     },
-                    _ => work.IsPulling = false);
+                    (_, _) => work.IsPulling = false);
                 break;
             case ChunkStep.Execute execute:
                 Interlocked.Increment(ref _wholeExecutions);

@@ -5,7 +5,6 @@ using Cloud.Protocol.Primitives;
 using Cloud.Settlement.Contracts;
 using Cloud.Settlement.Following;
 using Cloud.Settlement.L1;
-using Cloud.Settlement.L1Events;
 using Cloud.Settlement.Watching;
 using Cloud.Silo.Rollups;
 
@@ -23,9 +22,10 @@ internal sealed class ProvenCheckpoints(IL1Client client, RollupDeployment deplo
 
     private Address Rollup => deployment.Genesis.Rollup;
 
-    /// <summary>Lists them, newest first.</summary>
+    /// <summary>Lists them, newest first, without those whose header neither L1 nor the watcher shows.</summary>
     /// <exception cref="SnapshotException">L1 does not answer.</exception>
-    internal async IAsyncEnumerable<Proven> ListAsync([EnumeratorCancellation] CancellationToken token)
+    internal async IAsyncEnumerable<Proven> ListAsync(
+        StoredWatcher? watcher, [EnumeratorCancellation] CancellationToken token)
     {
         Dictionary<(ulong Number, Hash256 Hash), ulong> proofs = [];
         ulong? postedIn = null;
@@ -42,9 +42,10 @@ internal sealed class ProvenCheckpoints(IL1Client client, RollupDeployment deplo
                 else if (read is RollupEvent.CheckpointProposed posted)
                 {
                     if (proofs.Remove((posted.Number, posted.Record.PayloadHash), out ulong provenIn)
-                        && postedIn != log.BlockNumber)
+                        && postedIn != log.BlockNumber
+                        && await DescribeAsync(posted, log, provenIn, Stored, token).ConfigureAwait(false) is { } found)
                     {
-                        yield return await DescribeAsync(posted, log, provenIn, token).ConfigureAwait(false);
+                        yield return found;
                     }
 
                     postedIn = log.BlockNumber;
@@ -53,6 +54,9 @@ internal sealed class ProvenCheckpoints(IL1Client client, RollupDeployment deplo
 
             end = from;
         }
+
+        CheckpointHeader? Stored(PostedCheckpoint posted) =>
+            watcher is null ? null : HeaderSearch.FindStored(watcher, posted);
     }
 
     /// <summary>Finds the checkpoint that a manifest names. The manifest only says where to look.</summary>
@@ -74,7 +78,12 @@ internal sealed class ProvenCheckpoints(IL1Client client, RollupDeployment deplo
             && (await ReadLogsAsync(provenIn, provenIn, token).ConfigureAwait(false))
                 .Select(RollupEvent.Read).OfType<RollupEvent.EpochProven>()
                 .Any(proof => (proof.To, proof.PayloadHash) == (posted.Number, posted.Record.PayloadHash))
-                ? await DescribeAsync(posted, log, provenIn, token).ConfigureAwait(false)
+                ? await DescribeAsync(posted, log, provenIn, Named, token).ConfigureAwait(false)
+                : null;
+
+        CheckpointHeader? Named(PostedCheckpoint found) =>
+            manifest.Header is ['0', 'x', .. var hex] && hex.Length % 2 == 0 && hex.All(char.IsAsciiHexDigit)
+                ? HeaderSearch.Find(Convert.FromHexString(hex), found.Record.PayloadHash)
                 : null;
     }
 
@@ -93,23 +102,32 @@ internal sealed class ProvenCheckpoints(IL1Client client, RollupDeployment deplo
     private async Task<ImmutableArray<L1Log>> ReadLogsAsync(ulong from, ulong to, CancellationToken token) =>
         Require(await client.GetLogsAsync(new LogFilter(Rollup, from, to), token).ConfigureAwait(false));
 
-    private async Task<Proven> DescribeAsync(
-        RollupEvent.CheckpointProposed posted, L1Log log, ulong provenIn, CancellationToken token)
+    /// <summary>A call through another contract can hide the header, so calldata is only its second source.</summary>
+    private async Task<Proven?> DescribeAsync(
+        RollupEvent.CheckpointProposed proposed,
+        L1Log log,
+        ulong provenIn,
+        Func<PostedCheckpoint, CheckpointHeader?> findHeader,
+        CancellationToken token)
     {
-        L1Block? block = Require(await client.GetBlockAsync(BlockTag.Of(log.BlockNumber), token).ConfigureAwait(false));
-        L1TransactionData? transaction =
-            Require(await client.GetTransactionAsync(log.TransactionHash, log.BlockHash, token).ConfigureAwait(false));
-        if (block is null || transaction is null
-            || HeaderSearch.Find(transaction.Input.Span, posted.Record.PayloadHash) is not { } header)
+        L1Block block = Require(await client.GetBlockAsync(BlockTag.Of(log.BlockNumber), token).ConfigureAwait(false))
+            ?? throw Lacking();
+        PostedCheckpoint posted = new(
+            proposed.Number, proposed.Record, new(block.Number, block.Hash), block.Timestamp, log.TransactionHash);
+        if (findHeader(posted) is { } known)
         {
-            throw Unreadable($"it lacks transaction {log.TransactionHash}, which posted checkpoint {posted.Number}.");
+            return new Proven(posted, known, provenIn);
         }
 
-        L1BlockRef place = new(block.Number, block.Hash);
-        return new Proven(
-            new PostedCheckpoint(posted.Number, posted.Record, place, block.Timestamp, log.TransactionHash),
-            header,
-            provenIn);
+        L1TransactionData transaction =
+            Require(await client.GetTransactionAsync(log.TransactionHash, log.BlockHash, token).ConfigureAwait(false))
+            ?? throw Lacking();
+        return HeaderSearch.Find(transaction.Input.Span, posted.Record.PayloadHash) is { } header
+            ? new Proven(posted, header, provenIn)
+            : null;
+
+        SnapshotException Lacking() =>
+            Unreadable($"it lacks transaction {log.TransactionHash}, which posted checkpoint {proposed.Number}.");
     }
 
     /// <summary>A checkpoint with its header, and the L1 block of its proof.</summary>

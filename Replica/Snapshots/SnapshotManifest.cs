@@ -17,4 +17,8 @@ public sealed record SnapshotManifest(
     ulong PostedIn,
     ulong ProvenIn,
     DateTimeOffset CreatedAt,
-    ImmutableArray<string> Parts);
+    ImmutableArray<string> Parts)
+{
+    /// <summary>The checkpoint's header, since L1 need not show it. Null in snapshots of earlier releases.</summary>
+    public string? Header { get; init; }
+}

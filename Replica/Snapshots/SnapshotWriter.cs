@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using Cloud.Execution.Blocks;
 using Cloud.Execution.State;
+using Cloud.Protocol.Primitives;
 using Cloud.Replica.Chains;
 using Cloud.Settlement.L1;
 using Cloud.Settlement.Watching;
@@ -74,7 +75,7 @@ public sealed class SnapshotWriter(
     {
         ImmutableArray<SnapshotManifest> older = await store.ListAsync(token).ConfigureAwait(false);
         await foreach (ProvenCheckpoints.Proven proven in
-            new ProvenCheckpoints(client, deployment).ListAsync(token).ConfigureAwait(false))
+            new ProvenCheckpoints(client, deployment).ListAsync(watcher, token).ConfigureAwait(false))
         {
             if (proven.LastBlock <= world.Flattened.BlockNumber)
             {
@@ -127,7 +128,10 @@ public sealed class SnapshotWriter(
                 proven.Posted.Block.Number,
                 proven.ProvenIn,
                 time.GetUtcNow(),
-                [.. parts]);
+                [.. parts])
+            {
+                Header = Hex.Encode(proven.Header.Encode()),
+            };
             SnapshotManifest[] all = [manifest, .. older.Where(other => other.Checkpoint != checkpoint)];
             isListed = true;
             await store.WriteIndexAsync([.. all.Take(Kept)], token).ConfigureAwait(false);

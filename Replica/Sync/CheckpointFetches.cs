@@ -1,17 +1,30 @@
 using System.Collections.Immutable;
 using Cloud.Protocol.Messages;
 using Cloud.Replica.Feed;
+using Cloud.Settlement.Alarms;
+using Cloud.Settlement.Following;
 
 namespace Cloud.Replica.Node;
 
-/// <summary>Checkpoints on L1, or locked, whose chunks are not here: read back from there, or from who has them, again and again until it succeeds.</summary>
-internal sealed class CheckpointFetches(FeedPulls pulls, FeedOptions options, Action<ImmutableArray<ChunkProposal>, DateTimeOffset> found)
+/// <summary>Checkpoints on L1, or locked, whose chunks are not here: read back from there, or from who has them, for as long as the chain lacks them.</summary>
+internal sealed class CheckpointFetches(
+    FeedPulls pulls,
+    FeedOptions options,
+    AlarmRegistry? alarms,
+    Func<ulong?, CheckpointHeader, bool> isLacking,
+    Action<ImmutableArray<ChunkProposal>, DateTimeOffset> found)
 {
     // What is locked has no number yet, and is fetched one after the other.
     private const ulong Locked = ulong.MaxValue;
 
     /// <summary>Most at a time: each commits to its blobs for a twentieth of a second and more, and with a long chain to read all would come too late.</summary>
     private const int MaxRunning = 4;
+
+    // Many blobs from a slow beacon node take longer than a pull. The timeout doubles with each attempt, so often.
+    private const int MaxDoublings = 6;
+
+    // A locked checkpoint that is missing has an alarm of its own.
+    private readonly CheckpointWait _wait = new(alarms, "fetching");
 
     // The lowest first: the others stand on it.
     private readonly SortedDictionary<ulong, Fetch> _fetches = [];
@@ -31,18 +44,30 @@ internal sealed class CheckpointFetches(FeedPulls pulls, FeedOptions options, Ac
 
     internal void Tick(DateTimeOffset now)
     {
+        List<ulong>? obsolete = null;
         foreach ((ulong number, Fetch fetch) in _fetches)
         {
             if (_running >= MaxRunning)
             {
-                return;
+                break;
             }
 
-            if (!fetch.IsRunning && now >= fetch.NextAt)
+            if (fetch.IsRunning || now < fetch.NextAt)
+            {
+                continue;
+            }
+
+            if (fetch.Attempts == 0 || isLacking(number == Locked ? null : number, fetch.Header))
             {
                 Start(number, fetch, now);
             }
+            else
+            {
+                (obsolete ??= []).Add(number);
+            }
         }
+
+        obsolete?.ForEach(Remove);
     }
 
     /// <summary>When one may start; null where as many run as may, since the next one starts when one of them ends.</summary>
@@ -72,27 +97,45 @@ internal sealed class CheckpointFetches(FeedPulls pulls, FeedOptions options, Ac
             (source, token) => source.ReadCheckpointAsync(number == Locked ? null : number, fetch.Header, token),
             (chunks, at) =>
             {
-                End(fetch);
-
                 // What is on L1, or locked, is believed for its hash alone: the committee attested to it.
-                if (_fetches.TryGetValue(number, out Fetch? present) && present == fetch && chunks is { } read
-                    && fetch.Header.CommitsTo([.. read.Select(chunk => chunk.Header.Hash)]))
+                if (chunks is not { } read || !fetch.Header.CommitsTo([.. read.Select(chunk => chunk.Header.Hash)]))
                 {
-                    _fetches.Remove(number);
+                    Fail("L1's endpoint does not show it.", at);
+                    return;
+                }
+
+                End(fetch);
+                if (_fetches.GetValueOrDefault(number) == fetch)
+                {
+                    Remove(number);
                     found(read, at);
                 }
 
                 Tick(at);
             },
-            at =>
-            {
-                End(fetch);
-                Tick(at);
-            });
+            Fail,
+            number == Locked ? 1 : 1 << Math.Min(fetch.Attempts - 1, MaxDoublings));
         if (!isAsked)
         {
             End(fetch);
         }
+
+        void Fail(string cause, DateTimeOffset at)
+        {
+            End(fetch);
+            if (number != Locked && _fetches.ContainsKey(number))
+            {
+                _wait.Fail(number, cause, at);
+            }
+
+            Tick(at);
+        }
+    }
+
+    private void Remove(ulong number)
+    {
+        _fetches.Remove(number);
+        _wait.End(number);
     }
 
     private void End(Fetch fetch)

@@ -4,6 +4,7 @@ using Cloud.Protocol.Messages;
 using Cloud.Protocol.Tallies;
 using Cloud.Replica.Feed;
 using Cloud.Replica.Work;
+using static System.FormattableString;
 
 namespace Cloud.Replica.Node;
 
@@ -22,9 +23,14 @@ internal sealed class FeedPulls(IWorkRunner work, TimeProvider time, TimeSpan ti
     /// <summary>Asks beside the turns.</summary>
     /// <param name="ask">The question.</param>
     /// <param name="take">Takes the answer, in a turn.</param>
-    /// <param name="failed">Follows where there is none, in a turn.</param>
+    /// <param name="failed">Follows where there is none, with the cause, in a turn.</param>
+    /// <param name="timeouts">How many times the usual timeout it may take.</param>
     /// <returns>False where there is nobody to ask.</returns>
-    internal bool Pull<T>(Func<IFeedSource, CancellationToken, Task<T>> ask, Action<T, DateTimeOffset> take, Action<DateTimeOffset>? failed = null)
+    internal bool Pull<T>(
+        Func<IFeedSource, CancellationToken, Task<T>> ask,
+        Action<T, DateTimeOffset> take,
+        Action<string, DateTimeOffset>? failed = null,
+        int timeouts = 1)
     {
         if (Source is not { } source)
         {
@@ -36,14 +42,17 @@ internal sealed class FeedPulls(IWorkRunner work, TimeProvider time, TimeSpan ti
             T answer;
             try
             {
-                using CancellationTokenSource deadline = new(timeout, time);
+                using CancellationTokenSource deadline = new(timeout * timeouts, time);
                 answer = await ask(source, deadline.Token);
             }
-            catch (Exception)
+            catch (Exception failure)
             {
                 if (failed is not null)
                 {
-                    turns.Tell(failed);
+                    string cause = failure is OperationCanceledException
+                        ? Invariant($"No answer came within {(timeout * timeouts).TotalSeconds:0.#} s.")
+                        : failure.Message;
+                    turns.Tell(at => failed(cause, at));
                 }
 
                 return false;

@@ -34,6 +34,34 @@ public sealed class BlobArchive(IBlobStore store, IBlobSource? l1) : IBlobSource
         return reading;
     }
 
+    /// <inheritdoc/>
+    public async Task<ImmutableArray<Hash256>?> FindListAsync(
+        Hash256 blobsHash, CancellationToken cancellationToken = default)
+    {
+        try
+        {
+            if (await FindUncheckedAsync(blobsHash, cancellationToken).ConfigureAwait(false) is { } content
+                && StoredList.Read(content.Span, blobsHash) is { } stored)
+            {
+                return stored;
+            }
+        }
+        catch (IOException)
+        {
+            // The list has other sources, and the read of the blobs reports a store that fails.
+        }
+
+        return l1 is null ? null : await l1.FindListAsync(blobsHash, cancellationToken).ConfigureAwait(false);
+    }
+
+    /// <inheritdoc/>
+    public Task<bool> KeepListAsync(
+        ImmutableArray<Hash256> versionedHashes, CancellationToken cancellationToken = default)
+    {
+        (Hash256 name, Bytes content) = StoredList.Of(versionedHashes);
+        return KeepAsync([name], [content], cancellationToken);
+    }
+
     /// <summary>Reads blobs from the store alone, such as those of a locked checkpoint that is not on L1.</summary>
     /// <param name="versionedHashes">Their hashes.</param>
     /// <param name="cancellationToken">Ends the wait.</param>

@@ -45,8 +45,12 @@ public sealed class BlobPruner(FileBlobStore local, IBlobStore archive)
         return (deleted, unarchived);
     }
 
-    /// <summary>A blob's name is a versioned hash, whose first byte is 1.</summary>
+    /// <summary>A blob's name begins with 1. One list in 65,536 looks like a probe; the archive has it too.</summary>
     private static bool IsProbe(Hash256 name) => name.ToArray() is [0, 0, ..];
+
+    private static async Task<bool> IsIntactAsync(Bytes content, Hash256 name, CancellationToken cancellationToken) =>
+        StoredList.Read(content.Span, name) is not null
+        || await BlobCheck.IsAsync(content, name, cancellationToken).ConfigureAwait(false);
 
     /// <summary>The archive can be the local folder under another name. Then a local blob is the only copy.</summary>
     private async Task<bool> IsSameStoreAsync(CancellationToken cancellationToken)
@@ -70,12 +74,12 @@ public sealed class BlobPruner(FileBlobStore local, IBlobStore archive)
         // A store keeps the first content of a name, so a damaged blob must never get there.
         if (copy is null
             && await local.GetAsync(name, Kzg.BlobLength, cancellationToken).ConfigureAwait(false) is { } own
-            && await BlobCheck.IsAsync(own, name, cancellationToken).ConfigureAwait(false))
+            && await IsIntactAsync(own, name, cancellationToken).ConfigureAwait(false))
         {
             await archive.PutAsync(name, own, cancellationToken).ConfigureAwait(false);
             copy = await archive.GetAsync(name, Kzg.BlobLength, cancellationToken).ConfigureAwait(false);
         }
 
-        return copy is { } archived && await BlobCheck.IsAsync(archived, name, cancellationToken).ConfigureAwait(false);
+        return copy is { } archived && await IsIntactAsync(archived, name, cancellationToken).ConfigureAwait(false);
     }
 }

@@ -19,8 +19,20 @@ namespace Cloud.Settlement.Following;
 /// <param name="epochSlots">Slots of an epoch.</param>
 public sealed class CheckpointReader(IL1Client client, IBlobSource blobs, SigningDomains domains, uint epochSlots)
 {
+    private readonly PartSearch _parts = new(client, blobs, domains.Context.Rollup);
+    private readonly StoredWatcher? _watcher;
+
     // The checkpoints of a batch are read one after the other, and its blobs are fetched and decoded once.
     private volatile OpenBatch? _batch;
+
+    /// <summary>Makes a reader that stores in a watcher what the calldata of a posting does not show.</summary>
+    /// <param name="watcher">L1.</param>
+    /// <param name="blobs">Where blobs are read.</param>
+    /// <param name="domains">The rollup.</param>
+    /// <param name="epochSlots">Slots of an epoch.</param>
+    public CheckpointReader(StoredWatcher watcher, IBlobSource blobs, SigningDomains domains, uint epochSlots)
+        : this((watcher ?? throw new ArgumentNullException(nameof(watcher))).Client, blobs, domains, epochSlots) =>
+        _watcher = watcher;
 
     /// <summary>Reads a checkpoint.</summary>
     /// <param name="posted">The checkpoint.</param>
@@ -47,15 +59,16 @@ public sealed class CheckpointReader(IL1Client client, IBlobSource blobs, Signin
     public async Task<CheckpointReading> ReadProvenAsync(PostedCheckpoint posted, CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(posted);
-        if (posted.Record.IsInsideBatch && _batch is { } batch && batch.Mark == posted.Record.BlobsHash)
+        if (posted.Record.IsInsideBatch && _batch is { } batch && batch.Mark == posted.Record.BlobsHash
+            && batch.Posting.Transaction.Hash == posted.Transaction)
         {
-            return Pick(posted.Record, batch.Checkpoints, null, null);
+            return Pick(posted, batch.Posting, batch.Checkpoints, null);
         }
 
-        (L1TransactionData? transaction, ImmutableArray<Bytes> data, string? problem) = await ReadDataAsync(posted, cancellationToken).ConfigureAwait(false);
-        return transaction is null
+        (PostingRecord? posting, ImmutableArray<Bytes> data, string? problem) = await ReadDataAsync(posted, cancellationToken).ConfigureAwait(false);
+        return posting is null
             ? new CheckpointReading.Unavailable(problem!)
-            : await BackgroundWork.RunAsync(() => Read(posted, transaction, data), cancellationToken).ConfigureAwait(false);
+            : await BackgroundWork.RunAsync(() => Read(posted, posting, data), cancellationToken).ConfigureAwait(false);
     }
 
     private async Task<CheckpointReading> ReadAsync(PostedCheckpoint posted, PostedCheckpoint parent, RollupState state, bool wantsChunks, CancellationToken cancellationToken)
@@ -76,18 +89,18 @@ public sealed class CheckpointReader(IL1Client client, IBlobSource blobs, Signin
             return new CheckpointReading.Unavailable($"The committee of epoch {epoch} is not known. Follow the rollup from the block of its deployment on, or from one before it.");
         }
 
-        (L1TransactionData? transaction, ImmutableArray<Bytes> blobs, string? problem) = await ReadDataAsync(posted, cancellationToken).ConfigureAwait(false);
-        if (transaction is null)
+        (PostingRecord? posting, ImmutableArray<Bytes> blobs, string? problem) = await ReadDataAsync(posted, cancellationToken).ConfigureAwait(false);
+        if (posting is null)
         {
             return new CheckpointReading.Unavailable(problem!);
         }
 
         // Signatures of the committee and a decompression.
-        return await BackgroundWork.RunAsync(() => Read(posted, parent, committee, transaction, blobs, wantsChunks), cancellationToken).ConfigureAwait(false);
+        return await BackgroundWork.RunAsync(() => Read(posted, parent, committee, posting, blobs, wantsChunks), cancellationToken).ConfigureAwait(false);
     }
 
     /// <summary>The transaction that posted a checkpoint, with the hashes of all its blobs, and the blobs; or why they cannot be had.</summary>
-    private async Task<(L1TransactionData? Transaction, ImmutableArray<Bytes> Blobs, string? Problem)> ReadDataAsync(PostedCheckpoint posted, CancellationToken cancellationToken)
+    private async Task<(PostingRecord? Posting, ImmutableArray<Bytes> Blobs, string? Problem)> ReadDataAsync(PostedCheckpoint posted, CancellationToken cancellationToken)
     {
         if (!(await client.GetTransactionAsync(posted.Transaction, posted.Block.Hash, cancellationToken).ConfigureAwait(false)).TryGet(out L1TransactionData? transaction, out L1Failure? failure)
             || transaction is null)
@@ -95,95 +108,122 @@ public sealed class CheckpointReader(IL1Client client, IBlobSource blobs, Signin
             return (null, [], failure?.Message ?? $"L1 does not know the transaction {posted.Transaction} of a block that it has. Name another endpoint (--l1).");
         }
 
-        if (PostedBlobs.PartsOf(transaction, posted.Record.BlobsHash) is not { } parts)
-        {
-            return (null, [], $"L1 gives other blob hashes for the transaction {posted.Transaction} than the contract saw. Name another endpoint (--l1): this one returns false data.");
-        }
-
-        BlobReading reading = await blobs.ReadAsync(posted.Block, posted.Timestamp, transaction.BlobHashes, cancellationToken).ConfigureAwait(false);
-        return reading is not BlobReading.Found own ? (null, [], ((BlobReading.Unavailable)reading).Message)
-            : parts.IsEmpty ? (transaction, own.Blobs, null)
-            : await ReadPartsAsync(posted, transaction, own.Blobs, parts, cancellationToken).ConfigureAwait(false);
-    }
-
-    /// <summary>Adds the blobs that were posted ahead of a checkpoint.</summary>
-    private async Task<(L1TransactionData? Transaction, ImmutableArray<Bytes> Blobs, string? Problem)> ReadPartsAsync(
-        PostedCheckpoint posted, L1TransactionData transaction, ImmutableArray<Bytes> own, ImmutableArray<ImmutableArray<Hash256>> parts, CancellationToken cancellationToken)
-    {
-        if (!(await PostedBlobs.FindAsync(client, domains.Context.Rollup, posted, parts, cancellationToken).ConfigureAwait(false)).TryGet(out ImmutableArray<L1Log> logs, out L1Failure? failure))
+        if (!(await _parts.FindAsync(posted, transaction, cancellationToken).ConfigureAwait(false))
+            .TryGet(out ImmutableArray<ImmutableArray<Hash256>> parts, out failure))
         {
             return (null, [], failure.Message);
         }
 
+        BlobReading reading = await blobs.ReadAsync(posted.Block, posted.Timestamp, transaction.BlobHashes, cancellationToken).ConfigureAwait(false);
+        if (reading is BlobReading.Found own && !parts.IsEmpty)
+        {
+            reading = await ReadPartsAsync(posted, parts, cancellationToken).ConfigureAwait(false);
+            reading = reading is BlobReading.Found ahead ? new BlobReading.Found([.. own.Blobs, .. ahead.Blobs]) : reading;
+        }
+
+        return reading is BlobReading.Found all
+            ? (new PostingRecord(transaction, parts), all.Blobs, null)
+            : (null, [], ((BlobReading.Unavailable)reading).Message);
+    }
+
+    /// <summary>Reads the blobs that were posted ahead of a checkpoint.</summary>
+    private async Task<BlobReading> ReadPartsAsync(
+        PostedCheckpoint posted, ImmutableArray<ImmutableArray<Hash256>> parts, CancellationToken cancellationToken)
+    {
+        if (!(await PostedBlobs.FindAsync(client, domains.Context.Rollup, posted, parts, cancellationToken).ConfigureAwait(false)).TryGet(out ImmutableArray<L1Log> logs, out L1Failure? failure))
+        {
+            // Only a beacon node needs their block. A store and peers find blobs by their hashes.
+            return await blobs
+                .ReadAsync(posted.Block, posted.Timestamp, [.. parts.SelectMany(static part => part)], cancellationToken)
+                .ConfigureAwait(false) as BlobReading.Found ?? (BlobReading)new BlobReading.Unavailable(failure.Message);
+        }
+
         ImmutableArray<Bytes>.Builder all = ImmutableArray.CreateBuilder<Bytes>();
-        all.AddRange(own);
         for (int i = 0; i < parts.Length; i++)
         {
             if (!(await client.GetBlockAsync(logs[i].BlockHash, cancellationToken).ConfigureAwait(false)).TryGet(out L1Block? block, out failure) || block is null)
             {
-                return (null, [], failure?.Message ?? $"L1 does not have the block {logs[i].BlockNumber} any more, in which blobs of checkpoint {posted.Number} were.");
+                return new BlobReading.Unavailable(failure?.Message ?? $"L1 does not have the block {logs[i].BlockNumber} any more, in which blobs of checkpoint {posted.Number} were.");
             }
 
             BlobReading reading = await blobs.ReadAsync(new L1BlockRef(block.Number, block.Hash), block.Timestamp, parts[i], cancellationToken).ConfigureAwait(false);
             if (reading is not BlobReading.Found found)
             {
-                return (null, [], ((BlobReading.Unavailable)reading).Message);
+                return reading;
             }
 
             all.AddRange(found.Blobs);
         }
 
-        return (transaction with { BlobHashes = [.. transaction.BlobHashes, .. parts.SelectMany(static part => part)] }, all.ToImmutable(), null);
+        return new BlobReading.Found(all.ToImmutable());
     }
 
-    private CheckpointReading Read(PostedCheckpoint posted, PostedCheckpoint parent, Committee committee, L1TransactionData transaction, ImmutableArray<Bytes> blobs, bool wantsChunks)
+    private CheckpointReading Read(PostedCheckpoint posted, PostedCheckpoint parent, Committee committee, PostingRecord posting, ImmutableArray<Bytes> blobs, bool wantsChunks)
     {
         ReadOnlySpan<byte> first = blobs[0].Span;
         if (AttestationCheck.Find(domains, committee, posted.Record, first) is { } fault)
         {
-            Accusation accusation = AttestationCheck.Accuse(fault, posted.Number, posted.Record, parent.Record, transaction.BlobHashes, committee, first);
-            return new CheckpointReading.Invalid(fault, accusation, HeaderSearch.Find(transaction.Input.Span, posted.Record.PayloadHash));
+            Accusation accusation = AttestationCheck.Accuse(fault, posted.Number, posted.Record, parent.Record, posting.BlobHashes, committee, first);
+            return new CheckpointReading.Invalid(fault, accusation, posting.FindHeader(posted.Record));
         }
 
         // Contracts before version 3 take no batch, and their older readers do not know its frame.
         if (!parent.Record.IsInsideBatch && BlobFrame.IsBatch(first))
         {
             return new CheckpointReading.Unreadable(
-                new BlobRefusal.BadFrame("of a batch, not of one checkpoint"),
-                HeaderSearch.Find(transaction.Input.Span, posted.Record.PayloadHash));
+                new BlobRefusal.BadFrame("of a batch, not of one checkpoint"), posting.FindHeader(posted.Record));
         }
 
-        return !wantsChunks && HeaderSearch.Find(transaction.Input.Span, posted.Record.PayloadHash) is { } header
-            ? new CheckpointReading.Attested(header) { IsPrefix = BlobFrame.KindOf(first).IsPrefix() }
-            : Read(posted, transaction, blobs);
+        if (wantsChunks || posting.FindHeader(posted.Record) is not { } header)
+        {
+            return Read(posted, posting, blobs);
+        }
+
+        Complete(posted, posting, header);
+        return new CheckpointReading.Attested(header) { IsPrefix = BlobFrame.KindOf(first).IsPrefix() };
     }
 
-    private CheckpointReading Read(PostedCheckpoint posted, L1TransactionData transaction, ImmutableArray<Bytes> blobs)
+    private CheckpointReading Read(PostedCheckpoint posted, PostingRecord posting, ImmutableArray<Bytes> blobs)
     {
         CheckpointRecord record = posted.Record;
-        CheckpointHeader? header = HeaderSearch.Find(transaction.Input.Span, record.PayloadHash);
         if (!BlobFrame.Decode(blobs).TryGet(out BlobFrame? frame, out BlobRefusal? reason)
             || !CheckpointBatch.Decode(frame).TryGet(out ImmutableArray<CheckpointData> checkpoints, out reason))
         {
-            return new CheckpointReading.Unreadable(reason, header);
+            return new CheckpointReading.Unreadable(reason, posting.FindHeader(record));
         }
 
-        _batch = record.IsInsideBatch ? new OpenBatch(record.BlobsHash, checkpoints) : null;
+        _batch = record.IsInsideBatch ? new OpenBatch(record.BlobsHash, posting, checkpoints) : null;
         return record.IsInsideBatch
-            ? Pick(record, checkpoints, null, header)
-            : Pick(record, [checkpoints[^1]], frame.Attestations, header);
+            ? Pick(posted, posting, checkpoints, null)
+            : Pick(posted, posting, [checkpoints[^1]], frame.Attestations);
     }
 
-    private static CheckpointReading Pick(
-        CheckpointRecord record,
+    private CheckpointReading Pick(
+        PostedCheckpoint posted,
+        PostingRecord posting,
         ImmutableArray<CheckpointData> checkpoints,
-        BlobAttestations? attestations,
-        CheckpointHeader? header) =>
-        checkpoints.FirstOrDefault(one => one.Header.Hash == record.PayloadHash && one.Header.Slot == record.Slot)
-            is { } data
-            ? new CheckpointReading.Readable(data) { Attestations = attestations }
-            : new CheckpointReading.Unreadable(
-                new BlobRefusal.Inconsistent("the header in the blobs is the one that was posted"), header);
+        BlobAttestations? attestations)
+    {
+        CheckpointRecord record = posted.Record;
+        if (checkpoints.FirstOrDefault(one => one.Header.Hash == record.PayloadHash && one.Header.Slot == record.Slot)
+            is not { } data)
+        {
+            return new CheckpointReading.Unreadable(
+                new BlobRefusal.Inconsistent("the header in the blobs is the one that was posted"),
+                posting.FindHeader(record));
+        }
 
-    private sealed record OpenBatch(Hash256 Mark, ImmutableArray<CheckpointData> Checkpoints);
+        Complete(posted, posting, data.Header);
+        return new CheckpointReading.Readable(data) { Attestations = attestations };
+    }
+
+    private void Complete(PostedCheckpoint posted, PostingRecord posting, CheckpointHeader header)
+    {
+        if (_watcher is not null)
+        {
+            posting.Complete(_watcher, posted, header);
+        }
+    }
+
+    private sealed record OpenBatch(Hash256 Mark, PostingRecord Posting, ImmutableArray<CheckpointData> Checkpoints);
 }

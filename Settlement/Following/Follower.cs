@@ -312,8 +312,11 @@ public sealed class Follower
 
     private void Take(WatchedBlock block, List<FollowerEvent> events)
     {
+        BlockPostings postings = new(block);
         foreach ((RollupEvent read, L1Log log) in block.Events)
         {
+            (PostedCheckpoint Posted, PostedCheckpoint Parent) added =
+                read is RollupEvent.CheckpointProposed proposed ? postings.Add(proposed, log) : default;
             if (_resumesAfter is { } stored)
             {
                 bool isStored = read == new RollupEvent.CheckpointProposed(stored.Number, stored.Record);
@@ -323,10 +326,8 @@ public sealed class Follower
 
             switch (read)
             {
-                case RollupEvent.CheckpointProposed proposed:
-                    PostedCheckpoint posted = new(
-                        proposed.Number, proposed.Record, new L1BlockRef(block.Header.Number, block.Header.Hash), block.Header.Timestamp, log.TransactionHash);
-                    _queue.Add((posted, ParentOf(proposed.Number, block.Before), block.After));
+                case RollupEvent.CheckpointProposed:
+                    _queue.Add((added.Posted, added.Parent, block.After));
                     break;
                 case RollupEvent.CheckpointInvalidated invalidated:
                     Remove(other => other.Number >= invalidated.Number, events);
@@ -343,12 +344,6 @@ public sealed class Follower
             }
         }
     }
-
-    /// <summary>The checkpoint below one that was just posted: the newest of what is waiting, followed or known to the contract.</summary>
-    private PostedCheckpoint ParentOf(ulong number, RollupState before) =>
-        _queue.Count > 0 && _queue[^1].Posted.Number + 1 == number ? _queue[^1].Posted
-        : before.At(number - 1) ?? _chain.LastOrDefault(followed => followed.Posted.Number == number - 1)?.Posted
-        ?? before.Pending;
 
     /// <summary>After a reorganisation the contract can have checkpoints again that were left out before.</summary>
     private void Restore(RollupState state)

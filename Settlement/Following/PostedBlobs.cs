@@ -1,5 +1,6 @@
 using System.Buffers.Binary;
 using System.Collections.Immutable;
+using System.Runtime.CompilerServices;
 using Cloud.Protocol.Primitives;
 using Cloud.Settlement.Contracts;
 using Cloud.Settlement.L1;
@@ -21,7 +22,7 @@ public static class PostedBlobs
     /// <summary>The blobs that are posted ahead of a checkpoint. Total: any calldata gives a list or none.</summary>
     /// <param name="transaction">The transaction that posted the checkpoint, through whatever contract the call went.</param>
     /// <param name="blobsHash">What the contract has: the hash of all versioned hashes.</param>
-    /// <returns>Versioned hashes, those of a transaction in one item; none where its own blobs are all; null where the hash is of other blobs.</returns>
+    /// <returns>Versioned hashes, those of a transaction in one item; none where its own blobs are all; null where the transaction does not show them (<see cref="PartSearch"/> finds them then).</returns>
     public static ImmutableArray<ImmutableArray<Hash256>>? PartsOf(L1TransactionData transaction, in Hash256 blobsHash)
     {
         ArgumentNullException.ThrowIfNull(transaction);
@@ -57,37 +58,44 @@ public static class PostedBlobs
     {
         ArgumentNullException.ThrowIfNull(client);
         ArgumentNullException.ThrowIfNull(posted);
-        Hash256 topic = ContractArtifact.Rollup.Topic("BlobsPosted");
         Dictionary<Hash256, L1Log> found = [];
         Hash256[] wanted = [.. parts.Select(static part => CheckpointRecord.HashOfBlobs(part.AsSpan()))];
-        ulong to = posted.Block.Number;
-        for (ulong range = FirstRange; wanted.Any(hash => !found.ContainsKey(hash)) && range <= MostBlocks; range *= 2)
+        IAsyncEnumerator<L1Result<ImmutableArray<L1Log>>> pages =
+            ListAsync(client, rollup, posted, cancellationToken).GetAsyncEnumerator(cancellationToken);
+        await using (pages.ConfigureAwait(false))
         {
-            ulong from = posted.Block.Number > range ? posted.Block.Number - range : 0;
-            if (!(await client.GetLogsAsync(new LogFilter(rollup, from, to), cancellationToken).ConfigureAwait(false)).TryGet(out ImmutableArray<L1Log> logs, out L1Failure? failure))
+            while (!wanted.All(found.ContainsKey) && await pages.MoveNextAsync().ConfigureAwait(false))
             {
-                return new L1Result<ImmutableArray<L1Log>>.Failed(failure);
-            }
+                if (!pages.Current.TryGet(out ImmutableArray<L1Log> logs, out _))
+                {
+                    return pages.Current;
+                }
 
-            foreach (L1Log log in logs)
-            {
-                if (log.Topics.Length == 2 && log.Topics[0] == topic)
+                foreach (L1Log log in logs)
                 {
                     found.TryAdd(log.Topics[1], log);
                 }
             }
-
-            if (from == 0)
-            {
-                break;
-            }
-
-            to = from - 1;
         }
 
         return wanted.All(found.ContainsKey)
             ? new L1Result<ImmutableArray<L1Log>>.Ok([.. wanted.Select(hash => found[hash])])
             : new L1Result<ImmutableArray<L1Log>>.Failed(new L1Failure.Unavailable($"L1 does not give the events of all blobs of checkpoint {posted.Number}. Name another endpoint (--l1)."));
+    }
+
+    /// <summary>The events of the parts up to a checkpoint's block, newest first, in ever longer ranges.</summary>
+    internal static async IAsyncEnumerable<L1Result<ImmutableArray<L1Log>>> ListAsync(
+        IL1Client client, Address rollup, PostedCheckpoint posted, [EnumeratorCancellation] CancellationToken token)
+    {
+        Hash256 topic = ContractArtifact.Rollup.Topic("BlobsPosted");
+        for (ulong range = FirstRange, end = posted.Block.Number + 1; range <= MostBlocks && end > 0; range *= 2)
+        {
+            ulong from = posted.Block.Number - Math.Min(posted.Block.Number, range);
+            yield return (await client.GetLogsAsync(new LogFilter(rollup, from, end - 1), token).ConfigureAwait(false))
+                .Map(logs => new L1Result<ImmutableArray<L1Log>>.Ok(
+                    [.. logs.Where(log => log.Topics.Length == 2 && log.Topics[0] == topic).Reverse()]));
+            end = from;
+        }
     }
 
     /// <summary>Reads the parts from the arguments of a call; null where they are none.</summary>

@@ -40,6 +40,29 @@ public sealed class PeerBlobSource(IBlobSource beacon, IReadOnlyList<PeerClient>
         return new BlobReading.Unavailable(message);
     }
 
+    /// <inheritdoc/>
+    public async Task<ImmutableArray<Hash256>?> FindListAsync(
+        Hash256 blobsHash, CancellationToken cancellationToken = default)
+    {
+        foreach (PeerClient peer in peers)
+        {
+            try
+            {
+                byte[]? content = await peer.GetBlobAsync(blobsHash, cancellationToken).ConfigureAwait(false);
+                if (StoredList.Read(content, blobsHash) is { } list)
+                {
+                    return list;
+                }
+            }
+            catch (IOException)
+            {
+                // The next peer or L1's events may have it. A peer that is away has an alarm of its own.
+            }
+        }
+
+        return null;
+    }
+
     private static async Task<ImmutableArray<Bytes>> ReadAsync(
         PeerClient peer, ImmutableArray<Hash256> versionedHashes, CancellationToken cancellationToken)
     {

@@ -18,7 +18,8 @@ public interface IL1
     /// <param name="number">Number of the checkpoint.</param>
     /// <param name="header">Its header, to tell it from another one that had the number before a reorganisation.</param>
     /// <param name="cancellationToken">Ends the wait.</param>
-    /// <returns>The chunks with bodies, in order; null where they cannot be had at present.</returns>
+    /// <returns>The chunks with bodies, in order; null where L1 does not show that checkpoint.</returns>
+    /// <exception cref="IOException">It cannot be read at present. The message says why.</exception>
     Task<ImmutableArray<ChunkProposal>?> ReadAsync(ulong number, CheckpointHeader header, CancellationToken cancellationToken = default);
 
     /// <summary>Reads the chunks of a locked checkpoint from the blob store. L1 need not have it.</summary>

@@ -21,10 +21,10 @@ public sealed class RollupL1 : IL1, IDisposable
 {
     private const int PackedKept = 8;
 
-    private readonly IL1Client _client;
     private readonly Publisher? _publisher;
     private readonly BlobArchive _blobs;
     private readonly RollupL1Options _options;
+    private readonly TimeProvider _time;
     private readonly PollTimes _polls;
     private readonly StoredWatcher _watcher;
     private readonly string _folder;
@@ -55,12 +55,12 @@ public sealed class RollupL1 : IL1, IDisposable
             _watcher.RecallView();
         }
 
-        _client = _watcher.Client;
         _publisher = publisher;
         _blobs = blobs;
         _options = options;
+        _time = time;
         _polls = new PollTimes(options.PollInterval, time);
-        _reader = new CheckpointReader(_client, blobs, new SigningDomains(options.Context), options.Clock.EpochSlots);
+        _reader = new CheckpointReader(_watcher, blobs, new SigningDomains(options.Context), options.Clock.EpochSlots);
         _packer = new PublicationPacker(_reader, options.Clock, options.ProvesEarly) { Calls = options.Calls };
         if (publisher is not null)
         {
@@ -155,6 +155,11 @@ public sealed class RollupL1 : IL1, IDisposable
         {
             Hash256 blobsHash = CheckpointRecord.HashOfBlobs(own.VersionedHashes.AsSpan());
             ImmutableInterlocked.Update(ref _packed, known => [.. known.TakeLast(PackedKept - 1), blobsHash]);
+            if (own.VersionedHashes.Length > 1)
+            {
+                // Whoever posts a copy can spread the blobs over transactions, and hide their order from L1's readers.
+                _ = await _blobs.KeepListAsync(own.VersionedHashes, cancellationToken).ConfigureAwait(false);
+            }
         }
 
         return outcome;
@@ -196,27 +201,25 @@ public sealed class RollupL1 : IL1, IDisposable
     public async Task<ImmutableArray<ChunkProposal>?> ReadAsync(ulong number, CheckpointHeader header, CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(header);
-        if (View is not { } view)
+        if (FindPosted(number) is not { } posted || posted.Record.PayloadHash != header.Hash)
         {
             return null;
         }
 
-        // Who asks was told of the checkpoint when it was followed, and that its committee attested it. The committees of long ago are forgotten since.
-        CheckpointReading? reading = view.State.At(number) is { } posted
-            ? posted.Record.PayloadHash != header.Hash ? null
-                : view.State.Committees.ContainsKey(posted.Record.Slot / _options.Clock.EpochSlots) ? await _reader.ReadAsync(posted, view.State.At(number - 1) ?? posted, view.State, cancellationToken).ConfigureAwait(false)
-                : await _reader.ReadProvenAsync(posted, cancellationToken).ConfigureAwait(false)
-            : number < view.State.Proven.Number ? await ReadProvenAsync(number, header, cancellationToken).ConfigureAwait(false)
-            : null;
-        if (reading is CheckpointReading.Unavailable unavailable)
+        // It was judged when it was followed. Its parent and its committee may be forgotten since.
+        switch (await _reader.ReadProvenAsync(posted, cancellationToken).ConfigureAwait(false))
         {
-            Failed?.Invoke(new L1Failure.Unavailable(unavailable.Message));
+            case CheckpointReading.Readable readable:
+                LastReadBack = number;
+                return ChunksOf(readable.Data);
+            case CheckpointReading.Unavailable unavailable:
+                Failed?.Invoke(new L1Failure.Unavailable(unavailable.Message));
+                throw new IOException(unavailable.Message);
+            case CheckpointReading.Unreadable unreadable:
+                throw new IOException($"Its blobs do not hold its data: {unreadable.Reason}");
+            case var other:
+                throw new InvalidOperationException($"Unknown reading {other}.");
         }
-
-        LastReadBack = reading is CheckpointReading.Readable ? number : LastReadBack;
-        return reading is CheckpointReading.Readable readable
-            ? ChunksOf(readable.Data)
-            : null;
     }
 
     /// <inheritdoc/>
@@ -254,12 +257,6 @@ public sealed class RollupL1 : IL1, IDisposable
         return null;
     }
 
-    /// <summary>Reads a checkpoint that the contract has forgotten, and the watcher has stored.</summary>
-    private async Task<CheckpointReading?> ReadProvenAsync(ulong number, CheckpointHeader header, CancellationToken cancellationToken) =>
-        _watcher.Find(log => log.FindCheckpoint(number)) is { } posted && posted.Record.PayloadHash == header.Hash
-            ? await _reader.ReadProvenAsync(posted, cancellationToken).ConfigureAwait(false)
-            : null;
-
     /// <inheritdoc/>
     public void Dispose()
     {
@@ -275,6 +272,16 @@ public sealed class RollupL1 : IL1, IDisposable
             Directory.Delete(_folder, recursive: true);
         }
     }
+
+    /// <summary>The checkpoint that L1 has under a number, of any age; null for none, or without a view.</summary>
+    private PostedCheckpoint? FindPosted(ulong number) => View?.State is not { } state ? null
+        : number >= state.Proven.Number ? state.At(number)
+        : _watcher.Find(log => log.FindCheckpoint(number));
+
+    /// <summary>Whether L1 has removed a checkpoint since: by a prune, an invalidation or a reorganisation.</summary>
+    private bool IsDropped(PostedCheckpoint posted) =>
+        _watcher.View is { } view && view.Head.Number >= posted.Block.Number
+        && (view.State.Pending.Number < posted.Number || (FindPosted(posted.Number) ?? posted) != posted);
 
     private ImmutableArray<ChunkProposal> ChunksOf(CheckpointData data) =>
     [
@@ -361,25 +368,20 @@ public sealed class RollupL1 : IL1, IDisposable
     private async Task<L1Update.Block> BlockOfAsync(WatchedBlock block, CancellationToken cancellationToken)
     {
         ImmutableArray<RollupChange>.Builder changes = ImmutableArray.CreateBuilder<RollupChange>();
-        PostedCheckpoint last = block.Before.Pending;
+        BlockPostings postings = new(block);
         foreach ((RollupEvent read, L1Log log) in block.Events)
         {
             switch (read)
             {
                 case RollupEvent.CheckpointProposed proposed:
-                    PostedCheckpoint posted = new(
-                        proposed.Number, proposed.Record, new L1BlockRef(block.Header.Number, block.Header.Hash), block.Header.Timestamp, log.TransactionHash);
-                    PostedCheckpoint parent = last.Number + 1 == posted.Number ? last : block.Before.At(posted.Number - 1) ?? last;
+                    (PostedCheckpoint posted, PostedCheckpoint parent) = postings.Add(proposed, log);
                     changes.Add(await ChangeOfAsync(posted, parent, block.After, cancellationToken).ConfigureAwait(false));
-                    last = posted;
                     break;
                 case RollupEvent.CheckpointInvalidated invalidated:
                     changes.Add(new RollupChange.CheckpointInvalidated(invalidated.Number, invalidated.PayloadHash));
-                    last = block.Before.At(invalidated.Number - 1) ?? last;
                     break;
                 case RollupEvent.ChainPruned pruned:
                     changes.Add(new RollupChange.ChainPruned(pruned.ProvenNumber));
-                    last = block.Before.Proven;
                     break;
                 case RollupEvent.EpochProven proven:
                     changes.Add(new RollupChange.EpochProven(proven.To));
@@ -397,51 +399,83 @@ public sealed class RollupL1 : IL1, IDisposable
         };
     }
 
-    /// <summary>What became known of a posted checkpoint. Waits for the blobs as long as it must: nothing may be told of a checkpoint whose attestations are not seen.</summary>
+    /// <summary>What became known of a posted checkpoint.</summary>
+    /// <remarks>
+    /// Nothing may be told of one whose attestations are not seen, so it waits for the blobs while L1 has it.
+    /// </remarks>
     private async Task<RollupChange> ChangeOfAsync(PostedCheckpoint posted, PostedCheckpoint parent, RollupState state, CancellationToken cancellationToken)
     {
-        while (true)
+        CheckpointWait wait = new(_options.Alarms, "following");
+        try
         {
-            if (View is { } view && posted.Number <= view.State.Proven.Number
-                && (await _client.GetTransactionAsync(posted.Transaction, posted.Block.Hash, cancellationToken).ConfigureAwait(false)).TryGet(out L1TransactionData? transaction, out _)
-                && transaction is not null && HeaderSearch.Find(transaction.Input.Span, posted.Record.PayloadHash) is { } proven)
+            while (true)
             {
-                return new RollupChange.CheckpointLanded(posted.Number, proven, AttestationVerdict.Valid);
-            }
+                CheckpointReading reading =
+                    await JudgeAsync(posted, parent, state, cancellationToken).ConfigureAwait(false);
+                if (reading is not CheckpointReading.Unavailable unavailable || IsDropped(posted))
+                {
+                    return ChangeOf(posted, reading);
+                }
 
-            // The contract does not check the body, and anybody may post a locked checkpoint with any blobs.
-            Task<CheckpointReading> reading = Volatile.Read(ref _packed).Contains(posted.Record.BlobsHash)
-                ? _reader.ReadHeaderAsync(posted, parent, state, cancellationToken)
-                : _reader.ReadAsync(posted, parent, state, cancellationToken);
-            switch (await reading.ConfigureAwait(false))
-            {
-                case CheckpointReading.Attested attested:
-                    return new RollupChange.CheckpointLanded(posted.Number, attested.Header, AttestationVerdict.Valid)
-                    {
-                        IsPrefix = attested.IsPrefix,
-                    };
-                case CheckpointReading.Readable readable:
-                    return new RollupChange.CheckpointLanded(
-                        posted.Number, readable.Data.Header, AttestationVerdict.Valid)
-                    {
-                        IsPrefix = readable.Attestations?.Kind.IsPrefix() == true,
-                    };
-                case CheckpointReading.Invalid { Header: { } header } invalid:
-                    return new RollupChange.CheckpointLanded(posted.Number, header, invalid.Verdict);
-                case CheckpointReading.Invalid invalid:
-                    return new RollupChange.UnreadableLanded(posted.Number, posted.Record.PayloadHash, invalid.Verdict);
-                case CheckpointReading.Unreadable { Header: { } header }:
-                    return new RollupChange.CheckpointLanded(posted.Number, header, AttestationVerdict.Unreadable);
-                case CheckpointReading.Unreadable:
-                    return new RollupChange.UnreadableLanded(posted.Number, posted.Record.PayloadHash, AttestationVerdict.Valid);
-                case CheckpointReading.Unavailable unavailable:
-                    Failed?.Invoke(new L1Failure.Unavailable(unavailable.Message));
-                    break;
-                default:
-                    break;
-            }
+                Failed?.Invoke(new L1Failure.Unavailable(unavailable.Message));
+                wait.Fail(posted.Number, unavailable.Message, _time.GetUtcNow());
+                if (_options.FindLock is { } findLock
+                    && await findLock(posted.Record.Slot).ConfigureAwait(false) is { Data.Blobs: var locked }
+                    && locked.Hash == posted.Record.BlobsHash && locked.VersionedHashes.Length > 1)
+                {
+                    _ = await _blobs.KeepListAsync(locked.VersionedHashes, cancellationToken).ConfigureAwait(false);
+                }
 
-            await _polls.NextAsync(cancellationToken).ConfigureAwait(false);
+                await _polls.NextAsync(cancellationToken).ConfigureAwait(false);
+            }
+        }
+        finally
+        {
+            wait.End(posted.Number);
         }
     }
+
+    private async Task<CheckpointReading> JudgeAsync(
+        PostedCheckpoint posted, PostedCheckpoint parent, RollupState state, CancellationToken cancellationToken)
+    {
+        // A proof vouches only for the checkpoint that stayed under its number.
+        if (posted.Number <= View?.State.Proven.Number && !IsDropped(posted)
+            && (await _watcher.Client.GetTransactionAsync(posted.Transaction, posted.Block.Hash, cancellationToken)
+                .ConfigureAwait(false)).TryGet(out L1TransactionData? transaction, out _)
+            && transaction is not null
+            && HeaderSearch.Find(transaction.Input.Span, posted.Record.PayloadHash) is { } proven)
+        {
+            return new CheckpointReading.Attested(proven);
+        }
+
+        // The contract does not check the body, and anybody may post a locked checkpoint with any blobs.
+        return await (Volatile.Read(ref _packed).Contains(posted.Record.BlobsHash)
+            ? _reader.ReadHeaderAsync(posted, parent, state, cancellationToken)
+            : _reader.ReadAsync(posted, parent, state, cancellationToken)).ConfigureAwait(false);
+    }
+
+    private static RollupChange ChangeOf(PostedCheckpoint posted, CheckpointReading reading) => reading switch
+    {
+        CheckpointReading.Attested attested =>
+            new RollupChange.CheckpointLanded(posted.Number, attested.Header, AttestationVerdict.Valid)
+            {
+                IsPrefix = attested.IsPrefix,
+            },
+        CheckpointReading.Readable readable =>
+            new RollupChange.CheckpointLanded(posted.Number, readable.Data.Header, AttestationVerdict.Valid)
+            {
+                IsPrefix = readable.Attestations?.Kind.IsPrefix() == true,
+            },
+        CheckpointReading.Invalid { Header: { } header } invalid =>
+            new RollupChange.CheckpointLanded(posted.Number, header, invalid.Verdict),
+        CheckpointReading.Invalid invalid =>
+            new RollupChange.UnreadableLanded(posted.Number, posted.Record.PayloadHash, invalid.Verdict),
+        CheckpointReading.Unreadable { Header: { } header } =>
+            new RollupChange.CheckpointLanded(posted.Number, header, AttestationVerdict.Unreadable),
+
+        // One that L1 has dropped takes up its number until the event that removes it.
+        CheckpointReading.Unreadable or CheckpointReading.Unavailable =>
+            new RollupChange.UnreadableLanded(posted.Number, posted.Record.PayloadHash, AttestationVerdict.Valid),
+        _ => throw new InvalidOperationException($"Unknown reading {reading}."),
+    };
 }

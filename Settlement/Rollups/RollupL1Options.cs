@@ -1,4 +1,6 @@
+using Cloud.Protocol.Locks;
 using Cloud.Protocol.Messages;
+using Cloud.Settlement.Alarms;
 using Cloud.Settlement.Watching;
 
 namespace Cloud.Settlement.Rollups;
@@ -32,6 +34,12 @@ public sealed record RollupL1Options
 
     /// <summary>Refuses to pack what would skip a called checkpoint; null before contract version 3.</summary>
     public CallRule? Calls { get; init; }
+
+    /// <summary>Finds the lock of a slot, which can name its blobs; null where no locks are known.</summary>
+    public Func<ulong, Task<LockCertificate?>>? FindLock { get; init; }
+
+    /// <summary>Told of a checkpoint that cannot be read for too long; null for nobody.</summary>
+    public AlarmRegistry? Alarms { get; init; }
 
     /// <summary>How often L1 is looked at.</summary>
     public TimeSpan PollInterval { get; init; } = TimeSpan.FromSeconds(1);

@@ -452,6 +452,8 @@ public sealed class RollupNode : IAsyncDisposable
                 Context = _deployment.Genesis.Context,
                 Clock = _clock,
                 Calls = Calls,
+                FindLock = Replica.FindLockAsync,
+                Alarms = Alarms,
                 PollInterval = _options.L1Poll,
                 ProvesEarly = _deployment.Genesis.SlotLimits.Blobs is not null,
                 IsPublisher = IsPublisher(presence),

@@ -12,6 +12,7 @@ using Cloud.Replica.Node;
 using Cloud.Replica.Statuses;
 using Cloud.Replica.Views;
 using Cloud.Replica.Work;
+using Cloud.Settlement.Alarms;
 using Cloud.Simulation.Doubles;
 using Cloud.Storage.Journals;
 
@@ -49,11 +50,12 @@ internal sealed class TestNode : IFlashblockPublisher
     public Action<Flashblock>? OnEmit { get; set; }
 
     public static async Task<TestNode> OpenAsync(
-        NodeRollup rollup, ManualTime time, IChainStorage? storage = null, IJournal? journal = null, IFeedSource? source = null, ReplicaOptions? options = null, IWorkRunner? work = null)
+        NodeRollup rollup, ManualTime time, IChainStorage? storage = null, IJournal? journal = null, IFeedSource? source = null, ReplicaOptions? options = null, IWorkRunner? work = null,
+        AlarmRegistry? alarms = null)
     {
         storage ??= new MemoryChainStorage();
         journal ??= new MemoryJournal();
-        ReplicaServices services = new() { Time = time, Work = work ?? new InlineWorkRunner(), Storage = storage, Journal = journal, Source = source };
+        ReplicaServices services = new() { Time = time, Work = work ?? new InlineWorkRunner(), Storage = storage, Journal = journal, Source = source, Alarms = alarms };
 
         // Chunks come alone here, and nobody waits for their flashblocks.
         options ??= new ReplicaOptions { Feed = new FeedOptions { SealedPatience = TimeSpan.Zero } };

@@ -55,6 +55,9 @@ public sealed class TestRollup
 
     public int Version { get; private init; } = 3;
 
+    /// <summary>Whether calls go through a contract that takes them in a form of its own.</summary>
+    public bool IsWrapped { get; set; }
+
     public static byte[] Key(string name) => Keccak256.Hash(System.Text.Encoding.UTF8.GetBytes(name)).ToArray();
 
     /// <summary>Deploys with a committee, before genesis. Versions 1 and 2 are the released contracts.</summary>
@@ -192,7 +195,8 @@ public sealed class TestRollup
 
     public async Task<L1Receipt> SendAsync(Bytes data, UInt256 value = default, BlobSidecar? sidecar = null, byte[]? key = null)
     {
-        L1Receipt receipt = await Anvil.SendAsync(key ?? Anvil.RichKey, Address, data, value, sidecar);
+        (Address to, Bytes input) = IsWrapped ? await Wrapper.WrapAsync(Anvil, Address, data) : (Address, data);
+        L1Receipt receipt = await Anvil.SendAsync(key ?? Anvil.RichKey, to, input, value, sidecar);
         if (!receipt.Succeeded)
         {
             CallOutcome why = (await Anvil.Client.CallAsync(CallOf(data, value, sidecar, key), BlockTag.Latest, TestContext.Current.CancellationToken)).Require();

@@ -1,0 +1,162 @@
+using System.Collections.Concurrent;
+using System.Collections.Immutable;
+using Cloud.Protocol.Primitives;
+using Cloud.Settlement.BlobStores;
+using Cloud.Settlement.Contracts;
+using Cloud.Settlement.L1;
+using Cloud.Settlement.Watching;
+using Cloud.Settlement.Work;
+using Parts = System.Collections.Immutable.ImmutableArray<
+    System.Collections.Immutable.ImmutableArray<Cloud.Protocol.Primitives.Hash256>>;
+
+namespace Cloud.Settlement.Following;
+
+/// <summary>Finds the blobs that were posted ahead of a checkpoint, however the contract was called.</summary>
+/// <remarks>
+/// Anybody may post a copy of a publication through a contract whose calldata shows nothing. Each source is checked
+/// against the hash that the rollup's contract has, so none is trusted. Thread-safe.
+/// </remarks>
+internal sealed class PartSearch(IL1Client client, IBlobSource blobs, Address rollup)
+{
+    // Each costs a request to L1. A checkpoint has at most 95.
+    private const int MaxCandidates = 256;
+
+    // A reader that waits asks again at each poll, and must not repeat the work.
+    private volatile Attempt? _last;
+
+    /// <summary>Asks the calldata, then whoever has kept the list, then the contract's events.</summary>
+    /// <returns>Versioned hashes, those of a transaction in one item; none where its own blobs are all.</returns>
+    internal async Task<L1Result<Parts>> FindAsync(
+        PostedCheckpoint posted, L1TransactionData transaction, CancellationToken token)
+    {
+        if (PostedBlobs.PartsOf(transaction, posted.Record.BlobsHash) is { } named)
+        {
+            return new L1Result<Parts>.Ok(named);
+        }
+
+        // A batch has no parts.
+        ImmutableArray<Hash256> own = transaction.BlobHashes;
+        if (own.IsEmpty || posted.Record.IsInsideBatch)
+        {
+            return FalseHashes(posted.Transaction);
+        }
+
+        return await blobs.FindListAsync(posted.Record.BlobsHash, token).ConfigureAwait(false) is not { } all
+            ? await SearchAsync(posted, transaction, token).ConfigureAwait(false)
+            : all.AsSpan().StartsWith(own.AsSpan())
+                ? await SplitAsync(posted, all[own.Length..], token).ConfigureAwait(false)
+                : FalseHashes(posted.Transaction);
+    }
+
+    private static L1Result<Parts>.Failed FalseHashes(Hash256 transaction) => new(new L1Failure.Unavailable(
+        $"L1 gives other blob hashes for the transaction {transaction} than the contract saw. "
+        + "Name another endpoint (--l1): this one returns false data."));
+
+    private async Task<L1Result<Parts>> SplitAsync(
+        PostedCheckpoint posted, ImmutableArray<Hash256> ahead, CancellationToken token)
+    {
+        HashSet<Hash256> announced = [];
+        await foreach (L1Result<ImmutableArray<L1Log>> page in
+            PostedBlobs.ListAsync(client, rollup, posted, token).ConfigureAwait(false))
+        {
+            if (!page.TryGet(out ImmutableArray<L1Log> events, out L1Failure? failure))
+            {
+                return new L1Result<Parts>.Failed(failure);
+            }
+
+            announced.UnionWith(events.Select(static log => log.Topics[1]));
+            if (PartOrder.Split(ahead, announced) is { } parts)
+            {
+                return new L1Result<Parts>.Ok(parts);
+            }
+        }
+
+        // A store or a peer may have the blobs all the same.
+        return new L1Result<Parts>.Ok([ahead]);
+    }
+
+    private async Task<L1Result<Parts>> SearchAsync(
+        PostedCheckpoint posted, L1TransactionData transaction, CancellationToken token)
+    {
+        (ImmutableArray<Hash256> own, Hash256 wanted) = (transaction.BlobHashes, posted.Record.BlobsHash);
+        Hash256 ownHash = CheckpointRecord.HashOfBlobs(own.AsSpan());
+        Attempt attempt = _last = _last is { } last && last.Key == (posted, ownHash) ? last : new((posted, ownHash));
+        List<ImmutableArray<Hash256>> newestFirst = [];
+        HashSet<Hash256> seen = [];
+        await foreach (L1Result<ImmutableArray<L1Log>> page in
+            PostedBlobs.ListAsync(client, rollup, posted, token).ConfigureAwait(false))
+        {
+            if (!page.TryGet(out ImmutableArray<L1Log> events, out L1Failure? failure))
+            {
+                return new L1Result<Parts>.Failed(failure);
+            }
+
+            foreach (L1Log log in events.Where(log => seen.Count < MaxCandidates && seen.Add(log.Topics[1])))
+            {
+                if (!attempt.Parts.TryGetValue(log.Topics[1], out ImmutableArray<Hash256> part))
+                {
+                    if (!(await client.GetTransactionAsync(log.TransactionHash, log.BlockHash, token)
+                        .ConfigureAwait(false)).TryGet(out L1TransactionData? sent, out failure))
+                    {
+                        return new L1Result<Parts>.Failed(failure);
+                    }
+
+                    if (sent is null || CheckpointRecord.HashOfBlobs(sent.BlobHashes.AsSpan()) != log.Topics[1])
+                    {
+                        return FalseHashes(log.TransactionHash);
+                    }
+
+                    part = attempt.Parts[log.Topics[1]] = sent.BlobHashes;
+                }
+
+                newestFirst.Add(part);
+            }
+
+            if ((PartOrder.FindNamed(own, newestFirst, transaction.Input, wanted)
+                ?? await TryOrdersAsync(attempt, own, newestFirst, wanted, token).ConfigureAwait(false)) is { } found)
+            {
+                await blobs.KeepListAsync([.. own, .. found.SelectMany(static part => part)], token)
+                    .ConfigureAwait(false);
+                return new L1Result<Parts>.Ok(found);
+            }
+        }
+
+        return new L1Result<Parts>.Failed(new L1Failure.Unavailable(
+            $"Neither the transaction {posted.Transaction} nor the contract's events show which blobs checkpoint "
+            + $"{posted.Number} has. Name a blob store of the committee (--blobs) or a peer, which keep the list. If "
+            + "the call went to the contract directly, name another endpoint (--l1): this one returns false data."));
+    }
+
+    /// <summary>Tries the newest parts, and twice as many each time, so that old ones do not use up the work.</summary>
+    private static async Task<Parts?> TryOrdersAsync(
+        Attempt attempt,
+        ImmutableArray<Hash256> own,
+        List<ImmutableArray<Hash256>> newestFirst,
+        Hash256 wanted,
+        CancellationToken token)
+    {
+        for (int count = attempt.Tried; count < newestFirst.Count; attempt.Tried = count)
+        {
+            count = Math.Min(newestFirst.Count, count < PartOrder.AlwaysFound ? PartOrder.AlwaysFound : 2 * count);
+            ImmutableArray<Hash256>[] parts = [.. newestFirst.Take(count).Reverse()];
+            if (await BackgroundWork.RunAsync(() => PartOrder.Find(own, parts, wanted), token).ConfigureAwait(false)
+                is { } found)
+            {
+                return found;
+            }
+        }
+
+        return null;
+    }
+
+    private sealed class Attempt((PostedCheckpoint Posted, Hash256 Own) key)
+    {
+        internal (PostedCheckpoint Posted, Hash256 Own) Key => key;
+
+        /// <summary>The versioned hashes of each part, by the hash in its event.</summary>
+        internal ConcurrentDictionary<Hash256, ImmutableArray<Hash256>> Parts { get; } = [];
+
+        /// <summary>How many of the newest parts were searched in vain.</summary>
+        internal int Tried { get; set; }
+    }
+}
