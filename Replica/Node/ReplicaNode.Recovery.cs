@@ -116,7 +116,7 @@ public sealed partial class ReplicaNode
             // Also those on L1: until they settle, a lock on top of them counts only through theirs.
             _ = _driver.HandleLock(locked, null, now);
             CheckpointHeader header = locked.Checkpoint;
-            if (header.Parent != tip)
+            if (header.Parent != tip || _tree.Tips.VoidLocks.Contains(header))
             {
                 continue;
             }
