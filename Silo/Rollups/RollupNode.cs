@@ -121,7 +121,6 @@ public sealed class RollupNode : IAsyncDisposable
             {
                 Endpoint = beacon,
                 Fallbacks = options.BeaconFallbacks,
-                BlockId = BeaconBlockId.Detected,
                 SecondsPerSlot = l1Slot,
             },
             time);
