@@ -171,7 +171,9 @@ public sealed class EveryCheckpointTests : IAsyncLifetime
             Assert.Equal(_scene.Chain.HeadHash, replica.View.Tips.Checkpointed.Hash);
             while (replica.Disk!.Head!.Number < replica.View.Tips.Proven.Number)
             {
-                await Task.Delay(TimeSpan.FromMilliseconds(20), TimeProvider.System, stop.Token);
+                // Blocks that were executed after L1's last block settle with a later one.
+                await _anvil.AskAsync("anvil_mine", 2);
+                await Task.Delay(TimeSpan.FromMilliseconds(500), TimeProvider.System, stop.Token);
             }
         }
         finally
