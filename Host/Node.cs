@@ -159,7 +159,7 @@ internal static class Node
         Console.WriteLine($"""
 
             Preconf Cloud {version.Split('+')[0]}, data in {options.Data}
-              rollup     {genesis.Rollup} on L1 chain {host.Deployment.L1ChainId} at {host.L1Address.GetLeftPart(UriPartial.Authority)}
+              rollup     {genesis.Rollup} on L1 chain {host.Deployment.L1ChainId} at {host.L1Address.GetComponents(UriComponents.SchemeAndServer, UriFormat.UriEscaped)}
               chain      id {host.ChainId}, {genesis.Timing.Profile.ToString().ToLowerInvariant()}, slots of {genesis.Timing.Slot.TotalSeconds} s, chunks of {genesis.Timing.Chunk.TotalSeconds} s, committee of {genesis.Committee.CommitteeSize}
               JSON-RPC   {url}/rpc   WebSocket {host.WebSocketUrl}
               dashboard  {url}/

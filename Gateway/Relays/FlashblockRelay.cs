@@ -23,7 +23,7 @@ internal sealed partial class FlashblockRelay(RelayOptions options, FlashblockSt
 
     /// <inheritdoc/>
     public Task<HealthCheckResult> CheckHealthAsync(HealthCheckContext context, CancellationToken cancellationToken = default) =>
-        Task.FromResult(_isConnected ? HealthCheckResult.Healthy() : HealthCheckResult.Unhealthy($"{options.Upstream.GetLeftPart(UriPartial.Authority)} is not connected."));
+        Task.FromResult(_isConnected ? HealthCheckResult.Healthy() : HealthCheckResult.Unhealthy($"{options.Upstream.GetComponents(UriComponents.SchemeAndServer, UriFormat.UriEscaped)} is not connected."));
 
     /// <inheritdoc/>
     public IEnumerable<DutyLoop> Loops() => [new(new DutyKind("relay"), RelayAsync, PauseAsync) { Timeout = null }];

@@ -39,7 +39,8 @@ internal sealed class BeaconEndpoint : IBlobSource, IDisposable
         _time = time;
     }
 
-    private string Name => _options.Endpoint.GetLeftPart(UriPartial.Authority);
+    /// <summary>Without the password and the path, which may hold an access key.</summary>
+    private string Name => _options.Endpoint.GetComponents(UriComponents.SchemeAndServer, UriFormat.UriEscaped);
 
     /// <inheritdoc/>
     public async Task<BlobReading> ReadAsync(

@@ -185,6 +185,11 @@ public sealed class FailoverJsonRpc : IJsonRpc, IDisposable
             }
 
             _last = server;
+            if (IsFinal(result))
+            {
+                _ranking.Confirm(server);
+            }
+
             if (!isTransient || attempt >= _attempts)
             {
                 return wasLost && result is L1Result<JsonElement>.Failed { Failure: L1Failure.Refused refused }

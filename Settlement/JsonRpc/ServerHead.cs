@@ -8,6 +8,9 @@ internal readonly record struct ServerHead(ulong Number, ulong Timestamp)
     /// <summary>Seconds by which a newest block may differ from the clock: ten slots of Ethereum.</summary>
     public const long MaxAge = 120;
 
+    /// <summary>Seconds for which a good server may have no new block: one missed slot, and time to spread.</summary>
+    public const long MaxPause = 30;
+
     /// <summary>Blocks by which a server may be behind another: the newest one may still be on its way.</summary>
     private const ulong MaxLag = 1;
 

@@ -19,6 +19,11 @@ internal sealed class ServerRanking(
 
     private readonly Dictionary<RpcServer, Standing> _standings = servers.ToDictionary(one => one, _ => new Standing());
     private readonly Lock _gate = new();
+    private readonly long _start = time.GetTimestamp();
+    private ulong? _chainId;
+
+    /// <summary>Time since the start. It does not step when the machine's clock is set.</summary>
+    private TimeSpan Now => time.GetElapsedTime(_start);
 
     /// <summary>The server to ask, and for how long it still rests.</summary>
     /// <param name="needsProof">Whether one that has failed stays behind the others until it has answered.</param>
@@ -26,14 +31,14 @@ internal sealed class ServerRanking(
     {
         lock (_gate)
         {
-            DateTimeOffset now = time.GetUtcNow();
+            TimeSpan now = Now;
 
             // An old head would look like a reorganisation, so no answer is better than one of a server that is behind.
             RpcServer best = servers.OrderBy(server => _standings[server] switch
             {
-                { IsOut: true } => (3, default(DateTimeOffset)),
+                _ when WhyOut(server) is not null => (3, TimeSpan.Zero),
                 var one when one.RestsUntil > now => (2, one.RestsUntil),
-                var one => (needsProof && one.Fault is not null ? 1 : 0, default(DateTimeOffset)),
+                var one => (needsProof && one.Fault is not null ? 1 : 0, TimeSpan.Zero),
             }).First();
             return (best, _standings[best].RestsUntil - now, _standings[best].AskedForQuiet);
         }
@@ -41,10 +46,19 @@ internal sealed class ServerRanking(
 
     /// <summary>The servers that may help out with one call, best first. None is known to hang.</summary>
     public RpcServer[] StandIns(RpcServer? except) =>
-        Awake(except, static one => !one.IsOut && one.Fault?.Failure is not L1Failure.TimedOut);
+        Awake(except, one => WhyOut(one) is null && _standings[one].Fault?.Failure is not L1Failure.TimedOut);
 
     /// <summary>The servers that do not rest, best first.</summary>
     public RpcServer[] Awake(RpcServer? except) => Awake(except, static _ => true);
+
+    /// <summary>Notes that a caller has got a server's answer. The first such server's chain stays L1.</summary>
+    public void Confirm(RpcServer server)
+    {
+        lock (_gate)
+        {
+            _chainId ??= server.ChainId;
+        }
+    }
 
     /// <summary>Notes that a server is asked now.</summary>
     public Asking Begin(RpcServer server, RpcQuestion question)
@@ -52,12 +66,12 @@ internal sealed class ServerRanking(
         lock (_gate)
         {
             // Only heads from before the question can show that its answer is old, however fast the chain grows.
-            IEnumerable<(string, ServerHead)> witnesses =
+            IEnumerable<(RpcServer, ServerHead)> witnesses =
                 from other in servers
                 let its = _standings[other]
                 where other != server && its.Head is not null && other.ChainId is { } id && id == server.ChainId
-                select (other.Name, its.Head!.Value);
-            return new Asking(server, question, time.GetUtcNow(), question.IsForHead ? [.. witnesses] : []);
+                select (other, its.Head!.Value);
+            return new Asking(server, question, Now, question.IsForHead ? [.. witnesses] : []);
         }
     }
 
@@ -67,17 +81,22 @@ internal sealed class ServerRanking(
     {
         lock (_gate)
         {
-            (Standing standing, DateTimeOffset now) = (_standings[asking.Server], time.GetUtcNow());
+            (Standing standing, TimeSpan now) = (_standings[asking.Server], Now);
             bool isOk = result.TryGet(out JsonElement value, out L1Failure? failure);
             if (asking.Question.HasBlobHashes && (isOk || failure is L1Failure.DropsBlobHashes))
             {
                 standing.Unfit = failure is null ? null : new Trouble(failure, standing.Unfit?.Since ?? now);
             }
 
-            if (isOk && asking.Question.IsForHead && Json.HeadIn(value) is { } head)
+            bool isAnswer = failure is null or L1Failure.Refused { IsVerdict: true };
+            if (!asking.Question.IsForHead)
             {
-                (standing.Head, failure) = (head, FindLag(asking, head, now));
-                standing.IsOut = failure is not null;
+                standing.Unanswered = isAnswer ? null : (standing.Unanswered?.First ?? now, now);
+            }
+            else if (isOk && Json.HeadIn(value) is { } head)
+            {
+                NoteHead(standing, head, asking);
+                failure = WhyOut(asking.Server);
             }
 
             // Whatever its words are, a server that refuses the newest block is of no use. Other refusals may be of
@@ -87,8 +106,7 @@ internal sealed class ServerRanking(
                 bool rests = failure.IsTransient && failure is not L1Failure.Behind;
                 Fail(standing, failure, rests ? Backoff.After(++standing.Failures, backoff, maxBackoff) : default);
             }
-            else if ((failure is null or L1Failure.Refused { IsVerdict: true }) && asking.At >= standing.FailedAt
-                && !standing.IsOut)
+            else if (isAnswer && asking.At >= standing.FailedAt && WhyOut(asking.Server) is null)
             {
                 (standing.Fault, standing.Failures, standing.RestsUntil) = (null, 0, default);
             }
@@ -113,7 +131,7 @@ internal sealed class ServerRanking(
     {
         lock (_gate)
         {
-            DateTimeOffset now = time.GetUtcNow();
+            TimeSpan now = Now;
             return [.. servers.Select((server, i) => StatusOf(server, i + 1))];
 
             // Two keys of one provider have the same host.
@@ -133,32 +151,57 @@ internal sealed class ServerRanking(
         }
     }
 
-    private L1Failure? FindLag(Asking asking, ServerHead head, DateTimeOffset now)
+    /// <summary>Anybody can claim a higher head, so a server is behind only if its own head is no good.</summary>
+    private void NoteHead(Standing standing, ServerHead head, Asking asking)
     {
-        string name = asking.Server.Name;
-        if (asking.Server.ChainId is { } its && servers[0].ChainId is { } first && its != first)
+        DateTimeOffset clock = time.GetUtcNow();
+        standing.HeadSince = standing.Head?.Number == head.Number ? standing.HeadSince : Now;
+        standing.Head = head;
+        standing.StandsStill = (Now - standing.HeadSince).TotalSeconds > ServerHead.MaxPause;
+        standing.Leaders =
+        [
+            .. from witness in asking.Witnesses
+               where (standing.StandsStill || head.AgeAt(clock) > ServerHead.MaxPause)
+                   && head.IsBehind(witness.Head, clock)
+               select (witness.Server, witness.Head.Number - head.Number),
+        ];
+    }
+
+    /// <summary>Why a server's answers are worse than none; null if they are not.</summary>
+    private L1Failure? WhyOut(RpcServer server)
+    {
+        ulong? chain =
+            _chainId ?? servers.Select(static one => one.ChainId).FirstOrDefault(static id => id is not null);
+        if (server.ChainId != chain)
         {
-            return new L1Failure.Lie(name, $"it is on chain {its}, and the first endpoint on chain {first}");
+            return server.ChainId is { } its
+                ? new L1Failure.Lie(server.Name, $"it is on chain {its}, and L1 is chain {chain}")
+                : new L1Failure.Unavailable($"L1 endpoint {server.Name} has not told its chain id.");
         }
 
-        return asking.Witnesses.Where(witness => head.IsBehind(witness.Head, now)).Select(witness =>
-            new L1Failure.Behind(name, $"{witness.Head.Number - head.Number} blocks behind {witness.Name}"))
+        // A head that moves, however late, is of more use than a server that answers nothing.
+        Standing standing = _standings[server];
+        return standing.Leaders.Where(leader => standing.StandsStill || !IsUseless(_standings[leader.Server]))
+            .Select(leader => new L1Failure.Behind(server.Name, $"{leader.Blocks} blocks behind {leader.Server.Name}"))
             .FirstOrDefault();
     }
 
-    private RpcServer[] Awake(RpcServer? except, Func<Standing, bool> fits)
+    /// <summary>Whether it has failed for long: with its head, or lately with every other call.</summary>
+    private bool IsUseless(Standing standing) => Now - standing.Fault?.Since >= Lasting
+        || (standing.Unanswered is var (first, last) && last - first >= Lasting && Now - last < maxBackoff);
+
+    private RpcServer[] Awake(RpcServer? except, Func<RpcServer, bool> fits)
     {
         lock (_gate)
         {
-            DateTimeOffset now = time.GetUtcNow();
-            return
-                [.. servers.Where(one => one != except && _standings[one].RestsUntil <= now && fits(_standings[one]))];
+            TimeSpan now = Now;
+            return [.. servers.Where(one => one != except && _standings[one].RestsUntil <= now && fits(one))];
         }
     }
 
     private void Fail(Standing standing, L1Failure failure, TimeSpan rest)
     {
-        standing.FailedAt = time.GetUtcNow();
+        standing.FailedAt = Now;
         standing.Fault = new Trouble(failure, standing.Fault?.Since ?? standing.FailedAt);
         standing.RestsUntil = standing.FailedAt + rest;
         standing.AskedForQuiet =
@@ -169,10 +212,10 @@ internal sealed class ServerRanking(
     internal sealed record Asking(
         RpcServer Server,
         RpcQuestion Question,
-        DateTimeOffset At,
-        ImmutableArray<(string Name, ServerHead Head)> Witnesses);
+        TimeSpan At,
+        ImmutableArray<(RpcServer Server, ServerHead Head)> Witnesses);
 
-    private sealed record Trouble(L1Failure Failure, DateTimeOffset Since);
+    private sealed record Trouble(L1Failure Failure, TimeSpan Since);
 
     private sealed class Standing
     {
@@ -185,16 +228,23 @@ internal sealed class ServerRanking(
         /// <summary>That its head is old by the clock.</summary>
         public Trouble? Late { get; set; }
 
-        /// <summary>Whether its last head was behind another server's, or of another chain.</summary>
-        public bool IsOut { get; set; }
+        /// <summary>The servers that were ahead of its last head, if that was old or stood still.</summary>
+        public ImmutableArray<(RpcServer Server, ulong Blocks)> Leaders { get; set; } = [];
 
         public ServerHead? Head { get; set; }
 
+        public TimeSpan HeadSince { get; set; }
+
+        public bool StandsStill { get; set; }
+
+        /// <summary>The calls in a row that it has not answered, apart from those for its head.</summary>
+        public (TimeSpan First, TimeSpan Last)? Unanswered { get; set; }
+
         public int Failures { get; set; }
 
-        public DateTimeOffset FailedAt { get; set; }
+        public TimeSpan FailedAt { get; set; }
 
-        public DateTimeOffset RestsUntil { get; set; }
+        public TimeSpan RestsUntil { get; set; }
 
         public bool AskedForQuiet { get; set; }
     }

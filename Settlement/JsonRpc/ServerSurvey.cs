@@ -21,7 +21,7 @@ internal sealed class ServerSurvey(
     private readonly Dictionary<RpcServer, Task> _probes = servers.ToDictionary(one => one, _ => Task.CompletedTask);
     private readonly CancellationTokenSource _closed = new();
     private readonly Lock _gate = new();
-    private DateTimeOffset _due;
+    private long _begunAt;
     private Task? _first;
 
     /// <summary>Begins a round if one is due.</summary>
@@ -30,12 +30,12 @@ internal sealed class ServerSurvey(
     {
         lock (_gate)
         {
-            if (_closed.IsCancellationRequested || time.GetUtcNow() < _due)
+            if (_closed.IsCancellationRequested || (_first is not null && time.GetElapsedTime(_begunAt) < Interval))
             {
                 return _first ?? Task.CompletedTask;
             }
 
-            _due = time.GetUtcNow() + Interval;
+            _begunAt = time.GetTimestamp();
             RpcServer inUse = ranking.Choose(needsProof: true).Server;
             Task spares = Task.WhenAll(ranking.Awake(except: inUse).Select(spare => Probe(spare, Task.CompletedTask)));
 
@@ -71,10 +71,9 @@ internal sealed class ServerSurvey(
         await after.ConfigureAwait(false);
         closed.ThrowIfCancellationRequested();
         ServerRanking.Asking asking = ranking.Begin(server, RpcQuestion.ForHeader(BlockTag.Latest.Text));
-        long start = time.GetTimestamp();
+        Task overdue = Task.Delay(patience, time, closed);
         L1Result<JsonElement> head = await server.AskAsync(asking.Question, closed).ConfigureAwait(false);
-        if (head is L1Result<JsonElement>.Ok && time.GetElapsedTime(start) > patience
-            && ranking.StandIns(server).Length > 0)
+        if (head is L1Result<JsonElement>.Ok && overdue.IsCompletedSuccessfully && ranking.StandIns(server).Length > 0)
         {
             // Before the answer is noted, so that it tells the head and does not end the fault.
             ranking.Suspend(server, new L1Failure.TimedOut(server.Name, asking.Question.Method, patience));

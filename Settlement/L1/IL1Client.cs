@@ -105,6 +105,15 @@ public interface IL1Client
     /// <returns>The events in order; null where the node has no such block any more.</returns>
     Task<L1Result<ImmutableArray<L1Log>?>> GetLogsAsync(L1Block block, Address contract, CancellationToken cancellationToken = default);
 
+    /// <summary>What the endpoints that are not in use give as events of one kind. Nothing of it is checked.</summary>
+    /// <param name="filter">Contract and range.</param>
+    /// <param name="topic">The kind.</param>
+    /// <param name="cancellationToken">Ends the wait.</param>
+    /// <returns>The events of all that answer.</returns>
+    Task<ImmutableArray<L1Log>> GetOthersLogsAsync(
+        LogFilter filter, Hash256 topic, CancellationToken cancellationToken = default) =>
+        Task.FromResult<ImmutableArray<L1Log>>([]);
+
     /// <summary>A transaction's input and blob hashes.</summary>
     /// <param name="transaction">Its hash.</param>
     /// <param name="cancellationToken">Ends the wait.</param>

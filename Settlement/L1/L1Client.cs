@@ -210,6 +210,26 @@ public sealed class L1Client : IL1Client
     }
 
     /// <inheritdoc/>
+    public async Task<ImmutableArray<L1Log>> GetOthersLogsAsync(
+        LogFilter filter, Hash256 topic, CancellationToken cancellationToken = default)
+    {
+        JsonObject query = new()
+        {
+            ["address"] = filter.Contract.ToString(),
+            ["fromBlock"] = BlockTag.Of(filter.From).Text,
+            ["toBlock"] = BlockTag.Of(filter.To).Text,
+            ["topics"] = new JsonArray(topic.ToString()),
+        };
+        IReadOnlyList<(string Endpoint, JsonElement Result)> answers =
+            await _rpc.CallOthersAsync(_rpc.Endpoint, "eth_getLogs", [query], cancellationToken).ConfigureAwait(false);
+        return
+        [
+            .. answers.Select(answer => Parse("eth_getLogs", answer.Result, Json.Logs))
+                .OfType<L1Result<ImmutableArray<L1Log>>.Ok>().SelectMany(static logs => logs.Value),
+        ];
+    }
+
+    /// <inheritdoc/>
     public Task<L1Result<L1TransactionData?>> GetTransactionAsync(Hash256 transaction, CancellationToken cancellationToken = default) =>
         AskOptionalAsync("eth_getTransactionByHash", [transaction.ToString()], Json.Transaction, cancellationToken);
 

@@ -83,6 +83,11 @@ public sealed class SharedL1Client(L1Client client, TimeSpan freshness, TimeProv
         client.GetLogsAsync(block, contract, cancellationToken);
 
     /// <inheritdoc/>
+    public Task<ImmutableArray<L1Log>> GetOthersLogsAsync(
+        LogFilter filter, Hash256 topic, CancellationToken cancellationToken = default) =>
+        client.GetOthersLogsAsync(filter, topic, cancellationToken);
+
+    /// <inheritdoc/>
     public Task<L1Result<L1TransactionData?>> GetTransactionAsync(Hash256 transaction, CancellationToken cancellationToken = default) =>
         client.GetTransactionAsync(transaction, cancellationToken);
 

@@ -15,9 +15,6 @@ public static class PublicationLane
     /// <summary>Blocks after which blobs count as outbid. The first may have been built before they arrived.</summary>
     private const ulong OutbidBlocks = 2;
 
-    /// <summary>How often the fee caps of a bid that cannot be replaced are doubled in advance.</summary>
-    private const int LastBidDoublings = 4;
-
     /// <summary>Blocks for which a pool may have no room for a transaction before the operator is told.</summary>
     private const ulong NoRoomBlocks = 8;
 
@@ -86,6 +83,10 @@ public static class PublicationLane
     internal static UInt256 MaxCost(PublicationJob job, in FeeBid fees) =>
         job.Value + (fees.FeeCap * job.GasLimit) + (fees.BlobFeeCap * (BlobSidecar.GasPerBlob * (ulong)job.Blobs));
 
+    /// <summary>Wei that the items which are not mined can cost at most.</summary>
+    private static UInt256 Committed(IEnumerable<LaneItem> items) => items.Where(static item => item.Inclusion is null)
+        .Aggregate(default(UInt256), static (sum, item) => sum + MaxCost(item.Job, item.HighestFees));
+
     private static LaneState Change(LaneState state, ulong nonce, Func<LaneAttempt, LaneAttempt> change)
     {
         int index = state.Items.ToList().FindIndex(item => item.Nonce == nonce);
@@ -145,12 +146,7 @@ public static class PublicationLane
         public void Begin()
         {
             int inFlight = Items.Count(item => item.Inclusion is null);
-            UInt256 committed = default;
-            foreach (LaneItem item in Items)
-            {
-                committed = item.Inclusion is null ? committed + MaxCost(item.Job, item.HighestFees) : committed;
-            }
-
+            UInt256 committed = Committed(Items);
             foreach (PublicationJob job in view.Waiting)
             {
                 if (!_begun.Add(job.Checkpoint))
@@ -169,7 +165,8 @@ public static class PublicationLane
                     continue;
                 }
 
-                FeeBid fees = WithRoom(job, policy.For(job, view.Market).Suggest(view.Market));
+                FeeBid first = policy.Unforced(job).For(job, view.Market).Suggest(view.Market);
+                FeeBid fees = WithRoom(job, first, committed);
                 if (!fees.Covers(view.Market, policy.MinTip))
                 {
                     Actions.Add(new LaneAction.Alarm(new LaneAlarm.FeeCeiling(job.Slot, view.Market)));
@@ -276,7 +273,8 @@ public static class PublicationLane
                 return;
             }
 
-            if (isDue && IsOutbid(item) && ReplacementFor(item, item.HighestFees, policy) is { } higher
+            if (isDue && IsOutbid(item)
+                && ReplacementFor(item, item.HighestFees, policy.Unforced(item.Job)) is { } higher
                 && CanAfford(item, higher))
             {
                 Attempt(item, higher, last.IsCancel);
@@ -303,27 +301,32 @@ public static class PublicationLane
             bool blobsCompete = item.Job.Blobs > 0 && view.Head.BlobGasUsed > 0
                 && view.Head.Number >= item.Last.DecidedAt + OutbidBlocks;
             return item.Last.SentAt is not null && !isBehindOwn
-                && (blobsCompete || item.Last.Fees.Tip < policy.TipFor(view.Market));
+                && (blobsCompete || item.Last.Fees.Tip < policy.Unforced(item.Job).TipFor(view.Market));
         }
 
         /// <summary>Bids never fall. One that is raised by choice leaves the fee caps and funds for another.</summary>
         private bool CanAfford(LaneItem item, FeeBid higher) =>
-            ReplacementFor(item, higher, policy with { MaxTip = policy.MaxTip * 2UL }) is { } next
-            && MaxCost(item.Job, next) <= view.Balance;
+            ReplacementFor(item, higher, policy) is { } next && MaxCost(item.Job, next) <= view.Balance;
 
-        /// <summary>A tip that cannot double is the last, so its bid gets room for a spike at once.</summary>
+        /// <summary>A bid that cannot be replaced gets room for a spike at once, up to the ceilings.</summary>
         /// <remarks>
-        /// Higher fee caps cost nothing, but pools want a balance for them, so a share of it is used. They stay within
-        /// half the ceilings, so that a higher <see cref="PublishingPolicy.MaxTip"/> is enough for a replacement.
+        /// Higher fee caps cost nothing, but pools want a balance for them. It takes one transaction's share at most,
+        /// so that the others in flight can still be replaced.
         /// </remarks>
-        private FeeBid WithRoom(PublicationJob job, FeeBid bid)
+        private FeeBid WithRoom(PublicationJob job, FeeBid bid, UInt256 committed)
         {
             PublishingPolicy bounds = policy.For(job, view.Market);
-            bounds = bounds with { MaxFeeCap = bounds.MaxFeeCap / 2UL, MaxBlobFeeCap = bounds.MaxBlobFeeCap / 2UL };
-            for (int i = 0; i < LastBidDoublings && bid.Tip * 2UL > policy.MaxTip; i++)
+            while (policy.IsLast(job, bid))
             {
-                FeeBid wider = bid.Max(bounds.Clamp(bid.Doubled() with { Tip = bid.Tip }));
-                bid = MaxCost(job, wider) <= view.Balance / (2UL * (ulong)policy.MaxInFlight) ? wider : bid;
+                FeeBid wider = bid.Max(bounds.Clamp(
+                    bid.Doubled() with { Tip = bid.Tip, BlobFeeCap = job.Blobs > 0 ? bid.BlobFeeCap * 2UL : default }));
+                UInt256 cost = MaxCost(job, wider);
+                if (wider == bid || cost > view.Balance / (ulong)policy.MaxInFlight || committed + cost > view.Balance)
+                {
+                    break;
+                }
+
+                bid = wider;
             }
 
             return bid;
@@ -339,7 +342,8 @@ public static class PublicationLane
 
         private void Attempt(LaneItem item, FeeBid fees, bool isCancel)
         {
-            LaneAttempt attempt = new(WithRoom(item.Job, fees), isCancel, view.Head.Number);
+            UInt256 others = Committed(Items.Concat(state.Items.Where(other => other.Nonce > item.Nonce)));
+            LaneAttempt attempt = new(WithRoom(item.Job, fees, others), isCancel, view.Head.Number);
             Items.Add(item with { Attempts = item.Attempts.Add(attempt) });
             Actions.Add(new LaneAction.Sign(item.Nonce));
         }

@@ -112,6 +112,14 @@ public sealed record PublishingPolicy
         return new FeeBid(Min(Min(bid.Tip, MaxTip), feeCap), feeCap, Min(bid.BlobFeeCap, MaxBlobFeeCap));
     }
 
+    /// <summary>The bounds of a bid that nothing forces: its tip leaves room for a replacement or a cancel.</summary>
+    internal PublishingPolicy Unforced(PublicationJob job) => this with { MaxTip = Max(MinTip, Raisable(job, MaxTip)) };
+
+    /// <summary>Whether no bid within the caps can take this one's place in a pool.</summary>
+    internal bool IsLast(PublicationJob job, in FeeBid bid) =>
+        bid.Tip > Raisable(job, MaxTip) || bid.FeeCap > Raisable(job, MaxFeeCap)
+        || (job.Blobs > 0 && bid.BlobFeeCap > Raisable(job, MaxBlobFeeCap));
+
     /// <summary>Whether the next block comes too late for a job.</summary>
     internal bool HasExpired(PublicationJob job, L1Block head) => head.Timestamp + L1BlockTime >= job.Deadline;
 
@@ -146,6 +154,10 @@ public sealed record PublishingPolicy
             MaxBlobFeeCap = Min(MaxBlobFeeCap, blobPrice + (spare / blobGas)),
         };
     }
+
+    /// <summary>The highest price that can be outbid within a cap: twice with blobs, else a tenth more.</summary>
+    private static UInt256 Raisable(PublicationJob job, in UInt256 cap) =>
+        job.Blobs > 0 ? cap / 2UL : cap - Min(cap, (cap / 11UL) + UInt256.One);
 
     private static UInt256 Max(in UInt256 left, in UInt256 right) => left > right ? left : right;
 

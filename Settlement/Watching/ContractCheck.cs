@@ -1,3 +1,5 @@
+using System.Collections.Immutable;
+using Cloud.Protocol.Committees;
 using Cloud.Protocol.Primitives;
 using Cloud.Settlement.Contracts;
 using Cloud.Settlement.L1;
@@ -15,13 +17,20 @@ namespace Cloud.Settlement.Watching;
 /// <param name="token">Ends the wait.</param>
 internal sealed class ContractCheck(IL1Client client, Address rollup, ulong height, CancellationToken token)
 {
+    /// <summary>Calls of other endpoints that are put to the contract. An endpoint could invent any number.</summary>
+    private const int MostProbes = 16;
+
+    private static readonly Hash256 CallTopic = ContractArtifact.Rollup.Topic("CheckpointCalled");
+
     private L1Failure? _failure;
 
     /// <summary>Finds a difference.</summary>
     /// <param name="state">What the events up to the block gave.</param>
     /// <param name="added">The blocks up to it that are new, oldest first.</param>
+    /// <param name="doubted">The newest blocks before those, if they too are in doubt; null if they are not.</param>
     /// <returns>The end of a sentence that begins with "its events give"; null where both agree.</returns>
-    public async Task<L1Result<string?>> FindDifferenceAsync(RollupState state, IReadOnlyList<WatchedBlock> added)
+    public async Task<L1Result<string?>> FindDifferenceAsync(
+        RollupState state, IReadOnlyList<WatchedBlock> added, IReadOnlyList<WatchedBlock>? doubted)
     {
         RollupEvent[] events = [.. added.SelectMany(static block => block.Events).Select(static one => one.Event)];
         Bytes tips = await AskAsync("tips").ConfigureAwait(false);
@@ -30,16 +39,17 @@ internal sealed class ContractCheck(IL1Client client, Address rollup, ulong heig
         bool isUntouched = state.Pending.Number == 0 && state.Inbox.Count == 0 && state.Committees.IsEmpty;
         string? difference = isUntouched && tips.IsEmpty ? null
             : await InCheckpointsAsync(state, RollupTips.Read(tips)).ConfigureAwait(false)
-                ?? await InMessagesAsync(state, added.Count == 0 || events.OfType<RollupEvent.DepositQueued>().Any())
+                ?? await InMessagesAsync(state, doubted is not null || events.OfType<RollupEvent.DepositQueued>().Any())
                     .ConfigureAwait(false)
-                ?? await InCommitteesAsync(state, events).ConfigureAwait(false)
-                ?? (added.Count > 0
-                    ? await InCallsAsync(events, added[0].Header.Number - 1).ConfigureAwait(false)
-                    : null);
+                ?? await InCommitteesAsync(state, events, doubted is not null).ConfigureAwait(false)
+                ?? await InCallsAsync(state, [.. doubted ?? [], .. added]).ConfigureAwait(false);
         return _failure is null ? new L1Result<string?>.Ok(difference) : new L1Result<string?>.Failed(_failure);
     }
 
     private static Hash256 WordIn(Bytes answer) => answer.Length == Hash256.Length ? new Hash256(answer.Span) : default;
+
+    private static bool Has(RollupState state, Hash256 called) =>
+        state.Calls.Exists(call => call.PayloadHash == called);
 
     private static ulong? NumberIn(Bytes answer)
     {
@@ -71,20 +81,31 @@ internal sealed class ContractCheck(IL1Client client, Address rollup, ulong heig
             : null;
     }
 
-    private async Task<string?> InCommitteesAsync(RollupState state, RollupEvent[] events)
+    private async Task<string?> InCommitteesAsync(RollupState state, RollupEvent[] events, bool doubtsAll)
     {
         // A drawing fills the epochs from the current one on, so a missing committee is at one of these places.
         SortedSet<ulong> next = [state.Committees.IsEmpty ? 0 : state.Committees.Keys.Last() + 1];
         ulong? current = NumberIn(await AskAsync("currentEpoch").ConfigureAwait(false));
         next.Add(current ?? next.Min);
+        Dictionary<ulong, Hash256> commitments = [];
+        foreach ((ulong epoch, Committee committee) in state.Committees.Where(one => doubtsAll && one.Key >= current))
+        {
+            commitments[epoch] = new CommitteeTree(committee).Commitment;
+        }
+
         foreach (RollupEvent.CommitteeDrawn drawn in events.OfType<RollupEvent.CommitteeDrawn>())
         {
-            if (WordIn(await AskAsync("committees", drawn.Epoch).ConfigureAwait(false)) != drawn.Commitment)
+            commitments[drawn.Epoch] = drawn.Commitment;
+        }
+
+        foreach ((ulong epoch, Hash256 commitment) in commitments)
+        {
+            if (WordIn(await AskAsync("committees", epoch).ConfigureAwait(false)) != commitment)
             {
-                return $"another committee of epoch {drawn.Epoch} than the contract's";
+                return $"another committee of epoch {epoch} than the contract's";
             }
 
-            next.Add(drawn.Epoch > current ? drawn.Epoch - 1 : next.Min);
+            next.Add(epoch > current ? epoch - 1 : next.Min);
         }
 
         foreach (ulong epoch in next.Where(epoch => !state.Committees.ContainsKey(epoch)))
@@ -98,32 +119,63 @@ internal sealed class ContractCheck(IL1Client client, Address rollup, ulong heig
         return null;
     }
 
-    /// <summary>Only a change counts: a state that began at a snapshot has no earlier calls.</summary>
-    private async Task<string?> InCallsAsync(RollupEvent[] events, ulong before)
+    private async Task<string?> InCallsAsync(RollupState state, WatchedBlock[] blocks)
     {
-        Hash256 called = WordIn(await AskAsync("calledCheckpoint").ConfigureAwait(false));
-        if (called.IsZero || events.OfType<RollupEvent.CheckpointCalled>().Any(call => call.PayloadHash == called))
+        Bytes answer = await AskAsync("calledCheckpoint").ConfigureAwait(false);
+        Hash256 called =
+            answer.IsEmpty ? await FindOthersCallAsync(state, blocks).ConfigureAwait(false) : WordIn(answer);
+        return called.IsZero || Has(state, called) ? null
+            : $"no call for checkpoint {called}, and the contract has one";
+    }
+
+    /// <summary>A call that another endpoint knows and the contract confirms, which the state lacks; or zero.</summary>
+    /// <remarks>Version 2 keeps its calls by their hashes and cannot list them, so the hash needs a witness.</remarks>
+    private async Task<Hash256> FindOthersCallAsync(RollupState state, WatchedBlock[] blocks)
+    {
+        ulong[] suspects =
+        [
+            .. blocks.Select(static block => block.Header).Where(header =>
+                header.LogsBloom.MayContain(rollup.ToArray()) && header.LogsBloom.MayContain(CallTopic.ToArray()))
+                .Select(static header => header.Number),
+        ];
+        if (suspects.Length == 0 || _failure is not null)
         {
-            return null;
+            return default;
         }
 
-        // An endpoint may no longer have the earlier state, which shows nothing.
-        L1Call query = new(rollup, RollupCalls.Query("calledCheckpoint"));
-        return await client.CallAsync(query, BlockTag.Of(before), token).ConfigureAwait(false)
-            is L1Result<CallOutcome>.Ok { Value: CallOutcome.Returned earlier } && WordIn(earlier.Data) != called
-                ? $"no call for checkpoint {called}, and the contract has one"
-                : null;
+        ImmutableArray<L1Log> logs = await client
+            .GetOthersLogsAsync(new LogFilter(rollup, suspects[0], suspects[^1]), CallTopic, token)
+            .ConfigureAwait(false);
+        foreach (RollupEvent.CheckpointCalled call in logs.Select(RollupEvent.Read)
+            .OfType<RollupEvent.CheckpointCalled>().Where(call => !Has(state, call.PayloadHash)).Take(MostProbes))
+        {
+            // A slashing without a proposer always reverts, and with this error only if there is no such call.
+            Bytes probe = new AbiTuple().Add(call.PayloadHash).Add(default(Address)).Add(call.FirstSlot)
+                .Add(default(Hash256)).Add(0UL).AddBytes([])
+                .EncodeCall(ContractArtifact.RollupVersion2.Selector("slashWithholding").Span);
+            if (await CallAsync(probe).ConfigureAwait(false) is CallOutcome.Reverted reverted
+                && ContractArtifact.RollupVersion2.Explain(reverted.Data) is { Name: not "NotWithheld" })
+            {
+                return call.PayloadHash;
+            }
+        }
+
+        return default;
     }
 
     /// <summary>What a view returns; nothing where it reverts, as an older version's does, or L1 has failed.</summary>
-    private async Task<Bytes> AskAsync(string function, ulong? argument = null)
+    private async Task<Bytes> AskAsync(string function, ulong? argument = null) =>
+        await CallAsync(RollupCalls.Query(function, argument)).ConfigureAwait(false) is CallOutcome.Returned returned
+            ? returned.Data
+            : default;
+
+    private async Task<CallOutcome?> CallAsync(Bytes data)
     {
-        L1Call call = new(rollup, RollupCalls.Query(function, argument));
+        L1Call call = new(rollup, data);
         return _failure is null
             && (await client.CallAsync(call, BlockTag.Of(height), token).ConfigureAwait(false))
                 .TryGet(out CallOutcome? outcome, out _failure)
-            && outcome is CallOutcome.Returned returned
-                ? returned.Data
-                : default;
+                ? outcome
+                : null;
     }
 }

@@ -10,8 +10,8 @@ namespace Cloud.Settlement.Watching;
 /// <summary>Finds the contract's state before a block from the newest events below it. For one search.</summary>
 /// <remarks>
 /// It goes back to the checkpoint that was proven then, to its committee, and to the first message that it had not
-/// consumed. Older committees and messages, punishments and calls are left out. The watcher compares the result with
-/// the contract, as it does with all that it reads in ranges.
+/// consumed. Older committees and messages, punishments, and calls before the last checkpoint are left out. The
+/// watcher compares the result with the contract, as it does with all that it reads in ranges.
 /// </remarks>
 /// <param name="client">L1. It needs no old state, and no block below those events.</param>
 /// <param name="options">The rollup, and the block.</param>
@@ -23,13 +23,14 @@ internal sealed class OriginSearch(IL1Client client, WatcherOptions options)
     // The last one that was posted under each number.
     private readonly Dictionary<ulong, (RollupEvent.CheckpointProposed Event, L1Log Log)> _checkpoints = [];
 
-    // Committees and messages, newest first.
+    // Committees, messages and calls, newest first.
     private readonly List<(RollupEvent Event, L1Log Log)> _others = [];
     private ulong? _pending;
     private ulong? _proven;
     private ulong? _oldestEpoch;
     private ulong _messagesBelow;
     private ulong _epochSlots;
+    private bool _isReserved;
 
     private ulong Last => options.StartBlock - 1;
 
@@ -112,6 +113,10 @@ internal sealed class OriginSearch(IL1Client client, WatcherOptions options)
                 _messagesBelow = queued.Index - 1;
                 _others.Add((read, log));
                 break;
+            case RollupEvent.CheckpointCalled when _checkpoints.Count == 0:
+                _isReserved |= _pending is null;
+                _others.Add((read, log));
+                break;
             default:
                 break;
         }
@@ -163,7 +168,7 @@ internal sealed class OriginSearch(IL1Client client, WatcherOptions options)
 
         return state.Inbox.Forgotten > state.Proven.Record.DepositCount
             ? Lie($"the event of message {state.Inbox.Forgotten} is missing")
-            : new L1Result<RollupState>.Ok(state);
+            : new L1Result<RollupState>.Ok(state with { IsReserved = _isReserved });
     }
 
     /// <summary>How many messages were queued below the block. Few nodes could answer a call at that block.</summary>

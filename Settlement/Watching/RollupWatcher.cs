@@ -236,8 +236,9 @@ public sealed class RollupWatcher : IWatchSteps
     }
 
     private Task<L1Result<string?>> CompareAsync(
-        RollupState state, ulong height, IReadOnlyList<WatchedBlock> added, CancellationToken token) =>
-        new ContractCheck(_client, _options.Rollup, height, token).FindDifferenceAsync(state, added);
+        RollupState state, ulong height, IReadOnlyList<WatchedBlock> added, bool doubtsAll, CancellationToken token) =>
+        new ContractCheck(_client, _options.Rollup, height, token)
+            .FindDifferenceAsync(state, added, doubtsAll ? _blocks : null);
 
     /// <summary>Finds out what is to blame for new events that cannot be true, and were not taken.</summary>
     /// <remarks>
@@ -256,7 +257,7 @@ public sealed class RollupWatcher : IWatchSteps
         bool isLasting = ++_doubts >= MaxDoubts;
         if (isLasting || _isUncertain)
         {
-            _ = (await CompareAsync(State, Position!.Value.Number, [], token).ConfigureAwait(false))
+            _ = (await CompareAsync(State, Position!.Value.Number, [], doubtsAll: true, token).ConfigureAwait(false))
                 .TryGet(out string? earlier, out failure);
             _mustStartAgain = earlier is not null || (isLasting && failure is { IsTransient: false });
         }
@@ -354,7 +355,7 @@ public sealed class RollupWatcher : IWatchSteps
         if (head.Number == tracker.NewestNumber && (mayHaveEvents || _isUncertain) && _blocks.Count + added.Count > 0)
         {
             RollupState after = added.LastOrDefault()?.After ?? State;
-            if (!(await CompareAsync(after, head.Number, added, cancellationToken).ConfigureAwait(false))
+            if (!(await CompareAsync(after, head.Number, added, _isUncertain, cancellationToken).ConfigureAwait(false))
                 .TryGet(out string? difference, out L1Failure? unanswered))
             {
                 return unanswered;

@@ -9,6 +9,12 @@ public sealed class InstantTime : TimeProvider
     public override DateTimeOffset GetUtcNow() => DateTimeOffset.UnixEpoch.AddMilliseconds(Interlocked.Increment(ref _milliseconds));
 
     /// <inheritdoc/>
+    public override long TimestampFrequency => 1_000;
+
+    /// <inheritdoc/>
+    public override long GetTimestamp() => Interlocked.Increment(ref _milliseconds);
+
+    /// <inheritdoc/>
     public override ITimer CreateTimer(TimerCallback callback, object? state, TimeSpan dueTime, TimeSpan period)
     {
         ArgumentNullException.ThrowIfNull(callback);

@@ -41,6 +41,19 @@ public sealed class BeaconNodeTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task A_node_is_named_without_its_password()
+    {
+        await using L1Front front = await L1Front.StartAsync(_anvil.Address);
+        front.Status = 503;
+        Uri address = new UriBuilder(front.Address) { UserName = "operator", Password = "secret" }.Uri;
+        using BeaconEndpoint node = new(new BeaconOptions { Endpoint = address }, TimeProvider.System);
+
+        BeaconFault? fault = await node.FindFaultAsync(Anvil.ChainId, Cancel);
+
+        Assert.StartsWith($"The beacon node {front.Name} ", fault?.Message, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task A_blob_that_a_transaction_names_twice_is_asked_for_once_and_given_twice()
     {
         L1Block block = await PostAsync(missed: 0);

@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using Cloud.Settlement.Contracts;
 using Cloud.Settlement.JsonRpc;
 using Cloud.Settlement.L1;
@@ -77,10 +78,22 @@ public sealed class EndpointTests(Anvil anvil) : IAsyncLifetime
     }
 
     [Fact]
+    public async Task Endpoints_are_still_compared_after_the_clock_was_set_back()
+    {
+        _first.Head = await HeadAsync();
+        _time.Step = TimeSpan.FromDays(-365);
+        await anvil.AskAsync("anvil_mine", 5);
+        ulong newest = (await anvil.HeadAsync()).Number;
+        await UntilAsync(async () => await HeadAsync() == newest);
+    }
+
+    [Fact]
     public async Task An_endpoint_that_is_syncing_at_the_start_gives_no_answer_at_all()
     {
         await anvil.AskAsync("anvil_mine", 5);
         _first.Head = 1;
+        _time.Step = DateTimeOffset.FromUnixTimeSeconds((long)(await anvil.HeadAsync()).Timestamp + 60)
+            - TimeProvider.System.GetUtcNow();
         (await _client.GetNonceAsync(Anvil.Rich, BlockTag.Latest, Cancel)).Require();
         Assert.Equal(_second.Name, _client.Endpoint);
         Assert.Equal((await anvil.HeadAsync()).Number, await HeadAsync());
@@ -162,7 +175,7 @@ public sealed class EndpointTests(Anvil anvil) : IAsyncLifetime
     /// <summary>Lets a minute pass before each try. Endpoints are compared beside the calls, not within them.</summary>
     private async Task UntilAsync(Func<Task<bool>> isDone)
     {
-        for (long start = _time.GetTimestamp(); ; await Task.Delay(20, Cancel))
+        for (long start = Stopwatch.GetTimestamp(); ; await Task.Delay(20, Cancel))
         {
             _time.Shift += TimeSpan.FromMinutes(1);
             if (await isDone())
@@ -170,7 +183,7 @@ public sealed class EndpointTests(Anvil anvil) : IAsyncLifetime
                 return;
             }
 
-            Assert.True(_time.GetElapsedTime(start) < Limit, $"still with {_client.Endpoint}");
+            Assert.True(Stopwatch.GetElapsedTime(start) < Limit, $"still with {_client.Endpoint}");
         }
     }
 
@@ -178,6 +191,11 @@ public sealed class EndpointTests(Anvil anvil) : IAsyncLifetime
     {
         public TimeSpan Shift { get; set; }
 
-        public override DateTimeOffset GetUtcNow() => base.GetUtcNow() + Shift;
+        /// <summary>By how much the clock is set, without any time passing.</summary>
+        public TimeSpan Step { get; set; }
+
+        public override DateTimeOffset GetUtcNow() => base.GetUtcNow() + Shift + Step;
+
+        public override long GetTimestamp() => base.GetTimestamp() + (long)(Shift.TotalSeconds * TimestampFrequency);
     }
 }

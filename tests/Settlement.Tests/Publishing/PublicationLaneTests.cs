@@ -112,7 +112,7 @@ public sealed class PublicationLaneTests
             tips.Add(state.Items[0].Last.Fees.Tip);
         }
 
-        Assert.Equal(((ulong[])[1, 2, 2, 4, 4, 8, 8, 8, 8, 8]).Select(Gwei), tips);
+        Assert.Equal(((ulong[])[1, 2, 2, 4, 4, 4, 4, 4, 4, 4]).Select(Gwei), tips);
     }
 
     [Fact]
@@ -194,17 +194,39 @@ public sealed class PublicationLaneTests
         Assert.True(decision.State.Items[0].Last is { IsCancel: true, Fees: var fees } && fees.FeeCap <= Gwei(30));
     }
 
+    [Theory]
+    [InlineData(0, 9_000)]
+    [InlineData(2, 9_000)]
+    [InlineData(2, 9_988)]
+    public void A_first_bid_in_a_crowded_market_can_be_replaced_by_one_that_reaches_the_ceiling(int blobs, ulong time)
+    {
+        MarketFees crowded = Cheap with { Tip = Gwei(50) };
+        LaneState state = Decide(Empty, View(waiting: [Job with { Blobs = blobs }], market: crowded)).State;
+        state = PublicationLane.Signed(state, 7, First);
+        (state, _) = PublicationLane.Sent(state, 7, First, 100, new SendOutcome.Accepted(First));
+        FeeBid first = state.Items[0].Last.Fees;
+        Assert.Equal([new LaneAction.Send(7)], Decide(state, View(head: 101, market: crowded)).Actions);
+
+        LaneView spike = View(head: 101, time: time, market: crowded with { BaseFee = Gwei(700) });
+        FeeBid last = Decide(state, spike).State.Items[0].Last.Fees;
+
+        Assert.True(blobs > 0 ? last.Tip >= first.Tip * 2UL : last.Tip * 10UL > first.Tip * 11UL);
+        Assert.Equal((Policy.MaxTip, Policy.MaxFeeCap), (last.Tip, last.FeeCap));
+    }
+
     [Fact]
     public void A_bid_whose_tip_can_never_be_raised_has_room_for_a_spike()
     {
-        MarketFees crowded = Cheap with { Tip = Gwei(50) };
-        FeeBid bid = Decide(Empty, View(waiting: [Job], market: crowded)).State.Items[0].Last.Fees;
-        Assert.Equal(Policy.MaxTip, bid.Tip);
-        Assert.True(bid.Covers(new MarketFees(Cheap.BaseFee * 16UL, Gwei(50), Cheap.BlobBaseFee * 16UL), bid.Tip));
+        PublishingPolicy fixedTip = Policy with { MinTip = Policy.MaxTip };
+        FeeBid bid = PublicationLane.Decide(Empty, View(waiting: [Job]), fixedTip).State.Items[0].Last.Fees;
+        Assert.Equal((Policy.MaxTip, Policy.MaxFeeCap), (bid.Tip, bid.FeeCap));
+        Assert.True(bid.BlobFeeCap >= Cheap.BlobBaseFee * 16UL);
 
-        // It is not refused for lack of funds that the usual bid does not need.
-        UInt256 usual = PublicationLane.MaxCost(Job, Policy.Suggest(crowded));
-        Assert.Single(Decide(Empty, View(waiting: [Job], market: crowded, balance: usual)).State.Items);
+        // It is not refused for lack of funds that the usual bid does not need, and leaves some for the next.
+        UInt256 usual = PublicationLane.MaxCost(Job, fixedTip.Suggest(Cheap));
+        Assert.Single(PublicationLane.Decide(Empty, View(waiting: [Job], balance: usual), fixedTip).State.Items);
+        LaneView both = View(waiting: [Job, Next], balance: usual * 8UL);
+        Assert.Equal(2, PublicationLane.Decide(Empty, both, fixedTip).State.Items.Length);
     }
 
     [Fact]

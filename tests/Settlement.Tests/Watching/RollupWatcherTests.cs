@@ -1,5 +1,6 @@
 using System.Text.Json.Nodes;
 using Cloud.Protocol.Crypto;
+using Cloud.Protocol.Messages;
 using Cloud.Protocol.Primitives;
 using Cloud.Settlement.Contracts;
 using Cloud.Settlement.JsonRpc;
@@ -266,6 +267,63 @@ public sealed class RollupWatcherTests(Anvil anvil)
         Assert.Equal(0UL, watcher.State.Inbox.Count);
     }
 
+    [Theory]
+    [InlineData("inHashOf", "other messages to L2")]
+    [InlineData("committees", "another committee")]
+    public async Task What_was_read_while_catching_up_is_compared_by_its_hash(string view, string difference)
+    {
+        (TestRollup rollup, WatcherOptions options) = await StartAsync();
+        await rollup.SendAsync(RollupCalls.Deposit(Anvil.Rich, 100_000, []), UInt256.One);
+        await rollup.ProposeInAsync(1);
+        await anvil.AskAsync("anvil_mine", 40, 0);
+
+        // The events are true and the contract's hash is changed, which is the same difference.
+        L1Call query = new(rollup.Address, RollupCalls.Query(view, view == "inHashOf" ? 1UL : 0UL));
+        string hash = (await anvil.AskAsync("eth_call", Json.Of(query), "latest")).GetString()!;
+        LyingRpc liar = new(anvil.Rpc)
+        {
+            Lie = (method, answer) =>
+                method == "eth_call" && $"{answer}" == hash ? JsonValue.Create($"{Keccak256.Hash([1])}") : null,
+        };
+
+        Assert.Contains(difference, await RefusalAsync(new(new L1Client(liar), options)), StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData(3, 40)]
+    [InlineData(2, 0)]
+    public async Task A_call_that_is_left_out_before_the_start_is_found(int version, int blocksAfter)
+    {
+        (TestRollup rollup, WatcherOptions options) = await StartAsync(version);
+        await CallForFirstAsync(rollup, version);
+        await anvil.AskAsync("anvil_mine", blocksAfter, 0);
+        LyingRpc liar = new(anvil.Rpc)
+        {
+            Lie = (method, answer) => method == "eth_getLogs"
+                ? Each(answer, log => $"{log["topics"]![0]}" == TopicOf("CheckpointCalled") ? [] : [log])
+                : null,
+        };
+        RollupWatcher watcher = new(ClientOf(liar), options);
+
+        Assert.Contains("no call for checkpoint", await RefusalAsync(watcher), StringComparison.Ordinal);
+
+        await FollowsAsync(watcher, 0);
+        Assert.Single(watcher.State.Calls);
+    }
+
+    [Fact]
+    public async Task A_watcher_that_begins_after_an_open_call_knows_it()
+    {
+        (TestRollup rollup, WatcherOptions options) = await StartAsync();
+        await CallForFirstAsync(rollup, 3);
+        await anvil.AskAsync("anvil_mine", 3, 0);
+        RollupWatcher watcher = new(anvil.Client, options with { FirstBlock = (await anvil.HeadAsync()).Number - 1 });
+
+        await CatchUpAsync(watcher);
+
+        Assert.Equal(1UL, watcher.State.Reservation?.Slot);
+    }
+
     [Fact]
     public async Task Events_that_an_endpoint_has_only_at_the_next_poll_are_no_lie()
     {
@@ -349,6 +407,28 @@ public sealed class RollupWatcherTests(Anvil anvil)
         return Assert.IsType<L1Failure.Lie>(watcher.Problem);
     }
 
+    private static async Task<string> RefusalAsync(RollupWatcher watcher)
+    {
+        for (int look = 0; watcher.Problem is null; look++)
+        {
+            Assert.True(look < 100 && watcher.View is null, "it was believed");
+            await watcher.PollAsync(Cancel);
+        }
+
+        return watcher.Problem.Message;
+    }
+
+    private static async Task CallForFirstAsync(TestRollup rollup, int version)
+    {
+        await rollup.GoToSlotAsync(2);
+        CheckpointHeader header = rollup.Header(1);
+        await rollup.SendAsync(version == 2
+            ? RollupCalls.CallForCheckpoint(
+                rollup.Tip.BlobsHash, header.Encode(), 0, CheckpointLock.Of(rollup.Lock(header), rollup.CommitteeOf(1)))
+            : SlashingCalls.CallForCheckpoint(
+                rollup.Tip.BlobsHash, 0, rollup.Lock(header, blobs: Sidecars.One), rollup.CommitteeOf(1)));
+    }
+
     private static string TopicOf(string name) => ContractArtifact.Rollup.Topic(name).ToString();
 
     private static async Task FollowsAsync(RollupWatcher watcher, ulong number)
@@ -372,10 +452,10 @@ public sealed class RollupWatcherTests(Anvil anvil)
     private L1Client ClientOf(LyingRpc liar) =>
         new(new FailoverJsonRpc([liar, anvil.Rpc], 4, TimeSpan.FromMilliseconds(1), TimeSpan.FromHours(1), new InstantTime()));
 
-    private async Task<(TestRollup Rollup, WatcherOptions Options)> StartAsync()
+    private async Task<(TestRollup Rollup, WatcherOptions Options)> StartAsync(int version = 3)
     {
         ulong before = (await anvil.HeadAsync()).Number;
-        TestRollup rollup = await TestRollup.StartAsync(anvil);
+        TestRollup rollup = await TestRollup.StartAsync(anvil, version: version);
         return (rollup, new WatcherOptions { Rollup = rollup.Address, GenesisHash = rollup.Parameters.GenesisHash, DeploymentBlock = before, LogRange = 5, ReorgDepth = Depth });
     }
 }

@@ -80,7 +80,12 @@ public sealed class StoredWatcherTests : IAsyncLifetime
             int asked = _rpc.Requests;
             Restart();
             await CatchUpAsync();
-            requests.Add(_rpc.Requests - asked);
+
+            // Each committee that is drawn ahead costs one more, and the contract bounds their number.
+            ulong epoch = (ulong)await _rollup.NumberAsync("currentEpoch");
+            int ahead = before.State.Committees.Keys.Count(drawn => drawn >= epoch);
+            Assert.InRange(ahead, 1, 3);
+            requests.Add(_rpc.Requests - asked - ahead);
 
             // Only the checkpoint that is not proven is executed again.
             Assert.Equal((_chain.HeadHash, 1UL), (_follower.Tip.BlockHash, _follower.Progress.Chunks));

@@ -1,0 +1,115 @@
+using System.Text.Json;
+using System.Text.Json.Nodes;
+using Cloud.Settlement.JsonRpc;
+using Cloud.Settlement.L1;
+
+namespace Cloud.Settlement.Tests.L1;
+
+/// <summary>Two endpoints whose answers, and the time, are given.</summary>
+public sealed class ServerRankingTests
+{
+    private readonly Clock _time = new();
+    private readonly RpcServer _first = new(new Node("first", "0x1"));
+    private readonly RpcServer _spare = new(new Node("spare", "0x1"));
+
+    private static CancellationToken Cancel => TestContext.Current.CancellationToken;
+
+    [Fact]
+    public async Task A_higher_head_displaces_the_first_endpoint_only_while_that_stands_still()
+    {
+        ServerRanking ranking = await RankAsync(_first, _spare);
+        Show(ranking, _spare, 200);
+        Show(ranking, _first, 100);
+        Assert.Same(_first, ranking.Choose(true).Server);
+
+        _time.Seconds += 31;
+        Show(ranking, _spare, 200);
+        Show(ranking, _first, 100);
+        Assert.Same(_spare, ranking.Choose(true).Server);
+
+        Show(ranking, _first, 101);
+        Assert.Same(_first, ranking.Choose(true).Server);
+    }
+
+    [Fact]
+    public async Task An_endpoint_that_serves_only_heads_loses_against_one_that_is_late_and_moves()
+    {
+        ServerRanking ranking = await RankAsync(_first, _spare);
+        for (ulong round = 0; round < 3; round++, _time.Seconds += 6)
+        {
+            Show(ranking, _spare, 200 + round);
+            Show(ranking, _first, 100 + round, age: 60);
+            Assert.Same(_spare, ranking.Choose(true).Server);
+            ranking.End(
+                ranking.Begin(_spare, new RpcQuestion("eth_call", [])),
+                new L1Result<JsonElement>.Failed(new L1Failure.Unreachable("spare", "closed")));
+        }
+
+        Show(ranking, _spare, 210);
+        Show(ranking, _first, 110, age: 60);
+        Assert.Same(_first, ranking.Choose(true).Server);
+    }
+
+    [Fact]
+    public async Task A_first_endpoint_that_comes_up_later_on_another_chain_is_not_used()
+    {
+        RpcServer foreign = new(new Node("first", "0x2"));
+        await _spare.LearnChainAsync(Cancel);
+        ServerRanking ranking = new([foreign, _spare], TimeSpan.FromSeconds(1), TimeSpan.FromSeconds(30), _time);
+        ranking.Confirm(_spare);
+        Assert.Same(_spare, ranking.Choose(true).Server);
+
+        await foreign.LearnChainAsync(Cancel);
+        Show(ranking, _spare, 100);
+        Show(ranking, foreign, 100);
+
+        Assert.Same(_spare, ranking.Choose(true).Server);
+        Assert.Empty(ranking.StandIns(_spare));
+    }
+
+    [Fact]
+    public async Task A_rest_is_not_made_longer_by_a_clock_that_is_set_back()
+    {
+        ServerRanking ranking = await RankAsync(_first, _spare);
+        ranking.Suspend(_first, new L1Failure.Unreachable("first", "closed"));
+        (_time.Seconds, _time.Step) = (31, -3_600);
+        Assert.Contains(_first, ranking.Awake(except: null));
+    }
+
+    private async Task<ServerRanking> RankAsync(params RpcServer[] servers)
+    {
+        await Task.WhenAll(servers.Select(server => server.LearnChainAsync(Cancel)));
+        return new([.. servers], TimeSpan.FromSeconds(1), TimeSpan.FromSeconds(30), _time);
+    }
+
+    private void Show(ServerRanking ranking, RpcServer server, ulong number, long age = 0) => ranking.End(
+        ranking.Begin(server, RpcQuestion.ForHeader(BlockTag.Latest.Text)),
+        new L1Result<JsonElement>.Ok(JsonSerializer.SerializeToElement(new JsonObject
+        {
+            ["number"] = $"0x{number:x}",
+            ["timestamp"] = $"0x{_time.GetUtcNow().ToUnixTimeSeconds() - age:x}",
+        })));
+
+    private sealed class Node(string name, string chain) : IJsonRpc
+    {
+        public string Endpoint => name;
+
+        public Task<L1Result<JsonElement>> CallAsync(
+            string method, JsonArray parameters, CancellationToken cancellationToken = default) =>
+            Task.FromResult<L1Result<JsonElement>>(
+                new L1Result<JsonElement>.Ok(JsonSerializer.SerializeToElement(chain)));
+    }
+
+    private sealed class Clock : TimeProvider
+    {
+        public long Seconds { get; set; }
+
+        public long Step { get; set; }
+
+        public override long TimestampFrequency => 1;
+
+        public override long GetTimestamp() => Seconds;
+
+        public override DateTimeOffset GetUtcNow() => DateTimeOffset.FromUnixTimeSeconds(1_000_000 + Seconds + Step);
+    }
+}
