@@ -30,6 +30,12 @@ internal sealed record DeploymentRecord(ulong L1ChainId, Address Payer)
     internal ulong? InitialBaseFee { get; init; }
 
     /// <summary>
+    /// Whether block 0 has reverting code at the OP Stack's vacant addresses. A deployment that an earlier release
+    /// began may have paid for contracts that hold the hash of a block without it.
+    /// </summary>
+    internal bool FillsReserved { get; init; } = true;
+
+    /// <summary>
     /// Hash of the parameters, keys and deposits that were fixed together with <see cref="Genesis"/>.
     /// </summary>
     internal Hash256 Plan { get; init; }
@@ -60,6 +66,7 @@ internal sealed record DeploymentRecord(ulong L1ChainId, Address Payer)
                     json.TryGetProperty("initialBaseFee", out JsonElement fee) && fee.ValueKind != JsonValueKind.Null
                         ? fee.GetUInt64()
                         : null,
+                FillsReserved = json.TryGetProperty("fillsReserved", out JsonElement fills) && fills.GetBoolean(),
                 Plan = Hash256.Parse(Text(json.GetProperty("plan"))),
                 Registrations = [.. json.GetProperty("registrations").EnumerateArray().Select(Text)
                     .Select(hex => Bytes.FromHex(hex))],
@@ -105,6 +112,7 @@ internal sealed record DeploymentRecord(ulong L1ChainId, Address Payer)
             ["lastMined"] = LastMined.ToString(),
             ["genesis"] = Genesis,
             ["initialBaseFee"] = InitialBaseFee,
+            ["fillsReserved"] = FillsReserved,
             ["plan"] = Plan.ToString(),
             ["registrations"] = new JsonArray([.. Registrations.Select(call => JsonValue.Create(call.ToString()))]),
         };

@@ -209,7 +209,7 @@ internal sealed class DeploymentRun(
 
         DateTimeOffset start = DateTimeOffset.FromUnixTimeSeconds(Record.Genesis!.Value);
         _genesisHash ??= GenesisWorld.HashOf(
-            RollupProvisioner.GenesisOf(plan, Contracts.Rollup, Contracts.Treasury, start, Record.InitialBaseFee));
+            RollupProvisioner.GenesisOf(plan, Contracts.Rollup, Contracts.Treasury, start, Record));
         return Parameters with { GenesisHash = _genesisHash.Value };
     }
 

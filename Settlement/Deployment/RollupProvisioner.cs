@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using Cloud.Execution.Processing;
 using Cloud.Protocol.Batches;
 using Cloud.Protocol.Messages;
@@ -191,24 +192,27 @@ public sealed class RollupProvisioner
 
     /// <summary>The genesis without what depends on the validators' keys.</summary>
     internal static GenesisConfig GenesisOf(
-        RollupPlan plan, Address rollup, Address treasury, DateTimeOffset start, ulong? initialBaseFee = null) =>
-        plan.Capacity.ApplyTo(new GenesisConfig
+        RollupPlan plan, Address rollup, Address treasury, DateTimeOffset start, DeploymentRecord? record = null)
+    {
+        ImmutableArray<GenesisAccount> accounts =
+        [
+            .. plan.Accounts,
+            new GenesisAccount(Withdrawal.MessagePasser, UInt256.Zero, 1, ContractArtifact.MessagePasser.Code),
+            VaultContract.InGenesis(treasury),
+            .. (plan.WithPredeploys ? Predeploys.Create(plan.ChainId) : [])
+                .ExceptBy(plan.Accounts.Select(account => account.Address), account => account.Address),
+        ];
+        return plan.Capacity.ApplyTo(new GenesisConfig
         {
             Chain = new ChainConfig { ChainId = plan.ChainId, PragueTime = 0, OsakaTime = 0 },
             Rollup = rollup,
             Timing = plan.TimingFrom(start),
             Committee = plan.Committee,
-            Fees = FeeRules.ForNewRollup(initialBaseFee ?? FeeTerms.Default.MinFloor),
+            Fees = FeeRules.ForNewRollup(record?.InitialBaseFee ?? FeeTerms.Default.MinFloor),
             Backlog = plan.Backlog.Rules,
-            Accounts = Predeploys.FillReserved(
-            [
-                .. plan.Accounts,
-                new GenesisAccount(Withdrawal.MessagePasser, UInt256.Zero, 1, ContractArtifact.MessagePasser.Code),
-                VaultContract.InGenesis(treasury),
-                .. (plan.WithPredeploys ? Predeploys.Create(plan.ChainId) : [])
-                    .ExceptBy(plan.Accounts.Select(account => account.Address), account => account.Address),
-            ]),
+            Accounts = record is { FillsReserved: false } ? accounts : Predeploys.FillReserved(accounts),
         });
+    }
 
     /// <summary>A plan that fits a development chain may not fit the longer default periods of this L1.</summary>
     private static ProvisioningOutcome.Failed? RefusalOf(RollupPlan plan) => plan.Check() is { IsEmpty: false } faults
@@ -240,7 +244,7 @@ public sealed class RollupProvisioner
         }
 
         DateTimeOffset start = DateTimeOffset.FromUnixTimeSeconds(run.Record.Genesis!.Value);
-        GenesisConfig config = GenesisOf(plan, rollup, run.Contracts.Treasury, start, run.Record.InitialBaseFee) with
+        GenesisConfig config = GenesisOf(plan, rollup, run.Contracts.Treasury, start, run.Record) with
         {
             Validators = [.. keys.Signers.Select(validator => validator.Address)],
             Batches = plan.Batches is { } batches ? batches with { BlsKeys = [.. blsKeys] } : null,

@@ -1,0 +1,40 @@
+using System.Text.Json.Nodes;
+using Cloud.Protocol.Primitives;
+using Cloud.Settlement.Deployment;
+using Cloud.Silo.Rollups;
+
+namespace Cloud.Settlement.Tests.Deployment;
+
+public sealed class DeploymentRecordTests : IDisposable
+{
+    private static readonly Address Bridge = Address.Parse("0x4200000000000000000000000000000000000010");
+
+    private readonly string _folder = Directory.CreateTempSubdirectory("record-").FullName;
+
+    [Fact]
+    public void A_deployment_that_an_earlier_release_began_goes_on_with_the_block_0_of_that_release()
+    {
+        new DeploymentRecord(1, default).Save(_folder);
+        Assert.True(HasCodeAtBridge());
+
+        string file = Path.Combine(_folder, DeploymentRecord.FileName);
+        JsonObject earlier = JsonNode.Parse(File.ReadAllText(file))!.AsObject();
+        Assert.True(earlier.Remove("fillsReserved"));
+        File.WriteAllText(file, earlier.ToJsonString());
+        Assert.False(HasCodeAtBridge());
+
+        DeploymentRecord.Load(_folder)!.Save(_folder);
+        Assert.False(HasCodeAtBridge());
+
+        bool HasCodeAtBridge() => RollupProvisioner
+            .GenesisOf(
+                new RollupPlan { WithPredeploys = false },
+                default,
+                default,
+                DateTimeOffset.UnixEpoch.AddDays(365),
+                DeploymentRecord.Load(_folder))
+            .Accounts.Any(static account => account.Address == Bridge);
+    }
+
+    public void Dispose() => Directory.Delete(_folder, recursive: true);
+}
