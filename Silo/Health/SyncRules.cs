@@ -12,6 +12,9 @@ internal sealed class SyncRules(AlarmRegistry alarms)
     /// <summary>Polls without progress. Reading and executing one checkpoint takes far fewer.</summary>
     internal const int StuckPolls = 20;
 
+    /// <summary>L1 blocks by which the replica may trail the watcher without having old answers.</summary>
+    private const ulong UsualLag = 8;
+
     private int _polls;
     private int _idlePolls;
     private (ulong, ulong) _position;
@@ -52,7 +55,12 @@ internal sealed class SyncRules(AlarmRegistry alarms)
             _failure = null;
         }
 
-        bool isRebuilding = !isSynced && (repair is not null || ++_polls > StartPolls);
+        // A node also falls behind after its start, in a partition or when it started while L1 was away.
+        bool isBehind = !isSynced || now.LacksCheckpoint || now.Followed + UsualLag < now.L1Head;
+        _polls = isBehind ? _polls + 1 : 0;
+        bool isRebuilding = isSynced
+            ? _polls > StartPolls && _idlePolls < StuckPolls
+            : repair is not null || _polls > StartPolls;
         alarms.Update(Rebuilding, isRebuilding ? Join("The node is catching up with L1.", lag, repair) : null);
         string? failure = _failure is { } last ? $"The last failure was: {last}" : null;
         alarms.Update(Stuck, _idlePolls >= StuckPolls ? Join("The node makes no progress.", lag, failure) : null);

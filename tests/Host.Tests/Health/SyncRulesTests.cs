@@ -23,6 +23,17 @@ public sealed class SyncRulesTests
         Assert.Empty(Active);
     }
 
+    [Fact]
+    public void A_node_that_falls_far_behind_after_its_start_is_rebuilding_until_it_has_caught_up()
+    {
+        Observe(3 * SyncRules.StartPolls, poll => new(1002 + poll, 0, 1000 + poll, false, 7), isSynced: true);
+        Assert.Empty(Active);
+        Observe(SyncRules.StartPolls + 1, poll => new(9000, 0, 2000 + poll, false, 7), isSynced: true);
+        Assert.Equal(["rebuilding"], Active);
+        Observe(1, _ => new(9000, 0, 9000, false, 900), isSynced: true);
+        Assert.Empty(Active);
+    }
+
     [Theory]
     [InlineData(true, "lacks those of a checkpoint")]
     [InlineData(false, "up to block 50 of")]
