@@ -5,7 +5,6 @@ using Cloud.Execution.Inclusion;
 using Cloud.Execution.Pool;
 using Cloud.Gateway.Events;
 using Cloud.Gateway.JsonRpc;
-using Cloud.Protocol.Crypto;
 using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Transactions;
 using Cloud.Replica.Node;

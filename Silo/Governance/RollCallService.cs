@@ -7,7 +7,6 @@ using Cloud.Grains.Interfaces.Faults;
 using Cloud.Grains.Validators;
 using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Tallies;
-using Cloud.Protocol.Time;
 using Cloud.Replica.Node;
 using Cloud.Settlement.Deployment;
 using Cloud.Settlement.Keeping;
