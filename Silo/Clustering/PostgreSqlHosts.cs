@@ -194,7 +194,7 @@ internal sealed class PostgreSqlHosts : DbDataSource
                 timeline = long.Parse(digits, NumberStyles.HexNumber, CultureInfo.InvariantCulture);
             }
         }
-        catch (Exception exception) when (exception is not (OperationCanceledException or ObjectDisposedException))
+        catch (Exception) when (!ended.IsCancellationRequested)
         {
             // Whatever is wrong, it is no primary. If no host is one, the health check's write reports why.
             _hosts[host].Clear();

@@ -26,14 +26,7 @@ internal static class RebuildProgress
                 say($"rebuilding the chain from L1: checkpoint {last} of {l1.View?.State.Pending.Number}");
             }
 
-            try
-            {
-                await timer.WaitForNextTickAsync(cancellationToken).ConfigureAwait(false);
-            }
-            catch (OperationCanceledException)
-            {
-                return;
-            }
+            await timer.WaitForNextTickAsync(cancellationToken).ConfigureAwait(false);
         }
     }
 }

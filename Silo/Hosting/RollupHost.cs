@@ -242,11 +242,6 @@ public sealed class RollupHost : IAsyncDisposable
             _application.Lifetime.ApplicationStopping.Register(own.Stop);
         }
 
-        if (_options.Progress is { } say)
-        {
-            _ = RebuildProgress.ShowAsync(Services.GetRequiredService<RollupL1>(), Replica, say, _application.Lifetime.ApplicationStopping);
-        }
-
         // An ordinary start returns a node that answers. One that rebuilds goes on behind its guard, and says so.
         await Task.WhenAny(Replica.Synced, Replica.Completion, Task.Delay(SyncPatience, cancellationToken))
             .ConfigureAwait(false);
@@ -313,6 +308,8 @@ public sealed class RollupHost : IAsyncDisposable
         bool hasPeers = silo.IsClustered || !_peering.Clients.IsEmpty;
         TimeSpan peerTimeout = hasPeers && lacksPromises ? Deployment.Genesis.Timing.Slot : TimeSpan.Zero;
         services.AddDuties(all => ActivatorUtilities.CreateInstance<NodeSync>(all, repair, peerTimeout));
+        services.AddLoops(all =>
+            [DutyLoop.Once("show-rebuild", token => RebuildProgress.ShowAsync(all.GetRequiredService<RollupL1>(), Replica, say, token))]);
         if (snapshots is not null && silo.SnapshotInterval > TimeSpan.Zero)
         {
             services.AddLoops(all => [snapshots.Schedule(
