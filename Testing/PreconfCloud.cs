@@ -208,6 +208,7 @@ public sealed class PreconfCloud : IAsyncDisposable
         {
             Cluster = new SiloCluster(host, _options.SiloSettings);
             await Cluster.StartAsync(_options.Silos, cancellationToken).ConfigureAwait(false);
+            await Cluster.Gateway.Replica.Synced.WaitAsync(cancellationToken).ConfigureAwait(false);
         }
 
         _host = Cluster?.Gateway ?? await RollupHost.StartAsync(host, cancellationToken).ConfigureAwait(false);

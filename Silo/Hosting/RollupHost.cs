@@ -243,7 +243,9 @@ public sealed class RollupHost : IAsyncDisposable
         }
 
         // An ordinary start returns a node that answers. One that rebuilds goes on behind its guard, and says so.
-        await Task.WhenAny(Replica.Synced, Replica.Completion, Task.Delay(SyncPatience, cancellationToken))
+        // A gateway follows L1 only once it has a silo, and in a cluster inside one process those start after it.
+        TimeSpan patience = silo is { Role: SiloRole.Gateway, AddProviders: not null } ? TimeSpan.Zero : SyncPatience;
+        await Task.WhenAny(Replica.Synced, Replica.Completion, Task.Delay(patience, cancellationToken))
             .ConfigureAwait(false);
         cancellationToken.ThrowIfCancellationRequested();
         Services.GetRequiredService<SyncWatch>().ClearIfSynced();
