@@ -18,6 +18,9 @@ public interface IChainStorage : IDisposable
     /// <summary>The block from which on none is pruned.</summary>
     ulong Oldest { get; }
 
+    /// <summary>How many blocks, from block 0 on, are still to be restored after a start from a snapshot.</summary>
+    ulong MissingBlocks => 0;
+
     /// <summary>The oldest block whose state can be read.</summary>
     ulong OldestState => Oldest;
 

@@ -163,7 +163,7 @@ public sealed class ReplicaView
     public ulong Oldest => _storage.Oldest;
 
     /// <summary>Whether the blocks before a snapshot are not restored yet, so that an unknown hash may be in them.</summary>
-    public bool LacksOldBlocks => Oldest > 0 && _storage.TryGetHeader(0) is null;
+    public bool LacksOldBlocks => _storage.MissingBlocks > 0;
 
     /// <summary>The oldest block whose state can be read.</summary>
     public ulong OldestState => _storage.OldestState;
