@@ -12,6 +12,8 @@ internal sealed class SyncWatch : IHealthCheck
     /// <summary>The name of the health check.</summary>
     internal const string Name = "sync";
 
+    private const string NoSilo = "no silo of the cluster is running, and a gateway follows L1 only with one";
+
     private readonly ReplicaNode _replica;
     private readonly RollupL1 _l1;
     private readonly AlarmRegistry _alarms;
@@ -46,6 +48,9 @@ internal sealed class SyncWatch : IHealthCheck
         "Wait: restored validators sit out the slots that they may have signed. If no block follows, the alarm "
         + "chain-stalled is raised.");
 
+    /// <summary>Whether the process is a gateway whose cluster has no silo yet.</summary>
+    internal required Func<bool> WaitsForSilo { get; init; }
+
     private bool IsSynced => _replica.Synced.IsCompleted;
 
     private bool HasBuilt => _hasBuilt || (_hasBuilt = _pause.IsOver(_replica.View)) || _restsElsewhere();
@@ -53,7 +58,8 @@ internal sealed class SyncWatch : IHealthCheck
     /// <inheritdoc/>
     public Task<HealthCheckResult> CheckHealthAsync(
         HealthCheckContext context, CancellationToken cancellationToken = default) => Task.FromResult(
-        !IsSynced ? HealthCheckResult.Unhealthy("the node is catching up with L1")
+        WaitsForSilo() ? HealthCheckResult.Unhealthy(NoSilo)
+        : !IsSynced ? HealthCheckResult.Unhealthy("the node is catching up with L1")
         : !HasBuilt ? HealthCheckResult.Unhealthy("the node has built no block since its restore")
         : HealthCheckResult.Healthy());
 
@@ -63,9 +69,9 @@ internal sealed class SyncWatch : IHealthCheck
     /// <summary>Raises and clears the alarms. Call it once per L1 slot.</summary>
     internal async Task PollAsync(CancellationToken cancellationToken)
     {
-        if (_replica.Completion.IsCompleted)
+        if (_replica.Completion.IsCompleted || WaitsForSilo())
         {
-            // The host reports why the replica has stopped.
+            // The host reports why the replica has stopped, and the health check names the missing silo.
             return;
         }
 

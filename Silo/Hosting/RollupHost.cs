@@ -5,6 +5,7 @@ using Cloud.Gateway.Health;
 using Cloud.Gateway.Http;
 using Cloud.Gateway.Operators;
 using Cloud.Gateway.Status;
+using Cloud.Grains.Feed;
 using Cloud.Grains.Interfaces;
 using Cloud.Grains.Publishing;
 using Cloud.Protocol.Crypto;
@@ -520,7 +521,10 @@ public sealed class RollupHost : IAsyncDisposable
             pause,
             () => silo is { IsClustered: true, LongestRest.Ticks: > 0 }
                 && all.GetRequiredService<IClusterMembershipService>().CurrentSnapshot.Members.Values
-                    .Count(static member => member.Status == SiloStatus.Active) > 1));
+                    .Count(static member => member.Status == SiloStatus.Active) > 1)
+        {
+            WaitsForSilo = () => all.GetRequiredService<SiloNode>().WaitsForSilo,
+        });
         services.AddHealthChecks().AddCheck<SyncWatch>(SyncWatch.Name, tags: [HealthEndpoints.ReadyTag]);
         services.AddSingleton(
             all => new StakeLog(all.GetRequiredService<RollupL1>().Watcher, Deployment.Genesis.Timing.L1Slot));

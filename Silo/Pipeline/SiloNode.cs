@@ -26,6 +26,7 @@ public sealed partial class SiloNode : ILifecycleParticipant<ISiloLifecycle>, IA
 
     // A field, because Orleans itself does not keep it alive.
     private readonly SiloFeed _feed;
+    private volatile bool _waitsForSilo;
 
     internal SiloNode(IServiceProvider services)
     {
@@ -60,6 +61,9 @@ public sealed partial class SiloNode : ILifecycleParticipant<ISiloLifecycle>, IA
     public bool HasCaughtUp => _transport.HasCaughtUp;
 
     internal SiloDuties Duties { get; }
+
+    /// <summary>Whether it is a gateway that has started before any silo. Its duties begin with the first.</summary>
+    internal bool WaitsForSilo => _waitsForSilo;
 
     /// <summary>The validators that sign in this silo now.</summary>
     internal IEnumerable<Address> Validators => Duties.Residents.Validators.Keys;
@@ -111,9 +115,11 @@ public sealed partial class SiloNode : ILifecycleParticipant<ISiloLifecycle>, IA
     {
         if (!HasGrains())
         {
+            _waitsForSilo = true;
             LogAlone(_services.GetRequiredService<ILogger<SiloNode>>());
             await _runner.RetryAsync(
                 DutyKind.Startup, null, RetryPolicy.Forever, _ => Task.FromResult(HasGrains()), Duties.Turns.Stopped);
+            _waitsForSilo = false;
         }
 
         _services.GetRequiredService<GrainSlotTallies>().Feed = Grains.Factory.CreateObjectReference<ISiloFeed>(_feed);
