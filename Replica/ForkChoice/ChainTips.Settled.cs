@@ -13,6 +13,9 @@ public sealed partial class ChainTips
     private readonly SettledL1 _settledL1;
     private readonly LostCheckpoints _lost = new();
 
+    // Expired locks, with the L1 block that ended each: the block that replaces it must be able to end them again.
+    private readonly List<(LockCertificate Lock, ulong L1Block)> _expired = [];
+
     // Slots of locked checkpoints whose deposits a settled L1 block has displaced.
     private readonly HashSet<ulong> _displaced = [];
 
@@ -94,12 +97,26 @@ public sealed partial class ChainTips
     }
 
     /// <summary>A checkpoint whose lock has expired is lost, unless L1 has it.</summary>
-    private void Lose(CheckpointHeader expired, L1BlockRef block)
+    private void Lose(LockCertificate expired, L1BlockRef block)
     {
-        if (expired.FirstBlock > _root.Block.Number && !_landed.All.Any(landed => landed.Header == expired))
+        _expired.Add((expired, block.Number));
+        CheckpointHeader header = expired.Checkpoint;
+        if (header.FirstBlock > _root.Block.Number && !_landed.All.Any(landed => landed.Header == header))
         {
-            _lost.Add(expired, binds: false, block.Number);
+            _lost.Add(header, binds: false, block.Number);
         }
+    }
+
+    /// <summary>Takes back the losses and the expiries of the L1 blocks above one.</summary>
+    private void RewindLosses(ulong l1Block)
+    {
+        _lost.Rewind(l1Block);
+        foreach ((LockCertificate expired, _) in _expired.Where(one => one.L1Block > l1Block))
+        {
+            _locks.TryAdd(expired.Checkpoint.Slot, expired);
+        }
+
+        _expired.RemoveAll(one => one.L1Block > l1Block);
     }
 
     private IEnumerable<CheckpointHeader> FindVoidLocks()

@@ -386,7 +386,7 @@ public sealed partial class ChainTips
         }
 
         _settledL1.Rewind(reorged.Ancestor.Number);
-        _lost.Rewind(reorged.Ancestor.Number);
+        RewindLosses(reorged.Ancestor.Number);
 
         // Which slots are over is for the blocks to come to say.
         _overThrough = null;
@@ -488,7 +488,7 @@ public sealed partial class ChainTips
         while (_options.Late is not null && _locks.Count > 0 && _locks.First().Key is var slot && slot < _lockedFrom)
         {
             _locks.Remove(slot, out LockCertificate? expired);
-            Lose(expired!.Checkpoint, block);
+            Lose(expired!, block);
             Choose(new BreakReason.SlotUnpublished(slot, block));
         }
     }
@@ -557,6 +557,7 @@ public sealed partial class ChainTips
 
         _displaced.RemoveWhere(displaced => displaced <= _rootSlot);
         _lost.ForgetThrough(_rootSlot);
+        _expired.RemoveAll(one => one.Lock.Checkpoint.Slot <= _rootSlot);
     }
 
     private ChainStep Step(ChainOutcome outcome)

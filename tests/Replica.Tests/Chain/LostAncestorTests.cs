@@ -62,6 +62,22 @@ public sealed class LostAncestorTests
         Assert.Equal(isPosted ? null : _third, _d.Tips.VoidLocks.LastOrDefault());
     }
 
+    [Theory]
+    [InlineData(false, false)]
+    [InlineData(true, false)]
+    [InlineData(false, true)]
+    public void A_lock_expires_again_when_the_block_of_its_expiry_is_replaced(bool wasPosted, bool isPosted)
+    {
+        Array.ForEach([_first, _second, _third], _d.Lock);
+        _d.L1(Slot);
+        _d.L1((8 * Slot) - 1, wasPosted ? [ChainDriver.Landed(1, _first)] : []);
+        Assert.Null(_d.Tips.FindLock(_first.Slot));
+
+        _d.Reorg(1);
+        _d.L1((8 * Slot) - 1, isPosted ? [ChainDriver.Landed(1, _first)] : []);
+        Assert.Equal(isPosted ? null : _third, _d.Tips.VoidLocks.LastOrDefault());
+    }
+
     [Fact]
     public void A_lock_counts_as_soon_as_its_parent_settles_although_the_lock_of_the_parent_is_not_here()
     {
