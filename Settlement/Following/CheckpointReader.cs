@@ -117,7 +117,8 @@ public sealed class CheckpointReader(IL1Client client, IBlobSource blobs, Signin
         BlobReading reading = await blobs.ReadAsync(posted.Block, posted.Timestamp, transaction.BlobHashes, cancellationToken).ConfigureAwait(false);
         if (reading is BlobReading.Found own && !parts.IsEmpty)
         {
-            reading = await ReadPartsAsync(posted, parts, cancellationToken).ConfigureAwait(false);
+            reading = await ReadPartsAsync(posted, [.. parts.SelectMany(static part => part)], cancellationToken)
+                .ConfigureAwait(false);
             reading = reading is BlobReading.Found ahead ? new BlobReading.Found([.. own.Blobs, .. ahead.Blobs]) : reading;
         }
 
@@ -128,25 +129,26 @@ public sealed class CheckpointReader(IL1Client client, IBlobSource blobs, Signin
 
     /// <summary>Reads the blobs that were posted ahead of a checkpoint.</summary>
     private async Task<BlobReading> ReadPartsAsync(
-        PostedCheckpoint posted, ImmutableArray<ImmutableArray<Hash256>> parts, CancellationToken cancellationToken)
+        PostedCheckpoint posted, ImmutableArray<Hash256> ahead, CancellationToken cancellationToken)
     {
-        if (!(await PostedBlobs.FindAsync(client, domains.Context.Rollup, posted, parts, cancellationToken).ConfigureAwait(false)).TryGet(out ImmutableArray<L1Log> logs, out L1Failure? failure))
+        if (!(await PostedBlobs.LocateAsync(client, domains.Context.Rollup, posted, ahead, cancellationToken)
+            .ConfigureAwait(false)).TryGet(out ImmutableArray<PostedPart> parts, out L1Failure? failure))
         {
             // Only a beacon node needs their block. A store and peers find blobs by their hashes.
             return await blobs
-                .ReadAsync(posted.Block, posted.Timestamp, [.. parts.SelectMany(static part => part)], cancellationToken)
+                .ReadAsync(posted.Block, posted.Timestamp, ahead, cancellationToken)
                 .ConfigureAwait(false) as BlobReading.Found ?? (BlobReading)new BlobReading.Unavailable(failure.Message);
         }
 
         ImmutableArray<Bytes>.Builder all = ImmutableArray.CreateBuilder<Bytes>();
-        for (int i = 0; i < parts.Length; i++)
+        foreach ((ImmutableArray<Hash256> hashes, L1Log log) in parts)
         {
-            if (!(await client.GetBlockAsync(logs[i].BlockHash, cancellationToken).ConfigureAwait(false)).TryGet(out L1Block? block, out failure) || block is null)
+            if (!(await client.GetBlockAsync(log.BlockHash, cancellationToken).ConfigureAwait(false)).TryGet(out L1Block? block, out failure) || block is null)
             {
-                return new BlobReading.Unavailable(failure?.Message ?? $"L1 does not have the block {logs[i].BlockNumber} any more, in which blobs of checkpoint {posted.Number} were.");
+                return new BlobReading.Unavailable(failure?.Message ?? $"L1 does not have the block {log.BlockNumber} any more, in which blobs of checkpoint {posted.Number} were.");
             }
 
-            BlobReading reading = await blobs.ReadAsync(new L1BlockRef(block.Number, block.Hash), block.Timestamp, parts[i], cancellationToken).ConfigureAwait(false);
+            BlobReading reading = await blobs.ReadAsync(new L1BlockRef(block.Number, block.Hash), block.Timestamp, hashes, cancellationToken).ConfigureAwait(false);
             if (reading is not BlobReading.Found found)
             {
                 return reading;

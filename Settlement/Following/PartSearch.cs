@@ -25,7 +25,7 @@ internal sealed class PartSearch(IL1Client client, IBlobSource blobs, Address ro
     private volatile Attempt? _last;
 
     /// <summary>Asks the calldata, then whoever has kept the list, then the contract's events.</summary>
-    /// <returns>Versioned hashes, those of a transaction in one item; none where its own blobs are all.</returns>
+    /// <returns>Versioned hashes in order, cut at any places; none where its own blobs are all.</returns>
     internal async Task<L1Result<Parts>> FindAsync(
         PostedCheckpoint posted, L1TransactionData transaction, CancellationToken token)
     {
@@ -44,36 +44,13 @@ internal sealed class PartSearch(IL1Client client, IBlobSource blobs, Address ro
         return await blobs.FindListAsync(posted.Record.BlobsHash, token).ConfigureAwait(false) is not { } all
             ? await SearchAsync(posted, transaction, token).ConfigureAwait(false)
             : all.AsSpan().StartsWith(own.AsSpan())
-                ? await SplitAsync(posted, all[own.Length..], token).ConfigureAwait(false)
+                ? new L1Result<Parts>.Ok([all[own.Length..]])
                 : FalseHashes(posted.Transaction);
     }
 
     private static L1Result<Parts>.Failed FalseHashes(Hash256 transaction) => new(new L1Failure.Unavailable(
         $"L1 gives other blob hashes for the transaction {transaction} than the contract saw. "
         + "Name another endpoint (--l1): this one returns false data."));
-
-    private async Task<L1Result<Parts>> SplitAsync(
-        PostedCheckpoint posted, ImmutableArray<Hash256> ahead, CancellationToken token)
-    {
-        HashSet<Hash256> announced = [];
-        await foreach (L1Result<ImmutableArray<L1Log>> page in
-            PostedBlobs.ListAsync(client, rollup, posted, token).ConfigureAwait(false))
-        {
-            if (!page.TryGet(out ImmutableArray<L1Log> events, out L1Failure? failure))
-            {
-                return new L1Result<Parts>.Failed(failure);
-            }
-
-            announced.UnionWith(events.Select(static log => log.Topics[1]));
-            if (PartOrder.Split(ahead, announced) is { } parts)
-            {
-                return new L1Result<Parts>.Ok(parts);
-            }
-        }
-
-        // A store or a peer may have the blobs all the same.
-        return new L1Result<Parts>.Ok([ahead]);
-    }
 
     private async Task<L1Result<Parts>> SearchAsync(
         PostedCheckpoint posted, L1TransactionData transaction, CancellationToken token)

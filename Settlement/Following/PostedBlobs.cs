@@ -2,8 +2,10 @@ using System.Buffers.Binary;
 using System.Collections.Immutable;
 using System.Runtime.CompilerServices;
 using Cloud.Protocol.Primitives;
+using Cloud.Settlement.Blobs;
 using Cloud.Settlement.Contracts;
 using Cloud.Settlement.L1;
+using Cloud.Settlement.Transactions;
 using Cloud.Settlement.Watching;
 
 namespace Cloud.Settlement.Following;
@@ -16,13 +18,18 @@ public static class PostedBlobs
     private const ulong MostBlocks = 1 << 14;
     private const int Word = 32;
 
+    // Anybody chooses the calldata, and its items may overlap. So at most 64 lists of 18 KB are hashed.
+    private const int MaxCalls = 64;
+    private const int MaxListLength = BlobFrame.MaxBlobs * BlobSidecar.MaxBlobs * Hash256.Length;
+
     // Place of the parts in the arguments of proposeWith.
     private const int PartsArgument = 4;
 
     /// <summary>The blobs that are posted ahead of a checkpoint. Total: any calldata gives a list or none.</summary>
     /// <param name="transaction">The transaction that posted the checkpoint, through whatever contract the call went.</param>
     /// <param name="blobsHash">What the contract has: the hash of all versioned hashes.</param>
-    /// <returns>Versioned hashes, those of a transaction in one item; none where its own blobs are all; null where the transaction does not show them (<see cref="PartSearch"/> finds them then).</returns>
+    /// <returns>Versioned hashes; none where its own blobs are all; null where the transaction does not show them (<see cref="PartSearch"/> finds them then).</returns>
+    /// <remarks>The hash vouches for their order, but not for the places at which the calldata cuts them.</remarks>
     public static ImmutableArray<ImmutableArray<Hash256>>? PartsOf(L1TransactionData transaction, in Hash256 blobsHash)
     {
         ArgumentNullException.ThrowIfNull(transaction);
@@ -34,7 +41,7 @@ public static class PostedBlobs
 
         ReadOnlySpan<byte> selector = ContractArtifact.Rollup.Selector("proposeWith").Span;
         ReadOnlySpan<byte> rest = transaction.Input.Span;
-        for (int at = rest.IndexOf(selector); at >= 0; at = rest.IndexOf(selector))
+        for (int calls = 0; calls < MaxCalls && rest.IndexOf(selector) is >= 0 and var at; calls++)
         {
             rest = rest[(at + selector.Length)..];
             if (ReadParts(rest) is { } parts && CheckpointRecord.HashOfBlobs([.. transaction.BlobHashes, .. parts.SelectMany(static part => part)]) == blobsHash)
@@ -52,35 +59,55 @@ public static class PostedBlobs
     /// <param name="posted">The checkpoint.</param>
     /// <param name="parts">What <see cref="PartsOf"/> gave.</param>
     /// <param name="cancellationToken">Ends the wait.</param>
-    /// <returns>The contract's event of each; or what went wrong.</returns>
+    /// <returns>The contract's event of each such transaction; or what went wrong.</returns>
     public static async Task<L1Result<ImmutableArray<L1Log>>> FindAsync(
         IL1Client client, Address rollup, PostedCheckpoint posted, ImmutableArray<ImmutableArray<Hash256>> parts, CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(client);
         ArgumentNullException.ThrowIfNull(posted);
-        Dictionary<Hash256, L1Log> found = [];
-        Hash256[] wanted = [.. parts.Select(static part => CheckpointRecord.HashOfBlobs(part.AsSpan()))];
-        IAsyncEnumerator<L1Result<ImmutableArray<L1Log>>> pages =
-            ListAsync(client, rollup, posted, cancellationToken).GetAsyncEnumerator(cancellationToken);
-        await using (pages.ConfigureAwait(false))
-        {
-            while (!wanted.All(found.ContainsKey) && await pages.MoveNextAsync().ConfigureAwait(false))
-            {
-                if (!pages.Current.TryGet(out ImmutableArray<L1Log> logs, out _))
-                {
-                    return pages.Current;
-                }
+        return (await LocateAsync(client, rollup, posted, [.. parts.SelectMany(static part => part)], cancellationToken)
+            .ConfigureAwait(false))
+            .Map(static found => new L1Result<ImmutableArray<L1Log>>.Ok([.. found.Select(static one => one.Event)]));
+    }
 
-                foreach (L1Log log in logs)
-                {
-                    found.TryAdd(log.Topics[1], log);
-                }
+    /// <summary>Cuts the blobs that were posted ahead of a checkpoint into the parts that the events show.</summary>
+    internal static async Task<L1Result<ImmutableArray<PostedPart>>> LocateAsync(
+        IL1Client client,
+        Address rollup,
+        PostedCheckpoint posted,
+        ImmutableArray<Hash256> ahead,
+        CancellationToken token)
+    {
+        if (ahead.IsEmpty)
+        {
+            return new L1Result<ImmutableArray<PostedPart>>.Ok([]);
+        }
+
+        Dictionary<Hash256, L1Log> newest = [];
+        await foreach (L1Result<ImmutableArray<L1Log>> page in
+            ListAsync(client, rollup, posted, token).ConfigureAwait(false))
+        {
+            if (!page.TryGet(out ImmutableArray<L1Log> logs, out L1Failure? failure))
+            {
+                return new L1Result<ImmutableArray<PostedPart>>.Failed(failure);
+            }
+
+            foreach (L1Log log in logs)
+            {
+                newest.TryAdd(log.Topics[1], log);
+            }
+
+            if (PartOrder.Split(ahead, newest.Keys.ToHashSet()) is { } parts)
+            {
+                return new L1Result<ImmutableArray<PostedPart>>.Ok(
+                [
+                    .. parts.Select(part => new PostedPart(part, newest[CheckpointRecord.HashOfBlobs(part.AsSpan())])),
+                ]);
             }
         }
 
-        return wanted.All(found.ContainsKey)
-            ? new L1Result<ImmutableArray<L1Log>>.Ok([.. wanted.Select(hash => found[hash])])
-            : new L1Result<ImmutableArray<L1Log>>.Failed(new L1Failure.Unavailable($"L1 does not give the events of all blobs of checkpoint {posted.Number}. Name another endpoint (--l1)."));
+        return new L1Result<ImmutableArray<PostedPart>>.Failed(new L1Failure.Unavailable(
+            $"L1 does not give the events of all blobs of checkpoint {posted.Number}. Name another endpoint (--l1)."));
     }
 
     /// <summary>The events of the parts up to a checkpoint's block, newest first, in ever longer ranges.</summary>
@@ -101,21 +128,23 @@ public static class PostedBlobs
     /// <summary>Reads the parts from the arguments of a call; null where they are none.</summary>
     private static ImmutableArray<ImmutableArray<Hash256>>? ReadParts(ReadOnlySpan<byte> arguments)
     {
-        if (!TryReadLength(arguments, PartsArgument * Word, out int list) || !TryReadLength(arguments, list, out int count) || count > Blobs.BlobFrame.MaxBlobs)
+        if (!TryReadLength(arguments, PartsArgument * Word, out int list) || !TryReadLength(arguments, list, out int count) || count > BlobFrame.MaxBlobs)
         {
             return null;
         }
 
         int items = list + Word;
+        int room = MaxListLength;
         ImmutableArray<ImmutableArray<Hash256>>.Builder parts = ImmutableArray.CreateBuilder<ImmutableArray<Hash256>>(count);
         for (int i = 0; i < count; i++)
         {
             if (!TryReadLength(arguments, items + (i * Word), out int offset) || !TryReadLength(arguments, items + offset, out int length)
-                || length % Hash256.Length != 0 || items + offset + Word > arguments.Length - length)
+                || length > room || length % Hash256.Length != 0 || items + offset + Word > arguments.Length - length)
             {
                 return null;
             }
 
+            room -= length;
             ReadOnlySpan<byte> hashes = arguments.Slice(items + offset + Word, length);
             ImmutableArray<Hash256>.Builder part = ImmutableArray.CreateBuilder<Hash256>(length / Hash256.Length);
             for (; !hashes.IsEmpty; hashes = hashes[Hash256.Length..])

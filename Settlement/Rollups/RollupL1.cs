@@ -283,6 +283,19 @@ public sealed class RollupL1 : IL1, IDisposable
         _watcher.View is { } view && view.Head.Number >= posted.Block.Number
         && (view.State.Pending.Number < posted.Number || (FindPosted(posted.Number) ?? posted) != posted);
 
+    /// <summary>Whether a checkpoint's own block is reorganised away, or a final block has removed it.</summary>
+    /// <remarks>A verdict is told with the block of the posting, and outlives the loss of a later block.</remarks>
+    private bool IsDroppedForGood(PostedCheckpoint posted)
+    {
+        return IsDropped(posted) && _watcher.Find(log => IsGone(log) ? posted : null) is not null;
+
+        bool IsGone(WatchLog log) => log.FindAncestor(posted.Block) is not null
+            || (log.Place is { Finalized.Number: var final, Position.Number: var newest }
+                && final >= posted.Block.Number
+                && log.Restore(Math.Min(final, newest)).State is var state
+                && (posted.Number < state.Proven.Number || state.At(posted.Number) != posted));
+    }
+
     private ImmutableArray<ChunkProposal> ChunksOf(CheckpointData data) =>
     [
         .. data.Chunks.Select(chunk => new ChunkProposal(_options.Context, chunk.Header, default, chunk.Transactions)),
@@ -401,7 +414,7 @@ public sealed class RollupL1 : IL1, IDisposable
 
     /// <summary>What became known of a posted checkpoint.</summary>
     /// <remarks>
-    /// Nothing may be told of one whose attestations are not seen, so it waits for the blobs while L1 has it.
+    /// Nothing may be told of one whose attestations are not seen, so it waits until L1 drops it for good.
     /// </remarks>
     private async Task<RollupChange> ChangeOfAsync(PostedCheckpoint posted, PostedCheckpoint parent, RollupState state, CancellationToken cancellationToken)
     {
@@ -412,7 +425,7 @@ public sealed class RollupL1 : IL1, IDisposable
             {
                 CheckpointReading reading =
                     await JudgeAsync(posted, parent, state, cancellationToken).ConfigureAwait(false);
-                if (reading is not CheckpointReading.Unavailable unavailable || IsDropped(posted))
+                if (reading is not CheckpointReading.Unavailable unavailable || IsDroppedForGood(posted))
                 {
                     return ChangeOf(posted, reading);
                 }

@@ -18,6 +18,9 @@ namespace Cloud.Settlement.Tests.Following;
 [Trait("Category", "EndToEnd")]
 public sealed class WrappedPostingTests(Anvil anvil) : IClassFixture<Anvil>, IAsyncLifetime
 {
+    // Two epochs of 32 blocks, and one to spare.
+    private const int BlocksToFinality = 65;
+
     private readonly TemporaryFolder _folder = new();
     private readonly CancellationTokenSource _limit = new(TimeSpan.FromMinutes(2));
     private readonly BeaconBlobSource _beacon =
@@ -52,6 +55,19 @@ public sealed class WrappedPostingTests(Anvil anvil) : IClassFixture<Anvil>, IAs
         Assert.Equal(_hashes.AsEnumerable(), l1.Watcher.FindCheckpoint(1)!.Blobs);
     }
 
+    [Fact]
+    public async Task Its_blobs_are_found_although_the_calldata_cuts_their_list_in_the_wrong_place()
+    {
+        await PackAsync(slot: 1);
+        await PostAheadAsync(BlobSidecarBuilder.Build([_blobs[1]]));
+        await PostAheadAsync(BlobSidecarBuilder.Build([_blobs[2]]));
+        await PostAsync(RollupCalls.ProposeWith(default, default, new byte[100], 0, [], [_hashes[1..]]));
+
+        using RollupL1 l1 = Open();
+        await PollUntilAsync(l1, () => l1.View is not null);
+        Assert.NotNull(await l1.ReadAsync(1, _data.Header, _limit.Token));
+    }
+
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
@@ -73,7 +89,7 @@ public sealed class WrappedPostingTests(Anvil anvil) : IClassFixture<Anvil>, IAs
     }
 
     [Fact]
-    public async Task A_checkpoint_that_cannot_be_read_is_waited_for_until_L1_drops_it()
+    public async Task A_checkpoint_that_cannot_be_read_is_waited_for_until_L1_drops_it_for_good()
     {
         await PackAsync(slot: 0);
         await PostAsync();
@@ -83,10 +99,46 @@ public sealed class WrappedPostingTests(Anvil anvil) : IClassFixture<Anvil>, IAs
         Task<RollupChange.ChainPruned> pruned = FirstAsync<RollupChange.ChainPruned>(l1);
         await waits.Task.WaitAsync(_limit.Token);
 
+        await PruneAsync();
+        await anvil.AskAsync("anvil_mine", BlocksToFinality);
+        await PollUntilAsync(l1, () => pruned.IsCompleted);
+        Assert.Equal(0UL, (await pruned).ProvenNumber);
+    }
+
+    [Fact]
+    public async Task A_checkpoint_is_not_given_up_for_a_prune_that_L1_takes_back()
+    {
+        await PackAsync(slot: 0);
+        await PostAsync();
+        await PruneAsync();
+        using RollupL1 l1 = Open();
+        int failures = 0;
+        l1.Failed += _ => Interlocked.Increment(ref failures);
+        await PollUntilAsync(l1, () => l1.View is not null);
+        Task<RollupChange> first = FirstAsync<RollupChange>(l1);
+        await PollUntilAsync(l1, () => first.IsCompleted || Volatile.Read(ref failures) > 0);
+
+        await anvil.AskAsync("anvil_rollback", 1);
+        await anvil.AskAsync("anvil_mine", 2);
+        BlobArchive store = new(new FileBlobStore(_folder.Path), null);
+        Assert.True(await store.KeepAsync(_hashes, _blobs, _limit.Token));
+        Assert.True(await store.KeepListAsync(_hashes, _limit.Token));
+        Assert.Equal(AttestationVerdict.Valid, Assert.IsType<RollupChange.CheckpointLanded>(await first).Verdict);
+    }
+
+    private async Task PruneAsync()
+    {
         await _rollup.GoToSlotAsync((_rollup.Parameters.ProofWindow + 1) * _rollup.Parameters.EpochSlots);
         await _rollup.SendAsync(RollupCalls.Prune());
-        await l1.StepAsync(_limit.Token);
-        Assert.Equal(0UL, (await pruned).ProvenNumber);
+    }
+
+    private async Task PollUntilAsync(RollupL1 l1, Func<bool> isDone)
+    {
+        while (!isDone())
+        {
+            await l1.StepAsync(_limit.Token);
+            await Task.Delay(TimeSpan.FromMilliseconds(50), TimeProvider.System, _limit.Token);
+        }
     }
 
     private async Task PackAsync(ulong slot)
@@ -102,14 +154,15 @@ public sealed class WrappedPostingTests(Anvil anvil) : IClassFixture<Anvil>, IAs
         await _rollup.SendAsync(RollupCalls.PostBlobs(), sidecar: part);
 
     /// <summary>In slot 0 the contract does not check that the parts were posted, so no event shows them.</summary>
-    private async Task PostAsync()
+    /// <param name="decoy">What the calldata shows behind the call, where the contract ignores it.</param>
+    private async Task PostAsync(Bytes decoy = default)
     {
         ulong slot = _data.Header.Slot;
         byte[] proposer = _rollup.KeyOf(_rollup.CommitteeOf(slot).ProposerAt(slot));
         _rollup.IsWrapped = true;
-        await _rollup.SendAsync(
-            _rollup.ProposeWith(_data.Header, _hashes, proposer, parts: [[_hashes[1]], [_hashes[2]]]),
-            sidecar: BlobSidecarBuilder.Build([_blobs[0]]));
+        Bytes call = _rollup.ProposeWith(_data.Header, _hashes, proposer, parts: [[_hashes[1]], [_hashes[2]]]);
+        byte[] input = [.. call.ToArray(), .. decoy.ToArray().Select(static value => (byte)~value)];
+        await _rollup.SendAsync(input, sidecar: BlobSidecarBuilder.Build([_blobs[0]]));
     }
 
     private async Task AssertFollowedAsync(RollupL1 l1)

@@ -1,0 +1,31 @@
+using Cloud.Protocol.Primitives;
+using Cloud.Settlement.Contracts;
+using Cloud.Settlement.Following;
+using Cloud.Settlement.L1;
+
+namespace Cloud.Settlement.Tests.Following;
+
+public sealed class PostedBlobsTests
+{
+    [Theory]
+    [InlineData(96, 6, true)]
+    [InlineData(96, 7, false)]
+    [InlineData(1, 2_048, false)]
+    public void A_list_is_read_only_up_to_the_blobs_that_the_parts_of_a_checkpoint_can_carry(
+        int parts, int blobs, bool isRead) =>
+        Assert.Equal(isRead, IsFound(CallOf(parts, blobs), parts * blobs));
+
+    [Theory]
+    [InlineData(3, true)]
+    [InlineData(500, false)]
+    public void Only_the_first_calls_in_calldata_are_looked_at(int decoys, bool isRead) => Assert.Equal(
+        isRead,
+        IsFound([.. Enumerable.Repeat(CallOf(1, 2), decoys).SelectMany(static one => one), .. CallOf(1, 1)], 1));
+
+    private static byte[] CallOf(int parts, int blobs) => RollupCalls.ProposeWith(
+        default, default, new byte[100], 0, [], [.. Enumerable.Repeat(new Hash256[blobs], parts)]).ToArray();
+
+    private static bool IsFound(byte[] input, int ahead) => PostedBlobs.PartsOf(
+        new L1TransactionData(default, input, [default]), CheckpointRecord.HashOfBlobs(new Hash256[1 + ahead]))
+        is not null;
+}
