@@ -4,6 +4,7 @@ using System.Globalization;
 using System.Net;
 using System.Text.Json;
 using Cloud.Protocol.Primitives;
+using Cloud.Settlement.JsonRpc;
 using Cloud.Settlement.L1;
 using Cloud.Settlement.L1Events;
 using Cloud.Settlement.Work;
@@ -37,6 +38,7 @@ internal sealed class BeaconEndpoint : IBlobSource, IDisposable
         ArgumentNullException.ThrowIfNull(options);
         _options = options;
         _time = time;
+        _http.DefaultRequestHeaders.Authorization = BasicAuthentication.Of(options.Endpoint);
     }
 
     /// <summary>Without the password and the path, which may hold an access key.</summary>

@@ -1,6 +1,5 @@
 using System.Net;
 using System.Net.Http.Headers;
-using System.Text;
 using System.Text.Json;
 using System.Text.Json.Nodes;
 using Cloud.Settlement.L1;
@@ -26,11 +25,7 @@ public sealed class HttpJsonRpc : IJsonRpc, IDisposable
     public HttpJsonRpc(Uri endpoint, TimeSpan timeout, int maxReplyLength, TimeProvider time)
     {
         ArgumentNullException.ThrowIfNull(endpoint);
-        if (endpoint.UserInfo.Length > 0)
-        {
-            _authentication = new("Basic", Convert.ToBase64String(Encoding.UTF8.GetBytes(Uri.UnescapeDataString(endpoint.UserInfo))));
-        }
-
+        _authentication = BasicAuthentication.Of(endpoint);
         _address = new UriBuilder(endpoint) { UserName = "", Password = "" }.Uri;
 
         // A path often holds an access key, so only the authority is shown.

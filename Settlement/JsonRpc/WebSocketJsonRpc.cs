@@ -100,6 +100,11 @@ public sealed class WebSocketJsonRpc : IJsonRpc, IDisposable
         _connection?.Close();
         _connection = null;
         ClientWebSocket socket = new();
+        if (BasicAuthentication.Of(_address) is { } credentials)
+        {
+            socket.Options.SetRequestHeader("Authorization", credentials.ToString());
+        }
+
         try
         {
             await socket.ConnectAsync(_address, cancellationToken).ConfigureAwait(false);

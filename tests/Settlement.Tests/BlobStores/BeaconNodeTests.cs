@@ -40,17 +40,21 @@ public sealed class BeaconNodeTests : IAsyncLifetime
         Assert.Equal(Sidecars.One.Blobs, await FoundAsync(_anvil.Address, block));
     }
 
-    [Fact]
-    public async Task A_node_is_named_without_its_password()
+    [Theory]
+    [InlineData("operator", "secret", "Basic b3BlcmF0b3I6c2VjcmV0")]
+    [InlineData("key", "", "Basic a2V5Og==")]
+    public async Task A_node_gets_the_credentials_of_its_URL_and_is_named_without_them(
+        string user, string password, string header)
     {
         await using L1Front front = await L1Front.StartAsync(_anvil.Address);
         front.Status = 503;
-        Uri address = new UriBuilder(front.Address) { UserName = "operator", Password = "secret" }.Uri;
+        Uri address = new UriBuilder(front.Address) { UserName = user, Password = password }.Uri;
         using BeaconEndpoint node = new(new BeaconOptions { Endpoint = address }, TimeProvider.System);
 
         BeaconFault? fault = await node.FindFaultAsync(Anvil.ChainId, Cancel);
 
         Assert.StartsWith($"The beacon node {front.Name} ", fault?.Message, StringComparison.Ordinal);
+        Assert.Equal(header, front.Authorization);
     }
 
     [Fact]

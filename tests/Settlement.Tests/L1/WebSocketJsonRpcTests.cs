@@ -60,6 +60,19 @@ public sealed class WebSocketJsonRpcTests(Anvil anvil)
     }
 
     [Fact]
+    public async Task The_credentials_of_the_URL_are_sent_with_the_handshake()
+    {
+        await using L1Front front = await L1Front.StartAsync(anvil.Address);
+        front.Status = 401;
+        Uri address = new UriBuilder(SocketOf(front.Address)) { UserName = "operator", Password = "secret" }.Uri;
+        using WebSocketJsonRpc rpc = new(address, TimeSpan.FromMinutes(1), 1 << 20, TimeProvider.System);
+
+        await rpc.CallAsync("eth_chainId", [], Cancel);
+
+        Assert.Equal("Basic b3BlcmF0b3I6c2VjcmV0", front.Authorization);
+    }
+
+    [Fact]
     public async Task A_call_that_is_not_answered_in_time_and_an_answer_that_is_too_long_say_so()
     {
         TimeOutsOnDemand time = new();

@@ -37,6 +37,9 @@ internal sealed class L1Front : IAsyncDisposable
     /// <summary>The block that it takes for the newest; null for the node's.</summary>
     public ulong? Head { get; set; }
 
+    /// <summary>The Authorization header of the newest request.</summary>
+    public string? Authorization { get; private set; }
+
     public bool DropsBlobHashes { get; set; }
 
     /// <summary>Whether it has geth's methods for headers, which anvil lacks.</summary>
@@ -62,6 +65,7 @@ internal sealed class L1Front : IAsyncDisposable
     private async Task HandleAsync(HttpContext context)
     {
         CancellationToken token = context.RequestAborted;
+        Authorization = context.Request.Headers.Authorization;
         if (Status is { } status)
         {
             context.Response.StatusCode = status;
