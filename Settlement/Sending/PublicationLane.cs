@@ -316,7 +316,7 @@ public static class PublicationLane
         private FeeBid WithRoom(PublicationJob job, FeeBid bid, UInt256 committed)
         {
             PublishingPolicy bounds = policy.For(job, view.Market);
-            while (policy.IsLast(job, bid))
+            while (bounds.IsLast(job, bid))
             {
                 FeeBid wider = bid.Max(bounds.Clamp(
                     bid.Doubled() with { Tip = bid.Tip, BlobFeeCap = job.Blobs > 0 ? bid.BlobFeeCap * 2UL : default }));

@@ -230,6 +230,13 @@ public sealed class PublicationLaneTests
     }
 
     [Fact]
+    public void A_bid_that_cannot_double_within_one_ether_has_room_for_a_spike()
+    {
+        LaneView dear = View(waiting: [Job with { Blobs = 6 }], market: Cheap with { BlobBaseFee = Gwei(250) });
+        Assert.Equal(Policy.MaxFeeCap, Decide(Empty, dear).State.Items[0].Last.Fees.FeeCap);
+    }
+
+    [Fact]
     public void Gas_and_blob_gas_together_stay_within_the_one_ether_that_reth_allows()
     {
         PublicationJob full = Job with { Blobs = 6 };
