@@ -86,8 +86,8 @@ public sealed class RollupL1 : IL1, IDisposable
     /// <summary>Number of the last checkpoint that was read back for somebody whose chain lacks it; 0 before the first.</summary>
     public ulong LastReadBack { get; private set; }
 
-    /// <summary>L1 blocks that are still to be read before there is a first <see cref="View"/>.</summary>
-    public ulong HistoryLeft => View is null ? _watcher.Behind : 0;
+    /// <summary>L1 blocks that are still to be read before <see cref="View"/> is current.</summary>
+    public ulong HistoryLeft => _watcher.View is null ? _watcher.Behind : 0;
 
     /// <summary>Polls L1 and publishes. These are two loops, so that L1 is followed while blobs are proven.</summary>
     internal DutyLoop[] Loops()

@@ -38,10 +38,9 @@ internal sealed class SyncRules(AlarmRegistry alarms)
     /// <param name="repair">The cause of the repair that runs; null for none.</param>
     public void Observe(in SyncObservation now, bool isSynced, string? repair)
     {
-        string? lag = now.L1Head is not { } head
-            ? now.HistoryLeft == 0
-                ? "It has not read L1."
-                : Invariant($"It has {now.HistoryLeft} L1 blocks left to read.")
+        bool isReading = now.HistoryLeft > (now.L1Head is null ? 0 : UsualLag);
+        string? lag = isReading ? Invariant($"It has {now.HistoryLeft} L1 blocks left to read.")
+            : now.L1Head is not { } head ? "It has not read L1."
             : now.LacksCheckpoint ? Invariant($"It is at block {now.Latest}, and lacks those of a checkpoint on L1.")
             : now.Followed < head ? Invariant($"It has followed L1 up to block {now.Followed} of {head}.")
             : null;
@@ -56,7 +55,7 @@ internal sealed class SyncRules(AlarmRegistry alarms)
         }
 
         // A node also falls behind after its start, in a partition or when it started while L1 was away.
-        bool isBehind = !isSynced || now.LacksCheckpoint || now.Followed + UsualLag < now.L1Head;
+        bool isBehind = !isSynced || isReading || now.LacksCheckpoint || now.Followed + UsualLag < now.L1Head;
         _polls = isBehind ? _polls + 1 : 0;
         bool isRebuilding = isSynced
             ? _polls > StartPolls && _idlePolls < StuckPolls

@@ -32,6 +32,10 @@ public sealed class SyncRulesTests
         Assert.Equal(["rebuilding"], Active);
         Observe(1, _ => new(9000, 0, 9000, false, 900), isSynced: true);
         Assert.Empty(Active);
+
+        // The head stays the old one until the watcher has reached the new one.
+        Observe(SyncRules.StartPolls + 1, poll => new(9000, 5000 - poll, 9000, false, 900), isSynced: true);
+        Assert.Equal(["rebuilding"], Active);
     }
 
     [Theory]
