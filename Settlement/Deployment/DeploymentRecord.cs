@@ -66,7 +66,8 @@ internal sealed record DeploymentRecord(ulong L1ChainId, Address Payer)
                     json.TryGetProperty("initialBaseFee", out JsonElement fee) && fee.ValueKind != JsonValueKind.Null
                         ? fee.GetUInt64()
                         : null,
-                FillsReserved = json.TryGetProperty("fillsReserved", out JsonElement fills) && fills.GetBoolean(),
+                FillsReserved = genesis.ValueKind == JsonValueKind.Null
+                    || (json.TryGetProperty("fillsReserved", out JsonElement fills) && fills.GetBoolean()),
                 Plan = Hash256.Parse(Text(json.GetProperty("plan"))),
                 Registrations = [.. json.GetProperty("registrations").EnumerateArray().Select(Text)
                     .Select(hex => Bytes.FromHex(hex))],

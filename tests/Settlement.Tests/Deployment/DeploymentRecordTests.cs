@@ -21,6 +21,10 @@ public sealed class DeploymentRecordTests : IDisposable
         JsonObject earlier = JsonNode.Parse(File.ReadAllText(file))!.AsObject();
         Assert.True(earlier.Remove("fillsReserved"));
         File.WriteAllText(file, earlier.ToJsonString());
+        Assert.True(HasCodeAtBridge(), "No contract can hold the hash of block 0 before its time is fixed.");
+
+        earlier["genesis"] = 1_800_000_000;
+        File.WriteAllText(file, earlier.ToJsonString());
         Assert.False(HasCodeAtBridge());
 
         DeploymentRecord.Load(_folder)!.Save(_folder);
