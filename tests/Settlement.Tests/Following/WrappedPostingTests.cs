@@ -120,6 +120,7 @@ public sealed class WrappedPostingTests(Anvil anvil) : IClassFixture<Anvil>, IAs
 
         await anvil.AskAsync("anvil_rollback", 1);
         await anvil.AskAsync("anvil_mine", 2);
+        anvil.ForgetNonce();
         BlobArchive store = new(new FileBlobStore(_folder.Path), null);
         Assert.True(await store.KeepAsync(_hashes, _blobs, _limit.Token));
         Assert.True(await store.KeepListAsync(_hashes, _limit.Token));
