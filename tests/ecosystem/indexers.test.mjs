@@ -7,7 +7,7 @@ import { encodeFunctionData, parseAbi, parseEther, toFunctionSelector, toHex } f
 import { folder, freePort, pathOf, startChain, startNode, until, weth } from './support.mjs';
 
 // Only a chain without locks abandons blocks that miss L1.
-const { chain, rollup, url, l1, l2 } = await startChain({ Silo__HoldsLocks: 'false' });
+const { chain, rollup, sequencer, url, l1, l2 } = await startChain({ Silo__HoldsLocks: 'false' });
 const depositor = l1.account.address;
 const variables = (last) =>
   ({ CHAIN_ID: `${chain.id}`, RPC_URL: url, WETH: weth, DEPOSITOR: depositor, LAST_BLOCK: `${last ?? ''}` });
@@ -57,7 +57,7 @@ async function sendDeposits() {
 }
 
 async function fundPublishers(wei) {
-  for (const { address } of await (await fetch(new URL('/api/v1/publishers', url))).json()) {
+  for (const { address } of await (await fetch(new URL('/api/v1/publishers', sequencer))).json()) {
     await l1.request({ method: 'anvil_setBalance', params: [address, toHex(wei)] });
   }
 }

@@ -86,6 +86,7 @@ export async function startChain(env) {
   return {
     chain,
     rollup,
+    sequencer: leader.gateway,
     url: chain.rpcUrls.default.http[0],
     l2: connect({ chain, account: accountOf(1), transport: http() }),
     l1: connect({ account: accountOf(9), transport: http(l1Url) }),
