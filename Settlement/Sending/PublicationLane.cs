@@ -321,7 +321,12 @@ public static class PublicationLane
                 FeeBid wider = bid.Max(bounds.Clamp(
                     bid.Doubled() with { Tip = bid.Tip, BlobFeeCap = job.Blobs > 0 ? bid.BlobFeeCap * 2UL : default }));
                 UInt256 cost = MaxCost(job, wider);
-                if (wider == bid || cost > view.Balance / (ulong)policy.MaxInFlight || committed + cost > view.Balance)
+
+                // The bid may come from bounds that split the nodes' fee limit otherwise between gas and blob gas.
+                UInt256 limit = job.Value + PublishingPolicy.MostFee;
+                bool isRefused = cost > limit && MaxCost(job, bid) <= limit;
+                if (wider == bid || isRefused
+                    || cost > view.Balance / (ulong)policy.MaxInFlight || committed + cost > view.Balance)
                 {
                     break;
                 }

@@ -236,11 +236,14 @@ public sealed class PublicationLaneTests
         Assert.Equal(Policy.MaxFeeCap, Decide(Empty, dear).State.Items[0].Last.Fees.FeeCap);
     }
 
-    [Fact]
-    public void Gas_and_blob_gas_together_stay_within_the_one_ether_that_reth_allows()
+    [Theory]
+    [InlineData(70_000, 100, 1, 800)]
+    [InlineData(500_000, 1, 10, 500)]
+    public void Gas_and_blob_gas_together_stay_within_the_one_ether_that_reth_allows(
+        ulong gas, ulong baseFee, ulong tip, ulong blobBaseFee)
     {
-        PublicationJob full = Job with { Blobs = 6 };
-        MarketFees dear = new(Gwei(100), Gwei(1), Gwei(800));
+        PublicationJob full = Job with { Blobs = 6, GasLimit = gas };
+        MarketFees dear = new(Gwei(baseFee), Gwei(tip), Gwei(blobBaseFee));
         FeeBid bid = Decide(Empty, View(waiting: [full], market: dear)).State.Items[0].Last.Fees;
         Assert.True(bid.Covers(dear, Policy.MinTip));
         Assert.True(PublicationLane.MaxCost(full, bid) <= Gwei(1_000_000_000));
