@@ -13,7 +13,7 @@ Builds these packages into artifacts/packages, for this machine's CPU architectu
   PreconfCloud.Cli       the command line, a .NET tool: cloud
   PreconfCloud.Testing   an in-process rollup for tests, with its dependencies
   preconf-verify         the proof verifier, an npm package
-docs/testing.md and docs/operators.md say how to install them.
+docs/build/test-chain.md and docs/operate/deploy.md say how to install them.
 TEXT
     exit 0 ;;
   *) fail "unknown argument: $1" "see ./pack.sh --help" ;;

@@ -20,7 +20,7 @@ internal sealed class SettingsHelp(HelpAction options) : SynchronousCommandLineA
     {
         int code = options.Invoke(parseResult);
         TextWriter output = parseResult.InvocationConfiguration.Output;
-        output.WriteLine("Settings of silo and gateway, with their defaults. They come from a file (--config), or from variables: Gateway__Rpc__MaxBatch. docs/settings.md says what each does.");
+        output.WriteLine("Settings of silo and gateway, with their defaults. They come from a file (--config), or from variables: Gateway__Rpc__MaxBatch. docs/reference/settings.md says what each does.");
         foreach (HostSetting setting in HostSettings.Defaults)
         {
             output.WriteLine($"  {setting.Name,-42} {setting.Value}");

@@ -36,7 +36,7 @@ internal static class GovernRefusals
                 "cancel the change, and schedule a later time"),
             "BadParameter" => (
                 $"the contract rejects this value: it breaks the rule for {Value(0)}",
-                "docs/governance.md has the range of each term"),
+                "docs/operate/governance.md has the range of each term"),
             "TooManyPayees" => ($"the treasury has {Value(0)} payees, which is the limit", "remove one first"),
             "UnknownPayee" => ($"{Value(0)} is no payee of the treasury", "cloud govern show lists the payees"),
             "WrongCode" => (

@@ -1,6 +1,6 @@
 namespace Cloud.Consensus.Peering;
 
-/// <summary>The frames between installations. docs/peers.md has their fields.</summary>
+/// <summary>The frames between installations. docs/internals/peers.md has their fields.</summary>
 internal enum FrameKind : byte
 {
     Hello = 1,

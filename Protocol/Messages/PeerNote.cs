@@ -7,7 +7,7 @@ namespace Cloud.Protocol.Messages;
 
 /// <summary>What a validator tells other installations. No contract knows its domain: it never costs stake.</summary>
 /// <param name="Context">The rollup.</param>
-/// <param name="Topic">What the note is about; see docs/peers.md.</param>
+/// <param name="Topic">What the note is about; see docs/internals/peers.md.</param>
 /// <param name="Slot">The slot.</param>
 /// <param name="Epoch">The epoch of a committee that the signer is in.</param>
 /// <param name="Round">Tells the notes of one topic and slot apart.</param>

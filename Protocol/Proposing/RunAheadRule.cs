@@ -5,7 +5,7 @@ using Cloud.Protocol.Time;
 
 namespace Cloud.Protocol.Proposing;
 
-/// <summary>How far the chain runs ahead of L1 (docs/backlog.md). Proposers and validators both ask it.</summary>
+/// <summary>How far the chain runs ahead of L1 (docs/internals/backlog.md), for proposers and validators.</summary>
 /// <param name="bounds">The rollup's bounds.</param>
 /// <param name="timetable">Its timetable.</param>
 public sealed class RunAheadRule(BacklogRules bounds, ConsensusTimetable timetable)

@@ -149,7 +149,7 @@ internal sealed class CheckpointBook(
         return steps.ToImmutable();
     }
 
-    /// <summary>The checkpoint that ends with a chunk, if members may attest it now (docs/protocol.md).</summary>
+    /// <summary>The checkpoint that ends with a chunk, if members may attest it now (docs/internals/protocol.md).</summary>
     /// <remarks>It uses only what is known here, because the chunk's attestation waits for it.</remarks>
     internal CheckpointHeader? FindPrefix(ExecutedBlock last)
     {

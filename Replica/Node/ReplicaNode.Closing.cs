@@ -4,7 +4,7 @@ using Cloud.Replica.Chain;
 
 namespace Cloud.Replica.Node;
 
-// Slots whose end this node has not heard of: its own links or the proposer may have failed (docs/peers.md).
+// Slots whose end this node has not heard of: its own links or the proposer may have failed (docs/internals/peers.md).
 public sealed partial class ReplicaNode
 {
     /// <summary>Whether other installations may know more of a slot. While they may, the node abandons none.</summary>

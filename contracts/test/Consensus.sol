@@ -4,7 +4,7 @@ pragma solidity 0.8.37;
 import {L2Model} from "./L2Model.sol";
 import {Tries} from "./Tries.sol";
 
-/// Decides what validators sign. Honest ones keep the rules of docs/protocol.md that protect their stake, through
+/// Decides what validators sign. Honest ones keep the rules of the protocol that protect their stake, through
 /// outages and restores. They are otherwise as careless as they can be: they attest past locks, and in some runs they
 /// share a faulty execution and attest false roots. The dishonest one signs anything.
 /// The model records who has signed what, and computes a signature when a transaction needs it.

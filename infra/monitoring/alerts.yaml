@@ -1,4 +1,4 @@
-# Alert rules for Prometheus. docs/monitoring.md describes them and their metrics; alerts.test.yaml tests each.
+# Alert rules for Prometheus. docs/operate/monitoring.md describes them and their metrics; alerts.test.yaml tests each.
 groups:
   - name: preconf-cloud-gateway
     rules:

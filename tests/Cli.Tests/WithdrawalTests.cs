@@ -150,7 +150,7 @@ public sealed partial class WithdrawalTests : IDisposable
         }
 
         int examples = 0;
-        foreach (Match block in Examples().Matches(await File.ReadAllTextAsync(Path.Combine(root, "docs", "bridge.md"), cancellationToken)))
+        foreach (Match block in Examples().Matches(await File.ReadAllTextAsync(Path.Combine(root, "docs", "build", "bridge.md"), cancellationToken)))
         {
             examples++;
             bool isShell = block.Groups["language"].Value == "sh";

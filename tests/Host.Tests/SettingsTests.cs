@@ -146,7 +146,7 @@ public sealed class SettingsTests : IDisposable
     [Fact]
     public void The_page_of_settings_has_each_with_its_default()
     {
-        string page = File.ReadAllText(Path.Combine(Root, "docs", "settings.md"));
+        string page = File.ReadAllText(Path.Combine(Root, "docs", "reference", "settings.md"));
         foreach (HostSetting setting in HostSettings.Defaults)
         {
             int point = setting.Name.LastIndexOf(':');

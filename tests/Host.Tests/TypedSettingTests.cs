@@ -22,7 +22,7 @@ public sealed class TypedSettingTests
     public void Spellings_of_a_duration_give_the_same(double? seconds, params string[] spellings) =>
         Assert.All(spellings, text => Assert.Equal(seconds, Durations.Parse(text)?.TotalSeconds));
 
-    /// <summary>Another test holds these defaults against those that docs/settings.md prints.</summary>
+    /// <summary>Another test holds these defaults against those that docs/reference/settings.md prints.</summary>
     [Fact]
     public void Each_setting_accepts_its_printed_default() => Assert.All(
         HostSettings.Defaults.Where(static setting => setting.Value.Length > 0),
@@ -75,7 +75,7 @@ public sealed class TypedSettingTests
     [Fact]
     public void The_sample_of_the_api_guide_knows_every_status()
     {
-        string guide = File.ReadAllText(Path.Combine(Tools.Root!, "docs/api-guide.md"));
+        string guide = File.ReadAllText(Path.Combine(Tools.Root!, "docs/build/first-transaction.md"));
         string sample = Regex.Match(guide, @"const order = \[[^`]*`[^`]*`[^`]*").Value;
         JsonElement states = JsonElement
             .Parse(File.ReadAllText(Path.Combine(Tools.Root!, "Gateway/Status/status.openapi.json")))

@@ -40,7 +40,7 @@ public sealed partial class GuideTests : IDisposable
             ["VALIDATOR"] = cloud.Node.Validators[0].ToString(),
         };
         int examples = 0;
-        foreach (string guide in (string[])["docs/api-guide.md", "docs/operators.md"])
+        foreach (string guide in (string[])["docs/build/first-transaction.md", "docs/operate/deploy.md"])
         {
             foreach (Match block in Examples().Matches(await File.ReadAllTextAsync(Path.Combine(root!, guide), _limit.Token)))
             {

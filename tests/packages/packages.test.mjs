@@ -55,8 +55,8 @@ test('a new xunit project has a chain and a client after one package', () => {
   const project = join(folder, 'dapp');
   run('dotnet', ['new', 'xunit', '--output', project, '--no-restore']);
   run('dotnet', ['add', 'package', 'PreconfCloud.Testing'], project);
-  const manual = readFileSync(join(root, 'docs', 'testing.md'), 'utf8');
-  const [, cluster] = /### A cluster[\s\S]*?```csharp\n([\s\S]*?)```/.exec(manual);
+  const manual = readFileSync(join(root, 'docs', 'build', 'test-chain.md'), 'utf8');
+  const [, cluster] = /## A cluster[\s\S]*?```csharp\n([\s\S]*?)```/.exec(manual);
   const [, usings, first] = /```csharp\n((?:using .*\n)+)([\s\S]*?)```/.exec(manual);
   writeFileSync(join(project, 'UnitTest1.cs'), `${usings}
 public class ChainTests

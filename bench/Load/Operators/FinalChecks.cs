@@ -10,7 +10,7 @@ internal sealed class FinalChecks(SharedRollup rollup, PromiseWatch promises, Cl
     private const int RoundTrips = 3;
     private const int Parts = 20;
 
-    /// <summary>Members attest a chunk under construction at this interval, see docs/protocol.md.</summary>
+    /// <summary>Members attest a chunk under construction at this interval, see docs/internals/protocol.md.</summary>
     private static readonly TimeSpan AttestationInterval = TimeSpan.FromMilliseconds(200);
 
     private readonly Dictionary<Hash256, (ulong Slot, uint Chunk)> _places = [];

@@ -12,7 +12,7 @@ using static System.FormattableString;
 
 namespace Cloud.Load.Operators;
 
-/// <summary>A rollup of four operators and a watchtower, set up with the commands of docs/members.md.</summary>
+/// <summary>A rollup of four operators and a watchtower, set up with the commands of docs/operate/members.md.</summary>
 internal sealed class SharedRollup : IAsyncDisposable
 {
     /// <summary>What a key that pays on L1 has: 10 ETH.</summary>

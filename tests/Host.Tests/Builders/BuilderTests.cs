@@ -190,10 +190,10 @@ public sealed class BuilderTests : IAsyncLifetime
         _http.DefaultRequestHeaders.Authorization = new("Bearer", OperatorKey);
     }
 
-    /// <summary>Compiles the policy of docs/builders.md into an assembly of its own.</summary>
+    /// <summary>Compiles the policy of docs/operate/builders.md into an assembly of its own.</summary>
     private async Task<string> CompileGuideAsync()
     {
-        string guide = await File.ReadAllTextAsync(Path.Combine(Tools.Root!, "docs", "builders.md"), Token);
+        string guide = await File.ReadAllTextAsync(Path.Combine(Tools.Root!, "docs", "operate", "builders.md"), Token);
         string folder = Directory.CreateDirectory(Path.Combine(_folder, "policy")).FullName;
         string code = guide.Split("```csharp")[1].Split("```")[0];
         await File.WriteAllTextAsync(Path.Combine(folder, "Policy.cs"), code, Token);

@@ -176,7 +176,7 @@ internal sealed class Mishaps(SimulatedPipeline pipeline)
         switch (_random.Next(3))
         {
             // A restored key cannot complete a lock that others have voted for. Without a spare member the chain
-            // then waits for the next committee: see "Liveness" in docs/protocol.md.
+            // then waits for the next committee: see "Liveness" in docs/internals/protocol.md.
             case 0 when !HasSpareMember(_slot) || !HasSpareMember(_slot + 1):
                 break;
             case 0:
