@@ -61,7 +61,9 @@ public sealed partial class ChunkBuilder
         ulong before = _trial.Work;
         try
         {
-            TrialOutcome outcome = _trial.Run(candidate, _execution.State, _execution.Used.Gas);
+            (Hash256, bool)? last =
+                _execution.Transactions is [.., var newest] ? (newest.Hash, _execution.Receipts[^1].Succeeded) : null;
+            TrialOutcome outcome = _trial.Run(candidate, _execution.State, _execution.Used.Gas, last);
             _wasted += outcome is TrialOutcome.Fails ? _trial.Work - before : 0;
             return outcome;
         }

@@ -45,6 +45,12 @@ internal sealed class PoolEntry(Transaction transaction, Address sender, in UInt
     /// <summary>Whether it counts against its payer's <see cref="FailureBudget"/>.</summary>
     public bool IsCharged { get; set; }
 
+    /// <summary>Whether the pool has had it, or its sponsor's transaction, before: anybody can send it.</summary>
+    public bool IsRepeat { get; set; }
+
+    /// <summary>Gas that its first submission has paid ahead for copies and further trials.</summary>
+    public ulong Prepaid { get; set; }
+
     public ulong Nonce => Transaction.Nonce;
 
     /// <summary>The bytes of it and its conditions. It may change only while it is in no chain.</summary>

@@ -169,9 +169,14 @@ public abstract record PoolRefusal
     /// <param name="Sender">The account.</param>
     public sealed record OverBudget(Address Sender) : PoolRefusal
     {
+        /// <summary>Whether it is the budget for what is sent more than once, which others can use too.</summary>
+        public bool IsForRepeats { get; init; }
+
         /// <inheritdoc/>
-        public override string Message =>
-            $"limit exceeded: {Sender} has used its budget of {FailureBudget.Capacity} gas for conditional "
+        public override string Message => IsForRepeats
+            ? $"limit exceeded: the budget of {FailureBudget.Capacity} gas for repeats of transactions of {Sender} is "
+                + $"used; {FailureBudget.GasPerSecond} gas return each second, or sign a new transaction"
+            : $"limit exceeded: {Sender} has used its budget of {FailureBudget.Capacity} gas for conditional "
             + $"transactions and bundles that are not included; {FailureBudget.GasPerSecond} gas return each second";
     }
 

@@ -5,12 +5,20 @@ using Cloud.Protocol.Transactions;
 
 namespace Cloud.Execution.Pool;
 
-/// <content>Bundles that are sent more than once, and bundles that fund one of their senders.</content>
+/// <content>Bundles that are sent more than once, follow a plain transaction, or fund one of their senders.</content>
 public sealed partial class TransactionPool
 {
     // Each transaction of a copy is journaled and sent to the peers again. This much of a budget pays for that.
     private const ulong GasPerCopy = 50_000;
     private const ulong GasPerCopiedByte = 16;
+
+    // Enough for a bundle that is sent for a few blocks, also if others have used up the sender's budget for repeats.
+    private const ulong PrepaidGas = 4_000_000;
+
+    private static ulong GasOfCopy(PoolEntry entry) => GasPerCopy + (GasPerCopiedByte * (ulong)entry.Size);
+
+    private static ulong GasOfTrial(PoolEntry entry) =>
+        Math.Max(entry.Transaction.GasLimit, FailureBudget.GasPerSecond);
 
     /// <summary>A candidate has failed in a block. It stays only for copies that ask for a later one.</summary>
     internal void FailIn(Candidate candidate, string reason, ulong number, ulong timestamp)
@@ -45,7 +53,8 @@ public sealed partial class TransactionPool
             .. members[0].Ranges.Where(range => range.FindEnd(number, timestamp) is null
                 && !(range.Contains(number, timestamp) && candidate.Ranges.Contains(range))),
         ];
-        if (left.IsEmpty || !members.All(member => _failures.Allows(member.Payer, member.Transaction.GasLimit)))
+        if (left.IsEmpty || !members.All(member =>
+            member.Prepaid >= GasOfTrial(member) || _repeats.Allows(member.Payer, GasOfTrial(member))))
         {
             return false;
         }
@@ -53,33 +62,88 @@ public sealed partial class TransactionPool
         foreach (PoolEntry member in members)
         {
             member.RangesLeft = left;
-            _failures.Charge(member.Payer, member.Transaction.GasLimit);
+            ChargeRepeat(member, GasOfTrial(member));
         }
 
         return true;
     }
 
-    /// <summary>Checks a client's copy as a whole, so that it reaches all transactions or none.</summary>
-    private PoolRefusal.OverBudget? CheckCopies(IReadOnlyList<Transaction> transactions, Conditions conditions)
+    private bool AllowsCopy(PoolEntry entry) => entry.Prepaid >= GasOfCopy(entry) || _repeats.HasRest(entry.Payer);
+
+    private void ChargeRepeat(PoolEntry entry, ulong gas)
     {
+        if (entry.Prepaid >= gas)
+        {
+            entry.Prepaid -= gas;
+        }
+        else
+        {
+            _repeats.ChargeWork(entry.Payer, gas);
+        }
+    }
+
+    /// <summary>The plain transaction of this pool that a bundle begins with; null if there is none.</summary>
+    /// <remarks>It stays plain, so the bundle can neither delay nor drop it, nor put anything in front of it.</remarks>
+    private BundleMember? FindFollowed(Conditions conditions) =>
+        conditions.Bundle is [var first, _, ..] && _byHash.GetValueOrDefault(first.Hash) is { Conditions: null }
+            ? first
+            : null;
+
+    /// <summary>Says how a bundle's first transaction has left the pool without it; null if it has not.</summary>
+    private string? FindMissed(Conditions conditions) => conditions.Bundle is not [var first, ..] ? null
+        : Remembered(first.Hash) switch
+        {
+            PoolStatus.Included included => $"transaction {first.Hash} is in block {included.BlockNumber} without it",
+            PoolStatus.Dropped dropped => $"transaction {first.Hash} was dropped: {dropped.Reason.Message}",
+            _ => null,
+        };
+
+    /// <summary>Checks a client's bundle against what waits, so that a copy reaches all transactions or none.</summary>
+    /// <param name="transactions">Those of the bundle; afterwards, those that get its conditions.</param>
+    /// <param name="conditions">Its conditions.</param>
+    private PoolRefusal? CheckKnown(ref IReadOnlyList<Transaction> transactions, Conditions conditions)
+    {
+        if (conditions.Bundle.IsEmpty)
+        {
+            return null;
+        }
+
         lock (_gate)
         {
-            foreach (Transaction transaction in transactions)
+            if (transactions.Count > 1 && FindFollowed(conditions) is not null)
             {
-                if (FindWaiting(transaction.Hash, conditions) is { } known && !_failures.HasRest(known.Payer))
-                {
-                    return new PoolRefusal.OverBudget(known.Payer);
-                }
+                transactions = [.. transactions.Skip(1)];
             }
 
-            return null;
+            PoolEntry[] waiting =
+            [
+                .. transactions.Select(transaction => _byHash.GetValueOrDefault(transaction.Hash))
+                    .OfType<PoolEntry>().Where(static entry => entry.Flashblock is null),
+            ];
+
+            // Clients take "already known" for a success.
+            if (waiting.FirstOrDefault(entry => FindWaiting(entry.Transaction.Hash, conditions) is null) is { } other)
+            {
+                return new PoolRefusal.ConditionFailed(
+                    $"{other.Transaction.Hash} is in the mempool already; a bundle may share only its first "
+                    + "transaction, and only if that has no conditions and others follow it");
+            }
+
+            // A copy that asks for nothing new is free. Later on it asks for more time in the mempool.
+            bool isNothingNew = waiting.Length == transactions.Count && waiting.All(entry =>
+                conditions.Ranges.All(entry.Ranges.Contains)
+                && _time.GetElapsedTime(entry.AddedAt) < Conditions.Lifetime / 2);
+            return isNothingNew ? new PoolRefusal.AlreadyKnown()
+                : waiting.FirstOrDefault(entry => !AllowsCopy(entry)) is { } poor
+                    ? new PoolRefusal.OverBudget(poor.Payer) { IsForRepeats = true }
+                : null;
         }
     }
 
     /// <summary>Adds the ranges of a copy to a transaction that waits with the same bundle.</summary>
     /// <param name="known">The transaction in the pool.</param>
     /// <param name="copy">The same transaction, with the terms that it comes with now.</param>
-    /// <param name="isClients">Whether <see cref="CheckCopies"/> has passed it. A peer may only repeat itself.</param>
+    /// <param name="isClients">Whether <see cref="CheckKnown"/> has passed it. A peer may only repeat itself.</param>
     private PoolAdmission AdmitCopy(PoolEntry known, PoolEntry copy, bool isClients)
     {
         // No signature covers conditions, so a stranger must not widen those that came from somebody else.
@@ -97,9 +161,9 @@ public sealed partial class TransactionPool
             return Refuse(new PoolRefusal.AlreadyKnown());
         }
 
-        if (!isClients && copy.Origin != TermsOrigin.Returning && !_failures.HasRest(known.Payer))
+        if (!isClients && copy.Origin != TermsOrigin.Returning && !AllowsCopy(known))
         {
-            return Refuse(new PoolRefusal.OverBudget(known.Payer));
+            return Refuse(new PoolRefusal.OverBudget(known.Payer) { IsForRepeats = true });
         }
 
         if (held.Join(wanted, next) is not { } joined)
@@ -113,7 +177,7 @@ public sealed partial class TransactionPool
         SetConditions(known, joined);
         if (copy.Origin != TermsOrigin.Returning)
         {
-            _failures.ChargeWork(known.Payer, GasPerCopy + (GasPerCopiedByte * (ulong)known.Size));
+            ChargeRepeat(known, GasOfCopy(known));
         }
 
         return new PoolAdmission.Added(known.Transaction, known.Sender, known.IsPending, null) { IsCopy = true };
@@ -151,6 +215,7 @@ public sealed partial class TransactionPool
                 && _chains[sponsor].Balance >= least)
             {
                 entry.Payer = sponsor;
+                entry.IsRepeat |= earlier.Any(member => member.Sender == sponsor && member.IsRepeat);
                 return true;
             }
         }

@@ -9,7 +9,10 @@ namespace Cloud.Execution.Pool;
 /// <content>Conditional transactions and bundles.</content>
 public sealed partial class TransactionPool
 {
+    // Only its sender can send a transaction for the first time. After that it is public, and anybody can repeat it.
+    // So repeats have a budget of their own, and nobody can keep a sender from sending something new.
     private readonly FailureBudget _failures;
+    private readonly FailureBudget _repeats;
     private readonly HashSet<PoolEntry> _conditional = [];
 
     // Bundles that have lost a transaction. Drops happen inside loops over the chains, so the rest goes afterwards.
@@ -54,21 +57,22 @@ public sealed partial class TransactionPool
 
         // A fee cap of zero needs no funds, and then each new key would bring a new budget.
         UInt256 cost = UInt256.Max(CostOf(transaction), Head.BaseFeePerGas * (UInt256)transaction.GasLimit);
-        UInt256 balance = ReadAccount(view, in sender).Balance;
-        if (balance < cost)
-        {
-            return new PoolRefusal.InsufficientFunds(balance, UInt256.Zero, cost);
-        }
-
+        SenderAccount account = ReadAccount(view, in sender);
         lock (_gate)
         {
-            if (!_failures.Allows(in sender, transaction.GasLimit))
+            FailureBudget budget = BudgetOf(isRepeat: _remembered.ContainsKey(transaction.Hash));
+            PoolRefusal? refusal = _byHash.ContainsKey(transaction.Hash) ? new PoolRefusal.AlreadyKnown()
+                : transaction.Nonce < account.Nonce ? new PoolRefusal.NonceTooLow(transaction.Nonce, account.Nonce)
+                : account.Balance < cost ? new PoolRefusal.InsufficientFunds(account.Balance, UInt256.Zero, cost)
+                : !budget.Allows(in sender, transaction.GasLimit)
+                    ? new PoolRefusal.OverBudget(sender) { IsForRepeats = budget == _repeats }
+                : null;
+            if (refusal is null)
             {
-                return new PoolRefusal.OverBudget(sender);
+                budget.ChargeWork(in sender, conditions.ReadGas);
             }
 
-            _failures.ChargeWork(in sender, conditions.ReadGas);
-            return null;
+            return refusal;
         }
     }
 
@@ -93,10 +97,10 @@ public sealed partial class TransactionPool
     }
 
     /// <summary>Takes a conditional transaction, or the transactions of a bundle: all or none.</summary>
-    /// <returns>The admission of each, or one refusal.</returns>
+    /// <returns>The admission of each, or one refusal. A plain one that a bundle follows needs no admission.</returns>
     public IReadOnlyList<PoolAdmission> AddAll(IReadOnlyList<Transaction> transactions, Conditions conditions)
     {
-        if (((PoolRefusal?)CheckTogether(transactions) ?? CheckCopies(transactions, conditions)) is { } refusal)
+        if ((CheckTogether(transactions) ?? CheckKnown(ref transactions, conditions)) is { } refusal)
         {
             return [Refuse(refusal)];
         }
@@ -160,12 +164,12 @@ public sealed partial class TransactionPool
         }
     }
 
-    /// <summary>Whether anything is left of a sender's budget.</summary>
+    /// <summary>Whether anything is left of a sender's budget for repeats.</summary>
     internal bool HasBudget(in Address sender)
     {
         lock (_gate)
         {
-            return _failures.HasRest(in sender);
+            return _repeats.HasRest(in sender);
         }
     }
 
@@ -174,7 +178,7 @@ public sealed partial class TransactionPool
     {
         lock (_gate)
         {
-            _failures.ChargeWork(in sender, gas);
+            _repeats.ChargeWork(in sender, gas);
         }
     }
 
@@ -234,8 +238,8 @@ public sealed partial class TransactionPool
                 Conditions conditions = entry.Conditions!;
                 TimeSpan age = _time.GetElapsedTime(entry.AddedAt);
                 string? end = age >= Conditions.Lifetime ? $"not included within {Conditions.Lifetime}"
-                    : age >= patience ? InclusionRange.FindEnd(entry.Ranges, number, timestamp)
-                    : null;
+                    : age < patience ? null
+                    : FindMissed(conditions) ?? InclusionRange.FindEnd(entry.Ranges, number, timestamp);
                 if (end is not null)
                 {
                     DropAll([entry.Transaction.Hash], conditions, end);
@@ -280,14 +284,16 @@ public sealed partial class TransactionPool
             return null;
         }
 
+        BundleMember? after = FindFollowed(conditions);
         PoolEntry?[] members = conditions.Bundle.IsEmpty
             ? [FindWaiting(entry.Transaction.Hash, conditions)]
-            : [.. conditions.Bundle.Select(member => FindWaiting(member.Hash, conditions))];
+            : [.. conditions.Bundle.Skip(after is null ? 0 : 1).Select(member => FindWaiting(member.Hash, conditions))];
         return members.Contains(entry) && !members.Contains(null)
             ? new Candidate(
                 members[0]!.Conditions!,
                 members[0]!.Ranges,
-                [.. members.Select(static member => (member!.Transaction, member.Sender))])
+                [.. members.Select(static member => (member!.Transaction, member.Sender))],
+                after)
             : null;
     }
 
@@ -303,10 +309,12 @@ public sealed partial class TransactionPool
             && failed.Conditions == conditions.Hash ? new PoolRefusal.ConditionFailed(failed.Detail)
         : null;
 
+    private FailureBudget BudgetOf(bool isRepeat) => isRepeat ? _repeats : _failures;
+
     private PoolRefusal.OverBudget? CheckBudget(PoolEntry entry) =>
         entry is { Conditions: not null, Origin: not TermsOrigin.Returning }
-            && !_failures.Allows(entry.Payer, entry.Transaction.GasLimit)
-            ? new PoolRefusal.OverBudget(entry.Payer)
+            && !BudgetOf(entry.IsRepeat).Allows(entry.Payer, entry.Transaction.GasLimit)
+            ? new PoolRefusal.OverBudget(entry.Payer) { IsForRepeats = entry.IsRepeat }
             : null;
 
     /// <summary>Gives a waiting transaction other conditions, and offers it to the builders again.</summary>
@@ -327,7 +335,7 @@ public sealed partial class TransactionPool
         if (entry.IsCharged)
         {
             entry.IsCharged = false;
-            _failures.Refund(entry.Payer, entry.Transaction.GasLimit);
+            BudgetOf(entry.IsRepeat).Refund(entry.Payer, entry.Transaction.GasLimit);
         }
     }
 

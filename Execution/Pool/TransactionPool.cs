@@ -61,6 +61,7 @@ public sealed partial class TransactionPool
         _time = time;
         _congestion = new Congestion(time);
         _failures = new FailureBudget(time);
+        _repeats = new FailureBudget(time);
     }
 
     /// <summary>The block to build on.</summary>
@@ -372,6 +373,7 @@ public sealed partial class TransactionPool
             return Refuse(failing);
         }
 
+        entry.IsRepeat = _remembered.ContainsKey(entry.Transaction.Hash);
         SenderChain chain = CurrentChain(entry.Sender, in account, out bool isNew);
         int index = chain.IndexOf(entry.Nonce);
         PoolEntry? incumbent = index >= 0 ? chain.Entries[index] : null;
@@ -409,7 +411,8 @@ public sealed partial class TransactionPool
         if (entry is { Conditions: not null, Origin: not TermsOrigin.Returning })
         {
             entry.IsCharged = true;
-            _failures.Charge(entry.Payer, entry.Transaction.GasLimit);
+            entry.Prepaid = entry.IsRepeat ? 0 : PrepaidGas;
+            BudgetOf(entry.IsRepeat).Charge(entry.Payer, entry.Transaction.GasLimit);
         }
 
         _ = EffectiveTip.TryGet(entry.Transaction, _head.BaseFeePerGas, out UInt256 tip);

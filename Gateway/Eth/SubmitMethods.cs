@@ -114,7 +114,9 @@ internal sealed class SubmitMethods(
         // The copy for one block can land while those for the next blocks are still on their way.
         bool isLateCopy = outcome is SubmitOutcome.Refused && conditions.MinBlock == conditions.MaxBlock
             && HasLanded(hashes, conditions.MaxBlock);
-        if (!isLateCopy && ErrorOf(outcome) is { } refusal)
+        bool isRepeat = outcome is SubmitOutcome.Refused { Reason: PoolRefusal.AlreadyKnown }
+            && chain.Node.Pool.TermsOf(in hashes[^1])?.Conditions?.Bundle.SequenceEqual(conditions.Bundle) == true;
+        if (!isLateCopy && !isRepeat && ErrorOf(outcome) is { } refusal)
         {
             return refusal;
         }
@@ -232,6 +234,11 @@ internal sealed class SubmitMethods(
         }
 
         bool isKnown = chain.Node.Pool.TryGet(in hash, out _) || chain.View.FindTransaction(in hash) is not null;
+        if (!isKnown && PrunedErrors.OfTransaction(chain.View, in hash) is { } pruned)
+        {
+            return new(pruned);
+        }
+
         call.Result.WriteStartObject();
         call.Result.WriteString("status"u8, isKnown ? "Known"u8 : "Unknown"u8);
         call.Result.WriteEndObject();

@@ -47,6 +47,7 @@ public sealed class FailedTrialTests
         fixture.Pool.AddAll(heavy, new Conditions { Bundle = [new(heavy[0].Hash, true), new(heavy[1].Hash, true)] });
         fixture.Pool.AddAll([failing], new Conditions { Bundle = [new(failing.Hash, false)] });
         Assert.IsType<PoolStatus.Pending>(Review());
+        Assert.IsType<PoolStatus.Pending>(Review());
         Assert.IsType<PoolStatus.Dropped>(Review());
         Assert.IsType<PoolStatus.Pending>(fixture.Pool.Status(heavy[0].Hash));
 

@@ -83,9 +83,14 @@ public sealed class BundleAdmissionTests
         }
 
         Assert.IsType<PoolRefusal.TooManyCopies>(RefusalOf(Pool.AddAll(sent, For(164, sent))[0]));
-        Assert.IsType<PoolRefusal.OverBudget>(Enumerable.Range(0, 600)
-            .Select(_ => RefusalOf(Pool.AddAll(sent, For(100, sent))[0])).OfType<PoolRefusal>().FirstOrDefault());
+        Assert.IsType<PoolRefusal.AlreadyKnown>(RefusalOf(Pool.AddAll(sent, For(100, sent))[0]));
+        Assert.IsType<PoolRefusal.OverBudget>(Enumerable.Range(1, 1200)
+            .Select(stamp => RefusalOf(Pool.Add(sent[0], new InclusionTerms(null, Stamped((ulong)stamp)))))
+            .OfType<PoolRefusal>().FirstOrDefault());
         Assert.Equal(64, Pool.FindCandidate(sent[1].Hash)!.Ranges.Length);
+
+        Conditions Stamped(ulong stamp) =>
+            new() { Stamp = stamp, MinBlock = 100, MaxBlock = 100, Bundle = For(100, sent).Bundle };
     }
 
     [Fact]
@@ -103,7 +108,8 @@ public sealed class BundleAdmissionTests
             Pool.FailIn(candidate, "reverted", ++trials, timestamp: 0);
         }
 
-        Assert.Equal(3UL, trials);
+        // The first one, and four from the budget for repeats.
+        Assert.Equal(5UL, trials);
     }
 
     private static PoolRefusal? RefusalOf(PoolAdmission admission) => (admission as PoolAdmission.Refused)?.Reason;

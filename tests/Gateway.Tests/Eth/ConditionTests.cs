@@ -143,7 +143,9 @@ public sealed class ConditionTests
 
         await chain.SendAsync(chain.Transfer(2, 0));
         string[] withKnown = [$"{chain.Transfer(1, 0).Raw}", $"{chain.Transfer(2, 0).Raw}"];
-        Assert.Equal("already known", (await chain.ErrorAsync(Bundle, new { txs = withKnown })).Message);
+        (int refused, string why, _) = await chain.ErrorAsync(Bundle, new { txs = withKnown });
+        Assert.Contains($"{chain.Transfer(2, 0).Hash} is in the mempool already", why, StringComparison.Ordinal);
+        Assert.Equal(-32003, refused);
         await chain.ResultAsync(Bundle, new { txs = many[..16], blockNumber = "0x2" });
         await chain.SealAsync();
         Assert.Single(chain.Node.View.Latest.Transactions);

@@ -216,8 +216,9 @@ public sealed class BundleTests
         Transaction next = _rollup.Send(_rollup.Accounts[0], 60);
         for (int failure = 0; failure < 60; failure++)
         {
-            Assert.IsType<SubmitOutcome.Accepted>(await SendAsync(60));
-            Assert.True(node.Node.Pool.Remove(next.Hash));
+            Transaction failing = _rollup.Send(_rollup.Accounts[0], 60, value: 2 + (ulong)failure);
+            Assert.IsType<SubmitOutcome.Accepted>(await node.Node.SubmitAsync([failing.Raw], new Conditions()));
+            Assert.True(node.Node.Pool.Remove(failing.Hash));
         }
 
         Assert.IsType<SubmitOutcome.Refused>(await SendAsync(60));
