@@ -36,6 +36,17 @@ public readonly ref struct StepInfo
     /// <summary>Why the instruction cannot even begin; none where it runs.</summary>
     public required HaltReason Halt { get; init; }
 
+    /// <summary>Words that the instruction takes from the stack.</summary>
+    public int Pops => Info.Pops;
+
+    /// <summary>Words that it puts there. DUP and SWAP take and put back all that they reach.</summary>
+    public int Pushes => Info.Pushes;
+
+    /// <summary>Its price, without what depends on operands or state.</summary>
+    public long StaticGas => Info.Gas;
+
+    internal OpcodeInfo Info { get; init; }
+
     internal JournaledState State { get; init; }
 
     /// <summary>The length of an account's code at this moment. Asking does not warm the account.</summary>

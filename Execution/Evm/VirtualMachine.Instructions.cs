@@ -429,6 +429,7 @@ public sealed unsafe partial class VirtualMachine
         ReturnData = new ReadOnlySpan<byte>(_returnData, _returnLength),
         Refund = _state.Refund,
         Halt = halt,
+        Info = _rules.Opcodes[(Opcode)operands[sizeof(int)]],
         State = _state,
     });
 }

@@ -8,7 +8,14 @@ namespace Cloud.Gateway.JsonRpc;
 internal static class RpcJson
 {
     /// <summary>For all responses. Validation is off: responses are written by code, not by users.</summary>
-    public static JsonWriterOptions WriterOptions { get; } = new() { Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping, SkipValidation = true };
+    public static JsonWriterOptions WriterOptions { get; } = new()
+    {
+        Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping,
+        SkipValidation = true,
+
+        // Calls nest 1,024 deep, and a trace takes up to three levels for each.
+        MaxDepth = 4096,
+    };
 
     /// <summary>A hash.</summary>
     public static void WriteHash(this Utf8JsonWriter writer, in Hash256 value) => writer.WriteHex(Hash256.AsSpan(in value));

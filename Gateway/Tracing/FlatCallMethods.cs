@@ -126,9 +126,9 @@ internal sealed class FlatCallMethods(ChainReader chain, CallMethods calls, Call
         RpcError? Trace(BlockExecution execution)
         {
             execution.Open(scene.State, scene.Rules, scene.Block);
-            FlatCallTracer tracer = new(TraceRequest.Parity, BudgetOf(call));
+            ReplayTracer tracer = new(parts, BudgetOf(call));
             TransactionResult result = execution.Execute(transaction, tracer);
-            return Write(execution, result, tracer, transaction.GasLimit, scene.State, parts, call, out _);
+            return Write(execution, result, tracer, transaction.GasLimit, scene.State, call, out _);
         }
     }
 
@@ -142,19 +142,18 @@ internal sealed class FlatCallMethods(ChainReader chain, CallMethods calls, Call
         out TraceSubject? traced)
     {
         execution.Open(one.State, one.Rules, one.Block);
-        FlatCallTracer tracer = new(TraceRequest.Parity, budget);
+        ReplayTracer tracer = new(parts, budget);
         TransactionResult result =
             execution.Simulate(one.Request.Fields with { GasLimit = gas }, one.Request.Sender, tracer, keep: true);
-        return Write(execution, result, tracer, gas, one.State, parts, call, out traced);
+        return Write(execution, result, tracer, gas, one.State, call, out traced);
     }
 
     private static RpcError? Write(
         BlockExecution execution,
         TransactionResult result,
-        FlatCallTracer tracer,
+        ReplayTracer tracer,
         ulong gas,
         IStateReader before,
-        ReplayParts parts,
         RpcCall call,
         out TraceSubject? traced)
     {
@@ -165,7 +164,7 @@ internal sealed class FlatCallMethods(ChainReader chain, CallMethods calls, Call
         }
 
         traced = new(included, gas, before, execution.TakeChanges(), execution.Block.Coinbase, execution.Rules);
-        parts.Write(call.Result, tracer, traced);
+        tracer.Write(call.Result, traced);
         return null;
     }
 
@@ -176,6 +175,7 @@ internal sealed class FlatCallMethods(ChainReader chain, CallMethods calls, Call
     {
         BlockReference reference = parameters.Block(position, standard);
         scene = null!;
-        return parameters.Error ?? _scenes.Find(chain.View, reference, out scene);
+        RpcError? error = parameters.Error ?? _scenes.Find(chain.View, reference, out scene);
+        return error == ChainReader.HeaderNotFound ? TraceErrors.UnknownBlock(reference) : error;
     }
 }

@@ -37,40 +37,45 @@ internal sealed class FlatTraceMethods(ChainReader chain, CallGate gate, RpcOpti
 
     private static ReplayParts ReadParts(RpcCall call) => ReplayParts.Read(call.Parameters, 1);
 
-    private static ValueTask<RpcError?> NotFound(RpcCall call, RpcError? pruned)
+    private static ValueTask<RpcError?> NotFound(RpcCall call, RpcError? error)
     {
-        if (pruned is null)
+        if (error is null)
         {
             call.Result.WriteNullValue();
         }
 
-        return new(pruned);
+        return new(error);
     }
 
     private ValueTask<RpcError?> OfTransactionAsync(RpcCall call, ReplayParts? parts) => WithTransactionAsync(
-        call, (replay, block, index) => Trace(call, replay, block, index, parts));
+        call, (replay, block, index) => Trace(call, replay, block, index, parts), mustExist: parts is not null);
 
     private ValueTask<RpcError?> OfBlockAsync(RpcCall call, ReplayParts? parts) => WithBlockAsync(
-        call, (replay, block) => Trace(call, replay, block, null, parts));
+        call, (replay, block) => Trace(call, replay, block, null, parts), mustExist: parts is null);
 
-    private ValueTask<RpcError?> WithTransactionAsync(RpcCall call, Func<BlockReplay, BlockView, int, RpcError?> trace)
+    /// <summary>In reth some methods answer null for what does not exist, and others an error.</summary>
+    private ValueTask<RpcError?> WithTransactionAsync(
+        RpcCall call, Func<BlockReplay, BlockView, int, RpcError?> trace, bool mustExist = false)
     {
         Hash256 hash = call.Parameters.Hash(0);
         ReplicaView view = chain.View;
+        RpcError? unknown = mustExist ? TraceErrors.UnknownTransaction : null;
         return call.Parameters.Error is { } error ? new(error)
             : view.FindTransaction(in hash) is { } found
                 ? ReplayAsync(call, view, replay => trace(replay, found.Block, found.Index))
-            : NotFound(call, PrunedErrors.OfTransaction(view, in hash));
+            : NotFound(call, PrunedErrors.OfTransaction(view, in hash) ?? unknown);
     }
 
-    private ValueTask<RpcError?> WithBlockAsync(RpcCall call, Func<BlockReplay, BlockView, RpcError?> trace)
+    private ValueTask<RpcError?> WithBlockAsync(
+        RpcCall call, Func<BlockReplay, BlockView, RpcError?> trace, bool mustExist = true)
     {
         BlockReference reference = call.Parameters.RequiredBlock(0);
         ReplicaView view = chain.View;
+        RpcError? unknown = mustExist ? TraceErrors.UnknownBlock(reference) : null;
         return call.Parameters.Error is { } error ? new(error)
             : ChainReader.FindBlock(view, reference) is { } block
                 ? ReplayAsync(call, view, replay => trace(replay, block))
-            : NotFound(call, PrunedErrors.OfBlock(view, reference));
+            : NotFound(call, PrunedErrors.OfBlock(view, reference) ?? unknown);
     }
 
     private ValueTask<RpcError?> ReplayAsync(RpcCall call, ReplicaView view, Func<BlockReplay, RpcError?> trace) =>
@@ -87,25 +92,23 @@ internal sealed class FlatTraceMethods(ChainReader chain, CallGate gate, RpcOpti
         }
 
         TraceBudget budget = new(options, call.Cancellation);
-        RpcError? error = replay.Run(block, only, () => new FlatCallTracer(TraceRequest.Parity, budget), Write);
+        RpcError? error = parts is null
+            ? replay.Run(
+                block,
+                only,
+                () => new FlatCallTracer(TraceRequest.Parity, budget),
+                (tracer, subject) => tracer.WriteCalls(call.Result, subject, withPlace: true))
+            : replay.Run(
+                block,
+                only,
+                () => new ReplayTracer(parts, budget, namesTransaction: only is null),
+                (tracer, subject) => tracer.Write(call.Result, subject));
         if (isArray)
         {
             call.Result.WriteEndArray();
         }
 
         return error;
-
-        void Write(FlatCallTracer tracer, TraceSubject subject)
-        {
-            if (parts is null)
-            {
-                tracer.WriteCalls(call.Result, subject, withPlace: true);
-            }
-            else
-            {
-                parts.Write(call.Result, tracer, subject);
-            }
-        }
     }
 
     /// <summary>As in reth, one index counts the calls from 0, and any other list finds none.</summary>
@@ -170,12 +173,14 @@ internal sealed class FlatTraceMethods(ChainReader chain, CallGate gate, RpcOpti
         }
 
         ReplicaView view = chain.View;
-        if (ChainReader.NumberOf(view, filter.From) is not { } from
-            || ChainReader.NumberOf(view, filter.To) is not { } to
-            || to > view.Latest.Number)
+        if (ChainReader.NumberOf(view, filter.From) is not { } from || from > view.Latest.Number)
         {
-            return new(RpcError.InvalidParams(
-                $"block range extends beyond current head block 0x{view.Latest.Number:x}"));
+            return new(PrunedErrors.OfBlock(view, filter.From) ?? TraceErrors.UnknownBlock(filter.From));
+        }
+
+        if (ChainReader.NumberOf(view, filter.To) is not { } to || to > view.Latest.Number)
+        {
+            return new(PrunedErrors.OfBlock(view, filter.To) ?? TraceErrors.UnknownBlock(filter.To));
         }
 
         return from > to ? new(RpcError.InvalidParams("invalid block range params: fromBlock is above toBlock"))

@@ -8,9 +8,6 @@ namespace Cloud.Gateway.Tracing;
 /// <param name="budget">Bounds the time. What it records does not grow with the transaction.</param>
 internal sealed class OpcodeGasTracer(TraceBudget budget) : TraceRecorder
 {
-    // reth keeps the name that PREVRANDAO had before the merge.
-    private static readonly JsonEncodedText Difficulty = JsonEncodedText.Encode("DIFFICULTY");
-
     private readonly SortedDictionary<Opcode, (long Count, long Gas)> _opcodes = [];
     private readonly Stack<Frame> _frames = new();
 
@@ -53,7 +50,7 @@ internal sealed class OpcodeGasTracer(TraceBudget budget) : TraceRecorder
         foreach ((Opcode opcode, (long count, long gas)) in _opcodes)
         {
             writer.WriteStartObject();
-            writer.WriteString("opcode"u8, opcode == Opcode.PrevRandao ? Difficulty : OpcodeNames.Of(opcode));
+            writer.WriteString("opcode"u8, OpcodeNames.InReth(opcode));
             writer.WriteNumber("count"u8, count);
             writer.WriteNumber("gasUsed"u8, gas);
             writer.WriteEndObject();

@@ -14,6 +14,12 @@ internal static class OpcodeNames
     /// <returns>In capitals; a sentence for a byte that is none.</returns>
     public static JsonEncodedText Of(Opcode opcode) => Names[(byte)opcode];
 
+    /// <summary>Name of an opcode in reth, which keeps the one that PREVRANDAO had before the merge.</summary>
+    public static JsonEncodedText InReth(Opcode opcode) =>
+        opcode == Opcode.PrevRandao ? JsonEncodedText.Encode("DIFFICULTY")
+        : Enum.IsDefined(opcode) ? Of(opcode)
+        : JsonEncodedText.Encode($"UNKNOWN(0x{(byte)opcode:X2})");
+
     private static string NameOf(Opcode opcode) => Enum.IsDefined(opcode)
         ? opcode.ToString().ToUpperInvariant()
         : string.Create(CultureInfo.InvariantCulture, $"opcode 0x{(byte)opcode:x} not defined");

@@ -13,13 +13,14 @@ namespace Cloud.Gateway.Tests.Eth;
 public sealed class FlatTraceTests
 {
     private static readonly string[] Calls = ["trace"];
+    private static readonly string[] Instructions = ["vmTrace"];
 
     private static CancellationToken Token => TestContext.Current.CancellationToken;
 
     /// <summary>Anvil makes its traces with the library that reth uses.</summary>
     [Fact]
     [Trait("Category", "EndToEnd")]
-    public async Task Calls_and_state_diffs_equal_those_of_anvil_in_every_field()
+    public async Task Calls_instructions_and_state_diffs_equal_those_of_anvil_in_every_field()
     {
         Assert.SkipWhen(AnvilProcess.Find() is null, "anvil is not installed: run ./test.sh");
         await using TestChain chain = await TestChain.StartAsync();
@@ -33,10 +34,11 @@ public sealed class FlatTraceTests
             "5f5f5f5f600160045af1", // One wei for a precompile.
             "5f5f5f5f60ff60aa5af1", "5f5f60fff0", // More wei than it has, for a call and for a creation.
             "5f5f5f5f600160ab5af1", // One wei for a new account.
-            "5f5f5f5ff55f5f5f5ff5", // The same CREATE2 twice.
+            "615f005f525f6002601e5ff55f6002601e5ff5", // The same CREATE2 twice.
             "625f5ffd5f526003601d5ff0", // A creation that reverts.
             "6460015f55005f526005601b5ff0", // A creation that writes a slot.
             "36600e575f5f60015f305afa00005b60015f55", // A write in a static call.
+            "00", "600101", "60070c", "6001600281915f5260205f2000", "600763ffffffff51", "60075f5f5f5f5f60aa5af100",
         ];
         List<Transaction> transactions = [chain.Transfer(0, 0, gas: 50_000)];
         foreach (string program in programs)
@@ -47,6 +49,11 @@ public sealed class FlatTraceTests
             transactions.Add(chain.Transfer(0, nonce + 1, contract, value: 2, gas: 300_000));
         }
 
+        transactions.Add((chain.Transfer(0, (ulong)transactions.Count, gas: 300_000).Fields with
+        {
+            Type = TransactionType.SetCode,
+            Authorizations = [Authorization.Sign(TestChain.ChainId, chain.User(2), 0, TestChain.KeyOf(7_003))],
+        }).Sign(chain.Users[0]));
         foreach (Transaction transaction in transactions)
         {
             await chain.SendAsync(transaction);
@@ -62,9 +69,12 @@ public sealed class FlatTraceTests
             string block = $"0x{(int)theirs[0]!["blockNumber"]!:x}";
             Compare(Without(theirs), Without(ours));
 
-            string[] types = ["stateDiff"];
+            // Anvil replays only whole blocks, whose entries also name their transactions.
+            string[] types = ["stateDiff", "vmTrace"];
+            JsonNode replayed = (await AskAsync(anvil.Address, "trace_replayBlockTransactions", block, types))[0]!;
+            replayed.AsObject().Remove("transactionHash");
             Compare(
-                Without((await AskAsync(anvil.Address, "trace_replayBlockTransactions", block, types))[0]!),
+                Without(replayed),
                 Without(await AskAsync(chain.Address, "trace_replayTransaction", $"{transaction.Hash}", types)));
         }
 
@@ -169,7 +179,94 @@ public sealed class FlatTraceTests
             await chain.ErrorAsync("trace_callMany", (object[])[pair, pair, pair], "latest");
         Assert.Equal((-32005, "the calls need more than 50000 gas together (CallGasLimit)"), (code, message));
         Assert.Equal(-32602, (await chain.ErrorAsync("trace_callMany", pair, "latest")).Code);
-        Assert.Equal(-32602, (await chain.ErrorAsync("trace_call", pair[0], (string[])["vmTrace"])).Code);
+        Assert.Equal(-32602, (await chain.ErrorAsync("trace_call", pair[0], (string[])["steps"])).Code);
+    }
+
+    /// <summary>reth and anvil confuse the inner traces of such a transaction.</summary>
+    [Fact]
+    public async Task Each_call_of_a_vm_trace_has_its_own_instructions()
+    {
+        await using TestChain chain = await TestChain.StartAsync();
+        Dictionary<string, object> codes = new()
+        {
+            [$"0x{0xaa:x40}"] = new { code = $"0x{CallOf("04")}{CallOf("bb")}{CallOf("cc")}" },
+            [$"0x{0xbb:x40}"] = new { code = "0x30" },
+            [$"0x{0xcc:x40}"] = new { code = $"0x{CallOf("dd")}" },
+            [$"0x{0xdd:x40}"] = new { code = "0x33" },
+        };
+        JsonElement result =
+            await chain.ResultAsync("trace_call", new { to = $"0x{0xaa:x40}" }, Instructions, "latest", codes);
+        Assert.Equal("CALL(), CALL(ADDRESS()), CALL(CALL(CALLER()))", Show(result.GetProperty("vmTrace")));
+
+        static string CallOf(string address) => $"5f5f5f5f5f60{address}5af1";
+
+        static string Show(JsonElement trace) => trace.ValueKind == JsonValueKind.Null ? "" : string.Join(
+            ", ",
+            trace.GetProperty("ops").EnumerateArray()
+                .Where(static one => one.GetProperty("op").GetString() is "CALL" or "ADDRESS" or "CALLER")
+                .Select(static one => $"{one.GetProperty("op")}({Show(one.GetProperty("sub"))})"));
+    }
+
+    [Theory]
+    [InlineData("0x5b5f56", "MaxTraceSteps")]
+    [InlineData("0x5f620fffff525b600656", "response too large")]
+    public async Task A_vm_trace_above_a_limit_is_refused_by_name(string code, string words)
+    {
+        await using TestChain chain = await TestChain.StartAsync(
+            configure: builder => builder.Configuration["Gateway:Rpc:MaxTraceSteps"] = "1000");
+        (int error, string message, _) = await chain.ErrorAsync("trace_call", new { data = code }, Instructions);
+        Assert.Contains(words, message, StringComparison.Ordinal);
+        Assert.Equal(-32003, error);
+    }
+
+    [Fact]
+    public async Task A_contract_that_calls_itself_as_deep_as_the_gas_allows_can_be_traced()
+    {
+        await using TestChain chain = await TestChain.StartAsync();
+        Address deep = await chain.DeployAsync("5f5f5f5f5f305af1", 0, 0);
+        (object call, object tree) = (new { to = $"{deep}" }, new { tracer = "callTracer" });
+        foreach (object request in (object[])
+        [
+            new { id = 1, method = "trace_call", @params = (object[])[call, Instructions] },
+            new { id = 1, method = "debug_traceCall", @params = (object[])[call, "latest", tree] },
+        ])
+        {
+            using HttpResponseMessage response = await chain.Http.PostAsJsonAsync("/", request, Token);
+            Assert.Contains("\"result\"", await response.Content.ReadAsStringAsync(Token), StringComparison.Ordinal);
+        }
+    }
+
+    [Fact]
+    public async Task What_is_unknown_is_an_error_or_null_as_in_reth_and_a_filter_starts_at_block_0()
+    {
+        await using TestChain chain = await TestChain.StartAsync();
+        await chain.SendAsync(chain.Transfer(0, 0));
+        await chain.SealAsync();
+        await chain.SealAsync();
+        Assert.Equal(1, (await chain.ResultAsync("trace_filter", new { })).GetArrayLength());
+        string hash = $"0x{7:x64}";
+        foreach ((string? error, object[] request) in ((string?, object[])[])
+        [
+            ("transaction not found", ["trace_replayTransaction", hash, Calls]),
+            ("block not found: 0x9", ["trace_block", "0x9"]),
+            ($"block not found: hash {hash}", ["trace_blockOpcodeGas", hash]),
+            ("block not found: 0x9", ["trace_filter", new { toBlock = "0x9" }]),
+            ("block not found: 0x8", ["trace_filter", new { fromBlock = "0x8", toBlock = "0x9" }]),
+            ("block not found: 0x9", ["trace_call", new { }, Calls, "0x9"]),
+            (null, ["trace_replayBlockTransactions", "0x9", Calls]),
+            (null, ["trace_transaction", hash]),
+            (null, ["trace_transactionOpcodeGas", hash]),
+        ])
+        {
+            if (error is null)
+            {
+                Assert.Equal(JsonValueKind.Null, (await chain.ResultAsync((string)request[0], request[1..])).ValueKind);
+            }
+            else
+            {
+                Assert.Equal((-32001, error, null), await chain.ErrorAsync((string)request[0], request[1..]));
+            }
+        }
     }
 
     [Fact]

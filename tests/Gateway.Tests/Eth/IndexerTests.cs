@@ -149,7 +149,9 @@ public sealed class IndexerTests
             "trace_filter", new { fromBlock = "0x0", fromAddress, toAddress, mode = "union" })).GetArrayLength());
 
         JsonElement replayed = await chain.ResultAsync("trace_replayTransaction", hash, (string[])["stateDiff"]);
-        Same(new[] { replayed },
+        Dictionary<string, object> named = replayed.Deserialize<Dictionary<string, object>>()!;
+        named.Add("transactionHash", hash);
+        Same(new[] { named },
             await chain.ResultAsync("trace_replayBlockTransactions", "0x2", (string[])["stateDiff"]));
         Assert.Equal(($"0x{1:x64}", 0),
             (replayed.GetProperty("output").GetString(), replayed.GetProperty("trace").GetArrayLength()));
@@ -169,13 +171,13 @@ public sealed class IndexerTests
         foreach ((string words, object[] request) in ((string, object[])[])
         [
             ("max block range 1 (MaxTraceBlocks)", ["trace_filter", new { fromBlock = "0x0" }]),
-            ("beyond current head", ["trace_filter", new { toBlock = "0x9" }]),
-            ("fromBlock is above toBlock", ["trace_filter", new { toBlock = "0x0" }]),
+            ("block not found: 0x9", ["trace_filter", new { toBlock = "0x9" }]),
+            ("fromBlock is above toBlock", ["trace_filter", new { fromBlock = "0x1", toBlock = "0x0" }]),
             ("topics", ["trace_filter", new { topics = 1 }]),
             ("count", ["trace_filter", new { count = -1 }]),
             ("mode", ["trace_filter", new { mode = 1 }]),
             ("toAddress", ["trace_filter", new { toAddress = "0x12" }]),
-            ("vmTrace", ["trace_replayBlockTransactions", "0x1", (string[])["vmTrace"]]),
+            ("vmTrace", ["trace_replayBlockTransactions", "0x1", (string[])["steps"]]),
             ("\"nothing\" not found", ["debug_traceBlockByNumber", "0x1",
                 new { tracer = "muxTracer", tracerConfig = new { nothing = new { } } }]),
             ("once at most", ["debug_traceBlockByNumber", "0x1",

@@ -58,7 +58,7 @@ public sealed class BadInputTests
         object call = new { to = "0x00000000000000000000000000000000000000ee", gas = "0xffffffffffff" };
         Assert.Equal((-32000, "out of gas"), await CodeAsync("eth_call", call, "latest", loop));
         Assert.Equal(-32000, (await CodeAsync("eth_estimateGas", call, "latest", loop)).Code);
-        Assert.Equal("trace too long: at most 1000 steps are recorded; ask for the first ones with limit", (await chain.ErrorAsync("debug_traceCall", call, "latest", new { stateOverrides = loop })).Message);
+        Assert.Equal("trace too long: at most 1000 steps are recorded (MaxTraceSteps); the opcode logger gives the first ones with limit", (await chain.ErrorAsync("debug_traceCall", call, "latest", new { stateOverrides = loop })).Message);
         JsonElement trace = await chain.ResultAsync("debug_traceCall", call, "latest", new { stateOverrides = loop, limit = 1000 });
         int[] sizes = [.. trace.GetProperty("structLogs").EnumerateArray().Select(step => step.GetRawText().Length)];
         Assert.InRange(1000, sizes[..^1].Sum(), sizes.Sum() - 1);
