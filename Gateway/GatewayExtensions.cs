@@ -109,13 +109,12 @@ public static class GatewayExtensions
         application.UseResponseCompression();
         application.UseWebSockets();
         RpcWebSocketEndpoint webSocket = services.GetRequiredService<RpcWebSocketEndpoint>();
-        foreach (string path in (string[])["/", "/rpc", "/rpc/{key}"])
+        application.MapPost("/", http.HandleAsync);
+
+        // Clients derive one URL from the other by its scheme.
+        foreach (string path in (string[])["/rpc", "/rpc/{key}", "/ws", "/ws/{key}"])
         {
             application.MapPost(path, http.HandleAsync);
-        }
-
-        foreach (string path in (string[])["/rpc", "/ws", "/ws/{key}"])
-        {
             application.MapGet(path, webSocket.HandleAsync);
         }
 

@@ -25,7 +25,14 @@ internal sealed class BundleCallMethods(ChainReader chain, CallGate gate, RpcOpt
 
     /// <summary>The methods.</summary>
     public IEnumerable<RpcMethod> All() =>
-        [new("eth_callBundle", 1, CallAsync) { Cost = SimulateCost, Duration = RpcDuration.Call }];
+    [
+        new("eth_callBundle", 1, CallAsync)
+        {
+            Cost = SimulateCost,
+            Duration = RpcDuration.Call,
+            Awaits = static parameters => SealGate.NumberIn(parameters.Raw(0).Field("stateBlockNumber"u8)),
+        },
+    ];
 
     private static RpcError? Run(BlockExecution execution, Scene scene, Transaction[] transactions, RpcCall call)
     {

@@ -75,7 +75,7 @@ internal sealed class ChainReader
     /// <returns>Why there is none, or null.</returns>
     public static RpcError? FindState(ReplicaView view, BlockReference reference, out IStateReader state)
     {
-        reference = WithReceiptsShown(view, reference);
+        reference = LatestBlock.ForState(view, reference);
         IStateReader? found = reference is BlockReference.Tagged tagged ? view.FindState(TagOf(tagged.Tag)) : null;
         if (found is null && NumberOf(view, reference) is { } number && (reference is not BlockReference.ByNumber || number <= view.Latest.Number))
         {
@@ -88,7 +88,7 @@ internal sealed class ChainReader
         }
 
         state = found!;
-        return found is null ? HeaderNotFound : null;
+        return found is null ? PrunedErrors.OfBlock(view, reference) ?? HeaderNotFound : null;
     }
 
     /// <summary>Finds the block that a caller names, and the state after it, to run calls there.</summary>
@@ -99,7 +99,7 @@ internal sealed class ChainReader
     public RpcError? FindScene(ReplicaView view, BlockReference reference, out Scene scene)
     {
         scene = null!;
-        reference = WithReceiptsShown(view, reference);
+        reference = LatestBlock.ForState(view, reference);
         if (FindHeader(view, reference) is not { } block)
         {
             return PrunedErrors.OfBlock(view, reference) ?? HeaderNotFound;
@@ -143,16 +143,6 @@ internal sealed class ChainReader
         BlockReference.ByHash byHash => $"block {byHash.Hash} not found",
         _ => "block not found",
     });
-
-    /// <summary>
-    /// Latest is the newest sealed block. Once a later block has shown a receipt, its state is read instead, since
-    /// clients read at latest right after a receipt. Calls then run in that block too: a contract must not see a time
-    /// or a height before the one that a transaction has stored.
-    /// </summary>
-    private static BlockReference WithReceiptsShown(ReplicaView view, BlockReference reference) =>
-        reference == BlockReference.Latest && view.PendingBlocks.Any(static block => !block.Transactions.IsEmpty)
-            ? BlockReference.Pending
-            : reference;
 
     private static NodeTag TagOf(JsonRpc.BlockTag tag) => tag switch
     {

@@ -122,7 +122,9 @@ internal sealed class FeeMethods(ChainReader chain, RpcOptions options)
         ReplicaView view = chain.View;
         if (ChainReader.NumberOf(view, reference) is not { } newest || newest > view.NumberOf(Replica.Views.BlockTag.Pending))
         {
-            return new(RpcError.Server($"request beyond head block: requested {(reference as BlockReference.ByNumber)?.Number ?? 0}, head {view.Latest.Number}"));
+            ulong requested = (reference as BlockReference.ByNumber)?.Number ?? 0;
+            return new(PrunedErrors.OfBlock(view, reference)
+                ?? RpcError.Server($"request beyond head block: requested {requested}, head {view.Latest.Number}"));
         }
 
         if (PrunedErrors.OfBlock(view, newest) is { } pruned)

@@ -37,8 +37,13 @@ internal sealed class FilterMethods(ChainReader chain, LogMethods logs, RpcOptio
         new("eth_newPendingTransactionFilter", 1, NewTransactionFilter),
         new("eth_uninstallFilter", 1, Uninstall),
         new("eth_getFilterChanges", 1, GetChanges) { Cost = PollCost, Duration = RpcDuration.Call },
-        new("eth_getFilterLogs", 1, GetLogs) { Cost = PollCost, Duration = RpcDuration.Call },
+        new("eth_getFilterLogs", 1, GetLogs) { Cost = PollCost, Duration = RpcDuration.Call, Awaits = Awaited },
     ];
+
+    private ulong? Awaited(RpcParameters parameters) =>
+        RpcValues.Text(parameters.Raw(0)) is { } id && _filters.GetValueOrDefault(id)?.Logs is { } query
+            ? logs.Awaited(query)
+            : null;
 
     private ValueTask<RpcError?> NewTransactionFilter(RpcCall call)
     {

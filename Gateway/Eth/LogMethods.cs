@@ -3,7 +3,6 @@ using Cloud.Execution.Blocks;
 using Cloud.Gateway.JsonRpc;
 using Cloud.Protocol.Blocks;
 using Cloud.Protocol.Primitives;
-using Cloud.Replica.Chains;
 using Cloud.Replica.Views;
 
 namespace Cloud.Gateway.Eth;
@@ -22,28 +21,13 @@ internal sealed class LogMethods(ChainReader chain, RpcOptions options)
     /// <summary>
     /// The block that a search up to the latest one has to wait for: where logs that it looks for are in a block under construction, somebody may have their receipt, and would miss them.
     /// </summary>
-    /// <param name="parameters">The arguments of eth_getLogs.</param>
+    /// <param name="query">The search.</param>
     /// <returns>Its height; null for none.</returns>
-    private ulong? Awaited(RpcParameters parameters)
-    {
-        ReplicaView view = chain.View;
-        if (view.Pending is null || LogFilterReader.TryRead(parameters.Raw(0), options.MaxFilterItems, out LogQuery query) is not null
-            || query.Block is not null || query.From == BlockReference.Pending || (query.To ?? BlockReference.Latest) != BlockReference.Latest)
-        {
-            return null;
-        }
-
-        for (int i = view.PendingBlocks.Length - 1; i >= 0; i--)
-        {
-            PendingBlock block = view.PendingBlocks[i];
-            if (query.Filter.MayMatch(block.Header.LogsBloom) && block.Receipts.Any(receipt => receipt.Logs.Any(query.Filter.Matches)))
-            {
-                return block.Number;
-            }
-        }
-
-        return null;
-    }
+    public ulong? Awaited(LogQuery query) => query.Block is null && query.From != BlockReference.Pending
+        && (query.To ?? BlockReference.Latest) == BlockReference.Latest
+            ? LatestBlock.Awaited(chain.View, block => query.Filter.MayMatch(block.Header.LogsBloom)
+                && block.Receipts.Any(receipt => receipt.Logs.Any(query.Filter.Matches)))
+            : null;
 
     /// <summary>Searches and writes an array of logs.</summary>
     /// <param name="writer">Where to.</param>
@@ -57,7 +41,7 @@ internal sealed class LogMethods(ChainReader chain, RpcOptions options)
         {
             if (ChainReader.FindBlock(view, new BlockReference.ByHash(hash)) is not { } block)
             {
-                return PrunedErrors.OfBlock(view, view.FindPrunedBlock(in hash)) ?? RpcError.Server("unknown block");
+                return PrunedErrors.OfBlock(view, new BlockReference.ByHash(hash)) ?? RpcError.Server("unknown block");
             }
 
             return Write(writer, view, query.Filter, block.Number, block.Number, cancellationToken);
@@ -94,6 +78,11 @@ internal sealed class LogMethods(ChainReader chain, RpcOptions options)
 
         return Write(writer, view, query.Filter, from, last, cancellationToken);
     }
+
+    private ulong? Awaited(RpcParameters parameters) => chain.View.Pending is not null
+        && LogFilterReader.TryRead(parameters.Raw(0), options.MaxFilterItems, out LogQuery query) is null
+            ? Awaited(query)
+            : null;
 
     private ValueTask<RpcError?> GetLogs(RpcCall call)
     {

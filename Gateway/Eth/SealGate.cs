@@ -19,9 +19,11 @@ internal sealed class SealGate(ChainReader chain, PositionGate positions)
     /// <summary>Makes a method wait for the block that its argument names, or that its answer must not miss.</summary>
     /// <param name="method">The method.</param>
     /// <returns>The method that waits; the same one where it takes no block.</returns>
-    public RpcMethod Guard(RpcMethod method) => method.BlockAt is not { } position ? method : method with
+    public RpcMethod Guard(RpcMethod method) => method is { BlockAt: null, Awaits: null } ? method : method with
     {
-        Ready = (parameters, cancellationToken) => WaitAsync(Highest(NumberIn(parameters.Raw(position)), method.Awaits?.Invoke(parameters)), cancellationToken),
+        Ready = (parameters, cancellationToken) => WaitAsync(
+            Highest(method.BlockAt is { } at ? NumberIn(parameters.Raw(at)) : null, method.Awaits?.Invoke(parameters)),
+            cancellationToken),
     };
 
     private async ValueTask WaitAsync(ulong? number, CancellationToken cancellationToken)
@@ -39,8 +41,9 @@ internal sealed class SealGate(ChainReader chain, PositionGate positions)
     }
 
     /// <summary>The highest height in a block argument or a log filter.</summary>
-    private static ulong? NumberIn(JsonElement element) => element.ValueKind switch
+    internal static ulong? NumberIn(JsonElement element) => element.ValueKind switch
     {
+        JsonValueKind.Number => element.TryGetUInt64(out ulong plain) ? plain : null,
         JsonValueKind.String => RpcValues.TryReadBlock(element, out BlockReference reference) is null && reference is BlockReference.ByNumber named ? named.Number : null,
         JsonValueKind.Object => Highest(Highest(NumberAt(element, "blockNumber"u8), NumberAt(element, "fromBlock"u8)), NumberAt(element, "toBlock"u8)),
         _ => null,

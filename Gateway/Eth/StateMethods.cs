@@ -24,7 +24,10 @@ internal sealed class StateMethods(ChainReader chain, CallGate gate, RpcOptions 
         new("eth_getCode", 2, GetCode) { BlockAt = 1 },
         new("eth_getStorageAt", 3, GetStorageAt) { BlockAt = 2 },
         new("eth_getStorageValues", 2, GetStorageValues) { Cost = ProofCost, BlockAt = 1 },
-        new("eth_getProof", 3, GetProof) { Cost = ProofCost, Duration = RpcDuration.Call, BlockAt = 2 },
+        new("eth_getProof", 3, GetProof)
+        {
+            Cost = ProofCost, Duration = RpcDuration.Call, BlockAt = 2, Awaits = AwaitedByProof, HoldsBatch = true,
+        },
     ];
 
     private ValueTask<RpcError?> GetBalance(RpcCall call)
@@ -136,6 +139,15 @@ internal sealed class StateMethods(ChainReader chain, CallGate gate, RpcOptions 
         return PrunedErrors.OfState(view, Math.Max(view.OldestState, 1) - 1);
     }
 
+    /// <summary>A proof at latest has the values that the other reads at latest give.</summary>
+    private ulong? AwaitedByProof(RpcParameters parameters)
+    {
+        Address address = parameters.Address(0);
+        return parameters.Block(2) == BlockReference.Latest && parameters.Error is null
+            ? LatestBlock.Awaited(chain.View, block => block.Changes.Any(one => one.Accounts.ContainsKey(address)))
+            : null;
+    }
+
     private ValueTask<RpcError?> GetProof(RpcCall call)
     {
         Address address = call.Parameters.Address(0);
@@ -147,9 +159,10 @@ internal sealed class StateMethods(ChainReader chain, CallGate gate, RpcOptions 
         }
 
         ReplicaView view = chain.View;
-        if (ChainReader.NumberOf(view, reference) is not { } number || number > view.NumberOf(Replica.Views.BlockTag.Pending))
+        if (ChainReader.NumberOf(view, reference) is not { } number
+            || (number > view.Latest.Number && reference != BlockReference.Pending))
         {
-            return new(ChainReader.HeaderNotFound);
+            return new(PrunedErrors.OfBlock(view, reference) ?? ChainReader.HeaderNotFound);
         }
 
         return gate.RunAsync(

@@ -103,7 +103,8 @@ internal sealed class RpcHttpEndpoint(
         contentType is Json
         || (contentType is not null
             && Microsoft.Net.Http.Headers.MediaTypeHeaderValue.TryParse(contentType, out Microsoft.Net.Http.Headers.MediaTypeHeaderValue? type)
-            && type.MediaType.Value is Json or "application/json-rpc" or "application/jsonrequest" or "text/plain");
+            && type.MediaType.Value?.ToLowerInvariant()
+                is Json or "application/json-rpc" or "application/jsonrequest" or "text/plain");
 
     private static async ValueTask<(byte[]? Bytes, int Length)> ReadAsync(PipeReader reader, int limit, CancellationToken cancellationToken)
     {

@@ -81,7 +81,8 @@ internal sealed partial class JsonRpcServer
             JsonElement root = document.RootElement;
             return root.ValueKind == JsonValueKind.Array
                 ? await HandleBatchAsync(root, session, output, writer, cancellationToken).ConfigureAwait(false)
-                : await HandleOneAsync(root, session, output, writer, cancellationToken).ConfigureAwait(false);
+                : await HandleOneAsync(root, session, output, writer, isInBatch: false, cancellationToken)
+                    .ConfigureAwait(false);
         }
     }
 
@@ -146,6 +147,7 @@ internal sealed partial class JsonRpcServer
             return RefuseBatch(batch, output, writer, RpcError.InvalidRequest($"batch too large: {count} requests, at most {_options.MaxBatch} are allowed"));
         }
 
+        await HoldAsync(batch, cancellationToken).ConfigureAwait(false);
         long start = _time.GetTimestamp();
         bool isAny = false;
         output.Write("["u8);
@@ -166,7 +168,8 @@ internal sealed partial class JsonRpcServer
                 }
                 else
                 {
-                    await HandleOneAsync(request, session, output, writer, cancellationToken).ConfigureAwait(false);
+                    await HandleOneAsync(request, session, output, writer, isInBatch: true, cancellationToken)
+                        .ConfigureAwait(false);
                 }
             }
             catch (ResponseTooLargeException)
@@ -195,6 +198,23 @@ internal sealed partial class JsonRpcServer
 
         output.Write("]"u8);
         return new RpcReply(true, null);
+    }
+
+    /// <summary>Waits for the methods that hold a batch, all at once: one by one, each could take a block.</summary>
+    private Task HoldAsync(JsonElement batch, CancellationToken cancellationToken)
+    {
+        List<Task> waits = [];
+        foreach (JsonElement request in batch.EnumerateArray())
+        {
+            if (request.ValueKind == JsonValueKind.Object
+                && TryReadHead(request, out string name, out JsonElement parameters) is null
+                && _methods.Find(name) is { HoldsBatch: true, Ready: { } ready })
+            {
+                waits.Add(ready(new RpcParameters(parameters), cancellationToken).AsTask());
+            }
+        }
+
+        return Task.WhenAll(waits);
     }
 
     private static void WriteLeftOut(JsonElement request, PooledBuffer output, Utf8JsonWriter writer, RpcError error)
@@ -247,7 +267,12 @@ internal sealed partial class JsonRpcServer
     }
 
     private async ValueTask<RpcReply> HandleOneAsync(
-        JsonElement request, RpcSession session, PooledBuffer output, Utf8JsonWriter writer, CancellationToken cancellationToken)
+        JsonElement request,
+        RpcSession session,
+        PooledBuffer output,
+        Utf8JsonWriter writer,
+        bool isInBatch,
+        CancellationToken cancellationToken)
     {
         writer.Reset(output);
         if (request.ValueKind != JsonValueKind.Object)
@@ -280,6 +305,7 @@ internal sealed partial class JsonRpcServer
         {
             WriteHead(output, id);
             output.Write(",\"result\":"u8);
+            method = isInBatch && method!.HoldsBatch ? method with { Ready = null } : method;
             error = await CallAsync(method!, parameters, session, output, writer, cancellationToken).ConfigureAwait(false);
         }
 

@@ -24,6 +24,9 @@ internal sealed record RpcMethod(string Name, int MaxParameters, RpcHandler Hand
     /// <summary>Completes when it can run; waiting does not count as its time. Null where it always can.</summary>
     public Func<RpcParameters, CancellationToken, ValueTask>? Ready { get; init; }
 
+    /// <summary>Whether its answer must fit the others of a batch, so that they all wait for it.</summary>
+    public bool HoldsBatch { get; init; }
+
     /// <summary>Whether it needs a connection that results can be pushed on.</summary>
     public bool NeedsConnection { get; init; }
 

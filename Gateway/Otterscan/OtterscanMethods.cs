@@ -30,10 +30,13 @@ internal sealed class OtterscanMethods(ChainReader chain, TraceMethods traces, A
     public IEnumerable<RpcMethod> All() =>
     [
         new("ots_getApiLevel", 0, WriteLevel),
-        new("ots_hasCode", 2, HasCode),
-        new("ots_getBlockDetails", 1, call => GetDetails(call, NumberAt(call.Parameters, 0))) { Cost = BlockCost },
+        new("ots_hasCode", 2, HasCode) { BlockAt = 1 },
+        new("ots_getBlockDetails", 1, call => GetDetails(call, NumberAt(call.Parameters, 0)))
+        {
+            Cost = BlockCost, BlockAt = 0,
+        },
         new("ots_getBlockDetailsByHash", 1, call => GetDetails(call, new BlockReference.ByHash(call.Parameters.Hash(0)))) { Cost = BlockCost },
-        new("ots_getBlockTransactions", 3, GetTransactions) { Cost = BlockCost },
+        new("ots_getBlockTransactions", 3, GetTransactions) { Cost = BlockCost, BlockAt = 0 },
         new("ots_getTransactionBySenderAndNonce", 2, GetBySenderAndNonce) { Cost = BlockCost, Duration = RpcDuration.Call },
         new("ots_getContractCreator", 1, GetCreator) { Cost = TraceCost, Duration = RpcDuration.Call },
         new("ots_getInternalOperations", 1, call => traces.TraceTransactionAsync(call, budget => new OperationsTracer(budget))) { Cost = TraceCost, Duration = RpcDuration.Trace },
@@ -41,7 +44,7 @@ internal sealed class OtterscanMethods(ChainReader chain, TraceMethods traces, A
         new("ots_getTransactionError", 1, call => traces.TraceTransactionAsync(call, budget => new ErrorTracer(budget))) { Cost = TraceCost, Duration = RpcDuration.Trace },
         new("ots_searchTransactionsBefore", 3, call => Search(call, isBefore: true)) { Cost = TraceCost, Duration = RpcDuration.Call },
         new("ots_searchTransactionsAfter", 3, call => Search(call, isBefore: false)) { Cost = TraceCost, Duration = RpcDuration.Call },
-        new("erigon_getHeaderByNumber", 1, GetHeader),
+        new("erigon_getHeaderByNumber", 1, GetHeader) { BlockAt = 0 },
     ];
 
     private static ValueTask<RpcError?> WriteLevel(RpcCall call)

@@ -1,13 +1,17 @@
 using System.Net;
 using System.Text.Json;
+using Cloud.Execution.Blocks;
 using Cloud.Execution.State;
 using Cloud.Gateway.Tests.Status;
 using Cloud.Gateway.Tests.Support;
+using Cloud.Protocol.Blocks;
 using Cloud.Protocol.Primitives;
 using Cloud.Replica.Genesis;
 using Cloud.Replica.Node;
+using Cloud.Replica.Views;
 using Cloud.Settlement.Contracts;
 using Cloud.Settlement.Withdrawals;
+using Cloud.Storage.Lmdb;
 
 namespace Cloud.Gateway.Tests.Eth;
 
@@ -40,6 +44,34 @@ public sealed class HistoryTests
     }
 
     [Fact]
+    public async Task Without_the_blocks_before_a_snapshot_no_method_says_that_a_block_hash_is_unknown()
+    {
+        await using StatusChain chain = await StartAsync(new ReplicaOptions { State = ShortState });
+        await GrowAsync(chain);
+        BlockView[] blocks = [.. Enumerable.Range(0, Blocks + 1).Select(at => chain.Node.View.FindBlock((ulong)at)!)];
+        await chain.RestartAsync(node =>
+        {
+            string folder = Directory.GetDirectories(node, "blocks", SearchOption.AllDirectories).Single();
+            Directory.Delete(folder, recursive: true);
+            using BlockStore kept = BlockStore.Open(folder, LmdbSyncMode.None);
+            Array.ForEach(blocks[3..], one => kept.Append(new Block(one.Header, one.Transactions), one.Receipts));
+        });
+
+        (string hash, string user) = ($"{blocks[1].Hash}", $"{chain.User(0)}");
+        foreach (object[] request in (object[][])
+        [
+            ["eth_getBlockByHash", hash, false], ["eth_getLogs", new { blockHash = hash }],
+            ["eth_getBalance", user, hash], ["eth_getProof", user, Array.Empty<string>(), hash],
+            ["eth_call", new { }, hash], ["eth_feeHistory", 1, hash],
+            ["trace_block", hash], ["trace_filter", new { fromBlock = hash }],
+        ])
+        {
+            Assert.Equal(
+                (request[0], Pruned), (request[0], (await chain.ErrorAsync((string)request[0], request[1..])).Code));
+        }
+    }
+
+    [Fact]
     public async Task What_is_pruned_is_error_4444_and_headers_and_withdrawals_stay()
     {
         WorldStateOptions archive = new() { HistoryBlocks = WorldStateOptions.AllBlocks };
@@ -60,7 +92,7 @@ public sealed class HistoryTests
             ["debug_getRawBlock", "0x1"], ["debug_traceTransaction", logged], ["debug_traceBlockByHash", first],
             ["trace_transaction", logged], ["trace_block", "0x1"], ["trace_filter", new { fromBlock = "0x1" }],
             ["ots_getBlockDetails", 1], ["ots_searchTransactionsAfter", user, 0, 10],
-            ["ots_searchTransactionsBefore", user, 0, 10],
+            ["ots_searchTransactionsBefore", user, 0, 10], ["base_transactionStatus", logged],
         ])
         {
             Assert.Equal(

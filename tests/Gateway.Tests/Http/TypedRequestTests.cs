@@ -1,4 +1,5 @@
 using System.Net;
+using System.Net.WebSockets;
 using System.Text;
 using Cloud.Gateway.Tests.Support;
 
@@ -31,6 +32,20 @@ public sealed class TypedRequestTests : IDisposable
         using StringContent call = new("""{"id":1,"method":"eth_chainId"}""", Encoding.UTF8, "application/json");
         using HttpResponseMessage rpc = await chain.Http.PostAsync("/rpc", call, Token);
         Assert.Equal((asOperator, asRpc), (me.StatusCode, rpc.StatusCode));
+    }
+
+    [Theory]
+    [InlineData("rpc")]
+    [InlineData("ws")]
+    public async Task One_url_with_a_key_serves_http_and_websocket(string path)
+    {
+        await using TestChain chain = await TestChain.StartAsync(
+            configure: builder => builder.Configuration["Gateway:Keys:OperatorKey"] = Key);
+        using ClientWebSocket socket = new();
+        await socket.ConnectAsync(new UriBuilder(chain.Address) { Scheme = "ws", Path = $"/{path}/{Key}" }.Uri, Token);
+        using StringContent call = new("""{"id":1,"method":"eth_chainId"}""", Encoding.UTF8, "Application/JSON");
+        using HttpResponseMessage rpc = await chain.Http.PostAsync($"/{path}/{Key}", call, Token);
+        Assert.Equal(HttpStatusCode.OK, rpc.StatusCode);
     }
 
     [Theory]

@@ -114,11 +114,13 @@ internal class TestChain : IAsyncDisposable, IFlashblockPublisher
     }
 
     /// <summary>Stops node and gateway while no chunk is built, and starts them on the same folder.</summary>
-    public async Task RestartAsync()
+    /// <param name="change">Gets the node's folder while the node is stopped.</param>
+    public async Task RestartAsync(Action<string>? change = null)
     {
         await _application.StopAsync(CancellationToken.None);
         await _application.DisposeAsync();
         await Node.DisposeAsync();
+        change?.Invoke(Path.Combine(_folder, "node"));
         Http.Dispose();
         Http = new HttpClient();
         await RunAsync(this, _configure);
