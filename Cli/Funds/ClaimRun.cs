@@ -126,7 +126,7 @@ internal sealed class ClaimRun(
         if (unknown > 0)
         {
             session.Terminal.Warn(
-                "withdrawals that began before the rebuilt blocks and were never proven on L1 are not recovered: "
+                "withdrawals that began before the rebuilt blocks and that no proof on L1 shows are not recovered: "
                     + $"the chain has {unknown}, of any account. If one is yours, delete the folder claim in the data "
                     + "folder, and claim with an older --snapshot or with all blobs (--blobs)");
         }

@@ -55,11 +55,10 @@ internal sealed record WithdrawalsInFlight(IReadOnlyList<Withdrawal> Found, ulon
                     continue;
                 }
 
-                // A proof that went through another contract has other calldata.
                 L1TransactionData? proof = l1.Require(await l1.Client
                     .GetTransactionAsync(log.TransactionHash, log.BlockHash, cancellationToken).ConfigureAwait(false));
-                if (proof is not null && PortalCalls.ReadProven(proof.Input) is { } withdrawal
-                    && withdrawal.Hash == log.Topics[1] && known.Add(withdrawal.Hash) && IsWanted(withdrawal))
+                if (proof is not null && PortalCalls.FindProven(proof.Input, log) is { } withdrawal
+                    && known.Add(withdrawal.Hash) && IsWanted(withdrawal))
                 {
                     found.Add(withdrawal);
                 }

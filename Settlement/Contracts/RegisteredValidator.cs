@@ -43,7 +43,7 @@ public sealed record RegisteredValidator(Address Address, Address Withdrawer, UI
         _ => "leaves the set in the next epoch",
     };
 
-    private static RegisteredValidator? Read(in Address address, ReadOnlySpan<byte> data)
+    internal static RegisteredValidator? Read(in Address address, ReadOnlySpan<byte> data)
     {
         AbiReader reader = new(data);
         Address withdrawer = reader.Address();

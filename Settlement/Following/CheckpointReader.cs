@@ -109,35 +109,44 @@ public sealed class CheckpointReader(IL1Client client, IBlobSource blobs, Signin
         }
 
         if (!(await _parts.FindAsync(posted, transaction, cancellationToken).ConfigureAwait(false))
-            .TryGet(out ImmutableArray<ImmutableArray<Hash256>> parts, out failure))
+            .TryGet(out ImmutableArray<Hash256> parts, out failure))
         {
             return (null, [], failure.Message);
         }
 
         BlobReading reading = await blobs.ReadAsync(posted.Block, posted.Timestamp, transaction.BlobHashes, cancellationToken).ConfigureAwait(false);
+        PostingRecord posting = new(transaction, parts);
         if (reading is BlobReading.Found own && !parts.IsEmpty)
         {
-            reading = await ReadPartsAsync(posted, [.. parts.SelectMany(static part => part)], cancellationToken)
-                .ConfigureAwait(false);
-            reading = reading is BlobReading.Found ahead ? new BlobReading.Found([.. own.Blobs, .. ahead.Blobs]) : reading;
+            if (await ReadPartsAsync(posted, parts, cancellationToken).ConfigureAwait(false) is not { } rest)
+            {
+                BlobRefusal fault = new BlobRefusal.NotBlobs(
+                    $"{posting.BlobHashes.Length} are named, of which some were never posted or too many");
+                return (posting with { Fault = fault }, own.Blobs, null);
+            }
+
+            reading = rest is BlobReading.Found ahead ? new BlobReading.Found([.. own.Blobs, .. ahead.Blobs]) : rest;
         }
 
         return reading is BlobReading.Found all
-            ? (new PostingRecord(transaction, parts), all.Blobs, null)
+            ? (posting, all.Blobs, null)
             : (null, [], ((BlobReading.Unavailable)reading).Message);
     }
 
-    /// <summary>Reads the blobs that were posted ahead of a checkpoint.</summary>
-    private async Task<BlobReading> ReadPartsAsync(
+    /// <summary>Reads the blobs that were posted ahead of a checkpoint; null where waiting cannot bring them.</summary>
+    private async Task<BlobReading?> ReadPartsAsync(
         PostedCheckpoint posted, ImmutableArray<Hash256> ahead, CancellationToken cancellationToken)
     {
-        if (!(await PostedBlobs.LocateAsync(client, domains.Context.Rollup, posted, ahead, cancellationToken)
-            .ConfigureAwait(false)).TryGet(out ImmutableArray<PostedPart> parts, out L1Failure? failure))
+        _ = (await PostedBlobs.LocateAsync(client, domains.Context.Rollup, posted, ahead, cancellationToken)
+            .ConfigureAwait(false)).TryGet(out ImmutableArray<PostedPart>? located, out L1Failure? failure);
+        if (located is not { } parts)
         {
             // Only a beacon node needs their block. A store and peers find blobs by their hashes.
-            return await blobs
-                .ReadAsync(posted.Block, posted.Timestamp, ahead, cancellationToken)
-                .ConfigureAwait(false) as BlobReading.Found ?? (BlobReading)new BlobReading.Unavailable(failure.Message);
+            return ahead.Length < BlobFrame.MaxBlobs
+                && await blobs.ReadAsync(posted.Block, posted.Timestamp, ahead, cancellationToken).ConfigureAwait(false)
+                    is BlobReading.Found kept
+                ? kept
+                : failure is null ? null : new BlobReading.Unavailable(failure.Message);
         }
 
         ImmutableArray<Bytes>.Builder all = ImmutableArray.CreateBuilder<Bytes>();
@@ -176,7 +185,7 @@ public sealed class CheckpointReader(IL1Client client, IBlobSource blobs, Signin
                 new BlobRefusal.BadFrame("of a batch, not of one checkpoint"), posting.FindHeader(posted.Record));
         }
 
-        if (wantsChunks || posting.FindHeader(posted.Record) is not { } header)
+        if (wantsChunks || posting.Fault is not null || posting.FindHeader(posted.Record) is not { } header)
         {
             return Read(posted, posting, blobs);
         }
@@ -188,6 +197,11 @@ public sealed class CheckpointReader(IL1Client client, IBlobSource blobs, Signin
     private CheckpointReading Read(PostedCheckpoint posted, PostingRecord posting, ImmutableArray<Bytes> blobs)
     {
         CheckpointRecord record = posted.Record;
+        if (posting.Fault is { } fault)
+        {
+            return new CheckpointReading.Unreadable(fault, posting.FindHeader(record));
+        }
+
         if (!BlobFrame.Decode(blobs).TryGet(out BlobFrame? frame, out BlobRefusal? reason)
             || !CheckpointBatch.Decode(frame).TryGet(out ImmutableArray<CheckpointData> checkpoints, out reason))
         {

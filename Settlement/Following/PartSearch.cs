@@ -6,8 +6,7 @@ using Cloud.Settlement.Contracts;
 using Cloud.Settlement.L1;
 using Cloud.Settlement.Watching;
 using Cloud.Settlement.Work;
-using Parts = System.Collections.Immutable.ImmutableArray<
-    System.Collections.Immutable.ImmutableArray<Cloud.Protocol.Primitives.Hash256>>;
+using Hashes = System.Collections.Immutable.ImmutableArray<Cloud.Protocol.Primitives.Hash256>;
 
 namespace Cloud.Settlement.Following;
 
@@ -25,13 +24,13 @@ internal sealed class PartSearch(IL1Client client, IBlobSource blobs, Address ro
     private volatile Attempt? _last;
 
     /// <summary>Asks the calldata, then whoever has kept the list, then the contract's events.</summary>
-    /// <returns>Versioned hashes in order, cut at any places; none where its own blobs are all.</returns>
-    internal async Task<L1Result<Parts>> FindAsync(
+    /// <returns>Versioned hashes in order; none where its own blobs are all.</returns>
+    internal async Task<L1Result<Hashes>> FindAsync(
         PostedCheckpoint posted, L1TransactionData transaction, CancellationToken token)
     {
         if (PostedBlobs.PartsOf(transaction, posted.Record.BlobsHash) is { } named)
         {
-            return new L1Result<Parts>.Ok(named);
+            return new L1Result<Hashes>.Ok(named);
         }
 
         // A batch has no parts.
@@ -44,15 +43,15 @@ internal sealed class PartSearch(IL1Client client, IBlobSource blobs, Address ro
         return await blobs.FindListAsync(posted.Record.BlobsHash, token).ConfigureAwait(false) is not { } all
             ? await SearchAsync(posted, transaction, token).ConfigureAwait(false)
             : all.AsSpan().StartsWith(own.AsSpan())
-                ? new L1Result<Parts>.Ok([all[own.Length..]])
+                ? new L1Result<Hashes>.Ok(all[own.Length..])
                 : FalseHashes(posted.Transaction);
     }
 
-    private static L1Result<Parts>.Failed FalseHashes(Hash256 transaction) => new(new L1Failure.Unavailable(
+    private static L1Result<Hashes>.Failed FalseHashes(Hash256 transaction) => new(new L1Failure.Unavailable(
         $"L1 gives other blob hashes for the transaction {transaction} than the contract saw. "
         + "Name another endpoint (--l1): this one returns false data."));
 
-    private async Task<L1Result<Parts>> SearchAsync(
+    private async Task<L1Result<Hashes>> SearchAsync(
         PostedCheckpoint posted, L1TransactionData transaction, CancellationToken token)
     {
         (ImmutableArray<Hash256> own, Hash256 wanted) = (transaction.BlobHashes, posted.Record.BlobsHash);
@@ -65,7 +64,7 @@ internal sealed class PartSearch(IL1Client client, IBlobSource blobs, Address ro
         {
             if (!page.TryGet(out ImmutableArray<L1Log> events, out L1Failure? failure))
             {
-                return new L1Result<Parts>.Failed(failure);
+                return new L1Result<Hashes>.Failed(failure);
             }
 
             foreach (L1Log log in events.Where(log => seen.Count < MaxCandidates && seen.Add(log.Topics[1])))
@@ -75,7 +74,7 @@ internal sealed class PartSearch(IL1Client client, IBlobSource blobs, Address ro
                     if (!(await client.GetTransactionAsync(log.TransactionHash, log.BlockHash, token)
                         .ConfigureAwait(false)).TryGet(out L1TransactionData? sent, out failure))
                     {
-                        return new L1Result<Parts>.Failed(failure);
+                        return new L1Result<Hashes>.Failed(failure);
                     }
 
                     if (sent is null || CheckpointRecord.HashOfBlobs(sent.BlobHashes.AsSpan()) != log.Topics[1])
@@ -92,20 +91,20 @@ internal sealed class PartSearch(IL1Client client, IBlobSource blobs, Address ro
             if ((PartOrder.FindNamed(own, newestFirst, transaction.Input, wanted)
                 ?? await TryOrdersAsync(attempt, own, newestFirst, wanted, token).ConfigureAwait(false)) is { } found)
             {
-                await blobs.KeepListAsync([.. own, .. found.SelectMany(static part => part)], token)
-                    .ConfigureAwait(false);
-                return new L1Result<Parts>.Ok(found);
+                Hashes ahead = [.. found.SelectMany(static part => part)];
+                await blobs.KeepListAsync([.. own, .. ahead], token).ConfigureAwait(false);
+                return new L1Result<Hashes>.Ok(ahead);
             }
         }
 
-        return new L1Result<Parts>.Failed(new L1Failure.Unavailable(
+        return new L1Result<Hashes>.Failed(new L1Failure.Unavailable(
             $"Neither the transaction {posted.Transaction} nor the contract's events show which blobs checkpoint "
             + $"{posted.Number} has. Name a blob store of the committee (--blobs) or a peer, which keep the list. If "
             + "the call went to the contract directly, name another endpoint (--l1): this one returns false data."));
     }
 
     /// <summary>Tries the newest parts, and twice as many each time, so that old ones do not use up the work.</summary>
-    private static async Task<Parts?> TryOrdersAsync(
+    private static async Task<ImmutableArray<Hashes>?> TryOrdersAsync(
         Attempt attempt,
         ImmutableArray<Hash256> own,
         List<ImmutableArray<Hash256>> newestFirst,

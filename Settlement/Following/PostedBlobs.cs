@@ -1,11 +1,13 @@
+using System.Buffers;
 using System.Buffers.Binary;
 using System.Collections.Immutable;
 using System.Runtime.CompilerServices;
+using System.Runtime.InteropServices;
+using Cloud.Protocol.Crypto;
 using Cloud.Protocol.Primitives;
 using Cloud.Settlement.Blobs;
 using Cloud.Settlement.Contracts;
 using Cloud.Settlement.L1;
-using Cloud.Settlement.Transactions;
 using Cloud.Settlement.Watching;
 
 namespace Cloud.Settlement.Following;
@@ -13,14 +15,16 @@ namespace Cloud.Settlement.Following;
 /// <summary>Finds the blobs of a posted checkpoint, which can be in several transactions: its own, whose calldata names the others, and those.</summary>
 public static class PostedBlobs
 {
-    // Parts come within the slot's time and its inclusion window; a locked checkpoint can be later.
+    // Parts come within the slot's time and its inclusion window; a locked checkpoint can be a proof window later.
     private const ulong FirstRange = 32;
-    private const ulong MostBlocks = 1 << 14;
+    private const ulong MostBlocks = 1 << 15;
     private const int Word = 32;
 
-    // Anybody chooses the calldata, and its items may overlap. So at most 64 lists of 18 KB are hashed.
+    // Anybody chooses the calldata, and its items may overlap. So the calls and the bytes that are read have bounds.
     private const int MaxCalls = 64;
-    private const int MaxListLength = BlobFrame.MaxBlobs * BlobSidecar.MaxBlobs * Hash256.Length;
+
+    // The contract holds the list in memory, and the 2^24 gas of a transaction pay for less than 3 MiB.
+    private const int MaxBytes = 4 << 20;
 
     // Place of the parts in the arguments of proposeWith.
     private const int PartsArgument = 4;
@@ -30,23 +34,31 @@ public static class PostedBlobs
     /// <param name="blobsHash">What the contract has: the hash of all versioned hashes.</param>
     /// <returns>Versioned hashes; none where its own blobs are all; null where the transaction does not show them (<see cref="PartSearch"/> finds them then).</returns>
     /// <remarks>The hash vouches for their order, but not for the places at which the calldata cuts them.</remarks>
-    public static ImmutableArray<ImmutableArray<Hash256>>? PartsOf(L1TransactionData transaction, in Hash256 blobsHash)
+    public static ImmutableArray<Hash256>? PartsOf(L1TransactionData transaction, in Hash256 blobsHash)
     {
         ArgumentNullException.ThrowIfNull(transaction);
-        Hash256 own = CheckpointRecord.HashOfBlobs(transaction.BlobHashes.AsSpan());
-        if (own == blobsHash || CheckpointRecord.MarkOf(own) == blobsHash)
+        Hash256 ownHash = CheckpointRecord.HashOfBlobs(transaction.BlobHashes.AsSpan());
+        if (ownHash == blobsHash || CheckpointRecord.MarkOf(ownHash) == blobsHash)
         {
             return [];
         }
 
         ReadOnlySpan<byte> selector = ContractArtifact.Rollup.Selector("proposeWith").Span;
+        ReadOnlySpan<byte> own = MemoryMarshal.AsBytes(transaction.BlobHashes.AsSpan());
         ReadOnlySpan<byte> rest = transaction.Input.Span;
+        ArrayBufferWriter<byte> list = new();
+        int room = MaxBytes;
         for (int calls = 0; calls < MaxCalls && rest.IndexOf(selector) is >= 0 and var at; calls++)
         {
             rest = rest[(at + selector.Length)..];
-            if (ReadParts(rest) is { } parts && CheckpointRecord.HashOfBlobs([.. transaction.BlobHashes, .. parts.SelectMany(static part => part)]) == blobsHash)
+            list.ResetWrittenCount();
+            list.Write(own);
+            if (TryAppendParts(rest, list, ref room) && Keccak256.Hash(list.WrittenSpan) == blobsHash)
             {
-                return parts;
+                // In slot 0 the contract takes any bytes. A rest counts as one more blob, which nobody has posted.
+                Hash256[] ahead = new Hash256[(list.WrittenCount - own.Length + Word - 1) / Word];
+                list.WrittenSpan[own.Length..].CopyTo(MemoryMarshal.AsBytes(ahead.AsSpan()));
+                return ImmutableCollectionsMarshal.AsImmutableArray(ahead);
             }
         }
 
@@ -57,30 +69,31 @@ public static class PostedBlobs
     /// <param name="client">L1.</param>
     /// <param name="rollup">The contract.</param>
     /// <param name="posted">The checkpoint.</param>
-    /// <param name="parts">What <see cref="PartsOf"/> gave.</param>
+    /// <param name="ahead">What <see cref="PartsOf"/> gave.</param>
     /// <param name="cancellationToken">Ends the wait.</param>
     /// <returns>The contract's event of each such transaction; or what went wrong.</returns>
     public static async Task<L1Result<ImmutableArray<L1Log>>> FindAsync(
-        IL1Client client, Address rollup, PostedCheckpoint posted, ImmutableArray<ImmutableArray<Hash256>> parts, CancellationToken cancellationToken = default)
+        IL1Client client, Address rollup, PostedCheckpoint posted, ImmutableArray<Hash256> ahead, CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(client);
         ArgumentNullException.ThrowIfNull(posted);
-        return (await LocateAsync(client, rollup, posted, [.. parts.SelectMany(static part => part)], cancellationToken)
-            .ConfigureAwait(false))
-            .Map(static found => new L1Result<ImmutableArray<L1Log>>.Ok([.. found.Select(static one => one.Event)]));
+        return (await LocateAsync(client, rollup, posted, ahead, cancellationToken).ConfigureAwait(false))
+            .Map(static found =>
+                new L1Result<ImmutableArray<L1Log>>.Ok([.. (found ?? []).Select(static one => one.Event)]));
     }
 
     /// <summary>Cuts the blobs that were posted ahead of a checkpoint into the parts that the events show.</summary>
-    internal static async Task<L1Result<ImmutableArray<PostedPart>>> LocateAsync(
+    /// <returns>The parts; null for a list that is too long for a checkpoint, or that was never posted.</returns>
+    internal static async Task<L1Result<ImmutableArray<PostedPart>?>> LocateAsync(
         IL1Client client,
         Address rollup,
         PostedCheckpoint posted,
         ImmutableArray<Hash256> ahead,
         CancellationToken token)
     {
-        if (ahead.IsEmpty)
+        if (ahead.Length is 0 or >= BlobFrame.MaxBlobs)
         {
-            return new L1Result<ImmutableArray<PostedPart>>.Ok([]);
+            return new L1Result<ImmutableArray<PostedPart>?>.Ok(ahead.IsEmpty ? [] : null);
         }
 
         Dictionary<Hash256, L1Log> newest = [];
@@ -89,7 +102,7 @@ public static class PostedBlobs
         {
             if (!page.TryGet(out ImmutableArray<L1Log> logs, out L1Failure? failure))
             {
-                return new L1Result<ImmutableArray<PostedPart>>.Failed(failure);
+                return new L1Result<ImmutableArray<PostedPart>?>.Failed(failure);
             }
 
             foreach (L1Log log in logs)
@@ -99,14 +112,20 @@ public static class PostedBlobs
 
             if (PartOrder.Split(ahead, newest.Keys.ToHashSet()) is { } parts)
             {
-                return new L1Result<ImmutableArray<PostedPart>>.Ok(
+                return new L1Result<ImmutableArray<PostedPart>?>.Ok(
                 [
                     .. parts.Select(part => new PostedPart(part, newest[CheckpointRecord.HashOfBlobs(part.AsSpan())])),
                 ]);
             }
         }
 
-        return new L1Result<ImmutableArray<PostedPart>>.Failed(new L1Failure.Unavailable(
+        // The contract's check that the parts were posted passes everything in slot 0.
+        if (posted.Record.Slot == 0)
+        {
+            return new L1Result<ImmutableArray<PostedPart>?>.Ok(null);
+        }
+
+        return new L1Result<ImmutableArray<PostedPart>?>.Failed(new L1Failure.Unavailable(
             $"L1 does not give the events of all blobs of checkpoint {posted.Number}. Name another endpoint (--l1)."));
     }
 
@@ -125,37 +144,30 @@ public static class PostedBlobs
         }
     }
 
-    /// <summary>Reads the parts from the arguments of a call; null where they are none.</summary>
-    private static ImmutableArray<ImmutableArray<Hash256>>? ReadParts(ReadOnlySpan<byte> arguments)
+    /// <summary>Appends the parts in the arguments of a call; false where they are none, or there is no room.</summary>
+    private static bool TryAppendParts(ReadOnlySpan<byte> arguments, ArrayBufferWriter<byte> list, ref int room)
     {
-        if (!TryReadLength(arguments, PartsArgument * Word, out int list) || !TryReadLength(arguments, list, out int count) || count > BlobFrame.MaxBlobs)
+        if (!TryReadLength(arguments, PartsArgument * Word, out int start)
+            || !TryReadLength(arguments, start, out int count))
         {
-            return null;
+            return false;
         }
 
-        int items = list + Word;
-        int room = MaxListLength;
-        ImmutableArray<ImmutableArray<Hash256>>.Builder parts = ImmutableArray.CreateBuilder<ImmutableArray<Hash256>>(count);
+        int items = start + Word;
         for (int i = 0; i < count; i++)
         {
-            if (!TryReadLength(arguments, items + (i * Word), out int offset) || !TryReadLength(arguments, items + offset, out int length)
-                || length > room || length % Hash256.Length != 0 || items + offset + Word > arguments.Length - length)
+            if (!TryReadLength(arguments, items + (i * Word), out int offset)
+                || !TryReadLength(arguments, items + offset, out int length)
+                || items + offset + Word > arguments.Length - length || length + Word > room)
             {
-                return null;
+                return false;
             }
 
-            room -= length;
-            ReadOnlySpan<byte> hashes = arguments.Slice(items + offset + Word, length);
-            ImmutableArray<Hash256>.Builder part = ImmutableArray.CreateBuilder<Hash256>(length / Hash256.Length);
-            for (; !hashes.IsEmpty; hashes = hashes[Hash256.Length..])
-            {
-                part.Add(new Hash256(hashes[..Hash256.Length]));
-            }
-
-            parts.Add(part.MoveToImmutable());
+            room -= length + Word;
+            list.Write(arguments.Slice(items + offset + Word, length));
         }
 
-        return parts.MoveToImmutable();
+        return true;
     }
 
     /// <summary>Reads a word that is a length or an offset inside the arguments.</summary>

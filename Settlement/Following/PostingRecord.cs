@@ -2,6 +2,7 @@ using System.Collections.Immutable;
 using Cloud.Protocol.Locks;
 using Cloud.Protocol.Messages;
 using Cloud.Protocol.Primitives;
+using Cloud.Settlement.Blobs;
 using Cloud.Settlement.Contracts;
 using Cloud.Settlement.L1;
 using Cloud.Settlement.Watching;
@@ -15,10 +16,13 @@ namespace Cloud.Settlement.Following;
 /// </remarks>
 /// <param name="Transaction">The transaction as L1 gives it.</param>
 /// <param name="Parts">The blobs that were posted ahead of it.</param>
-internal sealed record PostingRecord(L1TransactionData Transaction, ImmutableArray<ImmutableArray<Hash256>> Parts)
+internal sealed record PostingRecord(L1TransactionData Transaction, ImmutableArray<Hash256> Parts)
 {
     /// <summary>The versioned hashes of all blobs, in order.</summary>
-    internal ImmutableArray<Hash256> BlobHashes => [.. Transaction.BlobHashes, .. Parts.SelectMany(static one => one)];
+    internal ImmutableArray<Hash256> BlobHashes => [.. Transaction.BlobHashes, .. Parts];
+
+    /// <summary>Why no reader can ever have its blobs, of which only the transaction's own were read.</summary>
+    internal BlobRefusal? Fault { get; init; }
 
     /// <summary>The header of a checkpoint; null where the calldata does not show it.</summary>
     internal CheckpointHeader? FindHeader(CheckpointRecord record) =>
@@ -52,7 +56,7 @@ internal sealed record PostingRecord(L1TransactionData Transaction, ImmutableArr
     {
         if (!record.IsInsideBatch)
         {
-            IReadOnlyList<Hash256>[] parts = [.. Parts.Select(static IReadOnlyList<Hash256> (part) => part)];
+            IReadOnlyList<Hash256>[] parts = Parts.IsEmpty ? [] : [Parts];
             return RollupCalls.ProposeWith(default, default, header.Encode(), record.DepositCount, [], parts).ToArray();
         }
 

@@ -102,7 +102,10 @@ public sealed class FailoverJsonRpc : IJsonRpc, IDisposable
         ArgumentNullException.ThrowIfNull(parameters);
         RpcQuestion question = new(method, parameters, method is "eth_getBlockByNumber" or "eth_getBlockByHash");
         List<(string, JsonElement)> results = [];
-        foreach (RpcServer other in _ranking.StandIns(except: null).Where(other => other.Name != except))
+
+        // Two keys of one provider have one name.
+        RpcServer? first = _servers.Prepend(_last).FirstOrDefault(one => one?.Name == except);
+        foreach (RpcServer other in _ranking.StandIns(first))
         {
             using CancellationTokenSource deadline = new(Patience, TimeProvider.System);
             using CancellationTokenSource both =

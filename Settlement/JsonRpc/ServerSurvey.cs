@@ -65,7 +65,22 @@ internal sealed class ServerSurvey(
     private Task Probe(RpcServer server, Task after) =>
         _probes[server] = _probes[server].IsCompleted ? ProbeAsync(server, after, _closed.Token) : _probes[server];
 
+    /// <summary>It is no loop, and nobody awaits it: its failure is the server's, which an alarm names.</summary>
     private async Task ProbeAsync(RpcServer server, Task after, CancellationToken closed)
+    {
+        try
+        {
+            await AskAsync(server, after, closed).ConfigureAwait(false);
+        }
+        catch (Exception exception) when (!closed.IsCancellationRequested)
+        {
+            // Health needs no key, and a message may have the server's.
+            ranking.Suspend(
+                server, new L1Failure.Unreachable(server.Name, $"its probe failed with {exception.GetType().Name}"));
+        }
+    }
+
+    private async Task AskAsync(RpcServer server, Task after, CancellationToken closed)
     {
         await server.LearnChainAsync(closed).ConfigureAwait(false);
         await after.ConfigureAwait(false);

@@ -9,7 +9,8 @@ namespace Cloud.Settlement.Watching;
 /// <summary>Compares what the events gave with what the contract says at one block. For one comparison.</summary>
 /// <remarks>
 /// It finds a checkpoint, proof, message, committee or call whose event was left out, and any of the first four that
-/// was invented. Slashings are not compared: evidence is simulated before it is sent.
+/// was invented, or a punishment for equivocation. The contract has no view of its punishments, so one that was left
+/// out is not found: evidence is simulated before it is sent, and nothing else acts on them.
 /// </remarks>
 /// <param name="client">L1, which must have the state of the block.</param>
 /// <param name="rollup">The contract.</param>
@@ -21,6 +22,7 @@ internal sealed class ContractCheck(IL1Client client, Address rollup, ulong heig
     private const int MostProbes = 16;
 
     private static readonly Hash256 CallTopic = ContractArtifact.Rollup.Topic("CheckpointCalled");
+    private static readonly Hash256 RegistrationTopic = ContractArtifact.Rollup.Topic("ValidatorRegistered");
 
     private L1Failure? _failure;
 
@@ -42,8 +44,43 @@ internal sealed class ContractCheck(IL1Client client, Address rollup, ulong heig
                 ?? await InMessagesAsync(state, doubted is not null || events.OfType<RollupEvent.DepositQueued>().Any())
                     .ConfigureAwait(false)
                 ?? await InCommitteesAsync(state, events, doubted is not null).ConfigureAwait(false)
+                ?? await InPunishmentsAsync(events).ConfigureAwait(false)
                 ?? await InCallsAsync(state, [.. doubted ?? [], .. added]).ConfigureAwait(false);
-        return _failure is null ? new L1Result<string?>.Ok(difference) : new L1Result<string?>.Failed(_failure);
+        return ResultOf(difference);
+    }
+
+    /// <summary>Compares committees of any age, which the contract keeps for ever.</summary>
+    /// <param name="blocks">Their drawings must be the contract's, and their checkpoints must find a committee.</param>
+    /// <param name="found">Further committees.</param>
+    /// <returns>As for <see cref="FindDifferenceAsync"/>.</returns>
+    public async Task<L1Result<string?>> FindOtherCommitteeAsync(
+        IReadOnlyList<WatchedBlock> blocks, IEnumerable<Committee> found)
+    {
+        (WatchedBlock Block, RollupEvent Event)[] events =
+            [.. blocks.SelectMany(static block => block.Events.Select(one => (block, one.Event)))];
+        Dictionary<ulong, Hash256> commitments =
+            found.ToDictionary(static one => one.Epoch, static one => new CommitteeTree(one).Commitment);
+        if ((commitments.Count == 0
+                && !events.Any(static one => one.Event is RollupEvent.CommitteeDrawn or RollupEvent.CheckpointProposed))
+            || NumberIn(await AskAsync("epochSlots").ConfigureAwait(false)) is not (> 0 and ulong epochSlots))
+        {
+            return ResultOf(null);
+        }
+
+        foreach ((WatchedBlock block, RollupEvent read) in events)
+        {
+            if (read is RollupEvent.CommitteeDrawn drawn)
+            {
+                commitments[drawn.Epoch] = drawn.Commitment;
+            }
+            else if (read is RollupEvent.CheckpointProposed posted && posted.Record.Slot / epochSlots is var epoch
+                && (block.After.IsSkipped(epoch) || !block.After.Committees.Keys.Any(known => known >= epoch)))
+            {
+                commitments[epoch] = default;
+            }
+        }
+
+        return ResultOf(await InCommitmentsAsync(commitments).ConfigureAwait(false));
     }
 
     private static Hash256 WordIn(Bytes answer) => answer.Length == Hash256.Length ? new Hash256(answer.Span) : default;
@@ -57,6 +94,9 @@ internal sealed class ContractCheck(IL1Client client, Address rollup, ulong heig
         ulong number = reader.UInt64();
         return reader.Failed ? null : number;
     }
+
+    private L1Result<string?> ResultOf(string? difference) =>
+        _failure is null ? new L1Result<string?>.Ok(difference) : new L1Result<string?>.Failed(_failure);
 
     private async Task<string?> InCheckpointsAsync(RollupState state, RollupTips? tips)
     {
@@ -98,21 +138,45 @@ internal sealed class ContractCheck(IL1Client client, Address rollup, ulong heig
             commitments[drawn.Epoch] = drawn.Commitment;
         }
 
+        next.UnionWith([.. commitments.Keys.Where(epoch => epoch > current).Select(static epoch => epoch - 1)]);
+        foreach (ulong epoch in next.Where(epoch => !state.Committees.ContainsKey(epoch)))
+        {
+            commitments.TryAdd(epoch, default);
+        }
+
+        return await InCommitmentsAsync(commitments).ConfigureAwait(false);
+    }
+
+    /// <param name="commitments">By epoch; zero where the events give none.</param>
+    private async Task<string?> InCommitmentsAsync(Dictionary<ulong, Hash256> commitments)
+    {
         foreach ((ulong epoch, Hash256 commitment) in commitments)
         {
             if (WordIn(await AskAsync("committees", epoch).ConfigureAwait(false)) != commitment)
             {
-                return $"another committee of epoch {epoch} than the contract's";
+                return commitment.IsZero
+                    ? $"no committee of epoch {epoch}, and the contract has one"
+                    : $"another committee of epoch {epoch} than the contract's";
             }
-
-            next.Add(epoch > current ? epoch - 1 : next.Min);
         }
 
-        foreach (ulong epoch in next.Where(epoch => !state.Committees.ContainsKey(epoch)))
+        return null;
+    }
+
+    /// <summary>Who equivocates is ejected, and is in the set again only after a new registration.</summary>
+    private async Task<string?> InPunishmentsAsync(RollupEvent[] events)
+    {
+        IEnumerable<RollupEvent> newest =
+            Enumerable.Reverse(events).TakeWhile(static read => read != new RollupEvent.Other(RegistrationTopic));
+        foreach (Address validator in
+            newest.OfType<RollupEvent.EquivocationProven>().Select(static proven => proven.Validator).Distinct())
         {
-            if (!WordIn(await AskAsync("committees", epoch).ConfigureAwait(false)).IsZero)
+            if (await CallAsync(RollupCalls.Query("validators", validator)).ConfigureAwait(false)
+                    is CallOutcome.Returned returned
+                && RegisteredValidator.Read(validator, returned.Data.Span)
+                    is { Status: RegistrationStatus.Queued or RegistrationStatus.Active })
             {
-                return $"no committee of epoch {epoch}, and the contract has one";
+                return $"a punishment of {validator}, which the contract has not ejected";
             }
         }
 
@@ -132,11 +196,10 @@ internal sealed class ContractCheck(IL1Client client, Address rollup, ulong heig
     /// <remarks>Version 2 keeps its calls by their hashes and cannot list them, so the hash needs a witness.</remarks>
     private async Task<Hash256> FindOthersCallAsync(RollupState state, WatchedBlock[] blocks)
     {
-        ulong[] suspects =
+        L1Block[] suspects =
         [
             .. blocks.Select(static block => block.Header).Where(header =>
-                header.LogsBloom.MayContain(rollup.ToArray()) && header.LogsBloom.MayContain(CallTopic.ToArray()))
-                .Select(static header => header.Number),
+                header.LogsBloom.MayContain(rollup.ToArray()) && header.LogsBloom.MayContain(CallTopic.ToArray())),
         ];
         if (suspects.Length == 0 || _failure is not null)
         {
@@ -144,23 +207,34 @@ internal sealed class ContractCheck(IL1Client client, Address rollup, ulong heig
         }
 
         ImmutableArray<L1Log> logs = await client
-            .GetOthersLogsAsync(new LogFilter(rollup, suspects[0], suspects[^1]), CallTopic, token)
+            .GetOthersLogsAsync(new LogFilter(rollup, suspects[0].Number, suspects[^1].Number), CallTopic, token)
             .ConfigureAwait(false);
         foreach (RollupEvent.CheckpointCalled call in logs.Select(RollupEvent.Read)
             .OfType<RollupEvent.CheckpointCalled>().Where(call => !Has(state, call.PayloadHash)).Take(MostProbes))
         {
-            // A slashing without a proposer always reverts, and with this error only if there is no such call.
-            Bytes probe = new AbiTuple().Add(call.PayloadHash).Add(default(Address)).Add(call.FirstSlot)
-                .Add(default(Hash256)).Add(0UL).AddBytes([])
-                .EncodeCall(ContractArtifact.RollupVersion2.Selector("slashWithholding").Span);
-            if (await CallAsync(probe).ConfigureAwait(false) is CallOutcome.Reverted reverted
-                && ContractArtifact.RollupVersion2.Explain(reverted.Data) is { Name: not "NotWithheld" })
+            // An older call may be forgotten here, or be from before the log's origin, and anybody can replay it.
+            if (await IsOpenInAsync(call, call.FirstSlot).ConfigureAwait(false)
+                && !await IsOpenInAsync(call, call.FirstSlot - 1).ConfigureAwait(false)
+                && NumberIn(await AskAsync("genesisTime").ConfigureAwait(false))
+                    + (call.FirstSlot * NumberIn(await AskAsync("slotDuration").ConfigureAwait(false)))
+                    > suspects[0].Timestamp)
             {
                 return call.PayloadHash;
             }
         }
 
         return default;
+    }
+
+    /// <summary>Whether version 2 has a call whose window has a slot. The window begins in the slot after it.</summary>
+    private async Task<bool> IsOpenInAsync(RollupEvent.CheckpointCalled call, ulong slot)
+    {
+        // A slashing without a proposer always reverts, and with this error only outside of a call's window.
+        Bytes probe = new AbiTuple().Add(call.PayloadHash).Add(default(Address)).Add(slot)
+            .Add(default(Hash256)).Add(0UL).AddBytes([])
+            .EncodeCall(ContractArtifact.RollupVersion2.Selector("slashWithholding").Span);
+        return await CallAsync(probe).ConfigureAwait(false) is CallOutcome.Reverted reverted
+            && ContractArtifact.RollupVersion2.Explain(reverted.Data) is { Name: not "NotWithheld" };
     }
 
     /// <summary>What a view returns; nothing where it reverts, as an older version's does, or L1 has failed.</summary>

@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using Cloud.Protocol.Primitives;
+using Cloud.Settlement.Following;
 using Cloud.Settlement.L1;
 
 namespace Cloud.Settlement.Watching;
@@ -9,7 +10,7 @@ namespace Cloud.Settlement.Watching;
 /// It reads backwards, so what is stored is right without the rest: the first event that it meets for a number is of
 /// the checkpoint that stayed. A range that L1 no longer serves comes from the archive.
 /// </remarks>
-internal sealed class EarlierEvents(IL1Client l1, StoredWatcher watcher, LogArchive? archive)
+internal sealed class EarlierEvents(IL1Client l1, StoredWatcher watcher, LogArchive? archive, CheckpointReader? reader)
 {
     // L1 blocks of one query and one commit.
     private const ulong Range = 1000;
@@ -109,13 +110,23 @@ internal sealed class EarlierEvents(IL1Client l1, StoredWatcher watcher, LogArch
         }
 
         ulong number = gap.Checkpoint + 1;
-        return watcher.Find(log => log.FindCheckpoint(number)) is { } child
+        PostedCheckpoint? child = watcher.Find(log => log.FindCheckpoint(number));
+        if (child is not null
             && await watcher.Client.GetTransactionAsync(child.Transaction, child.Block.Hash, token)
                 .ConfigureAwait(false) is L1Result<L1TransactionData?>.Ok { Value: { } transaction }
-            && child.FindParents(transaction) is { Count: > 0 } parents
-                ? new L1Result<List<Hash256>>.Ok(parents)
-                : new L1Result<List<Hash256>>.Failed(
-                    new L1Failure.Unavailable($"L1 does not give the header of checkpoint {number}."));
+            && child.FindParents(transaction) is { Count: > 0 } parents)
+        {
+            return new L1Result<List<Hash256>>.Ok(parents);
+        }
+
+        // The call went through a contract that hides the header, which the blobs have too.
+        CheckpointReading? reading =
+            child is null || reader is null ? null : await reader.ReadProvenAsync(child, token).ConfigureAwait(false);
+        return reading is CheckpointReading.Readable readable
+            ? new L1Result<List<Hash256>>.Ok([readable.Data.Header.Parent])
+            : new L1Result<List<Hash256>>.Failed(new L1Failure.Unavailable(
+                $"L1 does not give the header of checkpoint {number}. "
+                + (reading as CheckpointReading.Unavailable)?.Message));
     }
 
     /// <summary>The checkpoints that stayed, newest first, and the number of one that should be there too.</summary>

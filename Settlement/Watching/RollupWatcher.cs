@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using Cloud.Protocol.Committees;
 using Cloud.Settlement.L1;
 using Cloud.Settlement.L1Events;
 
@@ -149,6 +150,12 @@ public sealed class RollupWatcher : IWatchSteps
                 return failure;
             }
 
+            if (await CheckCommitteesAsync(head.Number, [], origin.State.Committees.Values, cancellationToken)
+                .ConfigureAwait(false) is { } other)
+            {
+                return other;
+            }
+
             (_baseBlock, _base, _next, _isUncertain) = (origin.Block, origin.State, _options.StartBlock, true);
             Origin = new LogPoint(_next, _base, 0);
         }
@@ -179,7 +186,7 @@ public sealed class RollupWatcher : IWatchSteps
 
         _isUncertain = true;
         RollupState state = _base;
-        List<WatchStep> added = [];
+        List<WatchedBlock> added = [];
         foreach (IGrouping<ulong, L1Log> inBlock in read.Logs.GroupBy(log => log.BlockNumber))
         {
             L1Result<L1Block?> block = await _client.GetBlockAsync(BlockTag.Of(inBlock.Key), cancellationToken).ConfigureAwait(false);
@@ -202,10 +209,15 @@ public sealed class RollupWatcher : IWatchSteps
             }
 
             state = watched.After;
-            added.Add(new WatchStep.Added(watched));
+            added.Add(watched);
         }
 
-        steps.AddRange(added);
+        if (await CheckCommitteesAsync(head.Number, added, [], cancellationToken).ConfigureAwait(false) is { } wrong)
+        {
+            return wrong;
+        }
+
+        steps.AddRange(added.Select(static block => new WatchStep.Added(block)));
         _base = state;
         _baseBlock = new L1BlockRef(end.Number, end.Hash);
         _next = to + 1;
@@ -239,6 +251,21 @@ public sealed class RollupWatcher : IWatchSteps
         RollupState state, ulong height, IReadOnlyList<WatchedBlock> added, bool doubtsAll, CancellationToken token) =>
         new ContractCheck(_client, _options.Rollup, height, token)
             .FindDifferenceAsync(state, added, doubtsAll ? _blocks : null);
+
+    /// <summary>A false committee would make good attestations look bad, and a missing one stop every reader.</summary>
+    private async Task<L1Failure?> CheckCommitteesAsync(
+        ulong newest, IReadOnlyList<WatchedBlock> added, IEnumerable<Committee> found, CancellationToken token)
+    {
+        if (!(await new ContractCheck(_client, _options.Rollup, newest, token).FindOtherCommitteeAsync(added, found)
+            .ConfigureAwait(false)).TryGet(out string? difference, out L1Failure? failure) || difference is null)
+        {
+            return failure;
+        }
+
+        // The event of a missing one belongs to a block that was taken before.
+        _isContradicted = true;
+        return new L1Failure.Lie(_client.Endpoint, $"its events give {difference}");
+    }
 
     /// <summary>Finds out what is to blame for new events that cannot be true, and were not taken.</summary>
     /// <remarks>
@@ -352,7 +379,9 @@ public sealed class RollupWatcher : IWatchSteps
 
         // Few nodes have old states, so older blocks are compared when the newest one is reached.
         bool mayHaveEvents = added.Exists(block => block.Header.LogsBloom.MayContain(_options.Rollup.ToArray()));
-        if (head.Number == tracker.NewestNumber && (mayHaveEvents || _isUncertain) && _blocks.Count + added.Count > 0)
+        bool isCompared =
+            head.Number == tracker.NewestNumber && (mayHaveEvents || _isUncertain) && _blocks.Count + added.Count > 0;
+        if (isCompared)
         {
             RollupState after = added.LastOrDefault()?.After ?? State;
             if (!(await CompareAsync(after, head.Number, added, _isUncertain, cancellationToken).ConfigureAwait(false))
@@ -366,10 +395,15 @@ public sealed class RollupWatcher : IWatchSteps
                 string what = $"up to block {head.Number} its events give {difference}";
                 return await BlameAsync(head, what, cancellationToken).ConfigureAwait(false);
             }
-
-            _isUncertain = false;
         }
 
+        if (await CheckCommitteesAsync(tracker.NewestNumber, added, [], cancellationToken).ConfigureAwait(false)
+            is { } wrong)
+        {
+            return wrong;
+        }
+
+        _isUncertain &= !isCompared;
         _blocks.AddRange(added);
         steps.AddRange(added.Select(block => new WatchStep.Added(block)));
         return null;

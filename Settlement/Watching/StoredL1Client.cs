@@ -126,6 +126,15 @@ internal sealed class StoredL1Client(IL1Client l1, StoredWatcher watcher) : IL1C
         L1Block block, Address contract, CancellationToken cancellationToken = default) =>
         l1.GetLogsAsync(block, contract, cancellationToken);
 
+    public Task<ImmutableArray<L1Log>> GetOthersLogsAsync(
+        LogFilter filter, Hash256 topic, CancellationToken cancellationToken = default) =>
+        l1.GetOthersLogsAsync(filter, topic, cancellationToken);
+
+    public async Task<L1Result<L1Logs>> GetFirstLogsAsync(
+        LogFilter filter, CancellationToken cancellationToken = default) =>
+        (await GetLogsAsync(filter, cancellationToken).ConfigureAwait(false))
+            .Map(logs => new L1Result<L1Logs>.Ok(new L1Logs(filter.To, logs)));
+
     public Task<L1Result<L1TransactionData?>> GetTransactionAsync(
         Hash256 transaction, CancellationToken cancellationToken = default) =>
         l1.GetTransactionAsync(transaction, cancellationToken);

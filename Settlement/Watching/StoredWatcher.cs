@@ -140,7 +140,12 @@ public sealed class StoredWatcher : IDisposable
     /// <param name="cancellationToken">Ends the wait.</param>
     /// <returns>Whether there was such a range; or why it cannot be read. One caller at a time.</returns>
     public Task<L1Result<bool>> ReadEarlierAsync(LogArchive? archive, CancellationToken cancellationToken) =>
-        new EarlierEvents(_l1, this, archive).ReadAsync(cancellationToken);
+        ReadEarlierAsync(archive, null, cancellationToken);
+
+    /// <summary>The same, with a reader for a checkpoint whose calldata does not show its header.</summary>
+    internal Task<L1Result<bool>> ReadEarlierAsync(
+        LogArchive? archive, CheckpointReader? reader, CancellationToken cancellationToken) =>
+        new EarlierEvents(_l1, this, archive, reader).ReadAsync(cancellationToken);
 
     /// <summary>Has the events before a snapshot read again, since one of them is missing or false.</summary>
     public void ForgetEarlier() => _ = Find(static log =>
@@ -161,7 +166,7 @@ public sealed class StoredWatcher : IDisposable
 
         ImmutableArray<Hash256> blobs = log.FindTransaction(posted.Transaction, posted.Block.Number) is { } transaction
             && PostedBlobs.PartsOf(transaction, posted.Record.BlobsHash) is { } parts
-                ? [.. transaction.BlobHashes, .. parts.SelectMany(static part => part)]
+                ? [.. transaction.BlobHashes, .. parts]
                 : [];
         return new CheckpointTrace(posted, blobs, log.FindProof(number));
     });

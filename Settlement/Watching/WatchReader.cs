@@ -39,6 +39,11 @@ internal sealed class WatchReader(StoredWatcher watcher, L1BlockRef? after) : IW
         return new L1Result<ImmutableArray<WatchStep>>.Ok([.. steps ?? []]);
     }
 
+    /// <summary>Takes back the steps that the consumer has not used.</summary>
+    /// <param name="known">The last block that it knows; null, or one without a hash, for none.</param>
+    public void GoBackTo(L1BlockRef? known) =>
+        (Position, _point, _finalized) = (known is { Hash.IsZero: false } ? known : null, null, null);
+
     /// <summary>Changes the cursor only after the last read, since each read can find damage.</summary>
     private List<WatchStep> Read(WatchLog log)
     {

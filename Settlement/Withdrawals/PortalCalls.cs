@@ -2,6 +2,7 @@ using System.Collections.Immutable;
 using Cloud.Protocol.Messages;
 using Cloud.Protocol.Primitives;
 using Cloud.Settlement.Contracts;
+using Cloud.Settlement.L1;
 
 namespace Cloud.Settlement.Withdrawals;
 
@@ -38,15 +39,35 @@ public static class PortalCalls
                 .AddArray(Nodes(proof)));
     }
 
-    /// <summary>Reads the withdrawal in calldata of <see cref="Prove"/>.</summary>
+    /// <summary>Finds a proven withdrawal in calldata, whatever contract the call went through.</summary>
     /// <param name="call">Any calldata.</param>
-    /// <returns>The withdrawal; null for other calldata.</returns>
-    public static Withdrawal? ReadProven(Bytes call)
+    /// <param name="proven">The portal's event <c>WithdrawalProven</c>, with its hash, sender and target.</param>
+    /// <returns>The withdrawal; null where the calldata does not show it.</returns>
+    public static Withdrawal? FindProven(Bytes call, L1Log proven)
     {
-        ReadOnlySpan<byte> selector = ContractArtifact.Portal.Selector("proveWithdrawalTransaction").Span;
-        ReadOnlySpan<byte> arguments = call.Span.StartsWith(selector) ? call.Span[selector.Length..] : [];
-        ulong offset = new AbiReader(arguments).UInt64();
-        return offset < (ulong)arguments.Length ? Withdrawal.Decode(arguments[(int)offset..]) : null;
+        ArgumentNullException.ThrowIfNull(proven);
+        if (proven.Topics is not [_, var hash, var sender, var target])
+        {
+            return null;
+        }
+
+        // Sender and target follow the nonce. Each place costs a hash of up to the whole calldata, hence the bound.
+        const int Word = 32;
+        const int MostPlaces = 1024;
+        byte[] parties = [.. sender.ToArray(), .. target.ToArray()];
+        ReadOnlySpan<byte> rest = call.Span;
+        for (int place = 0; place < MostPlaces && rest.Length > Word; place++)
+        {
+            int at = rest[Word..].IndexOf(parties);
+            if (at >= 0 && Withdrawal.Decode(rest[at..]) is { } found && found.Hash == hash)
+            {
+                return found;
+            }
+
+            rest = at < 0 ? [] : rest[(at + 1)..];
+        }
+
+        return null;
     }
 
     /// <summary>Delivers a withdrawal after its delay.</summary>

@@ -2,6 +2,7 @@ using System.Collections.Immutable;
 using Cloud.Duties;
 using Cloud.Execution.State;
 using Cloud.Protocol.Blocks;
+using Cloud.Protocol.Messages;
 using Cloud.Replica.Chains;
 using Cloud.Replica.Genesis;
 using Cloud.Settlement.Alarms;
@@ -90,10 +91,13 @@ internal sealed partial class HistoryBackfill(
 
     private async Task ReadEventsAsync(CancellationToken cancellationToken)
     {
+        GenesisConfig genesis = deployment.Genesis;
+        CheckpointReader reader =
+            new(watcher, blobs, new SigningDomains(genesis.Context), (uint)genesis.Committee.SlotsPerEpoch);
         for (bool hasMore = true; hasMore;)
         {
             LogArchive? archive = archives.ElementAtOrDefault(_archive);
-            if (!(await watcher.ReadEarlierAsync(archive, cancellationToken).ConfigureAwait(false))
+            if (!(await watcher.ReadEarlierAsync(archive, reader, cancellationToken).ConfigureAwait(false))
                 .TryGet(out hasMore, out L1Failure? failure))
             {
                 hasMore = true;

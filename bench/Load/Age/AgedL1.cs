@@ -1,4 +1,5 @@
 using System.Text.Json.Nodes;
+using Cloud.Protocol.Committees;
 using Cloud.Protocol.Crypto;
 using Cloud.Protocol.Primitives;
 using Cloud.Settlement.Contracts;
@@ -18,6 +19,7 @@ internal static class AgedL1
     private const ulong Messages = 1024;
 
     // Slots in contracts/src/RollupStorage.sol. A node compares the values with the events when it starts.
+    private const ulong CommitteesSlot = 7;
     private const ulong DepositCountSlot = 13;
     private const ulong HashesSlot = 14;
     private const ulong PlacesSlot = 15;
@@ -96,6 +98,11 @@ internal static class AgedL1
         for (ulong count = deposits; count > 0 && count + Messages > deposits; count--)
         {
             yield return Store(At(HashesSlot, count), Number(history.Inbox.HashAt(count)));
+        }
+
+        foreach (Committee committee in history.Committees)
+        {
+            yield return Store(At(CommitteesSlot, committee.Epoch), Number(committee.Commitment()));
         }
 
         (string, JsonArray) Store(UInt256 slot, UInt256 value) =>

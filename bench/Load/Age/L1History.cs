@@ -51,6 +51,11 @@ internal sealed class L1History : IJsonRpc
     /// <summary>The first block after the history. It has no events; anvil's chain begins at this height.</summary>
     internal ulong End => FirstOfSlotZero + ((Last + 2) * BlocksPerSlot);
 
+    /// <summary>The committees that are drawn before <see cref="End"/>.</summary>
+    internal IEnumerable<Committee> Committees => Enumerable
+        .Range(0, (int)((Last + 1) / EpochSlots) + _genesis.Committee.ValidatorSetLag + 1)
+        .Select(epoch => CommitteeOf((ulong)epoch));
+
     private ulong BlocksPerSlot => (ulong)(_genesis.Timing.Slot.Ticks / _genesis.Timing.L1Slot.Ticks);
 
     private ulong EpochSlots => (ulong)_genesis.Committee.SlotsPerEpoch;
@@ -63,6 +68,9 @@ internal sealed class L1History : IJsonRpc
         {
             "eth_getBlockByNumber" => BlockOf(NumberOf(first) ?? End),
             "eth_getLogs" => LogsOf(NumberOf(first["fromBlock"])!.Value, NumberOf(first["toBlock"])!.Value),
+
+            // It has no contract, so a watcher has nothing to compare its events with.
+            "eth_call" => JsonValue.Create("0x"),
             _ => throw new NotSupportedException($"The made history has no {method}."),
         };
         return Task.FromResult<L1Result<JsonElement>>(
@@ -209,11 +217,13 @@ internal sealed class L1History : IJsonRpc
         }
     }
 
+    private Committee CommitteeOf(ulong epoch) => ((CommitteeResult.Formed)Committee.Of(
+        epoch, _genesis.Validators, Keccak256.Hash(Word(epoch).ToArray()))).Committee;
+
     private AbiTuple DrawingOf(ulong epoch)
     {
-        Hash256 seed = Keccak256.Hash(Word(epoch).ToArray());
-        Committee committee = ((CommitteeResult.Formed)Committee.Of(epoch, _genesis.Validators, seed)).Committee;
+        Committee committee = CommitteeOf(epoch);
         AbiTuple members = _genesis.Validators.Aggregate(new AbiTuple(), static (all, member) => all.Add(member));
-        return new AbiTuple().Add(seed).Add(committee.Commitment()).AddArray(members);
+        return new AbiTuple().Add(committee.Seed).Add(committee.Commitment()).AddArray(members);
     }
 }

@@ -9,9 +9,10 @@ public sealed class PostedBlobsTests
 {
     [Theory]
     [InlineData(96, 6, true)]
-    [InlineData(96, 7, false)]
-    [InlineData(1, 2_048, false)]
-    public void A_list_is_read_only_up_to_the_blobs_that_the_parts_of_a_checkpoint_can_carry(
+    [InlineData(400, 1, true)]
+    [InlineData(1, 98_304, true)]
+    [InlineData(1, 131_072, false)]
+    public void A_list_is_read_only_up_to_the_length_that_the_contract_can_take(
         int parts, int blobs, bool isRead) =>
         Assert.Equal(isRead, IsFound(CallOf(parts, blobs), parts * blobs));
 

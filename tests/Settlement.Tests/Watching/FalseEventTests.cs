@@ -1,0 +1,127 @@
+using System.Text.Json.Nodes;
+using Cloud.Protocol.Crypto;
+using Cloud.Protocol.Messages;
+using Cloud.Protocol.Primitives;
+using Cloud.Settlement.Contracts;
+using Cloud.Settlement.JsonRpc;
+using Cloud.Settlement.L1;
+using Cloud.Settlement.Tests.Support;
+using Cloud.Settlement.Watching;
+using Cloud.Testing.L1;
+
+namespace Cloud.Settlement.Tests.Watching;
+
+[Collection(AnvilCollection.Name)]
+[Trait("Category", "EndToEnd")]
+public sealed class FalseEventTests(Anvil anvil)
+{
+    private static CancellationToken Cancel => TestContext.Current.CancellationToken;
+
+    [Theory]
+    [InlineData(false, "another committee of epoch 0")]
+    [InlineData(true, "no committee of epoch 0")]
+    public async Task A_past_committee_that_is_false_or_left_out_is_found(bool isLeftOut, string difference)
+    {
+        (TestRollup rollup, WatcherOptions options) = await StartAsync(version: 3);
+        await rollup.ProposeInAsync(1);
+        await rollup.SetUpAtAsync(rollup.Parameters.EpochSlots);
+        await anvil.AskAsync("anvil_mine", 40, 0);
+
+        // The event is true and the contract's hash is changed, which is the same difference as a false event.
+        string first = $"{await rollup.QueryAsync("committees", 0)}";
+        LyingRpc liar = new(anvil.Rpc)
+        {
+            Lie = (method, answer) => (method, isLeftOut) switch
+            {
+                ("eth_call", false) when $"{answer}" == first => JsonValue.Create($"{Keccak256.Hash([1])}"),
+                ("eth_getLogs", true) => new JsonArray(
+                [
+                    .. answer.AsArray().Where(log => !$"{log!["data"]}".Contains(first[2..], StringComparison.Ordinal))
+                        .Select(static log => log!.DeepClone()),
+                ]),
+                _ => null,
+            },
+        };
+        RollupWatcher watcher = new(new L1Client(liar), options);
+        await PollAsync(watcher, () => watcher.Problem is not null || watcher.View is not null);
+        Assert.Contains(difference, watcher.Problem?.Message, StringComparison.Ordinal);
+
+        liar.Lie = null;
+        await PollAsync(watcher, () => watcher.View is not null);
+        Assert.Contains(0UL, watcher.State.Committees.Keys);
+    }
+
+    [Fact]
+    public async Task An_invented_punishment_is_found()
+    {
+        (TestRollup rollup, WatcherOptions options) = await StartAsync(version: 3);
+        RollupWatcher watcher = new(anvil.Client, options);
+        await PollAsync(watcher, () => watcher.View is not null);
+        Hash256 member = new(new AbiTuple().Add(rollup.CommitteeOf(0).Members[0]).Encode());
+        L1Block head = watcher.Head!;
+        L1Log invented = new(
+            rollup.Address,
+            [ContractArtifact.Rollup.Topic("EquivocationProven"), member, default, default],
+            new byte[64],
+            head.Number,
+            head.Hash,
+            default,
+            0);
+        WatchedBlock block = WatchedBlock.Of(head, [invented], watcher.State).Block;
+
+        Assert.Contains("a punishment of", await CompareAsync(anvil.Client, rollup, block), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task On_version_2_a_spare_on_the_same_host_shows_a_call_that_was_left_out_but_cannot_replay_it()
+    {
+        (TestRollup rollup, WatcherOptions options) = await StartAsync(version: 2);
+        await rollup.GoToSlotAsync(2);
+        RollupWatcher watcher = new(anvil.Client, options);
+        await PollAsync(watcher, () => watcher.View is not null);
+        CheckpointHeader header = rollup.Header(1);
+        await rollup.SendAsync(RollupCalls.CallForCheckpoint(
+            rollup.Tip.BlobsHash, header.Encode(), 0, CheckpointLock.Of(rollup.Lock(header), rollup.CommitteeOf(1))));
+        L1Block called = await anvil.HeadAsync();
+        await rollup.GoToSlotAsync(3);
+        L1Block later = await anvil.HeadAsync() with { LogsBloom = called.LogsBloom };
+
+        JsonNode? replayed = null;
+        LyingRpc spare = new(anvil.Rpc) { Lie = (method, logs) => method == "eth_getLogs" ? replayed ??= logs : null };
+        using FailoverJsonRpc both =
+            new([new LyingRpc(anvil.Rpc), spare], 1, TimeSpan.Zero, TimeSpan.Zero, new InstantTime());
+        L1Client client = new(both);
+
+        Assert.Contains("no call for", await CompareAsync(client, rollup, Empty(called)), StringComparison.Ordinal);
+        Assert.Null(await CompareAsync(client, rollup, Empty(later)));
+
+        WatchedBlock Empty(L1Block block) => WatchedBlock.Of(block, [], watcher.State).Block;
+    }
+
+    private static async Task<string?> CompareAsync(L1Client client, TestRollup rollup, WatchedBlock block) =>
+        (await new ContractCheck(client, rollup.Address, block.Header.Number, Cancel)
+            .FindDifferenceAsync(block.After, [block], null)).Require();
+
+    private static async Task PollAsync(RollupWatcher watcher, Func<bool> isDone)
+    {
+        for (int look = 0; !isDone(); look++)
+        {
+            Assert.True(look < 200, $"{watcher.Problem}");
+            await watcher.PollAsync(Cancel);
+        }
+    }
+
+    private async Task<(TestRollup Rollup, WatcherOptions Options)> StartAsync(int version)
+    {
+        ulong before = (await anvil.HeadAsync()).Number;
+        TestRollup rollup = await TestRollup.StartAsync(anvil, version: version);
+        return (rollup, new WatcherOptions
+        {
+            Rollup = rollup.Address,
+            GenesisHash = rollup.Parameters.GenesisHash,
+            DeploymentBlock = before,
+            LogRange = 5,
+            ReorgDepth = 10,
+        });
+    }
+}

@@ -1,0 +1,106 @@
+using System.Collections.Immutable;
+using System.Text.Json;
+using System.Text.Json.Nodes;
+using Cloud.Protocol.Messages;
+using Cloud.Protocol.Primitives;
+using Cloud.Settlement.Blobs;
+using Cloud.Settlement.BlobStores;
+using Cloud.Settlement.Contracts;
+using Cloud.Settlement.Following;
+using Cloud.Settlement.JsonRpc;
+using Cloud.Settlement.L1;
+using Cloud.Settlement.L1Events;
+using Cloud.Settlement.Tests.Support;
+using Cloud.Settlement.Transactions;
+using Cloud.Settlement.Watching;
+
+namespace Cloud.Settlement.Tests.Watching;
+
+/// <summary>L1 has expired checkpoint 1. Checkpoint 2 came through a contract that hides its header.</summary>
+public sealed class HiddenHeaderTests
+{
+    private static readonly WatcherOptions Options =
+        new() { Rollup = Address.Parse(new string('1', 40)), GenesisHash = default, DeploymentBlock = 7 };
+
+    private static CancellationToken Cancel => TestContext.Current.CancellationToken;
+
+    [Fact]
+    public async Task The_archive_is_tied_to_the_oldest_checkpoint_on_L1_by_its_blobs()
+    {
+        using TemporaryFolder folder = new();
+        CheckpointHeader first = SampleCheckpoint.Of(1, 1, 1, slot: 1, default(Hash256)).Header;
+        CheckpointData second = SampleCheckpoint.Of(1, 1, 2, slot: 2, first.Hash);
+        Assert.True(second.ToFrame(new BlobAttestations(AttestationKind.Executed, 0, [])).Encode()
+            .TryGet(out ImmutableArray<Bytes> blobs, out _));
+        Hash256 blob = KnownBlobs.HashOf(blobs[0].Span)!.Value;
+        BlobArchive store = new(new FileBlobStore(Path.Combine(folder.Path, "blobs")), null);
+        Assert.True(await store.KeepAsync([blob], blobs, Cancel));
+        WatchedBlock expired = BlockOf(first, blob, RollupState.Genesis(default));
+        WatchedBlock oldest = BlockOf(second.Header, blob, expired.After);
+        PostedCheckpoint hidden = oldest.After.Pending;
+        WatchPlace place = new(hidden.Block, hidden.Block, hidden.Block);
+        L1Client l1 = new(new ExpiredL1(hidden.Transaction, blob));
+
+        using StoredWatcher old = StoredWatcher.Open(Path.Combine(folder.Path, "old"), l1, Options);
+        _ = old.Find(log =>
+        {
+            L1TransactionData direct = new(expired.After.Pending.Transaction, first.Encode(), [blob]);
+            log.Append([new WatchStep.Added(expired), new WatchStep.Added(oldest)], [direct], place);
+            return log;
+        });
+        LogArchive archive = new(new NamedFolder(Path.Combine(folder.Path, "store")));
+        Assert.True(await archive.AppendAsync(old, hidden, Cancel));
+        using StoredWatcher late = StoredWatcher.Open(Path.Combine(folder.Path, "late"), l1, Options);
+        _ = late.Find(log =>
+        {
+            log.Begin(new LogPoint(2000, oldest.After, 0));
+            log.Append([], [], place);
+            LoggedBlock block = new(oldest.Header, [.. oldest.Events.Select(static one => one.Log)], 0);
+            log.Prepend(new LogPart(1000, 2000, [block], []), [hidden], new LogGap(1000, 1));
+            return log;
+        });
+
+        CheckpointReader reader = new(late, store, new SigningDomains(new SigningContext(1, Options.Rollup)), 4);
+        Assert.True((await late.ReadEarlierAsync(archive, reader, Cancel)).Require());
+        Assert.Equal(expired.After.Pending, late.FindCheckpoint(1)?.Posted);
+    }
+
+    private static Hash256 Word(ulong number) => new(new AbiTuple().Add(number).Encode());
+
+    /// <summary>The block that posts and proves the checkpoint whose number is its slot.</summary>
+    private static WatchedBlock BlockOf(CheckpointHeader header, Hash256 blob, RollupState before)
+    {
+        ulong height = header.Slot * 700;
+        L1Block block = new(height, Word(height), Word(height - 1), height, default, 0, 0, 0);
+        Hash256 number = Word(header.Slot);
+        AbiTuple posted = new AbiTuple().Add(CheckpointRecord.HashOfBlobs([blob])).Add(header.Slot).Add(0UL);
+        ImmutableArray<L1Log> logs =
+        [
+            Log("CheckpointProposed", [number, header.Hash], posted),
+            Log("EpochProven", [number, number], new AbiTuple().Add(header.Hash)),
+        ];
+        return WatchedBlock.Of(block, logs, before).Block;
+
+        L1Log Log(string name, Hash256[] keys, AbiTuple data) => new(
+            Options.Rollup, [Topic(name), .. keys], data.Encode(), height, block.Hash, number, 0);
+
+        static Hash256 Topic(string name) => ContractArtifact.Rollup.Topic(name);
+    }
+
+    private sealed class ExpiredL1(Hash256 transaction, Hash256 blob) : IJsonRpc
+    {
+        public string Endpoint => "expired";
+
+        public Task<L1Result<JsonElement>> CallAsync(
+            string method, JsonArray parameters, CancellationToken cancellationToken = default) =>
+            Task.FromResult<L1Result<JsonElement>>(method == "eth_getTransactionByHash"
+                ? new L1Result<JsonElement>.Ok(JsonSerializer.SerializeToElement(new JsonObject
+                {
+                    ["hash"] = $"{transaction}",
+                    ["input"] = "0x00",
+                    ["blobVersionedHashes"] = new JsonArray($"{blob}"),
+                }))
+                : new L1Result<JsonElement>.Failed(
+                    new L1Failure.Refused(Endpoint, method, L1Failure.Refused.PrunedHistory, "no", default)));
+    }
+}
