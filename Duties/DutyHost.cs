@@ -1,12 +1,8 @@
-using Microsoft.Extensions.Hosting;
-
 namespace Cloud.Duties;
 
 /// <summary>Ties the loops of one service to the life of the host.</summary>
-internal sealed class DutyHost(IDutyService service, DutyRunner runner) : BackgroundService
+internal sealed class DutyHost(IDutyService service, DutyRunner runner) : HostedDuties(runner)
 {
-    private DutyLoop[] _loops = [];
-
     /// <summary>Whose loops it runs.</summary>
     public IDutyService Service => service;
 
@@ -14,8 +10,6 @@ internal sealed class DutyHost(IDutyService service, DutyRunner runner) : Backgr
     public override async Task StartAsync(CancellationToken cancellationToken)
     {
         await service.StartAsync(cancellationToken);
-        _loops = [.. service.Loops()];
-        Array.ForEach(_loops, loop => runner.Failures.Count(loop.Kind, 0));
         await base.StartAsync(cancellationToken);
     }
 
@@ -26,9 +20,5 @@ internal sealed class DutyHost(IDutyService service, DutyRunner runner) : Backgr
         await service.StopAsync(cancellationToken);
     }
 
-    /// <inheritdoc/>
-    /// <remarks>Timeouts use the machine's clock, because that of a local L1 stands still and jumps.</remarks>
-    protected override Task ExecuteAsync(CancellationToken stoppingToken) =>
-        Task.WhenAll(_loops.Select(loop => Task.Run(
-            () => runner.RepeatAsync(loop, TimeProvider.System, stoppingToken), CancellationToken.None)));
+    private protected override IEnumerable<DutyLoop> Loops() => service.Loops();
 }

@@ -19,6 +19,14 @@ internal class DutyRunner(TimeProvider time, Func<int, TimeSpan> backoff, DutyFa
     /// <summary>For failures that are outcomes and not exceptions.</summary>
     public DutyFailures Failures => failures;
 
+    /// <summary>The backoff of a runner without a committee.</summary>
+    public static TimeSpan UsualBackoff(int attempt) =>
+        Backoff.After(attempt, TimeSpan.FromMilliseconds(100), TimeSpan.FromSeconds(2));
+
+    /// <summary>Whether an exception only says that somebody did not answer, where no runtime has its own.</summary>
+    public static bool IsUsuallyTransient(Exception exception) =>
+        exception is OperationCanceledException or TimeoutException;
+
     /// <summary>The process shuts down: from now on an exception is how a duty stops.</summary>
     public void BeginShutdown() => _isStopping = true;
 
@@ -191,6 +199,35 @@ internal class DutyRunner(TimeProvider time, Func<int, TimeSpan> backoff, DutyFa
 
             await Task.Delay(backoff(Math.Max(1, health.Failures)), clock, stop).ConfigureAwait(
                 ConfigureAwaitOptions.ContinueOnCapturedContext | ConfigureAwaitOptions.SuppressThrowing);
+        }
+    }
+
+    /// <summary>Repeats loops side by side. Unlike all other work here, they start on the thread pool.</summary>
+    /// <returns>A task that never fails.</returns>
+    public Task RepeatAllAsync(IEnumerable<DutyLoop> loops, TimeProvider clock, CancellationToken stop) =>
+        Task.WhenAll(loops.Select(loop => Task.Run(() => RepeatAsync(loop, clock, stop), CancellationToken.None)));
+
+    /// <summary>Repeats a step of any length until it says that the work is done.</summary>
+    /// <param name="name">Names it in the log.</param>
+    /// <param name="step">Returns true when the work is done.</param>
+    /// <param name="pause">The wait before the next step.</param>
+    /// <param name="stop">Ends it.</param>
+    /// <returns>False if the stop token has ended it.</returns>
+    public async Task<bool> RepeatUntilAsync(
+        string name,
+        Func<CancellationToken, Task<bool>> step,
+        Func<CancellationToken, Task> pause,
+        CancellationToken stop)
+    {
+        using CancellationTokenSource end = CancellationTokenSource.CreateLinkedTokenSource(stop);
+        bool isDone = false;
+        await RepeatAsync(new DutyLoop(new DutyKind(name), StepAsync, pause) { Timeout = null }, time, end.Token);
+        return isDone;
+
+        async Task StepAsync(CancellationToken token)
+        {
+            isDone = await step(token);
+            await (isDone ? end.CancelAsync() : Task.CompletedTask);
         }
     }
 

@@ -26,8 +26,17 @@ internal static class DutyServices
         this IServiceCollection services, Func<IServiceProvider, IEnumerable<DutyLoop>> create) =>
         services.AddHost(all => new LoopList(create(all)));
 
+    /// <summary>Adds a service that is its own host, which others can resolve too.</summary>
+    public static IServiceCollection AddHostedDuties<T>(
+        this IServiceCollection services, Func<IServiceProvider, T> create)
+        where T : HostedDuties =>
+        services.AddRunner().AddSingleton(create).AddHostedService(static all => all.GetRequiredService<T>());
+
     private static IServiceCollection AddHost(
-        this IServiceCollection services, Func<IServiceProvider, IDutyService> create)
+        this IServiceCollection services, Func<IServiceProvider, IDutyService> create) => services.AddRunner()
+        .AddSingleton<IHostedService>(all => new DutyHost(create(all), all.GetRequiredService<DutyRunner>()));
+
+    private static IServiceCollection AddRunner(this IServiceCollection services)
     {
         services.TryAddSingleton(TimeProvider.System);
         services.TryAddSingleton<AlarmRegistry>();
@@ -36,16 +45,15 @@ internal static class DutyServices
         // For a host without a committee. A silo registers its own, which knows the exceptions of its runtime.
         services.TryAddSingleton(static all => new DutyRunner(
             all.GetRequiredService<TimeProvider>(),
-            static attempt => Backoff.After(attempt, TimeSpan.FromMilliseconds(100), TimeSpan.FromSeconds(2)),
+            DutyRunner.UsualBackoff,
             new DutyFailures(
                 all.GetRequiredService<AlarmRegistry>(),
                 all.GetService<IMeterFactory>()
                     ?.Create(new MeterOptions("PreconfCloud.Duties")),
-                static exception => exception is OperationCanceledException or TimeoutException,
+                DutyRunner.IsUsuallyTransient,
                 all.GetRequiredService<ILogger<DutyRunner>>()),
             all.GetRequiredService<Spans>()));
-        return services.AddSingleton<IHostedService>(
-            all => new DutyHost(create(all), all.GetRequiredService<DutyRunner>()));
+        return services;
     }
 
     private sealed class LoopList(IEnumerable<DutyLoop> loops) : IDutyService

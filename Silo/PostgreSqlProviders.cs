@@ -1,9 +1,11 @@
 using Cloud.Consensus.Cluster;
+using Cloud.Duties;
 using Cloud.Grains.State;
 using Cloud.Silo.Clustering;
 using Cloud.Silo.Logs;
 using Cloud.Silo.States;
 using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Options;
 using Orleans.Configuration;
 using Orleans.Serialization;
@@ -19,8 +21,11 @@ internal static class PostgreSqlProviders
     /// <summary>Adds the providers.</summary>
     public static ISiloBuilder Add(ISiloBuilder silo, SiloOptions options)
     {
-        silo.Services.AddSingleton(
-            _ => new PostgreSqlHosts(options.StorageConnection, options.StorageTimeout, !options.AcceptsLostWrites));
+        silo.Services.AddSingleton(all => new PostgreSqlHosts(
+            options.StorageConnection,
+            options.StorageTimeout,
+            !options.AcceptsLostWrites,
+            LoneRunner.Of(TimeProvider.System, all.GetRequiredService<ILogger<PostgreSqlHosts>>())));
         silo.UseAdoNetClustering(static (OptionsBuilder<AdoNetClusteringSiloOptions> clustering) =>
             clustering.Configure<PostgreSqlHosts>(
                 static (its, hosts) => (its.Invariant, its.DataSource) = (Invariant, hosts)));

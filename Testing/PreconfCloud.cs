@@ -4,6 +4,7 @@ using Cloud.Replica.Node;
 using Cloud.Replica.Statuses;
 using Cloud.Replica.Views;
 using Cloud.Settlement.L1;
+using Cloud.Silo.Health;
 using Cloud.Silo.Hosting;
 using Cloud.Silo.Rollups;
 using Cloud.Storage;
@@ -208,7 +209,9 @@ public sealed class PreconfCloud : IAsyncDisposable
         {
             Cluster = new SiloCluster(host, _options.SiloSettings);
             await Cluster.StartAsync(_options.Silos, cancellationToken).ConfigureAwait(false);
-            await Cluster.Gateway.Replica.Synced.WaitAsync(cancellationToken).ConfigureAwait(false);
+            RollupHost gateway = Cluster.Gateway;
+            await SyncWatch.WaitAsync(gateway.Replica, gateway.Alarms, gateway.Clock, cancellationToken)
+                .ConfigureAwait(false);
         }
 
         _host = Cluster?.Gateway ?? await RollupHost.StartAsync(host, cancellationToken).ConfigureAwait(false);

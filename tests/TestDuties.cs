@@ -27,12 +27,6 @@ internal sealed class TestDuties : IAsyncDisposable
         return duties;
     }
 
-    public static async Task RunAsync(IEnumerable<DutyLoop> loops, CancellationToken stop)
-    {
-        await using TestDuties duties = new();
-        await Task.WhenAll(loops.Select(loop => duties._runner.RepeatAsync(loop, TimeProvider.System, stop)));
-    }
-
     public async ValueTask DisposeAsync()
     {
         await (_host?.StopAsync(CancellationToken.None) ?? Task.CompletedTask);

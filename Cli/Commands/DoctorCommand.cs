@@ -9,7 +9,9 @@ using Cloud.Protocol.Crypto;
 using Cloud.Replica.Recovery;
 using Cloud.Silo;
 using Cloud.Silo.Clustering;
+using Cloud.Silo.Hosting;
 using Cloud.Storage;
+using Microsoft.Extensions.Configuration;
 using Spectre.Console;
 
 namespace Cloud.Cli.Commands;
@@ -130,30 +132,31 @@ internal static class DoctorCommand
     private static async Task<Finding?> DatabaseAsync(CancellationToken cancellationToken)
     {
         const string Name = "durability";
-        if (!Is("Silo__GrainStorage", nameof(GrainStorageKind.PostgreSql))
-            || Environment.GetEnvironmentVariable("Silo__StorageConnection") is not { Length: > 0 } connection)
-        {
-            return null;
-        }
-
         try
         {
-            SiloOptions options = new() { GrainStorage = GrainStorageKind.PostgreSql, StorageConnection = connection };
+            SiloOptions options =
+                HostConfiguration.ReadSilo(new ConfigurationBuilder().AddEnvironmentVariables().Build());
+            if (options is not { GrainStorage: GrainStorageKind.PostgreSql, StorageConnection.Length: > 0 })
+            {
+                return null;
+            }
+
             return await ClusterStore.FindRiskAsync(options, cancellationToken).ConfigureAwait(false) switch
             {
                 null => new Finding(Name, "the database keeps the writes that it acknowledges", null),
-                var risk when Is("Silo__AcceptsLostWrites", "true") =>
+                var risk when options.AcceptsLostWrites =>
                     new Finding(Name, $"{risk}. Silo:AcceptsLostWrites accepts that.", null),
                 var risk => new Finding(Name, risk, ClusterStore.DurabilityRemedy),
             };
+        }
+        catch (RollupStartException wrong)
+        {
+            return new Finding(Name, wrong.What, wrong.Remedy);
         }
         catch (Exception exception) when (exception is DbException or ArgumentException or TimeoutException)
         {
             return new Finding(Name, $"the database does not answer: {exception.Message}", ClusterStore.Remedy);
         }
-
-        static bool Is(string variable, string value) =>
-            value.Equals(Environment.GetEnvironmentVariable(variable), StringComparison.OrdinalIgnoreCase);
     }
 
     private static async Task AskAsync(Terminal terminal, GatewayClient client, List<Finding> findings, CancellationToken cancellationToken)

@@ -28,7 +28,7 @@ internal static class ProveCommand
             Description = "Environment variable with the key that pays for submitting proofs (default: the prover's "
                 + "key; with --shares another prover submits)",
         };
-        Option<ulong> until = new("--until") { Description = "Exit when this checkpoint is proven (default: run until Ctrl-C)" };
+        Option<ulong> until = new("--until") { Description = "Exit when this checkpoint is proven, or nothing has moved for a proof window (default: run until Ctrl-C)" };
         Command command = new(
             "prove",
             "Derives the chain from L1 and blobs, re-executes every epoch and signs its final state. Submits the proof "

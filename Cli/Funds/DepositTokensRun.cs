@@ -111,7 +111,7 @@ internal sealed class DepositTokensRun(BridgeSession session, Address portal, bo
     }
 
     /// <summary>Deploys and opens what is missing; a refusal where tokens cannot cross yet.</summary>
-    private async Task<Refusal?> PrepareAsync(BridgedPair pair, CancellationToken cancellationToken)
+    internal async Task<Refusal?> PrepareAsync(BridgedPair pair, CancellationToken cancellationToken)
     {
         Hash256 delivered = default;
         long? waitsSince = null;

@@ -1,6 +1,8 @@
+using Cloud.Execution.Processing;
 using Cloud.Protocol.Primitives;
 using Cloud.Settlement.Contracts;
 using Cloud.Settlement.L1;
+using Cloud.Settlement.Withdrawals;
 
 namespace Cloud.Cli.Funds;
 
@@ -25,6 +27,16 @@ internal sealed class InboxSender(BridgeSession session)
     /// <summary>Checks a message and queues it.</summary>
     public async Task<Checked<QueuedMessage>> SendAsync(L2Message message, CancellationToken cancellationToken)
     {
+        // An older rollup has no code at most of these, and only a gateway can tell.
+        if (session is { Gateway: null, SkipsChecks: false } && !message.Value.IsZero
+            && ReservedAddresses.All.Contains(message.To)
+            && !(message.To == Withdrawal.MessagePasser && session.Rollup.Portal is not null))
+        {
+            return new Refusal(
+                $"{message.To} may have no contract on this L2, and ether that is sent there would be lost",
+                $"nothing was sent; name a gateway with --url, {BridgeSession.OrSkip}");
+        }
+
         Checked<ulong> limit = session.Gateway is null || session.SkipsChecks
             ? message.Gas ?? DefaultGas(message)
             : await SimulateAsync(message, cancellationToken).ConfigureAwait(false);

@@ -1,3 +1,4 @@
+using Cloud.Execution.Processing;
 using Cloud.Protocol.Primitives;
 using Cloud.Settlement.L1;
 using Cloud.Settlement.Withdrawals;
@@ -24,13 +25,17 @@ internal static class Receivers
                     $"name a receiver on {destination.Name} with --to, {BridgeSession.OrSkip}");
     }
 
-    /// <summary>Refuses tokens for the token's own contracts and the bridge's, which never pass them on.</summary>
+    /// <summary>Refuses tokens for the token's own contracts and the chain's, which never pass them on.</summary>
     public static Refusal? CheckTakesTokens(TokenBridge bridge, BridgedPair pair, Address receiver) =>
         receiver == pair.OnL1 || receiver == pair.OnL2 || receiver == bridge.OnL1 || receiver == bridge.OnL2
             ? new Refusal(
                 $"{receiver} is a contract of the token or of the bridge, where the tokens would be lost",
                 "nothing was sent; name the recipient with --to")
-            : null;
+        : ReservedAddresses.All.Contains(receiver)
+            ? new Refusal(
+                $"{receiver} is reserved for the chain's own contracts, and the tokens would be lost there",
+                "nothing was sent; name the recipient with --to")
+        : null;
 
     /// <summary>Simulates a payment of ether by a contract, which need not hold the amount yet.</summary>
     /// <returns>The gas that the payment needs as a transaction, or why the receiver rejects it.</returns>

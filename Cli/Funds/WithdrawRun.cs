@@ -19,6 +19,7 @@ internal sealed class WithdrawRun(BridgeSession session, Address portal, bool wa
     // A mistyped hash never gets a receipt.
     private static readonly TimeSpan ReceiptLimit = TimeSpan.FromMinutes(30);
 
+    private readonly WithdrawalWait _wait = new(session);
     private string _printed = "";
 
     /// <summary>Who gets the ether in place of the withdrawal's target; null for the target.</summary>
@@ -209,6 +210,7 @@ internal sealed class WithdrawRun(BridgeSession session, Address portal, bool wa
                 string position = $"step {(int)way.Reached + 1} of {(int)WithdrawalStep.Paid + 1}";
                 string next = waits ? "" : $", and continue with: {NextCommand(transaction)}";
                 Print(name, transaction, $"{position}, {name}: {way.Next}{next}", isLast: !waits, way);
+                await (waits ? _wait.CheckAsync(way, cancellationToken) : Task.CompletedTask).ConfigureAwait(false);
                 return CloudCommand.Wrong;
             }
 

@@ -1,4 +1,5 @@
 using Cloud.Cli.CommandLine;
+using Cloud.Duties;
 using Cloud.Execution.Pool;
 using Cloud.Execution.State;
 using Cloud.Protocol.Crypto;
@@ -132,39 +133,77 @@ internal static class ProverProcess
         Prover prover = new(follower, key, shares, sender, options, account);
         ProverReport report = new(terminal, key.Address, deployed.Verifier);
         ForkWarnings forks = new(terminal, new GovernanceWatch(client, rollup, genesis.Chain), genesis.Timing.L1Slot);
-        while (!cancellationToken.IsCancellationRequested)
-        {
-            await forks.StepAsync(cancellationToken).ConfigureAwait(false);
-            ProverStep step = await prover.StepAsync(cancellationToken).ConfigureAwait(false);
-            report.Write(prover, step);
-            if (settings.Until > 0 && follower.View?.State.Proven.Number >= settings.Until)
-            {
-                // A veto comes first, so it must not end before it has executed that checkpoint, or stopped below it.
-                if (follower.Tip.Posted.Number >= settings.Until)
-                {
-                    terminal.Output.WriteLine($"checkpoint {settings.Until} is proven");
-                    return CloudCommand.Right;
-                }
+        Standstill standstill = Standstill.OfChain(time, deployed.Clock);
+        (int code, bool rests) = (CloudCommand.Right, false);
+        await LoneRunner.Of(time, (line, _) => terminal.Warn(line)).RepeatUntilAsync(
+            "prove",
+            StepAsync,
+            token => rests ? Task.Delay(Rest, time, token) : Task.CompletedTask,
+            cancellationToken).ConfigureAwait(false);
+        return code;
 
-                if (step.Problem is null && step.Sent.All(static sent => sent.IsMined)
-                    && follower.Halt is { } halt && !step.Events.OfType<FollowerEvent.Waiting>().Any())
-                {
-                    terminal.Fail(
-                        $"checkpoint {settings.Until} is proven on L1, but this prover stops at checkpoint "
-                            + $"{halt.Checkpoint.Number}: {halt.Reason}",
-                        "run cloud prove with an empty --data folder on another machine, and compare");
-                    return CloudCommand.Wrong;
-                }
+        async Task<bool> StepAsync(CancellationToken token)
+        {
+            rests = true;
+            FollowerProgress at = follower.Progress;
+            if (settings.Until > 0 && standstill.IsOver((at.Number, follower.View?.State.Proven.Number, at.L1Behind)))
+            {
+                terminal.Fail(
+                    $"checkpoint {settings.Until} is not reached, and nothing has moved for {standstill.Minutes} "
+                        + $"minutes: {report.Obstacle ?? "L1 shows no new checkpoint and no new proof"}",
+                    "check the rollup with cloud doctor, and start again");
+                code = CloudCommand.Wrong;
+                return true;
             }
 
-            if (step.Events.IsEmpty || step.Problem is not null || step.Events.OfType<FollowerEvent.Waiting>().Any())
+            try
             {
-                await Task.Delay(Rest, time, cancellationToken).ConfigureAwait(false);
+                await forks.StepAsync(token).ConfigureAwait(false);
+                ProverStep step = await prover.StepAsync(token).ConfigureAwait(false);
+                report.Write(prover, step);
+                rests = step.Events.IsEmpty || step.Problem is not null || Waits(step);
+                int? end = FindEnd(settings.Until, follower, step, terminal);
+                code = end ?? code;
+                return end is not null;
+            }
+            catch (StorageException e)
+            {
+                // No further step mends a damaged folder.
+                code = Fail(terminal, $"{e.File}: {e.Rule}", e.Remedy);
+                return true;
             }
         }
-
-        return CloudCommand.Right;
     }
+
+    /// <summary>The exit code once the wanted checkpoint is proven; null before that.</summary>
+    private static int? FindEnd(ulong until, Follower follower, ProverStep step, Terminal terminal)
+    {
+        if (until == 0 || !(follower.View?.State.Proven.Number >= until))
+        {
+            return null;
+        }
+
+        // A veto comes first, so it must not end before it has executed that checkpoint, or stopped below it.
+        if (follower.Tip.Posted.Number >= until)
+        {
+            terminal.Output.WriteLine($"checkpoint {until} is proven");
+            return CloudCommand.Right;
+        }
+
+        if (step.Problem is null && step.Sent.All(static sent => sent.IsMined) && follower.Halt is { } halt
+            && !Waits(step))
+        {
+            terminal.Fail(
+                $"checkpoint {until} is proven on L1, but this prover stops at checkpoint "
+                    + $"{halt.Checkpoint.Number}: {halt.Reason}",
+                "run cloud prove with an empty --data folder on another machine, and compare");
+            return CloudCommand.Wrong;
+        }
+
+        return null;
+    }
+
+    private static bool Waits(ProverStep step) => step.Events.OfType<FollowerEvent.Waiting>().Any();
 
     private static GenesisConfig ReadGenesis(FileInfo file)
     {

@@ -15,8 +15,13 @@ internal sealed class ProverReport(Terminal terminal, Address key, Address verif
     private string _progress = "";
     private Address _verifier = verifier;
 
+    /// <summary>What held the last step up; null for nothing.</summary>
+    public string? Obstacle { get; private set; }
+
     public void Write(Prover prover, ProverStep step)
     {
+        Obstacle = step.Events.OfType<FollowerEvent.Waiting>().FirstOrDefault()?.Message
+            ?? step.Problem ?? prover.Follower.Halt?.Reason;
         FollowerProgress at = prover.Follower.Progress;
         string progress = string.Create(
             CultureInfo.InvariantCulture,

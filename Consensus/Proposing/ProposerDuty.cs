@@ -194,11 +194,9 @@ internal sealed partial class ProposerDuty(
         }
     }
 
-    /// <summary>A restored node builds one block, which shows its operator that the restore has worked.</summary>
     private bool MayRestOn(ulong block) =>
         replica.Node.View.FindHeader(block) is { } header
-            && (options.SignFrom == 0
-                || header.Timestamp >= rollup.Timetable.Consensus.ChunkTimestamp(options.SignFrom, 0))
+            && RestoredChain.HasBuilt(header, rollup.Timetable.Consensus, options.SignFrom)
             && rollup.Timetable.Consensus.FrameStart(Slot) - DateTimeOffset.FromUnixTimeSeconds((long)header.Timestamp)
                 < options.LongestRest;
 

@@ -13,12 +13,7 @@ namespace Cloud.Gateway.Events;
 /// <param name="logger">For defects.</param>
 internal sealed partial class EventPump(ReplicaNode node, IEnumerable<INodeEventSink> sinks, TimeProvider time, ILogger<EventPump> logger) : IDutyService
 {
-    private static readonly TimeSpan RetryDelay = TimeSpan.FromSeconds(1);
-
     private readonly INodeEventSink[] _sinks = [.. sinks];
-
-    // The last event that the sinks got; null to begin with the next one.
-    private long? _after;
 
     /// <summary>Names its loop.</summary>
     public string Name { get; init; } = "push-events";
@@ -28,51 +23,28 @@ internal sealed partial class EventPump(ReplicaNode node, IEnumerable<INodeEvent
 
     /// <inheritdoc/>
     public IEnumerable<DutyLoop> Loops() =>
-        [new(new DutyKind(Name), FollowAsync, static _ => Task.CompletedTask) { Timeout = null }];
-
-    private async Task FollowAsync(CancellationToken stoppingToken)
-    {
-        switch (node.Events.Subscribe(_after, ReplicaEvents.WholeTurns, IsWanted))
-        {
-            case Subscribing.Subscribed subscribed:
-                await ReadAsync(subscribed.Subscription, stoppingToken).ConfigureAwait(false);
-                break;
-            case Subscribing.TooOld tooOld:
-                LogGap(_after ?? 0, tooOld.Oldest);
-                foreach (INodeEventSink sink in _sinks)
-                {
-                    Guard(sink, static (s, _) => s.HandleGap(), null);
-                }
-
-                _after = null;
-                break;
-            case Subscribing.Closed:
-                await DutyLoop.IdleAsync(stoppingToken).ConfigureAwait(false);
-                break;
-            default:
-                await Task.Delay(RetryDelay, time, stoppingToken).ConfigureAwait(false);
-                break;
-        }
-    }
+        [new EventCursor(node, time, Handle, Skip) { IsWanted = IsWanted }.Loop(Name)];
 
     /// <summary>Of statuses only a drop concerns a sink: the others are the status book's.</summary>
     private static bool IsPushed(ReplicaEvent nodeEvent) => nodeEvent is not ReplicaEvent.StatusChanged { Change.Status: not TransactionStatus.Dropped };
 
-    private async Task ReadAsync(EventSubscription subscription, CancellationToken stoppingToken)
+    private void Handle(ReplicaEvent nodeEvent)
     {
-        using (subscription)
+        foreach (INodeEventSink sink in _sinks)
         {
-            await foreach (ReplicaEvent nodeEvent in subscription.Reader.ReadAllAsync(stoppingToken).ConfigureAwait(false))
-            {
-                _after = nodeEvent.Sequence;
-                foreach (INodeEventSink sink in _sinks)
-                {
-                    Guard(sink, static (s, e) => s.Handle(e!), nodeEvent);
-                }
-            }
-
-            _after ??= node.Events.Newest;
+            Guard(sink, static (s, e) => s.Handle(e!), nodeEvent);
         }
+    }
+
+    private long? Skip(EventCursor cursor, long oldest)
+    {
+        LogGap(cursor.After ?? 0, oldest);
+        foreach (INodeEventSink sink in _sinks)
+        {
+            Guard(sink, static (s, _) => s.HandleGap(), null);
+        }
+
+        return null;
     }
 
     /// <summary>One part's defect must not silence the others.</summary>

@@ -1,4 +1,5 @@
 using Cloud.Duties;
+using Cloud.Gateway.Events;
 using Cloud.Gateway.Http;
 using Cloud.Gateway.Status.Documents;
 using Cloud.Replica.Events;
@@ -13,8 +14,6 @@ namespace Cloud.Gateway.Status;
 internal sealed partial class StatusPump(
     ReplicaNode node, StatusBook book, SettlementBook settlement, StatusHealth health, PositionHeaders positions, DrainState drain, TimeProvider time, IServiceProvider services, ILogger<StatusPump> logger) : IDutyService
 {
-    private static readonly TimeSpan RetryDelay = TimeSpan.FromSeconds(1);
-
     /// <summary>How often time alone may change something, and how many seconds lie between two looks at L1, silos and health. Where the chain may rest there are many of its kind in the process.</summary>
     private readonly (int BeatsPerSecond, int Seconds) _pace = node.Options.LongestRest > TimeSpan.Zero ? (1, 5) : (4, 1);
 
@@ -23,8 +22,6 @@ internal sealed partial class StatusPump(
 
     private readonly IAttendanceSource? _attendance = services.GetService<IAttendanceSource>();
     private CancellationTokenRegistration _closing;
-    private long _after;
-    private bool _hasSubscribed;
     private long _beats;
     private bool _hasRead;
     private bool _hasChecked;
@@ -42,7 +39,7 @@ internal sealed partial class StatusPump(
             _hasChecked ? checks.NextAsync(token) : Task.Delay(first, time, token);
         return
         [
-            new(new DutyKind("index-statuses"), FollowAsync, static _ => Task.CompletedTask) { Timeout = null },
+            new EventCursor(node, time, Handle, Skip) { After = 0 }.Loop("index-statuses"),
             new(new DutyKind("status-beat"), BeatAsync, beats.NextAsync) { WaitsFirst = true },
             new(new DutyKind("check-health"), CheckHealthAsync, NextCheckAsync) { WaitsFirst = true },
             new(new DutyKind("read-attendance"), ReadAttendanceAsync, polls.NextAsync) { WaitsFirst = true },
@@ -52,48 +49,30 @@ internal sealed partial class StatusPump(
     /// <inheritdoc/>
     public Task StopAsync(CancellationToken cancellationToken) => _closing.DisposeAsync().AsTask();
 
-    private async Task FollowAsync(CancellationToken stoppingToken)
+    private long? Skip(EventCursor cursor, long oldest)
     {
-        switch (node.Events.Subscribe(_after, ReplicaEvents.WholeTurns))
+        if (cursor.HasBegun)
         {
-            case Subscribing.Subscribed subscribed:
-                _hasSubscribed = true;
-                await ReadAsync(subscribed.Subscription, stoppingToken).ConfigureAwait(false);
-                break;
-            case Subscribing.TooOld tooOld when !_hasSubscribed:
-                (_after, _hasSubscribed) = (tooOld.Oldest, true);
-                book.SkipThrough(tooOld.Oldest);
-                break;
-            case Subscribing.TooOld tooOld:
-                book.HandleGap();
-                _after = tooOld.Oldest;
-                break;
-            case Subscribing.Closed:
-                await DutyLoop.IdleAsync(stoppingToken).ConfigureAwait(false);
-                break;
-            default:
-                await Task.Delay(RetryDelay, time, stoppingToken).ConfigureAwait(false);
-                break;
+            book.HandleGap();
         }
+        else
+        {
+            book.SkipThrough(oldest);
+        }
+
+        return oldest;
     }
 
-    private async Task ReadAsync(EventSubscription subscription, CancellationToken stoppingToken)
+    private void Handle(ReplicaEvent nodeEvent)
     {
-        using (subscription)
+        try
         {
-            await foreach (ReplicaEvent nodeEvent in subscription.Reader.ReadAllAsync(stoppingToken).ConfigureAwait(false))
-            {
-                _after = nodeEvent.Sequence;
-                try
-                {
-                    book.Handle(nodeEvent);
-                }
-                catch (Exception exception)
-                {
-                    // One event that the book does not understand must not blind it for all others.
-                    LogDefect(nodeEvent.GetType().Name, exception);
-                }
-            }
+            book.Handle(nodeEvent);
+        }
+        catch (Exception exception)
+        {
+            // One event that the book does not understand must not blind it for all others.
+            LogDefect(nodeEvent.GetType().Name, exception);
         }
     }
 

@@ -31,7 +31,7 @@ internal sealed partial class WebhookDelivery(StoredWebhook hook, WebhookProgres
     {
         _offering = new Offering(queue, renewedAt);
         _offered.Fire();
-        _running ??= Task.Run(() => RunAsync(_stop.Token));
+        _running ??= shared.Runner.RepeatAllAsync([Loop()], shared.Time, _stop.Token);
     }
 
     /// <summary>Stops it. An attempt in flight is made again by the next holder.</summary>
@@ -50,32 +50,32 @@ internal sealed partial class WebhookDelivery(StoredWebhook hook, WebhookProgres
     [LoggerMessage(LogLevel.Warning, "The events of the web-hook {Hook} could not be posted; retrying.")]
     private static partial void LogFailure(ILogger logger, string hook, Exception exception);
 
-    private async Task RunAsync(CancellationToken token)
+    private DutyLoop Loop() => new(new DutyKind("deliver-webhook"), StepAsync, static _ => Task.CompletedTask)
     {
-        while (_progress.Disabled is null && !token.IsCancellationRequested)
+        Subject = $"deliver-webhook {hook.Id}",
+        Timeout = null,
+    };
+
+    private async Task StepAsync(CancellationToken token)
+    {
+        try
         {
-            try
+            foreach (QueuedEvent queued in _progress.Disabled is null ? await NextAsync(token) : [])
             {
-                foreach (QueuedEvent queued in await NextAsync(token))
+                if (queued.Number > _progress.Position && _progress.Disabled is null)
                 {
-                    if (queued.Number > _progress.Position && _progress.Disabled is null)
-                    {
-                        await DeliverAsync(queued, token);
-                    }
+                    await DeliverAsync(queued, token);
                 }
             }
-            catch (OperationCanceledException) when (token.IsCancellationRequested)
-            {
-                // The gateway stops or has lost the lease, or the webhook is deleted.
-            }
-            catch (Exception exception)
-            {
-                // One webhook must not stop the others.
-                LogFailure(shared.Logger, hook.Id, exception);
-                await Task.Delay(WebhookLease.Duration, shared.Time, token)
-                    .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-            }
         }
+        catch (TenantStoreException exception)
+        {
+            // An outage that lasts raises the alarm of the keys.
+            LogFailure(shared.Logger, hook.Id, exception);
+            await Task.Delay(WebhookLease.Duration, shared.Time, token);
+        }
+
+        await (_progress.Disabled is null ? Task.CompletedTask : DutyLoop.IdleAsync(token));
     }
 
     /// <summary>The events from its position on, or <c>reset</c> in the place of those that are gone.</summary>
@@ -158,7 +158,8 @@ internal sealed partial class WebhookDelivery(StoredWebhook hook, WebhookProgres
         WebhookOptions Options,
         Pulse Moved,
         TimeProvider Time,
-        ILogger Logger);
+        ILogger Logger,
+        DutyRunner Runner);
 
     private sealed record Offering(WebhookQueue Queue, long RenewedAt);
 }

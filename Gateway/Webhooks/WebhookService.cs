@@ -35,10 +35,11 @@ internal sealed partial class WebhookService : IDutyService, IDisposable
         ITenantStore store,
         TimeProvider time,
         ILogger<WebhookDelivery> logger,
+        DutyRunner runner,
         Func<bool> isCurrent)
     {
         (_tap, _keys, _logger, _isCurrent) = (new EventTap(log), keys, logger, isCurrent);
-        _shared = new(store, new WebhookPoster(options, time), options, new Pulse(), time, logger);
+        _shared = new(store, new WebhookPoster(options, time), options, new Pulse(), time, logger, runner);
 
         // Before the gateway runs, so that the events of its start do not depend on which service starts first.
         keys.Changed += OnHooksChanged;

@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using System.Runtime.CompilerServices;
+using System.Runtime.ExceptionServices;
 using Cloud.Duties;
 using Cloud.Protocol.Locks;
 using Cloud.Protocol.Messages;
@@ -16,7 +17,7 @@ using Cloud.Settlement.Work;
 
 namespace Cloud.Settlement.Rollups;
 
-/// <summary>The real L1: what the contract does by its events, and the loop of the <see cref="Publisher"/>. Its <see cref="Loops"/> must be running. Safe for several threads.</summary>
+/// <summary>The real L1: what the contract does by its events, and the loop of the <see cref="Publisher"/>. Outside of a node, <see cref="RunAsync"/> must be running. Safe for several threads.</summary>
 public sealed class RollupL1 : IL1, IDisposable
 {
     private const int PackedKept = 8;
@@ -86,8 +87,34 @@ public sealed class RollupL1 : IL1, IDisposable
     /// <summary>Number of the last checkpoint that was read back for somebody whose chain lacks it; 0 before the first.</summary>
     public ulong LastReadBack { get; private set; }
 
+    /// <summary>Whether <see cref="View"/> began as what was stored, because L1 did not answer at the start.</summary>
+    internal bool StartedWithoutL1 => _options.StartsWithoutL1;
+
+    /// <summary>Whether <see cref="View"/> is L1's newest block as of the last poll that L1 answered.</summary>
+    internal bool HasReadL1 => _watcher.View is not null;
+
     /// <summary>L1 blocks that are still to be read before <see cref="View"/> is current.</summary>
     public ulong HistoryLeft => _watcher.View is null ? _watcher.Behind : 0;
+
+    /// <summary>Follows L1 and publishes, for a program that is no node.</summary>
+    /// <param name="cancellationToken">Ends it.</param>
+    /// <returns>Ends with the token, or with the first exception. Failures of L1 go to <see cref="Failed"/>.</returns>
+    public async Task RunAsync(CancellationToken cancellationToken)
+    {
+        using CancellationTokenSource end = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
+        Exception? first = null;
+        DutyRunner runner = LoneRunner.Of(_time, (_, exception) =>
+        {
+            Interlocked.CompareExchange(ref first, exception, null);
+            end.Cancel();
+        });
+        await runner.RepeatAllAsync(Loops(), _time, end.Token).ConfigureAwait(false);
+        _watcher.HasLoop = false;
+        if (first is not null)
+        {
+            ExceptionDispatchInfo.Throw(first);
+        }
+    }
 
     /// <summary>Polls L1 and publishes. These are two loops, so that L1 is followed while blobs are proven.</summary>
     internal DutyLoop[] Loops()
@@ -178,7 +205,12 @@ public sealed class RollupL1 : IL1, IDisposable
                 (await reader.PollAsync(cancellationToken).ConfigureAwait(false)).Require();
             foreach (WatchStep step in steps)
             {
-                L1Update told = await UpdateOfAsync(step, cancellationToken).ConfigureAwait(false);
+                if (await UpdateOfAsync(step, cancellationToken).ConfigureAwait(false) is not { } told)
+                {
+                    reader.GoBackTo(last);
+                    break;
+                }
+
                 yield return told is L1Update.Block block && last is { } before && block.Id.Number > before.Number + 1 ? block with { IsAfterGap = true } : told;
                 last = told switch
                 {
@@ -283,17 +315,21 @@ public sealed class RollupL1 : IL1, IDisposable
         _watcher.View is { } view && view.Head.Number >= posted.Block.Number
         && (view.State.Pending.Number < posted.Number || (FindPosted(posted.Number) ?? posted) != posted);
 
-    /// <summary>Whether a checkpoint's own block is reorganised away, or a final block has removed it.</summary>
+    /// <summary>Whether a checkpoint's own block has left L1's chain. It may come back.</summary>
+    private bool IsOrphaned(PostedCheckpoint posted) =>
+        _watcher.Find(log => log.FindAncestor(posted.Block) is null ? null : posted) is not null;
+
+    /// <summary>Whether a final block has removed a checkpoint.</summary>
     /// <remarks>A verdict is told with the block of the posting, and outlives the loss of a later block.</remarks>
     private bool IsDroppedForGood(PostedCheckpoint posted)
     {
         return IsDropped(posted) && _watcher.Find(log => IsGone(log) ? posted : null) is not null;
 
-        bool IsGone(WatchLog log) => log.FindAncestor(posted.Block) is not null
-            || (log.Place is { Finalized.Number: var final, Position.Number: var newest }
-                && final >= posted.Block.Number
-                && log.Restore(Math.Min(final, newest)).State is var state
-                && (posted.Number < state.Proven.Number || state.At(posted.Number) != posted));
+        bool IsGone(WatchLog log) => log.FindAncestor(posted.Block) is null
+            && log.Place is { Finalized.Number: var final, Position.Number: var newest }
+            && final >= posted.Block.Number
+            && log.Restore(Math.Min(final, newest)).State is var state
+            && (posted.Number < state.Proven.Number || state.At(posted.Number) != posted);
     }
 
     private ImmutableArray<ChunkProposal> ChunksOf(CheckpointData data) =>
@@ -370,7 +406,8 @@ public sealed class RollupL1 : IL1, IDisposable
         }
     }
 
-    private async Task<L1Update> UpdateOfAsync(WatchStep step, CancellationToken cancellationToken) => step switch
+    /// <summary>Null for a block that has left the chain before its checkpoint could be judged.</summary>
+    private async Task<L1Update?> UpdateOfAsync(WatchStep step, CancellationToken cancellationToken) => step switch
     {
         WatchStep.Reorged reorged => new L1Update.Reorged(reorged.Ancestor),
         WatchStep.Finalized finalized => new L1Update.Finalized(finalized.Block),
@@ -378,7 +415,7 @@ public sealed class RollupL1 : IL1, IDisposable
         _ => throw new InvalidOperationException($"Unknown step {step}."),
     };
 
-    private async Task<L1Update.Block> BlockOfAsync(WatchedBlock block, CancellationToken cancellationToken)
+    private async Task<L1Update.Block?> BlockOfAsync(WatchedBlock block, CancellationToken cancellationToken)
     {
         ImmutableArray<RollupChange>.Builder changes = ImmutableArray.CreateBuilder<RollupChange>();
         BlockPostings postings = new(block);
@@ -388,7 +425,13 @@ public sealed class RollupL1 : IL1, IDisposable
             {
                 case RollupEvent.CheckpointProposed proposed:
                     (PostedCheckpoint posted, PostedCheckpoint parent) = postings.Add(proposed, log);
-                    changes.Add(await ChangeOfAsync(posted, parent, block.After, cancellationToken).ConfigureAwait(false));
+                    if (await ChangeOfAsync(posted, parent, block.After, cancellationToken).ConfigureAwait(false)
+                        is not { } change)
+                    {
+                        return null;
+                    }
+
+                    changes.Add(change);
                     break;
                 case RollupEvent.CheckpointInvalidated invalidated:
                     changes.Add(new RollupChange.CheckpointInvalidated(invalidated.Number, invalidated.PayloadHash));
@@ -412,11 +455,11 @@ public sealed class RollupL1 : IL1, IDisposable
         };
     }
 
-    /// <summary>What became known of a posted checkpoint.</summary>
+    /// <summary>What became known of a posted checkpoint; null if its block leaves the chain first.</summary>
     /// <remarks>
     /// Nothing may be told of one whose attestations are not seen, so it waits until L1 drops it for good.
     /// </remarks>
-    private async Task<RollupChange> ChangeOfAsync(PostedCheckpoint posted, PostedCheckpoint parent, RollupState state, CancellationToken cancellationToken)
+    private async Task<RollupChange?> ChangeOfAsync(PostedCheckpoint posted, PostedCheckpoint parent, RollupState state, CancellationToken cancellationToken)
     {
         CheckpointWait wait = new(_options.Alarms, "following");
         try
@@ -428,6 +471,11 @@ public sealed class RollupL1 : IL1, IDisposable
                 if (reading is not CheckpointReading.Unavailable unavailable || IsDroppedForGood(posted))
                 {
                     return ChangeOf(posted, reading);
+                }
+
+                if (IsOrphaned(posted))
+                {
+                    return null;
                 }
 
                 Failed?.Invoke(new L1Failure.Unavailable(unavailable.Message));

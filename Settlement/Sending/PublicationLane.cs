@@ -385,9 +385,7 @@ public static class PublicationLane
             }
 
             Items.Add(item);
-            ulong percent = item.Job.Blobs > 0 ? 200UL : 110UL;
-            bool isTip = capped.Covers(view.Market, policy.MinTip)
-                && item.HighestFees.Tip * percent > policy.MaxTip * 100UL;
+            bool isTip = capped.Covers(view.Market, policy.MinTip) && policy.IsLastTip(item.Job, item.HighestFees);
             Actions.Add(new LaneAction.Alarm(
                 new LaneAlarm.FeeCeiling(item.Job.Slot, view.Market) { MaxTip = isTip ? policy.MaxTip : null }));
 

@@ -117,8 +117,11 @@ public sealed record PublishingPolicy
 
     /// <summary>Whether no bid within the caps can take this one's place in a pool.</summary>
     internal bool IsLast(PublicationJob job, in FeeBid bid) =>
-        bid.Tip > Raisable(job, MaxTip) || bid.FeeCap > Raisable(job, MaxFeeCap)
+        IsLastTip(job, bid) || bid.FeeCap > Raisable(job, MaxFeeCap)
         || (job.Blobs > 0 && bid.BlobFeeCap > Raisable(job, MaxBlobFeeCap));
+
+    /// <summary>Whether that is so because of its tip.</summary>
+    internal bool IsLastTip(PublicationJob job, in FeeBid bid) => bid.Tip > Raisable(job, MaxTip);
 
     /// <summary>Whether the next block comes too late for a job.</summary>
     internal bool HasExpired(PublicationJob job, L1Block head) => head.Timestamp + L1BlockTime >= job.Deadline;

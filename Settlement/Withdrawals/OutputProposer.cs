@@ -50,6 +50,17 @@ public sealed class OutputProposer
         }
     }
 
+    /// <summary>Learns from a follower, and then ticks with its view of L1.</summary>
+    /// <param name="follower">Has rebuilt the proven checkpoint from L1. Call it after each of its steps.</param>
+    /// <param name="cancellationToken">Ends the wait.</param>
+    /// <returns>The checkpoint and what became of its transaction; null where nothing was due.</returns>
+    public async Task<(ulong Number, SenderOutcome Outcome)?> TickAsync(
+        Follower follower, CancellationToken cancellationToken = default)
+    {
+        Learn(follower);
+        return follower.View is { } view ? await TickAsync(view, cancellationToken).ConfigureAwait(false) : null;
+    }
+
     /// <summary>Proposes an output where a checkpoint is newly proven whose state has withdrawals that the one before had not, and waits for the transaction.</summary>
     /// <param name="view">L1 as a watcher saw it last.</param>
     /// <param name="cancellationToken">Ends the wait.</param>

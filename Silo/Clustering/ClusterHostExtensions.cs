@@ -33,10 +33,11 @@ public static class ClusterHostExtensions
         builder.Services.AddSingleton(services => OpenPulse(services, options));
         builder.Services.AddSingleton<ILifecycleParticipant<ISiloLifecycle>>(
             static services => services.GetRequiredService<ClusterPulse>());
-        builder.Services.AddDuties(services => new ClusterStoreWatch(
+        builder.Services.AddHostedDuties(services => new ClusterStoreWatch(
             options,
             services.GetRequiredService<TimeProvider>(),
-            services.GetRequiredService<ILogger<ClusterStoreWatch>>())
+            services.GetRequiredService<ILogger<ClusterStoreWatch>>(),
+            services.GetRequiredService<DutyRunner>())
         {
             Check = token => CheckAsync(services).WaitAsync(token),
             Risk = () => services.GetService<PostgreSqlHosts>()?.Risk,

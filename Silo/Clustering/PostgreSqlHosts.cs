@@ -1,6 +1,8 @@
 using System.Data.Common;
 using System.Globalization;
 using System.Reflection;
+using Cloud.Duties;
+using Microsoft.Extensions.Logging.Abstractions;
 using Npgsql;
 
 namespace Cloud.Silo.Clustering;
@@ -39,7 +41,8 @@ internal sealed class PostgreSqlHosts : DbDataSource
     /// <param name="connection">The operator's connection string.</param>
     /// <param name="timeout">How long a statement may take, where the string does not say.</param>
     /// <param name="refusesLoss">Whether no connection is given out while there is a <see cref="Risk"/>.</param>
-    internal PostgreSqlHosts(string connection, TimeSpan timeout, bool refusesLoss = false)
+    /// <param name="runner">Runs the watch of each host; null for a short check, which reports by its result.</param>
+    internal PostgreSqlHosts(string connection, TimeSpan timeout, bool refusesLoss = false, DutyRunner? runner = null)
     {
         NpgsqlConnectionStringBuilder settings = SettingsOf(connection, timeout);
         _hosts =
@@ -48,7 +51,9 @@ internal sealed class PostgreSqlHosts : DbDataSource
                 SourceOf(new NpgsqlConnectionStringBuilder(settings.ConnectionString) { Host = host })),
         ];
         (_refusesLoss, _risks) = (refusesLoss, new string?[_hosts.Length]);
-        _chosen = _hosts.Length == 1 ? Task.CompletedTask : ChooseAsync();
+        _chosen = _hosts.Length == 1
+            ? Task.CompletedTask
+            : ChooseAsync(runner ?? LoneRunner.Of(TimeProvider.System, NullLogger.Instance));
     }
 
     public override string ConnectionString => _hosts[_choice.Host].ConnectionString;
@@ -156,24 +161,32 @@ internal sealed class PostgreSqlHosts : DbDataSource
         await (await opening.ConfigureAwait(false)).DisposeAsync().ConfigureAwait(false);
 
     /// <summary>Ends when all hosts were asked, or a primary has answered and the others have had a moment.</summary>
-    private async Task ChooseAsync()
+    private async Task ChooseAsync(DutyRunner runner)
     {
-        Task all = Task.WhenAll(_hosts.Select(async (_, host) =>
-        {
-            CancellationToken ended = _ended.Token;
-            await AskAsync(host, ended).ConfigureAwait(false);
-            WatchAsync(host, ended).Ignore();
-        }));
+        TaskCompletionSource[] asked = Array.ConvertAll(
+            _hosts, static _ => new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously));
+        Task all = Task.WhenAny(
+            Task.WhenAll(asked.Select(static first => first.Task)),
+            runner.RepeatAllAsync(asked.Select(Watch), TimeProvider.System, _ended.Token));
         await Task.WhenAny(all, _hasPrimary.Task).ConfigureAwait(false);
         await Task.WhenAny(all, Task.Delay(Poll, TimeProvider.System)).ConfigureAwait(false);
     }
 
-    private async Task WatchAsync(int host, CancellationToken ended)
+    private DutyLoop Watch(TaskCompletionSource asked, int host)
     {
-        while (true)
+        const string Name = "watch-database-host";
+        return DutyLoop.Every(Name, Poll, TimeProvider.System, StepAsync) with { Subject = $"{Name} {host}" };
+
+        async Task StepAsync(CancellationToken ended)
         {
-            await Task.Delay(Poll, TimeProvider.System, ended).ConfigureAwait(false);
-            await AskAsync(host, ended).ConfigureAwait(false);
+            try
+            {
+                await AskAsync(host, ended).ConfigureAwait(false);
+            }
+            finally
+            {
+                asked.TrySetResult();
+            }
         }
     }
 

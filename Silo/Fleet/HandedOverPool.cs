@@ -83,17 +83,21 @@ internal sealed record HandedOverPool(ulong Block, IReadOnlyList<PooledTransacti
 
     /// <summary>Submits the transactions once the chain is rebuilt from L1, and deletes the folder's file.</summary>
     /// <returns>How many the mempool accepted.</returns>
-    /// <remarks>Giving up would lose accepted transactions, so a long wait is only reported.</remarks>
+    /// <remarks>They wait for as long as the mempool would keep them, and are then reported as dropped.</remarks>
     public async Task<int> SubmitAsync(
-        ReplicaNode replica, string folder, Action<string>? say, CancellationToken cancellationToken)
+        ReplicaNode replica, string folder, Action<string>? say, TimeProvider time, CancellationToken cancellationToken)
     {
+        long begin = time.GetTimestamp();
+        long saidAt = begin;
+
         // If L1 has lost blocks meanwhile, the chain may go on below that height.
         ulong signFrom = RollupBackup.SignFrom(folder);
         RestorePause pause = new(replica.Timetable.Consensus, signFrom);
-        while (replica.View.Latest.Number < Block && !(signFrom > 0 && pause.IsOver(replica.View)))
+        string? expired = null;
+        while (expired is null && replica.View.Latest.Number < Block && !(signFrom > 0 && pause.IsOver(replica.View)))
         {
-            await Task.WhenAny(replica.Completion, Task.Delay(Poll, cancellationToken)).Unwrap().ConfigureAwait(false);
-            ObjectDisposedException.ThrowIf(replica.Completion.IsCompleted, replica);
+            string why = $"the chain is at block {replica.View.Latest.Number}, and had reached block {Block}";
+            expired = await WaitAsync(why).ConfigureAwait(false);
         }
 
         int accepted = 0;
@@ -103,32 +107,20 @@ internal sealed record HandedOverPool(ulong Block, IReadOnlyList<PooledTransacti
                 transaction.Anchor is { } bytes ? new Hash256(bytes) : null,
                 transaction.Conditions is { } conditions ? Conditions.Decode(conditions) : null);
 
-            // The former host has accepted it, so neither congestion nor a full backlog may turn it away.
-            SubmitOutcome outcome;
-            long since = TimeProvider.System.GetTimestamp();
-            while ((outcome = await replica.TakeOverAsync(transaction.Raw, terms).WaitAsync(cancellationToken)
-                .ConfigureAwait(false)) is SubmitOutcome.WaitsForL1 or SubmitOutcome.Overloaded or SubmitOutcome.Refused
-                {
-                    Reason: PoolRefusal.Congested or PoolRefusal.NoRoom or PoolRefusal.SettlementBehind,
-                })
+            SubmitOutcome? outcome = null;
+            while (outcome is null && expired is null)
             {
-                if (TimeProvider.System.GetElapsedTime(since) > LongWait)
+                outcome = await replica.TakeOverAsync(transaction.Raw, terms).WaitAsync(cancellationToken)
+                    .ConfigureAwait(false);
+                if (FindDelay(outcome) is { } why)
                 {
-                    since = TimeProvider.System.GetTimestamp();
-                    string why = outcome switch
-                    {
-                        SubmitOutcome.Refused full => full.Reason.Message,
-                        SubmitOutcome.WaitsForL1 => "the chain waits for L1",
-                        _ => "the node is overloaded",
-                    };
-                    say?.Invoke($"handed-over transactions still wait: {why}");
+                    (outcome, expired) = (null, await WaitAsync(why).ConfigureAwait(false));
                 }
-
-                await Task.Delay(Poll, cancellationToken).ConfigureAwait(false);
             }
 
             string? reason = outcome switch
             {
+                null => $"it has expired after a move to another host: {expired}",
                 SubmitOutcome.Refused refused => refused.Reason.Message,
                 SubmitOutcome.AnchorUnknown unknown => new DropReason.AnchorLost(unknown.Anchor).Message,
                 _ => null,
@@ -143,5 +135,32 @@ internal sealed record HandedOverPool(ulong Block, IReadOnlyList<PooledTransacti
 
         File.Delete(Path.Combine(folder, FileName));
         return accepted;
+
+        // Returns the cause once the time is over.
+        async Task<string?> WaitAsync(string why)
+        {
+            if (time.GetElapsedTime(saidAt) > LongWait)
+            {
+                saidAt = time.GetTimestamp();
+                say?.Invoke($"handed-over transactions still wait: {why}");
+            }
+
+            await Task.WhenAny(replica.Completion, Task.Delay(Poll, time, cancellationToken)).Unwrap()
+                .ConfigureAwait(false);
+            ObjectDisposedException.ThrowIf(replica.Completion.IsCompleted, replica);
+            return time.GetElapsedTime(begin) > replica.Options.Pool.Lifetime ? why : null;
+        }
     }
+
+    /// <summary>The former host has accepted it, so neither congestion nor a full backlog may turn it away.</summary>
+    private static string? FindDelay(SubmitOutcome outcome) => outcome switch
+    {
+        SubmitOutcome.WaitsForL1 => "the chain waits for L1",
+        SubmitOutcome.Overloaded => "the node is overloaded",
+        SubmitOutcome.Refused
+        {
+            Reason: PoolRefusal.Congested or PoolRefusal.NoRoom or PoolRefusal.SettlementBehind,
+        } full => full.Reason.Message,
+        _ => null,
+    };
 }

@@ -1,3 +1,4 @@
+using Cloud.Duties;
 using Cloud.Gateway.Eth;
 using Cloud.Replica.Node;
 using Cloud.Replica.Views;
@@ -50,7 +51,13 @@ internal sealed class HostedRollup(string name, RollupHostOptions options, Semap
     /// <summary>Where requests for it go; null while it does not run.</summary>
     internal Uri? Address => (_state as HostedState.Running)?.Address;
 
-    internal void Start() => _life = Task.Run(LiveAsync);
+    internal void Start()
+    {
+        DutyLoop life = new(
+            new DutyKind("host-rollup"), LiveAsync, token => Task.Delay(_retries.Failed(), TimeProvider.System, token));
+        _life = LoneRunner.Of(TimeProvider.System, (line, _) => options.Progress?.Invoke(line))
+            .RepeatAllAsync([life with { Timeout = null }], TimeProvider.System, _ended.Token);
+    }
 
     /// <summary>Closes it to transactions and waits until all that can run are on L1, then runs an action.</summary>
     /// <param name="drained">The action. If the rollup still runs after it, it accepts transactions again.</param>
@@ -138,40 +145,26 @@ internal sealed class HostedRollup(string name, RollupHostOptions options, Semap
         }
     }
 
-    private async Task LiveAsync()
+    /// <summary>Runs it once, and keeps the cause of its end for the host's list.</summary>
+    private async Task LiveAsync(CancellationToken ended)
     {
-        while (!_ended.IsCancellationRequested)
+        string reason = "it has stopped";
+        try
         {
-            try
-            {
-                await RunAsync().ConfigureAwait(false);
-                _state = new HostedState.Failed("it has stopped");
-            }
-            catch (OperationCanceledException) when (_ended.IsCancellationRequested)
-            {
-                return;
-            }
-            catch (RollupStartException exception)
-            {
-                _state = new HostedState.Failed($"{exception.What} {exception.Remedy}");
-            }
-            catch (StorageException exception)
-            {
-                _state = new HostedState.Failed($"{exception.File}: {exception.Rule} {exception.Remedy}");
-            }
-            catch (Exception exception)
-            {
-                // Whatever is wrong with one rollup must not end the process of all.
-                _state = new HostedState.Failed(exception.GetBaseException().Message);
-            }
-
-            if (_state is HostedState.Failed failed)
-            {
-                options.Progress?.Invoke($"does not run: {failed.Reason}");
-            }
-
-            await Task.Delay(_retries.Failed(), _ended.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            await RunAsync().ConfigureAwait(false);
         }
+        catch (Exception exception) when (exception is not OperationCanceledException || !ended.IsCancellationRequested)
+        {
+            reason = exception switch
+            {
+                RollupStartException start => $"{start.What} {start.Remedy}",
+                StorageException storage => $"{storage.File}: {storage.Rule} {storage.Remedy}",
+                _ => exception.GetBaseException().Message,
+            };
+        }
+
+        _state = new HostedState.Failed(reason);
+        options.Progress?.Invoke($"does not run: {reason}");
     }
 
     private async Task RunAsync()
@@ -202,7 +195,7 @@ internal sealed class HostedRollup(string name, RollupHostOptions options, Semap
             options.Progress?.Invoke($"runs, chain id {host.ChainId}");
             if (HandedOverPool.Load(Folder) is { } pool)
             {
-                int accepted = await pool.SubmitAsync(host.Replica, Folder, options.Progress, _ended.Token)
+                int accepted = await pool.SubmitAsync(host.Replica, Folder, options.Progress, host.Clock, _ended.Token)
                     .ConfigureAwait(false);
                 options.Progress?.Invoke($"accepted {accepted} of {pool.Transactions.Count} handed-over transactions");
             }

@@ -1,3 +1,4 @@
+using Cloud.Duties;
 using Cloud.Protocol.Primitives;
 using Cloud.Settlement.Deployment;
 using Cloud.Settlement.L1;
@@ -77,15 +78,29 @@ internal sealed class RollupCreation(string folder, CreationRecord record, Fleet
                 await other._ended.Task.WaitAsync(stopped).ConfigureAwait(false);
             }
 
-            while (await AttemptAsync(adopt, stopped).ConfigureAwait(false) is { } failed)
+            TimeSpan pause = default;
+            if (!await LoneRunner.Of(TimeProvider.System, (line, _) => options.Progress?.Invoke($"{Name}: {line}"))
+                .RepeatUntilAsync(
+                    "create-rollup", StepAsync, token => Task.Delay(pause, TimeProvider.System, token), stopped)
+                .ConfigureAwait(false))
             {
+                stopped.ThrowIfCancellationRequested();
+            }
+
+            async Task<bool> StepAsync(CancellationToken token)
+            {
+                if (await AttemptAsync(adopt, token).ConfigureAwait(false) is not { } failed)
+                {
+                    return true;
+                }
+
+                pause = failed.IsCostlyToRepeat ? Timeout.InfiniteTimeSpan : _retries.Failed();
                 string next = failed.IsCostlyToRepeat
                     ? "Another attempt may cost ETH, so check L1 and restart the host to retry"
                     : "It is retried";
                 _failure = $"{failed.What} {next}; cloud rollup cancel {Name} abandons it.";
                 options.Progress?.Invoke($"{Name}: {_failure}");
-                await Task.Delay(failed.IsCostlyToRepeat ? Timeout.InfiniteTimeSpan : _retries.Failed(), stopped)
-                    .ConfigureAwait(false);
+                return false;
             }
         }
         catch (OperationCanceledException) when (stopped.IsCancellationRequested)

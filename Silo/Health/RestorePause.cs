@@ -1,3 +1,4 @@
+using Cloud.Consensus.Proposing;
 using Cloud.Protocol.Signing;
 using Cloud.Protocol.Time;
 using Cloud.Replica.Views;
@@ -18,6 +19,6 @@ internal sealed class RestorePause(ConsensusTimetable timetable, ulong signFrom)
         + (ulong)Math.Ceiling(timetable.Timing.L1Slot * L1Blocks / timetable.Timing.Slot);
 
     /// <summary>Whether the chain has an attested block from after the restore.</summary>
-    public bool IsOver(ReplicaView view) => signFrom == 0
-        || view.FindHeader(view.Tips.Attested.Number)?.Timestamp >= timetable.ChunkTimestamp(signFrom, 0);
+    public bool IsOver(ReplicaView view) =>
+        RestoredChain.HasBuilt(view.FindHeader(view.Tips.Attested.Number), timetable, signFrom);
 }

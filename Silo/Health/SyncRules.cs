@@ -13,7 +13,7 @@ internal sealed class SyncRules(AlarmRegistry alarms)
     internal const int StuckPolls = 20;
 
     /// <summary>L1 blocks by which the replica may trail the watcher without having old answers.</summary>
-    private const ulong UsualLag = 8;
+    internal const ulong UsualLag = 8;
 
     private int _polls;
     private int _idlePolls;

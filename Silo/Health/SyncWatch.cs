@@ -1,6 +1,7 @@
 using Cloud.Replica.Node;
 using Cloud.Settlement.Alarms;
 using Cloud.Settlement.Rollups;
+using Cloud.Silo.Hosting;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
 using static System.FormattableString;
 
@@ -14,6 +15,12 @@ internal sealed class SyncWatch : IHealthCheck
 
     private const string NoSilo = "no silo of the cluster is running, and a gateway follows L1 only with one";
 
+    private const string Unconfirmed =
+        "the node has started without L1, and has neither caught up with L1 nor seen a new block since";
+
+    // The alarm comes after 20 blocks of L1, which on a development chain is less than a busy machine may need.
+    private static readonly TimeSpan LongestStuck = TimeSpan.FromMinutes(5);
+
     private readonly ReplicaNode _replica;
     private readonly RollupL1 _l1;
     private readonly AlarmRegistry _alarms;
@@ -21,7 +28,9 @@ internal sealed class SyncWatch : IHealthCheck
     private readonly RestorePause _pause;
     private readonly Func<bool> _restsElsewhere;
     private readonly SyncRules _rules;
+    private readonly long _startedAt;
     private volatile bool _hasBuilt;
+    private volatile bool _isConfirmed;
 
     /// <param name="replica">The replica.</param>
     /// <param name="l1">L1.</param>
@@ -29,16 +38,19 @@ internal sealed class SyncWatch : IHealthCheck
     /// <param name="repair">Gives the cause of the repair that runs; null for none.</param>
     /// <param name="pause">The pause of its validators.</param>
     /// <param name="restsElsewhere">Whether other processes, which were not restored, may let the chain idle.</param>
+    /// <param name="now">The time of the start.</param>
     internal SyncWatch(
         ReplicaNode replica,
         RollupL1 l1,
         AlarmRegistry alarms,
         Func<string?> repair,
         RestorePause pause,
-        Func<bool> restsElsewhere)
+        Func<bool> restsElsewhere,
+        DateTimeOffset now)
     {
         (_replica, _l1, _alarms, _repair, _pause) = (replica, l1, alarms, repair, pause);
         (_restsElsewhere, _rules) = (restsElsewhere, new SyncRules(alarms));
+        (_startedAt, _isConfirmed) = (now.ToUnixTimeSeconds(), !l1.StartedWithoutL1);
         l1.Failed += failure => _rules.RecordFailure(failure.Message);
     }
 
@@ -55,12 +67,43 @@ internal sealed class SyncWatch : IHealthCheck
 
     private bool HasBuilt => _hasBuilt || (_hasBuilt = _pause.IsOver(_replica.View)) || _restsElsewhere();
 
+    /// <summary>Whether L1 or a new block shows that the chain has not gone on without the stored state.</summary>
+    private bool IsConfirmed => _isConfirmed
+        || (long?)_replica.View.FindHeader(_replica.View.Tips.Attested.Number)?.Timestamp >= _startedAt;
+
+    /// <summary>Waits until a replica has caught up with L1 after its start.</summary>
+    /// <exception cref="RollupStartException">It has stopped, or makes no progress.</exception>
+    internal static async Task WaitAsync(
+        ReplicaNode replica, AlarmRegistry alarms, TimeProvider time, CancellationToken cancellationToken)
+    {
+        while (!replica.Synced.IsCompleted)
+        {
+            if (replica.Completion.IsCompleted)
+            {
+                Exception? cause = replica.Completion.Exception?.GetBaseException();
+                throw new RollupStartException(
+                    $"The node has stopped while it caught up with L1. {cause?.Message}", "Start it again.", cause);
+            }
+
+            if (alarms.Active.FirstOrDefault(static alarm => alarm.Kind == SyncRules.Stuck) is { } stuck
+                && time.GetUtcNow() - stuck.Since > LongestStuck)
+            {
+                throw new RollupStartException(stuck.Cause, stuck.Remedy);
+            }
+
+            Task poll = Task.Delay(replica.Genesis.Timing.L1Slot, time, cancellationToken);
+            await Task.WhenAny(replica.Synced, replica.Completion, poll).ConfigureAwait(false);
+            cancellationToken.ThrowIfCancellationRequested();
+        }
+    }
+
     /// <inheritdoc/>
     public Task<HealthCheckResult> CheckHealthAsync(
         HealthCheckContext context, CancellationToken cancellationToken = default) => Task.FromResult(
         WaitsForSilo() ? HealthCheckResult.Unhealthy(NoSilo)
         : !IsSynced ? HealthCheckResult.Unhealthy("the node is catching up with L1")
         : !HasBuilt ? HealthCheckResult.Unhealthy("the node has built no block since its restore")
+        : !IsConfirmed ? HealthCheckResult.Unhealthy(Unconfirmed)
         : HealthCheckResult.Healthy());
 
     /// <summary>Whether a block is due in a slot; null if that is not for the start to say.</summary>
@@ -76,9 +119,11 @@ internal sealed class SyncWatch : IHealthCheck
         }
 
         // L1's head first, so that a block which arrives in between is no lag.
+        bool hasRead = _l1.HasReadL1;
         ulong? head = _l1.View?.Head.Number;
         (ulong followed, bool lacks) =
             await _replica.FindL1ProgressAsync().WaitAsync(cancellationToken).ConfigureAwait(false);
+        _isConfirmed = IsConfirmed || (hasRead && !lacks && followed + SyncRules.UsualLag >= head);
         _rules.Observe(
             new SyncObservation(head, _l1.HistoryLeft, followed, lacks, _replica.View.Latest.Number),
             IsSynced,

@@ -16,7 +16,7 @@ internal static class HostConfiguration
     /// <exception cref="RollupStartException">Something is configured badly, or a port is taken.</exception>
     internal static SiloOptions Read(IConfiguration configuration, RollupHostOptions options)
     {
-        SiloOptions silo = Bind<SiloOptions>(configuration, SiloOptions.Section);
+        SiloOptions silo = ReadSilo(configuration);
 
         if (silo.Role != SiloRole.Silo && GatewayExtensions.FindFault(configuration) is { } wrong)
         {
@@ -31,6 +31,11 @@ internal static class HostConfiguration
 
         return SiloPorts.FindFault(silo) is { } fault ? throw new RollupStartException(fault, "Stop the program that uses the port, choose another one, or omit the setting for a single process.") : silo;
     }
+
+    /// <summary>Reads the options of the silo, without the checks that need a process to run it.</summary>
+    /// <exception cref="RollupStartException">A value is none of its kind.</exception>
+    internal static SiloOptions ReadSilo(IConfiguration configuration) =>
+        Bind<SiloOptions>(configuration, SiloOptions.Section);
 
     /// <summary>Reads what the configuration says of keys outside of the data folder.</summary>
     /// <exception cref="RollupStartException">A value is none of its kind, or is not for such a node.</exception>

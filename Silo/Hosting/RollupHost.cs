@@ -521,7 +521,8 @@ public sealed class RollupHost : IAsyncDisposable
             pause,
             () => silo is { IsClustered: true, LongestRest.Ticks: > 0 }
                 && all.GetRequiredService<IClusterMembershipService>().CurrentSnapshot.Members.Values
-                    .Count(static member => member.Status == SiloStatus.Active) > 1)
+                    .Count(static member => member.Status == SiloStatus.Active) > 1,
+            Clock.GetUtcNow())
         {
             WaitsForSilo = () => all.GetRequiredService<SiloNode>().WaitsForSilo,
         });

@@ -16,7 +16,7 @@ using Microsoft.Extensions.Logging;
 namespace Cloud.Silo.Rollups;
 
 /// <summary>What somebody has to do on L1 for a rollup, by what L1 alone shows: draw committees, remove bad checkpoints, prove epochs; bring evidence of contradictory signatures there, and locked checkpoints that their proposers have not posted.</summary>
-public sealed partial class L1Duties : IDutyService
+public sealed partial class L1Duties : HostedDuties
 {
     private readonly Prover _prover;
     private readonly Keeper _keeper;
@@ -42,7 +42,9 @@ public sealed partial class L1Duties : IDutyService
         TimeProvider time,
         ILogger<L1Duties> logger,
         AlarmRegistry alarms,
-        RollupL1 l1)
+        RollupL1 l1,
+        DutyRunner runner)
+        : base(runner)
     {
         _prover = prover;
         _keeper = keeper;
@@ -68,7 +70,7 @@ public sealed partial class L1Duties : IDutyService
 
     /// <inheritdoc/>
     /// <remarks>Each duty has a loop of its own, so a prover that waits for blobs holds up no committee.</remarks>
-    IEnumerable<DutyLoop> IDutyService.Loops() =>
+    private protected override IEnumerable<DutyLoop> Loops() =>
     [
         new(new DutyKind("prove"), ProveAsync, _l1.Watcher.WaitForPollAsync) { Alarm = NodeAlarms.L1DutiesFailed },
         OnDuty("upkeep", KeepUpAsync),

@@ -391,7 +391,7 @@ public sealed class RollupNode : IAsyncDisposable
                 services.AddDuties(services => OpenRollCall(services, silo, senders));
             }
 
-            services.AddDuties(services => OpenDuties(services, silo, senders));
+            services.AddHostedDuties(services => OpenDuties(services, silo, senders));
         }
         else if (_options.Watchtower is { } key)
         {
@@ -515,7 +515,8 @@ public sealed class RollupNode : IAsyncDisposable
             _time,
             services.GetRequiredService<ILogger<L1Duties>>(),
             Alarms,
-            services.GetRequiredService<RollupL1>())
+            services.GetRequiredService<RollupL1>(),
+            services.GetRequiredService<DutyRunner>())
         {
             ProvesAlways = _proving.StandsBy,
             HasUpkeepTurn = view => IsFounder || new UpkeepTurn(_clock, (uint)genesis.Timing.L1Slot.TotalSeconds)

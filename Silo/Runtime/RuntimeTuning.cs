@@ -1,3 +1,4 @@
+using Cloud.Duties;
 using Cloud.Settlement.Work;
 using Cloud.Silo.Hosting;
 using Microsoft.Extensions.Configuration;
@@ -12,18 +13,15 @@ namespace Cloud.Silo.Runtime;
 public sealed class RuntimeTuning : IDisposable
 {
     private readonly CancellationTokenSource _stop = new();
-    private readonly Thread _thread;
+    private readonly Task _loop;
     private bool _isDisposed;
 
     private RuntimeTuning(RuntimeOptions options, IManagedHeap heap, TimeProvider time)
     {
         GcSchedule schedule = new(options, heap, time);
-        _thread = new Thread(() => Run(schedule, options.YoungInterval, time))
-        {
-            IsBackground = true,
-            Name = "gc-tuning",
-        };
-        _thread.Start();
+        DutyLoop collect = DutyLoop.Every("collect-garbage", options.YoungInterval, time, schedule.Tick);
+        _loop = LoneRunner.Of(time, static (line, _) => Console.Error.WriteLine(line))
+            .RepeatAllAsync([collect with { WaitsFirst = true }], time, _stop.Token);
     }
 
     /// <summary>Starts the service with the settings in <c>Silo:Runtime</c>.</summary>
@@ -44,7 +42,7 @@ public sealed class RuntimeTuning : IDisposable
         if (!Interlocked.Exchange(ref _isDisposed, true))
         {
             _stop.Cancel();
-            _thread.Join();
+            _loop.GetAwaiter().GetResult();
             _stop.Dispose();
         }
     }
@@ -54,20 +52,5 @@ public sealed class RuntimeTuning : IDisposable
         ArgumentNullException.ThrowIfNull(configuration);
         RuntimeOptions options = HostConfiguration.ReadRuntime(configuration);
         return options.Enabled ? new RuntimeTuning(options, heap, time) : null;
-    }
-
-    private void Run(GcSchedule schedule, TimeSpan interval, TimeProvider time)
-    {
-        while (true)
-        {
-            Task.Delay(interval, time, _stop.Token)
-                .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing).GetAwaiter().GetResult();
-            if (_stop.IsCancellationRequested)
-            {
-                return;
-            }
-
-            schedule.Tick();
-        }
     }
 }

@@ -14,7 +14,7 @@ public sealed partial class DutyTests
 
     [Fact]
     public void Only_the_runner_has_a_background_service() => Assert.Equal(
-        ["Duties/DutyHost.cs"],
+        ["Duties/HostedDuties.cs"],
         Sources(static text => text.Contains("BackgroundService", StringComparison.Ordinal), ""));
 
     [Fact]

@@ -4,10 +4,14 @@ using Cloud.Gateway.Operators;
 using Cloud.Protocol.Primitives;
 using Cloud.Replica.Chains;
 using Cloud.Replica.Genesis;
+using Cloud.Settlement.Following;
+using Cloud.Settlement.Rollups;
 using Cloud.Settlement.Withdrawals;
+using Cloud.Silo.Clustering;
 using Cloud.Silo.Rollups;
 using Cloud.Testing.L1;
 using Cloud.Testing.Load;
+using Microsoft.Extensions.Hosting;
 
 namespace Cloud.Testing.Tests;
 
@@ -32,6 +36,11 @@ public sealed class ReleasedNamesTests
             ["ExitAsync", "FindAsync", "RegisterAsync", "WithdrawAsync", "get_Payments"],
             typeof(IHostedValidators).GetMethods().Where(static method => method.IsAbstract)
                 .Select(static method => method.Name).Order(StringComparer.Ordinal));
+        Assert.NotNull(typeof(RollupL1).GetMethod("RunAsync", [typeof(CancellationToken)]));
+        Assert.NotNull(typeof(OutputProposer).GetMethod("TickAsync", [typeof(Follower), typeof(CancellationToken)]));
+        Assert.All(
+            [typeof(L1Duties), typeof(ClusterStoreWatch)],
+            static type => Assert.True(type.IsSubclassOf(typeof(BackgroundService))));
         Assert.NotNull(typeof(BlockStore).GetMethod("RemoveBefore", [typeof(ulong)]));
         Assert.NotNull(typeof(DiskChainStorage).GetMethod("Open", [typeof(string), typeof(WorldStateOptions)]));
         Assert.Equal(21_000UL, new TokenBridgeStep.Send(true, default, default, default, 21_000, "pays").GasLimit);

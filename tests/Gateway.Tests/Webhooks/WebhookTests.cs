@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using System.Net;
 using System.Text.Json;
+using Cloud.Duties;
 using Cloud.Gateway.Keys;
 using Cloud.Gateway.Status;
 using Cloud.Gateway.Webhooks;
@@ -211,8 +212,10 @@ public sealed partial class WebhookTests
             store ??= new MemoryTenantStore(TimeProvider.System);
             KeyCache keys = new(new KeyOptions(), TimeProvider.System);
             keys.Update(TenantRecord.None);
+            TimeProvider time = TimeProvider.System;
+            DutyRunner runner = LoneRunner.Of(time, NullLogger.Instance);
             WebhookService service =
-                new(log, options, keys, store, TimeProvider.System, NullLogger<WebhookDelivery>.Instance, () => true);
+                new(log, options, keys, store, time, NullLogger<WebhookDelivery>.Instance, runner, () => true);
             return new Hook(service, store, WebhookRules.AllOf(options, TenantConfig.Empty).Single());
         }
 

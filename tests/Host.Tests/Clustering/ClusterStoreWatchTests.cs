@@ -1,6 +1,6 @@
 using Cloud.Silo;
 using Cloud.Silo.Clustering;
-using Cloud.Tests;
+using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 
 namespace Cloud.Host.Tests.Clustering;
@@ -13,8 +13,9 @@ public sealed class ClusterStoreWatchTests
         FirstLine log = new();
 
         // Not a database, so that nobody is asked; each look at the clock is 600 ms later.
-        ClusterStoreWatch watch = new(new SiloOptions { GrainStorage = GrainStorageKind.Azure }, new Clock(), log);
-        await using TestDuties running = await TestDuties.StartAsync(watch);
+        using BackgroundService watch =
+            new ClusterStoreWatch(new SiloOptions { GrainStorage = GrainStorageKind.Azure }, new Clock(), log);
+        await watch.StartAsync(TestContext.Current.CancellationToken);
         Assert.Contains("is slow: it took 600 ms", await log.Text.Task.WaitAsync(TimeSpan.FromMinutes(1), TestContext.Current.CancellationToken), StringComparison.Ordinal);
     }
 

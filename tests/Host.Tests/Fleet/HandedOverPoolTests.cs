@@ -49,7 +49,8 @@ public sealed class HandedOverPoolTests : IDisposable
         HandedOverPool pool = HandedOverPool.Load(_folder)!;
         Transaction lost = Transfer(2);
         pool = pool with { Transactions = [.. pool.Transactions, new(lost.Raw.ToArray(), lost.Hash.ToArray())] };
-        Assert.Equal(2, await pool.SubmitAsync(next, _folder, null, TestContext.Current.CancellationToken));
+        CancellationToken token = TestContext.Current.CancellationToken;
+        Assert.Equal(2, await pool.SubmitAsync(next, _folder, null, TimeProvider.System, token));
         Assert.All(sent, one => Assert.Equal(conditions, next.Pool.TermsOf(one.Hash)?.Conditions));
         Assert.IsType<TransactionStatus.Dropped>(next.FindReport(lost.Hash)?.Status);
 

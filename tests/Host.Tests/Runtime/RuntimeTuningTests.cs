@@ -63,6 +63,14 @@ public sealed class RuntimeTuningTests
         Assert.Equal(1, _heap.Young);
     }
 
+    [Fact]
+    public async Task The_service_goes_on_after_a_collection_that_fails()
+    {
+        (_heap.AllocatedBytes, _heap.FailsOnce) = (100 * MiB, true);
+        using RuntimeTuning? tuning = Start("YoungInterval", "10ms");
+        await _heap.Collected.Task.WaitAsync(TimeSpan.FromMinutes(1), TestContext.Current.CancellationToken);
+    }
+
     [Theory]
     [InlineData("YoungInterval", "1ms")]
     [InlineData("YoungThresholdMiB", "0")]
@@ -106,8 +114,16 @@ public sealed class RuntimeTuningTests
 
         public TaskCompletionSource Collected { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
+        public bool FailsOnce { get; set; }
+
         public void CollectYoung()
         {
+            if (FailsOnce)
+            {
+                (AllocatedBytes, FailsOnce) = (2 * AllocatedBytes, false);
+                throw new InvalidOperationException("planted");
+            }
+
             Young++;
             Collected.TrySetResult();
         }

@@ -2,18 +2,21 @@ using System.Diagnostics;
 using System.Text.Json;
 using Cloud.Execution.State;
 using Cloud.Protocol.Primitives;
+using Cloud.Protocol.Transactions;
 using Cloud.Replica.Chains;
 using Cloud.Replica.Genesis;
 using Cloud.Replica.Node;
 using Cloud.Replica.Snapshots;
 using Cloud.Settlement.BlobStores;
 using Cloud.Settlement.Contracts;
+using Cloud.Settlement.Deployment;
 using Cloud.Settlement.L1;
 using Cloud.Settlement.L1Events;
 using Cloud.Settlement.Rollups;
 using Cloud.Settlement.Tests.Proving;
 using Cloud.Settlement.Tests.Support;
 using Cloud.Settlement.Watching;
+using Cloud.Silo.Fleet;
 using Cloud.Silo.Rollups;
 using Cloud.Testing.L1;
 
@@ -72,7 +75,7 @@ public sealed class EveryCheckpointTests : IAsyncLifetime
     {
         await PostAsync(Postings[..2]);
         await ProveAsync(_ends[^1].Number);
-        await RebuildAsync("restored");
+        await RestoreAsync("restored");
         await ClaimAsync("claim", _ends[^1].Balance);
     }
 
@@ -81,13 +84,16 @@ public sealed class EveryCheckpointTests : IAsyncLifetime
     public async Task Restore_repair_move_snapshot_and_claim_work_from_every_checkpoint()
     {
         await PostAsync(Postings);
-        await RebuildAsync("restored 0");
+        await RestoreAsync("restored 0");
         foreach ((ulong number, ulong block, UInt256 balance) in _ends)
         {
             await ProveAsync(number);
 
-            // A restore and a move begin with an empty folder, and a repair with the damaged one beside it.
-            string restored = await RebuildAsync($"restored {number}");
+            string restored = await RestoreAsync($"restored {number}");
+            await MoveAsync(restored, $"moved {number}", block);
+
+            // A repair begins with an empty folder, and the damaged one beside it.
+            _deployment.Save(Directory.CreateDirectory(_scene.PathOf($"repaired {number}")).FullName);
             await RebuildAsync($"repaired {number}", setAside: Path.Combine(restored, ReplicaFolder.Name));
 
             string store = _scene.PathOf($"snapshots {number}");
@@ -95,9 +101,7 @@ public sealed class EveryCheckpointTests : IAsyncLifetime
             SnapshotManifest? written = await new SnapshotWriter(
                 snapshots, _deployment, _anvil.Client, TimeProvider.System).CreateAsync(restored, _limit.Token);
             Assert.Equal((number, block), (written?.Checkpoint, written?.Block));
-            await new SnapshotInstaller(snapshots, _deployment, _anvil.Client)
-                .InstallNodeAsync(_scene.PathOf($"installed {number}"), _limit.Token);
-            await RebuildAsync($"installed {number}");
+            await RestoreAsync($"installed {number}", "--snapshot", store, "--l1", $"{_anvil.Address}");
 
             await ClaimAsync($"claim {number}", balance);
             await ClaimAsync($"claim from a snapshot {number}", balance, "--snapshot", store);
@@ -134,18 +138,55 @@ public sealed class EveryCheckpointTests : IAsyncLifetime
         await _anvil.AskAsync("anvil_mine", 6);
     }
 
-    /// <summary>Runs a node on a folder until it has L1's chain.</summary>
+    /// <summary>Makes a folder with the real commands, and runs a node on it.</summary>
+    private async Task<string> RestoreAsync(string name, params string[] more)
+    {
+        string backup = _scene.PathOf("backup.tar.gz");
+        if (!File.Exists(backup))
+        {
+            string founder = Directory.CreateDirectory(_scene.PathOf("founder")).FullName;
+            _deployment.Save(founder);
+            _ = RollupKeys.LoadOrCreate(Path.Combine(founder, RollupKeys.FileName), validators: 1);
+            await CloudAsync("backup", backup, "--data", founder);
+        }
+
+        await CloudAsync(["restore", backup, "--data", _scene.PathOf(name), .. more]);
+        return await RebuildAsync(name);
+    }
+
+    /// <summary>Does what the two hosts of a move do, with a transaction that waits for its nonce.</summary>
+    private async Task MoveAsync(string from, string name, ulong block)
+    {
+        Transaction waiting = new TransactionFields
+        {
+            ChainId = TestRollup.L2ChainId,
+            Nonce = _scene.Chain.Layer.TryProve(TestChain.Rich.First(), [])!.Account!.Value.Nonce + 1,
+            GasLimit = 21_000,
+            MaxFeePerGas = 100_000_000_000,
+            MaxPriorityFeePerGas = 1_000_000,
+            To = Anvil.Rich,
+        }.Sign(TestRollup.Key("user 0"));
+        HandedOverPool pool = new(block, [new PooledTransaction(waiting.Raw.ToArray(), null)]);
+        string archive = _scene.PathOf($"{name}.tar.gz");
+        await File.WriteAllBytesAsync(archive, RollupHandover.Pack(from, pool, Assert.Fail), _limit.Token);
+        _ = RollupHandover.Unpack(archive, _scene.PathOf(name), TimeProvider.System.GetUtcNow());
+        Assert.NotNull(HandedOverPool.Load(_scene.PathOf(name)));
+        await RebuildAsync(name);
+    }
+
+    /// <summary>Follows L1 with a folder's rollup until it has the chain, and takes handed-over transactions.</summary>
     private async Task<string> RebuildAsync(string name, string? setAside = null)
     {
         string folder = _scene.PathOf(name);
+        RollupDeployment deployment = RollupDeployment.Load(folder)!;
         L1Block head = await _anvil.HeadAsync();
         ShiftedTime time = new(DateTimeOffset.FromUnixTimeSeconds((long)head.Timestamp) - DateTimeOffset.UtcNow);
         await using ReplicaNode replica = await ReplicaNode.OpenAsync(
-            _scene.Genesis,
+            deployment.Genesis,
             new ReplicaOptions { DataFolder = Path.Combine(folder, ReplicaFolder.Name) },
             new ReplicaServices { Time = time });
         using WorldState followed =
-            RebuiltRollup.OpenWorld(Path.Combine(folder, ReplicaFolder.FollowerName), _scene.Genesis);
+            RebuiltRollup.OpenWorld(Path.Combine(folder, ReplicaFolder.FollowerName), deployment.Genesis);
         using BeaconBlobSource beacon = new(new BeaconOptions { Endpoint = _beacon.Address }, TimeProvider.System);
         using RollupL1 l1 = new(
             _anvil.Client,
@@ -153,7 +194,7 @@ public sealed class EveryCheckpointTests : IAsyncLifetime
             new BlobArchive(new FileBlobStore(Path.Combine(folder, "blobs")), beacon),
             new RollupL1Options
             {
-                Watcher = RebuiltRollup.WatcherOptionsOf(_deployment, replica.Disk!, followed),
+                Watcher = RebuiltRollup.WatcherOptionsOf(deployment, replica.Disk!, followed),
                 Folder = Path.Combine(folder, StoredWatcher.FolderName),
                 Context = Rollup.Context,
                 Clock = RollupClock.Of(Rollup.Parameters),
@@ -169,6 +210,11 @@ public sealed class EveryCheckpointTests : IAsyncLifetime
         {
             await replica.SyncAsync(head.Number, setAside is null ? [] : [setAside], TimeSpan.Zero, stop.Token);
             Assert.Equal(_scene.Chain.HeadHash, replica.View.Tips.Checkpointed.Hash);
+            if (HandedOverPool.Load(folder) is { } pool)
+            {
+                Assert.Equal(1, await pool.SubmitAsync(replica, folder, null, time, stop.Token));
+            }
+
             while (replica.Disk!.Head!.Number < replica.View.Tips.Proven.Number)
             {
                 // Blocks that were executed after L1's last block settle with a later one.
@@ -203,11 +249,17 @@ public sealed class EveryCheckpointTests : IAsyncLifetime
         await _anvil.AskAsync("anvil_setBalance", $"{TestChain.Rich.First()}", "0x56bc75e2d63100000");
         await _anvil.AskAsync("anvil_setBalance", $"{_deployment.Portal}", "0xffffffffffffffffffffffff");
         await _scene.WaitAsync(2 * ProvingScene.CloseDelay);
-        string[] arguments =
-        [
-            Path.Combine(AppContext.BaseDirectory, "cloud.dll"), "claim", "--json", "--data", folder,
-            "--l1", $"{_anvil.Address}", "--beacon", $"{_beacon.Address}", .. more,
-        ];
+        string[] l1 = ["--l1", $"{_anvil.Address}", "--beacon", $"{_beacon.Address}"];
+        using JsonDocument claimed =
+            JsonDocument.Parse(await CloudAsync(["claim", "--json", "--data", folder, .. l1, .. more]));
+        Assert.Equal(balance, UInt256.Parse(claimed.RootElement.GetProperty("wei").GetString()!));
+        await _anvil.AskAsync("evm_revert", before);
+    }
+
+    /// <summary>Runs a command that must succeed, and returns its output.</summary>
+    private async Task<string> CloudAsync(params string[] command)
+    {
+        string[] arguments = [Path.Combine(AppContext.BaseDirectory, "cloud.dll"), .. command];
         ProcessStartInfo start =
             new("dotnet", arguments) { RedirectStandardOutput = true, RedirectStandardError = true };
         start.Environment["PRECONF_L1_KEY"] = Hex.Encode(TestRollup.Key("user 0"));
@@ -216,9 +268,7 @@ public sealed class EveryCheckpointTests : IAsyncLifetime
         Task<string> errors = process.StandardError.ReadToEndAsync(_limit.Token);
         string output = await process.StandardOutput.ReadToEndAsync(_limit.Token);
         await process.WaitForExitAsync(_limit.Token);
-        Assert.True(process.ExitCode == 0, $"{name}: {await errors}");
-        using JsonDocument claimed = JsonDocument.Parse(output);
-        Assert.Equal(balance, UInt256.Parse(claimed.RootElement.GetProperty("wei").GetString()!));
-        await _anvil.AskAsync("evm_revert", before);
+        Assert.True(process.ExitCode == 0, $"{string.Join(' ', command)}: {await errors}");
+        return output;
     }
 }
