@@ -9,17 +9,32 @@ case ${1:-} in
 Usage: ./pack.sh
 
 Builds these packages into artifacts/packages, for this machine's CPU architecture:
-  PreconfCloud           the node, a .NET tool: preconf-cloud
-  PreconfCloud.Cli       the command line, a .NET tool: cloud
-  PreconfCloud.Testing   an in-process rollup for tests, with its dependencies
-  preconf-verify         the proof verifier, an npm package
+  PreconfCloud               the node, a .NET tool: preconf-cloud
+  PreconfCloud.Cli           the command line, a .NET tool: cloud
+  PreconfCloud.Testing       an in-process rollup for tests, with its dependencies
+  PreconfCloud.GplContracts  WETH9 and the EntryPoints for block 0, under the GPL
+  preconf-verify             the proof verifier, an npm package
 docs/build/test-chain.md and docs/operate/deploy.md say how to install them.
+With WithGplContracts=false in the environment, no other package holds or depends on the GPL one.
 TEXT
     exit 0 ;;
   *) fail "unknown argument: $1" "see ./pack.sh --help" ;;
 esac
 
 packages="$root/artifacts/packages"
+version=$("$root/scripts/version.sh")
+
+# From a copy, which gets the version, the licence and the notices.
+pack_verifier() {
+  local source="$root/clients/verify" copy="$root/artifacts/verifier"
+  rm -rf "$copy"
+  node "$root/scripts/notices.mjs" "$copy/THIRD-PARTY-NOTICES.txt" verify \
+    && (cd "$source" && npm run -s build) \
+    && cp -r "$source/dist" "$source/package.json" "$source/README.md" "$root/LICENSE" "$copy" \
+    && (cd "$copy" && npm pkg set "version=$version" 'files[]=THIRD-PARTY-NOTICES.txt' \
+      && npm pkg delete scripts devDependencies && npm pack --silent --pack-destination "$packages")
+}
+
 install_product
 install_npm "$root/clients/verify"
 rm -rf "$packages"
@@ -28,7 +43,7 @@ say "packing"
 log="$root/artifacts/pack.log"
 {
   locked "the build" dotnet pack "$root/Packages.slnf" -c "$configuration" \
-    -o "$packages" -v quiet --tl:off -p:RunAnalyzers=false \
-    && (cd "$root/clients/verify" && npm pack --silent --pack-destination "$packages")
+    -o "$packages" -v quiet --tl:off -p:RunAnalyzers=false "-p:PackageVersion=$version" \
+    && pack_verifier
 } >"$log" 2>&1 || { tail -n 40 "$log" >&2; fail "packing failed" "the whole log is in artifacts/pack.log"; }
 ls "$packages"

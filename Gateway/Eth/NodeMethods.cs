@@ -1,4 +1,3 @@
-using System.Reflection;
 using Cloud.Gateway.JsonRpc;
 using Cloud.Protocol.Crypto;
 using Cloud.Protocol.Primitives;
@@ -16,7 +15,7 @@ internal sealed class NodeMethods(ulong chainId)
     private static readonly string[] Capabilities = ["flashblocksv1", "signed-flashblocks", "flashblocks-resume", "send-raw-transaction-sync", "status-proofs", "read-position"];
 
     private static readonly string ClientVersion =
-        $"preconf-cloud/v{typeof(NodeMethods).Assembly.GetCustomAttribute<AssemblyInformationalVersionAttribute>()?.InformationalVersion.Split('+')[0] ?? "0"}/{Environment.OSVersion.Platform}/dotnet{Environment.Version}";
+        $"preconf-cloud/v{ProductVersion.Current.Split('+')[0]}/{Environment.OSVersion.Platform}/dotnet{Environment.Version}";
 
     /// <summary>The methods.</summary>
     /// <returns>One for each name.</returns>

@@ -1,5 +1,4 @@
 using System.Collections.Immutable;
-using System.Reflection;
 using Cloud.Gateway.Health;
 using Cloud.Gateway.Status.Documents;
 using Cloud.Settlement.Alarms;
@@ -41,8 +40,7 @@ internal sealed class StatusHealth
     }
 
     /// <summary>Of the program.</summary>
-    public static string Version { get; } =
-        typeof(StatusHealth).Assembly.GetCustomAttribute<AssemblyInformationalVersionAttribute>()?.InformationalVersion ?? "unknown";
+    public static string Version => ProductVersion.Current;
 
     /// <summary>The health as it was seen last.</summary>
     public HealthDocument Present

@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using System.Reflection;
 using System.Text.Json.Nodes;
 using Cloud.Execution.Evm;
 using Cloud.Execution.Journal;
@@ -17,14 +18,17 @@ namespace Cloud.Settlement.Deployment;
 /// <summary>The contracts that wallets and tools expect at fixed addresses, for the genesis of a new chain.</summary>
 /// <remarks>
 /// The build takes their code from the npm packages of contracts/predeploys. Their constructors run here, because
-/// immutables hold the chain id, domain separators and the addresses of helper contracts.
+/// immutables hold the chain id, domain separators and the addresses of helper contracts. WETH9 and the EntryPoints are
+/// under the GPL, so only a program that references the package PreconfCloud.GplContracts has them.
 /// </remarks>
 public static class Predeploys
 {
     // The largest one needs about 5.5 million.
     private const ulong CreationGas = 10_000_000;
 
-    private static readonly JsonNode Code = Load();
+    private const string GplAssembly = "Cloud.GplContracts";
+
+    private static readonly JsonNode Code = Load(typeof(Predeploys).Assembly);
 
     /// <summary>Created through the CREATE2 deployer with their makers' salts, as on Ethereum.</summary>
     private static readonly (string Name, string Salt, string Address)[] Salted =
@@ -45,13 +49,22 @@ public static class Predeploys
 
     /// <summary>Multicall3, which is the same on every chain.</summary>
     public static GenesisAccount Multicall3 { get; } = new(
-        Address.Parse("0xcA11bde05977b3631167028862bE2a173976CA11"), UInt256.Zero, 1, CodeOf("runtime", "multicall3"));
+        Address.Parse("0xcA11bde05977b3631167028862bE2a173976CA11"),
+        UInt256.Zero,
+        1,
+        Bytes.FromHex(Code["runtime"]!["multicall3"]!.GetValue<string>()));
 
     /// <summary>Creates the contracts for one chain.</summary>
     /// <param name="chainId">The chain.</param>
     /// <returns>The contracts, and the helper contracts that their constructors create.</returns>
-    public static ImmutableArray<GenesisAccount> Create(ulong chainId)
+    public static ImmutableArray<GenesisAccount> Create(ulong chainId) => Create(chainId, FindGplContracts());
+
+    /// <summary>Creates them with the code of that assembly, or without the contracts under the GPL.</summary>
+    internal static ImmutableArray<GenesisAccount> Create(ulong chainId, Assembly? gplContracts)
     {
+        Dictionary<string, Bytes> creation = ((JsonNode[])(gplContracts is null ? [Code] : [Code, Load(gplContracts)]))
+            .SelectMany(static file => file["creation"]!.AsObject())
+            .ToDictionary(static code => code.Key, static code => Bytes.FromHex(code.Value!.GetValue<string>()));
         BlockContext block = new()
         {
             ChainId = chainId,
@@ -64,13 +77,15 @@ public static class Predeploys
         using BlockExecution execution = new();
 
         // These have no immutables, so they work at any address. Safe's factory is a copy of the CREATE2 deployer.
-        GenesisAccount factory = Run(EmptyState.Instance, null, CodeOf("creation", "factory")).Single();
-        GenesisAccount weth = Run(EmptyState.Instance, null, CodeOf("creation", "weth")).Single();
+        GenesisAccount factory = Run(EmptyState.Instance, null, creation["factory"]).Single();
+        GenesisAccount[] weth = creation.TryGetValue("weth", out Bytes code)
+            ? [Run(EmptyState.Instance, null, code).Single() with { Address = Weth }]
+            : [];
         List<GenesisAccount> accounts =
         [
             factory with { Address = TokenBridge.Deployer },
             factory with { Address = SafeFactory },
-            weth with { Address = Weth },
+            .. weth,
             Multicall3,
             new(GasPriceOracle, UInt256.Zero, 1, ContractArtifact.Load(nameof(GasPriceOracle)).Code),
         ];
@@ -79,9 +94,9 @@ public static class Predeploys
         Hash256 codeHash = Keccak256.Hash(factory.Code.Span);
         deployer.For(TokenBridge.Deployer).After = new Account(1, UInt256.Zero, codeHash);
         deployer.Code[codeHash] = factory.Code.Memory;
-        foreach ((string name, string salt, string address) in Salted)
+        foreach ((string name, string salt, string address) in Salted.Where(entry => creation.ContainsKey(entry.Name)))
         {
-            byte[] call = [.. Hex.Decode(salt), .. CodeOf("creation", name).Span];
+            byte[] call = [.. Hex.Decode(salt), .. creation[name].Span];
             accounts.AddRange(Run(new OverlaidState(EmptyState.Instance, deployer), TokenBridge.Deployer, call));
             if (!accounts.Exists(account => account.Address == Address.Parse(address)))
             {
@@ -128,11 +143,22 @@ public static class Predeploys
         return created;
     }
 
-    private static Bytes CodeOf(string kind, string name) => Bytes.FromHex(Code[kind]![name]!.GetValue<string>());
-
-    private static JsonNode Load()
+    private static Assembly? FindGplContracts()
     {
-        using Stream stream = typeof(Predeploys).Assembly.GetManifestResourceStream("predeploys.json")!;
+        try
+        {
+            return Assembly.Load(GplAssembly);
+        }
+        catch (FileNotFoundException)
+        {
+            // The program's maker has left the package out.
+            return null;
+        }
+    }
+
+    private static JsonNode Load(Assembly assembly)
+    {
+        using Stream stream = assembly.GetManifestResourceStream("predeploys.json")!;
         return JsonNode.Parse(stream)!;
     }
 }

@@ -1,5 +1,5 @@
-// Copies the code of the genesis contracts out of their npm packages into one JSON file: node extract.mjs FILE.
-// The build of Settlement runs it and embeds the file. The packages are read as text, so none of their code runs.
+// Copies the code of the genesis contracts out of their npm packages: node extract.mjs FILE GPL_FILE.
+// Settlement embeds the first file, and GplContracts the second. The packages are read as text, so none of them runs.
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { dirname } from 'node:path';
 
@@ -13,9 +13,11 @@ const artifact = /"bytecode": *"0x([0-9a-f]+)"/;
 const creation = {
   // The data of the signed transaction: 83 bytes after an empty receiver and value.
   factory: find('@safe-global/safe-singleton-factory/artifacts/1/deployment.json', /8080b853([0-9a-f]{166})/),
-  weth: find('canonical-weth/build/contracts/WETH9.json', artifact),
   permit2: find(
     '@uniswap/uniswapx-sdk/dist/esm/src/contracts/factories/Permit2__factory.js', /_bytecode =\s*"0x([0-9a-f]+)"/),
+};
+const gpl = {
+  weth: find('canonical-weth/build/contracts/WETH9.json', artifact),
   entryPoint06: find('account-abstraction-0.6/artifacts/EntryPoint.json', artifact),
   entryPoint07: find('account-abstraction-0.7/artifacts/EntryPoint.json', artifact),
   entryPoint08: find('account-abstraction-0.8/artifacts/EntryPoint.json', artifact),
@@ -25,6 +27,7 @@ const runtime = {
     '@eth-optimism/contracts-bedrock/src/libraries/Preinstalls.sol', /MultiCall3Code =\s*hex"([0-9a-f]+)"/),
 };
 
-const [file] = process.argv.slice(2);
+const [file, gplFile] = process.argv.slice(2);
 mkdirSync(dirname(file), { recursive: true });
 writeFileSync(file, JSON.stringify({ creation, runtime }));
+writeFileSync(gplFile, JSON.stringify({ creation: gpl }));

@@ -8,8 +8,8 @@ public sealed partial class LayoutTests
     /// <summary>A project may use only projects that stand before it. The program is last: where no L1 is named, it starts one of <c>DevNet</c>, which production start-up in <c>Silo</c> does not know.</summary>
     private static readonly string[] Order =
     [
-        "Protocol", "Storage", "Duties", "Execution", "Settlement", "Traffic", "Replica", "Consensus", "Tenants",
-        "Grains.Interfaces", "Grains", "Gateway", "Silo", "Cli", "EpochProver", "DevNet", "Testing", "Host",
+        "Protocol", "Storage", "Duties", "Execution", "Settlement", "GplContracts", "Traffic", "Replica", "Consensus",
+        "Tenants", "Grains.Interfaces", "Grains", "Gateway", "Silo", "Cli", "EpochProver", "DevNet", "Testing", "Host",
     ];
 
     /// <summary>Programs outside use names in these files: they keep their namespaces wherever the files are.</summary>

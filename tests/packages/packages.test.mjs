@@ -3,9 +3,10 @@ import assert from 'node:assert/strict';
 import { execFileSync, spawn } from 'node:child_process';
 import { copyFileSync, existsSync, mkdirSync, mkdtempSync, readFileSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
 import { homedir, tmpdir } from 'node:os';
-import { join } from 'node:path';
+import { basename, join } from 'node:path';
 import { after, before, test } from 'node:test';
 import { fileURLToPath } from 'node:url';
+import { inflateRawSync } from 'node:zlib';
 
 const root = fileURLToPath(new URL('../..', import.meta.url));
 const packages = join(root, 'artifacts', 'packages');
@@ -26,6 +27,62 @@ before(() => {
 });
 after(() => rmSync(folder, { recursive: true, force: true }));
 
+const version = run(join(root, 'scripts', 'version.sh'), []).trim();
+
+/** The files of a zip archive by name, from its central directory. */
+const unzip = (file) => {
+  const zip = readFileSync(file);
+  const files = new Map();
+  let at = zip.readUInt32LE(zip.lastIndexOf('PK\x05\x06') + 16);
+  while (zip.readUInt32LE(at) === 0x02014b50) {
+    const [name, extra, comment] = [28, 30, 32].map((field) => zip.readUInt16LE(at + field));
+    const header = zip.readUInt32LE(at + 42);
+    const start = header + 30 + zip.readUInt16LE(header + 26) + zip.readUInt16LE(header + 28);
+    const data = zip.subarray(start, start + zip.readUInt32LE(at + 20));
+    const isStored = zip.readUInt16LE(at + 10) === 0;
+    files.set(zip.toString('utf8', at + 46, at + 46 + name), () => isStored ? data : inflateRawSync(data));
+    at += 46 + name + extra + comment;
+  }
+  return files;
+};
+
+test('the version comes from the repository, and is above that of the first releases', () => {
+  assert.ok(version.localeCompare('0.1.0', 'en', { numeric: true }) > 0, version);
+  assert.deepEqual(readdirSync(packages).filter((name) => !name.includes(version)), []);
+  const copy = join(folder, 'copy');
+  mkdirSync(join(copy, 'scripts'), { recursive: true });
+  for (const file of ['scripts/version.sh', 'Directory.Build.props']) copyFileSync(join(root, file), join(copy, file));
+  const base = version.replace(/\d+$/, '0');
+  assert.equal(run(join(copy, 'scripts', 'version.sh'), ['--with-commit']).trim(), base);
+  assert.equal(JSON.parse(readFileSync(join(root, 'package.json'), 'utf8')).version, base);
+});
+
+test('each package has its licence and notices, and one with GPL bytecode says so', () => {
+  // "Wrapped Ether" in WETH9's constructor.
+  const weth = '57726170706564204574686572';
+  for (const name of readdirSync(packages).filter((file) => file.endsWith('.nupkg'))) {
+    const zip = unzip(join(packages, name));
+    const files = [...zip.keys()];
+    const text = (file) => zip.get(file)().toString('latin1');
+    const notices = text('THIRD-PARTY-NOTICES.txt');
+    const isGpl = name.includes('GplContracts');
+    assert.match(text('LICENSE'), isGpl ? /GNU GENERAL PUBLIC/ : /Apache License/, name);
+    for (const file of files.filter((path) => /\.so(\.\d+)?$|\/anvil$/.test(path))) {
+      assert.ok(notices.includes(basename(file)), `the notices of ${name} lack ${file}`);
+    }
+    const holdsGpl = files.some((file) => /Cloud\..*\.dll$/.test(file) && text(file).includes(weth));
+    const nuspec = text(files.find((file) => file.endsWith('.nuspec')));
+    assert.equal(holdsGpl, isGpl || /^PreconfCloud(\.Cli)?\.\d/.test(name), name);
+    assert.equal(/<license [^>]*>[^<]*GPL-3\.0/.test(nuspec), holdsGpl, name);
+    assert.equal(notices.includes('github.com/gnosis/canonical-weth'), holdsGpl, name);
+    assert.equal(nuspec.includes('<dependency id="PreconfCloud.GplContracts"'), name.includes('.Testing.'), name);
+    assert.equal(notices.includes('viem'), files.some((file) => file.endsWith('index.html')), name);
+  }
+  const verifier = run('tar', ['-tzf', join(packages, `preconf-cloud-verify-${version}.tgz`)]);
+  assert.match(verifier, /package\/LICENSE/);
+  assert.match(verifier, /package\/THIRD-PARTY-NOTICES\.txt/);
+});
+
 test('the node and the command line install as tools, and run with L1 and dashboard', async () => {
   for (const name of ['PreconfCloud', 'PreconfCloud.Cli']) {
     run('dotnet', ['tool', 'install', name, '--tool-path', 'tools']);
@@ -42,7 +99,13 @@ test('the node and the command line install as tools, and run with L1 and dashbo
     }
     node.stdout.resume();
     assert.match(said, /Stop with/, said);
+    assert.ok(said.includes(version), said);
     const [, url] = said.match(/gateway: (\S+)/);
+    const ask = async (method, ...params) => (await (await fetch(url, {
+      method: 'POST', headers: { 'content-type': 'application/json' }, body: JSON.stringify({ jsonrpc: '2.0', id: 1, method, params }),
+    })).json()).result;
+    assert.ok((await ask('web3_clientVersion')).includes(`/v${version}/`));
+    assert.notEqual(await ask('eth_getCode', '0x0000000071727De22E5E9d8BAf0edAc6f37da032', 'latest'), '0x');
     assert.match(await (await fetch(url)).text(), /<script type="module"/);
     assert.match(run(join(folder, 'tools', 'cloud'), ['load', '--tps', '5', '--duration', '2s', '--url', url]), /preconfirmed/i);
   } finally {
@@ -69,6 +132,7 @@ public class ChainTests
         string other = "0x00000000000000000000000000000000000a11ce";
         var receipt = await web3.Eth.GetEtherTransferService().TransferEtherAndWaitForReceiptAsync(other, 1.5m);
         Assert.Equal(1, (int)receipt.Status.Value);
+        Assert.NotEqual("0x", await web3.Eth.GetCode.SendRequestAsync("0x0000000071727De22E5E9d8BAf0edAc6f37da032"));
         Assert.Equal(1_500_000_000_000_000_000, (long)(await web3.Eth.GetBalance.SendRequestAsync(other)).Value);
     }
 
