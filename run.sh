@@ -6,7 +6,7 @@ usage() {
   cat <<'TEXT'
 Usage: ./run.sh [options]
 
-Accepts every option and environment variable of preconf-cloud; docs/reference/settings.md lists them.
+Accepts every option and environment variable of preconf-cloud; docs/reference/commands.md lists them.
 
   --demo             send transfers, token transfers and Uniswap V2 swaps until Ctrl-C
   --duration TIME    send load for this long (such as 120s), wait until all of it is on L1, report and exit;

@@ -26,38 +26,7 @@ internal static class CloudCommand
     public static async Task<int> RunAsync(string[] arguments, IAnsiConsole console, TextWriter output, TextWriter errors, TimeProvider time)
     {
         Terminal terminal = new(console, output, errors, time);
-        RootCommand root = new("Command line of Preconf Cloud: deploy and inspect rollups, move funds, verify proofs and diagnose problems.")
-        {
-            VerifyCommand.Create(terminal),
-            StatusCommand.Create(terminal),
-            TransactionCommand.Create(terminal),
-            LedgerCommand.Create(terminal),
-            DoctorCommand.Create(terminal),
-            KeysCommand.Create(terminal),
-            DeployCommand.Create(terminal),
-            InspectCommand.Create(terminal),
-            DepositCommand.Create(terminal),
-            ForceCommand.Create(terminal),
-            PublishCommand.Create(terminal),
-            new ChallengeCommand(terminal).Create(),
-            RewardCommand.Create(terminal),
-            WithdrawCommand.Create(terminal),
-            ClaimCommand.Create(terminal),
-            new JoinCommand(terminal).Create(),
-            ValidatorCommand.Create(terminal),
-            GovernCommand.Create(terminal),
-            new VaultCommand(terminal).Create(),
-            BackupCommand.CreateBackup(terminal),
-            BackupCommand.CreateRestore(terminal),
-            SnapshotCommand.Create(terminal),
-            ClusterCommand.Create(terminal),
-            RollupCommand.Create(terminal),
-            LoadCommand.Create(terminal),
-            RelayCommand.Create(terminal),
-            new BuilderCommand(terminal).Create(),
-            ProveCommand.Create(terminal),
-        };
-        ParseResult parsed = root.Parse(arguments.Length == 0 ? ["--help"] : arguments);
+        ParseResult parsed = Create(terminal).Parse(arguments.Length == 0 ? ["--help"] : arguments);
         if (parsed.Errors.Count > 0)
         {
             // Of several, the last one is about what was given, and those before it about what therefore lacks.
@@ -67,4 +36,37 @@ internal static class CloudCommand
 
         return await parsed.InvokeAsync(new InvocationConfiguration { Output = output, Error = errors }).ConfigureAwait(false);
     }
+
+    /// <summary>Makes the tree of all commands.</summary>
+    public static RootCommand Create(Terminal terminal) => new("Command line of Preconf Cloud: deploy and inspect rollups, move funds, verify proofs and diagnose problems.")
+    {
+        VerifyCommand.Create(terminal),
+        StatusCommand.Create(terminal),
+        TransactionCommand.Create(terminal),
+        LedgerCommand.Create(terminal),
+        DoctorCommand.Create(terminal),
+        KeysCommand.Create(terminal),
+        DeployCommand.Create(terminal),
+        InspectCommand.Create(terminal),
+        DepositCommand.Create(terminal),
+        ForceCommand.Create(terminal),
+        PublishCommand.Create(terminal),
+        new ChallengeCommand(terminal).Create(),
+        RewardCommand.Create(terminal),
+        WithdrawCommand.Create(terminal),
+        ClaimCommand.Create(terminal),
+        new JoinCommand(terminal).Create(),
+        ValidatorCommand.Create(terminal),
+        GovernCommand.Create(terminal),
+        new VaultCommand(terminal).Create(),
+        BackupCommand.CreateBackup(terminal),
+        BackupCommand.CreateRestore(terminal),
+        SnapshotCommand.Create(terminal),
+        ClusterCommand.Create(terminal),
+        RollupCommand.Create(terminal),
+        LoadCommand.Create(terminal),
+        RelayCommand.Create(terminal),
+        new BuilderCommand(terminal).Create(),
+        ProveCommand.Create(terminal),
+    };
 }

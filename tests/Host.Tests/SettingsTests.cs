@@ -144,23 +144,6 @@ public sealed class SettingsTests : IDisposable
     }
 
     [Fact]
-    public void The_page_of_settings_has_each_with_its_default()
-    {
-        string page = File.ReadAllText(Path.Combine(Root, "docs", "reference", "settings.md"));
-        foreach (HostSetting setting in HostSettings.Defaults)
-        {
-            int point = setting.Name.LastIndexOf(':');
-            string section = page[page.IndexOf($"## {setting.Name[..point]}\n", StringComparison.Ordinal)..];
-            int end = section.IndexOf("\n## ", StringComparison.Ordinal);
-            string entry = $"- `{setting.Name[(point + 1)..]}`";
-
-            // As many as the machine has processors.
-            string value = setting.Name == "Gateway:Rpc:MaxConcurrentCalls" ? "processors" : setting.Value;
-            Assert.Contains(value.Length == 0 ? $"{entry}: " : $"{entry} ({value}): ", end < 0 ? section : section[..end], StringComparison.Ordinal);
-        }
-    }
-
-    [Fact]
     public void Every_setting_that_a_message_names_exists()
     {
         HashSet<string> known = [.. HostSettings.Defaults.Select(setting => setting.Name), KeySettings.Section];

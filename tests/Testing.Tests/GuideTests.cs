@@ -11,6 +11,13 @@ public sealed partial class GuideTests : IDisposable
     private const string OperatorKey = "an-operator-key-of-at-least-32-characters";
     private static readonly TimeSpan Limit = TimeSpan.FromMinutes(5);
 
+    /// <summary>In the order in which their examples depend on each other.</summary>
+    private static readonly string[] Guides =
+    [
+        "docs/build/first-transaction.md", "docs/operate/deploy.md", "docs/operate/monitoring.md",
+        "docs/operate/access.md", "docs/operate/keys.md", "docs/operate/upgrade.md", "docs/operate/backup.md",
+    ];
+
     private readonly CancellationTokenSource _limit = CancellationTokenSource.CreateLinkedTokenSource(TestContext.Current.CancellationToken);
     private readonly string _folder = Directory.CreateTempSubdirectory("guide-").FullName;
 
@@ -40,7 +47,7 @@ public sealed partial class GuideTests : IDisposable
             ["VALIDATOR"] = cloud.Node.Validators[0].ToString(),
         };
         int examples = 0;
-        foreach (string guide in (string[])["docs/build/first-transaction.md", "docs/operate/deploy.md"])
+        foreach (string guide in Guides)
         {
             foreach (Match block in Examples().Matches(await File.ReadAllTextAsync(Path.Combine(root!, guide), _limit.Token)))
             {

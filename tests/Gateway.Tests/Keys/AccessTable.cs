@@ -7,14 +7,14 @@ using Microsoft.AspNetCore.Routing;
 
 namespace Cloud.Gateway.Tests.Keys;
 
-/// <summary>A table of docs/operate/access.md: who may call each route, which is written as <c>GET /path</c>.</summary>
+/// <summary>A table of docs/reference/routes.md: who may call each route, which is written as <c>GET /path</c>.</summary>
 internal static partial class AccessTable
 {
     /// <summary>Reads the table under a heading.</summary>
     public static Dictionary<string, string[]> Read(string heading)
     {
         Assert.SkipWhen(Tools.Root is null, "the tests run outside the repository");
-        string page = File.ReadAllText(Path.Combine(Tools.Root!, "docs", "operate", "access.md"));
+        string page = File.ReadAllText(Path.Combine(Tools.Root!, "docs", "reference", "routes.md"));
         return (
             from line in page.Split($"\n## {heading}\n")[1].Split("\n## ")[0].Split('\n')
             where line.StartsWith("| `", StringComparison.Ordinal)
