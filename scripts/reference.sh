@@ -12,4 +12,5 @@ case ${1:-} in
   *) fail "unknown argument: $1" "see scripts/reference.sh --help" ;;
 esac
 
-REWRITE_REFERENCE=1 exec dotnet "$(program Host.Tests)" -noLogo -noColor -class Cloud.Host.Tests.Reference.ReferenceTests
+export REWRITE_REFERENCE=1
+exec dotnet "$(program Host.Tests)" -noLogo -noColor -class Cloud.Host.Tests.Reference.ReferenceTests

@@ -7,7 +7,7 @@ using Microsoft.AspNetCore.Routing;
 
 namespace Cloud.Gateway.Tests.Keys;
 
-/// <summary>A table of docs/reference/routes.md: who may call each route, which is written as <c>GET /path</c>.</summary>
+/// <summary>A table of docs/reference/routes.md: who may call each route, written as <c>GET /path</c>.</summary>
 internal static partial class AccessTable
 {
     /// <summary>Reads the table under a heading.</summary>
