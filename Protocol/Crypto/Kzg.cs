@@ -71,7 +71,7 @@ public static unsafe partial class Kzg
     }
 
     /// <summary>
-    /// Loads the library and the trusted set-up now instead of at the first use, which takes about 1.5 s and then 7 MiB, so that a start finds out what is
+    /// Loads the library and the trusted set-up now instead of at the first use, which takes 7 MiB, so that a start finds out what is
     /// missing and no slot waits for it.
     /// </summary>
     /// <exception cref="NativeLibraryMissingException">The library or the trusted set-up is missing or damaged.</exception>
