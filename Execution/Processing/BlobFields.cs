@@ -33,7 +33,8 @@ internal sealed record BlobFields(UInt256 MaxFeePerBlobGas, ImmutableArray<Hash2
     /// <summary>Checks what needs no state.</summary>
     public ExecutionRefusal? Check(bool creates, in UInt256 baseFee, Fork fork)
     {
-        int limit = fork >= Fork.Prague ? 9 : 6;
+        // Prague allows a whole block's blobs (EIP-7691); Osaka limits a transaction to six again (EIP-7594).
+        int limit = fork == Fork.Prague ? 9 : 6;
         if (creates)
         {
             return new ExecutionRefusal.InvalidBlobs("blob transaction of type create");

@@ -59,6 +59,17 @@ internal static class Vectors
         return files;
     }
 
+    /// <summary>All JSON files of an archive that only long tests read. Skips the calling test without it.</summary>
+    /// <param name="archive">Its path below the folder of the vectors.</param>
+    /// <returns>Full paths in a stable order.</returns>
+    public static IReadOnlyList<string> FilesIn(string archive)
+    {
+        string? path = Folder() is { } folder ? Path.Combine(folder, archive) : null;
+        Assert.SkipUnless(File.Exists(path), $"The test vectors have no {archive}.");
+        IEnumerable<string> files = Directory.EnumerateFiles(Unpack(path!), "*.json", SearchOption.AllDirectories);
+        return [.. files.Order(StringComparer.Ordinal)];
+    }
+
     /// <summary>The cases of one function in c-kzg's reference tests. Skips the calling test without them.</summary>
     /// <param name="function">Name of its folder, among the vectors or in the checkout that C_KZG_DIR names.</param>
     /// <returns>Full paths of the YAML files in a stable order; at least one.</returns>

@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using System.Text.RegularExpressions;
 using Cloud.Execution.Processing;
 
 using Cloud.Protocol.Tests;
@@ -10,9 +11,20 @@ namespace Cloud.Execution.Tests.Conformance;
 public sealed class StateTests
 {
     [Fact]
-    public void Every_published_state_test_ends_in_the_expected_state()
+    public void Every_published_state_test_ends_in_the_expected_state() =>
+        Run(Vectors.FilesBelow("GeneralStateTests"));
+
+    /// <summary>STATE_TESTS_PATH keeps only the files whose path matches that regular expression.</summary>
+    [Fact]
+    [Trait("Category", "Long")]
+    public void Every_state_test_of_the_execution_spec_tests_ends_in_the_expected_state()
     {
-        IReadOnlyList<string> files = Vectors.FilesBelow("GeneralStateTests");
+        Regex wanted = new(Environment.GetEnvironmentVariable("STATE_TESTS_PATH") ?? "");
+        Run([.. Vectors.FilesIn("more/eest-v5.4.0.tar.xz").Where(path => wanted.IsMatch(path))]);
+    }
+
+    private static void Run(IReadOnlyList<string> files)
+    {
         ConcurrentBag<string> failures = [];
         int cases = 0;
         ConcurrentBag<BlockExecution> idle = [];
