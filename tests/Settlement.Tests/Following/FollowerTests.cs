@@ -369,11 +369,6 @@ public sealed class FollowerTests(ITestOutputHelper output) : IAsyncLifetime
             Source.ReadAsync(block, timestamp, versionedHashes, cancellationToken);
     }
 
-    private sealed class ShiftedTime(TimeSpan by) : TimeProvider
-    {
-        public override DateTimeOffset GetUtcNow() => System.GetUtcNow() + by;
-    }
-
     private sealed class Owned(IDisposable[] items) : IDisposable
     {
         private bool _done;

@@ -1,5 +1,5 @@
-using System.Diagnostics;
 using System.Text.Json;
+using Cloud.Cli.Tests;
 using Cloud.Protocol.Primitives;
 using Cloud.Settlement.Fees;
 using Cloud.Settlement.Governance;
@@ -18,8 +18,6 @@ public sealed class GovernCommandTests(Anvil anvil) : IClassFixture<Anvil>
     private static readonly Address Owner = Anvil.AddressOf(OwnerKey);
 
     private TestRollup _rollup = null!;
-
-    private static CancellationToken Cancel => TestContext.Current.CancellationToken;
 
     [Fact]
     public async Task The_owner_schedules_shows_cancels_and_executes_and_the_guardian_pauses()
@@ -133,20 +131,8 @@ public sealed class GovernCommandTests(Anvil anvil) : IClassFixture<Anvil>
         Assert.Matches($"^error: .*{cause}.*\n +nothing was sent; .+\n$", errors);
     }
 
-    private async Task<(int Code, string Output, string Errors)> RunAsync(string command, byte[]? key = null)
-    {
-        string[] arguments =
-        [
-            Path.Combine(AppContext.BaseDirectory, "cloud.dll"), "govern", .. command.Split(' '),
-            "--l1", $"{anvil.Address}", "--rollup", $"{_rollup.Address}",
-        ];
-        ProcessStartInfo start =
-            new("dotnet", arguments) { RedirectStandardOutput = true, RedirectStandardError = true };
-        start.Environment["PRECONF_L1_KEY"] = key is [] ? null : Hex.Encode(key ?? OwnerKey);
-        using Process process = Process.Start(start)!;
-        Task<string> errors = process.StandardError.ReadToEndAsync(Cancel);
-        string output = await process.StandardOutput.ReadToEndAsync(Cancel);
-        await process.WaitForExitAsync(Cancel);
-        return (process.ExitCode, output, await errors);
-    }
+    private Task<(int Code, string Output, string Errors)> RunAsync(string command, byte[]? key = null) =>
+        CloudProcess.RunAsync(
+            new Dictionary<string, string?> { ["PRECONF_L1_KEY"] = key is [] ? null : Hex.Encode(key ?? OwnerKey) },
+            ["govern", .. command.Split(' '), "--l1", $"{anvil.Address}", "--rollup", $"{_rollup.Address}"]);
 }

@@ -3,6 +3,7 @@ using System.Text.Json.Nodes;
 using Cloud.Protocol.Primitives;
 using Cloud.Settlement.JsonRpc;
 using Cloud.Settlement.L1;
+using Microsoft.Extensions.Time.Testing;
 
 namespace Cloud.Settlement.Tests.L1;
 
@@ -10,7 +11,7 @@ public sealed class SharedL1ClientTests
 {
     private static readonly TimeSpan Freshness = TimeSpan.FromMilliseconds(250);
 
-    private readonly Clock _time = new();
+    private readonly FakeTimeProvider _time = new();
     private readonly CountingRpc _rpc = new();
     private readonly SharedL1Client _client;
 
@@ -25,7 +26,7 @@ public sealed class SharedL1ClientTests
         await _client.GetBlockAsync(BlockTag.Latest, Cancel);
         await _client.GetBlockAsync(BlockTag.Finalized, Cancel);
         Assert.Equal(2, _rpc.Asked);
-        _time.Pass(Freshness * 2);
+        _time.Advance(Freshness * 2);
         await _client.GetBlockAsync(BlockTag.Latest, Cancel);
         Assert.Equal(3, _rpc.Asked);
     }
@@ -36,7 +37,7 @@ public sealed class SharedL1ClientTests
         _rpc.Gate = new TaskCompletionSource();
         using CancellationTokenSource impatient = new();
         Task<L1Result<L1Block?>> first = _client.GetBlockAsync(BlockTag.Latest, impatient.Token);
-        _time.Pass(Freshness * 2);
+        _time.Advance(Freshness * 2);
         Task<L1Result<L1Block?>> second = _client.GetBlockAsync(BlockTag.Latest, Cancel);
 
         // Who gives up takes nothing from the others.
@@ -67,19 +68,8 @@ public sealed class SharedL1ClientTests
         _rpc.Result = "0x9";
         Assert.Equal((UInt256)7, (await _client.GetPriorityFeeAsync(Cancel)).Require());
         Assert.Equal((UInt256)9, (await _client.GetBlobBaseFeeAsync(Cancel)).Require());
-        _time.Pass(Freshness * 2);
+        _time.Advance(Freshness * 2);
         Assert.Equal((UInt256)9, (await _client.GetPriorityFeeAsync(Cancel)).Require());
-    }
-
-    private sealed class Clock : TimeProvider
-    {
-        private long _ticks;
-
-        public override long TimestampFrequency => TimeSpan.TicksPerSecond;
-
-        public override long GetTimestamp() => _ticks;
-
-        internal void Pass(TimeSpan time) => _ticks += time.Ticks;
     }
 
     /// <summary>A node that gives one answer to everything.</summary>

@@ -19,6 +19,7 @@ using Cloud.Settlement.Rollups;
 using Cloud.Settlement.Slashing;
 using Cloud.Settlement.Tests.Support;
 using Cloud.Settlement.Watching;
+using Microsoft.Extensions.Time.Testing;
 
 namespace Cloud.Settlement.Tests.LatePublishing;
 
@@ -28,7 +29,7 @@ namespace Cloud.Settlement.Tests.LatePublishing;
 public sealed class LatePublishingTests : IAsyncLifetime, ILockedCheckpoints
 {
     private readonly Dictionary<ulong, LockedCheckpoint> _locked = [];
-    private readonly SettableTime _time = new();
+    private readonly FakeTimeProvider _time = new(DateTimeOffset.UnixEpoch.AddYears(57));
     private Anvil _anvil = null!;
     private TestRollup _rollup = null!;
     private TestChain _chain = null!;
@@ -342,12 +343,5 @@ public sealed class LatePublishingTests : IAsyncLifetime, ILockedCheckpoints
         }
         while (_watcher.View is null || _watcher.Behind > 0);
         return _watcher.View;
-    }
-
-    private sealed class SettableTime : TimeProvider
-    {
-        public DateTimeOffset Now { get; set; } = DateTimeOffset.UnixEpoch.AddYears(57);
-
-        public override DateTimeOffset GetUtcNow() => Now;
     }
 }

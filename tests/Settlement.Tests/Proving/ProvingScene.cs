@@ -1,9 +1,9 @@
 using System.Collections.Immutable;
-using System.Diagnostics;
 using Cloud.Execution.Pool;
 using Cloud.Execution.Processing;
 using Cloud.Execution.State;
 using Cloud.Execution.Verification;
+using Cloud.Host.Tests;
 using Cloud.Protocol.Blocks;
 using Cloud.Protocol.Committees;
 using Cloud.Protocol.Deposits;
@@ -116,29 +116,13 @@ internal sealed class ProvingScene : IDisposable
     public static async Task<(int Code, string Output)> RunAsync(int prover, params string[] arguments)
     {
         string program = Path.Combine(AppContext.BaseDirectory, "preconf-prover.dll");
-        ProcessStartInfo start = new("dotnet", [program, .. arguments, "--key-env", "PROVER_KEY"])
-        {
-            RedirectStandardOutput = true,
-            RedirectStandardError = true,
-        };
-        start.Environment["PROVER_KEY"] = Hex.Encode(TestRollup.Key($"prover {prover}"));
-        using CancellationTokenSource limit = CancellationTokenSource.CreateLinkedTokenSource(Cancel);
-        limit.CancelAfter(TimeSpan.FromMinutes(4));
-        using Process process = Process.Start(start)!;
-        try
-        {
-            Task<string> output = process.StandardOutput.ReadToEndAsync(limit.Token);
-            string errors = await process.StandardError.ReadToEndAsync(limit.Token);
-            await process.WaitForExitAsync(limit.Token);
-            return (process.ExitCode, await output + errors);
-        }
-        finally
-        {
-            if (!process.HasExited)
-            {
-                process.Kill();
-            }
-        }
+        (int code, string output, string errors) = await Command.RunAsync(
+            TimeSpan.FromMinutes(4),
+            Environment.CurrentDirectory,
+            new Dictionary<string, string?> { ["PROVER_KEY"] = Hex.Encode(TestRollup.Key($"prover {prover}")) },
+            "dotnet",
+            [program, .. arguments, "--key-env", "PROVER_KEY"]);
+        return (code, output + errors);
     }
 
     /// <summary>Steps a prover until it has seen all of L1.</summary>

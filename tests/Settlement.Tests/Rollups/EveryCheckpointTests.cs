@@ -1,5 +1,5 @@
-using System.Diagnostics;
 using System.Text.Json;
+using Cloud.Cli.Tests;
 using Cloud.Execution.State;
 using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Transactions;
@@ -257,18 +257,11 @@ public sealed class EveryCheckpointTests : IAsyncLifetime
     }
 
     /// <summary>Runs a command that must succeed, and returns its output.</summary>
-    private async Task<string> CloudAsync(params string[] command)
+    private static async Task<string> CloudAsync(params string[] command)
     {
-        string[] arguments = [Path.Combine(AppContext.BaseDirectory, "cloud.dll"), .. command];
-        ProcessStartInfo start =
-            new("dotnet", arguments) { RedirectStandardOutput = true, RedirectStandardError = true };
-        start.Environment["PRECONF_L1_KEY"] = Hex.Encode(TestRollup.Key("user 0"));
-        using Process process = Process.Start(start)!;
-        await using CancellationTokenRegistration end = _limit.Token.Register(process.Kill);
-        Task<string> errors = process.StandardError.ReadToEndAsync(_limit.Token);
-        string output = await process.StandardOutput.ReadToEndAsync(_limit.Token);
-        await process.WaitForExitAsync(_limit.Token);
-        Assert.True(process.ExitCode == 0, $"{string.Join(' ', command)}: {await errors}");
+        Dictionary<string, string?> variables = new() { ["PRECONF_L1_KEY"] = Hex.Encode(TestRollup.Key("user 0")) };
+        (int code, string output, string errors) = await CloudProcess.RunAsync(variables, command);
+        Assert.True(code == 0, $"{string.Join(' ', command)}: {errors}");
         return output;
     }
 }

@@ -6,6 +6,7 @@ using Cloud.Settlement.Deployment;
 using Cloud.Settlement.Slashing;
 using Cloud.Settlement.Tests.Support;
 using Cloud.Settlement.Watching;
+using Microsoft.Extensions.Time.Testing;
 
 namespace Cloud.Settlement.Tests.Slashing;
 
@@ -15,7 +16,7 @@ public sealed class EvidenceSenderTests : IAsyncLifetime
     private static readonly Hash256 One = Keccak256.Hash([1]);
     private static readonly Hash256 Two = Keccak256.Hash([2]);
 
-    private readonly SettableTime _time = new();
+    private readonly FakeTimeProvider _time = new(DateTimeOffset.UnixEpoch.AddYears(57));
     private Anvil _anvil = null!;
     private TestRollup _rollup = null!;
     private RollupWatcher _watcher = null!;
@@ -168,11 +169,11 @@ public sealed class EvidenceSenderTests : IAsyncLifetime
         Assert.Equal(TimeSpan.FromSeconds(15), first.Wait);
         Assert.Null(await sender.TickAsync(view, Cancel));
         Assert.Equal(1, sender.Waiting);
-        _time.Now += first.Wait;
+        _time.Advance(first.Wait);
         Assert.Equal(TimeSpan.FromSeconds(30), Assert.IsType<EvidenceStep.Delayed>(await sender.TickAsync(view, Cancel)).Wait);
 
         await PriceAsync("0x3b9aca00");
-        _time.Now += TimeSpan.FromSeconds(30);
+        _time.Advance(TimeSpan.FromSeconds(30));
         Assert.IsType<EvidenceStep.Punished>(await sender.TickAsync(await ViewAsync(), Cancel));
     }
 
@@ -250,12 +251,5 @@ public sealed class EvidenceSenderTests : IAsyncLifetime
         L1Sender sender = new(_anvil.Client, TestKeys.Signer("reporter"), Anvil.ChainId, TimeSpan.FromSeconds(30), TimeSpan.FromMilliseconds(2), TimeProvider.System) { FeeCap = feeCap };
         EvidenceSenderOptions options = new() { Rollup = _rollup.Address, Version = (ulong)_rollup.Version };
         return new EvidenceSender(sender, _anvil.Client, options, _time);
-    }
-
-    private sealed class SettableTime : TimeProvider
-    {
-        public DateTimeOffset Now { get; set; } = DateTimeOffset.UnixEpoch.AddYears(57);
-
-        public override DateTimeOffset GetUtcNow() => Now;
     }
 }

@@ -15,8 +15,10 @@ public sealed class Anvil : IAsyncLifetime
 {
     public const ulong ChainId = AnvilProcess.ChainId;
 
-    private IReadOnlyList<string> _arguments = [];
+    private string[] _arguments = [];
     private AnvilProcess? _process;
+    private HttpJsonRpc? _rpc;
+    private L1Client? _client;
     private ulong _nonce;
 
     /// <summary>The first account of anvil's well-known phrase.</summary>
@@ -26,11 +28,13 @@ public sealed class Anvil : IAsyncLifetime
 
     public Uri Address => Process.Address;
 
-    public IJsonRpc Rpc => Process.Rpc;
+    public IJsonRpc Rpc => _rpc ?? throw NotStarted;
 
-    public L1Client Client => Process.Client;
+    public L1Client Client => _client ?? throw NotStarted;
 
-    private AnvilProcess Process => _process ?? throw new InvalidOperationException("Anvil is not started.");
+    private AnvilProcess Process => _process ?? throw NotStarted;
+
+    private static InvalidOperationException NotStarted => new("Anvil is not started.");
 
     /// <summary>One with more command-line arguments.</summary>
     public static async Task<Anvil> StartAsync(params string[] arguments)
@@ -48,11 +52,23 @@ public sealed class Anvil : IAsyncLifetime
         // These tests prove hundreds of blobs, and anvil checks each with a library of its own.
         Kzg.EnsureTables();
 
-        // Without the limit anvil writes the whole state of each older block to disk, which takes tens of gigabytes.
-        _process = await AnvilProcess.StartAsync(["--prune-history", "512", .. _arguments]);
+        _process = await AnvilPool.Of(_arguments).TakeAsync();
+
+        // A connection of its own, so that work which outlives a test cannot reach the next test's chain.
+        _rpc = new HttpJsonRpc(_process.Address, TimeSpan.FromMinutes(1), 64 << 20, TimeProvider.System);
+        _client = new L1Client(_rpc);
     }
 
-    public ValueTask DisposeAsync() => _process?.DisposeAsync() ?? ValueTask.CompletedTask;
+    public ValueTask DisposeAsync()
+    {
+        if (Interlocked.Exchange(ref _process, null) is { } process)
+        {
+            _rpc!.Dispose();
+            AnvilPool.Of(_arguments).Return(process);
+        }
+
+        return ValueTask.CompletedTask;
+    }
 
     public async Task<JsonElement> AskAsync(string method, params JsonNode?[] parameters) =>
         (await Rpc.CallAsync(method, new JsonArray(parameters), TestContext.Current.CancellationToken)).Require();
