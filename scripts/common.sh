@@ -110,9 +110,11 @@ install_test_tools() {
   local missing=()
   have chromium || have google-chrome || [ -n "${CHROMIUM:-}" ] || missing+=(chromium fonts-dejavu-core)
   have promtool || missing+=(prometheus)
+  have systemd-analyze || missing+=(systemd)
   [ -d /usr/lib/postgresql ] || missing+=(postgresql)
   install_debian "${missing[@]}"
   install_compose
+  install_bicep
   install_node22
   install_amsterdam
 }
@@ -128,7 +130,19 @@ install_compose() {
     locked tools run_micromamba "$folder" docker-compose docker-compose \
       || say "docker-compose could not be installed; its test is left out"
   fi
-  export PATH="$PATH:$folder/bin"
+}
+
+# Bicep compiles the templates of infra/ in a test.
+install_bicep() {
+  local link="$root/artifacts/tools/bin/bicep" bicep
+  if have bicep || [ -x "$link" ]; then return 0; fi
+  say "installing Bicep"
+  if bicep=$(timeout 300 dotnet msbuild "$root/scripts/Bicep.proj" -restore -t:Locate -getProperty:Bicep); then
+    mkdir -p "${link%/*}"
+    ln -sf "$bicep" "$link"
+  else
+    say "Bicep could not be installed; its test is left out: $bicep"
+  fi
 }
 
 # Hardhat, an L1 with Amsterdam's rules, needs Node.js 22. It stays off PATH: the rest runs on the machine's Node.js.

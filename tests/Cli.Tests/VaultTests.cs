@@ -9,7 +9,7 @@ namespace Cloud.Cli.Tests;
 
 /// <summary><c>cloud vault</c> on a whole chain whose keeper collects nothing.</summary>
 [Trait("Category", "EndToEnd")]
-[Trait("Category", "Long")]
+[Trait("Time", "Driven")]
 public sealed class VaultTests
 {
     private static readonly UInt256 Fees = UInt256.Parse("20000000000000000000");

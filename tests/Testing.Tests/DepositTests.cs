@@ -26,7 +26,7 @@ public sealed class DepositTests(ITestOutputHelper output) : IDisposable
     }
 
     [Fact]
-    [Trait("Category", "Long")]
+    [Trait("Time", "Driven")]
     public async Task Deposits_on_L1_are_balances_on_L2_and_the_contract_accepts_the_checkpoint_that_consumes_them_also_after_a_reorganisation()
     {
         _limit.CancelAfter(Limit);

@@ -25,6 +25,7 @@ public sealed class EthereumTimesTests(ITestOutputHelper output) : IDisposable
     public void Dispose() => Directory.Delete(_folder, recursive: true);
 
     [Fact]
+    [Trait("Category", "Long")]
     public async Task All_that_is_sent_lands_and_an_empty_folder_is_rebuilt_through_a_beacon_node_and_a_providers_endpoint()
     {
         Assert.SkipUnless(int.TryParse(Environment.GetEnvironmentVariable("ETHEREUM_TIMES"), out int seconds), "ETHEREUM_TIMES is not set");

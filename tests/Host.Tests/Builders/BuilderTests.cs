@@ -68,7 +68,7 @@ public sealed class BuilderTests : IAsyncLifetime
     }
 
     [Fact]
-    [Trait("Category", "Long")]
+    [Trait("Time", "Driven")]
     public async Task A_builder_with_another_secret_or_chain_is_refused_and_the_chain_goes_on()
     {
         string other = Path.Combine(_folder, "other.hex");
@@ -80,7 +80,7 @@ public sealed class BuilderTests : IAsyncLifetime
     }
 
     [Fact]
-    [Trait("Category", "Long")]
+    [Trait("Time", "Driven")]
     public async Task The_mode_changes_while_running_and_survives_a_restart_with_who_built_each_chunk()
     {
         StartBuilder(Secret, _cloud.ChainId);
@@ -116,7 +116,7 @@ public sealed class BuilderTests : IAsyncLifetime
     }
 
     [Fact]
-    [Trait("Category", "Long")]
+    [Trait("Time", "Driven")]
     public async Task Cloud_builder_builds_with_true_roots_and_the_policy_of_the_guide_and_bundles_still_land()
     {
         ConcurrentQueue<BuilderFaultKind> faults = new();

@@ -122,7 +122,7 @@ public sealed class FollowerTests : IAsyncLifetime
     }
 
     [Fact]
-    [Trait("Category", "Long")]
+    [Trait("Time", "Driven")]
     public async Task A_watchtower_posts_what_is_locked_and_has_a_proposer_slashed_that_signs_twice()
     {
         byte[] secret = RollupKeys.CreateKey();

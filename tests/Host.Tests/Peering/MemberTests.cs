@@ -24,7 +24,7 @@ using Microsoft.Extensions.Logging;
 namespace Cloud.Host.Tests.Peering;
 
 [Trait("Category", "EndToEnd")]
-[Trait("Category", "Long")]
+[Trait("Time", "Driven")]
 public sealed class MemberTests : IAsyncLifetime
 {
     private const string OperatorKey = "the-operator-key-of-the-member-tests";

@@ -79,6 +79,7 @@ public sealed class RepairTests(StoppedChain chain, ITestOutputHelper output)
     }
 
     [Fact]
+    [Trait("Category", "Long")]
     public async Task Each_seeded_damage_ends_in_right_answers_or_in_a_repair()
     {
         string? seeds = Environment.GetEnvironmentVariable("DAMAGE_SEEDS");
