@@ -101,7 +101,7 @@ internal sealed class FlatTraceMethods(ChainReader chain, CallGate gate, RpcOpti
             : replay.Run(
                 block,
                 only,
-                () => new ReplayTracer(parts, budget, namesTransaction: only is null),
+                () => new ReplayTracer(parts, budget),
                 (tracer, subject) => tracer.Write(call.Result, subject));
         if (isArray)
         {

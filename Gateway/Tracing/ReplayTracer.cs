@@ -8,8 +8,7 @@ namespace Cloud.Gateway.Tracing;
 /// <summary>Records the parts of a replay that a caller of the trace_ methods asks for.</summary>
 /// <param name="parts">What is wanted.</param>
 /// <param name="budget">What may be recorded.</param>
-/// <param name="namesTransaction">Whether it is one of a block's replays, which tell their transactions.</param>
-internal sealed class ReplayTracer(ReplayParts parts, TraceBudget budget, bool namesTransaction = false) : TraceRecorder
+internal sealed class ReplayTracer(ReplayParts parts, TraceBudget budget) : TraceRecorder
 {
     private readonly FlatCallTracer _calls = new(TraceRequest.Parity, budget);
     private readonly VmTracer? _steps = parts.VmTrace ? new VmTracer(budget) : null;
@@ -70,9 +69,10 @@ internal sealed class ReplayTracer(ReplayParts parts, TraceBudget budget, bool n
             _steps.Write(writer, subject);
         }
 
-        if (namesTransaction)
+        // Reth has this key only in a block's replays. It is released for a single one too.
+        if (subject.Block is { } block)
         {
-            writer.WriteHash("transactionHash"u8, subject.Block!.Transactions[subject.Index].Hash);
+            writer.WriteHash("transactionHash"u8, block.Transactions[subject.Index].Hash);
         }
 
         writer.WriteEndObject();

@@ -69,10 +69,9 @@ public sealed class FlatTraceTests
             string block = $"0x{(int)theirs[0]!["blockNumber"]!:x}";
             Compare(Without(theirs), Without(ours));
 
-            // Anvil replays only whole blocks, whose entries also name their transactions.
+            // Anvil replays only whole blocks.
             string[] types = ["stateDiff", "vmTrace"];
             JsonNode replayed = (await AskAsync(anvil.Address, "trace_replayBlockTransactions", block, types))[0]!;
-            replayed.AsObject().Remove("transactionHash");
             Compare(
                 Without(replayed),
                 Without(await AskAsync(chain.Address, "trace_replayTransaction", $"{transaction.Hash}", types)));

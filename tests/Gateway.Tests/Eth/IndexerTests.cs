@@ -149,9 +149,7 @@ public sealed class IndexerTests
             "trace_filter", new { fromBlock = "0x0", fromAddress, toAddress, mode = "union" })).GetArrayLength());
 
         JsonElement replayed = await chain.ResultAsync("trace_replayTransaction", hash, (string[])["stateDiff"]);
-        Dictionary<string, object> named = replayed.Deserialize<Dictionary<string, object>>()!;
-        named.Add("transactionHash", hash);
-        Same(new[] { named },
+        Same(new[] { replayed },
             await chain.ResultAsync("trace_replayBlockTransactions", "0x2", (string[])["stateDiff"]));
         Assert.Equal(($"0x{1:x64}", 0),
             (replayed.GetProperty("output").GetString(), replayed.GetProperty("trace").GetArrayLength()));
