@@ -70,7 +70,7 @@ public sealed class SiloOptions
 
     /// <summary>
     /// How long locked checkpoints that have not paid for their posting wait for more. Null for three quarters of the
-    /// backlog's bound, which is the most, and for zero on a development chain.
+    /// backlog's bound, which is the most, and for zero on a development chain that is not realistic.
     /// </summary>
     public TimeSpan? MaxPostDelay { get; set; }
 

@@ -38,6 +38,9 @@ public sealed class DevNetL1(Action<string>? progress = null) : IOwnL1
     /// <inheritdoc/>
     public TimeSpan DeploymentTime => Past;
 
+    /// <inheritdoc/>
+    public bool IsRealistic => Chain.Habits is not null;
+
     /// <summary>A rollup for an L1 with or without habits: with them its proof window is that of a real one.</summary>
     /// <param name="plan">The rollup on a plain L1.</param>
     /// <param name="habits">The habits; null for none.</param>

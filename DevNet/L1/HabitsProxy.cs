@@ -12,18 +12,20 @@ using Microsoft.Extensions.Logging;
 
 namespace Cloud.Testing.L1;
 
-/// <summary>Stands before anvil on a free loopback port, and gives it forks and an expiring history.</summary>
+/// <summary>Stands before anvil on a free loopback port, and gives it forks, slots and an expiring history.</summary>
 internal sealed class HabitsProxy : IAsyncDisposable
 {
     private readonly AnvilProcess _anvil;
     private readonly WebApplication _server;
     private readonly HttpClient _http = new();
     private readonly ForkedHeaders _headers;
+    private readonly BeaconNode _beacon;
     private volatile L1Habits _habits;
 
-    private HabitsProxy(AnvilProcess anvil, L1Habits habits, WebApplication server)
+    private HabitsProxy(AnvilProcess anvil, L1Habits habits, BeaconNode beacon, WebApplication server)
     {
         _anvil = anvil;
+        _beacon = beacon;
         _habits = habits;
         _server = server;
         _headers = new ForkedHeaders(anvil.Rpc, () => _habits);
@@ -40,10 +42,19 @@ internal sealed class HabitsProxy : IAsyncDisposable
     public static async Task<HabitsProxy> StartAsync(
         AnvilProcess anvil, L1Habits habits, CancellationToken cancellationToken)
     {
+        // Anvil keeps to no grid of slots, and makes a new block 0 at each start. So each second is a slot.
+        BeaconNodeOptions slots = new()
+        {
+            Execution = anvil.Address,
+            GenesisTime = 1,
+            SecondsPerSlot = 1,
+            RetentionSlots = uint.MaxValue,
+        };
+        BeaconNode beacon = await BeaconNode.StartAsync(slots, cancellationToken).ConfigureAwait(false);
         WebApplicationBuilder builder = WebHosts.CreateBuilder();
         builder.Logging.ClearProviders();
         builder.WebHost.ConfigureKestrel(kestrel => kestrel.Listen(IPAddress.Loopback, 0));
-        HabitsProxy proxy = new(anvil, habits, builder.Build());
+        HabitsProxy proxy = new(anvil, habits, beacon, builder.Build());
         proxy._server.Run(proxy.HandleAsync);
 
         // After a restart, clients ask for blocks by the hashes that they were shown before.
@@ -55,6 +66,7 @@ internal sealed class HabitsProxy : IAsyncDisposable
     public async ValueTask DisposeAsync()
     {
         await _server.DisposeAsync().ConfigureAwait(false);
+        await _beacon.DisposeAsync().ConfigureAwait(false);
         _http.Dispose();
     }
 
@@ -69,9 +81,8 @@ internal sealed class HabitsProxy : IAsyncDisposable
         CancellationToken aborted = context.RequestAborted;
         if (HttpMethods.IsGet(context.Request.Method))
         {
-            // The Beacon API names blocks by their height here, so it needs no rewriting.
             UriBuilder target =
-                new(_anvil.Address) { Path = context.Request.Path, Query = context.Request.QueryString.Value };
+                new(_beacon.Address) { Path = context.Request.Path, Query = context.Request.QueryString.Value };
             using HttpResponseMessage answer = await _http.GetAsync(target.Uri, aborted).ConfigureAwait(false);
             context.Response.StatusCode = (int)answer.StatusCode;
             context.Response.ContentType = answer.Content.Headers.ContentType?.ToString();

@@ -137,8 +137,9 @@ internal sealed class LoadMeter : ILoadWatch
         }
 
         // What is on L1 is not lost; how long it takes to be proven and final is only reported.
+        // The limit holds once for the proof, and once for the 64 blocks until a realistic L1 makes it final.
         long onL1 = _real.GetTimestamp();
-        while (_real.GetElapsedTime(onL1) < limit && !_rollup.Replica.Completion.IsCompleted && CountUnfinalized() > 0)
+        while (_real.GetElapsedTime(onL1) < limit * 2 && !_rollup.Replica.Completion.IsCompleted && CountUnfinalized() > 0)
         {
             await Task.Delay(Poll, _real).ConfigureAwait(false);
         }

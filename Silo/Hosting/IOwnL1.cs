@@ -12,6 +12,9 @@ public interface IOwnL1 : IAsyncDisposable
     /// <summary>Time from its newest block to a genesis by which a deployment is done.</summary>
     TimeSpan DeploymentTime { get; }
 
+    /// <summary>Whether the node posts to it as to a public L1, once it is open: in batches that save money.</summary>
+    bool IsRealistic => false;
+
     /// <summary>Starts it. Its time stands still, unless it begins a new chain.</summary>
     /// <param name="dataFolder">The rollup's data folder, in which it keeps its chain.</param>
     /// <param name="isNew">Whether there is no rollup yet.</param>

@@ -16,7 +16,11 @@ public static class PostDelay
     /// <param name="l1ChainId">L1's chain id.</param>
     /// <returns>Zero for a rollup that cannot run ahead of L1.</returns>
     /// <exception cref="RollupStartException">The setting is too long for the rollup's bound.</exception>
-    public static TimeSpan Of(TimeSpan? setting, GenesisConfig genesis, ulong l1ChainId)
+    public static TimeSpan Of(TimeSpan? setting, GenesisConfig genesis, ulong l1ChainId) =>
+        Choose(setting, genesis, savesMoney: !RollupPlan.IsDevelopmentChain(l1ChainId));
+
+    /// <summary>The same for an L1 on which checkpoints wait by default, or do not.</summary>
+    internal static TimeSpan Choose(TimeSpan? setting, GenesisConfig genesis, bool savesMoney)
     {
         ArgumentNullException.ThrowIfNull(genesis);
         if (genesis.Backlog is not { } backlog)
@@ -30,7 +34,7 @@ public static class PostDelay
             ? throw new RollupStartException(
                 Invariant($"Silo:MaxPostDelay is {setting:c}, above three quarters of the rollup's bound, {bound:c}"),
                 Invariant($"set it to at most {most:c}, or leave it out"))
-            : setting ?? (RollupPlan.IsDevelopmentChain(l1ChainId) ? TimeSpan.Zero : most);
+            : setting ?? (savesMoney ? most : TimeSpan.Zero);
     }
 
     /// <summary>The rule for the publisher.</summary>

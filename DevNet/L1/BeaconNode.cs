@@ -44,6 +44,8 @@ public sealed class BeaconNode : IAsyncDisposable
     /// <summary>Where it listens: a free port of the loopback interface.</summary>
     public Uri Address { get; private set; } = new("http://127.0.0.1");
 
+    private ulong GenesisTime => _options.GenesisTime ?? _genesis.Timestamp;
+
     /// <summary>Starts one.</summary>
     /// <param name="options">How it behaves.</param>
     /// <param name="cancellationToken">Ends the start.</param>
@@ -89,7 +91,7 @@ public sealed class BeaconNode : IAsyncDisposable
 
     private IResult Genesis() => Results.Json(new JsonObject
     {
-        ["data"] = new JsonObject { ["genesis_time"] = Text(_genesis.Timestamp), ["genesis_validators_root"] = RootOf(_genesis).ToString(), ["genesis_fork_version"] = "0x00000000" },
+        ["data"] = new JsonObject { ["genesis_time"] = Text(GenesisTime), ["genesis_validators_root"] = RootOf(_genesis).ToString(), ["genesis_fork_version"] = "0x00000000" },
     });
 
     private IResult Specification() => Results.Json(new JsonObject
@@ -161,11 +163,39 @@ public sealed class BeaconNode : IAsyncDisposable
         }
 
         string query = hashes.Length == 0 ? "" : $"?versioned_hashes={string.Join(',', hashes)}";
-        JsonNode? reply = await _anvil.GetFromJsonAsync<JsonNode>($"eth/v1/beacon/blobs/{found.Number}{query}", cancellationToken).ConfigureAwait(false);
-        return Data(reply!["data"]!.DeepClone(), await IsFinalAsync(found, cancellationToken).ConfigureAwait(false));
+        JsonArray blobs = [];
+        foreach (ulong number in await HeightsInSlotOfAsync(found, cancellationToken).ConfigureAwait(false))
+        {
+            JsonNode? reply = await _anvil
+                .GetFromJsonAsync<JsonNode>($"eth/v1/beacon/blobs/{number}{query}", cancellationToken).ConfigureAwait(false);
+            reply!["data"]!.AsArray().ToList().ForEach(blob => blobs.Add(blob!.DeepClone()));
+        }
+
+        return Data(blobs, await IsFinalAsync(found, cancellationToken).ConfigureAwait(false));
     }
 
-    private ulong SlotOf(L1Block block) => (block.Timestamp - _genesis.Timestamp) / _options.SecondsPerSlot;
+    /// <summary>A busy anvil makes two blocks in one slot now and then.</summary>
+    private async Task<SortedSet<ulong>> HeightsInSlotOfAsync(L1Block block, CancellationToken cancellationToken)
+    {
+        SortedSet<ulong> heights = [block.Number];
+        while (heights.Min > 1 && await IsInSlotAsync(heights.Min - 1).ConfigureAwait(false))
+        {
+            heights.Add(heights.Min - 1);
+        }
+
+        while (await IsInSlotAsync(heights.Max + 1).ConfigureAwait(false))
+        {
+            heights.Add(heights.Max + 1);
+        }
+
+        return heights;
+
+        async Task<bool> IsInSlotAsync(ulong number) =>
+            (await _client.GetBlockAsync(BlockTag.Of(number), cancellationToken).ConfigureAwait(false)).Require()
+                is { } other && SlotOf(other) == SlotOf(block);
+    }
+
+    private ulong SlotOf(L1Block block) => (block.Timestamp - GenesisTime) / _options.SecondsPerSlot;
 
     private async Task<L1Block> HeadAsync(CancellationToken cancellationToken) => (await _client.GetBlockAsync(BlockTag.Latest, cancellationToken).ConfigureAwait(false)).Require()!;
 

@@ -6,8 +6,11 @@ public sealed record BeaconNodeOptions
     /// <summary>The anvil behind it: a node whose beacon endpoint names blocks by their height.</summary>
     public required Uri Execution { get; init; }
 
-    /// <summary>Seconds of a slot. The chain begins at the timestamp of block 0.</summary>
+    /// <summary>Seconds of a slot.</summary>
     public ulong SecondsPerSlot { get; init; } = 12;
+
+    /// <summary>When slot 0 begins, in Unix seconds; null for the timestamp of block 0.</summary>
+    public ulong? GenesisTime { get; init; }
 
     /// <summary>Slots of an epoch.</summary>
     public ulong SlotsPerEpoch { get; init; } = 32;
