@@ -5,4 +5,12 @@
 show_help "$(program Load)" "Runs the node under load and through faults. docs/internals/testing.md lists the drills." "$@"
 install_all
 build "the load program" "$root/bench/Load"
+
+# The chaos drill starts many processes, so it takes the precompiled programs if it can.
+if [ "${1:-}" = chaos ]; then
+  [ -d /usr/lib/postgresql ] || install_debian postgresql
+  if "$root/scripts/precompile.sh"; then export PROGRAMS=$precompiled; fi
+  exec "$root/tests/driven/run.sh" dotnet "$(program Load)" "$@"
+fi
+
 exec dotnet "$(program Load)" "$@"

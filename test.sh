@@ -116,6 +116,12 @@ lint_width() {
   if LC_ALL=C.UTF-8 grep -Hn '.\{121\}' /dev/null "${files[@]}"; then return 1; fi
 }
 
+# Three seeds of the chaos drill. Their faults include none that is known to halt the chain.
+run_chaos() {
+  [ ${#compiled[@]} = 0 ] || export PROGRAMS=$precompiled
+  tests/driven/run.sh dotnet "$(program Load)" chaos --seeds 5,11,18
+}
+
 # run_check NAME: a linter, a type checker, the contracts' invariants, or the tests of a folder of TypeScript.
 run_check() {
   local tools=scripts/lint/node_modules/.bin
@@ -125,6 +131,7 @@ run_check() {
     tsc-dashboard) $tools/tsc --noEmit --project dashboard ;;
     tsc-verify) $tools/tsc --noEmit --project clients/verify ;;
     tsc-clients) $tools/tsc --noEmit --project tests/clients ;;
+    tsc-replay) $tools/tsc --noEmit --project tests/replay ;;
     shellcheck) shellcheck ./*.sh cloud .ci/run {scripts,native,infra,tests/driven,"$bench"}/*.sh ;;
     line-width) lint_width ;;
     solhint) "${solhint[@]}" --max-warnings 0 --config contracts/.solhint.json 'contracts/{src,test}/**/*.sol' ;;
@@ -134,6 +141,7 @@ run_check() {
     verify) node_tests clients/verify tests ;;
     infra) node_tests infra tests ;;
     dashboard-browser) node_tests dashboard tests/browser ;;
+    chaos) run_chaos ;;
     packages) node_tests tests/packages . ;;
     *) fail "unknown check: $1" "add it to run_check" ;;
   esac
@@ -151,7 +159,7 @@ done
 if [ -z "$filter" ] && [[ $group =~ ^(unit|lint|all)$ ]]; then
   # ESLint checks the types once more, and is the slowest of all.
   [ "$group" = unit ] || jobs+=(eslint)
-  jobs+=(tsc-dashboard tsc-verify tsc-clients shellcheck solhint solhint-bench)
+  jobs+=(tsc-dashboard tsc-verify tsc-clients tsc-replay shellcheck solhint solhint-bench)
   [ "$group" = lint ] || jobs+=(dashboard verify infra)
   if git -C "$root" cat-file -e $last_release 2>/dev/null; then
     jobs+=(line-width)
@@ -160,7 +168,7 @@ if [ -z "$filter" ] && [[ $group =~ ^(unit|lint|all)$ ]]; then
   fi
 fi
 if [ -z "$filter" ] && [[ $group =~ ^(e2e|all)$ ]]; then
-  jobs+=(dashboard-browser packages)
+  jobs+=(chaos dashboard-browser packages)
   if compgen -G "$root/contracts/node_modules/@foundry-rs/forge-*/bin/forge" >/dev/null; then
     jobs+=(invariants)
   else
@@ -197,8 +205,8 @@ busy_lane=(Host.Tests Cli.Tests Grains.Tests dashboard-browser Traffic.Tests)
 quiet_lane=(Gateway.Tests Testing.Tests packages)
 
 # All other jobs give way, and form one queue. The longest come first, so that no core is idle at the end.
-queue=(Settlement.Tests Simulation.Tests {Host,Testing,Cli,Gateway}.Tests-driven Execution.Tests eslint Protocol.Tests
-  invariants Differential.Tests Replica.Tests dashboard)
+queue=(chaos Settlement.Tests Simulation.Tests {Host,Testing,Cli,Gateway}.Tests-driven Execution.Tests eslint
+  Protocol.Tests invariants Differential.Tests Replica.Tests dashboard)
 for name in "${jobs[@]}"; do
   [[ " ${busy_lane[*]} ${quiet_lane[*]} " == *" $name "* ]] || queue+=("$name")
 done

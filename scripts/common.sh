@@ -168,7 +168,7 @@ install_all() {
   require_toolchains
   install_debian_packages
   local folder
-  for folder in native contracts dashboard clients/verify tests/clients tests/azurite tests/webhooks bench/uniswap; do
+  for folder in native contracts dashboard clients/verify tests/{clients,azurite,replay,webhooks} bench/uniswap; do
     [ -f "$root/$folder/package-lock.json" ] && install_npm "$root/$folder"
   done
   install_amsterdam

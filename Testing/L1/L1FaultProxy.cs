@@ -88,6 +88,9 @@ public sealed class L1FaultProxy : IAsyncDisposable
     /// <summary>Older blocks, with their logs and transactions, get error 4444. 0 serves all.</summary>
     public ulong OldestBlock { get; set; }
 
+    /// <summary>The block at which it stands still, like a node without its consensus client; null for none.</summary>
+    public ulong? NewestBlock { get; set; }
+
     /// <summary>Starts a proxy.</summary>
     /// <param name="options">How it behaves.</param>
     /// <param name="cancellationToken">Ends the start.</param>
@@ -207,7 +210,9 @@ public sealed class L1FaultProxy : IAsyncDisposable
                     break;
             }
 
-            string reply = await ForwardAsync(method, request, body, fault, ends.Token).ConfigureAwait(false);
+            string reply = NewestBlock is { } newest
+                ? await StaleNode.AnswerAsync(request, newest, call => PassAsync(call, ends.Token)).ConfigureAwait(false)
+                : await ForwardAsync(method, request, body, fault, ends.Token).ConfigureAwait(false);
             if (IsExpired(method, request, reply))
             {
                 reply = Error(request, L1Failure.Refused.PrunedHistory, "pruned history unavailable");
@@ -338,6 +343,7 @@ public sealed class L1FaultProxy : IAsyncDisposable
             if (JsonNode.Parse(reply) is JsonObject answer && answer.ContainsKey("result"))
             {
                 _pool.Add(transaction);
+                _options.Sent?.Invoke(transaction.Raw);
             }
 
             return reply;

@@ -23,6 +23,9 @@ public sealed record L1FaultProxyOptions
     /// <summary>Called when a request is one that is never answered, so that a client with a clock of its own gives up at once; null where the client's deadline is real.</summary>
     public Action? TimedOut { get; init; }
 
+    /// <summary>Called with each transaction that the pool has taken, as a public mempool shows it; null for nobody.</summary>
+    public Action<Bytes>? Sent { get; init; }
+
     /// <summary>What the node does not give.</summary>
     public ProviderLimits Limits { get; init; } = new();
 

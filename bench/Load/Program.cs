@@ -3,6 +3,7 @@ using Cloud.Bench;
 using Cloud.Cli.CommandLine;
 using Cloud.Load;
 using Cloud.Load.Age;
+using Cloud.Load.Chaos;
 using Cloud.Load.Operators;
 using Cloud.Protocol.Batches;
 using Cloud.Silo.Runtime;
@@ -173,6 +174,7 @@ rollups.SetAction(async (arguments, cancellation) =>
 });
 
 Command command = ScriptCommand.Create("./load.sh", "The slot pipeline in real time.");
+command.Add(ChaosCommand.Create());
 command.Add(load);
 command.Add(kills);
 command.Add(silos);
@@ -191,5 +193,6 @@ IConfiguration variables = new ConfigurationBuilder().AddEnvironmentVariables().
 
 // These drills run no node in this process, so forced collections would only slow them down.
 using RuntimeTuning? tuning =
-    args is [AgeCommand.Name or OperatorsDrill.Name, ..] ? null : RuntimeTuning.Start(variables, TimeProvider.System);
+    args is [AgeCommand.Name or OperatorsDrill.Name or ChaosCommand.Name, ..] ? null
+    : RuntimeTuning.Start(variables, TimeProvider.System);
 return await ScriptCommand.RunAsync(command, args);

@@ -29,6 +29,9 @@ internal sealed class SignerServer : IAsyncDisposable
     /// <summary>The key for which it answers that its slashing protection forbids a signature; null for none.</summary>
     internal byte[]? Protected { get; set; }
 
+    /// <summary>While true it answers as a load balancer without a signer behind it.</summary>
+    internal bool IsAway { get; set; }
+
     internal static Task<SignerServer> StartAsync(params byte[][] keys) => StartAsync(tls: null, keys);
 
     internal static async Task<SignerServer> StartAsync(Action<HttpsConnectionAdapterOptions>? tls, params byte[][] keys)
@@ -40,6 +43,8 @@ internal sealed class SignerServer : IAsyncDisposable
         application.Urls.Add($"{(tls is null ? "http" : "https")}://127.0.0.1:0");
         SignerServer server = new(application);
         Dictionary<string, byte[]> byPublicKey = keys.ToDictionary(PublicKeyOf, StringComparer.OrdinalIgnoreCase);
+        application.Use((context, next) =>
+            server.IsAway ? Results.StatusCode((int)HttpStatusCode.BadGateway).ExecuteAsync(context) : next(context));
         application.MapGet("/api/v1/eth1/publicKeys", () => Results.Json(byPublicKey.Keys));
         application.MapPost("/api/v1/eth1/sign/{identifier}", async (string identifier, HttpContext context) =>
         {
@@ -73,7 +78,6 @@ internal sealed class SignerServer : IAsyncDisposable
     private static string PublicKeyOf(byte[] key)
     {
         byte[] found = new byte[Secp256k1.PublicKeyLength];
-        Assert.True(Secp256k1.TryGetPublicKey(key, found));
-        return Hex.Encode(found);
+        return Secp256k1.TryGetPublicKey(key, found) ? Hex.Encode(found) : throw new ArgumentException("No key.", nameof(key));
     }
 }

@@ -142,10 +142,10 @@ internal sealed class NodeProcess : IAsyncDisposable
         }
     }
 
-    /// <summary>How to start a program of this checkout, with its output appended to a log.</summary>
-    internal static ProcessStartInfo StartOf(string program, string log, string[] arguments)
+    /// <summary>How to start a program, by default this checkout's, with its output appended to a log.</summary>
+    internal static ProcessStartInfo StartOf(string program, string log, string[] arguments, string? folder = null)
     {
-        string file = Path.Combine(AppContext.BaseDirectory, $"{program}.dll");
+        string file = Path.Combine(folder ?? AppContext.BaseDirectory, $"{program}.dll");
         ProcessStartInfo start = new("/bin/sh", ["-c", "exec dotnet \"$@\" >>\"$LOG\" 2>&1", "sh", file, .. arguments]);
         start.Environment["LOG"] = log;
         return start;

@@ -14,10 +14,11 @@ internal sealed class Installation : IDisposable
 
     /// <param name="root">The drill's folder.</param>
     /// <param name="name">Names its folder and its log.</param>
-    internal Installation(string root, string name)
+    /// <param name="prefix">The path of the rollup's routes on a host, with a slash at its end.</param>
+    internal Installation(string root, string name, string prefix = "")
     {
         (Name, Folder) = (name, Path.Combine(root, name));
-        Http = new HttpClient { BaseAddress = Url };
+        Http = new HttpClient { BaseAddress = Api = new Uri(Url, prefix) };
     }
 
     internal string Name { get; }
@@ -28,7 +29,13 @@ internal sealed class Installation : IDisposable
 
     internal Uri Url { get; } = new(NodeProcess.FreeAddress());
 
+    /// <summary>Where the rollup's routes begin.</summary>
+    internal Uri Api { get; }
+
     internal HttpClient Http { get; }
+
+    /// <summary>Null before its start and after <see cref="Kill"/>.</summary>
+    internal Process? Process => _process;
 
     /// <summary>Its keys, once a command has created them. The first validator is the one that serves.</summary>
     internal RollupKeys Keys => field ??= RollupKeys.LoadOrCreate(Path.Combine(Folder, RollupKeys.FileName), 0);
@@ -51,6 +58,12 @@ internal sealed class Installation : IDisposable
             _start.Environment[name] = value;
         }
 
+        Restart();
+    }
+
+    internal void Start(ProcessStartInfo start)
+    {
+        _start = start;
         Restart();
     }
 

@@ -142,6 +142,9 @@ internal sealed class PostgreSqlServer : IAsyncDisposable
             WorkingDirectory = _folder,
             RedirectStandardOutput = true,
             RedirectStandardError = true,
+
+            // The server runs as another user, who cannot read a driven clock.
+            Environment = { ["LD_PRELOAD"] = null },
         })!;
         string[] said =
             await Task.WhenAll(process.StandardOutput.ReadToEndAsync(), process.StandardError.ReadToEndAsync());

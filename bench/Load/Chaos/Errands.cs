@@ -1,0 +1,128 @@
+using System.Text.Json.Nodes;
+using Cloud.Load.Operators;
+using Cloud.Protocol.Primitives;
+using Cloud.Settlement.Contracts;
+using Cloud.Settlement.L1;
+using Cloud.Testing;
+
+namespace Cloud.Load.Chaos;
+
+/// <summary>What users and operators do on L1 during the faults. Each errand must reach its end after them.</summary>
+internal sealed class Errands(Run run, PublicL1 l1, Site site, CloudCommand cloud, Users users, Mishaps mishaps)
+{
+    /// <summary>The term that the owner changes, in basis points.</summary>
+    private const ulong NewReward = 700;
+
+    private static readonly Address MessagePasser = Address.Parse("0x4200000000000000000000000000000000000016");
+
+    private string[] Where => ["--rollup", $"{site.Rollup}", "--url", $"{site.Gateways[0].Node.Api}"];
+
+    /// <summary>Schedules a change. Most of its delay passes before any node starts, which saves CPU.</summary>
+    internal async Task PrepareAsync()
+    {
+        if (run.Has(Item.Governance))
+        {
+            await cloud.InsistAsync(
+                CloudCommand.Owner,
+                () => ["govern", "schedule", "term", "reporter-reward", $"{NewReward}", "--data", site.Origin]);
+            await run.WaitAsync(22);
+        }
+    }
+
+    internal Task RunAsync(Item item) => item switch
+    {
+        Item.Deposits => SendMessagesAsync(item, 20, (to, _) => RollupCalls.Deposit(to, 100_000, []), L1Account.Ether),
+        Item.ForcedTransactions =>
+            SendMessagesAsync(item, 21, (to, i) => RollupCalls.Force(to, L1Account.Gwei * i, 100_000, []), default),
+        Item.Withdrawals => WithdrawAsync(),
+        Item.Tokens => DepositTokensAsync(),
+        Item.Governance => ExecuteChangeAsync(),
+        Item.JoinAndExit => ReplaceValidatorAsync(),
+        _ => Task.CompletedTask,
+    };
+
+    /// <summary>The sender has no ether on the L2, so all but the first forced transaction fail there.</summary>
+    private async Task SendMessagesAsync(Item item, int account, Func<Address, ulong, Bytes> call, UInt256 value)
+    {
+        Random random = run.Scenario.RandomOf($"{item}");
+        L1Account sender = await OpenAccountAsync(account);
+        for (ulong i = 0; i < 5; i++)
+        {
+            await run.WaitAsync(random.NextDouble() * 3);
+            await sender.SendAsync(site.Rollup, call(users.Traveller.Account.Address, i), value);
+        }
+    }
+
+    private async Task WithdrawAsync()
+    {
+        Wallet wallet = users.Traveller;
+        await l1.FundAsync(wallet.Account.Address);
+        JsonNode? sent = null;
+        while (sent is null)
+        {
+            sent = await wallet.ReachAsync(
+                new() { To = MessagePasser, Value = L1Account.Ether, GasLimit = 200_000 }, "proven", 1_000);
+        }
+
+        string hash = $"{sent["hash"]}";
+        await cloud.InsistAsync(wallet.Account, () => ["withdraw", "--transaction", hash, "--wait", .. Where]);
+    }
+
+    /// <summary>The first deposit opens the bridge, which takes a message in each direction.</summary>
+    private async Task DepositTokensAsync()
+    {
+        L1Account holder = await OpenAccountAsync(22);
+        string artifact = Checkout.PathOf("bench/uniswap/node_modules/@uniswap/v2-core/build/ERC20.json");
+        string code = $"{JsonNode.Parse(await File.ReadAllTextAsync(artifact))!["bytecode"]}";
+        byte[] creation = [.. Hex.Decode(code), .. new AbiTuple().Add(L1Account.Ether * 1_000).Encode()];
+        for (bool isDone = false; !isDone; await run.WaitAsync(isDone ? 0 : 3))
+        {
+            // A reorganisation may have removed the token, so each attempt has its own.
+            L1Receipt? receipt = await holder.TransactAsync(run, null, creation);
+            isDone = receipt?.ContractAddress is { } token
+                && await cloud.TryAsync(holder.Key, ["deposit", "100", "--token", $"{token}", "--wait", .. Where]);
+        }
+    }
+
+    private async Task ExecuteChangeAsync()
+    {
+        L1Account anybody = await OpenAccountAsync(23);
+        L1Call reward = new(site.Rollup, RollupCalls.Query("reporterReward"));
+        while ((await l1.Client.CallAsync(reward, BlockTag.Finalized)).Require()
+            is not CallOutcome.Returned { Data: var term } || UInt256.FromBigEndian(term.Span) != NewReward)
+        {
+            JsonNode? shown = null;
+            Installation gateway = site.Gateways[0].Node;
+            if (await run.UntilAsync(0, async () => (shown = await gateway.GetAsync("governance", run.Token)) != null)
+                && shown!["changes"] is JsonArray and [{ } change]
+                && (DateTimeOffset)change["readyAt"]! < DateTimeOffset.UtcNow)
+            {
+                await cloud.TryAsync(anybody.Key, "govern", "execute", $"{change["id"]}", "--data", site.Origin);
+            }
+
+            await run.WaitAsync(2);
+        }
+    }
+
+    private async Task ReplaceValidatorAsync()
+    {
+        Machine founder = site.Signers[0];
+        await mishaps.InTurnAsync(async () =>
+        {
+            await cloud.InsistAsync(CloudCommand.Owner, () => ["validator", "register", "--data", founder.Data]);
+            founder.Kill();
+            founder.Start();
+        });
+
+        // An exit that a fault has cut short may have reached L1, so the command is not repeated.
+        await run.WaitAsync(Site.EpochSlots + 1);
+        Address leaver = site.Deployment.Genesis.Validators[0];
+        await cloud.TryAsync(CloudCommand.Owner, "validator", "exit", $"{leaver}", "--data", site.Origin);
+    }
+
+    private async Task<L1Account> OpenAccountAsync(int number)
+    {
+        await l1.FundAsync(TestAccount.Of(number).Address);
+        return new L1Account(l1, TestAccount.Of(number));
+    }
+}

@@ -1,0 +1,67 @@
+namespace Cloud.Load.Chaos;
+
+/// <summary>What a seed can choose. <see cref="Scenario"/> has the odds, and what goes together.</summary>
+internal enum Item
+{
+    // Deployment.
+    OneProcess,
+    Cluster,
+    Operators,
+    Host,
+    SeveralSeats,
+    Follower,
+    Watchtower,
+    TwoOfThreeProvers,
+
+    // Features.
+    Continuous,
+    Pipelined,
+    Sequential,
+    CertifiedBatches,
+    Builder,
+    Bundles,
+    Resting,
+    PostingBatches,
+    Snapshots,
+    Pruning,
+    RemoteSigner,
+
+    // Traffic, besides transfers.
+    DemoMix,
+    RandomPrograms,
+    LargeCalldata,
+    Deposits,
+    ForcedTransactions,
+    Withdrawals,
+    Tokens,
+    Governance,
+    JoinAndExit,
+
+    // Mishaps.
+    Kill,
+    Pause,
+    Partition,
+    DamagedFile,
+    FullDisk,
+    Restore,
+    Move,
+    SignerAway,
+    DatabaseAway,
+    ProverAway,
+    ProverAwayPastWindow,
+
+    // L1.
+    Outage,
+    FeeSpike,
+    DisplacedDeposit,
+    StaleEndpoint,
+    FlakyEndpoint,
+    ProviderLimits,
+    UnknownFork,
+
+    // Ill will.
+    OutsiderCalls,
+    OutsiderCopies,
+    TwinMember,
+    WrongBody,
+}

@@ -1,0 +1,60 @@
+using Cloud.Protocol.Primitives;
+using Cloud.Settlement.Contracts;
+using Cloud.Testing;
+using Cloud.Testing.L1;
+
+namespace Cloud.Load.Chaos;
+
+/// <summary>What L1 and its providers do to the rollup.</summary>
+internal sealed class L1Faults(Run run, PublicL1 l1, Site site, Mishaps mishaps)
+{
+    internal Task RunAsync(Item item, Random random) => item switch
+    {
+        Item.Outage when random.Next(3) == 0 => mishaps.LastAsync("L1 halts", random, isOn => l1.IsHalted = isOn),
+        Item.Outage => mishaps.LastAsync(
+            "both providers are down",
+            random,
+            isOn => (l1.Providers[0].IsDead, l1.Providers[1].IsUnavailable) = (isOn, isOn)),
+        Item.FeeSpike => SpikeAsync(random),
+        Item.DisplacedDeposit => DisplaceDepositAsync(random),
+        Item.StaleEndpoint => GoStaleAsync(),
+        Item.FlakyEndpoint => mishaps.LastAsync(
+            "the providers fail one request in five",
+            random,
+            isOn => Array.ForEach(l1.Providers, provider => provider.IsHealthy = !isOn)),
+        Item.UnknownFork => l1.ForkAsync(),
+        _ => Task.CompletedTask,
+    };
+
+    /// <summary>The higher of the two prices is above what a node pays by default.</summary>
+    private async Task SpikeAsync(Random random)
+    {
+        ulong gwei = random.Next(2) == 0 ? 60UL : 3_000UL;
+        await mishaps.LastAsync($"L1's base fee is {gwei} gwei", random, _ => l1.BaseFee = L1Account.Gwei * gwei);
+        l1.BaseFee = L1Account.Gwei;
+    }
+
+    /// <summary>The first provider never recovers. The second one is enough, so this fault has no end.</summary>
+    private async Task GoStaleAsync()
+    {
+        L1FaultProxy first = l1.Providers[0];
+        first.NewestBlock = await l1.HeightAsync();
+        run.Say($"the first provider stays at block {first.NewestBlock}");
+    }
+
+    /// <summary>Another deposit takes the place of one that the rollup may have executed.</summary>
+    private async Task DisplaceDepositAsync(Random random)
+    {
+        L1Account sender = new(l1, TestAccount.Of(24));
+        await l1.FundAsync(sender.Key.Address);
+        Bytes deposit = RollupCalls.Deposit(sender.Key.Address, 100_000, []);
+        if (await sender.TransactAsync(run, site.Rollup, deposit, L1Account.Ether) is { } receipt)
+        {
+            // Less than the 16 blocks after which a block is final.
+            await Task.Delay(Run.L1Slot * random.Next(1, 12), run.Token);
+            await l1.ReorganiseAsync(receipt.BlockNumber, run.Token);
+            run.Say($"L1 has replaced its blocks from {receipt.BlockNumber} to {await l1.HeightAsync()}");
+            await sender.SendAsync(site.Rollup, deposit, L1Account.Ether * 2);
+        }
+    }
+}

@@ -1,0 +1,120 @@
+using System.Collections.Concurrent;
+using System.Net;
+using System.Net.ServerSentEvents;
+using System.Text.Json;
+using System.Text.Json.Nodes;
+using Cloud.Protocol.Primitives;
+
+namespace Cloud.Load.Chaos;
+
+/// <summary>What the nodes have told their users, to be held against the chain that L1 has in the end.</summary>
+internal sealed class Promises(Run run, Site site)
+{
+    private readonly ConcurrentDictionary<Word, bool> _given = [];
+    private readonly ConcurrentDictionary<(string Producer, string Position), string> _signed = [];
+
+    internal int Count => _given.Keys.Count(static word => word.Place is not null);
+
+    /// <summary>Records that a node has accepted a transaction.</summary>
+    internal void Accepted(Machine node, Hash256 transaction) => _given[new(node, node.Disk, transaction, null)] = true;
+
+    /// <summary>Reads a node's events until it is cancelled, also across the node's restarts.</summary>
+    internal async Task ListenAsync(Machine node, CancellationToken token)
+    {
+        for (Uri route = new("api/v1/events?types=transaction", UriKind.Relative); ; await Task.Delay(500, token))
+        {
+            try
+            {
+                await using Stream stream = await node.Node.Http.GetStreamAsync(route, token);
+                int disk = node.Disk;
+                await foreach (SseItem<JsonElement> item in SseParser
+                    .Create(stream, static (_, data) => JsonElement.Parse(data)).EnumerateAsync(token))
+                {
+                    if (item.EventType == "transaction")
+                    {
+                        Record(node, disk, JsonObject.Create(item.Data)!);
+                    }
+                }
+            }
+            catch (Exception exception) when (Run.IsSilence(exception))
+            {
+                // What a node promises while nobody listens is not checked.
+            }
+        }
+    }
+
+    /// <summary>Asks each node about each of its promises that the chain has not kept.</summary>
+    /// <param name="places">The slot and chunk of each transaction on L1.</param>
+    /// <param name="lastSlot">The newest slot on L1. Later promises may still be kept.</param>
+    /// <returns>How many were broken and reported.</returns>
+    internal async Task<int> JudgeAsync(IReadOnlyDictionary<Hash256, (ulong Slot, uint Chunk)> places, ulong lastSlot)
+    {
+        int reported = 0;
+        foreach (IGrouping<Machine, Word> words in _given.Keys
+            .Where(word => word.Disk == word.Node.Disk && !(word.Place?.Slot > lastSlot))
+            .Where(word => !places.TryGetValue(word.Transaction, out var place) || (word.Place ?? place) != place)
+            .GroupBy(word => site.Gateways.Contains(word.Node) ? word.Node : site.NextHost!))
+        {
+            HashSet<string> broken = [.. (await words.Key.Node.ListAsync("broken-promises", run.Token))
+                .Select(static promise => $"{promise["transaction"]}")];
+            foreach (Word word in words)
+            {
+                if (word.Place is not { } place)
+                {
+                    await RequireKnownAsync(words.Key, word.Transaction);
+                }
+                else if (broken.Contains($"{word.Transaction}"))
+                {
+                    reported++;
+                }
+                else
+                {
+                    string now = places.TryGetValue(word.Transaction, out var other) ? $"in {other}" : "nowhere";
+                    run.Say($"silently broken: {word.Transaction} by {word.Node} in {place}, now {now}");
+                    run.Fail(
+                        Check.Promises,
+                        $"{word.Node} promised {word.Transaction} in slot and chunk {place}. It is {now}, and no "
+                            + "broken promise is reported");
+                }
+            }
+        }
+
+        return reported;
+    }
+
+    private async Task RequireKnownAsync(Machine node, Hash256 transaction)
+    {
+        Uri route = new($"api/v1/transactions/{transaction}", UriKind.Relative);
+        using HttpResponseMessage answer = await node.Node.Http.GetAsync(route, run.Token);
+        if (answer.StatusCode == HttpStatusCode.NotFound)
+        {
+            run.Say($"forgotten: {transaction} by {node}");
+            run.Fail(Check.Promises, $"{node} accepted {transaction}, and does not know it any more");
+        }
+    }
+
+    private void Record(Machine node, int disk, JsonObject change)
+    {
+        string state = $"{change["state"]}";
+        if (state is not ("preconfirmed" or "proposed" or "attested" or "locked")
+            || change["rung"]?["detail"] is not JsonObject detail || detail["chunk"] is not { } chunk)
+        {
+            return;
+        }
+
+        (ulong Slot, uint Chunk) place = ((ulong)detail["slot"]!, (uint)chunk);
+        _given[new(node, disk, Hash256.Parse($"{change["hash"]}"), place)] = true;
+        (string position, JsonNode? hash) = state == "preconfirmed"
+            ? ($"flashblock {detail["flashblock"]} of {place}", detail["payloadHash"])
+            : ($"chunk {place}", detail["chunkHash"]);
+        string producer = $"{detail["producer"]}";
+        if (hash is not null && _signed.GetOrAdd((producer, position), $"{hash}") != $"{hash}"
+            && Address.Parse(producer) != site.Faulty)
+        {
+            run.Fail(Check.Slashing, $"{producer} has signed two payloads for {position}");
+        }
+    }
+
+    /// <summary>A node's promise of a place; without one, only that it has accepted the transaction.</summary>
+    private sealed record Word(Machine Node, int Disk, Hash256 Transaction, (ulong Slot, uint Chunk)? Place);
+}

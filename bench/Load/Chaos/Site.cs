@@ -1,0 +1,338 @@
+using System.Text.Json.Nodes;
+using Cloud.Host.Tests;
+using Cloud.Host.Tests.Clustering;
+using Cloud.Load.Age;
+using Cloud.Load.Operators;
+using Cloud.Protocol.Primitives;
+using Cloud.Settlement.Deployment;
+using Cloud.Settlement.Keys;
+using Cloud.Silo.Rollups;
+using Cloud.Testing;
+
+namespace Cloud.Load.Chaos;
+
+/// <summary>Deploys a seed's rollup, and sets up its machines, by the options that operators have.</summary>
+internal sealed class Site(Run run, PublicL1 l1, CloudCommand cloud) : IAsyncDisposable
+{
+    internal const string HostedName = "drill";
+    internal const int EpochSlots = 2;
+
+    /// <summary>The proof window in epochs where a prover is to miss it. The default is two days.</summary>
+    internal const int ShortProofWindow = 8;
+
+    private const int CommitteeSize = 4;
+
+    private static readonly TestAccount OutsideProver = TestAccount.Of(30);
+
+    private readonly List<Machine> _all = [];
+
+    /// <summary>The folder that <c>cloud deploy</c> wrote. No node runs on it.</summary>
+    internal string Origin => run.PathOf("origin");
+
+    internal RollupDeployment Deployment { get; private set; } = null!;
+
+    internal Address Rollup => Deployment.Genesis.Rollup;
+
+    /// <summary>The honest machines with validators. The first one has the deployment's keys for L1.</summary>
+    internal List<Machine> Signers { get; } = [];
+
+    /// <summary>The honest machines that serve users. A move replaces the list.</summary>
+    internal IReadOnlyList<Machine> Gateways { get; set; } = [];
+
+    /// <summary>Every honest machine that has the chain.</summary>
+    internal Machine[] Nodes => [.. Signers.Union(Gateways)];
+
+    /// <summary>The second of the two provers that a proof needs; null where the node's own is enough.</summary>
+    internal Machine? Prover { get; private set; }
+
+    /// <summary>The host to which the rollup will move; null for none.</summary>
+    internal Machine? NextHost { get; private set; }
+
+    internal LinkProxy? Links { get; private set; }
+
+    internal PostgreSqlServer? Database { get; private set; }
+
+    internal SignerServer? Signer { get; private set; }
+
+    /// <summary>The keys of the deployment.</summary>
+    internal RollupKeys Keys { get; private set; } = null!;
+
+    /// <summary>The one validator that has shown ill will; null for none.</summary>
+    internal Address? Faulty { get; set; }
+
+    public async ValueTask DisposeAsync()
+    {
+        _all.ForEach(static machine => machine.Dispose());
+        foreach (IAsyncDisposable? part in (IAsyncDisposable?[])[Links, Signer, Database])
+        {
+            await (part?.DisposeAsync() ?? ValueTask.CompletedTask);
+        }
+    }
+
+    internal async Task DeployAsync()
+    {
+        Keys = RollupKeys.LoadOrCreate(KeyFileIn(Directory.CreateDirectory(Origin).FullName), CommitteeSize);
+        Item profile = run.Scenario.Items.Single(static item => item is >= Item.Continuous and <= Item.Sequential);
+        Address[] provers = run.Has(Item.TwoOfThreeProvers)
+            ? [Keys.Prover.Address, OutsideProver.Address, TestAccount.Of(31).Address]
+            : [];
+        string[] words =
+        [
+            "deploy", "--data", Origin, "--committee", $"{CommitteeSize}", "--profile", $"{profile}",
+            "--l1-block", $"{Run.L1Slot}", "--slot", $"{Run.Slot}", "--chunk", "3s", "--max-backlog", $"{Run.Slot * 6}",
+            "--epoch-slots", $"{EpochSlots}", "--withdrawal-delay", "10s", "--challenge-period", "20s",
+            "--max-pause", "10s", "--governance-delay", "400s",
+            "--ingest", run.Has(Item.CertifiedBatches) ? "certified" : "leader",
+            .. provers.SelectMany(static prover => (string[])["--prover", $"{prover}"]),
+            .. run.Has(Item.ProverAwayPastWindow) ? (string[])["--proof-window", $"{ShortProofWindow}"] : [],
+        ];
+        Deployment = await cloud.TryAsync(CloudCommand.Owner, words)
+            ? RollupDeployment.Load(Origin)!
+            : throw new SeedEndedException(Check.Start, "cloud deploy has failed");
+    }
+
+    internal async Task StartAsync()
+    {
+        if (run.Has(Item.Operators))
+        {
+            await AddOperatorsAsync();
+        }
+        else if (run.Has(Item.Cluster))
+        {
+            await AddClusterAsync();
+        }
+        else
+        {
+            Signers.Add(run.Has(Item.Host) ? AddHost("host") : AddNode("node"));
+            CopyOrigin(Signers[0], withKeys: true);
+            Gateways = [.. Signers];
+        }
+
+        if (run.Has(Item.RemoteSigner))
+        {
+            await MoveKeysToSignerAsync();
+        }
+
+        Machine? builder = run.Has(Item.Builder) ? AddBuilder() : null;
+        Machine[] first = [.. _all.Where(machine => machine != builder && !machine.Arguments.Contains("--join"))];
+        Array.ForEach(first, static machine => machine.Start());
+        await run.RequireAsync(
+            Check.Start, 10, "the rollup's files are served", async () =>
+            {
+                using HttpResponseMessage answer =
+                    await Gateways[0].Node.Http.GetAsync(new Uri("peer/node", UriKind.Relative), run.Token);
+                return answer.IsSuccessStatusCode;
+            });
+        await AddOthersAsync();
+        _all.Except(first).ToList().ForEach(static machine => machine.Start());
+    }
+
+    /// <summary>Restarts what has ended by itself, until it is cancelled.</summary>
+    internal async Task SuperviseAsync(CancellationToken token)
+    {
+        for (; ; await Task.Delay(TimeSpan.FromSeconds(5), token))
+        {
+            Array.ForEach([.. _all], static machine => machine.Supervise());
+        }
+    }
+
+    internal void KillAll() => _all.ForEach(static machine => machine.Kill());
+
+    /// <summary>Adds a follower whose only peer does not exist, and which has no snapshot.</summary>
+    internal Machine AddStranger()
+    {
+        Machine stranger = AddNode("stranger", "--follow", NodeProcess.FreeAddress());
+        stranger.Settings.Clear();
+        (Deployment with { IsAdopted = true }).Save(stranger.Data);
+        return stranger;
+    }
+
+    private static string KeyFileIn(string folder) => Path.Combine(folder, RollupKeys.FileName);
+
+    private static void SetValidators(Machine machine, IEnumerable<byte[]> keys)
+    {
+        JsonNode file = JsonNode.Parse(File.ReadAllText(KeyFileIn(machine.Data)))!;
+        file["validators"] = new JsonArray([.. keys.Select(static key => (JsonNode)Hex.Encode(key))]);
+        File.WriteAllText(KeyFileIn(machine.Data), file.ToJsonString());
+    }
+
+    private void CopyOrigin(Machine machine, bool withKeys)
+    {
+        foreach (string name in RollupDeployment.FileNames.Concat(withKeys ? [RollupKeys.FileName] : []))
+        {
+            File.Copy(Path.Combine(Origin, name), Path.Combine(machine.Data, name));
+        }
+    }
+
+    private Machine AddNode(string name, params string[] arguments)
+    {
+        Machine machine = Configure(new Machine(run, name));
+        machine.Arguments.AddRange(["--data", machine.Data, .. arguments]);
+        return machine;
+    }
+
+    private Machine AddHost(string name)
+    {
+        Machine host = Configure(new Machine(run, name, $"{HostedName}/"));
+        host.Arguments.AddRange(["--rollups", host.Node.Folder]);
+        host.Settings["PRECONF_L1_KEY"] = TestAccount.Of(1).PrivateKey;
+        return host;
+    }
+
+    private Machine Configure(Machine machine)
+    {
+        _all.Add(machine);
+        machine.Arguments.AddRange(
+            ["--l1", l1.Urls, "--l1-beacon", $"{l1.Beacon}", "--listen", machine.Node.Url.OriginalString]);
+        Dictionary<string, string> settings = machine.Settings;
+        settings["Gateway__Keys__OperatorKey"] = CloudCommand.OperatorKey;
+        settings["Silo__LongestRest"] = run.Has(Item.Resting) ? "1h" : "0s";
+        if (!run.Has(Item.PostingBatches))
+        {
+            settings["Silo__MaxPostDelay"] = "0s";
+        }
+
+        if (run.Has(Item.Pruning))
+        {
+            settings["Silo__BlockHistory"] = settings["Silo__StateHistory"] = "64";
+        }
+
+        if (run.Has(Item.Snapshots))
+        {
+            settings["Silo__Snapshots"] = Directory.CreateDirectory(run.PathOf("snapshots")).FullName;
+            settings["Silo__SnapshotInterval"] = Gateways.Count == 0 ? "1m" : "0s";
+        }
+
+        return machine;
+    }
+
+    /// <summary>The deployment's validators are dealt out, so that the members serve from the first slot on.</summary>
+    private async Task AddOperatorsAsync()
+    {
+        int[] seats = run.Has(Item.SeveralSeats) ? [2, 1, 1] : [1, 1, 1, 1];
+        List<Machine> members = [.. seats.Select((_, i) => AddNode($"member-{(char)('a' + i)}"))];
+        Machine? twin = run.Has(Item.TwinMember) ? AddNode("twin") : null;
+        Links = new LinkProxy([.. _all.Select(static machine => machine.Node)]);
+        await Links.StartAsync(run.Token);
+        CopyOrigin(members[0], withKeys: true);
+        SetValidators(members[0], Keys.Validators.Take(seats[0]));
+        members[0].Settings["Silo__Peers__Urls"] = Links.UrlsOf(members[0].Node, members[^1].Node);
+        for (int i = 1; i < members.Count; i++)
+        {
+            await JoinAsync(members[i], Keys.Validators[seats[0] + i - 1], members.Take(Math.Min(i, 2)));
+        }
+
+        // Two honest programs with one key sign whatever each of them sees, as a faulty member may.
+        if (twin is not null)
+        {
+            Faulty = Keys.Signers[^1].Address;
+            await JoinAsync(twin, Keys.Validators[^1], members.Take(1));
+            members.RemoveAt(members.Count - 1);
+        }
+
+        Signers.AddRange(members);
+        Gateways = members;
+    }
+
+    private async Task JoinAsync(Machine member, byte[] validator, IEnumerable<Machine> peers)
+    {
+        RollupKeys own = RollupKeys.LoadOrCreate(KeyFileIn(member.Data), 0);
+        SetValidators(member, [validator]);
+        await Task.WhenAll(l1.FundAsync(own.Publisher.Address), l1.FundAsync(own.Keeper.Address));
+        member.Arguments.AddRange(["--join", Links!.UrlsOf(member.Node, [.. peers.Select(static peer => peer.Node)])]);
+    }
+
+    private async Task AddClusterAsync()
+    {
+        Database = await PostgreSqlServer.StartAsync()
+            ?? throw new SeedEndedException(Check.Start, "a cluster needs PostgreSQL, which is not installed");
+        cloud.Database = Database.Connection;
+        await cloud.TryAsync(CloudCommand.Owner, "cluster", "init");
+        foreach (string name in (string[])["silo-a", "silo-b"])
+        {
+            Machine silo = AddNode(name);
+            CopyOrigin(silo, withKeys: true);
+            silo.Settings["Silo__GrainStorage"] = "PostgreSql";
+            silo.Settings["Silo__StorageConnection"] = Database.Connection;
+            silo.Settings["Silo__AdvertisedAddress"] = "127.0.0.1";
+            silo.Settings["Silo__SiloPort"] = $"{new Uri(NodeProcess.FreeAddress()).Port}";
+            silo.Settings["Silo__ClientPort"] = $"{new Uri(NodeProcess.FreeAddress()).Port}";
+            Signers.Add(silo);
+        }
+
+        Gateways = [.. Signers];
+    }
+
+    /// <summary>The first operator's validators are in the signer alone.</summary>
+    private async Task MoveKeysToSignerAsync()
+    {
+        RollupKeys own = RollupKeys.LoadOrCreate(KeyFileIn(Signers[0].Data), 0);
+        Signer = await SignerServer.StartAsync([.. own.Validators]);
+        foreach (Machine machine in run.Has(Item.Cluster) ? Signers : Signers.Take(1))
+        {
+            SetValidators(machine, []);
+            machine.Settings["Silo__Keys__Signer"] = Signer.Address;
+            machine.Settings["Silo__Keys__Validators"] = string.Join(',', own.Signers.Select(key => key.Address));
+        }
+    }
+
+    private Machine AddBuilder()
+    {
+        Machine builder = new(run, "builder") { Program = "cloud" };
+        _all.Add(builder);
+        string secret = run.PathOf("jwt.hex"), engine = NodeProcess.FreeAddress();
+        File.WriteAllText(secret, new string('7', 64));
+        builder.Arguments.AddRange(
+        [
+            "builder", $"{Gateways[0].Node.Api}", "--l1", l1.Urls, "--l1-beacon", $"{l1.Beacon}", "--secret", secret,
+            "--listen", engine, "--gateway", builder.Node.Url.OriginalString, "--data", builder.Data,
+        ]);
+        foreach (Machine machine in run.Has(Item.Cluster) ? Signers : Signers.Take(1))
+        {
+            machine.Arguments.AddRange(["--builder", engine, "--builder-secret", secret]);
+        }
+
+        return builder;
+    }
+
+    private async Task AddOthersAsync()
+    {
+        // A follower must name the host to which the rollup will move, too.
+        if (run.Has(Item.Move))
+        {
+            NextHost = AddHost("next-host");
+            Directory.Delete(NextHost.Data);
+        }
+
+        string peers = string.Join(',', Gateways.Append(NextHost).OfType<Machine>().Select(one => one.Node.Api));
+        if (run.Has(Item.Follower))
+        {
+            Gateways = [.. Gateways, AddNode("follower", "--follow", peers)];
+        }
+
+        if (run.Has(Item.Watchtower))
+        {
+            Machine tower = AddNode("watchtower", "--follow", peers);
+            TestAccount key = TestAccount.Of(32);
+            await l1.FundAsync(key.Address);
+            string keystore = tower.Settings["Silo__Keys__Watchtower"] = run.PathOf("watchtower.json");
+            string password = tower.Settings[KeystoreFile.PasswordVariable] = "watchtower";
+            await File.WriteAllTextAsync(keystore, KeystoreFile.Encrypt(Hex.Decode(key.PrivateKey), password));
+            Gateways = [.. Gateways, tower];
+        }
+
+        if (run.Has(Item.TwoOfThreeProvers))
+        {
+            await l1.FundAsync(OutsideProver.Address);
+            _all.Add(Prover = new Machine(run, "prover") { Program = "cloud" });
+            Prover.Settings["PROVER_KEY"] = OutsideProver.PrivateKey;
+            Prover.Arguments.AddRange(
+            [
+                "prove", .. l1.Providers.SelectMany(static provider => (string[])["--l1", $"{provider.Address}"]),
+                "--beacon", $"{l1.Beacon}", "--rollup", $"{Rollup}", "--key-env", "PROVER_KEY", "--data", Prover.Data,
+                "--genesis", Path.Combine(Origin, "genesis.json"),
+                "--deployment-block", $"{Deployment.DeploymentBlock}",
+            ]);
+        }
+    }
+}

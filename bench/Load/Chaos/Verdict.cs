@@ -1,0 +1,144 @@
+using System.Diagnostics;
+using System.Text.Json.Nodes;
+using Cloud.Protocol.Primitives;
+using Cloud.Replica.Chains;
+using Cloud.Settlement.Watching;
+using Cloud.Silo.Rollups;
+
+namespace Cloud.Load.Chaos;
+
+/// <summary>The checks with which every seed ends. No operator does anything from here on.</summary>
+internal sealed class Verdict(Run run, PublicL1 l1, Site site, Users users, Promises promises)
+{
+    /// <summary>
+    /// Slots from the end of the faults to a new transaction's proof. Without any fault that takes up to 16: a
+    /// checkpoint waits 5 slots for its batch, and one proof of a quiet chain covers 8.
+    /// </summary>
+    internal const int ProofSlots = 30;
+
+    private const int CatchUpSlots = 10;
+
+    /// <summary>Waits for a new transaction's proof, and returns its block.</summary>
+    internal async Task<JsonNode> ProveAsync()
+    {
+        DateTimeOffset begin = DateTimeOffset.UtcNow;
+        Wallet wallet = users.Latecomer;
+        if (await wallet.ReachAsync(Users.Transfer(wallet.Account.Address, 1), "proven", ProofSlots) is not { } proven)
+        {
+            string said = string.Join(". ", await Task.WhenAll(site.Nodes.Select(DescribeAsync)));
+            throw new SeedEndedException(
+                Check.Liveness, $"no new transaction is proven {ProofSlots} slots after the faults. {said}");
+        }
+
+        run.Say($"a new transaction is proven after {(int)((DateTimeOffset.UtcNow - begin) / Run.Slot)} slots");
+        return proven["position"]!["block"]!;
+    }
+
+    /// <summary>Holds every node, its promises and another EVM against what L1 alone gives.</summary>
+    /// <param name="proven">A block that L1 has proven.</param>
+    internal async Task<string> JudgeAsync(JsonNode proven)
+    {
+        foreach (Machine node in site.Gateways)
+        {
+            if (!await run.UntilAsync(CatchUpSlots, () => HasAsync(node, proven)))
+            {
+                throw new SeedEndedException(Check.Liveness, $"no proven block at {await DescribeAsync(node)}");
+            }
+
+            Accuse((await node.Node.ListAsync("evidence", run.Token))
+                .Select(evidence => (Address.Parse($"{evidence["offender"]}"), $"{node} has {evidence["offence"]}")));
+        }
+
+        Machine stranger = site.AddStranger();
+        stranger.Start();
+        await run.RequireAsync(
+            Check.Derivation, CatchUpSlots, "a node with only L1 has the same block", () => HasAsync(stranger, proven));
+        ulong height = (ulong)proven["number"]!;
+        (Dictionary<Hash256, (ulong, uint)> places, ulong slot) = await ReadPlacesAsync(stranger, height);
+        int broken = await promises.JudgeAsync(places, slot - 1);
+        await ReadPunishmentsAsync();
+        Array.ForEach(site.Nodes, static node => node.Kill());
+        await ReplayAsync(stranger, height);
+        return $"{slot} slots, {places.Count} transactions, {broken} of {promises.Count} promises broken and reported";
+    }
+
+    private async Task<bool> HasAsync(Machine node, JsonNode block) =>
+        await node.Node.ReadTipAsync("checkpointed", run.Token) >= (ulong)block["number"]!
+        && JsonNode.DeepEquals((await node.Node.GetAsync($"blocks/{block["number"]}", run.Token))["block"], block);
+
+    private async Task<string> DescribeAsync(Machine node)
+    {
+        try
+        {
+            JsonNode health = await node.Node.GetAsync("health", run.Token);
+            JsonNode tips = await node.Node.GetAsync("tips", run.Token);
+            IEnumerable<string> faults = health["checks"]!.AsArray()
+                .Where(static check => $"{check!["status"]}" != "ok").Select(static check => $"{check!["name"]}");
+            run.Say($"{node}: {health["checks"]!.ToJsonString()}");
+            IEnumerable<string> heights = ((string[])["attested", "locked", "checkpointed", "proven"])
+                .Select(tip => $"{tip} {tips[tip]!["number"]}");
+            return $"{node}: {string.Join(", ", heights.Concat(faults))}";
+        }
+        catch (Exception exception) when (Run.IsSilence(exception))
+        {
+            return $"{node}: {exception.Message}";
+        }
+    }
+
+    private async Task<(Dictionary<Hash256, (ulong, uint)>, ulong LastSlot)> ReadPlacesAsync(Machine node, ulong height)
+    {
+        Dictionary<Hash256, (ulong, uint)> places = [];
+        ulong slot = 0;
+        for (ulong number = 1; number <= height; number++)
+        {
+            JsonNode block = await node.Node.GetAsync($"blocks/{number}", run.Token);
+            slot = (ulong)block["slot"]!;
+            foreach (JsonNode? hash in block["transactionHashes"]!.AsArray())
+            {
+                places[Hash256.Parse($"{hash}")] = (slot, (uint)block["index"]!);
+            }
+        }
+
+        return (places, slot);
+    }
+
+    private async Task ReadPunishmentsAsync()
+    {
+        RollupWatcher watcher = new(l1.Client, RebuiltRollup.WatcherOptionsOf(site.Deployment));
+        do
+        {
+            (await watcher.PollAsync(run.Token)).Require();
+        }
+        while (watcher.Behind > 0);
+
+        Accuse(watcher.State.Punishments.Select(static it => (it.Validator, $"L1 has taken {it.Amount} wei")));
+    }
+
+    private void Accuse(IEnumerable<(Address Validator, string What)> charges)
+    {
+        foreach ((Address validator, string what) in charges.Where(charge => charge.Validator != site.Faulty))
+        {
+            run.Fail(Check.Slashing, $"{what} against the honest {validator}");
+        }
+    }
+
+    private async Task ReplayAsync(Machine node, ulong height)
+    {
+        string[] arguments =
+        [
+            "--import", "tsx", "replay.ts", Path.Combine(site.Origin, "genesis.json"), $"{node.Node.Api}rpc",
+            $"{height}", $"{l1.Direct}", $"{site.Deployment.Portal}",
+        ];
+        using Process replay = Process.Start(new ProcessStartInfo("node", arguments)
+        {
+            WorkingDirectory = Checkout.PathOf("tests/replay"),
+            RedirectStandardError = true,
+        })!;
+        string complaint = await replay.StandardError.ReadToEndAsync(run.Token);
+        await replay.WaitForExitAsync(run.Token);
+        if (replay.ExitCode != 0)
+        {
+            run.Fail(Check.Replay, complaint.Trim());
+        }
+    }
+}
