@@ -3,7 +3,6 @@ using System.Text.Json.Nodes;
 using Cloud.Protocol.Primitives;
 using Cloud.Replica.Chains;
 using Cloud.Settlement.Watching;
-using Cloud.Silo.Rollups;
 
 namespace Cloud.Load.Chaos;
 

@@ -9,7 +9,6 @@ using Cloud.Settlement.Contracts;
 using Cloud.Settlement.Following;
 using Cloud.Settlement.JsonRpc;
 using Cloud.Settlement.L1;
-using Cloud.Settlement.L1Events;
 using Cloud.Settlement.Tests.Support;
 using Cloud.Settlement.Transactions;
 using Cloud.Settlement.Watching;
