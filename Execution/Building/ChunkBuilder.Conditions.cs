@@ -61,9 +61,7 @@ public sealed partial class ChunkBuilder
         ulong before = _trial.Work;
         try
         {
-            (Hash256, bool)? last =
-                _execution.Transactions is [.., var newest] ? (newest.Hash, _execution.Receipts[^1].Succeeded) : null;
-            TrialOutcome outcome = _trial.Run(candidate, _execution.State, _execution.Used.Gas, last);
+            TrialOutcome outcome = _trial.Run(candidate, _execution.State, _execution.Used.Gas);
             _wasted += outcome is TrialOutcome.Fails ? _trial.Work - before : 0;
             return outcome;
         }

@@ -8,9 +8,7 @@ namespace Cloud.Execution.Inclusion;
 /// <param name="Conditions">Those of its first transaction.</param>
 /// <param name="Ranges">The ranges in which it has not failed yet; at least one.</param>
 /// <param name="Members">The transactions.</param>
-/// <param name="After">The plain transaction that the bundle begins with, which is no member; null for none.</param>
 internal sealed record Candidate(
     Conditions Conditions,
     ImmutableArray<InclusionRange> Ranges,
-    ImmutableArray<(Transaction Transaction, Address Sender)> Members,
-    BundleMember? After);
+    ImmutableArray<(Transaction Transaction, Address Sender)> Members);

@@ -21,12 +21,7 @@ internal sealed class Trial(ForkRules rules, BlockContext block) : IDisposable
     public ulong Work { get; private set; }
 
     /// <summary>Tries a candidate on a state, in a block that has used some gas.</summary>
-    /// <param name="candidate">What to try.</param>
-    /// <param name="state">The state.</param>
-    /// <param name="gasUsed">The block's gas so far.</param>
-    /// <param name="last">The block's last transaction so far; null for none.</param>
-    public TrialOutcome Run(
-        Candidate candidate, IStateReader state, ulong gasUsed, (Hash256 Hash, bool Succeeded)? last = null)
+    public TrialOutcome Run(Candidate candidate, IStateReader state, ulong gasUsed)
     {
         Conditions conditions = candidate.Conditions;
         if (InclusionRange.FindEnd(candidate.Ranges, block.Number, block.Timestamp) is { } end)
@@ -34,15 +29,9 @@ internal sealed class Trial(ForkRules rules, BlockContext block) : IDisposable
             return new TrialOutcome.Fails(end);
         }
 
-        if (!candidate.Ranges.Any(range => range.Contains(block.Number, block.Timestamp)) || !IsNext(candidate, state)
-            || (candidate.After is { } followed && followed.Hash != last?.Hash))
+        if (!candidate.Ranges.Any(range => range.Contains(block.Number, block.Timestamp)) || !IsNext(candidate, state))
         {
             return new TrialOutcome.Waits();
-        }
-
-        if (candidate.After is { MayRevert: false } strict && last is { Succeeded: false })
-        {
-            return new TrialOutcome.Fails($"transaction {strict.Hash} reverted");
         }
 
         Work += conditions.ReadGas;
@@ -107,8 +96,7 @@ internal sealed class Trial(ForkRules rules, BlockContext block) : IDisposable
         for (int i = 0; i < candidate.Members.Length; i++)
         {
             (Transaction transaction, Address sender) = candidate.Members[i];
-            bool mayRevert = candidate.Conditions.Bundle.IsEmpty
-                || candidate.Conditions.Bundle[candidate.After is null ? i : i + 1].MayRevert;
+            bool mayRevert = candidate.Conditions.Bundle.IsEmpty || candidate.Conditions.Bundle[i].MayRevert;
             switch (runner.Execute(transaction.Fields, in sender, blobs: null, tracer: null, keepFailed: true))
             {
                 case TransactionResult.Refused refused:

@@ -39,6 +39,9 @@ internal sealed class PoolEntry(Transaction transaction, Address sender, in UInt
     /// <summary>Where its conditions come from.</summary>
     public TermsOrigin Origin { get; set; }
 
+    /// <summary>Whether a trusted peer has it without its conditions.</summary>
+    public bool IsPlainElsewhere { get; set; }
+
     /// <summary>Whose <see cref="FailureBudget"/> it uses: its sender's, or its sponsor's if it lacks funds.</summary>
     public Address Payer { get; set; } = sender;
 
@@ -48,7 +51,7 @@ internal sealed class PoolEntry(Transaction transaction, Address sender, in UInt
     /// <summary>Whether the pool has had it, or its sponsor's transaction, before: anybody can send it.</summary>
     public bool IsRepeat { get; set; }
 
-    /// <summary>Gas that its first submission has paid ahead for copies and further trials.</summary>
+    /// <summary>Gas that its first submission has paid ahead for copies.</summary>
     public ulong Prepaid { get; set; }
 
     public ulong Nonce => Transaction.Nonce;

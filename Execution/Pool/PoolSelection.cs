@@ -1,5 +1,4 @@
 using System.Diagnostics.CodeAnalysis;
-using Cloud.Execution.Inclusion;
 using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Transactions;
 
@@ -17,13 +16,11 @@ public sealed class PoolSelection : ITransactionSource
     private readonly PriorityQueue<PoolEntry, Key> _heap = new(Comparer<Key>.Default);
     private readonly Dictionary<Address, ulong> _next = [];
     private readonly HashSet<Address> _skipped = [];
-    private readonly Dictionary<Hash256, PriorityQueue<PoolEntry, Key>> _backruns = [];
     private readonly Lock _inboxGate = new();
     private HashSet<Address> _inbox = [];
     private HashSet<Address> _drained = [];
     private TaskCompletionSource _arrival = NewArrival();
     private PoolEntry? _current;
-    private Hash256 _lastTaken;
 
     internal PoolSelection(TransactionPool pool, in UInt256 baseFeePerGas)
     {
@@ -42,7 +39,7 @@ public sealed class PoolSelection : ITransactionSource
     {
         FinishCurrent();
         DrainInbox();
-        while (TryDequeue(out PoolEntry? entry))
+        while (_heap.TryDequeue(out PoolEntry? entry, out _))
         {
             if (_skipped.Contains(entry.Sender))
             {
@@ -138,18 +135,11 @@ public sealed class PoolSelection : ITransactionSource
 
     private static TaskCompletionSource NewArrival() => new(TaskCreationOptions.RunContinuationsAsynchronously);
 
-    /// <summary>The bundles that follow the last transaction come first: after any other one it is too late.</summary>
-    private bool TryDequeue([NotNullWhen(true)] out PoolEntry? entry) =>
-        (_backruns.TryGetValue(_lastTaken, out PriorityQueue<PoolEntry, Key>? bundles)
-            && bundles.TryDequeue(out entry, out _))
-        || _heap.TryDequeue(out entry, out _);
-
     private void FinishCurrent()
     {
         if (_current is { } taken)
         {
             _current = null;
-            _lastTaken = taken.Transaction.Hash;
             _next[taken.Sender] = taken.Nonce + 1;
             OfferFirst(taken.Sender);
         }
@@ -192,18 +182,10 @@ public sealed class PoolSelection : ITransactionSource
 
     private void Offer(PoolEntry entry)
     {
-        Candidate? candidate = entry.Conditions is null ? null : _pool.FindCandidate(entry.Transaction.Hash);
         if (!EffectiveTip.TryGet(entry.Transaction, in _baseFee, out UInt256 tip)
-            || (entry.Conditions is not null && !TryGetLowestTip(candidate, ref tip)))
+            || (entry.Conditions is not null && !TryGetLowestTip(entry, ref tip)))
         {
             return;
-        }
-
-        // It goes into the heap too, since the block may have the transaction from another source.
-        if (candidate?.After is { Hash: var followed })
-        {
-            _backruns.TryAdd(followed, new(Comparer<Key>.Default));
-            _backruns[followed].Enqueue(entry, new Key(tip, entry.Sequence));
         }
 
         if (_pool.Order is not { } order)
@@ -217,9 +199,9 @@ public sealed class PoolSelection : ITransactionSource
     }
 
     /// <summary>A bundle has the rank of its lowest tip, so that a small transaction cannot buy it a place.</summary>
-    private bool TryGetLowestTip(Candidate? candidate, ref UInt256 lowest)
+    private bool TryGetLowestTip(PoolEntry entry, ref UInt256 lowest)
     {
-        if (candidate is null)
+        if (_pool.FindCandidate(entry.Transaction.Hash) is not { } candidate)
         {
             return false;
         }

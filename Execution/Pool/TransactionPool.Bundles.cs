@@ -5,7 +5,7 @@ using Cloud.Protocol.Transactions;
 
 namespace Cloud.Execution.Pool;
 
-/// <content>Bundles that are sent more than once, follow a plain transaction, or fund one of their senders.</content>
+/// <content>Bundles that are sent more than once, and bundles that fund one of their senders.</content>
 public sealed partial class TransactionPool
 {
     // Each transaction of a copy is journaled and sent to the peers again. This much of a budget pays for that.
@@ -16,9 +16,6 @@ public sealed partial class TransactionPool
     private const ulong PrepaidGas = 4_000_000;
 
     private static ulong GasOfCopy(PoolEntry entry) => GasPerCopy + (GasPerCopiedByte * (ulong)entry.Size);
-
-    private static ulong GasOfTrial(PoolEntry entry) =>
-        Math.Max(entry.Transaction.GasLimit, FailureBudget.GasPerSecond);
 
     /// <summary>A candidate has failed in a block. It stays only for copies that ask for a later one.</summary>
     internal void FailIn(Candidate candidate, string reason, ulong number, ulong timestamp)
@@ -53,8 +50,7 @@ public sealed partial class TransactionPool
             .. members[0].Ranges.Where(range => range.FindEnd(number, timestamp) is null
                 && !(range.Contains(number, timestamp) && candidate.Ranges.Contains(range))),
         ];
-        if (left.IsEmpty || !members.All(member =>
-            member.Prepaid >= GasOfTrial(member) || _repeats.Allows(member.Payer, GasOfTrial(member))))
+        if (left.IsEmpty || !members.All(member => _repeats.Allows(member.Payer, member.Transaction.GasLimit)))
         {
             return false;
         }
@@ -62,7 +58,7 @@ public sealed partial class TransactionPool
         foreach (PoolEntry member in members)
         {
             member.RangesLeft = left;
-            ChargeRepeat(member, GasOfTrial(member));
+            _repeats.Charge(member.Payer, member.Transaction.GasLimit);
         }
 
         return true;
@@ -70,8 +66,9 @@ public sealed partial class TransactionPool
 
     private bool AllowsCopy(PoolEntry entry) => entry.Prepaid >= GasOfCopy(entry) || _repeats.HasRest(entry.Payer);
 
-    private void ChargeRepeat(PoolEntry entry, ulong gas)
+    private void ChargeCopy(PoolEntry entry)
     {
+        ulong gas = GasOfCopy(entry);
         if (entry.Prepaid >= gas)
         {
             entry.Prepaid -= gas;
@@ -82,26 +79,8 @@ public sealed partial class TransactionPool
         }
     }
 
-    /// <summary>The plain transaction of this pool that a bundle begins with; null if there is none.</summary>
-    /// <remarks>It stays plain, so the bundle can neither delay nor drop it, nor put anything in front of it.</remarks>
-    private BundleMember? FindFollowed(Conditions conditions) =>
-        conditions.Bundle is [var first, _, ..] && _byHash.GetValueOrDefault(first.Hash) is { Conditions: null }
-            ? first
-            : null;
-
-    /// <summary>Says how a bundle's first transaction has left the pool without it; null if it has not.</summary>
-    private string? FindMissed(Conditions conditions) => conditions.Bundle is not [var first, ..] ? null
-        : Remembered(first.Hash) switch
-        {
-            PoolStatus.Included included => $"transaction {first.Hash} is in block {included.BlockNumber} without it",
-            PoolStatus.Dropped dropped => $"transaction {first.Hash} was dropped: {dropped.Reason.Message}",
-            _ => null,
-        };
-
     /// <summary>Checks a client's bundle against what waits, so that a copy reaches all transactions or none.</summary>
-    /// <param name="transactions">Those of the bundle; afterwards, those that get its conditions.</param>
-    /// <param name="conditions">Its conditions.</param>
-    private PoolRefusal? CheckKnown(ref IReadOnlyList<Transaction> transactions, Conditions conditions)
+    private PoolRefusal? CheckKnown(IReadOnlyList<Transaction> transactions, Conditions conditions)
     {
         if (conditions.Bundle.IsEmpty)
         {
@@ -110,26 +89,19 @@ public sealed partial class TransactionPool
 
         lock (_gate)
         {
-            if (transactions.Count > 1 && FindFollowed(conditions) is not null)
-            {
-                transactions = [.. transactions.Skip(1)];
-            }
-
-            PoolEntry[] waiting =
-            [
-                .. transactions.Select(transaction => _byHash.GetValueOrDefault(transaction.Hash))
-                    .OfType<PoolEntry>().Where(static entry => entry.Flashblock is null),
-            ];
+            PoolEntry[] known =
+                [.. transactions.Select(one => _byHash.GetValueOrDefault(one.Hash)).OfType<PoolEntry>()];
 
             // Clients take "already known" for a success.
-            if (waiting.FirstOrDefault(entry => FindWaiting(entry.Transaction.Hash, conditions) is null) is { } other)
+            if (known.FirstOrDefault(entry => !Has(entry, conditions)) is { } other)
             {
                 return new PoolRefusal.ConditionFailed(
-                    $"{other.Transaction.Hash} is in the mempool already; a bundle may share only its first "
-                    + "transaction, and only if that has no conditions and others follow it");
+                    $"{other.Transaction.Hash} is in the mempool already, alone or in another bundle; "
+                    + "backruns are not served");
             }
 
             // A copy that asks for nothing new is free. Later on it asks for more time in the mempool.
+            PoolEntry[] waiting = [.. known.Where(static entry => entry.Flashblock is null)];
             bool isNothingNew = waiting.Length == transactions.Count && waiting.All(entry =>
                 conditions.Ranges.All(entry.Ranges.Contains)
                 && _time.GetElapsedTime(entry.AddedAt) < Conditions.Lifetime / 2);
@@ -171,13 +143,17 @@ public sealed partial class TransactionPool
             return Refuse(new PoolRefusal.TooManyCopies());
         }
 
-        // Its time in the mempool begins anew.
-        Unregister(known);
-        Register(known);
+        // Its time in the mempool begins anew, unless that could keep somebody's plain transaction out for ever.
+        if (!known.IsPlainElsewhere)
+        {
+            Unregister(known);
+            Register(known);
+        }
+
         SetConditions(known, joined);
         if (copy.Origin != TermsOrigin.Returning)
         {
-            ChargeRepeat(known, GasOfCopy(known));
+            ChargeCopy(known);
         }
 
         return new PoolAdmission.Added(known.Transaction, known.Sender, known.IsPending, null) { IsCopy = true };

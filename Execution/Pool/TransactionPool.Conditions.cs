@@ -72,19 +72,34 @@ public sealed partial class TransactionPool
                 budget.ChargeWork(in sender, conditions.ReadGas);
             }
 
+            // It may be refused later on, and then nothing else would show that the next check is a repeat.
+            if (refusal is null && budget == _failures)
+            {
+                Keep(transaction.Hash, new RememberedStatus(PoolStatus.Unknown.Instance));
+            }
+
             return refusal;
         }
     }
 
     /// <summary>Takes a stranger's conditions off a waiting transaction, for a trusted peer's plain copy.</summary>
+    /// <remarks>
+    /// Other conditions stay, since nobody can tell who has copied whom: the sender may have sent either. But they get
+    /// no more time, so a plain transaction is held up for one <see cref="Conditions.Lifetime"/> at most.
+    /// </remarks>
     /// <returns>Its new admission; null if nothing has changed.</returns>
     public PoolAdmission.Added? LiftConditions(in Hash256 hash, Hash256? anchor)
     {
         lock (_gate)
         {
-            if (_byHash.GetValueOrDefault(hash) is not
-                { Origin: TermsOrigin.Stranger, Conditions: not null, Flashblock: null } entry)
+            if (_byHash.GetValueOrDefault(hash) is not { Conditions: not null, Flashblock: null } entry)
             {
+                return null;
+            }
+
+            if (entry.Origin != TermsOrigin.Stranger)
+            {
+                entry.IsPlainElsewhere = true;
                 return null;
             }
 
@@ -97,10 +112,10 @@ public sealed partial class TransactionPool
     }
 
     /// <summary>Takes a conditional transaction, or the transactions of a bundle: all or none.</summary>
-    /// <returns>The admission of each, or one refusal. A plain one that a bundle follows needs no admission.</returns>
+    /// <returns>The admission of each, or one refusal.</returns>
     public IReadOnlyList<PoolAdmission> AddAll(IReadOnlyList<Transaction> transactions, Conditions conditions)
     {
-        if ((CheckTogether(transactions) ?? CheckKnown(ref transactions, conditions)) is { } refusal)
+        if ((CheckTogether(transactions) ?? CheckKnown(transactions, conditions)) is { } refusal)
         {
             return [Refuse(refusal)];
         }
@@ -238,8 +253,8 @@ public sealed partial class TransactionPool
                 Conditions conditions = entry.Conditions!;
                 TimeSpan age = _time.GetElapsedTime(entry.AddedAt);
                 string? end = age >= Conditions.Lifetime ? $"not included within {Conditions.Lifetime}"
-                    : age < patience ? null
-                    : FindMissed(conditions) ?? InclusionRange.FindEnd(entry.Ranges, number, timestamp);
+                    : age >= patience ? InclusionRange.FindEnd(entry.Ranges, number, timestamp)
+                    : null;
                 if (end is not null)
                 {
                     DropAll([entry.Transaction.Hash], conditions, end);
@@ -284,29 +299,31 @@ public sealed partial class TransactionPool
             return null;
         }
 
-        BundleMember? after = FindFollowed(conditions);
         PoolEntry?[] members = conditions.Bundle.IsEmpty
             ? [FindWaiting(entry.Transaction.Hash, conditions)]
-            : [.. conditions.Bundle.Skip(after is null ? 0 : 1).Select(member => FindWaiting(member.Hash, conditions))];
+            : [.. conditions.Bundle.Select(member => FindWaiting(member.Hash, conditions))];
         return members.Contains(entry) && !members.Contains(null)
             ? new Candidate(
                 members[0]!.Conditions!,
                 members[0]!.Ranges,
-                [.. members.Select(static member => (member!.Transaction, member.Sender))],
-                after)
+                [.. members.Select(static member => (member!.Transaction, member.Sender))])
             : null;
     }
 
     /// <summary>The conditions must match, so that no bundle can take a transaction that is not its own.</summary>
     /// <remarks>The ranges may differ, because a copy reaches a bundle's transactions one by one.</remarks>
+    private static bool Has(PoolEntry entry, Conditions conditions) =>
+        conditions.Equals(entry.Conditions) || conditions.IsCopyOf(entry.Conditions);
+
     private PoolEntry? FindWaiting(in Hash256 hash, Conditions conditions) =>
-        _byHash.TryGetValue(hash, out PoolEntry? entry) && entry.Flashblock is null
-            && (conditions.Equals(entry.Conditions) || conditions.IsCopyOf(entry.Conditions)) ? entry : null;
+        _byHash.GetValueOrDefault(hash) is { Flashblock: null } entry && Has(entry, conditions) ? entry : null;
 
     private PoolRefusal? CheckConditional(PoolEntry entry, Conditions conditions) =>
         Order is not null ? new PoolRefusal.ConditionsUnsupported()
         : Remembered(entry.Transaction.Hash) is PoolStatus.Dropped { Reason: DropReason.ConditionFailed failed }
             && failed.Conditions == conditions.Hash ? new PoolRefusal.ConditionFailed(failed.Detail)
+        : _remembered.GetValueOrDefault(entry.Transaction.Hash).IsPlainElsewhere
+            ? new PoolRefusal.ConditionFailed($"another node has {entry.Transaction.Hash} as a plain transaction")
         : null;
 
     private FailureBudget BudgetOf(bool isRepeat) => isRepeat ? _repeats : _failures;

@@ -84,9 +84,14 @@ public sealed partial class TransactionPool
     private PoolStatus Remembered(in Hash256 hash) =>
         _remembered.TryGetValue(hash, out RememberedStatus known) ? known.Status : PoolStatus.Unknown.Instance;
 
-    private void Remember(in Hash256 hash, in Address sender, PoolStatus status, bool hadConditions = false)
+    private void Remember(in Hash256 hash, in Address sender, PoolStatus status, PoolEntry? dropped = null)
     {
         Tell(new PoolChange(hash, sender, status));
+        Keep(in hash, new RememberedStatus(status, dropped?.Conditions is not null, dropped?.IsPlainElsewhere == true));
+    }
+
+    private void Keep(in Hash256 hash, RememberedStatus status)
+    {
         if (_options.MaxRemembered == 0)
         {
             return;
@@ -101,7 +106,7 @@ public sealed partial class TransactionPool
             }
         }
 
-        _remembered[hash] = new RememberedStatus(status, ++_stamps, hadConditions);
+        _remembered[hash] = status with { Stamp = ++_stamps };
         _rememberedOrder.Enqueue((hash, _stamps));
     }
 
@@ -148,7 +153,8 @@ public sealed partial class TransactionPool
         }
     }
 
-    private readonly record struct RememberedStatus(PoolStatus Status, long Stamp, bool HadConditions);
+    private readonly record struct RememberedStatus(
+        PoolStatus Status, bool HadConditions = false, bool IsPlainElsewhere = false, long Stamp = 0);
 
     private sealed class Observation(TransactionPool pool, Action<IReadOnlyList<PoolChange>> observer) : IDisposable
     {

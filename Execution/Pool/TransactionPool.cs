@@ -373,7 +373,7 @@ public sealed partial class TransactionPool
             return Refuse(failing);
         }
 
-        entry.IsRepeat = _remembered.ContainsKey(entry.Transaction.Hash);
+        entry.IsRepeat = Remembered(entry.Transaction.Hash) is not PoolStatus.Unknown;
         SenderChain chain = CurrentChain(entry.Sender, in account, out bool isNew);
         int index = chain.IndexOf(entry.Nonce);
         PoolEntry? incumbent = index >= 0 ? chain.Entries[index] : null;
@@ -684,7 +684,7 @@ public sealed partial class TransactionPool
     private void Drop(PoolEntry entry, DropReason reason)
     {
         Unregister(entry);
-        Remember(entry.Transaction.Hash, entry.Sender, new PoolStatus.Dropped(reason), entry.Conditions is not null);
+        Remember(entry.Transaction.Hash, entry.Sender, new PoolStatus.Dropped(reason), entry);
         if (entry.Conditions is { Bundle.Length: > 1 } conditions)
         {
             BreakBundle(entry, conditions, reason);

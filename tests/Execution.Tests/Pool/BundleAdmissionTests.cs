@@ -112,6 +112,20 @@ public sealed class BundleAdmissionTests
         Assert.Equal(5UL, trials);
     }
 
+    [Fact]
+    public void Prepaid_gas_buys_copies_and_no_trials()
+    {
+        Transaction sent = Alice.Send(0);
+        Pool.ChargeWork(Alice.Address, FailureBudget.Capacity);
+        for (ulong block = 1; block <= 9; block++)
+        {
+            Assert.Null(RefusalOf(Pool.AddAll([sent], For(block, sent))[0]));
+        }
+
+        Pool.FailIn(Pool.FindCandidate(sent.Hash)!, "reverted", 1, timestamp: 0);
+        Assert.Null(Pool.FindCandidate(sent.Hash));
+    }
+
     private static PoolRefusal? RefusalOf(PoolAdmission admission) => (admission as PoolAdmission.Refused)?.Reason;
 
     private static Conditions For(ulong block, params Transaction[] transactions) => new()

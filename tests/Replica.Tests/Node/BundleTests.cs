@@ -108,18 +108,51 @@ public sealed class BundleTests
             Assert.Equal(built, (await node.BuildAsync(1, 0)).Header.Transactions.Length);
         });
 
+    [Theory]
+    [InlineData(TermsOrigin.Trusted)]
+    [InlineData(TermsOrigin.Stranger)]
+    public void Conditions_get_no_more_time_once_a_trusted_peer_has_the_plain_transaction(TermsOrigin peer) =>
+        VirtualRun.Run(_time, async () =>
+        {
+            TestNode node = await TestNode.OpenAsync(_rollup, _time);
+            Assert.IsType<SubmitOutcome.Accepted>(await WrapAsync(1_000));
+            await node.Node.TransactionArrivedAsync(_first.Raw.Memory, default, peer);
+            await Task.Delay(TimeSpan.FromSeconds(70), _time);
+            Assert.IsType<SubmitOutcome.Accepted>(await WrapAsync(1_001));
+            await Task.Delay(TimeSpan.FromSeconds(60), _time);
+            if (peer == TermsOrigin.Stranger)
+            {
+                // Anybody can be that peer, and must not end the protection of somebody's bundle.
+                Assert.NotNull(node.Node.Pool.TermsOf(_first.Hash)?.Conditions);
+                return;
+            }
+
+            Assert.False(node.Node.Pool.HasConditions);
+            Assert.IsType<PoolRefusal.ConditionFailed>(
+                Assert.IsType<SubmitOutcome.Refused>(await WrapAsync(1_002)).Reason);
+            Assert.IsType<SubmitOutcome.Accepted>(
+                await node.Node.TransactionArrivedAsync(_first.Raw.Memory, default, peer));
+
+            Task<SubmitOutcome> WrapAsync(ulong block) => node.Node.SubmitAsync(
+                [_first.Raw, _second.Raw],
+                new Conditions { MinBlock = block, Bundle = BundleOf(_first, _second).Bundle });
+        });
+
     [Fact]
     public void Known_values_cost_budget_also_when_they_differ() => VirtualRun.Run(_time, async () =>
     {
         TestNode node = await TestNode.OpenAsync(_rollup, _time);
         KnownValue wrong = new(_rollup.Accounts[1], KnownPart.Nonce, 7UL);
         Conditions conditions = new() { Known = [.. Enumerable.Repeat(wrong, Conditions.MaxKnown)] };
-        for (int i = 0; i < 29; i++)
+
+        // The first one, and 29 from the budget for repeats.
+        for (int i = 0; i < 30; i++)
         {
             Assert.IsType<PoolRefusal.ConditionFailed>(await RefuseAsync(_first));
         }
 
-        Assert.IsType<PoolRefusal.OverBudget>(await RefuseAsync(_first));
+        Assert.True(Assert.IsType<PoolRefusal.OverBudget>(await RefuseAsync(_first)).IsForRepeats);
+        Assert.IsType<SubmitOutcome.Accepted>(await node.Node.SubmitAsync([_first.Raw], new Conditions()));
         Assert.IsType<PoolRefusal.InsufficientFunds>(await RefuseAsync(_rollup.Send(_rollup.Genesis.Validators[0], 0)));
 
         async Task<PoolRefusal> RefuseAsync(Transaction transaction) =>
