@@ -21,18 +21,13 @@ internal sealed class SealGate(ChainReader chain, PositionGate positions)
     /// <returns>The method that waits; the same one where it takes no block.</returns>
     public RpcMethod Guard(RpcMethod method) => method is { BlockAt: null, Awaits: null } ? method : method with
     {
-        Ready = (parameters, cancellationToken) => WaitAsync(
-            Highest(method.BlockAt is { } at ? NumberIn(parameters.Raw(at)) : null, method.Awaits?.Invoke(parameters)),
-            cancellationToken),
+        Awaits = parameters => IsOpen(Highest(
+            method.BlockAt is { } at ? NumberIn(parameters.Raw(at)) : null, method.Awaits?.Invoke(parameters))),
+        Ready = WaitAsync,
     };
 
-    private async ValueTask WaitAsync(ulong? number, CancellationToken cancellationToken)
-    {
-        if (IsOpen(number) is { } open)
-        {
-            _ = await positions.WaitForSealAsync(open, _patience, cancellationToken).ConfigureAwait(false);
-        }
-    }
+    private async ValueTask WaitAsync(ulong number, CancellationToken cancellationToken) =>
+        _ = await positions.WaitForSealAsync(number, _patience, cancellationToken).ConfigureAwait(false);
 
     private ulong? IsOpen(ulong? number)
     {

@@ -19,7 +19,7 @@ internal sealed class StandingMethods(ChainReader chain, INodeStanding? standing
 
     /// <summary>Lets a method that sends transactions refuse them while they would go nowhere.</summary>
     public RpcMethod Guard(RpcMethod method) =>
-        standing is not null && method.Name.StartsWith("eth_send", StringComparison.Ordinal)
+        standing is not null && method.Sends
             ? method with { Handler = call => standing.IsCutOff ? new(CutOff) : method.Handler(call) }
             : method;
 

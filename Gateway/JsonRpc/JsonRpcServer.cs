@@ -81,8 +81,7 @@ internal sealed partial class JsonRpcServer
             JsonElement root = document.RootElement;
             return root.ValueKind == JsonValueKind.Array
                 ? await HandleBatchAsync(root, session, output, writer, cancellationToken).ConfigureAwait(false)
-                : await HandleOneAsync(root, session, output, writer, isInBatch: false, cancellationToken)
-                    .ConfigureAwait(false);
+                : await HandleOneAsync(root, session, output, writer, null, cancellationToken).ConfigureAwait(false);
         }
     }
 
@@ -147,12 +146,15 @@ internal sealed partial class JsonRpcServer
             return RefuseBatch(batch, output, writer, RpcError.InvalidRequest($"batch too large: {count} requests, at most {_options.MaxBatch} are allowed"));
         }
 
-        await HoldAsync(batch, cancellationToken).ConfigureAwait(false);
+        JsonElement[] requests = [.. batch.EnumerateArray()];
+        Admission?[] admitted = new Admission?[count];
+        int held = await HoldAsync(requests, 0, admitted, session, cancellationToken).ConfigureAwait(false);
         long start = _time.GetTimestamp();
         bool isAny = false;
         output.Write("["u8);
-        foreach (JsonElement request in batch.EnumerateArray())
+        for (int i = 0; i < count; i++)
         {
+            JsonElement request = requests[i];
             int mark = output.Length;
             if (isAny)
             {
@@ -168,7 +170,12 @@ internal sealed partial class JsonRpcServer
                 }
                 else
                 {
-                    await HandleOneAsync(request, session, output, writer, isInBatch: true, cancellationToken)
+                    if (i == held)
+                    {
+                        held = await HoldAsync(requests, i, admitted, session, cancellationToken).ConfigureAwait(false);
+                    }
+
+                    await HandleOneAsync(request, session, output, writer, admitted[i], cancellationToken)
                         .ConfigureAwait(false);
                 }
             }
@@ -200,21 +207,50 @@ internal sealed partial class JsonRpcServer
         return new RpcReply(true, null);
     }
 
-    /// <summary>Waits for the methods that hold a batch, all at once: one by one, each could take a block.</summary>
-    private Task HoldAsync(JsonElement batch, CancellationToken cancellationToken)
+    /// <summary>Admits the requests that hold a batch, and waits once for the highest block that they need.</summary>
+    /// <remarks>It looks no further than the next transaction, whose receipt can change what follows it.</remarks>
+    /// <returns>The index of the first request that it has not looked at.</returns>
+    private async ValueTask<int> HoldAsync(
+        JsonElement[] requests, int next, Admission?[] admitted, RpcSession session, CancellationToken cancellation)
     {
-        List<Task> waits = [];
-        foreach (JsonElement request in batch.EnumerateArray())
+        (ulong Number, Func<ulong, CancellationToken, ValueTask> Ready)? highest = null;
+        for (RpcMethod? method = null; next < requests.Length && method is not { Sends: true }; next++)
         {
-            if (request.ValueKind == JsonValueKind.Object
-                && TryReadHead(request, out string name, out JsonElement parameters) is null
-                && _methods.Find(name) is { HoldsBatch: true, Ready: { } ready })
+            JsonElement request = requests[next];
+            method = request.ValueKind == JsonValueKind.Object && TryGetId(request, out _)
+                && TryReadHead(request, out string name, out _) is null ? _methods.Find(name) : null;
+            if (method is not { HoldsBatch: true, Awaits: { } awaits, Ready: { } ready })
             {
-                waits.Add(ready(new RpcParameters(parameters), cancellationToken).AsTask());
+                continue;
+            }
+
+            // A wait of its own could end after another block than the batch's.
+            Admission admission = Admit(request, session) with { Method = method with { Ready = null } };
+            admitted[next] = admission;
+            if (admission.Error is null && awaits(new RpcParameters(admission.Parameters)) is { } number
+                && (highest is null || number > highest.Value.Number))
+            {
+                highest = (number, ready);
             }
         }
 
-        return Task.WhenAll(waits);
+        if (highest is { } wait)
+        {
+            await wait.Ready(wait.Number, cancellation).ConfigureAwait(false);
+        }
+
+        return next;
+    }
+
+    /// <summary>Finds a request's method, checks the scope, and takes the cost from the client's rate.</summary>
+    private Admission Admit(JsonElement request, RpcSession session)
+    {
+        RpcError? error = TryReadHead(request, out string name, out JsonElement parameters);
+        RpcMethod? method = error is null ? _methods.Find(name) : null;
+        error ??= method is null ? RpcError.MethodNotFound(name) : method.Refuse(session.Client.ApiKey);
+        return _rates.TryTake(session.Client, error is null ? method!.Cost : 1) is { } refusal
+            ? new Admission(method, parameters, RpcError.Limit(refusal.Message), refusal.RetryAfter)
+            : new Admission(method, parameters, error, null);
     }
 
     private static void WriteLeftOut(JsonElement request, PooledBuffer output, Utf8JsonWriter writer, RpcError error)
@@ -271,7 +307,7 @@ internal sealed partial class JsonRpcServer
         RpcSession session,
         PooledBuffer output,
         Utf8JsonWriter writer,
-        bool isInBatch,
+        Admission? admitted,
         CancellationToken cancellationToken)
     {
         writer.Reset(output);
@@ -288,15 +324,8 @@ internal sealed partial class JsonRpcServer
         }
 
         long start = _time.GetTimestamp();
-        RpcError? error = TryReadHead(request, out string name, out JsonElement parameters);
-        RpcMethod? method = error is null ? _methods.Find(name) : null;
-        error ??= method is null ? RpcError.MethodNotFound(name) : method.Refuse(session.Client.ApiKey);
-        TimeSpan? retryAfter = null;
-        if (_rates.TryTake(session.Client, error is null ? method!.Cost : 1) is { } refusal)
-        {
-            error = RpcError.Limit(refusal.Message);
-            retryAfter = refusal.RetryAfter;
-        }
+        (RpcMethod? method, JsonElement parameters, RpcError? error, TimeSpan? retryAfter) =
+            admitted ?? Admit(request, session);
 
         // A request without an id wants no answer, not even an error (JSON-RPC 2.0 section 4.1). What is no request at all gets one under the id null (section 5).
         bool wantsAnswer = id.ValueKind != JsonValueKind.Undefined || error?.Code == RpcErrorCode.InvalidRequest;
@@ -305,7 +334,6 @@ internal sealed partial class JsonRpcServer
         {
             WriteHead(output, id);
             output.Write(",\"result\":"u8);
-            method = isInBatch && method!.HoldsBatch ? method with { Ready = null } : method;
             error = await CallAsync(method!, parameters, session, output, writer, cancellationToken).ConfigureAwait(false);
         }
 
@@ -342,9 +370,9 @@ internal sealed partial class JsonRpcServer
             return new RpcError(RpcErrorCode.Server, "notifications not supported");
         }
 
-        if (method.Ready is { } ready)
+        if (method.Ready is { } ready && method.Awaits?.Invoke(arguments) is { } awaited)
         {
-            await ready(arguments, cancellationToken).ConfigureAwait(false);
+            await ready(awaited, cancellationToken).ConfigureAwait(false);
         }
 
         TimeSpan limit = method.Duration == RpcDuration.Trace ? _options.TraceTimeout : _options.MethodTimeout;
@@ -413,4 +441,7 @@ internal sealed partial class JsonRpcServer
 
     [LoggerMessage(Level = LogLevel.Error, Message = "{Method} failed with an exception.")]
     private partial void LogDefect(string method, Exception exception);
+
+    private readonly record struct Admission(
+        RpcMethod? Method, JsonElement Parameters, RpcError? Error, TimeSpan? RetryAfter);
 }

@@ -21,11 +21,14 @@ internal sealed record RpcMethod(string Name, int MaxParameters, RpcHandler Hand
     /// <summary>Finds the height of a block under construction that the answer must not miss; null for none.</summary>
     public Func<RpcParameters, ulong?>? Awaits { get; init; }
 
-    /// <summary>Completes when it can run; waiting does not count as its time. Null where it always can.</summary>
-    public Func<RpcParameters, CancellationToken, ValueTask>? Ready { get; init; }
+    /// <summary>Waits for the block that <see cref="Awaits"/> has found. That does not count as its time.</summary>
+    public Func<ulong, CancellationToken, ValueTask>? Ready { get; init; }
 
     /// <summary>Whether its answer must fit the others of a batch, so that they all wait for it.</summary>
     public bool HoldsBatch { get; init; }
+
+    /// <summary>Whether it sends transactions.</summary>
+    public bool Sends => Name.StartsWith("eth_send", StringComparison.Ordinal);
 
     /// <summary>Whether it needs a connection that results can be pushed on.</summary>
     public bool NeedsConnection { get; init; }

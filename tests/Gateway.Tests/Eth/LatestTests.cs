@@ -3,6 +3,7 @@ using System.Text.Json;
 using Cloud.Gateway.Tests.Support;
 using Cloud.Protocol.Crypto;
 using Cloud.Protocol.Primitives;
+using Cloud.Protocol.Transactions;
 
 namespace Cloud.Gateway.Tests.Eth;
 
@@ -50,6 +51,26 @@ public sealed class LatestTests
         ];
         Assert.Equal(results[1].GetString(), results[2].GetProperty("balance").GetString());
         Assert.Equal(results[0].GetProperty("stateRoot").GetString(), $"{RootOf(results[2])}");
+    }
+
+    [Fact]
+    public async Task A_proof_has_the_receipt_of_its_own_batch()
+    {
+        await using TestChain chain = await TestChain.StartAsync();
+        Transaction sent = chain.Transfer(0, 0);
+        object[] batch =
+        [
+            new { id = 1, method = "eth_sendRawTransactionSync", @params = (object[])[$"{sent.Raw}"] },
+            new { id = 2, method = "eth_getProof", @params = (object[])[$"{chain.User(0)}", Array.Empty<string>()] },
+        ];
+        Task<HttpResponseMessage> asked = chain.Http.PostAsJsonAsync("/", batch, Token);
+        await TestChain.UntilAsync(() => chain.Node.FindReport(sent.Hash) is not null);
+        await chain.FlashblockAsync();
+        await chain.ResultAsync("eth_getProof", $"{chain.User(5)}", Array.Empty<string>());
+        await chain.SealAsync();
+        using HttpResponseMessage response = await asked;
+        JsonElement[] answers = (await response.Content.ReadFromJsonAsync<JsonElement[]>(Token))!;
+        Assert.Equal("0x1", answers[1].GetProperty("result").GetProperty("nonce").GetString());
     }
 
     [Fact]
