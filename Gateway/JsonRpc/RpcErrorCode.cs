@@ -24,9 +24,6 @@ internal static class RpcErrorCode
     /// <summary>The caller may not use the method.</summary>
     public const int Unauthorized = -32001;
 
-    /// <summary>There is no such block or transaction (EIP-1474), in the trace_ methods.</summary>
-    public const int NotFound = -32001;
-
     /// <summary>The method took longer than it may.</summary>
     public const int Timeout = -32002;
 

@@ -175,7 +175,6 @@ internal sealed class FlatCallMethods(ChainReader chain, CallMethods calls, Call
     {
         BlockReference reference = parameters.Block(position, standard);
         scene = null!;
-        RpcError? error = parameters.Error ?? _scenes.Find(chain.View, reference, out scene);
-        return error == ChainReader.HeaderNotFound ? TraceErrors.UnknownBlock(reference) : error;
+        return parameters.Error ?? _scenes.Find(chain.View, reference, out scene);
     }
 }

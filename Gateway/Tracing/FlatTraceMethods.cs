@@ -37,45 +37,43 @@ internal sealed class FlatTraceMethods(ChainReader chain, CallGate gate, RpcOpti
 
     private static ReplayParts ReadParts(RpcCall call) => ReplayParts.Read(call.Parameters, 1);
 
-    private static ValueTask<RpcError?> NotFound(RpcCall call, RpcError? error)
+    private static RpcError BeyondHead(ReplicaView view) =>
+        RpcError.InvalidParams($"block range extends beyond current head block 0x{view.Latest.Number:x}");
+
+    private static ValueTask<RpcError?> NotFound(RpcCall call, RpcError? pruned)
     {
-        if (error is null)
+        if (pruned is null)
         {
             call.Result.WriteNullValue();
         }
 
-        return new(error);
+        return new(pruned);
     }
 
     private ValueTask<RpcError?> OfTransactionAsync(RpcCall call, ReplayParts? parts) => WithTransactionAsync(
-        call, (replay, block, index) => Trace(call, replay, block, index, parts), mustExist: parts is not null);
+        call, (replay, block, index) => Trace(call, replay, block, index, parts));
 
     private ValueTask<RpcError?> OfBlockAsync(RpcCall call, ReplayParts? parts) => WithBlockAsync(
-        call, (replay, block) => Trace(call, replay, block, null, parts), mustExist: parts is null);
+        call, (replay, block) => Trace(call, replay, block, null, parts));
 
-    /// <summary>In reth some methods answer null for what does not exist, and others an error.</summary>
-    private ValueTask<RpcError?> WithTransactionAsync(
-        RpcCall call, Func<BlockReplay, BlockView, int, RpcError?> trace, bool mustExist = false)
+    private ValueTask<RpcError?> WithTransactionAsync(RpcCall call, Func<BlockReplay, BlockView, int, RpcError?> trace)
     {
         Hash256 hash = call.Parameters.Hash(0);
         ReplicaView view = chain.View;
-        RpcError? unknown = mustExist ? TraceErrors.UnknownTransaction : null;
         return call.Parameters.Error is { } error ? new(error)
             : view.FindTransaction(in hash) is { } found
                 ? ReplayAsync(call, view, replay => trace(replay, found.Block, found.Index))
-            : NotFound(call, PrunedErrors.OfTransaction(view, in hash) ?? unknown);
+            : NotFound(call, PrunedErrors.OfTransaction(view, in hash));
     }
 
-    private ValueTask<RpcError?> WithBlockAsync(
-        RpcCall call, Func<BlockReplay, BlockView, RpcError?> trace, bool mustExist = true)
+    private ValueTask<RpcError?> WithBlockAsync(RpcCall call, Func<BlockReplay, BlockView, RpcError?> trace)
     {
         BlockReference reference = call.Parameters.RequiredBlock(0);
         ReplicaView view = chain.View;
-        RpcError? unknown = mustExist ? TraceErrors.UnknownBlock(reference) : null;
         return call.Parameters.Error is { } error ? new(error)
             : ChainReader.FindBlock(view, reference) is { } block
                 ? ReplayAsync(call, view, replay => trace(replay, block))
-            : NotFound(call, PrunedErrors.OfBlock(view, reference) ?? unknown);
+            : NotFound(call, PrunedErrors.OfBlock(view, reference));
     }
 
     private ValueTask<RpcError?> ReplayAsync(RpcCall call, ReplicaView view, Func<BlockReplay, RpcError?> trace) =>
@@ -175,12 +173,12 @@ internal sealed class FlatTraceMethods(ChainReader chain, CallGate gate, RpcOpti
         ReplicaView view = chain.View;
         if (ChainReader.NumberOf(view, filter.From) is not { } from || from > view.Latest.Number)
         {
-            return new(PrunedErrors.OfBlock(view, filter.From) ?? TraceErrors.UnknownBlock(filter.From));
+            return new(PrunedErrors.OfBlock(view, filter.From) ?? BeyondHead(view));
         }
 
         if (ChainReader.NumberOf(view, filter.To) is not { } to || to > view.Latest.Number)
         {
-            return new(PrunedErrors.OfBlock(view, filter.To) ?? TraceErrors.UnknownBlock(filter.To));
+            return new(PrunedErrors.OfBlock(view, filter.To) ?? BeyondHead(view));
         }
 
         return from > to ? new(RpcError.InvalidParams("invalid block range params: fromBlock is above toBlock"))

@@ -27,10 +27,7 @@ internal static class StateDiffJson
             writer.WritePropertyName("balance"u8);
             WriteDiff(writer, before?.Balance, after?.Balance, balance => writer.WriteQuantity(in balance));
             writer.WritePropertyName("code"u8);
-
-            // reth shows the code of new contracts only, and not that of a delegation (EIP-7702).
-            Hash256? code = created.Contains(address) ? after?.CodeHash : before?.CodeHash;
-            WriteDiff(writer, before?.CodeHash, code, hash => writer.WriteHex(subject.CodeOf(in hash).Span));
+            WriteDiff(writer, before?.CodeHash, after?.CodeHash, hash => writer.WriteHex(subject.CodeOf(in hash).Span));
             writer.WritePropertyName("nonce"u8);
             WriteDiff(writer, before?.Nonce, after?.Nonce, nonce => writer.WriteQuantity(nonce));
             writer.WriteStartObject("storage"u8);

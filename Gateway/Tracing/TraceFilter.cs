@@ -14,7 +14,7 @@ internal sealed class TraceFilter
     private ulong _count = ulong.MaxValue;
 
     /// <summary>The first block.</summary>
-    public BlockReference From { get; private set; } = new BlockReference.ByNumber(0);
+    public BlockReference From { get; private set; } = BlockReference.Latest;
 
     /// <summary>The last block.</summary>
     public BlockReference To { get; private set; } = BlockReference.Latest;

@@ -99,6 +99,9 @@ public sealed class FlatTraceTests
             {
                 Address[] paid = [chain.User(0), default, chain.Node.View.Latest.Header.FeeRecipient];
                 Array.ForEach(paid, account => diff.Remove($"{account}"));
+
+                // reth leaves out the code of a delegation. A test below has its value.
+                (diff[$"{TestChain.AddressOf(TestChain.KeyOf(7_003))}"] as JsonObject)?.Remove("code");
             }
 
             return answer;
@@ -236,36 +239,49 @@ public sealed class FlatTraceTests
     }
 
     [Fact]
-    public async Task What_is_unknown_is_an_error_or_null_as_in_reth_and_a_filter_starts_at_block_0()
+    public async Task What_is_unknown_is_null_and_a_filter_starts_at_the_latest_block()
     {
         await using TestChain chain = await TestChain.StartAsync();
-        await chain.SendAsync(chain.Transfer(0, 0));
-        await chain.SealAsync();
-        await chain.SealAsync();
-        Assert.Equal(1, (await chain.ResultAsync("trace_filter", new { })).GetArrayLength());
+        for (ulong nonce = 0; nonce < 2; nonce++)
+        {
+            await chain.SendAsync(chain.Transfer(0, nonce));
+            await chain.SealAsync();
+        }
+
+        JsonElement only = Assert.Single((await chain.ResultAsync("trace_filter", new { })).EnumerateArray());
+        Assert.Equal(2, only.GetProperty("blockNumber").GetInt32());
         string hash = $"0x{7:x64}";
-        foreach ((string? error, object[] request) in ((string?, object[])[])
+        foreach (object[] request in (object[][])
         [
-            ("transaction not found", ["trace_replayTransaction", hash, Calls]),
-            ("block not found: 0x9", ["trace_block", "0x9"]),
-            ($"block not found: hash {hash}", ["trace_blockOpcodeGas", hash]),
-            ("block not found: 0x9", ["trace_filter", new { toBlock = "0x9" }]),
-            ("block not found: 0x8", ["trace_filter", new { fromBlock = "0x8", toBlock = "0x9" }]),
-            ("block not found: 0x9", ["trace_call", new { }, Calls, "0x9"]),
-            (null, ["trace_replayBlockTransactions", "0x9", Calls]),
-            (null, ["trace_transaction", hash]),
-            (null, ["trace_transactionOpcodeGas", hash]),
+            ["trace_replayTransaction", hash, Calls],
+            ["trace_block", "0x9"],
+            ["trace_blockOpcodeGas", hash],
+            ["trace_replayBlockTransactions", "0x9", Calls],
+            ["trace_transaction", hash],
+            ["trace_transactionOpcodeGas", hash],
         ])
         {
-            if (error is null)
-            {
-                Assert.Equal(JsonValueKind.Null, (await chain.ResultAsync((string)request[0], request[1..])).ValueKind);
-            }
-            else
-            {
-                Assert.Equal((-32001, error, null), await chain.ErrorAsync((string)request[0], request[1..]));
-            }
+            Assert.Equal(JsonValueKind.Null, (await chain.ResultAsync((string)request[0], request[1..])).ValueKind);
         }
+
+        Assert.Equal(-32602, (await chain.ErrorAsync("trace_filter", new { toBlock = "0x9" })).Code);
+        Assert.Equal((-32000, "header not found", null), await chain.ErrorAsync("trace_call", new { }, Calls, "0x9"));
+    }
+
+    [Fact]
+    public async Task A_state_diff_shows_the_code_of_a_delegation()
+    {
+        await using TestChain chain = await TestChain.StartAsync();
+        Hash256 hash = await chain.SendAsync((chain.Transfer(0, 0, gas: 300_000).Fields with
+        {
+            Type = TransactionType.SetCode,
+            Authorizations = [Authorization.Sign(TestChain.ChainId, chain.User(2), 0, chain.Users[3])],
+        }).Sign(chain.Users[0]));
+        await chain.SealAsync();
+        JsonElement replayed = await chain.ResultAsync("trace_replayTransaction", $"{hash}", (string[])["stateDiff"]);
+        Assert.Equal(
+            $$$"""{"*":{"from":"0x","to":"0xef0100{{{chain.User(2).ToString()[2..]}}}"}}""",
+            replayed.GetProperty("stateDiff").GetProperty($"{chain.User(3)}").GetProperty("code").GetRawText());
     }
 
     [Fact]
