@@ -118,13 +118,14 @@ public sealed class CheckpointReader(IL1Client client, IBlobSource blobs, Signin
         PostingRecord posting = new(transaction, parts);
         if (reading is BlobReading.Found own && !parts.IsEmpty)
         {
-            if (await ReadPartsAsync(posted, parts, cancellationToken).ConfigureAwait(false) is not { } rest)
+            if (parts.Length >= BlobFrame.MaxBlobs)
             {
                 BlobRefusal fault = new BlobRefusal.NotBlobs(
-                    $"{posting.BlobHashes.Length} are named, of which some were never posted or too many");
+                    $"{posting.BlobHashes.Length} blobs are named, and a checkpoint has at most {BlobFrame.MaxBlobs}");
                 return (posting with { Fault = fault }, own.Blobs, null);
             }
 
+            BlobReading rest = await ReadPartsAsync(posted, parts, cancellationToken).ConfigureAwait(false);
             reading = rest is BlobReading.Found ahead ? new BlobReading.Found([.. own.Blobs, .. ahead.Blobs]) : rest;
         }
 
@@ -133,8 +134,9 @@ public sealed class CheckpointReader(IL1Client client, IBlobSource blobs, Signin
             : (null, [], ((BlobReading.Unavailable)reading).Message);
     }
 
-    /// <summary>Reads the blobs that were posted ahead of a checkpoint; null where waiting cannot bring them.</summary>
-    private async Task<BlobReading?> ReadPartsAsync(
+    /// <summary>Reads the blobs that were posted ahead of a checkpoint.</summary>
+    /// <remarks>Blobs that are not found are no verdict, since another reader may have them.</remarks>
+    private async Task<BlobReading> ReadPartsAsync(
         PostedCheckpoint posted, ImmutableArray<Hash256> ahead, CancellationToken cancellationToken)
     {
         _ = (await PostedBlobs.LocateAsync(client, domains.Context.Rollup, posted, ahead, cancellationToken)
@@ -142,11 +144,10 @@ public sealed class CheckpointReader(IL1Client client, IBlobSource blobs, Signin
         if (located is not { } parts)
         {
             // Only a beacon node needs their block. A store and peers find blobs by their hashes.
-            return ahead.Length < BlobFrame.MaxBlobs
-                && await blobs.ReadAsync(posted.Block, posted.Timestamp, ahead, cancellationToken).ConfigureAwait(false)
-                    is BlobReading.Found kept
+            return await blobs.ReadAsync(posted.Block, posted.Timestamp, ahead, cancellationToken).ConfigureAwait(false)
+                is BlobReading.Found kept
                 ? kept
-                : failure is null ? null : new BlobReading.Unavailable(failure.Message);
+                : new BlobReading.Unavailable((failure ?? PostedBlobs.LacksEvents(posted)).Message);
         }
 
         ImmutableArray<Bytes>.Builder all = ImmutableArray.CreateBuilder<Bytes>();

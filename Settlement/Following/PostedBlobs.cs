@@ -77,13 +77,22 @@ public static class PostedBlobs
     {
         ArgumentNullException.ThrowIfNull(client);
         ArgumentNullException.ThrowIfNull(posted);
+
+        // The contract takes parts that were never posted in slot 0, and those have no transaction.
+        bool mayLackEvents = posted.Record.Slot == 0 || ahead.Length >= BlobFrame.MaxBlobs;
         return (await LocateAsync(client, rollup, posted, ahead, cancellationToken).ConfigureAwait(false))
-            .Map(static found =>
-                new L1Result<ImmutableArray<L1Log>>.Ok([.. (found ?? []).Select(static one => one.Event)]));
+            .Map<ImmutableArray<L1Log>>(found => found is not null || mayLackEvents
+                ? new L1Result<ImmutableArray<L1Log>>.Ok([.. (found ?? []).Select(static one => one.Event)])
+                : new L1Result<ImmutableArray<L1Log>>.Failed(LacksEvents(posted)));
     }
 
+    /// <summary>What the operator is told while the events do not show the parts of a checkpoint.</summary>
+    internal static L1Failure.Unavailable LacksEvents(PostedCheckpoint posted) => new(
+        $"L1 does not give the events of all blobs of checkpoint {posted.Number}. "
+        + "Name another endpoint (--l1), or a blob store of the committee (--blobs).");
+
     /// <summary>Cuts the blobs that were posted ahead of a checkpoint into the parts that the events show.</summary>
-    /// <returns>The parts; null for a list that is too long for a checkpoint, or that was never posted.</returns>
+    /// <returns>The parts; null for a list that is too long for a checkpoint, or that the events do not show.</returns>
     internal static async Task<L1Result<ImmutableArray<PostedPart>?>> LocateAsync(
         IL1Client client,
         Address rollup,
@@ -119,14 +128,7 @@ public static class PostedBlobs
             }
         }
 
-        // The contract's check that the parts were posted passes everything in slot 0.
-        if (posted.Record.Slot == 0)
-        {
-            return new L1Result<ImmutableArray<PostedPart>?>.Ok(null);
-        }
-
-        return new L1Result<ImmutableArray<PostedPart>?>.Failed(new L1Failure.Unavailable(
-            $"L1 does not give the events of all blobs of checkpoint {posted.Number}. Name another endpoint (--l1)."));
+        return new L1Result<ImmutableArray<PostedPart>?>.Ok(null);
     }
 
     /// <summary>The events of the parts up to a checkpoint's block, newest first, in ever longer ranges.</summary>

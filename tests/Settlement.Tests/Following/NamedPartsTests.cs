@@ -3,6 +3,7 @@ using Cloud.Protocol.Primitives;
 using Cloud.Settlement.Blobs;
 using Cloud.Settlement.BlobStores;
 using Cloud.Settlement.Contracts;
+using Cloud.Settlement.Following;
 using Cloud.Settlement.L1Events;
 using Cloud.Settlement.Rollups;
 using Cloud.Settlement.Tests.Support;
@@ -21,6 +22,8 @@ public sealed class NamedPartsTests(Anvil anvil) : IClassFixture<Anvil>, IDispos
     private readonly BeaconBlobSource _beacon =
         new(new BeaconOptions { Endpoint = anvil.Address, BlockId = BeaconBlockId.Number }, TimeProvider.System);
 
+    private Address _rollup;
+
     public void Dispose()
     {
         _beacon.Dispose();
@@ -31,9 +34,8 @@ public sealed class NamedPartsTests(Anvil anvil) : IClassFixture<Anvil>, IDispos
     [Theory]
     [InlineData(1, 2, true)]
     [InlineData(1, 200, true)]
-    [InlineData(0, 1, false)]
     [InlineData(0, 200, false)]
-    public async Task Any_list_that_the_contract_takes_gets_a_verdict_at_once(ulong slot, int parts, bool isPosted)
+    public async Task A_list_that_was_posted_or_is_too_long_gets_a_verdict_at_once(ulong slot, int parts, bool isPosted)
     {
         using RollupL1 l1 = await PostAsync(slot, parts, isPosted, isWrapped: false);
         l1.Failed += failure => Assert.Fail(failure.Message);
@@ -42,6 +44,23 @@ public sealed class NamedPartsTests(Anvil anvil) : IClassFixture<Anvil>, IDispos
             .SelectMany(static block => block.Changes).FirstAsync(_limit.Token);
 
         Assert.Equal(AttestationVerdict.Unreadable, Assert.IsType<RollupChange.CheckpointLanded>(first).Verdict);
+    }
+
+    [Fact]
+    public async Task Parts_that_no_event_shows_are_waited_for_in_slot_0_too_and_cost_nothing()
+    {
+        using RollupL1 l1 = await PostAsync(slot: 0, parts: 1, isPosted: false, isWrapped: false);
+        TaskCompletionSource waits = new(TaskCreationOptions.RunContinuationsAsynchronously);
+        l1.Failed += _ => waits.TrySetResult();
+        Task<RollupChange> verdict = l1.FollowAsync(null, _limit.Token).OfType<L1Update.Block>()
+            .SelectMany(static block => block.Changes).FirstAsync(_limit.Token).AsTask();
+
+        // A node whose store has these blobs may find the checkpoint valid.
+        Assert.Same(waits.Task, await Task.WhenAny(waits.Task, verdict));
+        Assert.Empty((await PostedBlobs.FindAsync(
+            anvil.Client, _rollup, l1.View!.State.Pending, Sidecars.One.VersionedHashes, _limit.Token)).Require());
+        await _limit.CancelAsync();
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => verdict);
     }
 
     [Fact]
@@ -73,6 +92,7 @@ public sealed class NamedPartsTests(Anvil anvil) : IClassFixture<Anvil>, IDispos
     {
         ulong before = (await anvil.HeadAsync()).Number;
         TestRollup rollup = await TestRollup.StartAsync(anvil);
+        _rollup = rollup.Address;
         await rollup.GoToSlotAsync(slot);
         CheckpointData data = SampleCheckpoint.Of(1, 1, 5, slot, rollup.Tip.PayloadHash);
         Assert.True(data.ToFrame(rollup.Attest(data.Header)).Encode().TryGet(out ImmutableArray<Bytes> blobs, out _));
