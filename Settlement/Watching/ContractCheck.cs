@@ -14,9 +14,9 @@ namespace Cloud.Settlement.Watching;
 /// </remarks>
 /// <param name="client">L1, which must have the state of the block.</param>
 /// <param name="rollup">The contract.</param>
-/// <param name="height">The block.</param>
+/// <param name="at">The block.</param>
 /// <param name="token">Ends the wait.</param>
-internal sealed class ContractCheck(IL1Client client, Address rollup, ulong height, CancellationToken token)
+internal sealed class ContractCheck(IL1Client client, Address rollup, BlockTag at, CancellationToken token)
 {
     /// <summary>Calls of other endpoints that are put to the contract. An endpoint could invent any number.</summary>
     private const int MostProbes = 16;
@@ -247,7 +247,7 @@ internal sealed class ContractCheck(IL1Client client, Address rollup, ulong heig
     {
         L1Call call = new(rollup, data);
         return _failure is null
-            && (await client.CallAsync(call, BlockTag.Of(height), token).ConfigureAwait(false))
+            && (await client.CallAsync(call, at, token).ConfigureAwait(false))
                 .TryGet(out CallOutcome? outcome, out _failure)
                 ? outcome
                 : null;

@@ -150,7 +150,8 @@ public sealed class RollupWatcher : IWatchSteps
                 return failure;
             }
 
-            if (await CheckCommitteesAsync(head.Number, [], origin.State.Committees.Values, cancellationToken)
+            if (await CheckCommitteesAsync(
+                    BlockTag.Latest, origin.Block, [], origin.State.Committees.Values, cancellationToken)
                 .ConfigureAwait(false) is { } other)
             {
                 return other;
@@ -212,14 +213,17 @@ public sealed class RollupWatcher : IWatchSteps
             added.Add(watched);
         }
 
-        if (await CheckCommitteesAsync(head.Number, added, [], cancellationToken).ConfigureAwait(false) is { } wrong)
+        // A range can take so long that L1 has dropped the state of the head that was read before it.
+        L1BlockRef reached = new(end.Number, end.Hash);
+        if (await CheckCommitteesAsync(BlockTag.Latest, reached, added, [], cancellationToken).ConfigureAwait(false)
+            is { } wrong)
         {
             return wrong;
         }
 
         steps.AddRange(added.Select(static block => new WatchStep.Added(block)));
         _base = state;
-        _baseBlock = new L1BlockRef(end.Number, end.Hash);
+        _baseBlock = reached;
         _next = to + 1;
         Behind = head.Number - to;
         return null;
@@ -249,17 +253,27 @@ public sealed class RollupWatcher : IWatchSteps
 
     private Task<L1Result<string?>> CompareAsync(
         RollupState state, ulong height, IReadOnlyList<WatchedBlock> added, bool doubtsAll, CancellationToken token) =>
-        new ContractCheck(_client, _options.Rollup, height, token)
+        new ContractCheck(_client, _options.Rollup, BlockTag.Of(height), token)
             .FindDifferenceAsync(state, added, doubtsAll ? _blocks : null);
 
     /// <summary>A false committee would make good attestations look bad, and a missing one stop every reader.</summary>
+    /// <remarks>A committee never changes, so the contract may be asked at any block from the last one on.</remarks>
     private async Task<L1Failure?> CheckCommitteesAsync(
-        ulong newest, IReadOnlyList<WatchedBlock> added, IEnumerable<Committee> found, CancellationToken token)
+        BlockTag at,
+        L1BlockRef last,
+        IReadOnlyList<WatchedBlock> added,
+        IEnumerable<Committee> found,
+        CancellationToken token)
     {
-        if (!(await new ContractCheck(_client, _options.Rollup, newest, token).FindOtherCommitteeAsync(added, found)
+        if (!(await new ContractCheck(_client, _options.Rollup, at, token).FindOtherCommitteeAsync(added, found)
             .ConfigureAwait(false)).TryGet(out string? difference, out L1Failure? failure) || difference is null)
         {
             return failure;
+        }
+
+        if (await RecheckAsync(last, token).ConfigureAwait(false) is { } replaced)
+        {
+            return replaced;
         }
 
         // The event of a missing one belongs to a block that was taken before.
@@ -275,17 +289,16 @@ public sealed class RollupWatcher : IWatchSteps
     private async Task<L1Failure> BlameAsync(L1Block head, string what, CancellationToken token)
     {
         string endpoint = _client.Endpoint;
-        L1Result<L1Block?> again = await _client.GetBlockAsync(BlockTag.Of(head.Number), token).ConfigureAwait(false);
-        if (!again.TryGet(out L1Block? same, out L1Failure? failure) || same?.Hash != head.Hash)
+        if (await RecheckAsync(new L1BlockRef(head.Number, head.Hash), token).ConfigureAwait(false) is { } replaced)
         {
-            return failure ?? LeftTheChain(head.Number);
+            return replaced;
         }
 
         bool isLasting = ++_doubts >= MaxDoubts;
         if (isLasting || _isUncertain)
         {
             _ = (await CompareAsync(State, Position!.Value.Number, [], doubtsAll: true, token).ConfigureAwait(false))
-                .TryGet(out string? earlier, out failure);
+                .TryGet(out string? earlier, out L1Failure? failure);
             _mustStartAgain = earlier is not null || (isLasting && failure is { IsTransient: false });
         }
 
@@ -297,6 +310,13 @@ public sealed class RollupWatcher : IWatchSteps
         _doubts = 0;
         return new L1Failure.Lie(endpoint, what);
     }
+
+    /// <summary>Null if a block is still on the chain. Only then does a difference to its events show a lie.</summary>
+    private async Task<L1Failure?> RecheckAsync(L1BlockRef block, CancellationToken token) =>
+        (await _client.GetBlockAsync(BlockTag.Of(block.Number), token).ConfigureAwait(false))
+            .TryGet(out L1Block? same, out L1Failure? failure) && same?.Hash == block.Hash
+            ? null
+            : failure ?? LeftTheChain(block.Number);
 
     private static L1Failure.Unavailable LeftTheChain(ulong number) =>
         new($"Block {number} of L1 left the chain while it was read; retrying at the next poll.");
@@ -397,8 +417,10 @@ public sealed class RollupWatcher : IWatchSteps
             }
         }
 
-        if (await CheckCommitteesAsync(tracker.NewestNumber, added, [], cancellationToken).ConfigureAwait(false)
-            is { } wrong)
+        // By number: a server that lags behind the others then fails, and does not deny a new committee.
+        BlockTag newest = BlockTag.Of(tracker.NewestNumber);
+        if (await CheckCommitteesAsync(newest, new L1BlockRef(head.Number, head.Hash), added, [], cancellationToken)
+            .ConfigureAwait(false) is { } wrong)
         {
             return wrong;
         }

@@ -1,3 +1,4 @@
+using System.Text.Json;
 using System.Text.Json.Nodes;
 using Cloud.Protocol.Crypto;
 using Cloud.Protocol.Messages;
@@ -52,6 +53,59 @@ public sealed class FalseEventTests(Anvil anvil)
     }
 
     [Fact]
+    public async Task Past_committees_are_compared_although_L1_drops_its_state_while_a_range_is_read()
+    {
+        (_, WatcherOptions options) = await StartAsync(version: 3);
+        await anvil.AskAsync("anvil_mine", 40, 0);
+        InterruptedRpc pruning = new(anvil.Rpc, async (method, parameters) =>
+        {
+            if (method == "eth_getLogs")
+            {
+                await anvil.AskAsync("anvil_mine", 1, 0);
+            }
+
+            string newest = BlockTag.Of((await anvil.HeadAsync()).Number).Text;
+            return method == "eth_call" && $"{parameters[1]}" is not "latest" and var block && block != newest
+                ? new L1Failure.Unavailable("missing trie node")
+                : null;
+        });
+        RollupWatcher watcher = new(new L1Client(pruning), options);
+
+        await PollAsync(watcher, () => watcher.Problem is not null || watcher.State.Committees.ContainsKey(0));
+
+        Assert.Null(watcher.Problem);
+    }
+
+    [Fact]
+    public async Task A_drawing_that_leaves_the_chain_while_it_is_compared_is_no_lie()
+    {
+        (TestRollup rollup, WatcherOptions options) = await StartAsync(version: 3);
+        bool replaces = false;
+        InterruptedRpc honest = new(anvil.Rpc, async (method, parameters) =>
+        {
+            if (replaces && $"{parameters}".Contains($"{RollupCalls.Query("epochSlots")}", StringComparison.Ordinal))
+            {
+                replaces = false;
+                await anvil.AskAsync("anvil_rollback", 1);
+                await anvil.AskAsync("anvil_mine", 1);
+                anvil.ForgetNonce();
+            }
+
+            return null;
+        });
+        RollupWatcher watcher = new(new L1Client(honest), options);
+        await PollAsync(watcher, () => watcher.View is not null);
+        await rollup.SetUpAtAsync(rollup.Parameters.EpochSlots);
+
+        replaces = true;
+        await PollAsync(watcher, () => !replaces);
+
+        Assert.Contains(
+            "left the chain", Assert.IsType<L1Failure.Unavailable>(watcher.Problem).Message, StringComparison.Ordinal);
+        await PollAsync(watcher, () => watcher.Problem is null);
+    }
+
+    [Fact]
     public async Task An_invented_punishment_is_found()
     {
         (TestRollup rollup, WatcherOptions options) = await StartAsync(version: 3);
@@ -99,7 +153,7 @@ public sealed class FalseEventTests(Anvil anvil)
     }
 
     private static async Task<string?> CompareAsync(L1Client client, TestRollup rollup, WatchedBlock block) =>
-        (await new ContractCheck(client, rollup.Address, block.Header.Number, Cancel)
+        (await new ContractCheck(client, rollup.Address, BlockTag.Of(block.Header.Number), Cancel)
             .FindDifferenceAsync(block.After, [block], null)).Require();
 
     private static async Task PollAsync(RollupWatcher watcher, Func<bool> isDone)
@@ -123,5 +177,17 @@ public sealed class FalseEventTests(Anvil anvil)
             LogRange = 5,
             ReorgDepth = 10,
         });
+    }
+
+    /// <summary>Lets L1 change before a request, or fail it.</summary>
+    private sealed class InterruptedRpc(IJsonRpc inner, Func<string, JsonArray, Task<L1Failure?>> before) : IJsonRpc
+    {
+        public string Endpoint => inner.Endpoint;
+
+        public async Task<L1Result<JsonElement>> CallAsync(
+            string method, JsonArray parameters, CancellationToken cancellationToken = default) =>
+            await before(method, parameters) is { } failure
+                ? new L1Result<JsonElement>.Failed(failure)
+                : await inner.CallAsync(method, parameters, cancellationToken);
     }
 }
