@@ -83,7 +83,10 @@ internal sealed record HandedOverPool(ulong Block, IReadOnlyList<PooledTransacti
 
     /// <summary>Submits the transactions once the chain is rebuilt from L1, and deletes the folder's file.</summary>
     /// <returns>How many the mempool accepted.</returns>
-    /// <remarks>They wait for as long as the mempool would keep them, and are then reported as dropped.</remarks>
+    /// <remarks>
+    /// Each is offered at least once. One that is held up is reported as dropped once the mempool's lifetime has passed
+    /// since the rebuild last moved.
+    /// </remarks>
     public async Task<int> SubmitAsync(
         ReplicaNode replica, string folder, Action<string>? say, TimeProvider time, CancellationToken cancellationToken)
     {
@@ -93,11 +96,15 @@ internal sealed record HandedOverPool(ulong Block, IReadOnlyList<PooledTransacti
         // If L1 has lost blocks meanwhile, the chain may go on below that height.
         ulong signFrom = RollupBackup.SignFrom(folder);
         RestorePause pause = new(replica.Timetable.Consensus, signFrom);
-        string? expired = null;
-        while (expired is null && replica.View.Latest.Number < Block && !(signFrom > 0 && pause.IsOver(replica.View)))
+        ulong highest = 0;
+        while (!IsExpired() && replica.View.Latest.Number < Block && !(signFrom > 0 && pause.IsOver(replica.View)))
         {
-            string why = $"the chain is at block {replica.View.Latest.Number}, and had reached block {Block}";
-            expired = await WaitAsync(why).ConfigureAwait(false);
+            await WaitAsync($"the chain is at block {replica.View.Latest.Number}, and had reached block {Block}")
+                .ConfigureAwait(false);
+            if (replica.View.Latest.Number > highest)
+            {
+                (highest, begin) = (replica.View.Latest.Number, time.GetTimestamp());
+            }
         }
 
         int accepted = 0;
@@ -107,20 +114,16 @@ internal sealed record HandedOverPool(ulong Block, IReadOnlyList<PooledTransacti
                 transaction.Anchor is { } bytes ? new Hash256(bytes) : null,
                 transaction.Conditions is { } conditions ? Conditions.Decode(conditions) : null);
 
-            SubmitOutcome? outcome = null;
-            while (outcome is null && expired is null)
+            SubmitOutcome outcome = await OfferAsync(transaction.Raw, terms).ConfigureAwait(false);
+            while (FindDelay(outcome) is { } why && !IsExpired())
             {
-                outcome = await replica.TakeOverAsync(transaction.Raw, terms).WaitAsync(cancellationToken)
-                    .ConfigureAwait(false);
-                if (FindDelay(outcome) is { } why)
-                {
-                    (outcome, expired) = (null, await WaitAsync(why).ConfigureAwait(false));
-                }
+                await WaitAsync(why).ConfigureAwait(false);
+                outcome = await OfferAsync(transaction.Raw, terms).ConfigureAwait(false);
             }
 
             string? reason = outcome switch
             {
-                null => $"it has expired after a move to another host: {expired}",
+                _ when FindDelay(outcome) is { } delay => $"it has expired after a move to another host: {delay}",
                 SubmitOutcome.Refused refused => refused.Reason.Message,
                 SubmitOutcome.AnchorUnknown unknown => new DropReason.AnchorLost(unknown.Anchor).Message,
                 _ => null,
@@ -136,8 +139,12 @@ internal sealed record HandedOverPool(ulong Block, IReadOnlyList<PooledTransacti
         File.Delete(Path.Combine(folder, FileName));
         return accepted;
 
-        // Returns the cause once the time is over.
-        async Task<string?> WaitAsync(string why)
+        bool IsExpired() => time.GetElapsedTime(begin) > replica.Options.Pool.Lifetime;
+
+        Task<SubmitOutcome> OfferAsync(byte[] raw, InclusionTerms inclusion) =>
+            replica.TakeOverAsync(raw, inclusion).WaitAsync(cancellationToken);
+
+        async Task WaitAsync(string why)
         {
             if (time.GetElapsedTime(saidAt) > LongWait)
             {
@@ -148,7 +155,6 @@ internal sealed record HandedOverPool(ulong Block, IReadOnlyList<PooledTransacti
             await Task.WhenAny(replica.Completion, Task.Delay(Poll, time, cancellationToken)).Unwrap()
                 .ConfigureAwait(false);
             ObjectDisposedException.ThrowIf(replica.Completion.IsCompleted, replica);
-            return time.GetElapsedTime(begin) > replica.Options.Pool.Lifetime ? why : null;
         }
     }
 

@@ -1,4 +1,5 @@
 using Cloud.Execution.Inclusion;
+using Cloud.Execution.Pool;
 using Cloud.Execution.Processing;
 using Cloud.Protocol.Committees;
 using Cloud.Protocol.Crypto;
@@ -10,13 +11,23 @@ using Cloud.Replica.Node;
 using Cloud.Replica.Statuses;
 using Cloud.Silo.Fleet;
 using Cloud.Silo.Rollups;
+using Cloud.Simulation.Tests.Support;
 using Cloud.Storage;
+using Cloud.Storage.Journals;
+using Cloud.Testing.L1;
 
 namespace Cloud.Host.Tests.Fleet;
 
 public sealed class HandedOverPoolTests : IDisposable
 {
+    private static readonly byte[] Key = [.. Enumerable.Repeat((byte)1, 32)];
+    private static readonly Address Sender = Secp256k1.TryGetAddress(Key, out Address address) ? address : default;
+
     private readonly string _folder = Directory.CreateTempSubdirectory("pool").FullName;
+    private readonly DateTimeOffset _start =
+        DateTimeOffset.FromUnixTimeSeconds(TimeProvider.System.GetUtcNow().ToUnixTimeSeconds());
+
+    private static CancellationToken Cancel => TestContext.Current.CancellationToken;
 
     private string File => Path.Combine(_folder, HandedOverPool.FileName);
 
@@ -25,19 +36,6 @@ public sealed class HandedOverPoolTests : IDisposable
     [Fact]
     public async Task A_bundle_that_waits_moves_to_another_host_with_its_conditions_and_a_refusal_is_a_drop()
     {
-        byte[] key = [.. Enumerable.Repeat((byte)1, 32)];
-        Assert.True(Secp256k1.TryGetAddress(key, out Address sender));
-        TimeSpan block = TimeSpan.FromSeconds(2);
-        DateTimeOffset start = DateTimeOffset.FromUnixTimeSeconds(TimeProvider.System.GetUtcNow().ToUnixTimeSeconds());
-        GenesisConfig genesis = new()
-        {
-            Chain = new ChainConfig { ChainId = 901 },
-            Rollup = sender,
-            Timing = ConsensusTiming.WithDefaults(TimingProfile.Continuous, start, 6 * block, block, block),
-            Committee = new CommitteeRules(32, 1, 2, 2),
-            Validators = [sender],
-            Accounts = [new GenesisAccount(sender, ulong.MaxValue)],
-        };
         Transaction[] sent = [Transfer(0), Transfer(1)];
         Conditions conditions = new() { MinBlock = 9, Bundle = [new(sent[0].Hash, false), new(sent[1].Hash, true)] };
         await using ReplicaNode former = await OpenAsync("former");
@@ -49,23 +47,33 @@ public sealed class HandedOverPoolTests : IDisposable
         HandedOverPool pool = HandedOverPool.Load(_folder)!;
         Transaction lost = Transfer(2);
         pool = pool with { Transactions = [.. pool.Transactions, new(lost.Raw.ToArray(), lost.Hash.ToArray())] };
-        CancellationToken token = TestContext.Current.CancellationToken;
-        Assert.Equal(2, await pool.SubmitAsync(next, _folder, null, TimeProvider.System, token));
+        Assert.Equal(2, await pool.SubmitAsync(next, _folder, null, TimeProvider.System, Cancel));
         Assert.All(sent, one => Assert.Equal(conditions, next.Pool.TermsOf(one.Hash)?.Conditions));
         Assert.IsType<TransactionStatus.Dropped>(next.FindReport(lost.Hash)?.Status);
+    }
 
-        Transaction Transfer(ulong nonce) => new TransactionFields
-        {
-            ChainId = 901,
-            Nonce = nonce,
-            MaxPriorityFeePerGas = 1_000,
-            MaxFeePerGas = 10_000_000_000,
-            GasLimit = 21_000,
-            To = sender,
-        }.Sign(key);
+    [Fact]
+    public async Task Each_transaction_is_offered_although_the_time_is_over()
+    {
+        await using ReplicaNode next = await OpenAsync("next");
+        HandedOverPool pool = new(5, [new(Transfer(0).Raw.ToArray(), null), new(Transfer(1).Raw.ToArray(), null)]);
 
-        async Task<ReplicaNode> OpenAsync(string name) => await ReplicaNode.OpenAsync(
-            genesis, new ReplicaOptions { DataFolder = Path.Combine(_folder, name) }, new ReplicaServices());
+        Assert.Equal(2, await pool.SubmitAsync(next, _folder, null, new InstantTime(), Cancel));
+    }
+
+    [Fact]
+    public async Task A_drop_is_on_the_disk_before_the_file_is_deleted()
+    {
+        bool isFlushed = false;
+        await using CountedJournal journal = new(new MemoryJournal(), () => isFlushed |= System.IO.File.Exists(File));
+        await using ReplicaNode next = await OpenAsync("next", journal);
+        Transaction lost = Transfer(0);
+        HandedOverPool pool = new(0, [new(lost.Raw.ToArray(), lost.Hash.ToArray())]);
+        DurableFile.Write(File, pool.Encode());
+
+        Assert.Equal(0, await pool.SubmitAsync(next, _folder, null, TimeProvider.System, Cancel));
+
+        Assert.True(isFlushed);
     }
 
     [Fact]
@@ -75,5 +83,35 @@ public sealed class HandedOverPoolTests : IDisposable
         Assert.Null(Assert.Single(HandedOverPool.Load(_folder)!.Transactions).Conditions);
         DurableFile.Write(File, """{"block":1,"transactions":[{"raw":"AQ==","anchor":null,"conditions":"wA=="}]}"""u8);
         Assert.Throws<StorageException>(() => HandedOverPool.Load(_folder));
+    }
+
+    private static Transaction Transfer(ulong nonce) => new TransactionFields
+    {
+        ChainId = 901,
+        Nonce = nonce,
+        MaxPriorityFeePerGas = 1_000,
+        MaxFeePerGas = 10_000_000_000,
+        GasLimit = 21_000,
+        To = Sender,
+    }.Sign(Key);
+
+    private async Task<ReplicaNode> OpenAsync(string name, IJournal? journal = null)
+    {
+        TimeSpan block = TimeSpan.FromSeconds(2);
+        GenesisConfig genesis = new()
+        {
+            Chain = new ChainConfig { ChainId = 901 },
+            Rollup = Sender,
+            Timing = ConsensusTiming.WithDefaults(TimingProfile.Continuous, _start, 6 * block, block, block),
+            Committee = new CommitteeRules(32, 1, 2, 2),
+            Validators = [Sender],
+            Accounts = [new GenesisAccount(Sender, ulong.MaxValue)],
+        };
+        ReplicaOptions options = new()
+        {
+            DataFolder = Path.Combine(_folder, name),
+            Pool = new PoolOptions { Lifetime = TimeSpan.FromMinutes(5) },
+        };
+        return await ReplicaNode.OpenAsync(genesis, options, new ReplicaServices { Journal = journal });
     }
 }
