@@ -1,8 +1,6 @@
-using Cloud.Execution.Processing;
 using Cloud.Protocol.Primitives;
 using Cloud.Settlement.Contracts;
 using Cloud.Settlement.L1;
-using Cloud.Settlement.Withdrawals;
 
 namespace Cloud.Cli.Funds;
 
@@ -27,10 +25,8 @@ internal sealed class InboxSender(BridgeSession session)
     /// <summary>Checks a message and queues it.</summary>
     public async Task<Checked<QueuedMessage>> SendAsync(L2Message message, CancellationToken cancellationToken)
     {
-        // An older rollup has no code at most of these, and only a gateway can tell.
         if (session is { Gateway: null, SkipsChecks: false } && !message.Value.IsZero
-            && ReservedAddresses.All.Contains(message.To)
-            && !(message.To == Withdrawal.MessagePasser && session.Rollup.Portal is not null))
+            && session.Rollup.MayBeVacant(message.To))
         {
             return new Refusal(
                 $"{message.To} may have no contract on this L2, and ether that is sent there would be lost",

@@ -1,4 +1,7 @@
+using System.Collections.Immutable;
+using Cloud.Execution.Processing;
 using Cloud.Protocol.Primitives;
+using Cloud.Replica.Genesis;
 using Cloud.Settlement.Contracts;
 using Cloud.Settlement.L1;
 using Cloud.Settlement.Rollups;
@@ -17,6 +20,9 @@ internal sealed record RollupOnL1(Chain L1, ulong L1ChainId, Address Address, De
 {
     /// <summary>Its token bridge, which need not be deployed yet.</summary>
     public TokenBridge Bridge { get; } = new(Address, Deployed.Version);
+
+    /// <summary>The accounts of its block 0; none where only its address is known.</summary>
+    public ImmutableArray<GenesisAccount> GenesisAccounts { get; init; } = [];
 
     /// <summary>Checks that an address is a rollup on this L1, and the one of the data folder.</summary>
     /// <param name="l1">L1.</param>
@@ -40,9 +46,15 @@ internal sealed record RollupOnL1(Chain L1, ulong L1ChainId, Address Address, De
             await WithdrawalGuide.FindPortalAsync(l1.Client, address, cancellationToken).ConfigureAwait(false));
         RollupOnL1 found = new(l1, chainId, address, deployed, portal);
         return deployment is null || found.Is(address, deployment.L1ChainId, deployment.Genesis.Timing.Genesis)
-            ? found
+            ? found with { GenesisAccounts = deployment?.Genesis.Accounts ?? [] }
             : new Refusal($"the rollup {address} on L1 (chain {chainId}) is not that of the data folder", Remedy);
     }
+
+    /// <summary>Whether an address is reserved, and neither the version nor block 0 shows that it has code.</summary>
+    public bool MayBeVacant(Address address) => ReservedAddresses.All.Contains(address)
+        && !(address == Withdrawal.MessagePasser && Portal is not null)
+        && !(address == FeeRules.VaultAddress && Deployed.Version >= 3)
+        && !GenesisAccounts.Any(account => account.Address == address && !account.Code.IsEmpty);
 
     /// <summary>The refusal of something that needs version 2 of the contracts.</summary>
     public Refusal Lacks(string feature) => new(

@@ -3,6 +3,7 @@ using System.Text.Json.Nodes;
 using Cloud.Cli.Funds;
 using Cloud.Execution.Processing;
 using Cloud.Protocol.Primitives;
+using Cloud.Replica.Genesis;
 using Cloud.Settlement.Contracts;
 using Cloud.Settlement.JsonRpc;
 using Cloud.Settlement.L1;
@@ -134,6 +135,31 @@ public sealed class WaitTests : IAsyncLifetime, IJsonRpc
 
         Assert.Contains("would be lost", refusal?.Cause, StringComparison.Ordinal);
         Assert.NotNull(Receivers.CheckTakesTokens(_session.Rollup.Bridge, new(Contract, Contract, "", "", 0), vacant));
+    }
+
+    [Theory]
+    [InlineData(3, 0x19, false, false)]
+    [InlineData(2, 0x19, false, true)]
+    [InlineData(3, 0x06, true, false)]
+    [InlineData(3, 0x06, false, true)]
+    [InlineData(3, 0x10, true, true)]
+    public async Task Without_a_gateway_ether_goes_where_the_version_or_the_genesis_has_code(
+        ulong version, int last, bool knowsGenesis, bool isRefused)
+    {
+        GenesisAccount weth = new(ReservedAddresses.All[0x06], UInt256.Zero, 1, new byte[1]);
+        RollupOnL1 rollup = _session.Rollup with
+        {
+            Deployed = _session.Rollup.Deployed with { Version = version },
+            GenesisAccounts = knowsGenesis ? [weth, new(ReservedAddresses.All[0x10], UInt256.One)] : [],
+        };
+        L2Message deposit = new("the deposit", ReservedAddresses.All[last], 1, default, IsDeposit: true, Gas: null);
+
+        // The next check ends the run before anything is sent.
+        _answers["eth_getBalance"] = "0x0";
+        _ = (await new InboxSender(_session with { Gateway = null, Rollup = rollup }).SendAsync(deposit, _limit.Token))
+            .TryGet(out _, out Refusal? refusal);
+
+        Assert.Equal(isRefused, refusal?.Cause.Contains("would be lost", StringComparison.Ordinal));
     }
 
     private Task<int> ContinueAsync(Hash256 transaction) =>
