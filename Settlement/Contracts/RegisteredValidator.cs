@@ -18,11 +18,16 @@ public sealed record RegisteredValidator(Address Address, Address Withdrawer, UI
     /// <param name="validator">Its address.</param>
     /// <param name="cancellationToken">Ends the wait.</param>
     /// <returns>The validator, with <see cref="RegistrationStatus.None"/> for a stranger; or why nothing is known.</returns>
-    public static async Task<L1Result<RegisteredValidator>> ReadAsync(IL1Client client, Address rollup, Address validator, CancellationToken cancellationToken = default)
+    public static Task<L1Result<RegisteredValidator>> ReadAsync(IL1Client client, Address rollup, Address validator, CancellationToken cancellationToken = default) =>
+        ReadAtAsync(client, rollup, validator, BlockTag.Latest, cancellationToken);
+
+    /// <summary>Reads one from a block whose state L1 still has.</summary>
+    internal static async Task<L1Result<RegisteredValidator>> ReadAtAsync(
+        IL1Client client, Address rollup, Address validator, BlockTag block, CancellationToken cancellationToken)
     {
         ArgumentNullException.ThrowIfNull(client);
         L1Call call = new(rollup, RollupCalls.Query("validators", validator));
-        if (!(await client.CallAsync(call, BlockTag.Latest, cancellationToken).ConfigureAwait(false)).TryGet(out CallOutcome? outcome, out L1Failure? failure))
+        if (!(await client.CallAsync(call, block, cancellationToken).ConfigureAwait(false)).TryGet(out CallOutcome? outcome, out L1Failure? failure))
         {
             return new L1Result<RegisteredValidator>.Failed(failure);
         }

@@ -45,6 +45,7 @@ internal sealed class NodeWatch(
     private readonly ChainRules _rules = new(clock, node.Alarms);
     private readonly MissedDuties _duties = new(node.Alarms);
     private readonly StakeAlarms _stakes = new(node.Alarms, logger);
+    private readonly StakeFalls _falls = new(client, node.Replica.Genesis.Rollup, clock, node.Alarms);
     private readonly L1PriceWatch _prices =
         new(client, node.Replica.Fees, node.Alarms, node.Replica.Genesis.Timing.L1Slot);
 
@@ -72,7 +73,7 @@ internal sealed class NodeWatch(
         [
             DutyLoop.Every("watch-chain", block, time, CheckChain),
             DutyLoop.Every("watch-sync", block, time, sync.PollAsync),
-            DutyLoop.Every("watch-stakes", block, time, CheckStakes),
+            DutyLoop.Every("watch-stakes", block, time, CheckStakesAsync),
             DutyLoop.Every("watch-prices", block, time, ReadPricesAsync),
             DutyLoop.Every("watch-duties", block, time, ReadDutiesAsync),
             DutyLoop.Every("watch-balances", block, time, ReadBalancesAsync),
@@ -109,12 +110,14 @@ internal sealed class NodeWatch(
         }
     }
 
-    private void CheckStakes()
+    private async Task CheckStakesAsync(CancellationToken cancellationToken)
     {
         if (l1.View is { } view)
         {
             stakes.Refresh(view);
             _stakes.Observe(stakes.Recent, node.Validators);
+            await _falls.ObserveAsync(view.Head, stakes.Recent, node.Validators, cancellationToken)
+                .ConfigureAwait(false);
         }
     }
 

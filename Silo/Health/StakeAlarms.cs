@@ -10,7 +10,8 @@ namespace Cloud.Silo.Health;
 /// <summary>Tells the operator that one of its validators loses stake or its seat. Not thread-safe.</summary>
 internal sealed partial class StakeAlarms(AlarmRegistry alarms, ILogger logger)
 {
-    private static readonly AlarmKind Slashed = new(
+    /// <summary>Also raised by <see cref="StakeFalls"/>.</summary>
+    public static readonly AlarmKind Slashed = new(
         "validator-slashed",
         AlarmSeverity.Degraded,
         "Stop any other process that has this key, and find the cause before you register a validator again. "
