@@ -1,4 +1,7 @@
+using Cloud.Cli;
+using Cloud.Protocol.Primitives;
 using Cloud.Settlement.Tests.Support;
+using Spectre.Console;
 using static Cloud.Settlement.Tests.Proving.ProvingScene;
 
 namespace Cloud.Settlement.Tests.Proving;
@@ -33,6 +36,23 @@ public sealed class ProverProcessTests(Anvil anvil) : IClassFixture<Anvil>
     }
 
     [Fact]
+    public async Task The_wait_for_a_checkpoint_ends_when_nothing_has_moved_for_a_proof_window()
+    {
+        const string Variable = "WAITING_PROVER_KEY";
+        Environment.SetEnvironmentVariable(Variable, Hex.Encode(TestRollup.Key("prover 0")));
+        using ProvingScene scene = await StartAsync(anvil);
+        using StringWriter errors = new();
+        string[] arguments = ["prove", .. scene.ArgumentsOf(0, until: 1), "--key-env", Variable];
+
+        int code = await CloudCommand.RunAsync(arguments, AnsiConsole.Console, TextWriter.Null, errors, new FastTime())
+            .WaitAsync(TimeSpan.FromMinutes(2), TimeProvider.System, TestContext.Current.CancellationToken);
+
+        Assert.Contains(
+            "checkpoint 1 is not reached, and nothing has moved for 72 minutes", $"{errors}", StringComparison.Ordinal);
+        Assert.Equal(CloudCommand.Wrong, code);
+    }
+
+    [Fact]
     public async Task Settings_that_cannot_work_are_named_with_the_remedy()
     {
         using TemporaryFolder folder = new();
@@ -41,5 +61,11 @@ public sealed class ProverProcessTests(Anvil anvil) : IClassFixture<Anvil>
             "--genesis", Path.Combine(folder.Path, "missing.json"));
         Assert.Equal(1, code);
         Assert.Contains("error: --genesis: there is no file", text, StringComparison.Ordinal);
+    }
+
+    /// <summary>A second is measured as two hours. Timers keep their length.</summary>
+    private sealed class FastTime : TimeProvider
+    {
+        public override long TimestampFrequency => base.TimestampFrequency / 7_200;
     }
 }
