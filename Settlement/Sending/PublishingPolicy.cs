@@ -19,31 +19,46 @@ public sealed record PublishingPolicy
     /// <summary>Least blob fee cap in wei.</summary>
     public UInt256 MinBlobFeeCap { get; init; } = 1_000_000_000UL;
 
-    /// <summary>Most that a unit of gas may cost in wei. Above it a transaction is held and sent again unchanged.</summary>
+    /// <summary>
+    /// Most that a unit of gas may cost in wei. Above it a transaction is held and sent again unchanged.
+    /// </summary>
     public UInt256 MaxFeeCap { get; init; } = 2_000_000_000_000UL;
 
     /// <summary>Most that a unit of blob gas may cost in wei.</summary>
     public UInt256 MaxBlobFeeCap { get; init; } = 3_000_000_000_000UL;
 
-    /// <summary>Transactions of a lane that wait to be mined at the same time, 1 to 16 (geth's limit of an account).</summary>
+    /// <summary>
+    /// Transactions of a lane that wait to be mined at the same time, 1 to 16 (geth's limit of an account).
+    /// </summary>
     public int MaxInFlight { get; init; } = 2;
 
-    /// <summary>L1 blocks without inclusion after which a transaction is looked at again: sent again, or replaced where it pays too little.</summary>
+    /// <summary>
+    /// L1 blocks without inclusion after which a transaction is looked at again: sent again, or replaced where it pays
+    /// too little.
+    /// </summary>
     public ulong RetryBlocks { get; init; } = 1;
 
-    /// <summary>L1 blocks for which a nonce must be seen as used by a transaction that is not ours before the publication is given up and queued again.</summary>
+    /// <summary>
+    /// L1 blocks for which a nonce must be seen as used by a transaction that is not ours before the publication is
+    /// given up and queued again.
+    /// </summary>
     public ulong LostBlocks { get; init; } = 3;
 
     /// <summary>Seconds of an L1 slot: the next block is at least so much later than the newest one.</summary>
     public ulong L1BlockTime { get; init; } = 12;
 
-    /// <summary>What a second of delay of a checkpoint is worth, in wei: posting waits for lower prices only where it saves more.</summary>
+    /// <summary>
+    /// What a second of delay of a checkpoint is worth, in wei: posting waits for lower prices only where it saves
+    /// more.
+    /// </summary>
     public UInt256 DelayCost { get; init; } = 1_000_000_000_000UL;
 
     /// <summary>Most L1 blocks that posting waits for lower prices; 0 posts at once.</summary>
     public ulong MaxWaitBlocks { get; init; } = 8;
 
-    /// <summary>L1 blocks before the deadline that are never waited into: room for a replacement and a missed block.</summary>
+    /// <summary>
+    /// L1 blocks before the deadline that are never waited into: room for a replacement and a missed block.
+    /// </summary>
     public ulong MarginBlocks { get; init; } = 2;
 
     /// <summary>Checks the values.</summary>
@@ -129,7 +144,9 @@ public sealed record PublishingPolicy
     /// <summary>The market's tip within the bounds.</summary>
     internal UInt256 TipFor(in MarketFees market) => Max(Min(market.Tip, MaxTip), MinTip);
 
-    /// <summary>A replacement for a transaction without blobs: a tenth more is enough where the ceiling is near.</summary>
+    /// <summary>
+    /// A replacement for a transaction without blobs: a tenth more is enough where the ceiling is near.
+    /// </summary>
     internal FeeBid? ReplaceWithoutBlobs(in FeeBid highest, in MarketFees market)
     {
         FeeBid bid = Clamp(highest.Doubled().Max(Suggest(market))) with { BlobFeeCap = highest.BlobFeeCap };
