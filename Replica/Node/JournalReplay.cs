@@ -162,6 +162,9 @@ internal sealed class JournalReplay(
             case NodeRecord.PromiseLost lost:
                 promises.Break(lost.Transaction, at);
                 break;
+            case NodeRecord.Dropped dropped when statuses.Find(dropped.Transaction) is null:
+                promises.Recall(dropped.Transaction, dropped.Reason, at);
+                break;
             case NodeRecord.Dropped dropped:
                 journal.Record(record);
                 journal.Raise(statuses.Dropped(dropped.Transaction, dropped.Reason, at).Changes, at);

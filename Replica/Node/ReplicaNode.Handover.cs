@@ -19,4 +19,11 @@ public sealed partial class ReplicaNode
             && Senders.TryGetSender(decoded.Transaction, out Address sender)
                 ? _ingress.ReportDroppedAsync(decoded.Transaction, sender, terms, reason)
                 : Task.CompletedTask;
+
+    /// <summary>The dropped transactions that this node remembers, with their reasons; also after its stop.</summary>
+    public IReadOnlyDictionary<Hash256, string> ListDropped() => _histories.ListDropped();
+
+    /// <summary>Takes over those of the former host, unless this node knows them.</summary>
+    /// <returns>Completes when they are durable.</returns>
+    public Task RecallDroppedAsync(IEnumerable<KeyValuePair<Hash256, string>> drops) => _promises.RecallAsync(drops);
 }

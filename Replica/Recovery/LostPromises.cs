@@ -96,7 +96,31 @@ internal sealed class LostPromises(
             broken += await turns.AskAsync(now => some.Count(promise => Report(promise, now)));
         }
 
+        await RecallAsync(salvaged.OfType<NodeRecord.Dropped>().Reverse().DistinctBy(static drop => drop.Transaction)
+            .Reverse().Select(static drop => KeyValuePair.Create(drop.Transaction, drop.Reason)));
         return broken;
+    }
+
+    /// <summary>Takes over the drops of an earlier folder, with their reasons. Not called in a turn.</summary>
+    internal async Task RecallAsync(IEnumerable<KeyValuePair<Hash256, string>> drops)
+    {
+        foreach (KeyValuePair<Hash256, string>[] some in drops.Chunk(TurnSize))
+        {
+            await turns.AskAsync(now => some.Count(drop => Recall(drop.Key, drop.Value, now)));
+        }
+    }
+
+    /// <summary>Journals a drop, unless the node knows the transaction. Called in turns only.</summary>
+    internal bool Recall(Hash256 hash, string reason, DateTimeOffset now)
+    {
+        if (statuses.Find(in hash) is not null || storage.TryFindTransaction(in hash, out _))
+        {
+            return false;
+        }
+
+        journal.Record(new NodeRecord.Dropped(now, hash, reason));
+        journal.Raise(statuses.SetDropped(in hash, reason, now), now);
+        return true;
     }
 
     /// <summary>Journals a broken promise, and emits it. Called in turns only.</summary>

@@ -115,6 +115,12 @@ public sealed class TransactionStatuses
         }
 
         // A transaction that was promised more before was told so when it went back to the pool.
+        return (StatusOutcome.Accepted.Instance, SetDropped(in transaction, reason, now));
+    }
+
+    /// <summary>Gives a transaction the status dropped, also one that has none.</summary>
+    internal ImmutableArray<StatusChange> SetDropped(in Hash256 transaction, string reason, DateTimeOffset now)
+    {
         Set(transaction, new TransactionStatus.Dropped(reason), null, now, isDrop: true);
         _dropped.Enqueue(transaction);
         while (_dropped.Count > _options.MaxDropped)
@@ -126,7 +132,7 @@ public sealed class TransactionStatuses
             }
         }
 
-        return (StatusOutcome.Accepted.Instance, Take());
+        return Take();
     }
 
     /// <summary>A quorum has stored a batch. That is news for those of its transactions that wait in the pool.</summary>

@@ -47,6 +47,24 @@ internal sealed class TransactionHistories(int maxDropped)
         }
     }
 
+    /// <summary>The reason of each dropped transaction. One with a broken promise has an incident instead.</summary>
+    internal Dictionary<Hash256, string> ListDropped()
+    {
+        Dictionary<Hash256, string> reasons = [];
+        lock (_gate)
+        {
+            foreach ((Hash256 transaction, StatusHistory history) in _histories)
+            {
+                if (history.Last is { Status: TransactionStatus.Dropped dropped, Broken: null })
+                {
+                    reasons[transaction] = dropped.Reason;
+                }
+            }
+        }
+
+        return reasons;
+    }
+
     internal void Remove(in Hash256 transaction)
     {
         lock (_gate)

@@ -27,6 +27,9 @@ internal sealed record HandedOverPool(ulong Block, IReadOnlyList<PooledTransacti
         RespectRequiredConstructorParameters = true,
     };
 
+    /// <summary>The reason of each transaction that was dropped, by its hash. Older files have none.</summary>
+    public Dictionary<string, string> Dropped { get; init; } = [];
+
     /// <summary>Takes a node's mempool, and what an earlier move left in its folder.</summary>
     /// <param name="replica">The node; null if it does not run.</param>
     /// <param name="folder">Its data folder.</param>
@@ -54,7 +57,14 @@ internal sealed record HandedOverPool(ulong Block, IReadOnlyList<PooledTransacti
             }
         }
 
-        return new HandedOverPool(Math.Max(earlier.Block, replica.View.Tips.Checkpointed.Number), transactions);
+        Dictionary<string, string> dropped = new(earlier.Dropped);
+        foreach ((Hash256 hash, string reason) in replica.ListDropped())
+        {
+            dropped[hash.ToString()] = reason;
+        }
+
+        ulong block = Math.Max(earlier.Block, replica.View.Tips.Checkpointed.Number);
+        return new HandedOverPool(block, transactions) { Dropped = dropped };
     }
 
     /// <summary>Reads a folder's file; null if it has none.</summary>
@@ -68,8 +78,10 @@ internal sealed record HandedOverPool(ulong Block, IReadOnlyList<PooledTransacti
                 File.Exists(file) ? JsonSerializer.Deserialize<HandedOverPool>(DurableFile.Read(file), Json) : null;
             return (pool?.Transactions ?? []).All(static one => one is { Anchor: null or { Length: Hash256.Length } }
                 && (one.Conditions is null || Conditions.Decode(one.Conditions) is not null))
+                && (pool?.Dropped ?? []).All(
+                    static drop => drop.Value is not null && Hash256.TryParse(drop.Key, null, out _))
                 ? pool
-                : throw new JsonException("A transaction is null, or its anchor or conditions cannot be read.");
+                : throw new JsonException("A transaction is null, or its hash, anchor or conditions cannot be read.");
         }
         catch (JsonException exception)
         {
@@ -136,6 +148,9 @@ internal sealed record HandedOverPool(ulong Block, IReadOnlyList<PooledTransacti
             accepted += outcome is SubmitOutcome.Accepted ? 1 : 0;
         }
 
+        await replica
+            .RecallDroppedAsync(Dropped.Select(static drop => KeyValuePair.Create(Hash256.Parse(drop.Key), drop.Value)))
+            .ConfigureAwait(false);
         File.Delete(Path.Combine(folder, FileName));
         return accepted;
 

@@ -82,7 +82,7 @@ internal static class RollupHandover
         string file = Path.Combine(folder, name);
         if (name == HandedOverPool.FileName)
         {
-            return pool.Transactions.Count > 0 ? pool.Encode() : null;
+            return pool.Transactions.Count + pool.Dropped.Count > 0 ? pool.Encode() : null;
         }
 
         if (!File.Exists(file))

@@ -53,6 +53,20 @@ public sealed class HandedOverPoolTests : IDisposable
     }
 
     [Fact]
+    public async Task A_dropped_transaction_keeps_its_reason_at_the_next_host()
+    {
+        Transaction dropped = Transfer(0);
+        await using ReplicaNode former = await OpenAsync("former");
+        await former.ReportDroppedAsync(dropped.Raw.Memory, default, "its conditions have failed");
+        DurableFile.Write(File, HandedOverPool.Of(former, _folder).Encode());
+
+        await using ReplicaNode next = await OpenAsync("next");
+        await HandedOverPool.Load(_folder)!.SubmitAsync(next, _folder, null, TimeProvider.System, Cancel);
+
+        Assert.Equal(former.FindReport(dropped.Hash)!.Status, next.FindReport(dropped.Hash)?.Status);
+    }
+
+    [Fact]
     public async Task Each_transaction_is_offered_although_the_time_is_over()
     {
         await using ReplicaNode next = await OpenAsync("next");

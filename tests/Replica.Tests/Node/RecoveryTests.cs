@@ -175,6 +175,29 @@ public sealed class RecoveryTests : IDisposable
     });
 
     [Fact]
+    public void A_dropped_transaction_keeps_its_reason_across_a_repair_and_a_restart() =>
+        VirtualRun.Run(_time, async () =>
+    {
+        TestNode first = await OpenAsync();
+        Protocol.Transactions.Transaction sent = _rollup.Send(_rollup.Accounts[0], 0);
+        (Hash256 dropped, TransactionStatus.Dropped replaced) = (sent.Hash, new("it was replaced"));
+        await first.Node.ReportDroppedAsync(sent.Raw.Memory, default, replaced.Reason);
+        await first.Node.DisposeAsync();
+
+        string aside = Path.Combine(_folder.Path, "aside");
+        Assert.True(Task.Run(() => WriteAsync(first.Journal, aside)).Wait(TimeSpan.FromMinutes(1)));
+        TestNode second = await OpenAsync();
+        await second.Node.L1MovedAsync(NodeRollup.L1(100, 2));
+        await second.Node.SyncAsync(100, [aside], TimeSpan.Zero);
+        Assert.Equal(replaced, second.StatusOf(dropped));
+
+        await second.Node.DisposeAsync();
+        TestNode third = await OpenAsync(second.Journal);
+        await using ReplicaNode node = third.Node;
+        Assert.Equal(replaced, third.StatusOf(dropped));
+    });
+
+    [Fact]
     public void A_lock_comes_back_at_once_although_its_parent_on_L1_has_not_settled() =>
         VirtualRun.Run(_time, async () =>
     {
