@@ -50,11 +50,12 @@ internal sealed record RollupOnL1(Chain L1, ulong L1ChainId, Address Address, De
             : new Refusal($"the rollup {address} on L1 (chain {chainId}) is not that of the data folder", Remedy);
     }
 
-    /// <summary>Whether an address is reserved, and neither the version nor block 0 shows that it has code.</summary>
+    /// <summary>Whether an address is reserved, and neither the version nor block 0 shows a contract there.</summary>
     public bool MayBeVacant(Address address) => ReservedAddresses.All.Contains(address)
         && !(address == Withdrawal.MessagePasser && Portal is not null)
         && !(address == FeeRules.VaultAddress && Deployed.Version >= 3)
-        && !GenesisAccounts.Any(account => account.Address == address && !account.Code.IsEmpty);
+        && !GenesisAccounts.Any(account => account.Address == address
+            && !account.Code.IsEmpty && account.Code != ReservedAddresses.RevertingCode);
 
     /// <summary>The refusal of something that needs version 2 of the contracts.</summary>
     public Refusal Lacks(string feature) => new(

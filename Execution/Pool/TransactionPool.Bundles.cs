@@ -12,7 +12,7 @@ public sealed partial class TransactionPool
     private const ulong GasPerCopy = 50_000;
     private const ulong GasPerCopiedByte = 16;
 
-    // Enough for a bundle that is sent for a few blocks, also if others have used up the sender's budget for repeats.
+    // Pays for a bundle's first copies, also if others have used up the sender's budget for repeats. It buys no trial.
     private const ulong PrepaidGas = 4_000_000;
 
     private static ulong GasOfCopy(PoolEntry entry) => GasPerCopy + (GasPerCopiedByte * (ulong)entry.Size);

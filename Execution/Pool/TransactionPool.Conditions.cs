@@ -15,6 +15,10 @@ public sealed partial class TransactionPool
     private readonly FailureBudget _repeats;
     private readonly HashSet<PoolEntry> _conditional = [];
 
+    // Transactions whose known values were read. They cost no fee, so they must not push out what the pool remembers.
+    private readonly HashSet<Hash256> _checked = [];
+    private readonly Queue<Hash256> _checkedOrder = [];
+
     // Bundles that have lost a transaction. Drops happen inside loops over the chains, so the rest goes afterwards.
     private readonly Queue<(Conditions Conditions, string Reason)> _brokenBundles = [];
     private volatile bool _hasBrokenBundles;
@@ -60,7 +64,8 @@ public sealed partial class TransactionPool
         SenderAccount account = ReadAccount(view, in sender);
         lock (_gate)
         {
-            FailureBudget budget = BudgetOf(isRepeat: _remembered.ContainsKey(transaction.Hash));
+            FailureBudget budget =
+                BudgetOf(isRepeat: _remembered.ContainsKey(transaction.Hash) || _checked.Contains(transaction.Hash));
             PoolRefusal? refusal = _byHash.ContainsKey(transaction.Hash) ? new PoolRefusal.AlreadyKnown()
                 : transaction.Nonce < account.Nonce ? new PoolRefusal.NonceTooLow(transaction.Nonce, account.Nonce)
                 : account.Balance < cost ? new PoolRefusal.InsufficientFunds(account.Balance, UInt256.Zero, cost)
@@ -73,9 +78,14 @@ public sealed partial class TransactionPool
             }
 
             // It may be refused later on, and then nothing else would show that the next check is a repeat.
-            if (refusal is null && budget == _failures)
+            if (refusal is null && _checked.Add(transaction.Hash))
             {
-                Keep(transaction.Hash, new RememberedStatus(PoolStatus.Unknown.Instance));
+                _checkedOrder.Enqueue(transaction.Hash);
+            }
+
+            if (_checked.Count > _options.MaxRemembered)
+            {
+                _checked.Remove(_checkedOrder.Dequeue());
             }
 
             return refusal;

@@ -119,6 +119,8 @@ internal sealed record HandedOverPool(ulong Block, IReadOnlyList<PooledTransacti
             }
         }
 
+        // What such a chain refuses may be valid on the state that the former host had.
+        string behind = IsExpired() ? $"; after a move the chain has stayed below block {Block}" : "";
         int accepted = 0;
         foreach (PooledTransaction transaction in Transactions)
         {
@@ -142,7 +144,7 @@ internal sealed record HandedOverPool(ulong Block, IReadOnlyList<PooledTransacti
             };
             if (reason is not null)
             {
-                await replica.ReportDroppedAsync(transaction.Raw, terms, reason).ConfigureAwait(false);
+                await replica.ReportDroppedAsync(transaction.Raw, terms, reason + behind).ConfigureAwait(false);
             }
 
             accepted += outcome is SubmitOutcome.Accepted ? 1 : 0;

@@ -147,10 +147,11 @@ public sealed class WaitTests : IAsyncLifetime, IJsonRpc
         ulong version, int last, bool knowsGenesis, bool isRefused)
     {
         GenesisAccount weth = new(ReservedAddresses.All[0x06], UInt256.Zero, 1, new byte[1]);
+        GenesisAccount vacant = new(ReservedAddresses.All[0x10], UInt256.Zero, 1, ReservedAddresses.RevertingCode);
         RollupOnL1 rollup = _session.Rollup with
         {
             Deployed = _session.Rollup.Deployed with { Version = version },
-            GenesisAccounts = knowsGenesis ? [weth, new(ReservedAddresses.All[0x10], UInt256.One)] : [],
+            GenesisAccounts = knowsGenesis ? [weth, vacant] : [],
         };
         L2Message deposit = new("the deposit", ReservedAddresses.All[last], 1, default, IsDeposit: true, Gas: null);
 

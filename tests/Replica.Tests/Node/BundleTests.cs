@@ -160,6 +160,24 @@ public sealed class BundleTests
     });
 
     [Fact]
+    public void Refused_transactions_do_not_make_the_mempool_forget_a_drop() => VirtualRun.Run(_time, async () =>
+    {
+        ReplicaOptions options = new() { Pool = new PoolOptions { MaxRemembered = 2 } };
+        TestNode node = await TestNode.OpenAsync(_rollup, _time, options: options);
+        await node.SubmitAsync(_first);
+        Assert.True(node.Node.Pool.Remove(_first.Hash));
+        Conditions wrong = new() { Known = [new KnownValue(_rollup.Accounts[1], KnownPart.Nonce, 7UL)] };
+
+        for (ulong value = 2; value < 6; value++)
+        {
+            Transaction variant = _rollup.Send(_rollup.Accounts[1], 0, value: value);
+            Assert.IsType<SubmitOutcome.Refused>(await node.Node.SubmitAsync([variant.Raw], wrong));
+        }
+
+        Assert.IsType<PoolStatus.Dropped>(node.Node.Pool.Status(_first.Hash));
+    });
+
+    [Fact]
     public void A_move_and_a_restart_need_no_budget() => VirtualRun.Run(_time, async () =>
     {
         TestNode node = await TestNode.OpenAsync(_rollup, _time);
