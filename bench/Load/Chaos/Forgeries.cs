@@ -15,9 +15,6 @@ internal static class Forgeries
     /// <summary>The place of <c>parts</c> among the arguments of <c>proposeWith</c>.</summary>
     private const int PartsOffset = SelectorLength + (4 * Hash256.Length);
 
-    private static readonly Lazy<BlobSidecar> EmptyBlob =
-        new(static () => BlobSidecarBuilder.Build([new byte[BlobSidecar.BlobLength]], parallelism: 1));
-
     internal static bool Calls(this PendingCall call, string function) =>
         call.Data.Span.StartsWith(ContractArtifact.Rollup.Selector(function).Span);
 
@@ -45,20 +42,35 @@ internal static class Forgeries
         return (new(posting.To, RollupCalls.PostBlobs(), ahead), new(posting.To, data, posting.Slice(..1)));
     }
 
-    /// <summary>A <c>propose</c> whose header is signed for an empty blob. It needs the proposer's key.</summary>
-    internal static PendingCall WithWrongBody(PendingCall posting, GenesisConfig genesis, byte[] key)
+    /// <summary>A <c>propose</c> whose header its proposer has signed for an empty blob.</summary>
+    /// <returns>Null if the proposer's key is not among the keys.</returns>
+    internal static (PendingCall Posting, Address Proposer)? WithWrongBody(
+        PendingCall posting, GenesisConfig genesis, IEnumerable<byte[]> keys)
     {
         AbiReader old = new(posting.Data.Span[SelectorLength..]);
-        (Hash256 parent, _, _, Bytes data) = (old.Hash(), old.Hash(), old.Hash(), old.Bytes());
-        new RlpReader(data.Span).TryReadItem(out ReadOnlySpan<byte> header);
+        (Hash256 parent, Hash256 r, _, Bytes data) = (old.Hash(), old.Hash(), old.Hash(), old.Bytes());
+        new RlpReader(data.Span).TryReadItem(out ReadOnlySpan<byte> encoded);
         new RlpReader(PendingCall.ItemsOf(data)[0].Span).TryReadUInt64(out ulong slot);
-        BlobSidecar body = EmptyBlob.Value;
-        Hash256 blobs = Keccak256.Hash(body.VersionedHashes[0].ToArray());
-        byte[] message =
-            RollupDigests.Publication(genesis.Chain.ChainId, genesis.Rollup, slot, Keccak256.Hash(header), blobs);
-        CompactSignature signature = CompactSignature.From(Secp256k1.Sign(key, Keccak256.Hash(message)));
+        Hash256 header = Keccak256.Hash(encoded);
+
+        // Signatures are deterministic (RFC 6979), so the proposer's key gives the pending one again.
+        if (keys.FirstOrDefault(key => Sign(key, posting.Blobs!).R == r) is not { } proposer
+            || !Secp256k1.TryGetAddress(proposer, out Address address))
+        {
+            return null;
+        }
+
+        BlobSidecar body = BlobSidecarBuilder.Build([new byte[BlobSidecar.BlobLength]], parallelism: 1);
+        CompactSignature signature = Sign(proposer, body);
         Bytes forged = new AbiTuple().Add(parent).Add(signature.R).Add(signature.Vs).AddBytes(data.Span)
             .EncodeCall(ContractArtifact.Rollup.Selector("propose").Span);
-        return new PendingCall(posting.To, forged, body);
+        return (new PendingCall(posting.To, forged, body), address);
+
+        CompactSignature Sign(byte[] key, BlobSidecar blobs)
+        {
+            Hash256 named = Keccak256.Hash([.. blobs.VersionedHashes.SelectMany(static hash => hash.ToArray())]);
+            byte[] message = RollupDigests.Publication(genesis.Chain.ChainId, genesis.Rollup, slot, header, named);
+            return CompactSignature.From(Secp256k1.Sign(key, Keccak256.Hash(message)));
+        }
     }
 }

@@ -3,7 +3,6 @@ using System.Text.Json.Nodes;
 using Cloud.Protocol.Crypto;
 using Cloud.Protocol.Primitives;
 using Cloud.Settlement.Contracts;
-using Cloud.Settlement.Keys;
 using Cloud.Settlement.L1;
 using Cloud.Testing;
 
@@ -24,7 +23,6 @@ internal sealed class Outsider(Run run, PublicL1 l1, Site site)
     private readonly ConcurrentQueue<Bytes> _pending = [];
     private readonly List<PendingCall> _seen = [];
     private (Address Contract, JsonNode Function)[] _functions = [];
-    private bool _mayPostWrongBody = run.Has(Item.WrongBody);
 
     internal async Task StartAsync()
     {
@@ -60,9 +58,12 @@ internal sealed class Outsider(Run run, PublicL1 l1, Site site)
             }
 
             _seen.Add(call);
-            if (_mayPostWrongBody && call.Calls("propose") && await TryWrongBodyAsync(call))
+            if (run.Has(Item.WrongBody) && site.Faulty is null && call.Calls("propose")
+                && Forgeries.WithWrongBody(call, site.Deployment.Genesis, site.Keys.Validators) is var (forged, by))
             {
-                _mayPostWrongBody = false;
+                site.Faulty = by;
+                run.Say($"the proposer {by} posts its header with a wrong body");
+                await SendAsync(forged, isWrapped: false);
             }
             else if (run.Has(Item.OutsiderCopies) && (call.Blobs?.Blobs.Length > 1 || _random.Next(3) == 0))
             {
@@ -83,7 +84,7 @@ internal sealed class Outsider(Run run, PublicL1 l1, Site site)
     private async Task<bool> IsAcceptedAsync(PendingCall call)
     {
         L1Call trial = new(call.To, call.Data, _account.Key.Address, default, call.Blobs?.VersionedHashes ?? default);
-        return await l1.Client.CallAsync(trial, BlockTag.Pending)
+        return await l1.Client.CallAsync(trial, BlockTag.Latest)
             is L1Result<CallOutcome>.Ok { Value: CallOutcome.Returned };
     }
 
@@ -117,23 +118,6 @@ internal sealed class Outsider(Run run, PublicL1 l1, Site site)
         }
 
         await SendAsync(call, isWrapped: _random.Next(3) > 0);
-    }
-
-    private async Task<bool> TryWrongBodyAsync(PendingCall posting)
-    {
-        foreach ((byte[] key, IL1Signer validator) in site.Keys.Validators.Zip(site.Keys.Signers))
-        {
-            PendingCall forged = Forgeries.WithWrongBody(posting, site.Deployment.Genesis, key);
-            if (await IsAcceptedAsync(forged))
-            {
-                site.Faulty = validator.Address;
-                run.Say($"the proposer {validator.Address} posts its header with a wrong body");
-                await SendAsync(forged, isWrapped: false);
-                return true;
-            }
-        }
-
-        return false;
     }
 
     private async Task SendAsync(PendingCall call, bool isWrapped)
