@@ -70,7 +70,8 @@ public sealed class SiloOptions
 
     /// <summary>
     /// How long locked checkpoints that have not paid for their posting wait for more. Null for three quarters of the
-    /// backlog's bound, which is the most, and for zero on a development chain that is not realistic.
+    /// backlog's bound, which is the most, but two slots below the bound at least. On a development chain that is not
+    /// realistic, null is zero.
     /// </summary>
     public TimeSpan? MaxPostDelay { get; set; }
 

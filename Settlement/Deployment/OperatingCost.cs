@@ -38,7 +38,8 @@ public sealed record OperatingCost(ulong Floor, OperatingCost.Day Quiet, Operati
         double always = (epochs * gas.SetUp) + (slots * gas.Proven);
         Day everySlot = DayOf(always + (slots * gas.Checkpoint) + (epochs * gas.Proof), blobs: slots);
         Day quiet = everySlot;
-        double batched = Math.Min(Math.Floor(plan.Backlog.Slots * WaitRule.ShareOfBound), LockedBatch.MaxCheckpoints);
+        double batched =
+            Math.Min(Math.Floor(WaitRule.DefaultSlots(plan.Backlog.Slots)), LockedBatch.MaxCheckpoints);
         if (batched >= 2 && !RollupPlan.IsDevelopmentChain(l1ChainId))
         {
             RollupClock clock = RollupClock.Of(plan.ParametersFrom(DateTimeOffset.UnixEpoch.AddDays(365), default));

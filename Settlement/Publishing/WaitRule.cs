@@ -17,6 +17,10 @@ public sealed record WaitRule(RollupClock Clock, ulong MaxDelay, ulong LockTimeo
     /// <summary>The least gas that a sender pays for a byte of packed data, on average (EIP-7623).</summary>
     private const ulong GasPerByte = 38;
 
+    /// <summary>The default wait in slots. It leaves two for the lock and the posting.</summary>
+    /// <param name="bound">Slots that the chain may run ahead of L1.</param>
+    public static double DefaultSlots(double bound) => Math.Max(0, Math.Min(bound * ShareOfBound, bound - 2));
+
     /// <summary>Slots that a locked checkpoint may wait, rounded up.</summary>
     public ulong MaxDelaySlots => (MaxDelay + Clock.SlotDuration - 1) / Clock.SlotDuration;
 

@@ -34,7 +34,7 @@ public static class PostDelay
             ? throw new RollupStartException(
                 Invariant($"Silo:MaxPostDelay is {setting:c}, above three quarters of the rollup's bound, {bound:c}"),
                 Invariant($"set it to at most {most:c}, or leave it out"))
-            : setting ?? (savesMoney ? most : TimeSpan.Zero);
+            : setting ?? genesis.Timing.Slot * (savesMoney ? WaitRule.DefaultSlots(backlog.MaxSlots) : 0);
     }
 
     /// <summary>The rule for the publisher.</summary>

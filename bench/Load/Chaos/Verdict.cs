@@ -10,8 +10,8 @@ namespace Cloud.Load.Chaos;
 internal sealed class Verdict(Run run, PublicL1 l1, Site site, Users users, Promises promises)
 {
     /// <summary>
-    /// Slots from the end of the faults to a new transaction's proof. Without any fault that takes up to 16: a
-    /// checkpoint waits 5 slots for its batch, and one proof of a quiet chain covers 8.
+    /// Slots from the end of the faults to a new transaction's proof. Without any fault that takes up to 15: a
+    /// checkpoint waits 4 slots for its batch, and one proof of a quiet chain covers 8.
     /// </summary>
     internal const int ProofSlots = 30;
 
