@@ -32,7 +32,7 @@ public sealed class NativeLibraryFileTests : IDisposable
     public void A_library_without_a_needed_function_is_the_wrong_version()
     {
         NativeLibraryFile file = NativeLibraries.Secp256k1File with { RequiredExports = ["secp256k1_function_of_the_future"] };
-        NativeLibraryMissingException missing = Assert.Throws<NativeLibraryMissingException>(() => file.Load([]));
+        NativeLibraryMissingException missing = Assert.Throws<NativeLibraryMissingException>(() => file.Load());
         Assert.Contains(missing.Searched, line => line.Contains("secp256k1_function_of_the_future", StringComparison.Ordinal));
         Assert.Contains("libsecp256k1-1", missing.Remedy, StringComparison.Ordinal);
     }
