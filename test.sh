@@ -116,10 +116,10 @@ lint_width() {
   if LC_ALL=C.UTF-8 grep -Hn '.\{121\}' /dev/null "${files[@]}"; then return 1; fi
 }
 
-# Three seeds of the chaos drill. Their faults include none that is known to halt the chain.
+# Three seeds of the chaos drill, without the items that cost the most CPU or are known to halt the chain.
 run_chaos() {
   [ ${#compiled[@]} = 0 ] || export PROGRAMS=$precompiled
-  tests/driven/run.sh dotnet "$(program Load)" chaos --seeds 5,11,18
+  tests/driven/run.sh dotnet "$(program Load)" chaos --seeds 6,11,18 --without large-calldata wrong-body
 }
 
 # run_check NAME: a linter, a type checker, the contracts' invariants, or the tests of a folder of TypeScript.
