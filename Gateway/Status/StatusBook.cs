@@ -11,6 +11,8 @@ using Cloud.Replica.Node;
 using Cloud.Replica.Statuses;
 using Cloud.Replica.Views;
 using Cloud.Settlement.L1Events;
+using Cloud.Storage;
+using Microsoft.Extensions.Logging;
 
 namespace Cloud.Gateway.Status;
 
@@ -23,6 +25,7 @@ internal sealed partial class StatusBook : IDisposable
     private readonly Lock _gate = new();
     private readonly ReplicaNode _node;
     private readonly TimeProvider _time;
+    private readonly ILogger _logger;
     private readonly SlotStore _slots;
     private readonly TransactionStore _transactions;
     private readonly IncidentStore _incidents;
@@ -56,8 +59,9 @@ internal sealed partial class StatusBook : IDisposable
 
     /// <summary>Makes a book that knows what the node has in memory.</summary>
     public StatusBook(ReplicaNode node, StatusOptions options, CommitteeBook committees, SettlementBook settlement, EventLog log, ChainMetrics metrics, TimeProvider time,
-        StatusFolder? folder = null, IBuilderBook? builder = null)
+        ILogger<StatusBook> logger, StatusFolder? folder = null, IBuilderBook? builder = null)
     {
+        _logger = logger;
         _node = node;
         _time = time;
         _slots = new SlotStore(options);
@@ -194,8 +198,19 @@ internal sealed partial class StatusBook : IDisposable
     public void Dispose()
     {
         _archivedProofs.Dispose();
-        _archive?.Dispose();
+        try
+        {
+            _archive?.Dispose();
+        }
+        catch (StorageException failure)
+        {
+            // The host closes nothing after a service that throws. The next start goes on as after a crash.
+            LogUnstored(_logger, failure.Message);
+        }
     }
+
+    [LoggerMessage(Level = LogLevel.Error, Message = "The newest incidents and proofs were not stored: {Cause}")]
+    private static partial void LogUnstored(ILogger logger, string cause);
 
     /// <summary>Tells of what time alone changes: phases and results of slots, and what L1 says of checkpoints.</summary>
     public void Tick()

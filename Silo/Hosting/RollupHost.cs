@@ -1,4 +1,5 @@
 using System.Data.Common;
+using System.Globalization;
 using Cloud.Duties;
 using Cloud.Gateway;
 using Cloud.Gateway.Health;
@@ -50,7 +51,7 @@ public sealed class RollupHost : IAsyncDisposable
     /// <summary>How long a start waits for the replica to catch up with L1.</summary>
     private static readonly TimeSpan SyncPatience = TimeSpan.FromSeconds(15);
 
-    private readonly List<Func<ValueTask>> _owned = [];
+    private readonly Stack<Func<ValueTask>> _owned = [];
     private readonly RollupHostOptions _options;
     private WebApplication _application = null!;
     private bool _startsWithoutL1;
@@ -60,7 +61,6 @@ public sealed class RollupHost : IAsyncDisposable
     private TimeProvider? _peerClock;
     private IL1Signer? _prover;
     private IL1Signer? _watchtower;
-    private bool _isHosted;
 
     private RollupHost(RollupHostOptions options) => _options = options;
 
@@ -145,18 +145,18 @@ public sealed class RollupHost : IAsyncDisposable
     /// <summary>Stops everything. What is in the data folder stays.</summary>
     public async ValueTask DisposeAsync()
     {
-        if (_isHosted)
+        if (_owned.TryPop(out Func<ValueTask>? close))
         {
-            _isHosted = false;
-            await _application.StopAsync(CancellationToken.None).ConfigureAwait(false);
+            try
+            {
+                await close().ConfigureAwait(false);
+            }
+            finally
+            {
+                // A part that fails to close, as on a full disk, must not keep the folder locked for the next start.
+                await DisposeAsync().ConfigureAwait(false);
+            }
         }
-
-        foreach (Func<ValueTask> close in Enumerable.Reverse(_owned))
-        {
-            await close().ConfigureAwait(false);
-        }
-
-        _owned.Clear();
     }
 
     /// <summary>Connects to L1's endpoints, best first.</summary>
@@ -477,6 +477,7 @@ public sealed class RollupHost : IAsyncDisposable
         AddOperating(builder.Services, silo, keys);
         builder.Services.AddSingleton<IAttendanceSource>(services => new GrainAttendance(services.GetRequiredService<RollupGrains>()));
         builder.Configuration["Gateway:Status:DashboardFolder"] ??= FindDashboard();
+        builder.Configuration["Gateway:Status:L1ChainId"] ??= Deployment.L1ChainId.ToString(CultureInfo.InvariantCulture);
         _ = IsGateway
             ? builder.Services.AddGateway(builder.Configuration)
             : builder.Services.AddMetricsExport().AddAlarms();
@@ -498,7 +499,7 @@ public sealed class RollupHost : IAsyncDisposable
         try
         {
             await _application.StartAsync(cancellationToken).ConfigureAwait(false);
-            _isHosted = true;
+            Own(() => new ValueTask(_application.StopAsync(CancellationToken.None)));
         }
         catch (Exception exception) when (silo.IsClustered && (exception as DbException ?? exception.InnerException as DbException) is { } refused)
         {
@@ -577,11 +578,11 @@ public sealed class RollupHost : IAsyncDisposable
         return "";
     }
 
-    private void Own(Action close) => _owned.Add(() =>
+    private void Own(Action close) => _owned.Push(() =>
     {
         close();
         return ValueTask.CompletedTask;
     });
 
-    private void Own(Func<ValueTask> close) => _owned.Add(close);
+    private void Own(Func<ValueTask> close) => _owned.Push(close);
 }
