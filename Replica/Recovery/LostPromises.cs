@@ -96,8 +96,14 @@ internal sealed class LostPromises(
             broken += await turns.AskAsync(now => some.Count(promise => Report(promise, now)));
         }
 
-        await RecallAsync(salvaged.OfType<NodeRecord.Dropped>().Reverse().DistinctBy(static drop => drop.Transaction)
-            .Reverse().Select(static drop => KeyValuePair.Create(drop.Transaction, drop.Reason)));
+        // What was dropped before a snapshot may be in one of the blocks that cannot be searched.
+        ulong oldest = view.Value is { Oldest: > 0 } pruned
+            ? pruned.FindHeader(pruned.Oldest)?.Timestamp ?? ulong.MaxValue
+            : 0;
+        await RecallAsync(salvaged.OfType<NodeRecord.Dropped>()
+            .Where(drop => (ulong)drop.At.ToUnixTimeSeconds() > oldest)
+            .Reverse().DistinctBy(static drop => drop.Transaction).Reverse()
+            .Select(static drop => KeyValuePair.Create(drop.Transaction, drop.Reason)));
         return broken;
     }
 

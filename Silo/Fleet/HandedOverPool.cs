@@ -119,6 +119,11 @@ internal sealed record HandedOverPool(ulong Block, IReadOnlyList<PooledTransacti
             }
         }
 
+        // The old drops come first, since the node remembers only the newest.
+        await replica
+            .RecallDroppedAsync(Dropped.Select(static drop => KeyValuePair.Create(Hash256.Parse(drop.Key), drop.Value)))
+            .ConfigureAwait(false);
+
         // What such a chain refuses may be valid on the state that the former host had.
         string behind = IsExpired() ? $"; after a move the chain has stayed below block {Block}" : "";
         int accepted = 0;
@@ -150,9 +155,6 @@ internal sealed record HandedOverPool(ulong Block, IReadOnlyList<PooledTransacti
             accepted += outcome is SubmitOutcome.Accepted ? 1 : 0;
         }
 
-        await replica
-            .RecallDroppedAsync(Dropped.Select(static drop => KeyValuePair.Create(Hash256.Parse(drop.Key), drop.Value)))
-            .ConfigureAwait(false);
         File.Delete(Path.Combine(folder, FileName));
         return accepted;
 

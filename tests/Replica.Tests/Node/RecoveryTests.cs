@@ -198,6 +198,35 @@ public sealed class RecoveryTests : IDisposable
     });
 
     [Fact]
+    public void A_drop_is_not_recalled_where_an_unsearchable_block_may_have_the_transaction() =>
+        VirtualRun.Run(_time, async () =>
+    {
+        TestNode first = await OpenAsync();
+        Protocol.Transactions.Transaction sent = _rollup.Send(_rollup.Accounts[0], 0);
+        await first.Node.ReportDroppedAsync(sent.Raw.Memory, default, "it has expired");
+        await first.Node.DisposeAsync();
+        string aside = Path.Combine(_folder.Path, "aside");
+        Assert.True(Task.Run(() => WriteAsync(first.Journal, aside)).Wait(TimeSpan.FromMinutes(1)));
+
+        using DiskChainStorage storage = DiskChainStorage.Open(
+            Path.Combine(_folder.Path, "chain"), new() { SyncMode = LmdbSyncMode.None }, keptBlocks: 1);
+        TestNode second = await OpenAsync(storage: storage);
+        await using ReplicaNode node = second.Node;
+        for (uint index = 0; index < 4; index++)
+        {
+            await second.BuildAsync(1, index, isLast: index == 3);
+        }
+
+        RollupChange landed = new RollupChange.CheckpointLanded(1, second.Checkpoint(1), AttestationVerdict.Valid);
+        await node.L1MovedAsync(NodeRollup.L1(100, 14, "", landed));
+        await node.L1MovedAsync(NodeRollup.L1(101, 16));
+        await node.SyncAsync(101, [aside], TimeSpan.Zero);
+
+        Assert.NotEqual(0UL, storage.Oldest);
+        Assert.Null(node.FindReport(sent.Hash));
+    });
+
+    [Fact]
     public void A_lock_comes_back_at_once_although_its_parent_on_L1_has_not_settled() =>
         VirtualRun.Run(_time, async () =>
     {
