@@ -1,11 +1,10 @@
 using System.Diagnostics;
 using System.Globalization;
-using System.Net;
 using System.Net.Http.Json;
-using System.Net.Sockets;
 using System.Text.Json;
 using System.Text.Json.Nodes;
 using Cloud.Settlement.JsonRpc;
+using Cloud.Silo;
 using Cloud.Testing;
 
 namespace Cloud.Load.Age;
@@ -63,12 +62,7 @@ internal sealed class NodeProcess : IAsyncDisposable
     }
 
     /// <summary>The URL of a loopback port on which nobody listens now.</summary>
-    internal static string FreeAddress()
-    {
-        using TcpListener free = new(IPAddress.Loopback, 0);
-        free.Start();
-        return $"http://{free.LocalEndpoint}";
-    }
+    internal static string FreeAddress() => $"http://127.0.0.1:{SiloPorts.FindFree()}";
 
     /// <summary>Runs a command of <c>cloud</c> with the key of the made chain's user.</summary>
     internal static Task RunCloudAsync(string log, string[] words, CancellationToken token) =>

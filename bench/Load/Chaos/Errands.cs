@@ -41,7 +41,7 @@ internal sealed class Errands(Run run, PublicL1 l1, Site site, CloudCommand clou
         _ => Task.CompletedTask,
     };
 
-    /// <summary>The sender has no ether on the L2, so all but the first forced transaction fail there.</summary>
+    /// <summary>Ends when L1 has checkpoints with all of them. Forced ones with a value fail on the L2.</summary>
     private async Task SendMessagesAsync(Item item, int account, Func<Address, ulong, Bytes> call, UInt256 value)
     {
         Random random = run.Scenario.RandomOf($"{item}");
@@ -51,7 +51,25 @@ internal sealed class Errands(Run run, PublicL1 l1, Site site, CloudCommand clou
             await run.WaitAsync(random.NextDouble() * 3);
             await sender.SendAsync(site.Rollup, call(users.Traveller.Account.Address, i), value);
         }
+
+        // A reorganisation can take messages back.
+        await run.WaitAsync(1);
+        ulong queued = await CountQueuedAsync();
+        while (RollupTips.Read(await AskAsync("tips", BlockTag.Latest))!.PendingDeposits
+            < Math.Min(queued, await CountQueuedAsync()))
+        {
+            await run.WaitAsync(1);
+        }
+
+        async Task<ulong> CountQueuedAsync() =>
+            (ulong)UInt256.FromBigEndian((await AskAsync("depositCount", BlockTag.Latest)).Span);
     }
+
+    private async Task<Bytes> AskAsync(string function, BlockTag block) =>
+        (await l1.Client.CallAsync(new(site.Rollup, RollupCalls.Query(function)), block)).Require()
+            is CallOutcome.Returned returned
+            ? returned.Data
+            : throw new InvalidOperationException($"{function}() reverts.");
 
     private async Task WithdrawAsync()
     {
@@ -87,9 +105,7 @@ internal sealed class Errands(Run run, PublicL1 l1, Site site, CloudCommand clou
     private async Task ExecuteChangeAsync()
     {
         L1Account anybody = await OpenAccountAsync(23);
-        L1Call reward = new(site.Rollup, RollupCalls.Query("reporterReward"));
-        while ((await l1.Client.CallAsync(reward, BlockTag.Finalized)).Require()
-            is not CallOutcome.Returned { Data: var term } || UInt256.FromBigEndian(term.Span) != NewReward)
+        while (UInt256.FromBigEndian((await AskAsync("reporterReward", BlockTag.Finalized)).Span) != NewReward)
         {
             JsonNode? shown = null;
             Installation gateway = site.Gateways[0].Node;

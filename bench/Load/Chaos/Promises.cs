@@ -49,6 +49,11 @@ internal sealed class Promises(Run run, Site site)
     /// <returns>How many were broken and reported.</returns>
     internal async Task<int> JudgeAsync(IReadOnlyDictionary<Hash256, (ulong Slot, uint Chunk)> places, ulong lastSlot)
     {
+        if (Count == 0)
+        {
+            run.Fail(Check.Promises, "no node has shown a promise in its events");
+        }
+
         int reported = 0;
         foreach (IGrouping<Machine, Word> words in _given.Keys
             .Where(word => word.Disk == word.Node.Disk && !(word.Place?.Slot > lastSlot))
@@ -86,10 +91,10 @@ internal sealed class Promises(Run run, Site site)
     {
         Uri route = new($"api/v1/transactions/{transaction}", UriKind.Relative);
         using HttpResponseMessage answer = await node.Node.Http.GetAsync(route, run.Token);
-        if (answer.StatusCode == HttpStatusCode.NotFound)
+        if (!answer.IsSuccessStatusCode && answer.StatusCode != HttpStatusCode.Gone)
         {
             run.Say($"forgotten: {transaction} by {node}");
-            run.Fail(Check.Promises, $"{node} accepted {transaction}, and does not know it any more");
+            run.Fail(Check.Promises, $"{node} accepted {transaction}, and now answers {(int)answer.StatusCode}");
         }
     }
 

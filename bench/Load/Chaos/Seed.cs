@@ -1,5 +1,3 @@
-using System.Text.Json.Nodes;
-
 namespace Cloud.Load.Chaos;
 
 /// <summary>One seed from its deployment to its verdict.</summary>
@@ -10,6 +8,9 @@ internal sealed class Seed : IAsyncDisposable
 
     /// <summary>A move or a restore that has not ended after so many slots never will.</summary>
     private const int LongestFaults = 80;
+
+    /// <summary>More than all waits of a seed together. It ends a command that hangs, or never succeeds.</summary>
+    private const int LongestSeed = 300;
 
     private readonly Run _run;
     private readonly PublicL1 _l1 = new();
@@ -43,6 +44,7 @@ internal sealed class Seed : IAsyncDisposable
         Scenario scenario, string programs, bool isVerbose, CancellationToken token)
     {
         using CancellationTokenSource over = CancellationTokenSource.CreateLinkedTokenSource(token);
+        over.CancelAfter(Run.Slot * LongestSeed);
         Run run = new(scenario, programs, isVerbose, over.Token);
         await using Seed seed = new(run);
         try
@@ -52,6 +54,11 @@ internal sealed class Seed : IAsyncDisposable
         catch (SeedEndedException ended)
         {
             run.Fail(ended.Check, ended.Message);
+            return (run, "");
+        }
+        catch (OperationCanceledException) when (over.IsCancellationRequested && !token.IsCancellationRequested)
+        {
+            run.Fail(Check.Errands, $"the seed has not ended in {LongestSeed} slots; drill.log has its last step");
             return (run, "");
         }
         finally
@@ -92,14 +99,14 @@ internal sealed class Seed : IAsyncDisposable
         await SufferAsync();
 
         Verdict verdict = new(_run, _l1, _site, _users, _promises);
-        JsonNode proven = await verdict.ProveAsync();
+        await verdict.ProveAsync();
         if (!await _run.UntilAsync(Verdict.ProofSlots, () => Task.FromResult(errands.All(one => one.Done.IsCompleted))))
         {
             IEnumerable<Item> open = errands.Where(one => !one.Done.IsCompleted).Select(one => one.Item);
             _run.Fail(Check.Errands, $"not done: {string.Join(", ", open.Select(Scenario.NameOf))}");
         }
 
-        return await verdict.JudgeAsync(proven);
+        return await verdict.JudgeAsync();
     }
 
     /// <summary>Lets the faults happen under traffic, and returns when the last one has ended.</summary>
@@ -114,9 +121,15 @@ internal sealed class Seed : IAsyncDisposable
             await _run.WaitAsync(1 + (random.NextDouble() * (FaultSlots - 1)));
             await Task.WhenAll(_mishaps.RunAsync(item, random), l1Faults.RunAsync(item, random));
         })));
-        await _run.RequireAsync(
-            Check.Errands, LongestFaults, "the faults are over", () => Task.FromResult(faults.IsCompleted));
-        await calm.CancelAsync();
-        await traffic.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        try
+        {
+            await _run.RequireAsync(
+                Check.Errands, LongestFaults, "the faults are over", () => Task.FromResult(faults.IsCompleted));
+        }
+        finally
+        {
+            await calm.CancelAsync();
+            await traffic.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        }
     }
 }

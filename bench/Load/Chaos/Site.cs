@@ -6,6 +6,7 @@ using Cloud.Load.Operators;
 using Cloud.Protocol.Primitives;
 using Cloud.Settlement.Deployment;
 using Cloud.Settlement.Keys;
+using Cloud.Silo;
 using Cloud.Silo.Rollups;
 using Cloud.Testing;
 
@@ -255,8 +256,8 @@ internal sealed class Site(Run run, PublicL1 l1, CloudCommand cloud) : IAsyncDis
             silo.Settings["Silo__GrainStorage"] = "PostgreSql";
             silo.Settings["Silo__StorageConnection"] = Database.Connection;
             silo.Settings["Silo__AdvertisedAddress"] = "127.0.0.1";
-            silo.Settings["Silo__SiloPort"] = $"{new Uri(NodeProcess.FreeAddress()).Port}";
-            silo.Settings["Silo__ClientPort"] = $"{new Uri(NodeProcess.FreeAddress()).Port}";
+            silo.Settings["Silo__SiloPort"] = $"{SiloPorts.FindFree()}";
+            silo.Settings["Silo__ClientPort"] = $"{SiloPorts.FindFree()}";
             Signers.Add(silo);
         }
 

@@ -17,12 +17,12 @@ internal sealed class Verdict(Run run, PublicL1 l1, Site site, Users users, Prom
 
     private const int CatchUpSlots = 10;
 
-    /// <summary>Waits for a new transaction's proof, and returns its block.</summary>
-    internal async Task<JsonNode> ProveAsync()
+    /// <summary>Waits for a new transaction's proof.</summary>
+    internal async Task ProveAsync()
     {
         DateTimeOffset begin = DateTimeOffset.UtcNow;
         Wallet wallet = users.Latecomer;
-        if (await wallet.ReachAsync(Users.Transfer(wallet.Account.Address, 1), "proven", ProofSlots) is not { } proven)
+        if (await wallet.ReachAsync(Users.Transfer(wallet.Account.Address, 1), "proven", ProofSlots) is null)
         {
             string said = string.Join(". ", await Task.WhenAll(site.Nodes.Select(DescribeAsync)));
             throw new SeedEndedException(
@@ -30,13 +30,12 @@ internal sealed class Verdict(Run run, PublicL1 l1, Site site, Users users, Prom
         }
 
         run.Say($"a new transaction is proven after {(int)((DateTimeOffset.UtcNow - begin) / Run.Slot)} slots");
-        return proven["position"]!["block"]!;
     }
 
     /// <summary>Holds every node, its promises and another EVM against what L1 alone gives.</summary>
-    /// <param name="proven">A block that L1 has proven.</param>
-    internal async Task<string> JudgeAsync(JsonNode proven)
+    internal async Task<string> JudgeAsync()
     {
+        JsonNode proven = (await site.Gateways[0].Node.GetAsync("tips", run.Token))["proven"]!;
         foreach (Machine node in site.Gateways)
         {
             if (!await run.UntilAsync(CatchUpSlots, () => HasAsync(node, proven)))
