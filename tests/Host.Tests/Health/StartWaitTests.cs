@@ -82,14 +82,16 @@ public sealed class StartWaitTests : IAsyncLifetime
     [Fact]
     public async Task Handed_over_transactions_say_what_they_wait_for_and_are_dropped_after_their_lifetime()
     {
-        Transaction waiting = HostApi.Transfer(Account, 901);
+        // Its sender got its funds in one of the blocks that do not come.
+        Transaction waiting = HostApi.Transfer(TestAccount.Of(99), 901);
         HandedOverPool pool = new(Block: 5, [new(waiting.Raw.ToArray(), null)]);
         List<string> lines = [];
 
         Assert.Equal(0, await pool.SubmitAsync(_replica, _folder, lines.Add, _time, _limit.Token));
 
         Assert.Contains("the chain is at block 0, and had reached block 5", lines[0], StringComparison.Ordinal);
-        Assert.IsType<TransactionStatus.Dropped>(_replica.FindReport(waiting.Hash)?.Status);
+        string reason = Assert.IsType<TransactionStatus.Dropped>(_replica.FindReport(waiting.Hash)?.Status).Reason;
+        Assert.EndsWith("the chain has stayed below block 5", reason, StringComparison.Ordinal);
     }
 
     [Theory]
