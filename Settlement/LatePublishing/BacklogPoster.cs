@@ -212,7 +212,7 @@ public sealed class BacklogPoster(
     private bool IsDue(CheckpointHeader first, List<PostingPlan.Item> items, WatcherView view)
     {
         ulong next = view.Head.Timestamp + publisher.Options.Policy.L1BlockTime;
-        return publisher.Options.Wait is not { MaxDelay: > 0 } wait
+        return publisher.Options.CurrentWait is not { } wait
             || first.Slot <= _singlyThrough
             || wait.IsOverdue(first.Slot, next)
             || (Backlog.FirstUnlockedSlot is { } unlocked && wait.IsLockOverdue(unlocked, next))

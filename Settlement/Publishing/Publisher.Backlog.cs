@@ -112,7 +112,7 @@ public sealed partial class Publisher
 
         /// <summary>Whether waiting is allowed and would save money.</summary>
         private async Task<bool> IsUnpaidAsync(QueuedPublication queued) =>
-            owner._options.Wait is { MaxDelay: > 0 } && view.State.Reservation?.PayloadHash != queued.Checkpoint
+            owner._options.CurrentWait is not null && view.State.Reservation?.PayloadHash != queued.Checkpoint
             && await owner.Queue.FindAsync(queued.Checkpoint, cancellationToken).ConfigureAwait(false) is { } payload
             && owner._options.Backlog!.EarningsOf(payload.Header) is { } earned
             && !WaitRule.HasPaid(

@@ -36,6 +36,12 @@ public sealed record PublisherOptions
     /// <summary>How long checkpoints wait to save money, given a <see cref="Backlog"/>; null for never.</summary>
     public WaitRule? Wait { get; init; }
 
+    /// <summary>Whether all must reach L1 now, whatever that costs; null for never. It must not block.</summary>
+    public Func<bool>? IsUrgent { get; init; }
+
+    /// <summary>The <see cref="Wait"/> that holds now; null while nothing may wait.</summary>
+    internal WaitRule? CurrentWait => Wait is { MaxDelay: > 0 } && IsUrgent?.Invoke() != true ? Wait : null;
+
     /// <summary>Told before each time that a transaction is sent; null for nobody. It must not block.</summary>
     public Action<SentTransaction>? Sending { get; init; }
 

@@ -27,6 +27,7 @@ internal sealed class HostedRollup(string name, RollupHostOptions options, Semap
     private readonly CancellationTokenSource _ended = new();
     private readonly Retries _retries = new(TimeSpan.FromSeconds(1), TimeSpan.FromMinutes(1), TimeProvider.System);
     private ulong? _storedChainId;
+    private NodePosting? _posting;
     private Task _life = Task.CompletedTask;
     private volatile HostedState _state = new HostedState.Starting();
 
@@ -89,7 +90,9 @@ internal sealed class HostedRollup(string name, RollupHostOptions options, Semap
         ReplicaNode replica = Replica!;
         TimeSpan limit = replica.Genesis.Timing.Slot * DrainSlots;
         long begin = TimeProvider.System.GetTimestamp();
+        NodePosting posting = _posting!;
         running.Admission?.Close();
+        posting.IsDraining = true;
         try
         {
             while (running.Admission?.IsDrained == false || !IsSettled(replica))
@@ -108,6 +111,7 @@ internal sealed class HostedRollup(string name, RollupHostOptions options, Semap
         }
         finally
         {
+            posting.IsDraining = false;
             running.Admission?.Open();
         }
     }
@@ -183,7 +187,7 @@ internal sealed class HostedRollup(string name, RollupHostOptions options, Semap
         await using (host.ConfigureAwait(false))
         {
             _retries.Succeeded();
-            Replica = host.Replica;
+            (Replica, _posting) = (host.Replica, host.Node.Posting);
             Tenants = host.Services.GetRequiredService<ITenantStore>();
             TenantBackup = host.Services.GetRequiredService<TenantBackup>();
             _state = new HostedState.Running(

@@ -18,6 +18,7 @@ internal sealed class NodePosting(
     RollupDeployment deployment, RollupNodeOptions options, RollupClock clock, ReplicaNode replica, BlobArchive blobs)
 {
     private readonly LockedBacklog _backlog = new(replica, blobs);
+    private volatile bool _isDraining;
 
     /// <summary>What the publisher posts besides timely publications; null where no poster runs.</summary>
     public IBacklog? Backlog => HasBatches && options.DoesL1Duties ? _backlog : null;
@@ -25,6 +26,9 @@ internal sealed class NodePosting(
     /// <summary>How long checkpoints wait to save money.</summary>
     public WaitRule Wait =>
         PostDelay.RuleOf(Backlog is null ? TimeSpan.Zero : options.MaxPostDelay, deployment.Genesis.Timing, clock);
+
+    /// <summary>While true no checkpoint waits, since the rollup is about to leave this process.</summary>
+    public bool IsDraining { get => _isDraining; set => _isDraining = value; }
 
     private bool HasBatches => deployment.Version >= 3 && options.HoldsLocks;
 

@@ -155,6 +155,7 @@ public sealed class RollupNode : IAsyncDisposable
                 Policy = L1Policy,
                 Backlog = Posting.Backlog,
                 Wait = Posting.Wait,
+                IsUrgent = () => Posting.IsDraining,
                 Sending = sent => _sent.Add(PayerRole.Publisher, sent),
                 Calls = Calls,
             });
