@@ -204,7 +204,7 @@ internal sealed partial class OperatorEndpoints(
     /// <summary>Whether the process can be ended without a checkpoint being late.</summary>
     private Task<object> StateAsync(HttpContext context)
     {
-        int inFlight = settlement.Present.Ledger.Lanes.Sum(lane => lane.Items.Count(item => item.Inclusion is null)) + settlement.Present.Ledger.Queue.Length;
+        int inFlight = settlement.Present.Ledger.CountUnmined();
         List<string> reasons = [];
         if (!drain.IsDraining)
         {

@@ -22,6 +22,11 @@ public sealed record PublicationLedger(
     /// <summary>A ledger that remembers nothing.</summary>
     public static PublicationLedger Empty { get; } = new(0, [], [], []);
 
+    /// <summary>How many queued publications are in no block. The queue also keeps those that wait for depth.</summary>
+    /// <returns>The count.</returns>
+    public int CountUnmined() => Queue.Count(queued => !Lanes.Any(
+        lane => lane.Items.Any(item => item.Inclusion is not null && item.Job.Checkpoint == queued.Job.Checkpoint)));
+
     /// <summary>Whether a checkpoint is queued, or has ended.</summary>
     /// <param name="checkpoint">Hash of its header.</param>
     /// <returns>Whether publishing it again would be the same publication.</returns>

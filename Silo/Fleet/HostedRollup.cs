@@ -92,7 +92,7 @@ internal sealed class HostedRollup(string name, RollupHostOptions options, Semap
         long begin = TimeProvider.System.GetTimestamp();
         NodePosting posting = _posting!;
         running.Admission?.Close();
-        posting.IsDraining = true;
+        posting.BeginDrain();
         try
         {
             while (running.Admission?.IsDrained == false || !IsSettled(replica))
@@ -111,7 +111,7 @@ internal sealed class HostedRollup(string name, RollupHostOptions options, Semap
         }
         finally
         {
-            posting.IsDraining = false;
+            posting.EndDrain();
             running.Admission?.Open();
         }
     }

@@ -43,14 +43,7 @@ internal sealed partial class SiloDrain(
         List<string> reasons = _isDraining ? [] : ["The silo is not draining: POST /operator/v1/drain first."];
         PublicationLedger ledger =
             presence.IsHere ? await queue.ReadAsync(aborted).ConfigureAwait(false) : PublicationLedger.Empty;
-        HashSet<Protocol.Primitives.Hash256> mined =
-        [
-            .. from lane in ledger.Lanes
-            from item in lane.Items
-            where item.Inclusion is not null
-            select item.Job.Checkpoint,
-        ];
-        if (ledger.Queue.Count(queued => !mined.Contains(queued.Job.Checkpoint)) is > 0 and var waiting)
+        if (ledger.CountUnmined() is > 0 and var waiting)
         {
             reasons.Add($"{waiting} checkpoints are on their way to L1.");
         }
