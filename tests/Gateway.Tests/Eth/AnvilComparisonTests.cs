@@ -46,7 +46,10 @@ public sealed class AnvilComparisonTests
         foreach (Transaction transaction in transactions)
         {
             await chain.SendAsync(transaction);
-            await anvil.AskAsync("eth_sendRawTransaction", [transaction.Raw.ToString()], TestContext.Current.CancellationToken);
+
+            // One block for each: anvil's call trace of a block's later transaction counts the gas of the earlier ones.
+            await anvil.AskAsync(
+                "eth_sendRawTransactionSync", [transaction.Raw.ToString()], TestContext.Current.CancellationToken);
         }
 
         await chain.SealAsync();
