@@ -106,11 +106,13 @@ node_tests() {
   cd "$1" && node "${loader[@]}" --test --test-reporter=spec "$2"/*.test.*
 }
 
-# Source files that came after the last release keep to 120 columns; older ones stay as they are.
+# Source files that came after the last release keep to 120 columns; older ones stay as they are, also after a move.
 lint_width() {
   local sources=('*.cs' '*.sol' '*.ts' '*.mjs' '*.sh' '*.c' '*.h') files
   mapfile -t files < <(
-    git diff --name-only --find-renames --diff-filter=A "$last_release" -- "${sources[@]}"
+    git diff --name-status --find-renames --diff-filter=AD "$last_release" -- "${sources[@]}" | awk '
+      { name = $2; sub(/.*\//, "", name); if ($1 == "D") moved[name]; else added[$2] = name }
+      END { for (file in added) if (!(added[file] in moved)) print file }'
     git ls-files --others --exclude-standard -- "${sources[@]}"
   )
   if LC_ALL=C.UTF-8 grep -Hn '.\{121\}' /dev/null "${files[@]}"; then return 1; fi

@@ -10,7 +10,7 @@ const text = (path) => read(root, path);
 const locked = (folder) => JSON.parse(text(`${folder}/package-lock.json`)).packages;
 const version = (folder, name) => locked(folder)[`node_modules/${name}`].version;
 
-const standard = { 'Apache-2.0': 'LICENSE', 'GPL-3.0': 'GplContracts/LICENSE' };
+const standard = { 'Apache-2.0': 'LICENSE', 'GPL-3.0': 'Core/GplContracts/LICENSE' };
 /** For a part whose package has no licence file. A licence without a text here fails the build. */
 const terms = (licence, copyright) => [copyright, text(standard[licence] ?? `scripts/licenses/${licence}.txt`)];
 
@@ -58,8 +58,8 @@ const parts = {
     source: 'https://git.openldap.org/openldap/openldap',
     texts: [text(`${lmdb}/COPYRIGHT`), text(`${lmdb}/LICENSE`)],
   }],
-  Settlement: () => [
-    openZeppelin("the rollup's contracts"),
+  L1: () => [openZeppelin("the rollup's contracts")],
+  Deployment: () => [
     predeploy('The CREATE2 deployer', '@safe-global/safe-singleton-factory'),
     predeploy('Multicall3', '@eth-optimism/contracts-bedrock'),
     predeploy('Permit2', '@uniswap/uniswapx-sdk'),

@@ -1,4 +1,5 @@
 using Cloud.Gateway.JsonRpc;
+using Cloud.Gateway.Metrics;
 using Cloud.Protocol.Crypto;
 using Cloud.Protocol.Primitives;
 

@@ -1,4 +1,4 @@
-using Cloud.Gateway.Eth;
+using Cloud.Gateway.JsonRpc;
 using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Transactions;
 using Cloud.Replica.Events;

@@ -1,3 +1,4 @@
+using Cloud.Gateway.Status;
 using Cloud.Settlement.Alarms;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.DependencyInjection.Extensions;

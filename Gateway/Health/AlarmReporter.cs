@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using System.Collections.Immutable;
 using System.Diagnostics.Metrics;
+using Cloud.Gateway.Status;
 using Cloud.Settlement.Alarms;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;

@@ -2,6 +2,7 @@ using System.Collections.Frozen;
 using System.Collections.Immutable;
 using System.Security.Cryptography;
 using System.Text;
+using Cloud.Gateway.Operators;
 using Cloud.Tenants;
 
 namespace Cloud.Gateway.Keys;

@@ -1,5 +1,5 @@
 using System.Collections.Immutable;
-using Cloud.Gateway.Health;
+using Cloud.Gateway.Metrics;
 using Cloud.Gateway.Status.Documents;
 using Cloud.Settlement.Alarms;
 using Microsoft.Extensions.DependencyInjection;

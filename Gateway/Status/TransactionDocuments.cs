@@ -1,6 +1,6 @@
 using System.Collections.Immutable;
 using Cloud.Execution.Evm;
-using Cloud.Gateway.Eth;
+using Cloud.Gateway.JsonRpc;
 using Cloud.Gateway.Status.Documents;
 using Cloud.Protocol.Batches;
 using Cloud.Protocol.Committees;

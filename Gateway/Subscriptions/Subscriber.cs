@@ -1,5 +1,4 @@
 using System.Text;
-using Cloud.Gateway.Eth;
 using Cloud.Gateway.JsonRpc;
 using Cloud.Protocol.Primitives;
 

@@ -1,6 +1,5 @@
 using System.Buffers;
 using System.Text.Json;
-using Cloud.Gateway.Eth;
 using Cloud.Gateway.Events;
 using Cloud.Gateway.JsonRpc;
 using Cloud.Gateway.Metrics;

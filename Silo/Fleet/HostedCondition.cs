@@ -1,4 +1,5 @@
 using Cloud.Gateway.Health;
+using Cloud.Gateway.Status;
 using Cloud.Settlement.Alarms;
 using Cloud.Silo.Health;
 using Microsoft.Extensions.Diagnostics.HealthChecks;

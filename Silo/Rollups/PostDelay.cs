@@ -1,3 +1,4 @@
+using Cloud.Protocol.Locks;
 using Cloud.Protocol.Time;
 using Cloud.Replica.Genesis;
 using Cloud.Settlement.Publishing;
@@ -34,7 +35,7 @@ public static class PostDelay
             ? throw new RollupStartException(
                 Invariant($"Silo:MaxPostDelay is {setting:c}, above three quarters of the rollup's bound, {bound:c}"),
                 Invariant($"set it to at most {most:c}, or leave it out"))
-            : setting ?? genesis.Timing.Slot * (savesMoney ? WaitRule.DefaultSlots(backlog.MaxSlots) : 0);
+            : setting ?? genesis.Timing.Slot * (savesMoney ? BacklogRules.DefaultWait(backlog.MaxSlots) : 0);
     }
 
     /// <summary>The rule for the publisher.</summary>

@@ -7,23 +7,23 @@ public sealed partial class DutyTests
     [Fact]
     public void The_duty_runner_knows_neither_orleans_nor_the_rest_of_grains()
     {
-        Assert.Contains("Duties/DutyRunner.cs", Sources(static _ => true, "Duties/"));
-        Assert.Empty(Sources(Runtime().IsMatch, "Duties/"));
-        Assert.Empty(Sources(Runtime().IsMatch, "Consensus/Duties/"));
+        Assert.Contains("Core/Duties/DutyRunner.cs", Sources(static _ => true, "Core/Duties/"));
+        Assert.Empty(Sources(Runtime().IsMatch, "Core/Duties/"));
+        Assert.Empty(Sources(Runtime().IsMatch, "Core/Consensus/Duties/"));
     }
 
     [Fact]
     public void Only_the_runner_has_a_background_service() => Assert.Equal(
-        ["Duties/HostedDuties.cs"],
+        ["Core/Duties/HostedDuties.cs"],
         Sources(static text => text.Contains("BackgroundService", StringComparison.Ordinal), ""));
 
     [Fact]
     public void Only_gossip_is_sent_and_forgotten() => Assert.Equal(
         [
-            "Consensus/Cluster/GossipQueues.cs",
-            "Consensus/Cluster/ProposalRelay.cs",
-            "Consensus/Cluster/TransactionGossip.cs",
-            "Consensus/Feed/AnchoredTransaction.cs",
+            "Core/Consensus/Cluster/GossipQueues.cs",
+            "Core/Consensus/Cluster/ProposalRelay.cs",
+            "Core/Consensus/Cluster/TransactionGossip.cs",
+            "Core/Consensus/Feed/AnchoredTransaction.cs",
             "Silo/Transports/FeedSender.cs",
         ],
         Sources(Forgotten().IsMatch, ""));

@@ -1,57 +1,68 @@
-using System.Text.RegularExpressions;
-
 namespace Cloud.Architecture.Tests;
 
-public sealed partial class FolderCycleTests
+public sealed class FolderCycleTests
 {
+    /// <summary>Messages and what they carry refer to each other, so Protocol is left out.</summary>
+    public static TheoryData<string> Projects =>
+        [.. Repository.ProductProjects.Keys.Except(["Protocol", "Silo", "Cli"])];
+
     [Theory]
-    [InlineData("Consensus")]
-    [InlineData("Grains")]
+    [MemberData(nameof(Projects))]
     public void The_folders_of_a_project_form_no_cycle(string project)
     {
-        Dictionary<string, string[]> uses = FoldersOf(project);
-        Assert.Contains(uses.Values, used => used.Length > 0);
-        Assert.Empty(Unordered(uses));
+        string[] cycles = Cycles(SourceFile.Of(project));
+        Assert.True(cycles.Length == 0, string.Join('\n', cycles));
     }
 
     [Fact]
     public void A_cycle_through_three_folders_is_found() => Assert.Equal(
-        ["A uses B", "B uses C", "C uses A"],
-        Unordered(new() { ["A"] = ["B"], ["B"] = ["C"], ["C"] = ["A", "D"], ["D"] = [] }));
+        ["A uses B: Two", "B uses C: Three", "C uses A: One"],
+        Cycles(
+        [
+            Class("A", "One", "Two field;"), Class("B", "Two", "Three field;"), Class("C", "Three", "One x; Four y;"),
+            Class("D", "Four", ""), Class("E", "Five", "One field;"),
+        ]));
 
-    /// <summary>For each folder, the others whose namespace it names. Unused usings fail the build.</summary>
-    private static Dictionary<string, string[]> FoldersOf(string project)
+    [Theory]
+    [InlineData("Top field;", true)]
+    [InlineData("string name = nameof(Top);", true)]
+    [InlineData("string url = \"http://host\"; Top field;", true)]
+    [InlineData("// Top", false)]
+    [InlineData("string text = \"Top\";", false)]
+    [InlineData("int member = other.Top;", false)]
+    public void A_type_counts_as_used_only_in_code(string line, bool isUse) =>
+        Assert.Equal(isUse, Cycles([Class("A", "Top", "Bottom field;"), Class("B", "Bottom", line)]).Length > 0);
+
+    private static SourceFile Class(string folder, string name, string line) =>
+        new($"{folder}/{name}.cs", $"namespace Cloud;\ninternal sealed class {name}\n{{\n    {line}\n}}");
+
+    /// <summary>Removes the uses that begin or end a chain. What stays is in a cycle, or between two.</summary>
+    private static string[] Cycles(SourceFile[] sources)
     {
-        ILookup<string, string> sources = Repository.SourceFiles(project)
-            .ToLookup(source => Repository.Relative(source).Split('/')[1], File.ReadAllText);
-
-        // A released type keeps a namespace that is not its folder's.
-        ILookup<string, string> folders = sources
-            .SelectMany(folder => folder, (folder, text) => (folder.Key, Declared().Match(text).Groups[1].Value))
-            .ToLookup(pair => pair.Value, pair => pair.Key);
-        return sources.ToDictionary(
-            folder => folder.Key,
-            folder => folder
-                .SelectMany(text => Named().Matches(text))
-                .SelectMany(name => folders[name.Value])
-                .Except([folder.Key])
-                .ToArray());
-    }
-
-    /// <summary>Removes folders that use no remaining one. What stays is in a cycle, or uses one.</summary>
-    private static string[] Unordered(Dictionary<string, string[]> uses)
-    {
-        while (uses.Keys.FirstOrDefault(folder => !uses[folder].Any(uses.ContainsKey)) is { } leaf)
+        ILookup<string, SourceFile> declared = sources
+            .SelectMany(source => source.Types, (source, type) => (source, type))
+            .ToLookup(pair => pair.type, pair => pair.source);
+        List<(string From, string To, string Type)> uses =
+        [
+            .. from source in sources
+            from name in source.Names
+            from other in declared[name]
+            where other.Folder != source.Folder && source.Sees(other)
+            select (source.Folder, other.Folder, name),
+        ];
+        int removed;
+        do
         {
-            uses.Remove(leaf);
+            HashSet<string> users = [.. uses.Select(use => use.From)];
+            HashSet<string> used = [.. uses.Select(use => use.To)];
+            removed = uses.RemoveAll(use => !users.Contains(use.To) || !used.Contains(use.From));
         }
+        while (removed > 0);
 
-        return [.. uses.Select(pair => $"{pair.Key} uses {string.Join(", ", pair.Value.Where(uses.ContainsKey))}")];
+        return
+        [
+            .. uses.Distinct().GroupBy(use => $"{use.From} uses {use.To}", use => use.Type)
+                .Select(group => $"{group.Key}: {string.Join(", ", group)}"),
+        ];
     }
-
-    [GeneratedRegex(@"^namespace ([\w.]+);", RegexOptions.Multiline)]
-    private static partial Regex Declared();
-
-    [GeneratedRegex(@"\bCloud\.\w+\.\w+")]
-    private static partial Regex Named();
 }

@@ -8,10 +8,13 @@ internal static class Repository
     /// <summary>The folder that holds Cloud.sln.</summary>
     public static string Root { get; } = FindRoot();
 
-    /// <summary>Every project of the product, by folder name relative to the root, less tests and benchmarks.</summary>
+    /// <summary>Every project of the product, by name, less tests and benchmarks.</summary>
     public static IReadOnlyDictionary<string, XDocument> ProductProjects { get; } = ProjectFiles()
         .Where(file => !IsTestOrBench(file))
         .ToDictionary(file => Path.GetFileName(Path.GetDirectoryName(file))!, file => XDocument.Load(file), StringComparer.Ordinal);
+
+    private static Dictionary<string, string> Folders { get; } = ProjectFiles()
+        .ToDictionary(file => Path.GetFileNameWithoutExtension(file), file => Path.GetDirectoryName(file)!);
 
     /// <summary>Every project file below the root.</summary>
     /// <returns>Absolute paths.</returns>
@@ -20,11 +23,19 @@ internal static class Repository
         .Where(file => !Relative(file).StartsWith("artifacts", StringComparison.Ordinal) && !Relative(file).Contains("node_modules", StringComparison.Ordinal))
         .Order(StringComparer.Ordinal);
 
-    /// <summary>Every C# file of a project.</summary>
-    /// <param name="project">The project's folder name.</param>
+    /// <summary>The folder of a project.</summary>
+    /// <param name="project">The project's name.</param>
+    /// <returns>An absolute path.</returns>
+    public static string FolderOf(string project) => Folders[project];
+
+    /// <summary>Every C# file of a project, without those of a project inside its folder.</summary>
+    /// <param name="project">The project's name.</param>
     /// <returns>Absolute paths.</returns>
-    public static IEnumerable<string> SourceFiles(string project) =>
-        Directory.EnumerateFiles(Path.Combine(Root, project), "*.cs", SearchOption.AllDirectories).Order(StringComparer.Ordinal);
+    public static IEnumerable<string> SourceFiles(string project) => Directory
+        .EnumerateFiles(FolderOf(project), "*.cs", SearchOption.AllDirectories)
+        .Where(file => Folders.Values.Where(folder => file.StartsWith($"{folder}/", StringComparison.Ordinal))
+            .MaxBy(static folder => folder.Length) == FolderOf(project))
+        .Order(StringComparer.Ordinal);
 
     /// <summary>The path from the root, with forward slashes.</summary>
     /// <param name="path">An absolute path.</param>

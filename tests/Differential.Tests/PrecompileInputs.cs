@@ -1,6 +1,6 @@
 using System.Numerics;
 using Cloud.Execution.Evm;
-using Cloud.Execution.Precompiles;
+using Cloud.Execution.Evm.Precompiles;
 using Cloud.Protocol.Crypto;
 using Cloud.Protocol.Primitives;
 

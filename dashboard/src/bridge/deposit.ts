@@ -63,7 +63,7 @@ export async function followDeposit(transfer: Transfer, rollup: Address, l1: Cha
     : { stage: 'queued', note: 'L1 has the deposit. It reaches L2 within a few slots.', arrival: queued };
 }
 
-/** The L2 transaction of the deposit in an L1 receipt, as Protocol/Deposits/InboxMessage.cs derives it. */
+/** The L2 transaction of the deposit in an L1 receipt, as Core/Protocol/Deposits/InboxMessage.cs derives it. */
 function arrivalOf(logs: Log[], rollup: Address): Hex | null {
   const own = logs.filter((log) => isAddressEqual(log.address, rollup));
   const [queued] = parseEventLogs({ abi: rollupAbi, eventName: 'DepositQueued', logs: own });

@@ -1,8 +1,8 @@
 using System.Numerics;
 using System.Text;
 using Cloud.Execution.Evm;
-using Cloud.Execution.Precompiles;
-using Cloud.Execution.Precompiles.Bn254;
+using Cloud.Execution.Evm.Precompiles;
+using Cloud.Execution.Evm.Precompiles.Bn254;
 using Cloud.Protocol.Primitives;
 using FsCheck;
 using FsCheck.Fluent;

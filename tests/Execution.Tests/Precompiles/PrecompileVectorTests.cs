@@ -1,7 +1,7 @@
 using System.Globalization;
 using System.Text.Json;
 using Cloud.Execution.Evm;
-using Cloud.Execution.Precompiles;
+using Cloud.Execution.Evm.Precompiles;
 using Cloud.Protocol;
 using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Tests;

@@ -1,4 +1,5 @@
 using Cloud.Gateway.Keys;
+using Cloud.Gateway.Operators;
 using Cloud.Gateway.Tests.Support;
 using Cloud.Gateway.Webhooks;
 using Cloud.Tenants;

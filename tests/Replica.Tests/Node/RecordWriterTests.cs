@@ -3,7 +3,7 @@ using Cloud.Protocol.Crypto;
 using Cloud.Protocol.Messages;
 using Cloud.Protocol.Primitives;
 using Cloud.Replica.Chain;
-using Cloud.Replica.Node;
+using Cloud.Replica.Journaling;
 using Cloud.Storage;
 using Cloud.Storage.Journals;
 using FsCheck;

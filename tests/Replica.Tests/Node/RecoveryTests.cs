@@ -9,6 +9,7 @@ using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Tallies;
 using Cloud.Replica.Chain;
 using Cloud.Replica.Chains;
+using Cloud.Replica.Journaling;
 using Cloud.Replica.Node;
 using Cloud.Replica.Statuses;
 using Cloud.Settlement.L1Events;

@@ -1,4 +1,4 @@
-using Cloud.Replica.Node;
+using Cloud.Replica.Turns;
 
 namespace Cloud.Replica.Tests.Node;
 

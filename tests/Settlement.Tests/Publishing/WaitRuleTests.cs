@@ -1,3 +1,4 @@
+using Cloud.Protocol.Locks;
 using Cloud.Settlement.Publishing;
 
 namespace Cloud.Settlement.Tests.Publishing;
@@ -10,5 +11,5 @@ public sealed class WaitRuleTests
     [InlineData(2, 0)]
     [InlineData(1, 0)]
     public void The_default_wait_leaves_two_slots_below_the_bound(int bound, double slots) =>
-        Assert.Equal(slots, WaitRule.DefaultSlots(bound));
+        Assert.Equal(slots, BacklogRules.DefaultWait(bound));
 }

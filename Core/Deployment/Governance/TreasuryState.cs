@@ -1,0 +1,67 @@
+using System.Collections.Immutable;
+using Cloud.Protocol.Primitives;
+using Cloud.Settlement.Contracts;
+using Cloud.Settlement.Fees;
+
+namespace Cloud.Settlement.Vault;
+
+/// <summary>A rollup's treasury as of one L1 block (contracts/src/Treasury.sol). Amounts are wei.</summary>
+/// <param name="Address">The contract.</param>
+/// <param name="Recipient">Who gets what is above the reserve.</param>
+/// <param name="Terms">What honest proposers put into the base fee.</param>
+/// <param name="Balance">What it holds.</param>
+/// <param name="Reserve">What the payees lack, and one daily limit of each.</param>
+/// <param name="Payees">The keys that it refills.</param>
+public sealed record TreasuryState(
+    Address Address,
+    Address Recipient,
+    FeeTerms Terms,
+    UInt256 Balance,
+    UInt256 Reserve,
+    ImmutableArray<TreasuryState.Key> Payees)
+{
+    /// <summary>The place of the payees in the answer of <c>status()</c>; the fee terms take three words.</summary>
+    private const int PayeesPlace = 6;
+
+    /// <summary>What all payees lack to their targets.</summary>
+    public UInt256 Lack => Payees.Aggregate(UInt256.Zero, static (sum, key) => sum + key.Lack);
+
+    /// <summary>What a distribution would pay now, if nobody refused a payment.</summary>
+    public UInt256 Payable =>
+        UInt256.Min(Balance, Payees.Aggregate(UInt256.Zero, static (sum, key) => sum + key.Due))
+        + (Balance - UInt256.Min(Balance, Reserve));
+
+    /// <summary>Whether a payee has less than half of its target.</summary>
+    public bool IsAnyKeyLow => Payees.Any(static key => key.Balance < key.Lack);
+
+    /// <summary>Reads the answer of <c>status()</c>; null for anything else.</summary>
+    internal static TreasuryState? Read(Address treasury, Bytes answer)
+    {
+        AbiReader head = new(answer.Span);
+        TreasuryState state =
+            new(treasury, head.Address(), TreasuryCalls.ReadTerms(ref head), head.UInt256(), head.UInt256(), []);
+        if (head.Failed || AbiArray.At(answer, PayeesPlace) is not { } array)
+        {
+            return null;
+        }
+
+        AbiReader list = new(array.Elements.Span);
+        List<Key> payees = [];
+        for (int i = 0; i < array.Count; i++)
+        {
+            payees.Add(new Key(TreasuryCalls.ReadPayee(ref list), list.UInt256(), list.UInt256()));
+        }
+
+        return list.Failed ? null : state with { Payees = [.. payees] };
+    }
+
+    /// <summary>A payee as it stands.</summary>
+    /// <param name="Payee">What governance has set.</param>
+    /// <param name="Balance">What it holds on L1.</param>
+    /// <param name="Due">What a refill would pay it now, if the treasury had enough.</param>
+    public sealed record Key(TreasuryPayee Payee, UInt256 Balance, UInt256 Due)
+    {
+        /// <summary>What it lacks to its target.</summary>
+        public UInt256 Lack => Payee.Target - UInt256.Min(Payee.Target, Balance);
+    }
+}

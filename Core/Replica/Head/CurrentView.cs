@@ -1,0 +1,56 @@
+using Cloud.Protocol.Messages;
+using Cloud.Replica.Chains;
+using Cloud.Replica.Journaling;
+using Cloud.Replica.Views;
+
+namespace Cloud.Replica.Node;
+
+/// <summary>What readers see: a new immutable view after each turn that changes something.</summary>
+internal sealed class CurrentView(IChainStorage storage, BlockTree tree, PendingChunks pending, L1Inbox inbox, NodeJournal journal)
+{
+    private ReplicaView? _view;
+    private bool _isStale = true;
+
+    /// <summary>The newest view. Safe for use by several threads.</summary>
+    internal ReplicaView Value => Volatile.Read(ref _view)!;
+
+    /// <summary>Messages from L1 that the next slot would consume.</summary>
+    internal int WaitingDeposits { get; private set; }
+
+    /// <summary>The prefix at the checkpointed tip that a lock can still replace; null for none.</summary>
+    internal CheckpointHeader? ReplaceablePrefix { get; private set; }
+
+    /// <summary>Whether flashblocks of the newest chunk are missing.</summary>
+    internal bool IsDegraded { get; set; }
+
+    internal void Change() => _isStale = true;
+
+    internal void Show()
+    {
+        if (_isStale)
+        {
+            _isStale = false;
+            ReplaceablePrefix = tree.Tips.ReplaceablePrefix;
+            Volatile.Write(ref _view, new ReplicaView(
+                storage,
+                tree.Index,
+                tree.Chain,
+                pending.Above(tree.Head.Hash),
+                tree.Tips.Tips,
+                tree.Tips.Landed.Count > 0 ? tree.Tips.Landed[^1].Number : tree.Tips.Restart.Checkpoint,
+                tree.Tips.L1Head,
+                journal.LastSequence,
+                IsDegraded)
+            {
+                Locks = tree.Tips.Backlog,
+                Parked = tree.Parked,
+                MissingLocked = tree.Tips.MissingLocked,
+                Inbox = inbox.Known,
+                Abandoned = tree.Abandoned,
+                CheckpointedSlot = tree.Tips.CheckpointedSlot,
+                SettledSlot = tree.Tips.Restart.Slot,
+            });
+            WaitingDeposits = inbox.CountWaiting(tree.InHashOf(tree.Head));
+        }
+    }
+}

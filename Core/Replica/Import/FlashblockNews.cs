@@ -1,0 +1,79 @@
+using System.Collections.Immutable;
+using Cloud.Protocol.Flashblocks;
+using Cloud.Protocol.Messages;
+using Cloud.Protocol.Primitives;
+using Cloud.Replica.Chain;
+using Cloud.Replica.Chains;
+using Cloud.Replica.Events;
+using Cloud.Replica.Journaling;
+using Cloud.Replica.Statuses;
+using Cloud.Replica.Views;
+
+namespace Cloud.Replica.Node;
+
+/// <summary>Tells everybody who relies on it of flashblocks that are shown, and of those that are taken back.</summary>
+internal sealed class FlashblockNews(
+    NodeJournal journal,
+    BlockTree tree,
+    CurrentView view,
+    ProofBook proofs,
+    AttestedFlashblocks attested,
+    TransactionStatuses statuses,
+    PoolFollower poolFollower)
+{
+    /// <summary>A flashblock is part of what is pending now.</summary>
+    internal void Show(PendingSession session, Flashblock flashblock, DateTimeOffset now)
+    {
+        journal.Record(new NodeRecord.Shown(now, flashblock));
+        PendingBlock block = session.Block!;
+        int first = block.Counts.Length > 1 ? block.Counts[^2] : 0;
+        for (int i = first; i < block.Transactions.Length; i++)
+        {
+            Hash256 hash = block.Transactions[i].Hash;
+            tree.Index.Add(in hash, block.Number);
+        }
+
+        proofs.Add(flashblock, block);
+        poolFollower.Commit(session, first);
+        journal.Raise(new ReplicaEvent.FlashblockShown(flashblock, block), now);
+        journal.Raise(statuses.Preconfirmed(flashblock.Payload, now), now);
+        view.Change();
+        if (attested.TakeEarly(flashblock.Payload) is { } certificate)
+        {
+            Certify(certificate, now);
+        }
+    }
+
+    /// <summary>A quorum has signed a chunk under construction up to a flashblock.</summary>
+    /// <returns>Whether that says anything new here.</returns>
+    internal bool Certify(FlashblockCertificate certificate, DateTimeOffset now)
+    {
+        ImmutableArray<Flashblock> covered = attested.Take(certificate);
+        if (covered.IsEmpty)
+        {
+            return false;
+        }
+
+        journal.Record(new NodeRecord.FlashblockCertified(now, certificate));
+        journal.Raise(new ReplicaEvent.FlashblockCertified(certificate), now);
+        journal.Raise(statuses.Attested(certificate, covered, now), now);
+        return true;
+    }
+
+    /// <summary>A chunk under construction is given up.</summary>
+    internal void Withdraw(PendingSession session, DateTimeOffset now)
+    {
+        if (session.Block is { } block)
+        {
+            tree.Forget(block);
+            poolFollower.Discard(block);
+            attested.Forget(block.Slot, block.Chunk);
+            journal.Raise(
+                new ReplicaEvent.FlashblocksWithdrawn(block.Slot, block.Chunk, block.Number, block.Flashblocks.Length), now);
+            BreakReason reason = new BreakReason.FlashblockAbandoned(block.Slot, block.Chunk, null);
+            journal.Raise(statuses.Abandoned(block.Slot, block.Chunk, reason, now), now);
+        }
+
+        view.Change();
+    }
+}

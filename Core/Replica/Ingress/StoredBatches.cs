@@ -1,0 +1,180 @@
+using Cloud.Protocol.Batches;
+using Cloud.Protocol.Primitives;
+using Cloud.Protocol.Time;
+using Cloud.Replica.Batches;
+using Cloud.Replica.Chain;
+using Cloud.Replica.Chains;
+using Cloud.Replica.Journaling;
+using Cloud.Replica.Statuses;
+
+namespace Cloud.Replica.Node;
+
+/// <summary>Journals batches, lists and their certificates, and sets their transactions' statuses. In turns.</summary>
+internal sealed class StoredBatches(
+    BatchStore store,
+    AcceptedLists lists,
+    AcceptedOrder order,
+    BatchRules rules,
+    Timetable timetable,
+    NodeJournal journal,
+    TransactionStatuses statuses,
+    BlockTree tree,
+    IChainStorage storage)
+{
+    // The head when Follow last ran; null if a list has been accepted since.
+    private Hash256? _followed;
+
+    private ulong? HeadSlot => tree.Head.Slot ?? tree.Tips.Restart.Slot;
+
+    /// <summary>The chain's time: that of the newest accepted list, or the start of the head's slot.</summary>
+    /// <remarks>No list of a slot that can still be executed has an earlier time. A clock would not say that.</remarks>
+    private DateTimeOffset ChainTime
+    {
+        get
+        {
+            DateTimeOffset built = timetable.Consensus.FrameStart(HeadSlot ?? 0);
+            return lists.Newest?.Header.Round is { } round
+                && rules.TimeOfList(round, timetable.Consensus) is var listed && listed > built
+                ? listed
+                : built;
+        }
+    }
+
+    /// <summary>When <see cref="Follow"/> has something to do; null if only the chain can bring that about.</summary>
+    internal DateTimeOffset? NextDeadline(DateTimeOffset now) =>
+        _followed != tree.Head.Hash ? now
+        : lists.OpenSlots is [var oldest, ..] ? timetable.Deadlines(oldest).Orphaned.AddTicks(1)
+        : null;
+
+    /// <summary>Keeps a batch within its producer's budget, in one turn so that two cannot pass it together.</summary>
+    internal BatchRefusal? Admit(Batch batch, DateTimeOffset now)
+    {
+        BatchRefusal? refusal = store.CheckBudget(batch.Header, IsBuilt);
+        if (refusal is null)
+        {
+            Keep(batch, now);
+        }
+
+        return refusal;
+    }
+
+    internal void Keep(Batch batch, DateTimeOffset now)
+    {
+        if (store.Add(batch))
+        {
+            journal.Record(new NodeRecord.BatchStored(now, batch));
+        }
+    }
+
+    internal void Certify(BatchCertificate certificate, DateTimeOffset now)
+    {
+        if (store.Certify(certificate) is not { } batch)
+        {
+            return;
+        }
+
+        journal.Record(new NodeRecord.BatchCertified(now, certificate));
+        if (BatchList.Of(batch) is { } accepted)
+        {
+            lists.Accept(certificate, accepted);
+            _followed = null;
+        }
+        else
+        {
+            journal.Raise(statuses.Stored(certificate, batch.Hashes, now), now);
+        }
+
+        foreach ((BatchCertificate votes, BatchList list, int index, Batch next) in lists.Extend())
+        {
+            TransactionStatus.Ordered status = new(list.Certificates[index], next.Hashes, votes, list.Hashes);
+            journal.Raise(statuses.Ordered(status, now), now);
+            _followed = null;
+        }
+    }
+
+    /// <summary>Releases the batches that the chain has passed, and removes those that its time has passed.</summary>
+    internal void Follow(DateTimeOffset now)
+    {
+        _followed = tree.Head.Hash;
+        foreach (ulong slot in lists.OpenSlots)
+        {
+            bool isOver = HeadSlot > slot || now > timetable.Deadlines(slot).Orphaned
+                || (tree.Head.Slot == slot && tree.Head.Proposal!.Header.IsLast);
+            foreach (Batch batch in lists.FindPassed(slot, isOver ? int.MaxValue : order.PlaceOfHead(slot) ?? 0))
+            {
+                Release(batch.Header.Hash, slot, now);
+            }
+        }
+
+        DateTimeOffset chainTime = ChainTime;
+        foreach (BatchHeader waiting in store.FindWaiting().Select(static certificate => certificate.Header))
+        {
+            if (lists.HasSkipped(waiting))
+            {
+                Release(waiting.Hash, null, now);
+            }
+        }
+
+        Expire(chainTime, now);
+        lists.Forget(slot => timetable.Consensus.AttestationDeadline(slot) < chainTime);
+    }
+
+    /// <summary>What a batch has not brought into a block waits for another batch.</summary>
+    /// <param name="hash">The batch.</param>
+    /// <param name="slot">The slot in which it was ordered; null if it never was.</param>
+    /// <param name="now">The present.</param>
+    internal void Release(Hash256 hash, ulong? slot, DateTimeOffset now)
+    {
+        journal.Record(new NodeRecord.BatchReleased(now, hash, slot));
+        store.Release(in hash);
+        if (slot is not null)
+        {
+            lists.Pass(slot.Value, in hash);
+        }
+
+        if (store.Find(in hash).Batch is not { } batch)
+        {
+            return;
+        }
+
+        if (slot is { } of)
+        {
+            journal.Raise(statuses.Passed(of, batch, StatusByPlace, now), now);
+        }
+
+        Unstore(batch, new BreakReason.BatchExpired(batch.Header), now);
+    }
+
+    internal void Expire(DateTimeOffset chainTime, DateTimeOffset now)
+    {
+        IReadOnlyList<Batch> expired = store.Expire(chainTime);
+        if (expired.Count > 0 || journal.IsReplaying)
+        {
+            journal.Record(new NodeRecord.BatchesExpired(now, chainTime));
+        }
+
+        foreach (Batch batch in expired)
+        {
+            Unstore(batch, new BreakReason.BatchExpired(batch.Header), now);
+        }
+    }
+
+    private TransactionStatus StatusByPlace(Hash256 transaction) =>
+        store.PlaceOf(transaction) is { Certificate: var other }
+            ? new TransactionStatus.Stored(other, store.Find(other.Header.Hash).Batch!.Hashes)
+            : TransactionStatus.Pending.Instance;
+
+    private void Unstore(Batch batch, BreakReason reason, DateTimeOffset now)
+    {
+        foreach (Hash256 transaction in batch.Hashes.Where(hash => !store.Holds(hash)))
+        {
+            journal.Raise(statuses.Unstored(in transaction, reason, now), now);
+        }
+    }
+
+    /// <summary>Nothing of it waits, and something is in a block: rubbish is charged until it expires.</summary>
+    private bool IsBuilt(Batch batch) =>
+        !batch.Hashes.Any(
+            hash => statuses.Find(in hash)?.Status is TransactionStatus.Pending or TransactionStatus.Stored)
+        && batch.Hashes.Any(hash => !tree.Index.Find(in hash).IsEmpty || storage.TryFindTransaction(in hash, out _));
+}

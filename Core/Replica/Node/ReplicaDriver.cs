@@ -1,0 +1,283 @@
+using System.Collections.Immutable;
+using Cloud.Execution.Pool;
+using Cloud.Protocol.Locks;
+using Cloud.Protocol.Messages;
+using Cloud.Protocol.Primitives;
+using Cloud.Protocol.Tallies;
+using Cloud.Protocol.Time;
+using Cloud.Protocol.Validation;
+using Cloud.Replica.Chain;
+using Cloud.Replica.Events;
+using Cloud.Replica.Genesis;
+using Cloud.Replica.Journaling;
+using Cloud.Replica.Turns;
+using Cloud.Replica.Views;
+using Cloud.Settlement.L1Events;
+
+namespace Cloud.Replica.Node;
+
+/// <summary>Gives each input of a node to the parts that it is for. Called in turns only.</summary>
+internal sealed class ReplicaDriver(
+    GenesisConfig genesis,
+    Timetable timetable,
+    TurnQueue turns,
+    NodeJournal journal,
+    ReplicaEvents events,
+    BlockTree tree,
+    CurrentView view,
+    L1Inbox inbox,
+    ProofBook proofs,
+    CheckpointBook checkpoints,
+    ChainEngine engine,
+    TransactionPool pool,
+    Intake intake,
+    ConditionChecks conditions,
+    OwnTerms terms,
+    StoredBatches? batches,
+    Func<bool> awaitsPeers) : ITurnHandler
+{
+    private static readonly TimeSpan PeerPoll = TimeSpan.FromMilliseconds(200);
+
+    private readonly NodeJournal _journal = journal;
+    private readonly BlockTree _tree = tree;
+
+    // A node that was away may not give up what L1 has had in the meantime: it hears L1 first, but does not wait for an L1 that is silent.
+    private DateTimeOffset _mayGiveUpFrom = DateTimeOffset.MinValue;
+    private DateTimeOffset _l1KnownFrom = DateTimeOffset.MinValue;
+    private DateTimeOffset _nextExpiry;
+
+    /// <summary>The journal is replayed: L1 may have gone on in the meantime.</summary>
+    internal void Resume(DateTimeOffset now)
+    {
+        TimeSpan l1Slot = timetable.Consensus.Timing.L1Slot;
+        (_l1KnownFrom, _mayGiveUpFrom) = (now - l1Slot - l1Slot, now + l1Slot + l1Slot);
+    }
+
+    /// <summary>First the view, then the events, so that who hears of something can read it.</summary>
+    public void Show()
+    {
+        terms.Show();
+        proofs.Show();
+        view.Show();
+        _journal.ShowEvents();
+    }
+
+    public void Gather(bool isLast) => intake.TurnEnded(isLast);
+
+    /// <inheritdoc/>
+    public void Stopped()
+    {
+        intake.Flush();
+        events.Close();
+    }
+
+    public DateTimeOffset NextDeadline()
+    {
+        // What has no deadline of its own: forgetting old slots and finished work, expiry in the pool.
+        DateTimeOffset latest = turns.Now + TimeSpan.FromSeconds(5);
+        DateTimeOffset? givesUp = ChainEngine.Earlier(_tree.Tips.NextDeadline()?.AddTicks(1),
+            batches?.NextDeadline(turns.Now));
+        DateTimeOffset? next = ChainEngine.Earlier(givesUp < _mayGiveUpFrom ? _mayGiveUpFrom : givesUp, engine.NextDeadline());
+        return next < latest ? next.Value : latest;
+    }
+
+    public void Tick(DateTimeOffset now)
+    {
+        engine.TickFeed(now);
+        if (now >= _mayGiveUpFrom && _tree.Tips.NextDeadline() < now && awaitsPeers())
+        {
+            batches?.Follow(now);
+            _mayGiveUpFrom = now + PeerPoll;
+        }
+
+        if (now >= _mayGiveUpFrom)
+        {
+            batches?.Follow(now);
+            ChainStep step = _tree.Tips.Tick(now, out ImmutableArray<Hash256> blocks);
+            if (step.Outcome is ChainOutcome.Accepted)
+            {
+                _journal.Record(new NodeRecord.GaveUp(now, blocks));
+                engine.Apply(step.Effects, now);
+            }
+        }
+
+        engine.TickChunks(now);
+        conditions.Tick(now);
+        if (now >= _nextExpiry)
+        {
+            _nextExpiry = now + TimeSpan.FromMinutes(1);
+            pool.DropExpired();
+        }
+
+        checkpoints.Answer(now);
+    }
+
+    internal ChainOutcome HandleCertificate(ChunkCertificate certificate, DateTimeOffset now)
+    {
+        ChainStep step = _tree.Tips.Certified(certificate);
+        if (step.Outcome is ChainOutcome.Accepted)
+        {
+            _journal.Record(new NodeRecord.Certified(now, certificate));
+            checkpoints.Add(certificate, now);
+            proofs.Add(certificate);
+            _journal.Raise(new ReplicaEvent.ChunkCertified(certificate), now);
+            engine.Apply(step.Effects, now);
+            if (!_journal.IsReplaying)
+            {
+                engine.Certified(certificate, now);
+            }
+
+            checkpoints.Answer(now);
+        }
+
+        return step.Outcome;
+    }
+
+    internal ChainOutcome HandleCheckpoint(Validated<CheckpointProposal> proposal, DateTimeOffset now)
+    {
+        if (proposal.Validity is not Validity.Accepted accepted)
+        {
+            return new ChainOutcome.Ignored(ChainIgnoreReason.OtherKind);
+        }
+
+        if (proposal.Message.LastChunk is { } last)
+        {
+            engine.HandleChunk(new Validated<ChunkProposal>(last, accepted), now);
+        }
+
+        CheckpointHeader header = proposal.Message.Header;
+        ChainStep step = _tree.Tips.CheckpointProposed(header, proposal.Message.IsClosing);
+        if (step.Outcome is ChainOutcome.Accepted)
+        {
+            CheckpointProposal kept = proposal.Message.WithoutLastChunk();
+            _journal.Record(new NodeRecord.CheckpointProposed(now, kept));
+            checkpoints.Add(kept, now);
+            proofs.Add(header, kept.IsClosing ? null : kept.Signature);
+            _journal.Raise(new ReplicaEvent.CheckpointProposed(header), now);
+            engine.Apply(step.Effects, now);
+            checkpoints.Answer(now);
+        }
+        else if (step.Outcome is ChainOutcome.Ignored { Reason: ChainIgnoreReason.ProposalKnown }
+            && !proposal.Message.IsClosing && checkpoints.Find(header.Slot) is { IsClosing: false } known)
+        {
+            _journal.Raise(
+                new ReplicaEvent.EvidenceFound(new Evidence.Equivocation(
+                    genesis.Context, header.Statement.Duty, known.Header.Hash, known.Signature, header.Hash, proposal.Message.Signature)),
+                now);
+        }
+
+        return step.Outcome;
+    }
+
+    internal ChainOutcome HandleLock(LockCertificate certificate, DateTimeOffset? attestedAt, DateTimeOffset now)
+    {
+        ChainStep step = _tree.Tips.Locked(certificate);
+        if (step.Outcome is ChainOutcome.Accepted)
+        {
+            _journal.Record(new NodeRecord.Locked(now, certificate));
+            _journal.Raise(new ReplicaEvent.CheckpointLocked(certificate, attestedAt), now);
+            engine.Apply(step.Effects, now);
+            view.Change();
+        }
+
+        return step.Outcome;
+    }
+
+    internal ChainOutcome HandleL1(L1Update update, DateTimeOffset now) =>
+        HandleL1(new NodeRecord.L1Moved(now, update, KeepsUnpublished: update is L1Update.Block && awaitsPeers()));
+
+    internal ChainOutcome HandleL1(NodeRecord.L1Moved moved)
+    {
+        (DateTimeOffset now, L1Update update, bool keepsUnpublished) = moved;
+        ChainStep step = _tree.Tips.Observe(update, keepsUnpublished);
+        if (_journal.IsReplaying && step.Outcome is ChainOutcome.ContradictsL1)
+        {
+            // Only accepted updates are journaled. Earlier releases kept orphaned L1 blocks in a compaction.
+            return step.Outcome;
+        }
+
+        if (step.Outcome is ChainOutcome.Accepted)
+        {
+            _journal.Record(moved);
+            if (!_journal.IsReplaying && inbox.Take(update))
+            {
+                OnInboxMoved(now);
+            }
+
+            if (update is L1Update.Block block)
+            {
+                _mayGiveUpFrom = block.Timestamp >= _l1KnownFrom ? DateTimeOffset.MinValue : _mayGiveUpFrom;
+                foreach (RollupChange.CheckpointLanded landed in block.Changes.OfType<RollupChange.CheckpointLanded>())
+                {
+                    SkipReason? skipped = step.Effects.OfType<ChainEffect.CheckpointSkipped>().FirstOrDefault(effect => effect.Number == landed.Number)?.Reason;
+                    proofs.Add(landed.Header, null);
+                    _journal.Raise(new ReplicaEvent.CheckpointLanded(landed.Number, landed.Header, skipped), now);
+                }
+            }
+        }
+
+        engine.Apply(step.Effects, now);
+        if (!_journal.IsReplaying && _tree.Tips.FindDisplaced(FindFirstChunk) is { } displaced)
+        {
+            HandleDisplaced(displaced, now);
+        }
+
+        view.Change();
+        checkpoints.Answer(now);
+        return step.Outcome;
+    }
+
+    internal bool RecallInbox(L1Update.Block head, DateTimeOffset now)
+    {
+        if (engine.NewestInbox is not null || _tree.Tips.L1Head != head.Id || !inbox.Take(head))
+        {
+            return false;
+        }
+
+        OnInboxMoved(now);
+        view.Change();
+        return true;
+    }
+
+    internal void HandleDisplaced(BreakReason.DepositsReorged reason, DateTimeOffset now)
+    {
+        _journal.Record(new NodeRecord.Displaced(now, reason));
+        engine.Apply(_tree.Tips.Displace(reason).Effects, now);
+    }
+
+    /// <summary>The last checkpoint on L1, for who builds on it.</summary>
+    internal L1Tip FindL1Tip()
+    {
+        Hash256 settled = _tree.Tips.Restart.CheckpointHash;
+        Hash256? checkpoint = settled.IsZero ? null : settled;
+        foreach (LandedCheckpoint landed in _tree.Tips.Landed)
+        {
+            checkpoint = landed.Skipped is null ? landed.Header.Hash : checkpoint;
+        }
+
+        return new L1Tip(checkpoint, _tree.Tips.FirstSkipped)
+        {
+            CanBeInvalidated = _tree.Tips.Landed.FirstOrDefault(static landed => landed.Skipped is not null)?.Skipped
+                is SkipReason.InsufficientAttestations or SkipReason.IncorrectAttestations,
+        };
+    }
+
+    private void OnInboxMoved(DateTimeOffset now)
+    {
+        engine.NewestInbox = inbox.Known;
+        engine.InboxMoved(now);
+    }
+
+    private ChunkHeader? FindFirstChunk(CheckpointHeader checkpoint)
+    {
+        ChunkHeader? chunk = Find(checkpoint.BlockHash);
+        while (chunk is { Index: > 0 })
+        {
+            chunk = Find(chunk.Block.ParentHash);
+        }
+
+        return chunk;
+
+        ChunkHeader? Find(Hash256 block) => (_tree.Find(in block)?.Proposal ?? _tree.Abandoned.Find(in block))?.Header;
+    }
+}

@@ -1,0 +1,175 @@
+using Cloud.Execution.Pool;
+using Cloud.Execution.Verification;
+using Cloud.Protocol.Proposing;
+using Cloud.Protocol.Time;
+using Cloud.Replica.Batches;
+using Cloud.Replica.Chains;
+using Cloud.Replica.Events;
+using Cloud.Replica.Genesis;
+using Cloud.Replica.Journaling;
+using Cloud.Replica.Recovery;
+using Cloud.Replica.Settling;
+using Cloud.Replica.Statuses;
+using Cloud.Replica.Turns;
+using Cloud.Replica.Views;
+using Cloud.Replica.Work;
+using Cloud.Settlement.Fees;
+using Cloud.Storage.Journals;
+
+namespace Cloud.Replica.Node;
+
+// The one place that creates the parts of a node and connects them, at the newest stored block.
+public sealed partial class ReplicaNode
+{
+    private readonly TurnQueue _turns;
+    private readonly IWorkRunner _work;
+    private readonly WorkLane _lane;
+    private readonly WorkLane _secondLane;
+    private readonly WorkLane _reviewLane;
+    private readonly NodeJournal _journal;
+    private readonly TransactionHistories _histories;
+    private readonly ProofBook _proofs;
+    private readonly BlockTree _tree;
+    private readonly CurrentView _view;
+    private readonly TransactionReports _reports;
+    private readonly FeedPulls _pulls;
+    private readonly ChunkVerifier _verifier;
+    private readonly ChunkVerdicts _verdicts;
+    private readonly SecondExecutions _second;
+    private readonly CheckpointBook _checkpoints;
+    private readonly ChunkExecutions _chunks;
+    private readonly FlashblockNews _news;
+    private readonly ChainEngine _engine;
+    private readonly ProposerFees _fees;
+    private readonly OwnChunks _own;
+    private readonly OwnTerms _terms;
+    private readonly TermFile? _termFile;
+    private readonly EvmFaults _evmFaults;
+    private readonly ProductionHandler _production;
+    private readonly ChunkProducer _producer;
+    private readonly TransactionIngress _ingress;
+    private readonly StoredBatches? _storedBatches;
+    private readonly ReplicaDriver _driver;
+    private readonly TimeProvider _time;
+    private readonly LostPromises _promises;
+
+    // A factory, because a replay holds the transactions that it has read and must not outlive the start.
+    private readonly Func<JournalReplay> _newReplay;
+
+    private ReplicaNode(
+        GenesisConfig genesis,
+        ReplicaOptions options,
+        ReplicaServices services,
+        Timetable timetable,
+        DiskChainStorage? ownStorage,
+        Journal? ownJournal)
+    {
+        (Genesis, Options, Timetable) = (genesis, options, timetable);
+        (_ownStorage, _ownJournal) = (ownStorage, ownJournal);
+        IChainStorage storage = services.Storage ?? ownStorage!;
+        TimeProvider time = _time = services.Time;
+        ConsensusTimetable consensus = timetable.Consensus;
+        _work = services.Work ?? new ThreadPoolWorkRunner();
+        Senders = services.Senders ?? new SenderCache();
+        Rules = new BlockRules(genesis, consensus) { Governance = services.Governance };
+        _verifier = new ChunkVerifier(Senders, time, _work.MaxThreads);
+
+        // Journal and turns.
+        TransactionStatuses statuses = new(options.Statuses);
+        _histories = new TransactionHistories(options.Statuses.MaxDropped);
+        Events = new ReplicaEvents(
+            options.MaxEvents, options.MaxSubscriptions, _work is InlineWorkRunner { IsScheduled: false });
+        _journal = new NodeJournal(services.Journal ?? ownJournal!, options.DataFolder, Events, _histories);
+        _turns = new TurnQueue(_work, time, options.MaxInbox, _journal);
+        _lane = new WorkLane(_work, _turns);
+
+        // The head of the chain, and the mempool.
+        _tree = new BlockTree(storage, timetable, options.Chain);
+        Batches = genesis.Batches is { } batchRules ? new BatchStore(batchRules, consensus) : null;
+        TransactionTerms terms = new(statuses);
+        Pool = new TransactionPool(
+            options.Pool, genesis.Chain.ChainId, PoolFollower.HeadOf(_tree.Head, genesis, Rules), Senders, time)
+        {
+            Order = Batches,
+            FindTerms = terms.Find,
+        };
+        PoolFollower poolFollower = new(Pool, genesis, Rules, timetable, _journal, _turns, terms);
+        RunAheadRule? runAhead =
+            genesis.Backlog is { } bounds && options.Chain.Late is not null ? new(bounds, consensus) : null;
+        L1Inbox inbox = new(options.DepositDepth, consensus.Timing.L1Slot, runAhead);
+        PendingChunks pending = new(_tree, inbox, storage, Rules, _verifier, _journal);
+        _proofs = new ProofBook();
+        AttestedFlashblocks attested = new(_proofs);
+        _view = new CurrentView(storage, _tree, pending, inbox, _journal);
+        RunAhead = runAhead is null ? null : new RunAheadGuard(runAhead, consensus, _tree, _view, inbox, time);
+        _reports = new TransactionReports(_view, _histories, _proofs, storage, Pool);
+
+        // Attestation has its own lane, so that the quorum does not wait while settled blocks go to disk.
+        _secondLane = new WorkLane(_work, _turns);
+        _verdicts = new ChunkVerdicts(_turns);
+        _second = new SecondExecutions(_tree, pending, inbox, Rules, _verifier, _verdicts, _turns, _secondLane);
+        _checkpoints = new CheckpointBook(_tree, consensus, genesis, _turns, _second);
+        _second.Progressed += _checkpoints.Answer;
+
+        // Settling. Compaction keeps the flashblocks that this node may have signed.
+        Fees.Terms = () => services.Governance?.State?.Treasury?.Terms ?? FeeTerms.Default;
+        _fees = new ProposerFees(genesis, new HonestTarget(genesis, timetable.ChunksPerSlot), Fees, _view);
+        _evmFaults = new EvmFaults(services.Alarms);
+        if (Batches is not null)
+        {
+            Lists = new AcceptedLists(Batches, genesis.Chain.ChainId, Senders);
+            _order = new AcceptedOrder(Lists, Batches, _tree, pending, Rules, consensus, _work, _evmFaults.Report);
+        }
+
+        _own = new OwnChunks(
+            _tree, pending, inbox, _checkpoints, storage, Rules, _fees, timetable, options, genesis.Context, RunAhead,
+            _order, () => AwaitsPeers());
+        _termFile = options.TermPath is { } termFile ? new TermFile(termFile) : null;
+        _terms = new OwnTerms(_journal, _termFile);
+        JournalCompaction compaction = new(
+            _journal, _turns, _tree, pending, statuses, Batches, _own.IsIntended, _terms.ToRecords,
+            options.CompactAfter,
+            holdsLocks: options.Chain.Late is not null);
+        SettledBlocks settled = new(
+            _tree, storage, _journal, compaction, _turns, _lane, _view, _verdicts, _checkpoints, attested, _proofs,
+            _histories);
+
+        // Import.
+        _pulls = new FeedPulls(_work, time, options.PullTimeout, _turns);
+        _chunks = new ChunkExecutions(_tree, pending, inbox, Pool, storage, Rules, consensus, options, _journal);
+        _news = new FlashblockNews(_journal, _tree, _view, _proofs, attested, statuses, poolFollower);
+        _engine = new ChainEngine(
+            genesis, consensus, options, _turns, _lane, _journal, _tree, pending, _view, poolFollower, statuses,
+            _proofs, _pulls, _chunks, _verifier, _verdicts, _second, _checkpoints, _news, settled, services.Alarms);
+
+        // Production.
+        _production = new ProductionHandler(_own, _terms, _engine, _tree, _second, _journal);
+        Builder = services.Builder;
+        _producer = new ChunkProducer(
+            genesis, timetable, time, _work, _lane, _turns, Pool, Senders, _own, _production, _evmFaults, Builder);
+
+        // Ingress.
+        Intake intake = new(Senders, _turns);
+        _reviewLane = new WorkLane(_work, _turns);
+        ConditionChecks conditions =
+            new(Pool, _view, Rules, consensus, _reviewLane, _evmFaults, options.MaxTransactionGas, time);
+        _ingress = new TransactionIngress(
+            Pool, intake, _turns, _journal, statuses, _histories, terms, _view, conditions, RunAhead);
+        _storedBatches = Batches is { } store
+            ? new StoredBatches(store, Lists!, _order!, genesis.Batches!, timetable, _journal, statuses, _tree, storage)
+            : null;
+
+        // Recovery.
+        _promises = new LostPromises(
+            storage, _tree, _turns, _journal, statuses, _histories, _reports, Pool, _ingress, _view);
+
+        _driver = new ReplicaDriver(
+            genesis, timetable, _turns, _journal, Events, _tree, _view, inbox, _proofs, _checkpoints, _engine, Pool,
+            intake, conditions, _terms, _storedBatches, () => AwaitsPeers());
+        _newReplay = () => new JournalReplay(
+            options.DataFolder, storage, _turns, _journal, _tree, pending, _view, poolFollower, statuses, Senders,
+            _engine, _news, _own, _terms, _production, _ingress, _storedBatches, _promises, _driver, terms);
+        _turns.Attach(_driver);
+        _view.Show();
+    }
+}

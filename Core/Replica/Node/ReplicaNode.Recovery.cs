@@ -1,0 +1,143 @@
+using Cloud.Protocol.Locks;
+using Cloud.Protocol.Messages;
+using Cloud.Protocol.Primitives;
+using Cloud.Protocol.Tallies;
+using Cloud.Protocol.Validation;
+using Cloud.Replica.Journaling;
+using Cloud.Replica.Recovery;
+
+namespace Cloud.Replica.Node;
+
+// What a node does between its start and its first block, and how it learns that it cannot go on.
+public sealed partial class ReplicaNode
+{
+    private static readonly TimeSpan SyncPoll = TimeSpan.FromMilliseconds(20);
+
+    private volatile TaskCompletionSource? _syncing;
+
+    /// <summary>Completes once the node has L1's chain and has reported the promises that it has lost.</summary>
+    public Task Synced => _syncing?.Task ?? Task.CompletedTask;
+
+    /// <summary>Completes if L1 removes settled blocks. Only a rebuild helps then.</summary>
+    public Task<Contradiction> Contradicted => _engine.Contradicted;
+
+    /// <summary>Completes if a checkpoint on L1 gives another result on the stored state.</summary>
+    public Task<Contradiction> Diverged => _engine.Diverged;
+
+    /// <summary>Stops the node after the present turn, and fails <see cref="Completion"/>. Does not block.</summary>
+    /// <param name="cause">Why.</param>
+    public void Fail(Exception cause) => _turns.Tell(_ => throw cause);
+
+    /// <summary>Takes up the chunks that wait for L1's fork schedule. Does not block.</summary>
+    public void RetryWaitingChunks() => _turns.Tell(_engine.InboxMoved);
+
+    /// <summary>Begins no slot until <see cref="SyncAsync"/> allows it, and logs promises from now on.</summary>
+    /// <param name="promiseFile">The log of promises. It lies outside of the node's folder, and outlives it.</param>
+    /// <returns>How many promises of the log the node does not hold at present.</returns>
+    /// <exception cref="Storage.StorageException">The file cannot be used.</exception>
+    public Task<int> BeginSyncAsync(string promiseFile)
+    {
+        _production.IsSynced = false;
+        _syncing = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        return _turns.AskAsync(_ => _promises.Start(promiseFile));
+    }
+
+    /// <summary>Waits until the node has L1's chain, lets it build, and reports the promises it has lost.</summary>
+    /// <param name="l1Head">Number of L1's newest block.</param>
+    /// <param name="setAside">Former folders of this replica, for their transactions and locked blocks.</param>
+    /// <param name="peerTimeout">How long peers get to bring back lost blocks that are not on L1.</param>
+    /// <param name="cancellationToken">Ends the wait.</param>
+    /// <returns>How many promises were reported as broken.</returns>
+    public async Task<int> SyncAsync(
+        ulong l1Head,
+        IReadOnlyList<string> setAside,
+        TimeSpan peerTimeout,
+        CancellationToken cancellationToken = default)
+    {
+        ArgumentNullException.ThrowIfNull(setAside);
+        await UntilAsync(_ => _tree.Tips.L1Head?.Number >= l1Head && !_tree.Tips.IsBehindL1, cancellationToken);
+        List<NodeRecord> salvaged = [.. setAside.SelectMany(Salvage.ReadJournal)];
+        ulong locked = await _turns.AskAsync(now => RestoreLocks(salvaged, now));
+
+        // The wait ends early only if the head stands still, as it does behind an expired lock.
+        (ulong head, DateTimeOffset limit) = (ulong.MaxValue, default);
+        await UntilAsync(
+            now =>
+            {
+                if (_tree.Head.Number != head || _lane.IsRunning)
+                {
+                    (head, limit) = (_tree.Head.Number, now + Genesis.Timing.Slot);
+                }
+
+                return head >= locked || now > limit;
+            },
+            cancellationToken);
+        _production.IsSynced = true;
+        await Task.Delay(peerTimeout, _time, cancellationToken);
+        int broken = await _promises.ReportAsync(
+            salvaged, setAside.SelectMany(folder => Salvage.ReadRevertedBlocks(folder, View)));
+        _syncing?.TrySetResult();
+        return broken;
+    }
+
+    /// <summary>How far the node has followed L1.</summary>
+    /// <returns>The newest L1 block that it has handled, and whether it lacks the blocks of a checkpoint.</returns>
+    public Task<(ulong L1Block, bool LacksCheckpoint)> FindL1ProgressAsync() =>
+        _turns.AskAsync(_ => (_tree.Tips.L1Head?.Number ?? 0, _tree.Tips.IsBehindL1));
+
+    private async Task UntilAsync(Func<DateTimeOffset, bool> holds, CancellationToken cancellationToken)
+    {
+        while (!await _turns.AskAsync(holds))
+        {
+            await Task.Delay(SyncPoll, _time, cancellationToken);
+        }
+    }
+
+    /// <summary>Validators sign nothing that skips their lock, and a lone node may have its blocks' one copy.</summary>
+    /// <returns>The last block of the locked checkpoints that continue L1's chain; 0 for none.</returns>
+    private ulong RestoreLocks(List<NodeRecord> salvaged, DateTimeOffset now)
+    {
+        // The journal may have lost a lock and kept its chunks. The slot's tally then brings the lock.
+        foreach (NodeRecord record in salvaged)
+        {
+            if (((record as NodeRecord.Executed)?.Proposal ?? (record as NodeRecord.Abandoned)?.Proposal) is { } chunk
+                && !(chunk.Header.Slot <= _tree.Tips.CheckpointedSlot))
+            {
+                _journal.Record(new NodeRecord.Abandoned(now, chunk));
+                _tree.KeepAbandoned(chunk);
+                _view.Change();
+            }
+        }
+
+        Hash256 tip = _driver.FindL1Tip().Checkpoint ?? default;
+        ulong last = 0;
+        foreach (LockCertificate locked in salvaged.OfType<NodeRecord.Locked>().Select(static one => one.Certificate)
+            .OrderBy(static one => one.Checkpoint.Slot))
+        {
+            // Also those on L1: until they settle, a lock on top of them counts only through theirs.
+            _ = _driver.HandleLock(locked, null, now);
+            CheckpointHeader header = locked.Checkpoint;
+            if (header.Parent != tip || _tree.Tips.VoidLocks.Contains(header))
+            {
+                continue;
+            }
+
+            foreach (NodeRecord record in salvaged)
+            {
+                if (record is NodeRecord.Executed { Proposal: var chunk } && chunk.Header.Slot == header.Slot)
+                {
+                    _engine.Begin(chunk, isFromL1: true, now);
+                }
+                else if (record is NodeRecord.CheckpointProposed { Proposal: var sent } && sent.Header == header)
+                {
+                    Validated<CheckpointProposal> accepted = new(sent, new Validity.Accepted(default));
+                    _ = _driver.HandleCheckpoint(accepted, now);
+                }
+            }
+
+            (tip, last) = (header.Hash, header.FirstBlock + header.Chunks - 1);
+        }
+
+        return last;
+    }
+}

@@ -1,0 +1,485 @@
+using System.Collections.Immutable;
+using Cloud.Execution.Inclusion;
+using Cloud.Execution.Ordering;
+using Cloud.Execution.Pool;
+using Cloud.Execution.Verification;
+using Cloud.Protocol.Attesting;
+using Cloud.Protocol.Flashblocks;
+using Cloud.Protocol.Locks;
+using Cloud.Protocol.Messages;
+using Cloud.Protocol.Primitives;
+using Cloud.Protocol.Tallies;
+using Cloud.Protocol.Time;
+using Cloud.Replica.Chain;
+using Cloud.Replica.Chains;
+using Cloud.Replica.Events;
+using Cloud.Replica.Feed;
+using Cloud.Replica.Genesis;
+using Cloud.Replica.Journaling;
+using Cloud.Replica.Turns;
+using Cloud.Replica.Views;
+using Cloud.Replica.Work;
+using Cloud.Settlement.L1Events;
+using Cloud.Storage;
+using Cloud.Storage.Journals;
+
+namespace Cloud.Replica.Node;
+
+/// <summary>The rollup as one process has it: it follows the feed, executes, builds, and shows what it knows. One per process. Safe for use by several threads.</summary>
+/// <remarks>
+/// <para>Inputs are handled one after the other, in turns (<see cref="TurnQueue"/>). A turn's inputs are applied to the parts, journaled together, and only when the journal has them do readers,
+/// subscribers and callers learn what followed. So nothing is shown that a crash could take back, and waiting inputs share one flush.</para>
+/// <para>The journal holds the inputs that changed something, in order. Opening handles them again, on top of the stored blocks: the same head, the same statuses.</para>
+/// </remarks>
+public sealed partial class ReplicaNode : IAsyncDisposable
+{
+    private readonly DiskChainStorage? _ownStorage;
+    private readonly Journal? _ownJournal;
+    private long _isolatedExecutions;
+    private long _awaitedAt;
+
+    /// <summary>The rollup.</summary>
+    public GenesisConfig Genesis { get; }
+
+    /// <summary>What this node decides by itself.</summary>
+    public ReplicaOptions Options { get; }
+
+    /// <summary>The timetable.</summary>
+    public Timetable Timetable { get; }
+
+    /// <summary>What a block must look like.</summary>
+    public BlockRules Rules { get; }
+
+    /// <summary>Transactions that wait. Submit through the node, so that they are durable.</summary>
+    public TransactionPool Pool { get; }
+
+    /// <summary>The storage in the data folder; null where the node was given another one.</summary>
+    public DiskChainStorage? Disk => _ownStorage;
+
+    /// <summary>The external builder that orders own chunks; null for none.</summary>
+    public ExternalBuilder? Builder { get; }
+
+    /// <summary>Known senders.</summary>
+    public SenderCache Senders { get; }
+
+    /// <summary>What happens, in order.</summary>
+    public ReplicaEvents Events { get; }
+
+    /// <summary>The chain as it is now.</summary>
+    public ReplicaView View => _view.Value;
+
+    /// <summary>Ends when the node is closed; fails where it had to stop, since it cannot store anything any more, or met a defect.</summary>
+    public Task Completion => _turns.Completion;
+
+    /// <summary>Messages from L1 that the next slot would consume: 0 where none waits, or too little is known.</summary>
+    public int WaitingDeposits => _view.WaitingDeposits;
+
+    /// <summary>When somebody last looked for the next block, see <see cref="NoteAwaited"/>.</summary>
+    public DateTimeOffset AwaitedAt => new(Interlocked.Read(ref _awaitedAt), TimeSpan.Zero);
+
+    /// <summary>How many chunks were executed once more for one caller, see <see cref="ExecuteIsolatedAsync"/>.</summary>
+    public long IsolatedExecutions => Interlocked.Read(ref _isolatedExecutions);
+
+    /// <summary>How many chunks were executed as a whole: those that were neither built here nor shown here by their flashblocks.</summary>
+    public long WholeExecutions => _engine.WholeExecutions;
+
+    /// <summary>How often the EVM threw an exception while a block was built here.</summary>
+    public long EvmExceptions => _evmFaults.Count;
+
+    /// <summary>How many flashblocks that were built here gave the same block hash in their second execution.</summary>
+    public long SecondExecutions => _second.Agreed;
+
+    /// <summary>How many forks re-execution holds open: one for each chunk whose flashblocks come in, and for each chunk that is executed now.</summary>
+    public int OpenForks => _verifier.OpenCount;
+
+    /// <summary>Opens a node where the process before left it, however that ended.</summary>
+    /// <param name="genesis">The rollup.</param>
+    /// <param name="options">What this node decides by itself.</param>
+    /// <param name="services">What it runs on; null for the real ones.</param>
+    /// <returns>The node, to be disposed.</returns>
+    /// <exception cref="ArgumentException">Genesis or options break a rule; the message names all of them.</exception>
+    /// <exception cref="StorageException">The folder is in use, damaged, or of another rollup.</exception>
+    public static async Task<ReplicaNode> OpenAsync(GenesisConfig genesis, ReplicaOptions options, ReplicaServices? services = null)
+    {
+        ArgumentNullException.ThrowIfNull(genesis);
+        ArgumentNullException.ThrowIfNull(options);
+        services ??= new ReplicaServices();
+        string[] faults = [.. genesis.Validate(), .. options.Validate()];
+        TimetableResult<Timetable> timetable = Timetable.Create(genesis.Timing, options.Budgets);
+        if (timetable is TimetableResult<Timetable>.Refused refused)
+        {
+            faults = [.. faults, .. refused.Refusals.Select(refusal => $"{refusal.Option}: {refusal.Message}")];
+        }
+
+        if (faults.Length > 0)
+        {
+            throw new ArgumentException(string.Join(" ", faults));
+        }
+
+        options = WithBacklog(options, genesis);
+        DiskChainStorage? ownStorage = services.Storage is null ? DiskChainStorage.Open(ReplicaFolder.ChainOf(options.DataFolder), options.State, options.BlockHistory) : null;
+        IChainStorage storage = services.Storage ?? ownStorage!;
+        Journal? ownJournal = null;
+        ReplicaNode? node = null;
+        try
+        {
+            CheckGenesis(storage, genesis, options.DataFolder);
+            ownJournal = services.Journal is null ? Journal.Open(ReplicaFolder.JournalOf(options.DataFolder), new JournalOptions { Format = NodeRecord.Format, ContinuesInWriter = true }, out _) : null;
+            if (options.RequiresJournal && ownJournal is { NextSequence: 0 } && storage.Head!.Number > 0)
+            {
+                throw new StorageException(
+                    StorageFault.CorruptFile,
+                    options.DataFolder,
+                    $"The folder has blocks up to {storage.Head.Number}, and their journal is missing.",
+                    StorageRemedy.Rebuild);
+            }
+
+            node = new(genesis, options, services, timetable.OrThrow(), ownStorage, ownJournal);
+            await node.BeginAsync(services.Source);
+            return node;
+        }
+        catch
+        {
+            node?.Abort();
+            if (ownJournal is not null)
+            {
+                await ownJournal.DisposeAsync();
+            }
+
+            ownStorage?.Dispose();
+            throw;
+        }
+    }
+
+    /// <summary>Somebody looks for the next block now: a chain that may rest goes on for a while after a transaction.</summary>
+    public void NoteAwaited() => Interlocked.Exchange(ref _awaitedAt, _turns.Now.UtcTicks);
+
+    /// <summary>Names where the spans of a flashblock's steps go.</summary>
+    /// <param name="spans">Those of the rollup.</param>
+    public void Trace(Spans spans) => _lane.Spans = spans;
+
+    /// <summary>Names where missing things are pulled from.</summary>
+    /// <param name="source">The source; null for none any more.</param>
+    public void Connect(IFeedSource? source)
+    {
+        _pulls.Source = source;
+        _turns.Tell(_driver.Tick);
+    }
+
+    /// <summary>Takes a transaction of a client's.</summary>
+    /// <param name="raw">EIP-2718 encoding.</param>
+    /// <param name="anchor">Hash of a block or root of a state that it was made against: where that leaves the chain before the transaction is built, it is dropped. Null for any.</param>
+    /// <returns>Completes when the transaction is durable.</returns>
+    public Task<SubmitOutcome> SubmitAsync(ReadOnlyMemory<byte> raw, Hash256? anchor = null) =>
+        _ingress.OnDiskAsync(SubmitForReceiptAsync(raw, anchor));
+
+    /// <summary>Takes the transaction of a client that waits for its flashblock, whose write covers it.</summary>
+    /// <param name="raw">EIP-2718 encoding.</param>
+    /// <param name="anchor">As for <see cref="SubmitAsync(ReadOnlyMemory{byte}, Hash256?)"/>.</param>
+    /// <returns>Completes when the transaction survives this process, which is before the disk has it.</returns>
+    public Task<SubmitOutcome> SubmitForReceiptAsync(ReadOnlyMemory<byte> raw, Hash256? anchor = null) =>
+        _ingress.SubmitAsync(raw, new InclusionTerms(anchor), isOwn: true);
+
+    /// <summary>Takes a client's conditional transaction, or transactions of a bundle: all or none.</summary>
+    /// <param name="transactions">One EIP-2718 encoding or more.</param>
+    /// <param name="conditions">When they may be included.</param>
+    /// <returns>The first refusal, or else the last transaction's outcome once all are durable.</returns>
+    public Task<SubmitOutcome> SubmitAsync(IReadOnlyList<Bytes> transactions, Conditions conditions) =>
+        _ingress.OnDiskAsync(_ingress.SubmitAsync(transactions, conditions));
+
+    /// <summary>Takes a transaction that another node accepted, from the stream.</summary>
+    /// <param name="raw">EIP-2718 encoding.</param>
+    /// <param name="anchor">What it was made against, as that node was told. Where it is not in the chain here, or not yet, the transaction is refused; it is sent again.</param>
+    /// <returns>Completes when the transaction is in the journal here.</returns>
+    public Task<SubmitOutcome> TransactionArrivedAsync(ReadOnlyMemory<byte> raw, Hash256? anchor = null) =>
+        TransactionArrivedAsync(raw, new InclusionTerms(anchor));
+
+    /// <summary>Takes a transaction that another node accepted, with the terms that it was given there.</summary>
+    public Task<SubmitOutcome> TransactionArrivedAsync(
+        ReadOnlyMemory<byte> raw, InclusionTerms terms, TermsOrigin origin = TermsOrigin.Trusted) =>
+        _ingress.SubmitAsync(raw, terms, isOwn: false, origin);
+
+    /// <summary>Takes a flashblock and what validation said, from the stream.</summary>
+    public Task<FeedOutcome> FlashblockArrivedAsync(Validated<Flashblock> flashblock) =>
+        _turns.AskAsync(now => _engine.HandleFlashblock(flashblock, now), Overloaded);
+
+    /// <summary>Takes a chunk and what validation said, from the stream.</summary>
+    public Task<FeedOutcome> ChunkArrivedAsync(Validated<ChunkProposal> proposal) =>
+        _turns.AskAsync(now => _engine.HandleChunk(proposal, now), Overloaded);
+
+    /// <summary>Takes the announcement that a chunk exists, by direct call from its slot's grain.</summary>
+    public Task<FeedOutcome> ChunkAnnouncedAsync(ulong slot, uint index, Hash256 blockHash) =>
+        _turns.AskAsync(now => _engine.HandleAnnouncement(slot, index, in blockHash, now), Overloaded);
+
+    /// <summary>Takes a certificate that was checked.</summary>
+    public Task<ChainOutcome> CertificateArrivedAsync(ChunkCertificate certificate)
+    {
+        ArgumentNullException.ThrowIfNull(certificate);
+        return _turns.AskAsync(now => _driver.HandleCertificate(certificate, now), OverloadedChain);
+    }
+
+    /// <summary>Takes a certificate of a chunk under construction that was checked.</summary>
+    /// <returns>Whether it says anything new here.</returns>
+    public Task<bool> FlashblockCertifiedAsync(FlashblockCertificate certificate)
+    {
+        ArgumentNullException.ThrowIfNull(certificate);
+        return _turns.AskAsync(now => _news.Certify(certificate, now), static () => false);
+    }
+
+    /// <summary>Takes a checkpoint proposal, also an own one: completes when it is durable, and only then an own one may go out.</summary>
+    public Task<ChainOutcome> CheckpointArrivedAsync(Validated<CheckpointProposal> proposal)
+    {
+        ArgumentNullException.ThrowIfNull(proposal.Message, nameof(proposal));
+        return _turns.AskAsync(now => _driver.HandleCheckpoint(proposal, now), OverloadedChain);
+    }
+
+    /// <summary>Takes a lock on a checkpoint that was checked. As long as it is not on L1, <see cref="ReplicaView.Locks"/> has it.</summary>
+    /// <param name="certificate">The votes.</param>
+    /// <param name="attestedAt">When the quorum's attestations were here; null where that is not known.</param>
+    public Task<ChainOutcome> LockArrivedAsync(LockCertificate certificate, DateTimeOffset? attestedAt = null)
+    {
+        ArgumentNullException.ThrowIfNull(certificate);
+        return _turns.AskAsync(now => _driver.HandleLock(certificate, attestedAt, now), OverloadedChain);
+    }
+
+    /// <summary>Takes what L1's follower reports. Follow L1 from <see cref="ReplicaView.L1Head"/>.</summary>
+    public Task<ChainOutcome> L1MovedAsync(L1Update update)
+    {
+        ArgumentNullException.ThrowIfNull(update);
+        return _turns.AskAsync(now => _driver.HandleL1(update, now));
+    }
+
+    /// <summary>Does what is due. The node does it by itself; a test may hasten it.</summary>
+    public Task TickAsync() => _turns.AskAsync(now =>
+    {
+        _driver.Tick(now);
+        return true;
+    });
+
+    /// <summary>Waits for the verdict on a chunk. The chunk is executed once for all who wait, in the same process.</summary>
+    /// <param name="chunkHash">The chunk, <see cref="ChunkHeader.Hash"/>.</param>
+    /// <param name="cancellationToken">Ends the wait.</param>
+    public Task<ChunkCheck> WaitForVerdictAsync(Hash256 chunkHash, CancellationToken cancellationToken = default) =>
+        _verdicts.WaitAsync(chunkHash, cancellationToken);
+
+    /// <summary>Waits until an execution besides the builder's has reached a flashblock that is shown here.</summary>
+    /// <param name="flashblock">The flashblock.</param>
+    /// <returns>Whether it gave the flashblock's block hash; false also if the chunk is not open any more.</returns>
+    public async Task<bool> WaitForReexecutionAsync(FlashblockPayload flashblock)
+    {
+        ArgumentNullException.ThrowIfNull(flashblock);
+        TaskCompletionSource<bool> answer = new(TaskCreationOptions.RunContinuationsAsynchronously);
+        _ = await _turns.AskAsync(_ =>
+        {
+            _second.Decide(flashblock, answer.SetResult);
+            return true;
+        });
+        return await answer.Task;
+    }
+
+    /// <summary>Executes a chunk once more for this caller alone, on a fork of its own.</summary>
+    /// <param name="proposal">A chunk whose parent is here.</param>
+    /// <param name="deadline">When to give up.</param>
+    /// <param name="cancellationToken">Ends it.</param>
+    public async Task<ChunkCheck> ExecuteIsolatedAsync(ChunkProposal proposal, DateTimeOffset deadline, CancellationToken cancellationToken = default)
+    {
+        ArgumentNullException.ThrowIfNull(proposal);
+        VerificationRequest? request = await _turns.AskAsync(_ => _chunks.Isolated(proposal, deadline));
+        Hash256 hash = proposal.Header.Block.ComputeHash();
+        if (request is null)
+        {
+            return new ChunkCheck(
+                ChunkVerdict.ParentNotFound, hash, "this node lacks the parent block or the slot's L1 messages");
+        }
+
+        _lane.Enter();
+        Interlocked.Increment(ref _isolatedExecutions);
+        try
+        {
+            return ChunkCheck.Of(proposal, hash, await _work.RunAsync(() => Task.FromResult(_verifier.Verify(request, cancellationToken))));
+        }
+        finally
+        {
+            _lane.Leave();
+        }
+    }
+
+    /// <summary>Waits until all chunks of a checkpoint are executed here, and compares the header with them.</summary>
+    /// <param name="header">The proposed checkpoint.</param>
+    /// <param name="cancellationToken">Ends the wait.</param>
+    /// <returns>The outcome; <see cref="CheckpointCheck.Unvalidated"/> after the slot's attestation deadline.</returns>
+    public Task<CheckpointCheck> WaitForCheckpointAsync(CheckpointHeader header, CancellationToken cancellationToken = default)
+    {
+        ArgumentNullException.ThrowIfNull(header);
+        return _checkpoints.WaitAsync(header, cancellationToken);
+    }
+
+    /// <summary>Whether a block stands on another, or is it; for <see cref="AttestationDuty"/>. False also where one of them is not in memory.</summary>
+    public Task<bool> StandsOnAsync(Hash256 ancestor, Hash256 descendant) => _turns.AskAsync(_ => _tree.Tips.IsAncestor(in ancestor, in descendant));
+
+    /// <summary>Whether a block that a member has signed is neither on L1 nor given up, and whether another one is on one chain with it. One question, since each waits for the disk.</summary>
+    public Task<(bool IsOpen, bool Agrees)> CompareAsync(Hash256 own, Hash256 other) => _turns.AskAsync(_ =>
+    {
+        ChainTips chain = _tree.Tips;
+        return (chain.IsAncestor(in own, chain.Tips.Proposed.Hash) && !chain.IsAncestor(in own, chain.Tips.Checkpointed.Hash), chain.IsAncestor(in own, in other) || chain.IsAncestor(in other, in own));
+    });
+
+    /// <summary>The last checkpoint on L1 with good attestations, and whether others stand above it.</summary>
+    public Task<L1Tip> FindL1TipAsync() => _turns.AskAsync(_ => _driver.FindL1Tip());
+
+    /// <summary>The checkpoint that ends with a block: the one on L1, the proposed one, or what the chunks of its slot up to the block would give.</summary>
+    /// <param name="block">Hash of the block.</param>
+    /// <returns>Hash of the checkpoint's header; null where the block is not executed here.</returns>
+    public Task<Hash256?> FindCheckpointAsync(Hash256 block) =>
+        _turns.AskAsync(_ => _tree.Find(in block) is { } executed ? _checkpoints.EndingWith(executed).Hash : (Hash256?)null);
+
+    /// <summary>Finds what a block of a slot stands on, down to L1's newest checkpoint.</summary>
+    /// <param name="slot">The slot.</param>
+    /// <param name="block">The last block that counts; those of the slot itself are passed over.</param>
+    /// <param name="chunk">The block of a sealed chunk on that one, whose prefix is wanted; null for none.</param>
+    /// <returns>No checkpoints where the block is not in memory. Those that are locked or on L1 are certified.</returns>
+    public Task<LockGround> FindGroundAsync(ulong slot, Hash256 block, Hash256? chunk = null) => _turns.AskAsync(_ =>
+    {
+        LockGround ground = new(slot, _tree.Find(in block) is { } executed ? _checkpoints.Below(executed, slot) : []);
+        return ground with
+        {
+            Prefix = chunk is { } last ? FindPrefix(in last) : null,
+            LandsFrom = _tree.Tips.LandsFrom,
+            Skipped = _tree.Tips.SkippedBy(slot, ground.AfterParent),
+            NewestVoid = _tree.Tips.VoidLocks.LastOrDefault(header => header.Slot < slot)?.Slot,
+        };
+    });
+
+    /// <summary>Finds the slots that a checkpoint skips.</summary>
+    /// <param name="slot">Its slot.</param>
+    /// <param name="parent">Hash of its parent's header.</param>
+    /// <returns>Null where the parent is neither locked nor the newest settled checkpoint.</returns>
+    public Task<SkippedSlots?> FindSkippedSlotsAsync(ulong slot, Hash256 parent) => _turns.AskAsync(_ =>
+        _tree.Tips.SlotAfter(parent) is { } from ? _tree.Tips.SkippedBy(slot, from) : default(SkippedSlots?));
+
+    /// <summary>Whether a locked checkpoint can never get to L1, so that its lock binds nobody.</summary>
+    /// <param name="checkpoint">Hash of its header.</param>
+    /// <returns>False also for one whose lock is not here.</returns>
+    public Task<bool> IsVoidAsync(Hash256 checkpoint) =>
+        _turns.AskAsync(_ => _tree.Tips.VoidLocks.Any(header => header.Hash == checkpoint));
+
+    /// <summary>Finds the slots that settled L1 blocks have passed without a checkpoint.</summary>
+    /// <returns>None where the replica is behind L1.</returns>
+    public Task<LapsedSlots> FindLapsedSlotsAsync() => _turns.AskAsync(_ => _tree.Tips.Lapsed);
+
+    /// <summary>Whether a checkpoint is in the chain for good, as far as L1 allows: locked, or deep in L1.</summary>
+    /// <param name="checkpoint">Hash of its header; zero for the chain's start.</param>
+    /// <returns>False for one that L1 takes in its slot's window only.</returns>
+    public Task<bool> IsHeldAsync(Hash256 checkpoint) => _turns.AskAsync(_ => _tree.Tips.IsHeld(in checkpoint));
+
+    /// <summary>The proposal of a slot's checkpoint, without its last chunk.</summary>
+    /// <param name="slot">The slot.</param>
+    /// <param name="checkpoint">Hash of the checkpoint's header.</param>
+    /// <returns>Null where that one is not here.</returns>
+    public Task<CheckpointProposal?> FindProposalAsync(ulong slot, Hash256 checkpoint) =>
+        _turns.AskAsync(_ => _checkpoints.Find(slot) is { } proposal && proposal.Header.Hash == checkpoint ? proposal : null);
+
+    /// <summary>Chooses the block that a slot is built on.</summary>
+    public Task<ParentChoice> ChooseParentAsync(ulong slot) =>
+        _turns.AskAsync(now => _production.ChooseParent(slot, now));
+
+    /// <summary>What the journal has of a slot that was being built when the process ended; null where nothing of it is here.</summary>
+    public Task<SlotResumption?> FindResumptionAsync(ulong slot, Address producer) =>
+        _turns.AskAsync(_ => _own.FindResumption(slot, producer, chunk => _proofs.CertificateOf(in chunk) is not null));
+
+    /// <summary>Builds a chunk, flashblock by flashblock: each is signed, journaled, shown and only then emitted. Computes beside the caller.</summary>
+    /// <param name="request">What to build. One chunk at a time.</param>
+    /// <param name="publisher">Signs and emits.</param>
+    /// <param name="cancellationToken">Stops; nothing is emitted afterwards.</param>
+    public Task<BuildOutcome> BuildAsync(BuildRequest request, IFlashblockPublisher publisher, CancellationToken cancellationToken = default)
+    {
+        ArgumentNullException.ThrowIfNull(request);
+        ArgumentNullException.ThrowIfNull(publisher);
+        return _producer.BuildAsync(request, publisher, cancellationToken);
+    }
+
+    /// <summary>Takes a signed chunk over that was built here. Its verdict waits for the second execution.</summary>
+    /// <returns>Completes when it is durable: before, it must not go out.</returns>
+    public async Task<AdoptOutcome> AdoptAsync(ChunkProposal proposal)
+    {
+        ArgumentNullException.ThrowIfNull(proposal);
+        try
+        {
+            return await _turns.AskAsync(now => _production.Adopt(proposal, now));
+        }
+        catch (StorageException exception)
+        {
+            return new AdoptOutcome.StorageFailed(exception.Message);
+        }
+    }
+
+    /// <summary>Where a transaction stands, and how it came there; null where the node never saw it, or has forgotten it.</summary>
+    public TransactionReport? FindReport(in Hash256 hash) => _reports.Find(in hash);
+
+    /// <summary>Whether the node tells it when a transaction's status changes; not any more where its block is settled.</summary>
+    public bool FollowsStatus(in Hash256 hash) => _histories.Find(in hash).Last is not null;
+
+    /// <summary>What shows that a transaction stands where its status says; null where it is in no block in memory.</summary>
+    public ProofMaterial? FindProof(in Hash256 hash) => _reports.FindProof(in hash);
+
+    /// <summary>The signed flashblocks of a chunk in memory, from index 0: to answer pulls and those who resume.</summary>
+    public ImmutableArray<Flashblock> FindFlashblocks(ulong slot, uint chunk) => _proofs.ShownOf(slot, chunk);
+
+    /// <summary>EIP-2718 encodings of those transactions that are in the pool or in blocks in memory: to answer pulls.</summary>
+    public ImmutableArray<Bytes> FindTransactions(ReadOnlySpan<Hash256> hashes) => _reports.FindTransactions(hashes);
+
+    /// <summary>Stops as a crash would: nothing is handled or shown any more, and nothing is closed.</summary>
+    public void Abort() => _turns.Stop(null);
+
+    /// <summary>Stops, and closes what the node has opened.</summary>
+    public async ValueTask DisposeAsync()
+    {
+        _turns.Stop(null);
+
+        // Nothing may read the files after they are closed; what still runs ends within a flashblock.
+        while ((_ownStorage is not null || _ownJournal is not null)
+            && (_turns.IsPumping || _lane.IsRunning || _secondLane.IsRunning || _reviewLane.IsRunning))
+        {
+            await Task.Delay(TimeSpan.FromMilliseconds(1), TimeProvider.System);
+        }
+
+        if (_ownJournal is not null)
+        {
+            await _ownJournal.DisposeAsync();
+        }
+
+        _promises.Dispose();
+        _termFile?.Dispose();
+        _ownStorage?.Dispose();
+    }
+
+    private static FeedOutcome Overloaded() => new FeedOutcome.LimitReached(nameof(ReplicaOptions.MaxInbox));
+
+    private static ChainOutcome OverloadedChain() => new ChainOutcome.LimitReached(nameof(ReplicaOptions.MaxInbox));
+
+    private static void CheckGenesis(IChainStorage storage, GenesisConfig genesis, string folder)
+    {
+        storage.Initialize(genesis);
+
+        // Block 0 may be gone from a pruned store; the state's own checks then have to do.
+        if (storage.TryGetHeader(0) is { } stored && stored != GenesisBlock.HeaderOf(genesis, stored.StateRoot))
+        {
+            throw new StorageException(
+                StorageFault.VersionMismatch,
+                folder,
+                $"The folder belongs to another rollup: its block 0 is {stored.ComputeHash()}.",
+                "Use another folder, or the genesis file that the folder was made with.");
+        }
+    }
+
+    private async Task BeginAsync(IFeedSource? source)
+    {
+        await _journal.BeginAsync(new ChainStart(_tree.Chain[0].Id), _turns.Now);
+        _newReplay().Run(Options.RequiresJournal);
+        _pulls.Source = source;
+        Pool.ObserveDrops(_ingress.OnPoolChanged);
+        _turns.StartTimer();
+        _turns.Tell(_terms.EndIfCutShort);
+        await TickAsync();
+    }
+}

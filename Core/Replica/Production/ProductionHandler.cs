@@ -1,0 +1,98 @@
+using Cloud.Execution.Building;
+using Cloud.Protocol.Flashblocks;
+using Cloud.Protocol.Messages;
+using Cloud.Protocol.Primitives;
+using Cloud.Protocol.Tallies;
+using Cloud.Protocol.Validation;
+using Cloud.Replica.Chain;
+using Cloud.Replica.Feed;
+using Cloud.Replica.Journaling;
+
+namespace Cloud.Replica.Node;
+
+/// <summary>The steps of block production that read or change the chain. Called in turns only.</summary>
+internal sealed class ProductionHandler(
+    OwnChunks own, OwnTerms terms, ChainEngine engine, BlockTree tree, SecondExecutions second, NodeJournal journal)
+{
+    private volatile bool _isSynced = true;
+
+    /// <summary>False while the node must first catch up with L1. Safe for use by several threads.</summary>
+    internal bool IsSynced
+    {
+        get => _isSynced;
+        set => _isSynced = value;
+    }
+
+    /// <summary>Chooses the block that a slot is built on.</summary>
+    internal ParentChoice ChooseParent(ulong slot, DateTimeOffset now) =>
+        engine.IsRebuildNeeded ? new ParentChoice.NotSynced("the node must be rebuilt from L1")
+        : !IsSynced ? new ParentChoice.NotSynced("the node has not caught up with L1 since its start")
+        : tree.Tips.IsBehindL1 ? new ParentChoice.NotSynced("this node lacks the chunks of a checkpoint on L1")
+        : tree.Tips.IsBehindLocks ? new ParentChoice.NotSynced("this node lacks the chunks of a locked checkpoint")
+        : own.ChooseParent(slot, now);
+
+    /// <summary>Journals a flashblock. It must not be signed before the turn is durable.</summary>
+    /// <returns>False if another one may be signed at its position.</returns>
+    internal bool Intend(FlashblockPayload payload, DateTimeOffset now)
+    {
+        // A compaction puts the term behind the flashblocks that it keeps, so a replay refuses none of them.
+        if (!terms.TryClaim(payload))
+        {
+            return false;
+        }
+
+        journal.Record(new NodeRecord.Intended(now, payload));
+        own.Intend(payload);
+        terms.Journaled(payload);
+        return true;
+    }
+
+    /// <summary>Publishes a flashblock that this node built and signed.</summary>
+    /// <returns>Null if it is shown. Otherwise how the build ends, and the signature must not leave.</returns>
+    internal BuildOutcome? Publish(Flashblock flashblock, ChunkPrefix built, DateTimeOffset now)
+    {
+        if (!terms.TryClaim(flashblock.Payload))
+        {
+            return new BuildOutcome.SigningRefused(flashblock.Payload.Index);
+        }
+
+        bool isJournaled = false;
+        FeedOutcome outcome = engine.ShowOwn(flashblock, built, Shown, now);
+        return isJournaled ? null : new BuildOutcome.Superseded(outcome);
+
+        void Shown(ulong slot, uint chunk)
+        {
+            own.Shown(slot, chunk);
+            terms.Journaled(flashblock.Payload);
+            isJournaled = true;
+        }
+    }
+
+    /// <summary>Adds a signed chunk that this node built to the chain.</summary>
+    internal AdoptOutcome Adopt(ChunkProposal proposal, DateTimeOffset now)
+    {
+        Hash256 hash = proposal.Header.Block.ComputeHash();
+        if (tree.Find(in hash)?.Proposal?.Header.Hash == proposal.Header.Hash)
+        {
+            return AdoptOutcome.Adopted.Instance;
+        }
+
+        if (own.FindBuilt(proposal, in hash) is not { } block)
+        {
+            return AdoptOutcome.NotBuiltHere.Instance;
+        }
+
+        block.Second = second.Of(block);
+        ChainOutcome outcome = engine.Add(block, now);
+        if (outcome is not ChainOutcome.Accepted)
+        {
+            return new AdoptOutcome.Refused(outcome);
+        }
+
+        // The feed gets it too, so that its echo from the stream is a duplicate and a different one is evidence.
+        Validity accepted = new Validity.Accepted(proposal.Header.Producer);
+        engine.HandleChunk(new Validated<ChunkProposal>(proposal.WithoutBodies(), accepted), now);
+        own.ForgetBuiltThrough(block.Number);
+        return AdoptOutcome.Adopted.Instance;
+    }
+}

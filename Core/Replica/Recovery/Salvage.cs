@@ -1,0 +1,65 @@
+using System.Collections.Immutable;
+using Cloud.Execution.Blocks;
+using Cloud.Protocol.Blocks;
+using Cloud.Protocol.Primitives;
+using Cloud.Replica.Chains;
+using Cloud.Replica.Journaling;
+using Cloud.Replica.Views;
+using Cloud.Storage;
+using Cloud.Storage.Journals;
+using Cloud.Storage.Lmdb;
+
+namespace Cloud.Replica.Recovery;
+
+/// <summary>Reads what is intact in a replica's folder that a repair has set aside.</summary>
+internal static class Salvage
+{
+    /// <summary>The journal's records, oldest first.</summary>
+    internal static List<NodeRecord> ReadJournal(string folder)
+    {
+        SortedDictionary<long, NodeRecord> records = [];
+        foreach (JournalRecord stored in Journal.Salvage(ReplicaFolder.JournalOf(folder)))
+        {
+            if (NodeRecordCodec.Decode(stored.Content.Span, SubmittedBefore) is { } record)
+            {
+                records[stored.Sequence] = record;
+            }
+
+            Bytes? SubmittedBefore(long distance) =>
+                records.GetValueOrDefault(stored.Sequence - distance) is NodeRecord.Submitted submitted
+                    ? submitted.Raw
+                    : default(Bytes?);
+        }
+
+        return [.. records.Values.Select(static record => record is NodeRecord.Copy copy ? copy.Record : record)];
+    }
+
+    /// <summary>The settled blocks that the rebuilt chain does not have, oldest first.</summary>
+    internal static ImmutableArray<Block> ReadRevertedBlocks(string folder, ReplicaView view)
+    {
+        Stack<Block> reverted = [];
+        string blocks = ReplicaFolder.BlocksOf(folder);
+        try
+        {
+            if (LmdbEnvironment.Exists(blocks))
+            {
+                LmdbEnvironment.CheckPages(blocks, StorageRemedy.Rebuild, long.MaxValue);
+                using BlockStore store = BlockStore.OpenReadOnly(blocks);
+                for (ulong number = store.Head ?? 0;
+                    number > view.Oldest && store.TryGetBlock(number) is { } block
+                        && view.FindHeader(number)?.ComputeHash() != block.Hash;
+                    number--)
+                {
+                    reverted.Push(block);
+                }
+            }
+        }
+        catch (StorageException damage) when (damage.Fault is StorageFault.CorruptFile or StorageFault.VersionMismatch)
+        {
+            // This store is why the folder was set aside. Its blocks were on L1, which has given them back.
+            return [.. reverted];
+        }
+
+        return [.. reverted];
+    }
+}

@@ -1,0 +1,126 @@
+using System.Collections.Immutable;
+using Cloud.Protocol.Primitives;
+using Cloud.Replica.Chain;
+using Cloud.Replica.Chains;
+using Cloud.Replica.Events;
+using Cloud.Replica.Journaling;
+using Cloud.Replica.Node;
+using Cloud.Replica.Turns;
+using Cloud.Replica.Views;
+
+namespace Cloud.Replica.Settling;
+
+/// <summary>Moves settled and parked blocks from memory to storage, and releases what was kept for them.</summary>
+internal sealed class SettledBlocks(
+    BlockTree tree,
+    IChainStorage storage,
+    NodeJournal journal,
+    JournalCompaction compaction,
+    TurnQueue turns,
+    WorkLane lane,
+    CurrentView view,
+    ChunkVerdicts verdicts,
+    CheckpointBook checkpoints,
+    AttestedFlashblocks attested,
+    ProofBook proofs,
+    TransactionHistories histories)
+{
+    /// <summary>Raised in a turn with the transactions of each parked block, once the storage has them.</summary>
+    internal event Action<ImmutableArray<Hash256>>? Released;
+
+    /// <summary>Reports on the transactions of parked blocks from then on.</summary>
+    internal ParkedStatuses ParkedStatuses => field ??= new(tree, storage, journal);
+
+    /// <summary>Queues settled chunks for the storage, which has the parked ones already.</summary>
+    internal void Settle(ImmutableArray<ChainChunk> chunks, DateTimeOffset now)
+    {
+        tree.QueueThrough(chunks[^1].Block);
+        if (tree.Unpark(chunks[^1].Block.Number) is { } last)
+        {
+            view.Change();
+            journal.Raise(new ReplicaEvent.Stored(last), now);
+        }
+    }
+
+    /// <summary>Stores what is queued. While a journal is replayed, at once.</summary>
+    internal void Store()
+    {
+        if (tree.BeginStoring() is not { } blocks)
+        {
+            return;
+        }
+
+        ulong settled = tree.Tips.Floor.Number;
+        if (journal.IsReplaying)
+        {
+            storage.Store(blocks, settled);
+            Stored(blocks, journal.ReplayTime);
+            return;
+        }
+
+        lane.Enqueue(
+            () =>
+            {
+                storage.Store(blocks, settled);
+                return blocks;
+            },
+            (result, now) =>
+            {
+                if (result is Exception defect)
+                {
+                    throw new InvalidOperationException("Settled blocks cannot be stored.", defect);
+                }
+
+                Stored(blocks, now);
+            });
+    }
+
+    private void Stored(ExecutedBlock[] blocks, DateTimeOffset now)
+    {
+        ExecutedBlock last = blocks[^1];
+        foreach (ExecutedBlock old in tree.EndStoring(blocks))
+        {
+            if (old.Proposal is { } proposal)
+            {
+                verdicts.Forget(proposal.Header.Hash);
+            }
+        }
+
+        ulong settled = tree.Tips.Floor.Number;
+        foreach (ExecutedBlock parked in blocks.Where(block => block.Number > settled))
+        {
+            Released?.Invoke(parked.Proposal!.Header.Transactions);
+        }
+
+        // After the turn's statuses are shown, so that none of them comes back.
+        turns.Afterwards(() => ForgetHistories(blocks));
+        proofs.ForgetThrough(last.Number, last.Slot ?? 0);
+        checkpoints.ForgetThrough(last.Slot ?? 0);
+        attested.ForgetThrough((last.Slot ?? 0) == 0 ? 0 : last.Slot!.Value - 1);
+        view.Change();
+        if (Array.FindLast(blocks, block => block.Number <= settled) is { } newest)
+        {
+            journal.Raise(new ReplicaEvent.Stored(newest.Id), now);
+        }
+
+        if (tree.HasUnstored)
+        {
+            Store();
+        }
+        else
+        {
+            compaction.CompactIfLong(now);
+        }
+    }
+
+    private void ForgetHistories(ExecutedBlock[] blocks)
+    {
+        foreach (ExecutedBlock block in blocks)
+        {
+            foreach (Hash256 transaction in block.Proposal?.Header.Transactions ?? [])
+            {
+                histories.Remove(transaction);
+            }
+        }
+    }
+}
