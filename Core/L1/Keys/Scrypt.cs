@@ -5,7 +5,11 @@ using System.Security.Cryptography;
 
 namespace Cloud.Settlement.Keys;
 
-/// <summary>The key derivation function scrypt (RFC 7914). The framework does not have it.</summary>
+/// <summary>The key derivation function scrypt (RFC 7914).</summary>
+/// <remarks>
+/// BouncyCastle rejects r = 1 with n from 65,536 on. Keystores have these values, among them the example of the Web3
+/// Secret Storage Definition.
+/// </remarks>
 internal static class Scrypt
 {
     private const int BlockWords = 16;

@@ -1,5 +1,3 @@
-using Cloud.Execution.Evm;
-
 namespace Cloud.Execution.Evm.Precompiles;
 
 /// <summary>0x04: returns its input.</summary>

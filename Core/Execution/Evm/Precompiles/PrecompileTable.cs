@@ -1,4 +1,3 @@
-using Cloud.Execution.Evm;
 using Cloud.Protocol.Primitives;
 
 namespace Cloud.Execution.Evm.Precompiles;

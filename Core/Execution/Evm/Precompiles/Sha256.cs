@@ -1,5 +1,4 @@
 using System.Security.Cryptography;
-using Cloud.Execution.Evm;
 
 namespace Cloud.Execution.Evm.Precompiles;
 
