@@ -1,5 +1,5 @@
-using Cloud.Cli;
 using Cloud.Cli.CommandLine;
+using Cloud.Cli.Commands;
 using Spectre.Console;
 
 LineEnds.RemoveFromVariables();

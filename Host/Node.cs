@@ -22,6 +22,8 @@ internal static class Node
     private const int CouldNotStart = 1;
     private const int BrokePromise = 3;
 
+    private static readonly ProgressWriter Progress = new(Console.Out, ProgressWriter.TerminalColumns);
+
     /// <summary>Runs until the token is cancelled, the process is asked to end, or the load is over.</summary>
     /// <param name="options">What is asked for.</param>
     /// <param name="cancellationToken">Ends the run.</param>
@@ -258,7 +260,7 @@ internal static class Node
         return BrokePromise;
     }
 
-    private static void Say(string what) => Console.WriteLine($"== {what}");
+    private static void Say(string what) => Progress.Write($"== {what}");
 
     private static int Fail(string what, string remedy)
     {

@@ -100,7 +100,7 @@ internal sealed class ChallengeReport(Terminal terminal, SignedPromise promise, 
             });
         }
 
-        return _failures.Count > 0 ? CloudCommand.Unusable : _deeds.Count > 0 ? CloudCommand.Right : CloudCommand.Wrong;
+        return _failures.Count > 0 ? ExitCode.Unusable : _deeds.Count > 0 ? ExitCode.Right : ExitCode.Wrong;
     }
 
     private void Add(Deed deed, string text)

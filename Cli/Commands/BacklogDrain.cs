@@ -33,12 +33,12 @@ internal sealed class BacklogDrain(Terminal terminal, GatewayClient gateway, Pay
         {
             terminal.Json(new { first.Slot, first.Checkpoint, first.Transaction, first.GasUsed, posted = _posted });
         }
-        else if (_posted.Count == 0 && code == CloudCommand.Right)
+        else if (_posted.Count == 0 && code == ExitCode.Right)
         {
             terminal.Console.WriteLine("nothing is missing on L1");
         }
 
-        return code == CloudCommand.Unusable && _posted.Count > 0 ? CloudCommand.Wrong : code;
+        return code == ExitCode.Unusable && _posted.Count > 0 ? ExitCode.Wrong : code;
     }
 
     /// <summary>Posts, and reports only failures if the output is JSON.</summary>
@@ -54,7 +54,7 @@ internal sealed class BacklogDrain(Terminal terminal, GatewayClient gateway, Pay
             if (document is not { } answer)
             {
                 terminal.Fail(refusal!, GatewayClient.UnreachableRemedy);
-                return CloudCommand.Unusable;
+                return ExitCode.Unusable;
             }
 
             // A gateway of an older release names no last slot, and gets one checkpoint posted.
@@ -63,7 +63,7 @@ internal sealed class BacklogDrain(Terminal terminal, GatewayClient gateway, Pay
             end ??= last;
             if (last is null || next > end)
             {
-                return CloudCommand.Right;
+                return ExitCode.Right;
             }
 
             if (answer.GetProperty("publication").GetString() is not { } encoded
@@ -74,7 +74,7 @@ internal sealed class BacklogDrain(Terminal terminal, GatewayClient gateway, Pay
             }
 
             int code = await PostAsync(encoded, cancellationToken).ConfigureAwait(false);
-            if (code != CloudCommand.Right || _posted[^1].Slot >= end)
+            if (code != ExitCode.Right || _posted[^1].Slot >= end)
             {
                 return code;
             }
@@ -85,7 +85,7 @@ internal sealed class BacklogDrain(Terminal terminal, GatewayClient gateway, Pay
         terminal.Fail(
             $"the gateway has locked checkpoints up to slot {end}, and does not give the next one",
             "check that it follows L1 and has the blobs, or name another gateway with --url");
-        return CloudCommand.Unusable;
+        return ExitCode.Unusable;
     }
 
     private static ulong? SlotOf(JsonElement answer, string name) =>
@@ -100,7 +100,7 @@ internal sealed class BacklogDrain(Terminal terminal, GatewayClient gateway, Pay
             terminal.Fail(
                 $"the gateway gives no checkpoint of the rollup {rollup}",
                 "name another gateway with --url, or the rollup that it serves with --rollup");
-            return CloudCommand.Unusable;
+            return ExitCode.Unusable;
         }
 
         if (_poster is null)
@@ -109,7 +109,7 @@ internal sealed class BacklogDrain(Terminal terminal, GatewayClient gateway, Pay
             if (await L1Options.OpenAsync(terminal, client, payer.Key, cancellationToken).ConfigureAwait(false)
                 is not { } sender)
             {
-                return CloudCommand.Unusable;
+                return ExitCode.Unusable;
             }
 
             _poster = new(new ContractCaller(sender, client, rollup), payer.Key, publication.Checkpoint.Lock.Context);
@@ -128,15 +128,15 @@ internal sealed class BacklogDrain(Terminal terminal, GatewayClient gateway, Pay
                         $"the checkpoint of slot {header.Slot} is on L1: transaction {receipt.TransactionHash}");
                 }
 
-                return CloudCommand.Right;
+                return ExitCode.Right;
             case ContractCallOutcome.Refused refused:
                 terminal.Fail(
                     $"the checkpoint of slot {header.Slot} cannot be posted: {refused.Reason}",
                     $"nothing was sent; somebody else may have posted it, check with {Launcher.Cli} status");
-                return CloudCommand.Wrong;
+                return ExitCode.Wrong;
             case ContractCallOutcome.Delayed delayed:
                 terminal.Fail(delayed.Reason, "try again; what is on L1 already is never posted twice");
-                return CloudCommand.Wrong;
+                return ExitCode.Wrong;
             default:
                 throw new InvalidOperationException("An outcome of an unknown kind.");
         }

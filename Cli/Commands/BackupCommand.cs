@@ -45,9 +45,9 @@ internal static class BackupCommand
             string? store = arguments.GetValue(snapshot);
             using FailoverJsonRpc? rpc = store is null ? null : L1Options.Connect(terminal, arguments.GetValue(l1));
             RollupDeployment? restored = null;
-            if ((store is not null && rpc is null) || Run(terminal, Restore) != CloudCommand.Right)
+            if ((store is not null && rpc is null) || Run(terminal, Restore) != ExitCode.Right)
             {
-                return CloudCommand.Unusable;
+                return ExitCode.Unusable;
             }
 
             if (rpc is not null)
@@ -58,7 +58,7 @@ internal static class BackupCommand
                     .ConfigureAwait(false) is not { } used)
                 {
                     terminal.Warn("the keys are restored; the node uses Silo:Snapshots, or executes the whole chain");
-                    return CloudCommand.Unusable;
+                    return ExitCode.Unusable;
                 }
 
                 terminal.Say($"its chain starts at checkpoint {used.Checkpoint}, which L1 has proven");
@@ -66,7 +66,7 @@ internal static class BackupCommand
 
             terminal.Console.WriteLine($"run it with: {Launcher.Node} --l1 URL --l1-beacon URL --data {folder}");
             terminal.Say("the restore is complete when that node has built a block: /health/ready then answers 200");
-            return CloudCommand.Right;
+            return ExitCode.Right;
 
             void Restore()
             {
@@ -85,12 +85,12 @@ internal static class BackupCommand
         try
         {
             action();
-            return CloudCommand.Right;
+            return ExitCode.Right;
         }
         catch (StorageException exception)
         {
             terminal.Fail($"{exception.File}: {exception.Rule}", exception.Remedy);
-            return CloudCommand.Unusable;
+            return ExitCode.Unusable;
         }
     }
 }

@@ -73,7 +73,7 @@ internal sealed class BridgeOptions
         if (RollupOptions.Find(terminal, arguments.GetValue(_rollup), arguments.GetRequiredValue(_data))
             is not { } named)
         {
-            return CloudCommand.Unusable;
+            return ExitCode.Unusable;
         }
 
         string url = arguments.GetRequiredValue(_url);
@@ -81,7 +81,7 @@ internal sealed class BridgeOptions
         using GatewayClient? gateway = payer is null ? null : CommonOptions.Connect(terminal, url);
         if (payer is null || gateway is null)
         {
-            return CloudCommand.Unusable;
+            return ExitCode.Unusable;
         }
 
         return await payer.RunAsync(terminal, named.Rollup, named.Deployment, RunOnAsync, cancellationToken)

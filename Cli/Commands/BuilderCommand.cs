@@ -97,7 +97,7 @@ internal sealed class BuilderCommand(Terminal terminal)
             }
             catch (OperationCanceledException) when (cancellationToken.IsCancellationRequested)
             {
-                return CloudCommand.Right;
+                return ExitCode.Right;
             }
         });
         return command;
@@ -113,7 +113,7 @@ internal sealed class BuilderCommand(Terminal terminal)
         if ((arguments.GetValue(_policy) is { } file ? PolicyFile.Load(terminal, file) : new TipPolicy())
             is not { } policy)
         {
-            return CloudCommand.Unusable;
+            return ExitCode.Unusable;
         }
 
         string listen = arguments.GetValue(_listen)!.GetLeftPart(UriPartial.Authority);
@@ -144,16 +144,16 @@ internal sealed class BuilderCommand(Terminal terminal)
             .ConfigureAwait(false);
         if (builder.Replica.Completion.Exception?.GetBaseException() is not { } failure)
         {
-            return CloudCommand.Right;
+            return ExitCode.Right;
         }
 
         terminal.Fail($"the builder has stopped: {failure.Message}", "start it again; the sequencer goes on meanwhile");
-        return CloudCommand.Wrong;
+        return ExitCode.Wrong;
     }
 
     private int Fail(string what, string remedy)
     {
         terminal.Fail(what, remedy);
-        return CloudCommand.Unusable;
+        return ExitCode.Unusable;
     }
 }

@@ -63,7 +63,7 @@ internal sealed class ChallengeCommand(Terminal terminal)
         if (await ReadAsync(arguments.GetRequiredValue(_proof), cancellationToken).ConfigureAwait(false)
             is not { } promise)
         {
-            return CloudCommand.Unusable;
+            return ExitCode.Unusable;
         }
 
         List<SignedStatement> signatures = [];
@@ -71,7 +71,7 @@ internal sealed class ChallengeCommand(Terminal terminal)
         {
             if (await ReadAsync(file, cancellationToken).ConfigureAwait(false) is not { } other)
             {
-                return CloudCommand.Unusable;
+                return ExitCode.Unusable;
             }
 
             if (other.Proof.Context != promise.Proof.Context)
@@ -90,14 +90,14 @@ internal sealed class ChallengeCommand(Terminal terminal)
             {
                 if (CommonOptions.Connect(terminal, url) is not { } gateway)
                 {
-                    return CloudCommand.Unusable;
+                    return ExitCode.Unusable;
                 }
 
                 witnesses.Add(new GatewayWitness(terminal, gateway, promise));
             }
 
             using Payer? payer = OpenPayer(arguments);
-            return payer is null ? CloudCommand.Unusable : await payer.RunAsync(
+            return payer is null ? ExitCode.Unusable : await payer.RunAsync(
                 terminal,
                 promise.Proof.Context.Rollup,
                 null,
@@ -140,7 +140,7 @@ internal sealed class ChallengeCommand(Terminal terminal)
         if (await L1Options.OpenAsync(terminal, client, payer.Key, cancellationToken).ConfigureAwait(false)
             is not L1Sender sender)
         {
-            return CloudCommand.Unusable;
+            return ExitCode.Unusable;
         }
 
         bool isDryRun = arguments.GetValue(_dryRun);
@@ -186,7 +186,7 @@ internal sealed class ChallengeCommand(Terminal terminal)
 
                 BacklogDrain drain = new(terminal, witness.Gateway, payer, rollup.Address, isJson: true);
                 int code = await drain.PostAllAsync(promise.Slot, cancellationToken).ConfigureAwait(false);
-                hasFailed |= code != CloudCommand.Right;
+                hasFailed |= code != ExitCode.Right;
                 foreach ((ulong posted, L1Receipt receipt) in drain.Receipts)
                 {
                     report.Add(new ChallengeStep.Posted(posted, L1Expense.Of(receipt)));

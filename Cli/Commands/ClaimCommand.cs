@@ -51,19 +51,19 @@ internal static class ClaimCommand
             DirectoryInfo folder = arguments.GetRequiredValue(data);
             if (RollupOptions.Find(terminal, null, folder) is not { Deployment: { } deployment })
             {
-                return CloudCommand.Unusable;
+                return ExitCode.Unusable;
             }
 
             if (deployment.Portal is not { } portal)
             {
                 terminal.Fail($"the rollup {deployment.Genesis.Rollup} has a contract version without payouts", "this feature needs a new deployment");
-                return CloudCommand.Unusable;
+                return ExitCode.Unusable;
             }
 
             using Payer? paying = payer.Open(terminal, arguments);
             if (paying is null)
             {
-                return CloudCommand.Unusable;
+                return ExitCode.Unusable;
             }
 
             return await paying.RunAsync(terminal, deployment.Genesis.Rollup, deployment, OpenAsync, cancellationToken)
@@ -124,7 +124,7 @@ internal static class ClaimCommand
                     installer => installer.InstallStateAsync(rebuilt, cancellationToken),
                     ended.Number).ConfigureAwait(false) is null)
             {
-                return CloudCommand.Unusable;
+                return ExitCode.Unusable;
             }
 
             using WorldState world = RebuiltRollup.OpenWorld(rebuilt, deployment.Genesis);
@@ -183,7 +183,7 @@ internal static class ClaimCommand
                     "the chain goes on: its last proof, or its veto, is not old enough",
                     $"withdraw with {Launcher.Cli} withdraw; "
                         + $"without another proof the chain can be ended from {from} on",
-                    CloudCommand.Wrong);
+                    ExitCode.Wrong);
             default:
                 return (await session.On(session.L1)
                     .SendAsync("the transaction that ends the chain", close, "try again", cancellationToken)

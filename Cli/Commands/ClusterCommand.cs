@@ -18,17 +18,17 @@ internal static class ClusterCommand
             if (Environment.GetEnvironmentVariable(ConnectionVariable) is not { Length: > 0 } connection)
             {
                 terminal.Fail($"{ConnectionVariable} is not set", $"set it to {DatabaseConnection.Forms}");
-                return CloudCommand.Unusable;
+                return ExitCode.Unusable;
             }
 
             if (await ClusterTables.CreateAsync(connection, cancellationToken).ConfigureAwait(false) is { } fault)
             {
                 terminal.Fail($"the tables cannot be created: {fault}", $"check that the database runs, that {ConnectionVariable} is right, and that its user may create tables");
-                return CloudCommand.Unusable;
+                return ExitCode.Unusable;
             }
 
             terminal.Output.WriteLine("the database is ready for the silos");
-            return CloudCommand.Right;
+            return ExitCode.Right;
         });
         return new Command("cluster", "Manages the database that a cluster's silos share.") { init };
     }

@@ -97,13 +97,13 @@ internal static class DeployCommand
             plan = safeguards.ApplyTo(plan, arguments);
             if (!Fits(terminal, plan, arguments.GetValue(network)))
             {
-                return CloudCommand.Unusable;
+                return ExitCode.Unusable;
             }
 
             using FailoverJsonRpc? rpc = L1Options.Connect(terminal, arguments.GetValue(l1));
             if (rpc is null)
             {
-                return CloudCommand.Unusable;
+                return ExitCode.Unusable;
             }
 
             L1Client client = new(rpc);
@@ -134,7 +134,7 @@ internal static class DeployCommand
             catch (StorageException exception)
             {
                 terminal.Fail($"{exception.File}: {exception.Rule}", exception.Remedy);
-                return CloudCommand.Unusable;
+                return ExitCode.Unusable;
             }
         });
         return command;
@@ -178,7 +178,7 @@ internal static class DeployCommand
         terminal.Fail(
             $"{network} is chain {(ulong)network}, but {client.Endpoint} is on chain {chainId}, so nothing was sent",
             $"name an endpoint of {network} with --l1, or change --network");
-        return CloudCommand.Unusable;
+        return ExitCode.Unusable;
     }
 
     private static bool HoldsRollup(Terminal terminal, DirectoryInfo data)
@@ -196,7 +196,7 @@ internal static class DeployCommand
         Terminal terminal, RollupPlan plan, L1Client client, DirectoryInfo data, bool isJson,
         CancellationToken cancellationToken) =>
         HoldsRollup(terminal, data)
-            ? Task.FromResult(CloudCommand.Unusable)
+            ? Task.FromResult(ExitCode.Unusable)
             : DeployDryRun.RunAsync(terminal, client, plan, data.FullName, isJson, cancellationToken);
 
     private static async Task<int> RunAsync(
@@ -205,32 +205,32 @@ internal static class DeployCommand
     {
         if (KeyOptions.ReadPayer(terminal, keystore, passwordFile, L1Options.PayerVariable) is not { } payer)
         {
-            return CloudCommand.Unusable;
+            return ExitCode.Unusable;
         }
 
         using DirectoryLock folder = DirectoryLock.Take(data.FullName);
         if (HoldsRollup(terminal, data))
         {
-            return CloudCommand.Unusable;
+            return ExitCode.Unusable;
         }
 
         bool isSealing = passwordFile is not null || Environment.GetEnvironmentVariable(KeyOptions.PasswordVariable) is { Length: > 0 };
         string? password = isSealing ? KeyOptions.ReadPassword(terminal, passwordFile, isNew: !RollupKeys.IsSealed(Path.Combine(data.FullName, RollupKeys.FileName))) : null;
         if (isSealing && password is null)
         {
-            return CloudCommand.Unusable;
+            return ExitCode.Unusable;
         }
 
         RollupKeys keys = RollupKeys.LoadOrCreate(Path.Combine(data.FullName, RollupKeys.FileName), plan.CommitteeSize, password);
         if (keys.Validators.Length != plan.CommitteeSize)
         {
             terminal.Fail($"{data.FullName} holds the keys of {keys.Validators.Length} validators", $"give --committee {keys.Validators.Length}, or name another folder with --data");
-            return CloudCommand.Unusable;
+            return ExitCode.Unusable;
         }
 
         int code = await DeployAsync(terminal, plan, keys, client, payer, data, isJson, cancellationToken)
             .ConfigureAwait(false);
-        if (code == CloudCommand.Right && password is null && !isJson)
+        if (code == ExitCode.Right && password is null && !isJson)
         {
             terminal.Console.WriteLine($"its keys are unencrypted: start with --password-file or {KeyOptions.PasswordVariable} to encrypt them");
         }
@@ -253,13 +253,14 @@ internal static class DeployCommand
         }
 
         RollupProvisioner provisioner = new(client, l1ChainId, payer, Poll, terminal.Time);
+        IAnsiConsoleOutput console = terminal.Console.Profile.Out;
+        ProgressWriter progress = new(console.Writer, console.IsTerminal ? ProgressWriter.TerminalColumns : null);
         ProvisioningOutcome outcome = await provisioner.DeployIntoAsync(
-            data.FullName, plan, keys, isJson ? null : step => terminal.Console.WriteLine(step), cancellationToken)
-                .ConfigureAwait(false);
+            data.FullName, plan, keys, isJson ? null : progress.Write, cancellationToken).ConfigureAwait(false);
         if (outcome is ProvisioningOutcome.Failed failed)
         {
             terminal.Fail(failed.What, failed.Remedy);
-            return CloudCommand.Unusable;
+            return ExitCode.Unusable;
         }
 
         RollupDeployment deployment = ((ProvisioningOutcome.Deployed)outcome).Deployment;
@@ -289,6 +290,6 @@ internal static class DeployCommand
             terminal.Console.WriteLine($"run it with: {Launcher.Node} --l1 URL --data {data.FullName}");
         }
 
-        return CloudCommand.Right;
+        return ExitCode.Right;
     }
 }

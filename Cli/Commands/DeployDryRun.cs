@@ -51,7 +51,7 @@ internal static class DeployDryRun
                     breakEvenTps = operation.BreakEven,
                 },
             });
-            return CloudCommand.Right;
+            return ExitCode.Right;
         }
 
         Table table = new Table().Border(TableBorder.Simple).AddColumn("step")
@@ -76,7 +76,7 @@ internal static class DeployDryRun
             ? $"it breaks even at {Rate(rate)} transfers a second, at a base fee of {floor} gwei"
             : $"no load breaks even: the base fee's greatest floor, {floor} gwei, does not pay for a transfer's data");
         terminal.Console.WriteLine("nothing was sent");
-        return CloudCommand.Right;
+        return ExitCode.Right;
     }
 
     private static object DocumentOf(OperatingCost.Day day) =>

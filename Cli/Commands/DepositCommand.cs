@@ -52,7 +52,7 @@ internal static class DepositCommand
         {
             if (ReadCalldata(terminal, arguments.GetValue(call)) is not { } payload)
             {
-                return Task.FromResult(CloudCommand.Unusable);
+                return Task.FromResult(ExitCode.Unusable);
             }
 
             bool needsGateway = arguments.GetValue(token) is not null;

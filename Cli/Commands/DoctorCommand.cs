@@ -52,7 +52,7 @@ internal static class DoctorCommand
         {
             if (client is null)
             {
-                return CloudCommand.Unusable;
+                return ExitCode.Unusable;
             }
 
             await AskAsync(terminal, client, findings, cancellationToken).ConfigureAwait(false);
@@ -65,7 +65,7 @@ internal static class DoctorCommand
     {
         if (RollupOptions.Find(terminal, null, data) is not { Deployment: { } deployment })
         {
-            return CloudCommand.Unusable;
+            return ExitCode.Unusable;
         }
 
         try
@@ -77,7 +77,7 @@ internal static class DoctorCommand
         catch (StorageException exception)
         {
             terminal.Fail($"{exception.File}: {exception.Rule}", exception.Remedy);
-            return CloudCommand.Unusable;
+            return ExitCode.Unusable;
         }
     }
 
@@ -99,7 +99,7 @@ internal static class DoctorCommand
             }
         }
 
-        return findings.TrueForAll(finding => finding.Remedy is null) ? CloudCommand.Right : CloudCommand.Wrong;
+        return findings.TrueForAll(finding => finding.Remedy is null) ? ExitCode.Right : ExitCode.Wrong;
     }
 
     private static Finding Library(string name, Action load)

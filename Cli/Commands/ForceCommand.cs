@@ -39,7 +39,7 @@ internal static class ForceCommand
         {
             if (DepositCommand.ReadCalldata(terminal, arguments.GetValue(call)) is not { } payload)
             {
-                return Task.FromResult(CloudCommand.Unusable);
+                return Task.FromResult(ExitCode.Unusable);
             }
 
             L2Message message = new(

@@ -52,7 +52,7 @@ internal static class GovernCommand
                     GovernReport.Lines(state, details).ToList().ForEach(terminal.Say);
                 }
 
-                return CloudCommand.Right;
+                return ExitCode.Right;
             },
             token));
         return command;

@@ -65,13 +65,13 @@ internal sealed class GovernOptions(Terminal terminal)
         if (RollupOptions.Find(terminal, arguments.GetValue(_rollup), arguments.GetRequiredValue(_data))
             is not var (address, deployment))
         {
-            return CloudCommand.Unusable;
+            return ExitCode.Unusable;
         }
 
         using FailoverJsonRpc? rpc = L1Options.Connect(terminal, arguments.GetValue(_payer.L1));
         if (rpc is null)
         {
-            return CloudCommand.Unusable;
+            return ExitCode.Unusable;
         }
 
         try
@@ -116,6 +116,6 @@ internal sealed class GovernOptions(Terminal terminal)
         IL1Signer? key = http is null ? null
             : isRemote ? await _signer.FindKeyAsync(terminal, arguments, http, cancellationToken)
             : KeyOptions.ReadPayer(terminal, keystore, password, L1Options.PayerVariable);
-        return key is null ? CloudCommand.Unusable : await sender.RunAsync(action, key, cancellationToken);
+        return key is null ? ExitCode.Unusable : await sender.RunAsync(action, key, cancellationToken);
     }
 }

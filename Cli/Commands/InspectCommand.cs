@@ -43,13 +43,13 @@ internal static class InspectCommand
     {
         if (RollupOptions.Find(terminal, rollup, data) is not var (contract, deployment))
         {
-            return CloudCommand.Unusable;
+            return ExitCode.Unusable;
         }
 
         using FailoverJsonRpc? rpc = L1Options.Connect(terminal, l1);
         if (rpc is null)
         {
-            return CloudCommand.Unusable;
+            return ExitCode.Unusable;
         }
 
         L1Client client = new(rpc);
@@ -71,7 +71,7 @@ internal static class InspectCommand
             terminal.Fail(
                 $"the genesis in {data.FullName} is not the one that {contract} commits to",
                 "put the original genesis.json back, or name the rollup with --rollup");
-            return CloudCommand.Unusable;
+            return ExitCode.Unusable;
         }
 
         if (!(await new GovernanceReader(client, contract).ReadAsync(cancellationToken).ConfigureAwait(false))
@@ -97,7 +97,7 @@ internal static class InspectCommand
             });
         }
 
-        return CloudCommand.Right;
+        return ExitCode.Right;
     }
 
     /// <summary>The genesis file counts where it is at hand, since L1 has only the deployer's word for the sum.</summary>

@@ -78,13 +78,13 @@ internal sealed class JoinCommand(Terminal terminal)
         if ((fund is not null && payer is null)
             || (passwordFile is not null && (password = KeyOptions.ReadPassword(terminal, passwordFile, true)) is null))
         {
-            return CloudCommand.Unusable;
+            return ExitCode.Unusable;
         }
 
         using FailoverJsonRpc? rpc = L1Options.Connect(terminal, arguments.GetValue(_payer.L1));
         if (rpc is null)
         {
-            return CloudCommand.Unusable;
+            return ExitCode.Unusable;
         }
 
         L1Client l1 = new(rpc);
@@ -98,13 +98,13 @@ internal sealed class JoinCommand(Terminal terminal)
         RollupDeployment deployment = ((Adoption.Adopted)outcome).Deployment;
         if (Store(folder, deployment, password) is not { } keys)
         {
-            return CloudCommand.Unusable;
+            return ExitCode.Unusable;
         }
 
         int code = fund is { } wei
             ? await FundAsync(l1, payer!, keys, wei, token).ConfigureAwait(false)
-            : CloudCommand.Right;
-        if (code == CloudCommand.Right)
+            : ExitCode.Right;
+        if (code == ExitCode.Right)
         {
             Show(folder, deployment, keys, isFunded: fund is not null, arguments.GetValue(_json));
         }
@@ -160,7 +160,7 @@ internal sealed class JoinCommand(Terminal terminal)
     {
         if (await L1Options.OpenAsync(terminal, l1, payer, token).ConfigureAwait(false) is not { } sender)
         {
-            return CloudCommand.Unusable;
+            return ExitCode.Unusable;
         }
 
         foreach ((_, Address key) in PayersOf(keys))
@@ -179,7 +179,7 @@ internal sealed class JoinCommand(Terminal terminal)
             }
         }
 
-        return CloudCommand.Right;
+        return ExitCode.Right;
     }
 
     private void Show(string folder, RollupDeployment deployment, RollupKeys keys, bool isFunded, bool isJson)
@@ -205,6 +205,6 @@ internal sealed class JoinCommand(Terminal terminal)
     private int Fail(string what, string remedy)
     {
         terminal.Fail(what, remedy);
-        return CloudCommand.Unusable;
+        return ExitCode.Unusable;
     }
 }

@@ -50,13 +50,13 @@ internal static class KeysCommand
             string? text = arguments.GetValue(file) is { } named ? terminal.ReadText(named, "name the file with the private key") : Environment.GetEnvironmentVariable(KeyVariable) ?? "";
             if (text is null)
             {
-                return CloudCommand.Unusable;
+                return ExitCode.Unusable;
             }
 
             if (!Hex.TryDecode(text.AsSpan().Trim(), out byte[] key) || LocalSigner.Create(key) is not KeyResult.Loaded)
             {
                 terminal.Fail(text.Length == 0 ? "there is no private key" : "what was given is no private key: 64 hex digits are expected", $"set the variable {KeyVariable}, or name a file with --key-file");
-                return CloudCommand.Unusable;
+                return ExitCode.Unusable;
             }
 
             return Write(terminal, key, arguments.GetRequiredValue(folder), arguments.GetValue(password), arguments.GetValue(json));
@@ -79,7 +79,7 @@ internal static class KeysCommand
     {
         if (KeyOptions.ReadPassword(terminal, passwordFile, isNew: true) is not { } password)
         {
-            return CloudCommand.Unusable;
+            return ExitCode.Unusable;
         }
 
         _ = Secp256k1.TryGetAddress(key, out Address address);
@@ -87,7 +87,7 @@ internal static class KeysCommand
         if (File.Exists(file))
         {
             terminal.Fail($"{file} exists", "it holds this key already; move it away to write it with another password");
-            return CloudCommand.Unusable;
+            return ExitCode.Unusable;
         }
 
         try
@@ -98,12 +98,12 @@ internal static class KeysCommand
         catch (StorageException exception)
         {
             terminal.Fail($"{exception.File}: {exception.Rule}", exception.Remedy);
-            return CloudCommand.Unusable;
+            return ExitCode.Unusable;
         }
         catch (Exception exception) when (exception is IOException or UnauthorizedAccessException)
         {
             terminal.Fail($"{folder.FullName} cannot be created: {exception.Message}", "name another folder with --folder");
-            return CloudCommand.Unusable;
+            return ExitCode.Unusable;
         }
 
         if (isJson)
@@ -115,7 +115,7 @@ internal static class KeysCommand
             terminal.Console.WriteLine($"{address} is in {file}");
         }
 
-        return CloudCommand.Right;
+        return ExitCode.Right;
     }
 
     private static int Show(Terminal terminal, DirectoryInfo folder, FileInfo? passwordFile, bool isJson)
@@ -123,13 +123,13 @@ internal static class KeysCommand
         if (!folder.Exists)
         {
             terminal.Fail($"there is no folder {folder.FullName}", "name another one with --folder, or make a key with cloud keys create");
-            return CloudCommand.Unusable;
+            return ExitCode.Unusable;
         }
 
         string? password = null;
         if (passwordFile is not null && (password = KeyOptions.ReadPassword(terminal, passwordFile)) is null)
         {
-            return CloudCommand.Unusable;
+            return ExitCode.Unusable;
         }
 
         List<Entry> entries = [];
@@ -143,7 +143,7 @@ internal static class KeysCommand
 
             if (terminal.ReadText(file, "give yourself the right to read it") is not { } text)
             {
-                return CloudCommand.Unusable;
+                return ExitCode.Unusable;
             }
 
             entries.Add(Read(file.FullName, text, password));
@@ -161,7 +161,7 @@ internal static class KeysCommand
             }
         }
 
-        return entries.TrueForAll(static entry => entry.Fault is null) ? CloudCommand.Right : CloudCommand.Wrong;
+        return entries.TrueForAll(static entry => entry.Fault is null) ? ExitCode.Right : ExitCode.Wrong;
     }
 
     /// <summary>Reads a keystore. Some wallets leave its address out: then only the password tells.</summary>

@@ -68,6 +68,6 @@ internal static class L1Options
     public static int Fail(Terminal terminal, L1Failure failure)
     {
         terminal.Fail(failure.Message, "check --l1 and the node behind it, then try again");
-        return CloudCommand.Unusable;
+        return ExitCode.Unusable;
     }
 }

@@ -28,18 +28,18 @@ internal static class LedgerCommand
             using GatewayClient? client = CommonOptions.Connect(terminal, arguments.GetRequiredValue(url));
             if (client is null)
             {
-                return CloudCommand.Unusable;
+                return ExitCode.Unusable;
             }
 
             (byte[]? history, string? refusal) = await client.OperateAsync(HttpMethod.Get, $"validators/{Uri.EscapeDataString(arguments.GetRequiredValue(validator))}/ledger", null, cancellationToken).ConfigureAwait(false);
             if (history is null)
             {
                 terminal.Fail(refusal!, $"check the address, --url, and the operator's key in {CommonOptions.KeyVariable}");
-                return CloudCommand.Unusable;
+                return ExitCode.Unusable;
             }
 
             await File.WriteAllBytesAsync(arguments.GetRequiredValue(file).FullName, history, cancellationToken).ConfigureAwait(false);
-            return CloudCommand.Right;
+            return ExitCode.Right;
         });
         return export;
     }
@@ -56,13 +56,13 @@ internal static class LedgerCommand
             using GatewayClient? client = CommonOptions.Connect(terminal, arguments.GetRequiredValue(url));
             if (client is null)
             {
-                return CloudCommand.Unusable;
+                return ExitCode.Unusable;
             }
 
             if (!history.Exists)
             {
                 terminal.Fail($"there is no file {history.FullName}", "name the export's file");
-                return CloudCommand.Unusable;
+                return ExitCode.Unusable;
             }
 
             byte[] text = await File.ReadAllBytesAsync(history.FullName, cancellationToken).ConfigureAwait(false);
@@ -70,10 +70,10 @@ internal static class LedgerCommand
             if (answer is null)
             {
                 terminal.Fail(refusal!, $"check the file with cloud ledger check, the address, --url, and the operator's key in {CommonOptions.KeyVariable}");
-                return CloudCommand.Wrong;
+                return ExitCode.Wrong;
             }
 
-            return CloudCommand.Right;
+            return ExitCode.Right;
         });
         return import;
     }
@@ -83,14 +83,14 @@ internal static class LedgerCommand
         if (!file.Exists)
         {
             terminal.Fail($"there is no file {file.FullName}", "name the export's file");
-            return CloudCommand.Unusable;
+            return ExitCode.Unusable;
         }
 
         byte[] text = await File.ReadAllBytesAsync(file.FullName, cancellationToken).ConfigureAwait(false);
         if (SigningInterchange.Read(text) is InterchangeReading.Refused refused)
         {
             terminal.Fail($"{file.Name} cannot be imported", refused.Reason.Message);
-            return CloudCommand.Wrong;
+            return ExitCode.Wrong;
         }
 
         SigningHistory history = ((InterchangeReading.Ok)SigningInterchange.Read(text)).History;
@@ -102,7 +102,7 @@ internal static class LedgerCommand
                 rollup = history.Context.Rollup.ToString(),
                 validators = history.Validators.Select(validator => new { address = validator.Validator.ToString(), duties = validator.Signed.Length }),
             });
-            return CloudCommand.Right;
+            return ExitCode.Right;
         }
 
         terminal.Console.WriteLine($"chain {history.Context.ChainId}, rollup {history.Context.Rollup}");
@@ -111,6 +111,6 @@ internal static class LedgerCommand
             terminal.Console.WriteLine($"{validator.Validator}: {validator.Signed.Length} duties");
         }
 
-        return CloudCommand.Right;
+        return ExitCode.Right;
     }
 }

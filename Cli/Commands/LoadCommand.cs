@@ -65,13 +65,13 @@ internal static class LoadCommand
         if (settings.Duration > LoadSettings.MaxDuration)
         {
             terminal.Fail($"--duration is longer than {LoadSettings.MaxDuration.TotalHours:0} h", "send for a shorter time; start it again for more");
-            return CloudCommand.Unusable;
+            return ExitCode.Unusable;
         }
 
         using GatewayClient? gateway = CommonOptions.Connect(terminal, url);
         if (gateway is null || ReadPayer(terminal, keystore, passwordFile) is not { } payer)
         {
-            return CloudCommand.Unusable;
+            return ExitCode.Unusable;
         }
 
         using HttpJsonRpc rpc = CommonOptions.ConnectRpc(terminal, url);
@@ -88,7 +88,7 @@ internal static class LoadCommand
         if (result is null)
         {
             terminal.Fail(refusal!, remedy!);
-            return CloudCommand.Unusable;
+            return ExitCode.Unusable;
         }
 
         if (isJson)
@@ -100,7 +100,7 @@ internal static class LoadCommand
             Show(terminal.Console, result);
         }
 
-        return result is { Reached: true, Lost: 0, Submitted: > 0, Refused: 0 } ? CloudCommand.Right : CloudCommand.Wrong;
+        return result is { Reached: true, Lost: 0, Submitted: > 0, Refused: 0 } ? ExitCode.Right : ExitCode.Wrong;
     }
 
     private static IL1Signer? ReadPayer(Terminal terminal, FileInfo? keystore, FileInfo? passwordFile) =>

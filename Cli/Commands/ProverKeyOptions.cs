@@ -40,7 +40,7 @@ internal sealed class ProverKeyOptions
         catch (NativeLibraryMissingException exception)
         {
             terminal.Fail(exception.Message, Launcher.NativeRemedy);
-            return CloudCommand.Unusable;
+            return ExitCode.Unusable;
         }
 
         (bool hasUrl, bool hasAddress) =
@@ -53,14 +53,14 @@ internal sealed class ProverKeyOptions
                     : isLocal ? "two keys are named"
                     : "there is no key",
                 Remedy);
-            return CloudCommand.Unusable;
+            return ExitCode.Unusable;
         }
 
         using HttpClient? http = isLocal ? null : _signer.Open(terminal, arguments, arguments.GetValue(_password));
         IL1Signer? key = isLocal ? Read(terminal, arguments)
             : http is null ? null
             : await _signer.FindKeyAsync(terminal, arguments, http, cancellationToken).ConfigureAwait(false);
-        return key is null ? CloudCommand.Unusable : await run(key).ConfigureAwait(false);
+        return key is null ? ExitCode.Unusable : await run(key).ConfigureAwait(false);
     }
 
     private IL1Signer? Read(Terminal terminal, ParseResult arguments)

@@ -24,19 +24,19 @@ internal static class PublishCommand
         {
             if (RollupOptions.Find(terminal, arguments.GetValue(rollup), arguments.GetRequiredValue(data))?.Rollup is not { } contract)
             {
-                return CloudCommand.Unusable;
+                return ExitCode.Unusable;
             }
 
             using Payer? paying = payer.Open(terminal, arguments);
             if (paying is null)
             {
-                return CloudCommand.Unusable;
+                return ExitCode.Unusable;
             }
 
             using GatewayClient? gateway = CommonOptions.Connect(terminal, arguments.GetRequiredValue(url));
             if (gateway is null)
             {
-                return CloudCommand.Unusable;
+                return ExitCode.Unusable;
             }
 
             BacklogDrain drain = new(terminal, gateway, paying, contract, arguments.GetValue(json));

@@ -33,7 +33,7 @@ internal static class RelayCommand
             if (TypedUrl.Http(text) is null)
             {
                 terminal.Fail($"{name} is not an http address: {text}", $"give one such as {DefaultListen}");
-                return CloudCommand.Unusable;
+                return ExitCode.Unusable;
             }
         }
 
@@ -43,7 +43,7 @@ internal static class RelayCommand
         if (GatewaySettings.FaultIn(builder.Configuration) is { } fault)
         {
             terminal.Fail(fault, "correct the environment variable of that name, with __ in place of each colon");
-            return CloudCommand.Unusable;
+            return ExitCode.Unusable;
         }
 
         string? key = CommonOptions.KeyFor(url);
@@ -57,11 +57,11 @@ internal static class RelayCommand
         catch (IOException exception)
         {
             terminal.Fail($"the relay cannot listen on {listen}: {exception.Message}", "stop the program that uses the port, or choose another address with --listen");
-            return CloudCommand.Unusable;
+            return ExitCode.Unusable;
         }
 
         terminal.Console.WriteLine($"flashblocks of {url} on {string.Join(", ", application.Urls.Select(address => $"{address}/flashblocks"))}");
         await application.WaitForShutdownAsync(cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        return CloudCommand.Right;
+        return ExitCode.Right;
     }
 }

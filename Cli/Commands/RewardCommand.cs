@@ -55,13 +55,13 @@ internal static class RewardCommand
         {
             if (RollupOptions.Find(terminal, arguments.GetValue(rollup), arguments.GetRequiredValue(data)) is not var (contract, deployment))
             {
-                return CloudCommand.Unusable;
+                return ExitCode.Unusable;
             }
 
             using Payer? paying = payer.Open(terminal, arguments);
             if (paying is null)
             {
-                return CloudCommand.Unusable;
+                return ExitCode.Unusable;
             }
 
             return await paying.RunAsync(
@@ -89,7 +89,7 @@ internal static class RewardCommand
 
             if (await L1Options.OpenAsync(terminal, client, paying.Key, cancellationToken).ConfigureAwait(false) is not { } sender)
             {
-                return CloudCommand.Unusable;
+                return ExitCode.Unusable;
             }
 
             UInt256 reward = arguments.GetValue(amount)!.Value;
@@ -111,7 +111,7 @@ internal static class RewardCommand
             }
 
             // The fund is there in any case; what it was to have may not have arrived.
-            return outcome is SenderOutcome.Mined ? CloudCommand.Right : SenderFailure.Report(terminal, outcome);
+            return outcome is SenderOutcome.Mined ? ExitCode.Right : SenderFailure.Report(terminal, outcome);
         }
     }
 
@@ -132,13 +132,13 @@ internal static class RewardCommand
         {
             if (RollupOptions.Find(terminal, arguments.GetValue(rollup), arguments.GetRequiredValue(data)) is not var (contract, deployment))
             {
-                return CloudCommand.Unusable;
+                return ExitCode.Unusable;
             }
 
             using Payer? paying = payer.Open(terminal, arguments);
             if (paying is null)
             {
-                return CloudCommand.Unusable;
+                return ExitCode.Unusable;
             }
 
             return await paying.RunAsync(
@@ -180,12 +180,12 @@ internal static class RewardCommand
             if (paysFor != contract)
             {
                 terminal.Fail($"{payingFund} is no fund of the rollup {contract}", $"name the address that {Launcher.Cli} reward offer printed");
-                return CloudCommand.Unusable;
+                return ExitCode.Unusable;
             }
 
             if (await L1Options.OpenAsync(terminal, client, paying.Key, cancellationToken).ConfigureAwait(false) is not { } sender)
             {
-                return CloudCommand.Unusable;
+                return ExitCode.Unusable;
             }
 
             (ImmutableArray<PublicationReward> paid, string? problem) = await new PublicationFund(sender, client).ClaimAsync(payingFund, proven, cancellationToken).ConfigureAwait(false);
@@ -193,10 +193,10 @@ internal static class RewardCommand
             if (problem is not null)
             {
                 terminal.Fail($"L1 did not pay all rewards: {problem}", "fill the fund by sending ETH to its address, or try again; nothing is ever paid twice");
-                return CloudCommand.Wrong;
+                return ExitCode.Wrong;
             }
 
-            return CloudCommand.Right;
+            return ExitCode.Right;
         }
     }
 

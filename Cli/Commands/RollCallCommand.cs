@@ -87,11 +87,11 @@ internal sealed class RollCallCommand
         {
             if (RollupOptions.Find(_terminal, null, arguments.GetRequiredValue(_data))?.Deployment is not { } found)
             {
-                return CloudCommand.Unusable;
+                return ExitCode.Unusable;
             }
 
             using Payer? payer = _payer.Open(_terminal, arguments);
-            return payer is null ? CloudCommand.Unusable : await payer.RunAsync(
+            return payer is null ? ExitCode.Unusable : await payer.RunAsync(
                 _terminal,
                 found.Genesis.Rollup,
                 found,
@@ -116,7 +116,7 @@ internal sealed class RollCallCommand
             || (_step != Step.Remove && (key = await FindKeyAsync(arguments, rollup, validator, http, token)) is null)
             || await L1Options.OpenAsync(_terminal, rollup.L1.Client, payer, token) is not { } paying)
         {
-            return CloudCommand.Unusable;
+            return ExitCode.Unusable;
         }
 
         RollCallSender sender = new(paying, rollup.L1.Client, rollup.Address, chainId);
@@ -124,7 +124,7 @@ internal sealed class RollCallCommand
             await (key is null ? sender.RemoveAsync(validator, token) : sender.SignAsync(validator, key, token));
         if (outcome is ContractCallOutcome.Delayed delayed)
         {
-            return new Refusal(delayed.Reason, "check L1 and the keys, then try again", CloudCommand.Wrong)
+            return new Refusal(delayed.Reason, "check L1 and the keys, then try again", ExitCode.Wrong)
                 .Report(_terminal);
         }
 
@@ -151,7 +151,7 @@ internal sealed class RollCallCommand
             _terminal.Say($"{validator}: {result}, by L1 transaction {transaction}");
         }
 
-        return CloudCommand.Right;
+        return ExitCode.Right;
     }
 
     /// <summary>The validator's own key for an answer, another active one's for a report.</summary>

@@ -66,7 +66,7 @@ internal static partial class RollupCommand
             JsonElement? accounts = null;
             if (arguments.GetValue(alloc) is { } file && (accounts = ReadAlloc(terminal, file)) is null)
             {
-                return CloudCommand.Unusable;
+                return ExitCode.Unusable;
             }
 
             string rollup = arguments.GetRequiredValue(name);
@@ -91,7 +91,7 @@ internal static partial class RollupCommand
                 bool isRefused = client.LastStatus
                     is HttpStatusCode.BadRequest or HttpStatusCode.Conflict or HttpStatusCode.ServiceUnavailable;
                 terminal.Fail(refusal!, isRefused ? "nothing was paid for this request" : Remedy);
-                return CloudCommand.Wrong;
+                return ExitCode.Wrong;
             }
 
             Warn(terminal, JsonElement.Parse(accepted));
@@ -100,7 +100,7 @@ internal static partial class RollupCommand
                 FailureTimeout, Continues, ($"the creation of {rollup} was cancelled", "create it again"), isJson);
             return await FollowAsync(terminal, client, rollup, creation, token).ConfigureAwait(false) is { } running
                 ? await FinishAsync(terminal, client, running, isJson, token).ConfigureAwait(false)
-                : CloudCommand.Wrong;
+                : ExitCode.Wrong;
         }));
         return create;
     }
@@ -118,7 +118,7 @@ internal static partial class RollupCommand
             string path = $"{Path(arguments.GetRequiredValue(name))}/cancel";
             (byte[]? answer, string? refusal) =
                 await client.OperateAsync(HttpMethod.Post, path, null, token).ConfigureAwait(false);
-            return answer is null ? Fail(terminal, refusal!) : CloudCommand.Right;
+            return answer is null ? Fail(terminal, refusal!) : ExitCode.Right;
         }));
         return cancel;
     }
@@ -195,7 +195,7 @@ internal static partial class RollupCommand
         if (key is null)
         {
             terminal.Fail($"{name} runs, but its first key was not made: {refusal}", "create one in the console");
-            return CloudCommand.Wrong;
+            return ExitCode.Wrong;
         }
 
         JsonObject result = JsonObject.Create(rollup)!;
@@ -203,7 +203,7 @@ internal static partial class RollupCommand
         if (isJson)
         {
             terminal.Json(result);
-            return CloudCommand.Right;
+            return ExitCode.Right;
         }
 
         terminal.Say($"{name} runs: chain id {result["chainId"]}, contract {result["rollup"]}");
@@ -215,7 +215,7 @@ internal static partial class RollupCommand
         // On its own line, which a narrow terminal does not wrap.
         terminal.Say("its key admin, which is shown only once:");
         terminal.Say($"{result["key"]!["secret"]}");
-        return CloudCommand.Right;
+        return ExitCode.Right;
     }
 
     private static string? ProgressOf(JsonElement rollup) =>

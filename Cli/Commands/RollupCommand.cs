@@ -40,7 +40,7 @@ internal static partial class RollupCommand
             if (arguments.GetValue(json))
             {
                 await terminal.Output.WriteLineAsync(System.Text.Encoding.UTF8.GetString(answer)).ConfigureAwait(false);
-                return CloudCommand.Right;
+                return ExitCode.Right;
             }
 
             using JsonDocument document = JsonDocument.Parse(answer);
@@ -56,7 +56,7 @@ internal static partial class RollupCommand
             }
 
             terminal.Console.Write(table);
-            return CloudCommand.Right;
+            return ExitCode.Right;
         }));
         return list;
     }
@@ -83,17 +83,17 @@ internal static partial class RollupCommand
             catch (StorageException exception)
             {
                 terminal.Fail($"{exception.File}: {exception.Rule}", exception.Remedy);
-                return CloudCommand.Unusable;
+                return ExitCode.Unusable;
             }
             catch (IOException exception)
             {
                 terminal.Fail(exception.Message, "name a file that cloud backup has written");
-                return CloudCommand.Unusable;
+                return ExitCode.Unusable;
             }
 
             string rollup = arguments.GetRequiredValue(name);
             int code = await PutAsync(terminal, client, rollup, content, cancellationToken).ConfigureAwait(false);
-            return code == CloudCommand.Right
+            return code == ExitCode.Right
                 ? await AwaitBlockAsync(terminal, client, rollup, cancellationToken).ConfigureAwait(false)
                 : code;
         }));
@@ -125,7 +125,7 @@ internal static partial class RollupCommand
                 DurableFile.Write(file.FullName, content, isPrivate: true);
             }
 
-            return CloudCommand.Right;
+            return ExitCode.Right;
         }));
         return remove;
     }
@@ -146,7 +146,7 @@ internal static partial class RollupCommand
             using GatewayClient? target = CommonOptions.Connect(terminal, arguments.GetRequiredValue(to));
             if (target is null)
             {
-                return CloudCommand.Unusable;
+                return ExitCode.Unusable;
             }
 
             // Whoever cannot take it must say so before it stops.
@@ -163,7 +163,7 @@ internal static partial class RollupCommand
             int code = content is null
                 ? Fail(terminal, refusal!)
                 : await HandOverAsync(terminal, from, target, rollup, content).ConfigureAwait(false);
-            return code == CloudCommand.Right
+            return code == ExitCode.Right
                 ? await AwaitBlockAsync(terminal, target, rollup, cancellationToken).ConfigureAwait(false)
                 : code;
         }));
@@ -181,11 +181,11 @@ internal static partial class RollupCommand
             ($"{name} was removed from the new host", "ask who removed it for the backup"));
         if (await FollowAsync(terminal, host, name, start, cancellationToken).ConfigureAwait(false) is null)
         {
-            return CloudCommand.Wrong;
+            return ExitCode.Wrong;
         }
 
         terminal.Say($"{name} runs");
-        return CloudCommand.Right;
+        return ExitCode.Right;
     }
 
     /// <summary>The rollup runs nowhere at this point, so nothing here can be cancelled.</summary>
@@ -193,17 +193,17 @@ internal static partial class RollupCommand
         Terminal terminal, GatewayClient from, GatewayClient target, string rollup, byte[] content)
     {
         CancellationToken never = CancellationToken.None;
-        if (await PutAsync(terminal, target, rollup, content, never).ConfigureAwait(false) == CloudCommand.Right)
+        if (await PutAsync(terminal, target, rollup, content, never).ConfigureAwait(false) == ExitCode.Right)
         {
-            return CloudCommand.Right;
+            return ExitCode.Right;
         }
 
         // The answer may have been lost, and two processes with one rollup would sign against each other.
         if ((await HasAsync(target, rollup, never).ConfigureAwait(false)).IsThere == false
-            && await PutAsync(terminal, from, rollup, content, never).ConfigureAwait(false) == CloudCommand.Right)
+            && await PutAsync(terminal, from, rollup, content, never).ConfigureAwait(false) == ExitCode.Right)
         {
             terminal.Console.WriteLine("it keeps running in the original process");
-            return CloudCommand.Wrong;
+            return ExitCode.Wrong;
         }
 
         string file = System.IO.Path.GetFullPath($"{rollup}-{terminal.Time.GetUtcNow().ToUnixTimeSeconds()}.tar.gz");
@@ -211,7 +211,7 @@ internal static partial class RollupCommand
         terminal.Fail(
             $"it is not known whether {rollup} runs anywhere",
             $"run cloud rollup list on both; if neither has it: cloud rollup add {rollup} --backup {file}");
-        return CloudCommand.Wrong;
+        return ExitCode.Wrong;
     }
 
     /// <summary>Whether a process has a rollup of a name; null, with the reason, if it does not say.</summary>
@@ -239,7 +239,7 @@ internal static partial class RollupCommand
     private static async Task<int> With(Terminal terminal, string url, Func<GatewayClient, Task<int>> ask)
     {
         using GatewayClient? client = CommonOptions.Connect(terminal, url);
-        return client is null ? CloudCommand.Unusable : await ask(client).ConfigureAwait(false);
+        return client is null ? ExitCode.Unusable : await ask(client).ConfigureAwait(false);
     }
 
     private static async Task<int> PutAsync(Terminal terminal, GatewayClient client, string name, byte[] backup, CancellationToken cancellationToken)
@@ -251,12 +251,12 @@ internal static partial class RollupCommand
         }
 
         Warn(terminal, JsonElement.Parse(answer));
-        return CloudCommand.Right;
+        return ExitCode.Right;
     }
 
     private static int Fail(Terminal terminal, string refusal)
     {
         terminal.Fail(refusal, Remedy);
-        return CloudCommand.Wrong;
+        return ExitCode.Wrong;
     }
 }

@@ -15,13 +15,13 @@ internal static class SenderFailure
                 terminal.Fail(
                     $"transaction {reverted.Receipt.TransactionHash} failed on L1: the state changed before it ran",
                     "only its fee is paid; repeat the command, which gives the reason if it still holds");
-                return CloudCommand.Wrong;
+                return ExitCode.Wrong;
             case SenderOutcome.NotMined slow:
                 terminal.Fail($"transaction {slow.Hash} was not mined on L1 within {slow.After.TotalSeconds:F0} s", "it may still be: look it up before you send another one");
-                return CloudCommand.Wrong;
+                return ExitCode.Wrong;
             case SenderOutcome.NotSent unsent:
                 terminal.Fail(unsent.Message, "nothing was sent to L1; correct it and try again");
-                return CloudCommand.Unusable;
+                return ExitCode.Unusable;
             default:
                 throw new InvalidOperationException("An outcome of an unknown kind.");
         }

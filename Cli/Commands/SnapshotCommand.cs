@@ -32,7 +32,7 @@ internal static class SnapshotCommand
             DirectoryInfo folder = arguments.GetRequiredValue(data);
             if (RollupOptions.Find(terminal, null, folder) is not { Deployment: { } deployment })
             {
-                return CloudCommand.Unusable;
+                return ExitCode.Unusable;
             }
 
             using FailoverJsonRpc? rpc = L1Options.Connect(terminal, arguments.GetValue(l1));
@@ -43,7 +43,7 @@ internal static class SnapshotCommand
                     Warned = terminal.Warn,
                 }.CreateAsync(folder.FullName, cancellationToken).ConfigureAwait(false)).ConfigureAwait(false))
             {
-                return CloudCommand.Unusable;
+                return ExitCode.Unusable;
             }
 
             return Report(terminal, written, arguments.GetValue(json));
@@ -102,7 +102,7 @@ internal static class SnapshotCommand
         {
             terminal.Fail(
                 "the node has no checkpoint whose proof is final on L1", "wait for the next epoch, and try again");
-            return CloudCommand.Wrong;
+            return ExitCode.Wrong;
         }
 
         if (isJson)
@@ -115,6 +115,6 @@ internal static class SnapshotCommand
                 $"wrote checkpoint {written.Checkpoint}, block {written.Block}, in {written.Parts.Length} parts");
         }
 
-        return CloudCommand.Right;
+        return ExitCode.Right;
     }
 }

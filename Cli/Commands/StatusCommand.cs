@@ -27,7 +27,7 @@ internal static class StatusCommand
         using GatewayClient? client = CommonOptions.Connect(terminal, url);
         if (client is null)
         {
-            return CloudCommand.Unusable;
+            return ExitCode.Unusable;
         }
 
         while (true)
@@ -36,7 +36,7 @@ internal static class StatusCommand
             if (document is not { } overview)
             {
                 terminal.Fail(refusal!, GatewayClient.UnreachableRemedy);
-                return CloudCommand.Unusable;
+                return ExitCode.Unusable;
             }
 
             if (isJson)
@@ -55,7 +55,7 @@ internal static class StatusCommand
 
             if (!isWatching)
             {
-                return overview.GetProperty("health").GetProperty("status").GetString() == "ok" ? CloudCommand.Right : CloudCommand.Wrong;
+                return overview.GetProperty("health").GetProperty("status").GetString() == "ok" ? ExitCode.Right : ExitCode.Wrong;
             }
 
             try
@@ -64,7 +64,7 @@ internal static class StatusCommand
             }
             catch (OperationCanceledException)
             {
-                return CloudCommand.Right;
+                return ExitCode.Right;
             }
         }
     }

@@ -39,20 +39,20 @@ internal static class TransactionCommand
         if (!Hash256.TryParse(text, null, out Hash256 hash))
         {
             terminal.Fail($"{text} is no transaction hash", "give 0x and 64 hex digits");
-            return CloudCommand.Unusable;
+            return ExitCode.Unusable;
         }
 
         using GatewayClient? client = CommonOptions.Connect(terminal, url);
         if (client is null)
         {
-            return CloudCommand.Unusable;
+            return ExitCode.Unusable;
         }
 
         (JsonElement? document, string? refusal) = await client.GetAsync($"transactions/{hash}", cancellationToken).ConfigureAwait(false);
         if (document is not { } transaction)
         {
             terminal.Fail(refusal!, client.HasAnswered ? "check the hash and --url" : GatewayClient.UnreachableRemedy);
-            return client.HasAnswered ? CloudCommand.Wrong : CloudCommand.Unusable;
+            return client.HasAnswered ? ExitCode.Wrong : ExitCode.Unusable;
         }
 
         if (file is not null)
@@ -63,7 +63,7 @@ internal static class TransactionCommand
             if (proof is null)
             {
                 terminal.Fail(noProof!, status is null ? "wait until it is in a flashblock" : "check --rung, or wait");
-                return CloudCommand.Wrong;
+                return ExitCode.Wrong;
             }
 
             await File.WriteAllBytesAsync(file.FullName, proof, cancellationToken).ConfigureAwait(false);
@@ -81,7 +81,7 @@ internal static class TransactionCommand
             JsonObject result = JsonObject.Create(transaction)!;
             result["failure"] = failure;
             terminal.Json(result);
-            return CloudCommand.Right;
+            return ExitCode.Right;
         }
 
         string ending = failure is not null ? $", and it failed: {failure}"
@@ -107,6 +107,6 @@ internal static class TransactionCommand
         }
 
         terminal.Console.Write(table);
-        return CloudCommand.Right;
+        return ExitCode.Right;
     }
 }

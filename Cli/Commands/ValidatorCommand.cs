@@ -43,19 +43,19 @@ internal static class ValidatorCommand
             if ((remote is null) != (arguments.GetValue(signer.Account) is null) || (remote is not null && arguments.GetValue(key) is not null))
             {
                 terminal.Fail("--signer and --address belong together, and replace --key", "name the signer and the address of its key, or a keystore file");
-                return CloudCommand.Unusable;
+                return ExitCode.Unusable;
             }
 
             using HttpClient? http = signer.Open(terminal, arguments, arguments.GetValue(options.Payer.Password));
             if (http is null)
             {
-                return CloudCommand.Unusable;
+                return ExitCode.Unusable;
             }
 
             byte[] secret = RollupKeys.CreateKey();
             if (arguments.GetValue(key) is { } file && !ReadKey(terminal, file, arguments.GetValue(options.Payer.Password), out secret))
             {
-                return CloudCommand.Unusable;
+                return ExitCode.Unusable;
             }
 
             IL1Signer? validator = remote is null
@@ -64,13 +64,13 @@ internal static class ValidatorCommand
             DirectoryInfo data = arguments.GetRequiredValue(options.Data);
             if (validator is null || RollupOptions.Find(terminal, null, data)?.Deployment is not { } deployment)
             {
-                return CloudCommand.Unusable;
+                return ExitCode.Unusable;
             }
 
             using Connection? l1 = await ConnectAsync(terminal, arguments, options, deployment.Genesis.Rollup, cancellationToken).ConfigureAwait(false);
             if (l1 is null)
             {
-                return CloudCommand.Unusable;
+                return ExitCode.Unusable;
             }
 
             int checks = await l1.Payer.RunAsync(
@@ -79,9 +79,9 @@ internal static class ValidatorCommand
                 deployment,
                 async rollup => (await StakeChecks
                     .CheckAsync(rollup, l1.Payer.Key, arguments.GetValue(withdrawer), terminal.Time, cancellationToken)
-                    .ConfigureAwait(false))?.Report(terminal) ?? CloudCommand.Right,
+                    .ConfigureAwait(false))?.Report(terminal) ?? ExitCode.Right,
                 cancellationToken).ConfigureAwait(false);
-            if (checks != CloudCommand.Right)
+            if (checks != ExitCode.Right)
             {
                 return checks;
             }
@@ -93,7 +93,7 @@ internal static class ValidatorCommand
                 _ => remote is not null || Keep(terminal, data, secret, arguments.GetValue(options.Payer.Password)),
                 cancellationToken).ConfigureAwait(false);
             string next = remote is null ? "restart the node, so that it signs with the new key" : "name its address in Silo:Keys:Validators and restart the node, so that it signs with the key";
-            return outcome is null ? CloudCommand.Unusable : Report(terminal, outcome, arguments.GetValue(options.Json), next);
+            return outcome is null ? ExitCode.Unusable : Report(terminal, outcome, arguments.GetValue(options.Json), next);
         });
         return command;
     }
@@ -134,13 +134,13 @@ internal static class ValidatorCommand
         {
             if (RollupOptions.Find(terminal, arguments.GetValue(rollup), arguments.GetRequiredValue(data)) is not { } named)
             {
-                return CloudCommand.Unusable;
+                return ExitCode.Unusable;
             }
 
             using FailoverJsonRpc? rpc = L1Options.Connect(terminal, arguments.GetValue(l1));
             if (rpc is null)
             {
-                return CloudCommand.Unusable;
+                return ExitCode.Unusable;
             }
 
             List<RegisteredValidator> found = [];
@@ -163,7 +163,7 @@ internal static class ValidatorCommand
                 found.ForEach(validator => terminal.Console.WriteLine($"{validator.Address}: {validator.Describe()}"));
             }
 
-            return CloudCommand.Right;
+            return ExitCode.Right;
         });
         return command;
     }
@@ -185,12 +185,12 @@ internal static class ValidatorCommand
         {
             if (RollupOptions.Find(terminal, arguments.GetValue(rollup), arguments.GetRequiredValue(options.Data)) is not { } named)
             {
-                return CloudCommand.Unusable;
+                return ExitCode.Unusable;
             }
 
             using Connection? l1 = await ConnectAsync(terminal, arguments, options, named.Rollup, cancellationToken).ConfigureAwait(false);
             return l1 is null
-                ? CloudCommand.Unusable
+                ? ExitCode.Unusable
                 : Report(terminal, await change(l1.Registry, arguments)(arguments.GetValue(validator)!.Value, cancellationToken).ConfigureAwait(false), arguments.GetValue(options.Json), next);
         });
         return command;
@@ -240,13 +240,13 @@ internal static class ValidatorCommand
         {
             case ValidatorOutcome.Done done when isJson:
                 terminal.Json(DocumentOf(done.Validator));
-                return CloudCommand.Right;
+                return ExitCode.Right;
             case ValidatorOutcome.Done done:
                 terminal.Console.WriteLine($"{done.Validator.Address}: {done.Validator.Describe()}, by L1 transaction {done.Receipt.TransactionHash}{(next.Length == 0 ? "" : $"; {next}")}");
-                return CloudCommand.Right;
+                return ExitCode.Right;
             case ValidatorOutcome.Refused refused:
                 terminal.Fail(refused.Message, RemedyOf(refused.Why));
-                return CloudCommand.Unusable;
+                return ExitCode.Unusable;
             case ValidatorOutcome.Unknown unknown:
                 return L1Options.Fail(terminal, unknown.Failure);
             case ValidatorOutcome.NotDone failed:

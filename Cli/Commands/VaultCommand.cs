@@ -70,7 +70,7 @@ internal sealed class VaultCommand(Terminal terminal)
         using GatewayClient? gateway = CommonOptions.Connect(terminal, url);
         if (gateway is null)
         {
-            return CloudCommand.Unusable;
+            return ExitCode.Unusable;
         }
 
         using HttpJsonRpc rpc = CommonOptions.ConnectRpc(terminal, url);
@@ -98,7 +98,7 @@ internal sealed class VaultCommand(Terminal terminal)
                 terminal, arguments.GetValue(_keystore), arguments.GetValue(_password), L1Options.PayerVariable)
                 is not { } key)
             {
-                return CloudCommand.Unusable;
+                return ExitCode.Unusable;
             }
 
             wallet = new Wallet(rollup.L1, key, terminal.Time);
@@ -114,7 +114,7 @@ internal sealed class VaultCommand(Terminal terminal)
         Chain l1 = rollup.L1;
         HashSet<object> tried = [];
         List<(string Step, string Transaction)> sent = [];
-        int code = CloudCommand.Right;
+        int code = ExitCode.Right;
         while (true)
         {
             L1Block head = await l1.HeadAsync(token);

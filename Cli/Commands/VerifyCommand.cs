@@ -45,12 +45,12 @@ internal static class VerifyCommand
         if ((rollup is not null && !Address.TryParse(rollup, null, out contract)) || (committee is not null && !Hash256.TryParse(committee, null, out commitment)) || slots < 1)
         {
             terminal.Fail("--rollup must be an address, --committee 32 bytes in hex, --slots-per-epoch a number from 1", "see cloud verify --help");
-            return CloudCommand.Unusable;
+            return ExitCode.Unusable;
         }
 
         if (await ProofFile.ReadAsync(terminal, file, cancellationToken).ConfigureAwait(false) is not { } proof)
         {
-            return CloudCommand.Unusable;
+            return ExitCode.Unusable;
         }
 
         ProofTrust trust = new()
@@ -91,7 +91,7 @@ internal static class VerifyCommand
             Show(terminal, proof, verdict, trust);
         }
 
-        return verdict.IsValid ? CloudCommand.Right : CloudCommand.Wrong;
+        return verdict.IsValid ? ExitCode.Right : ExitCode.Wrong;
     }
 
     private static Liability? LiabilityOf(TransactionProof proof, ProofVerdict verdict, int rung) =>

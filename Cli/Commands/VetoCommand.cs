@@ -51,11 +51,11 @@ internal static class VetoCommand
             if (RollupOptions.Find(terminal, arguments.GetValue(rollup), arguments.GetRequiredValue(data))
                 is not var (contract, _))
             {
-                return CloudCommand.Unusable;
+                return ExitCode.Unusable;
             }
 
             using FailoverJsonRpc? rpc = L1Options.Connect(terminal, arguments.GetValue(l1));
-            return rpc is null ? CloudCommand.Unusable : await key.RunAsync(
+            return rpc is null ? ExitCode.Unusable : await key.RunAsync(
                 terminal,
                 arguments,
                 signer => SendAsync(terminal, new(rpc), signer, contract, request(arguments), cancellationToken),
@@ -83,12 +83,12 @@ internal static class VetoCommand
             terminal.Fail(
                 $"the rollup {rollup} has contract version {deployed.Version}, which has no veto",
                 "nothing was sent to L1; a veto needs version 3");
-            return CloudCommand.Unusable;
+            return ExitCode.Unusable;
         }
 
         if (await L1Options.OpenAsync(terminal, client, key, cancellationToken).ConfigureAwait(false) is not { } sender)
         {
-            return CloudCommand.Unusable;
+            return ExitCode.Unusable;
         }
 
         // The sender simulates the call first, so a call that the contract rejects costs nothing.
@@ -98,7 +98,7 @@ internal static class VetoCommand
             && ContractArtifact.Rollup.Explain(reason) is { } error)
         {
             terminal.Fail($"{Explain(error.Name)}: {error}", "nothing was sent to L1");
-            return CloudCommand.Unusable;
+            return ExitCode.Unusable;
         }
 
         if (outcome is not SenderOutcome.Mined mined)
@@ -107,7 +107,7 @@ internal static class VetoCommand
         }
 
         terminal.Say($"prover {key.Address} {request.Done} in L1 transaction {mined.Receipt.TransactionHash}");
-        return CloudCommand.Right;
+        return ExitCode.Right;
     }
 
     private static string Explain(string error) => error switch

@@ -70,12 +70,12 @@ internal sealed record Arrival(Hash256 Transaction, L1Receipt? Receipt, string? 
         if (Failure is not null)
         {
             session.Terminal.Fail($"{purpose} failed on the L2 in transaction {Transaction}: {Failure}", whereFundsAre);
-            return CloudCommand.Wrong;
+            return ExitCode.Wrong;
         }
 
         session.Say(Receipt is null
             ? $"{purpose} reaches the L2 within a few slots; follow it with: {Launcher.Cli} tx {Transaction}"
             : $"{purpose} succeeded on the L2 in block {Receipt.BlockNumber}, transaction {Transaction}");
-        return CloudCommand.Right;
+        return ExitCode.Right;
     }
 }

@@ -58,7 +58,7 @@ internal sealed class ClaimRun(
         }
 
         return results.Select(result => result.Refusal).Prepend(refusal).OfType<Refusal>()
-            .Select(one => one.Report(session.Terminal)).DefaultIfEmpty(CloudCommand.Right).Max();
+            .Select(one => one.Report(session.Terminal)).DefaultIfEmpty(ExitCode.Right).Max();
     }
 
     private async Task<List<(Address, Bytes, UInt256)>> ListBalancesAsync(CancellationToken cancellationToken)

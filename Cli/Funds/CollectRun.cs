@@ -48,7 +48,7 @@ internal static class CollectRun
         }
 
         session.Say(message);
-        return CloudCommand.Right;
+        return ExitCode.Right;
     }
 
     /// <summary>The bridge's calldata, and what it pays: zero where nothing is owed.</summary>

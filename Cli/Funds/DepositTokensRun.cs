@@ -72,7 +72,7 @@ internal sealed class DepositTokensRun(BridgeSession session, Address portal, bo
         string withdraw = $"{Launcher.Cli} withdraw";
         int code =
             arrival.Report(session, Purpose, $"get the tokens with: {withdraw} --transaction {queued.Transaction}");
-        if (code == CloudCommand.Right)
+        if (code == ExitCode.Right)
         {
             string number = TokenAmount.ToNumber(units, pair.Decimals);
             session.Say($"bring the tokens back with: {withdraw} --token {pair.OnL2} --amount {number}");
@@ -157,7 +157,7 @@ internal sealed class DepositTokensRun(BridgeSession session, Address portal, bo
                     int code =
                         await _withdrawals.ContinueAsync(open.Transaction, cancellationToken).ConfigureAwait(false);
                     delivered = open.Transaction;
-                    refusal = code == CloudCommand.Right ? null : new Refusal(
+                    refusal = code == ExitCode.Right ? null : new Refusal(
                         "the rollup's bridge for tokens is not open yet",
                         "wait as it says above and repeat the command, or give --wait",
                         code);

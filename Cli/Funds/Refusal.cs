@@ -4,7 +4,7 @@ namespace Cloud.Cli.Funds;
 /// <param name="Cause">What is wrong, and on which chain.</param>
 /// <param name="Remedy">What the user can do.</param>
 /// <param name="Code">The exit code.</param>
-internal sealed record Refusal(string Cause, string Remedy, int Code = CloudCommand.Unusable)
+internal sealed record Refusal(string Cause, string Remedy, int Code = ExitCode.Unusable)
 {
     /// <summary>Prints it.</summary>
     /// <returns>The exit code.</returns>

@@ -75,12 +75,12 @@ internal sealed class Wallet(Chain chain, IL1Signer key, TimeProvider time)
                     $"{purpose} failed on {chain.Name} in transaction {reverted.Receipt.TransactionHash}: "
                         + (again.Failure ?? "the state changed after its simulation"),
                     $"only its fee is paid; {(again.Failure is null ? "try again" : remedy)}",
-                    CloudCommand.Wrong);
+                    ExitCode.Wrong);
             case SenderOutcome.NotMined slow:
                 return new Refusal(
                     $"{purpose}, transaction {slow.Hash}, is in no block of {chain.Name} after {slow.After}",
                     "it can still be included: look it up before you send another one",
-                    CloudCommand.Wrong);
+                    ExitCode.Wrong);
             case SenderOutcome.NotSent unsent:
                 return new Refusal(chain.About(unsent.Message), $"{purpose} was not sent; correct it and try again");
             default:

@@ -58,10 +58,10 @@ internal sealed class WithdrawRun(BridgeSession session, Address portal, bool wa
             isLast: !waits);
         if (!waits)
         {
-            return CloudCommand.Right;
+            return ExitCode.Right;
         }
 
-        int code = CloudCommand.Unusable;
+        int code = ExitCode.Unusable;
         try
         {
             code = await ContinueAsync(arrival.Transaction, cancellationToken).ConfigureAwait(false);
@@ -70,7 +70,7 @@ internal sealed class WithdrawRun(BridgeSession session, Address portal, bool wa
         finally
         {
             // Whatever ends the wait, the user must not take it for a withdrawal that was never sent.
-            if (code != CloudCommand.Right)
+            if (code != ExitCode.Right)
             {
                 session.Terminal.Warn($"the withdrawal is sent; continue with: {NextCommand(arrival.Transaction)}");
             }
@@ -82,7 +82,7 @@ internal sealed class WithdrawRun(BridgeSession session, Address portal, bool wa
     public async Task<int> ContinueAsync(Hash256 transaction, CancellationToken cancellationToken)
     {
         WithdrawalGuide guide = new(session.L1.Client, session.L2.Rpc, portal);
-        int code = CloudCommand.Right;
+        int code = ExitCode.Right;
         for (int place = 0, count = 1; place < count; place++)
         {
             int step;
@@ -99,9 +99,9 @@ internal sealed class WithdrawRun(BridgeSession session, Address portal, bool wa
                 step = place < count
                     ? await StepAsync(guide, found.All[place], found.Block, transaction, cancellationToken)
                         .ConfigureAwait(false)
-                    : CloudCommand.Right;
+                    : ExitCode.Right;
             }
-            while (step == CloudCommand.Wrong && await WaitsAsync(cancellationToken).ConfigureAwait(false));
+            while (step == ExitCode.Wrong && await WaitsAsync(cancellationToken).ConfigureAwait(false));
 
             code = Math.Max(code, step);
         }
@@ -145,7 +145,7 @@ internal sealed class WithdrawRun(BridgeSession session, Address portal, bool wa
 
         if (receipt is null)
         {
-            return new Refusal($"transaction {transaction} is in no block of the L2", Remedy, CloudCommand.Wrong);
+            return new Refusal($"transaction {transaction} is in no block of the L2", Remedy, ExitCode.Wrong);
         }
 
         if (!receipt.Succeeded)
@@ -173,7 +173,7 @@ internal sealed class WithdrawRun(BridgeSession session, Address portal, bool wa
         return waits;
     }
 
-    /// <summary>Does what can be done now; <see cref="CloudCommand.Wrong"/> where more is to come.</summary>
+    /// <summary>Does what can be done now; <see cref="ExitCode.Wrong"/> where more is to come.</summary>
     private async Task<int> StepAsync(
         WithdrawalGuide guide,
         Withdrawal withdrawal,
@@ -201,7 +201,7 @@ internal sealed class WithdrawRun(BridgeSession session, Address portal, bool wa
 
                 // The portal keeps no record of the receiver, and an earlier run may have redirected the payment.
                 Print("paid", transaction, "the withdrawal was paid earlier", isLast: true);
-                return CloudCommand.Right;
+                return ExitCode.Right;
             }
 
             if (way.Reached is not (WithdrawalStep.Provable or WithdrawalStep.Payable))
@@ -211,7 +211,7 @@ internal sealed class WithdrawRun(BridgeSession session, Address portal, bool wa
                 string next = waits ? "" : $", and continue with: {NextCommand(transaction)}";
                 Print(name, transaction, $"{position}, {name}: {way.Next}{next}", isLast: !waits, way);
                 await (waits ? _wait.CheckAsync(way, cancellationToken) : Task.CompletedTask).ConfigureAwait(false);
-                return CloudCommand.Wrong;
+                return ExitCode.Wrong;
             }
 
             if (way.Stage is not WithdrawalStage.Provable provable)
@@ -223,7 +223,7 @@ internal sealed class WithdrawRun(BridgeSession session, Address portal, bool wa
                 .TryGet(out _, out Refusal? refusal))
             {
                 // Exit code 1 stands for a step that is not due yet, which --wait would repeat.
-                return (refusal with { Code = CloudCommand.Unusable }).Report(session.Terminal);
+                return (refusal with { Code = ExitCode.Unusable }).Report(session.Terminal);
             }
         }
     }
@@ -288,7 +288,7 @@ internal sealed class WithdrawRun(BridgeSession session, Address portal, bool wa
             : paid.Amount.IsZero ? $"the message to {withdrawal.Target} is delivered"
             : $"{EtherAmount.Text(paid.Amount)} are paid to {RedirectTo ?? paid.To}";
         Print("paid", transaction, done, isLast: true);
-        return CloudCommand.Right;
+        return ExitCode.Right;
     }
 
     private string NextCommand(Hash256 transaction) =>

@@ -47,7 +47,7 @@ internal sealed class WithdrawalPayment(BridgeSession session, Address portal, W
         if (!(await session.On(session.L1).SendAsync(Purpose, call, remedy, cancellationToken).ConfigureAwait(false))
             .TryGet(out L1Receipt? receipt, out Refusal? refusal))
         {
-            return refusal with { Code = CloudCommand.Unusable };
+            return refusal with { Code = ExitCode.Unusable };
         }
 
         TokenBridge bridge = session.Rollup.Bridge;
@@ -74,7 +74,7 @@ internal sealed class WithdrawalPayment(BridgeSession session, Address portal, W
         return (await session.On(session.L1).SendAsync(Purpose, retry, Owed(payment).Remedy, cancellationToken)
             .ConfigureAwait(false)).TryGet(out _, out Refusal? refusal)
                 ? null
-                : refusal with { Code = CloudCommand.Unusable };
+                : refusal with { Code = ExitCode.Unusable };
     }
 
     private static Refusal Owed(BridgePayment payment) => new(
@@ -95,7 +95,7 @@ internal sealed class WithdrawalPayment(BridgeSession session, Address portal, W
                 : new Refusal(
                     $"the receiver {withdrawal.Target} has until {earliest:u} to take the withdrawal",
                     "repeat the command then, or give --wait",
-                    CloudCommand.Wrong);
+                    ExitCode.Wrong);
         }
 
         return error?.Name == "TargetAccepts"

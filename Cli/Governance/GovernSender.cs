@@ -54,7 +54,7 @@ internal sealed class GovernSender(Terminal terminal, RollupOnL1 rollup, bool is
                 transactions = calls.Select(static one =>
                     new { to = one.Call.To.ToString(), value = "0", data = one.Call.Data.ToString() }),
             });
-            return CloudCommand.Right;
+            return ExitCode.Right;
         }
 
         // Not through the console, which would wrap the calldata.
@@ -66,7 +66,7 @@ internal sealed class GovernSender(Terminal terminal, RollupOnL1 rollup, bool is
         }
 
         terminal.Output.WriteLine($"\nThen: {PlainText.Of(action.Result)}");
-        return CloudCommand.Right;
+        return ExitCode.Right;
     }
 
     private async Task<int> SendAsync(
@@ -95,6 +95,6 @@ internal sealed class GovernSender(Terminal terminal, RollupOnL1 rollup, bool is
             terminal.Say($"L1 transaction {transaction}");
         }
 
-        return CloudCommand.Right;
+        return ExitCode.Right;
     }
 }

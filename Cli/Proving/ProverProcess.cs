@@ -50,7 +50,7 @@ internal static class ProverProcess
         }
         catch (OperationCanceledException) when (cancellationToken.IsCancellationRequested)
         {
-            return CloudCommand.Right;
+            return ExitCode.Right;
         }
     }
 
@@ -134,7 +134,7 @@ internal static class ProverProcess
         ProverReport report = new(terminal, key.Address, deployed.Verifier);
         ForkWarnings forks = new(terminal, new GovernanceWatch(client, rollup, genesis.Chain), genesis.Timing.L1Slot);
         Standstill standstill = Standstill.OfChain(time, deployed.Clock);
-        (int code, bool rests) = (CloudCommand.Right, false);
+        (int code, bool rests) = (ExitCode.Right, false);
         await LoneRunner.Of(time, (line, _) => terminal.Warn(line)).RepeatUntilAsync(
             "prove",
             StepAsync,
@@ -152,7 +152,7 @@ internal static class ProverProcess
                     $"checkpoint {settings.Until} is not reached, and nothing has moved for {standstill.Minutes} "
                         + $"minutes: {report.Obstacle ?? "L1 shows no new checkpoint and no new proof"}",
                     "check the rollup with cloud doctor, and start again");
-                code = CloudCommand.Wrong;
+                code = ExitCode.Wrong;
                 return true;
             }
 
@@ -187,7 +187,7 @@ internal static class ProverProcess
         if (follower.Tip.Posted.Number >= until)
         {
             terminal.Output.WriteLine($"checkpoint {until} is proven");
-            return CloudCommand.Right;
+            return ExitCode.Right;
         }
 
         if (step.Problem is null && step.Sent.All(static sent => sent.IsMined) && follower.Halt is { } halt
@@ -197,7 +197,7 @@ internal static class ProverProcess
                 $"checkpoint {until} is proven on L1, but this prover stops at checkpoint "
                     + $"{halt.Checkpoint.Number}: {halt.Reason}",
                 "run cloud prove with an empty --data folder on another machine, and compare");
-            return CloudCommand.Wrong;
+            return ExitCode.Wrong;
         }
 
         return null;
@@ -237,6 +237,6 @@ internal static class ProverProcess
     private static int Fail(Terminal terminal, string what, string remedy)
     {
         terminal.Fail(what, remedy);
-        return CloudCommand.Unusable;
+        return ExitCode.Unusable;
     }
 }

@@ -8,7 +8,8 @@ namespace Cloud.Architecture.Tests;
 internal sealed partial record SourceFile(string Path, string Text)
 {
     /// <summary>The project's top folder that holds the file; a dot for the project's own folder.</summary>
-    public string Folder => Path.Split('/') is [var folder, _, ..] ? folder : ".";
+    /// <remarks>Nothing uses a program's entry point, so it counts as a folder of its own.</remarks>
+    public string Folder => Path.Split('/') is [var folder, _, ..] ? folder : Path == "Program.cs" ? Path : ".";
 
     /// <summary>Its namespace; empty where it has none.</summary>
     public string Namespace { get; } = NamespaceLine().Match(Text).Groups[1].Value;

@@ -1,4 +1,5 @@
 using System.Text.Json;
+using Cloud.Cli.Commands;
 using Cloud.Protocol.Messages;
 using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Signing;
@@ -48,6 +49,21 @@ public sealed class CloudCommandTests : IDisposable
         (int code, string output, string errors) = await RunAsync([.. command.Split(' ', StringSplitOptions.RemoveEmptyEntries), "--help"]);
         Assert.Equal((0, ""), (code, errors));
         Assert.Contains("Description:", output, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task Help_groups_the_commands_by_who_uses_them_with_one_short_line_each()
+    {
+        (_, string output, _) = await RunAsync("--help");
+        string[] groups = [.. output.Split("\n\n").Where(static part => part.StartsWith("For ", StringComparison.Ordinal))];
+        Assert.Contains("  withdraw ", groups[0], StringComparison.Ordinal);
+        Assert.Contains("  deploy ", groups[1], StringComparison.Ordinal);
+        string[] lines = [.. groups.SelectMany(static group => group.Split('\n').Skip(1))];
+        Assert.Equal(
+            CloudCommand.Create(new(Spectre.Console.AnsiConsole.Console, TextWriter.Null, TextWriter.Null, TimeProvider.System))
+                .Subcommands.Select(static command => command.Name),
+            lines.Select(static line => line.TrimStart().Split(' ')[0]));
+        Assert.All(lines, static line => Assert.InRange(line.Length, 20, 80));
     }
 
     [Fact]

@@ -1,3 +1,4 @@
+using Cloud.Cli.Commands;
 using Cloud.Cli.Funds;
 using Cloud.Protocol.Inputs;
 using Cloud.Protocol.Primitives;

@@ -5,6 +5,7 @@ using System.Reflection;
 using System.Text.Json;
 using System.Text.RegularExpressions;
 using Cloud.Cli;
+using Cloud.Cli.Commands;
 using Cloud.Gateway.Tests.Status;
 using Cloud.Settlement.Alarms;
 using Cloud.Silo.Hosting;

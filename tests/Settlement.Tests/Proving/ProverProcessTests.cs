@@ -1,4 +1,4 @@
-using Cloud.Cli;
+using Cloud.Cli.Commands;
 using Cloud.Protocol.Primitives;
 using Cloud.Settlement.Tests.Support;
 using Spectre.Console;
@@ -49,7 +49,7 @@ public sealed class ProverProcessTests(Anvil anvil) : IClassFixture<Anvil>
 
         Assert.Contains(
             "checkpoint 1 is not reached, and nothing has moved for 72 minutes", $"{errors}", StringComparison.Ordinal);
-        Assert.Equal(CloudCommand.Wrong, code);
+        Assert.Equal(ExitCode.Wrong, code);
     }
 
     [Fact]

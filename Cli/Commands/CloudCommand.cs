@@ -1,0 +1,77 @@
+using System.CommandLine;
+using Cloud.Cli.CommandLine;
+using Spectre.Console;
+
+namespace Cloud.Cli.Commands;
+
+/// <summary>The command line: everything that an operator or a user does from a terminal.</summary>
+internal static class CloudCommand
+{
+    /// <summary>Runs a command.</summary>
+    /// <param name="arguments">As the shell gives them.</param>
+    /// <param name="console">For people.</param>
+    /// <param name="output">For programs.</param>
+    /// <param name="errors">What went wrong.</param>
+    /// <param name="time">The clock.</param>
+    /// <returns>The exit code.</returns>
+    public static async Task<int> RunAsync(string[] arguments, IAnsiConsole console, TextWriter output, TextWriter errors, TimeProvider time)
+    {
+        Terminal terminal = new(console, output, errors, time);
+        ParseResult parsed = Create(terminal).Parse(arguments.Length == 0 ? ["--help"] : arguments);
+        if (parsed.Errors.Count > 0)
+        {
+            // Of several, the last one is about what was given, and those before it about what therefore lacks.
+            terminal.Fail(string.Join(' ', parsed.Errors[^1].Message.Split('\n', StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries)), "see --help");
+            return ExitCode.Unusable;
+        }
+
+        return await parsed.InvokeAsync(new InvocationConfiguration { Output = output, Error = errors }).ConfigureAwait(false);
+    }
+
+    /// <summary>Makes the tree of all commands.</summary>
+    public static RootCommand Create(Terminal terminal) => GroupedHelp.CreateRoot(
+        "Command line of Preconf Cloud: deploy and inspect rollups, move funds, verify proofs and diagnose problems.",
+        new("For users",
+        [
+            (TransactionCommand.Create(terminal), "Show a transaction's status"),
+            (VerifyCommand.Create(terminal), "Check a proof offline"),
+            (DepositCommand.Create(terminal), "Deposit ETH or tokens on the L2"),
+            (WithdrawCommand.Create(terminal), "Withdraw ETH or tokens to L1"),
+            (ForceCommand.Create(terminal), "Send a transaction through L1, past any censor"),
+            (new ChallengeCommand(terminal).Create(), "Bring a broken promise to L1"),
+            (ClaimCommand.Create(terminal), "Get an account's funds after the chain has ended"),
+        ]),
+        new("For operators",
+        [
+            (DeployCommand.Create(terminal), "Deploy a rollup on an L1"),
+            (StatusCommand.Create(terminal), "Show the rollup's status"),
+            (DoctorCommand.Create(terminal), "Find what is wrong, and say what to fix"),
+            (InspectCommand.Create(terminal), "Show a rollup's contract on L1"),
+            (KeysCommand.Create(terminal), "Create, import and list keystores"),
+            (BackupCommand.CreateBackup(terminal), "Back up what L1 cannot rebuild"),
+            (BackupCommand.CreateRestore(terminal), "Create a data folder from a backup"),
+            (SnapshotCommand.Create(terminal), "Manage snapshots of the state"),
+            (ClusterCommand.Create(terminal), "Manage a cluster's database"),
+            (RollupCommand.Create(terminal), "Manage the rollups of a host"),
+            (LoadCommand.Create(terminal), "Send load and measure its latency"),
+            (RelayCommand.Create(terminal), "Relay the flashblock stream to many clients"),
+        ]),
+        new("For members of a committee",
+        [
+            (new JoinCommand(terminal).Create(), "Prepare a data folder for another operator's rollup"),
+            (ValidatorCommand.Create(terminal), "Register and exit validators, and withdraw stake"),
+            (LedgerCommand.Create(terminal), "Export, import and check slashing protection"),
+        ]),
+        new("For owners",
+        [
+            (GovernCommand.Create(terminal), "Schedule and execute changes, and pause payouts"),
+            (new VaultCommand(terminal).Create(), "Show and collect fees"),
+            (RewardCommand.Create(terminal), "Reward publishers from a fund"),
+        ]),
+        new("For provers, publishers and builders",
+        [
+            (ProveCommand.Create(terminal), "Re-execute the chain, and prove or veto its state"),
+            (PublishCommand.Create(terminal), "Post the locked checkpoints that L1 lacks"),
+            (new BuilderCommand(terminal).Create(), "Build blocks for a sequencer"),
+        ]));
+}

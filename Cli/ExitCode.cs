@@ -1,0 +1,14 @@
+namespace Cloud.Cli;
+
+/// <summary>How a command ends.</summary>
+internal static class ExitCode
+{
+    /// <summary>What was asked is right, or was done.</summary>
+    public const int Right = 0;
+
+    /// <summary>What was asked is not right.</summary>
+    public const int Wrong = 1;
+
+    /// <summary>It could not be found out: a bad argument, a missing file, an unreachable gateway.</summary>
+    public const int Unusable = 2;
+}
