@@ -77,8 +77,8 @@ function times({ model }: Context): View {
   const values = timed.flatMap((rung) => [model.rungTimes[rung].p50, model.rungTimes[rung].p99]).filter((value): value is number => value !== null && value > 0);
   const [low, high] = [Math.log10(Math.min(50, ...values)), Math.log10(Math.max(1000, ...values))];
   const place = (value: number) => `${((Math.log10(Math.max(value, 1)) - low) / (high - low)) * 100}%`;
-  return panel('Time to each rung', html`<table class="times"><caption class="sr">From acceptance by a gateway, over the last ten minutes</caption>
-    <thead><tr><th scope="col">Rung</th><th scope="col"><span class="sr">Range</span></th><th scope="col" class="right">p50</th><th scope="col" class="right">p99</th></tr></thead>
+  return panel('Time to each status', html`<table class="times"><caption class="sr">From acceptance by a gateway, over the last ten minutes</caption>
+    <thead><tr><th scope="col">Status</th><th scope="col"><span class="sr">Range</span></th><th scope="col" class="right">p50</th><th scope="col" class="right">p99</th></tr></thead>
     <tbody>${timed.map((rung) => {
       const p: Percentiles = model.rungTimes[rung];
       return html`<tr class=${`state-${rung}`}><th scope="row">${rung}</th><td class="range">${p.p50 === null || p.p99 === null ? nothing : html`<span class="range-line" aria-hidden="true"><i class="range-span" ${css({ left: place(p.p50), right: `calc(100% - ${place(p.p99)})` })}></i><i class="range-dot" ${css({ left: place(p.p50) })}></i></span>`}</td><td class="right num">${duration(p.p50)}</td><td class="right num quiet">${duration(p.p99)}</td></tr>`;

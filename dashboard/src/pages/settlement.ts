@@ -77,8 +77,8 @@ function checkpointView({ model }: Context, checkpoint: Checkpoint): View {
 export function publishersPage(context: Context): Page {
   return {
     title: 'Publishers',
-    view: () => html`<h1>Publishers</h1><p class="lead">A lane is one key that posts checkpoints. Its runway is how long the balance lasts at the average cost of a checkpoint, one in each slot.</p>
-      ${context.model.publishers.length === 0 ? html`<p class="empty">No lane posts from here.</p>` : context.model.publishers.map((lane) => laneView(context, lane))}`,
+    view: () => html`<h1>Publishers</h1><p class="lead">A publisher is a key that posts checkpoints. Its runway is how long the balance lasts at the average cost of a checkpoint, one in each slot.</p>
+      ${context.model.publishers.length === 0 ? html`<p class="empty">This node has no publisher.</p>` : context.model.publishers.map((lane) => laneView(context, lane))}`,
   };
 }
 
@@ -87,7 +87,7 @@ const day = 86_400_000;
 function laneView({ model }: Context, lane: Publisher): View {
   const weeks = lane.runwayMs === null ? null : Math.min(1, lane.runwayMs / (14 * day));
   const tone = lane.runwayMs === null ? 'fill' : lane.runwayMs < day / 4 ? 'bad' : lane.runwayMs < 2 * day ? 'warn' : 'fill';
-  return panel(`Lane ${lane.address.slice(0, 10)}`, html`
+  return panel(`Publisher ${lane.address.slice(0, 10)}`, html`
     ${lane.alarms.map((alarm) => html`<div class="notice bad" role="alert"><strong>${words(alarm.code)}.</strong> ${alarm.message}</div>`)}
     <div class="runway"><div><span class="figure-value num">${duration(lane.runwayMs)}</span><span class="figure-note">${lane.runwayCheckpoints === null ? 'no cost is known yet' : plural(Math.floor(lane.runwayCheckpoints), 'checkpoint')}</span></div>
       <div class="runway-scale">${bar(weeks ?? 0, `Runway ${duration(lane.runwayMs)}`, tone)}<span class="ends"><span>0</span><span>6 h</span><span>14 days</span></span></div></div>

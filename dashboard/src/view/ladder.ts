@@ -16,7 +16,7 @@ const meaning: Record<Rung, { holds: string; risk: string }> = {
   preconfirmed: { holds: 'In a flashblock that its producer signed.', risk: 'Holds unless the producer contradicts its own signature or fails before it seals the chunk.' },
   proposed: { holds: 'In a sealed chunk that this node has executed.', risk: 'Holds unless the committee does not attest the chunk.' },
   attested: { holds: 'A quorum of the committee signed the chunk.', risk: 'Holds unless the slot is not posted in time.' },
-  locked: { holds: 'A quorum voted for the checkpoint, so that whoever has it may put it on L1, also after its slot.', risk: 'Holds unless nobody publishes it before the chain goes on without it.' },
+  locked: { holds: 'A quorum voted for the checkpoint, so that whoever has it may put it on L1, also after its slot.', risk: 'Holds unless nobody publishes it before the chain skips it.' },
   checkpointed: { holds: 'In a checkpoint on L1 with its data in blobs.', risk: 'Holds unless L1 reorganises or the checkpoint is shown to be bad.' },
   proven: { holds: 'Covered by a proof on L1.', risk: 'Holds unless L1 reorganises.' },
   finalized: { holds: 'Its proof is in a final L1 block.', risk: 'Nothing takes it back.' },
