@@ -1,5 +1,5 @@
 using Cloud.Cli.CommandLine;
-using Cloud.Silo.Fleet;
+using Cloud.Host.Fleet;
 using Cloud.Silo.Hosting;
 
 namespace Cloud.Host;

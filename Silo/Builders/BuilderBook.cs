@@ -1,4 +1,5 @@
 using System.Threading.Channels;
+using Cloud.Builder;
 using Cloud.Duties;
 using Cloud.Execution.Ordering;
 using Cloud.Gateway.Status;

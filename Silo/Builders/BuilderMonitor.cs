@@ -1,4 +1,5 @@
 using System.Diagnostics.Metrics;
+using Cloud.Builder;
 using Cloud.Execution.Ordering;
 using Cloud.Gateway.Status;
 using Microsoft.Extensions.Diagnostics.HealthChecks;

@@ -3,6 +3,7 @@ using System.Net.WebSockets;
 using System.Text.Json;
 using System.Text.Json.Nodes;
 using System.Threading.Channels;
+using Cloud.Builder;
 using Cloud.Execution.Ordering;
 using Cloud.Gateway.Http;
 using Cloud.Replica.Node;

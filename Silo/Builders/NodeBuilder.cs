@@ -1,3 +1,4 @@
+using Cloud.Builder;
 using Cloud.Duties;
 using Cloud.Execution.Ordering;
 using Cloud.Gateway.Health;
@@ -12,7 +13,27 @@ namespace Cloud.Silo.Builders;
 /// <summary>Connects a node to its external builder, or makes a follower one.</summary>
 internal sealed class NodeBuilder(BuilderSettings settings)
 {
-    private readonly EngineSecret _secret = EngineSecret.Load(settings.SecretFile);
+    private readonly EngineSecret _secret = LoadSecret(settings.SecretFile);
+
+    /// <exception cref="RollupStartException">The file cannot be read, or holds no secret.</exception>
+    internal static EngineSecret LoadSecret(string path)
+    {
+        const string Remedy = "Make one with: openssl rand -hex 32 > FILE, and give both sides the same file.";
+        try
+        {
+            using StreamReader file = new(path);
+            char[] start = new char[256];
+            string text = new string(start, 0, file.ReadBlock(start)).Trim();
+            text = text.StartsWith("0x", StringComparison.Ordinal) ? text[2..] : text;
+            return text.Length == 64 && text.All(char.IsAsciiHexDigit)
+                ? new EngineSecret(Convert.FromHexString(text), TimeProvider.System)
+                : throw new RollupStartException($"The JWT secret in {path} is not 64 hex digits.", Remedy);
+        }
+        catch (Exception exception) when (exception is IOException or UnauthorizedAccessException)
+        {
+            throw new RollupStartException($"The JWT secret cannot be read: {exception.Message}", Remedy, exception);
+        }
+    }
 
     /// <summary>What the replica orders its chunks with; null on the builder's side.</summary>
     /// <exception cref="RollupStartException">The rollup cannot have a builder.</exception>

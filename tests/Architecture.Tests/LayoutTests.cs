@@ -9,7 +9,7 @@ public sealed partial class LayoutTests
     private static readonly string[] Order =
     [
         "Protocol", "Storage", "Duties", "Execution", "L1", "Bridge", "Deployment", "Settlement", "GplContracts",
-        "Traffic", "Replica", "Consensus", "Tenants",
+        "Traffic", "Replica", "Builder", "Consensus", "Tenants",
         "Grains.Interfaces", "Grains", "Gateway", "Silo", "Cli", "EpochProver", "DevNet", "Testing", "Host",
     ];
 

@@ -1,6 +1,6 @@
 using System.Text.Json;
+using Cloud.Host.Fleet;
 using Cloud.Silo;
-using Cloud.Silo.Fleet;
 using Cloud.Silo.Rollups;
 
 namespace Cloud.Host.Tests;

@@ -1,5 +1,6 @@
 using System.Text;
 using System.Text.Json;
+using Cloud.Builder;
 using Cloud.Execution.Ordering;
 using Cloud.Silo.Builders;
 using Microsoft.AspNetCore.Builder;

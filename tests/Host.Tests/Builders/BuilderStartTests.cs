@@ -1,3 +1,4 @@
+using Cloud.Builder;
 using Cloud.Execution.Ordering;
 using Cloud.Silo.Builders;
 using Cloud.Tenants;

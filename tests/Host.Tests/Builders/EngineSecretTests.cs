@@ -1,3 +1,4 @@
+using Cloud.Builder;
 using Cloud.Silo.Builders;
 using Cloud.Silo.Hosting;
 
@@ -31,7 +32,7 @@ public sealed class EngineSecretTests
     [Fact]
     public void A_file_without_a_secret_is_refused_at_the_start() => Assert.Contains(
         "64 hex digits",
-        Assert.Throws<RollupStartException>(() => EngineSecret.Load(typeof(FixedTime).Assembly.Location)).What,
+        Assert.Throws<RollupStartException>(() => NodeBuilder.LoadSecret(typeof(FixedTime).Assembly.Location)).What,
         StringComparison.Ordinal);
 
     private sealed class FixedTime(int seconds) : TimeProvider

@@ -1,5 +1,5 @@
 using Cloud.Gateway.Tests.Status;
-using Cloud.Silo.Fleet;
+using Cloud.Host.Fleet;
 using Cloud.Testing.L1;
 
 namespace Cloud.Host.Tests.Fleet;

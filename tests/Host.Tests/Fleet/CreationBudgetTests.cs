@@ -1,7 +1,7 @@
+using Cloud.Host.Fleet;
 using Cloud.Protocol.Primitives;
 using Cloud.Settlement.Deployment;
 using Cloud.Settlement.L1;
-using Cloud.Silo.Fleet;
 
 namespace Cloud.Host.Tests.Fleet;
 

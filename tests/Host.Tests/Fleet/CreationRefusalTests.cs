@@ -1,9 +1,9 @@
 using System.Net;
 using System.Text.Json;
+using Cloud.Host.Fleet;
 using Cloud.Protocol.Primitives;
 using Cloud.Settlement.L1;
 using Cloud.Settlement.Withdrawals;
-using Cloud.Silo.Fleet;
 using Cloud.Testing;
 using Cloud.Testing.L1;
 

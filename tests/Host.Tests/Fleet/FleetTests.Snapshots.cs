@@ -1,7 +1,7 @@
 using System.Net.Http.Json;
 using System.Text.Json;
+using Cloud.Host.Fleet;
 using Cloud.Host.Tests.Repair;
-using Cloud.Silo.Fleet;
 using Cloud.Testing;
 
 namespace Cloud.Host.Tests.Fleet;

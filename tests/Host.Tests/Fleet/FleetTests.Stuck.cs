@@ -1,8 +1,8 @@
 using System.Net;
 using System.Text.Json;
 using Cloud.Gateway.Http;
+using Cloud.Host.Fleet;
 using Cloud.Replica.Genesis;
-using Cloud.Silo.Fleet;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Hosting;
 

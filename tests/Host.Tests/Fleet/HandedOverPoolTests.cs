@@ -1,6 +1,7 @@
 using Cloud.Execution.Inclusion;
 using Cloud.Execution.Pool;
 using Cloud.Execution.Processing;
+using Cloud.Host.Fleet;
 using Cloud.Protocol.Committees;
 using Cloud.Protocol.Crypto;
 using Cloud.Protocol.Primitives;
@@ -9,7 +10,6 @@ using Cloud.Protocol.Transactions;
 using Cloud.Replica.Genesis;
 using Cloud.Replica.Node;
 using Cloud.Replica.Statuses;
-using Cloud.Silo.Fleet;
 using Cloud.Silo.Rollups;
 using Cloud.Simulation.Tests.Support;
 using Cloud.Storage;

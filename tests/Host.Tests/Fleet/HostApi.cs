@@ -1,8 +1,8 @@
 using System.Net;
 using System.Text;
 using System.Text.Json;
+using Cloud.Host.Fleet;
 using Cloud.Protocol.Transactions;
-using Cloud.Silo.Fleet;
 using Cloud.Silo.Hosting;
 using Cloud.Testing;
 using Cloud.Testing.L1;

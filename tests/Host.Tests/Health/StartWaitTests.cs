@@ -1,5 +1,6 @@
 using Cloud.Execution.Pool;
 using Cloud.Execution.Processing;
+using Cloud.Host.Fleet;
 using Cloud.Host.Tests.Fleet;
 using Cloud.Protocol.Committees;
 using Cloud.Protocol.Time;
@@ -12,7 +13,6 @@ using Cloud.Settlement.BlobStores;
 using Cloud.Settlement.L1;
 using Cloud.Settlement.Rollups;
 using Cloud.Settlement.Watching;
-using Cloud.Silo.Fleet;
 using Cloud.Silo.Health;
 using Cloud.Silo.Hosting;
 using Cloud.Testing;

@@ -1,6 +1,7 @@
 using System.Text.Json;
 using Cloud.Cli.Tests;
 using Cloud.Execution.State;
+using Cloud.Host.Fleet;
 using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Transactions;
 using Cloud.Replica.Chains;
@@ -16,7 +17,6 @@ using Cloud.Settlement.Rollups;
 using Cloud.Settlement.Tests.Proving;
 using Cloud.Settlement.Tests.Support;
 using Cloud.Settlement.Watching;
-using Cloud.Silo.Fleet;
 using Cloud.Silo.Rollups;
 using Cloud.Testing.L1;
 

@@ -1,0 +1,121 @@
+using System.Text.Json;
+using Cloud.Protocol.Primitives;
+using Cloud.Settlement.L1;
+using Microsoft.AspNetCore.Http.Features;
+
+namespace Cloud.Host.Fleet;
+
+/// <summary>The routes that create rollups with the host's ETH.</summary>
+internal sealed partial class FleetFront
+{
+    private const int MaxCreationBody = 1 << 20;
+    private static readonly TimeSpan CreationPoll = TimeSpan.FromMilliseconds(100);
+
+    private async Task<IResult> CreateAsync(HttpRequest request, bool? wait, CancellationToken aborted)
+    {
+        CreationRequest? body;
+        try
+        {
+            IFeatureCollection features = request.HttpContext.Features;
+            features.GetRequiredFeature<IHttpMaxRequestBodySizeFeature>().MaxRequestBodySize = MaxCreationBody;
+            body = await JsonSerializer.DeserializeAsync<CreationRequest>(request.Body, CreationRequest.Json, aborted)
+                .ConfigureAwait(false);
+        }
+        catch (BadHttpRequestException error) when (error.StatusCode == StatusCodes.Status413PayloadTooLarge)
+        {
+            return ResultOf(new FleetChange.Invalid("body", $"The body has more than {MaxCreationBody} bytes."));
+        }
+        catch (JsonException error)
+        {
+            return ResultOf(new FleetChange.Invalid("body", FaultOf(error)));
+        }
+
+        FleetChange change = RefuseOwnName(body?.Name, request)
+            ?? await _fleet.CreateAsync(body ?? new CreationRequest(), aborted).ConfigureAwait(false);
+        if (change is not FleetChange.Done { Name: var name })
+        {
+            return ResultOf(change);
+        }
+
+        RollupDocument? document = await RollupDocument.FindAsync(_fleet, name, request).ConfigureAwait(false);
+        IReadOnlyList<string> warnings = document?.Warnings ?? [];
+        while (wait != false && document is { Reason: null, State: not RollupDocument.Running })
+        {
+            await Task.Delay(CreationPoll, aborted).ConfigureAwait(false);
+            document = await RollupDocument.FindAsync(_fleet, name, request).ConfigureAwait(false);
+        }
+
+        if (document is null)
+        {
+            return ResultOf(new FleetChange.Refused($"The creation of {name} was cancelled.", "Create it again."));
+        }
+
+        document = document with { Warnings = [.. warnings.Union(document.Warnings)] };
+        if (document.State == RollupDocument.Running)
+        {
+            document = await AddFirstKeyAsync(document, request, aborted).ConfigureAwait(false);
+        }
+
+        IHeaderDictionary headers = request.HttpContext.Response.Headers;
+        headers.CacheControl = "no-store";
+        headers.Location = $"/operator/v1/rollups/{name}";
+        return Results.Json(
+            document, statusCode: document.Key is null ? StatusCodes.Status202Accepted : StatusCodes.Status201Created);
+    }
+
+    /// <summary>At cloud.example.org, a rollup named cloud would get every request.</summary>
+    private static FleetChange.Refused? RefuseOwnName(string? name, HttpRequest request) =>
+        name is not null && request.Host.Host.StartsWith($"{name}.", StringComparison.OrdinalIgnoreCase)
+            ? new($"The host name {request.Host.Host} would lead to this rollup.", "Choose another name.")
+            : null;
+
+    private static string FaultOf(JsonException error)
+    {
+        IEnumerable<string> fields = typeof(CreationRequest).GetProperties()
+            .Select(property => JsonNamingPolicy.CamelCase.ConvertName(property.Name));
+        return $"The body is malformed at {error.Path ?? "$"}: the JSON is broken, or the field is unknown, "
+            + $"repeated or of another type. The fields are {string.Join(", ", fields)}.";
+    }
+
+    /// <summary>Asks the rollup for a customer's key, which cannot spend the host's ETH.</summary>
+    private async Task<RollupDocument> AddFirstKeyAsync(
+        RollupDocument document, HttpRequest request, CancellationToken aborted)
+    {
+        string failure = "the rollup has stopped";
+        if (_fleet.Find(document.Name)?.Address is { } address)
+        {
+            using HttpRequestMessage ask = new(HttpMethod.Post, new Uri(address, "operator/v1/keys"));
+            ask.Headers.TryAddWithoutValidation("Authorization", request.Headers.Authorization.ToString());
+            ask.Content = JsonContent.Create(new { id = "admin", scopes = (string[])["operator"], maxEther = 0 });
+            try
+            {
+                using HttpResponseMessage answer = await _client.SendAsync(ask, aborted).ConfigureAwait(false);
+                string text = await answer.Content.ReadAsStringAsync(aborted).ConfigureAwait(false);
+                if (answer.IsSuccessStatusCode)
+                {
+                    return document with { Key = JsonElement.Parse(text) };
+                }
+
+                failure = $"status {(int)answer.StatusCode} {text}";
+            }
+            catch (HttpRequestException exception)
+            {
+                failure = exception.Message;
+            }
+        }
+
+        return document with { Reason = $"Its first key was not made ({failure}). Create one with POST keys." };
+    }
+
+    private async Task<IResult> CancelAsync(string name, CancellationToken aborted)
+    {
+        FleetChange change = await _fleet.CancelAsync(name, aborted).ConfigureAwait(false);
+        return change is FleetChange.Done ? Results.Json(new { name, cancelled = true }) : ResultOf(change);
+    }
+
+    private async Task<IResult> ReadPayerAsync(CancellationToken aborted) =>
+        (await _fleet.ReadPayerBalanceAsync(aborted).ConfigureAwait(false))
+            .TryGet(out UInt256 balance, out L1Failure? failure)
+            ? Results.Json(new { address = _fleet.Payer.ToString(), balanceWei = balance.ToString() })
+            : ResultOf(new FleetChange.Unavailable(failure.Message));
+}

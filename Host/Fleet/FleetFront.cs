@@ -1,0 +1,192 @@
+using System.Net;
+using Cloud.Gateway.Http;
+using Cloud.Gateway.Status;
+using Cloud.Silo.Hosting;
+using Microsoft.AspNetCore.Hosting.Server;
+using Microsoft.AspNetCore.Hosting.Server.Features;
+using Microsoft.AspNetCore.Http.Features;
+using Yarp.ReverseProxy.Forwarder;
+
+namespace Cloud.Host.Fleet;
+
+/// <summary>The one address of a fleet. Requests go to the rollup that the host name begins with, or else the path; what is left are the fleet's own endpoints.</summary>
+internal sealed partial class FleetFront : IAsyncDisposable
+{
+    private const int MaxBackup = RollupHandover.MaxLength;
+
+    // A stream of events says something every few seconds; a call may take as long as the gateway lets it.
+    private static readonly ForwarderRequestConfig Forwarding = new() { ActivityTimeout = TimeSpan.FromMinutes(5) };
+
+    private readonly RollupFleet _fleet;
+    private readonly HostKeyFilter _key;
+    private readonly WebApplication _application;
+    private readonly IHttpForwarder _forwarder;
+    private readonly HttpMessageInvoker _client = new(new SocketsHttpHandler
+    {
+        UseProxy = false,
+        UseCookies = false,
+        AllowAutoRedirect = false,
+        AutomaticDecompression = DecompressionMethods.None,
+        ConnectTimeout = TimeSpan.FromSeconds(5),
+    });
+
+    private FleetFront(RollupFleet fleet, FleetOptions options)
+    {
+        _fleet = fleet;
+        _key = new HostKeyFilter(options.OperatorKey);
+        WebApplicationBuilder builder = WebHosts.CreateBuilder();
+        builder.WebHost.UseUrls(options.Listen).ConfigureKestrel(static server => server.AddServerHeader = false);
+        builder.Logging.SetMinimumLevel(options.Rollup.LogLevel).AddFilter("Microsoft", LogLevel.Warning).AddFilter("Yarp", LogLevel.Error);
+        builder.Services.AddHttpForwarder();
+        _application = builder.Build();
+        _forwarder = _application.Services.GetRequiredService<IHttpForwarder>();
+        _application.Use(next => async context =>
+        {
+            // Before that, a name would seem free, and a creation cancelled.
+            await fleet.Loaded.WaitAsync(context.RequestAborted).ConfigureAwait(false);
+            await ForwardAsync(context, next).ConfigureAwait(false);
+        });
+        string? dashboard = fleet.ReadSettings()["Gateway:Status:DashboardFolder"];
+        DashboardFiles.MapConsole(_application, dashboard ?? RollupHost.FindDashboard());
+        _application.UseRoutingWithHead();
+        _application.MapGet("/health/live", static () => Results.Text("Healthy"));
+        _application.MapGet("/health/ready", ReadReadyAsync);
+        _application.MapGet("/operator/v1/openapi.json", static () => Results.Stream(
+            typeof(FleetFront).Assembly.GetManifestResourceStream("fleet.openapi.json")!, "application/json"));
+        RouteGroupBuilder host = _application.MapGroup("/operator/v1");
+        RouteGroupBuilder operators = host.MapGroup("/rollups");
+        host.AddEndpointFilter(_key);
+        host.MapGet("/usage", (HttpRequest request) => FleetUsage.ExportAsync(_fleet.All, request));
+        host.MapGet("/payer", ReadPayerAsync);
+        operators.MapGet("/", (HttpRequest request) => RollupDocument.AllOfAsync(_fleet, request));
+        operators.MapGet("/{name}", ReadAsync);
+        operators.MapPost("/", CreateAsync);
+        operators.MapPost("/{name}/cancel", CancelAsync);
+        operators.MapPut("/{name}", AddAsync);
+        operators.MapDelete("/{name}", RemoveAsync);
+        _application.MapFallback((HttpContext context) => Results.Problem(
+            $"No rollup is at {context.Request.Host}{context.Request.Path}: name one in the path, such as /NAME/rpc, or in the host name.", statusCode: StatusCodes.Status404NotFound));
+    }
+
+    internal Uri Address { get; private set; } = null!;
+
+    internal IServiceProvider Services => _application.Services;
+
+    internal static async Task<FleetFront> StartAsync(RollupFleet fleet, FleetOptions options, CancellationToken cancellationToken)
+    {
+        FleetFront front = new(fleet, options);
+        try
+        {
+            await front._application.StartAsync(cancellationToken).ConfigureAwait(false);
+        }
+        catch
+        {
+            await front.DisposeAsync().ConfigureAwait(false);
+            throw;
+        }
+
+        front.Address = new Uri(front._application.Services.GetRequiredService<IServer>().Features.Get<IServerAddressesFeature>()!.Addresses.First());
+        return front;
+    }
+
+    internal Task WaitForShutdownAsync(CancellationToken cancellationToken) => _application.WaitForShutdownAsync(cancellationToken);
+
+    public async ValueTask DisposeAsync()
+    {
+        await _application.DisposeAsync().ConfigureAwait(false);
+        _client.Dispose();
+    }
+
+    private static IResult Unknown(string name) => Results.Problem(
+        $"There is no rollup {RollupName.Quote(name)} here.", statusCode: StatusCodes.Status404NotFound);
+
+    private IResult ResultOf(FleetChange change) => change switch
+    {
+        FleetChange.Done done => Results.Json(
+            new { name = done.Name, warnings = _fleet.Find(done.Name) is { } added ? _fleet.WarningsOf(added) : [] },
+            statusCode: StatusCodes.Status201Created),
+        FleetChange.Invalid invalid => Results.Problem(
+            invalid.Why,
+            statusCode: StatusCodes.Status400BadRequest,
+            extensions: new Dictionary<string, object?> { ["parameter"] = invalid.Field }),
+        FleetChange.Unavailable failed =>
+            Results.Problem(failed.Why, statusCode: StatusCodes.Status503ServiceUnavailable),
+        FleetChange.Removed removed => Results.Bytes(removed.Backup, "application/gzip"),
+        FleetChange.Unknown unknown => Unknown(unknown.Name),
+        FleetChange.Refused refused => Results.Problem($"{refused.What} {refused.Remedy}", statusCode: StatusCodes.Status409Conflict),
+        _ => throw new InvalidOperationException("A change of an unknown kind."),
+    };
+
+    private async Task<IResult> ReadAsync(string name, HttpRequest request) =>
+        await RollupDocument.FindAsync(_fleet, name, request).ConfigureAwait(false) is { } document
+            ? Results.Json(document)
+            : Unknown(name);
+
+    /// <summary>The names are those of customers, so only the host gets them.</summary>
+    private async Task<IResult> ReadReadyAsync(HttpRequest request) => Results.Json(
+        (_key.Admits(request.HttpContext) ? await RollupDocument.AllOfAsync(_fleet, request).ConfigureAwait(false) : [])
+            .ToDictionary(rollup => rollup.Name, rollup => rollup.State));
+
+    private async Task<IResult> AddAsync(string name, HttpRequest request)
+    {
+        if (RefuseOwnName(name, request) is { } own)
+        {
+            return ResultOf(own);
+        }
+
+        if (request.ContentLength is not { } length)
+        {
+            return Results.Problem("The request has no Content-Length.", statusCode: StatusCodes.Status411LengthRequired);
+        }
+
+        if (length > MaxBackup)
+        {
+            return Results.Problem($"A backup has at most {MaxBackup >> 20} MiB, and this one has {length >> 20}.", statusCode: StatusCodes.Status413PayloadTooLarge);
+        }
+
+        // The server's own limit is lower than ours.
+        request.HttpContext.Features.GetRequiredFeature<IHttpMaxRequestBodySizeFeature>().MaxRequestBodySize = length;
+        byte[] backup = new byte[length];
+        await request.Body.ReadExactlyAsync(backup, request.HttpContext.RequestAborted).ConfigureAwait(false);
+        return ResultOf(await _fleet.AddAsync(name, backup, request.HttpContext.RequestAborted).ConfigureAwait(false));
+    }
+
+    private async Task<IResult> RemoveAsync(string name, bool? force, CancellationToken aborted) => ResultOf(
+        await (force == true ? _fleet.ForceRemoveAsync(name, aborted) : _fleet.RemoveAsync(name, aborted))
+            .ConfigureAwait(false));
+
+    private Task ForwardAsync(HttpContext context, RequestDelegate next)
+    {
+        string host = context.Request.Host.Host;
+        int dot = host.IndexOf('.', StringComparison.Ordinal);
+        if (dot > 0 && _fleet.Find(host[..dot].ToLowerInvariant()) is { } named)
+        {
+            return ForwardAsync(context, named);
+        }
+
+        string path = context.Request.Path.Value ?? "/";
+        int end = path.IndexOf('/', 1);
+        string first = path.Length < 2 ? "" : end < 0 ? path[1..] : path[1..end];
+        if (_fleet.Find(first) is not { } rollup)
+        {
+            return next(context);
+        }
+
+        context.Request.PathBase = context.Request.PathBase.Add($"/{first}");
+        context.Request.Path = end < 0 ? "/" : path[end..];
+        return ForwardAsync(context, rollup);
+    }
+
+    private async Task ForwardAsync(HttpContext context, HostedRollup rollup)
+    {
+        if (rollup.Address is not { } address)
+        {
+            string why = rollup.State is HostedState.Failed failed ? failed.Reason : "it is being started";
+            context.Response.Headers.RetryAfter = "1";
+            await Results.Problem($"The rollup {rollup.Name} does not run: {why}", statusCode: StatusCodes.Status503ServiceUnavailable).ExecuteAsync(context).ConfigureAwait(false);
+            return;
+        }
+
+        await _forwarder.SendAsync(context, address.ToString(), _client, Forwarding, FrontHeaders.Instance).ConfigureAwait(false);
+    }
+}

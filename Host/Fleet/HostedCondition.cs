@@ -1,0 +1,54 @@
+using Cloud.Gateway.Health;
+using Cloud.Gateway.Status;
+using Cloud.Settlement.Alarms;
+using Cloud.Silo.Health;
+using Microsoft.Extensions.Diagnostics.HealthChecks;
+
+namespace Cloud.Host.Fleet;
+
+/// <summary>What the host's list says of a rollup. It is running only while its own readiness says so.</summary>
+/// <param name="State">starting, running, stuck or failed.</param>
+/// <param name="Reason">Why it is stuck or has failed, with the remedy where one is known.</param>
+/// <param name="Step">What a rollup that is starting waits for.</param>
+internal sealed record HostedCondition(string State, string? Reason = null, string? Step = null)
+{
+    // These pass without anybody's help. If they do not, another alarm follows.
+    private static readonly string[] Passing =
+        ["silo", SyncWatch.Name, SyncRules.Rebuilding.Name, SyncWatch.RestoreIncomplete.Name];
+
+    internal static async Task<HostedCondition> OfAsync(HostedState state)
+    {
+        if (state is not HostedState.Running running)
+        {
+            return state is HostedState.Failed failed ? new("failed", failed.Reason) : new("starting");
+        }
+
+        try
+        {
+            return Of(await running.Health
+                .CheckHealthAsync(static check => check.Tags.Contains(HealthEndpoints.ReadyTag)).ConfigureAwait(false));
+        }
+        catch (ObjectDisposedException)
+        {
+            return new("failed", "it has stopped");
+        }
+    }
+
+    internal static HostedCondition Of(HealthReport report)
+    {
+        (string Name, string Cause, string Remedy)[] all = [.. report.Entries
+            .Where(static entry => entry.Value.Status == HealthStatus.Unhealthy).SelectMany(ReasonsOf)];
+        string[] lasting = [.. all.Where(static one => !Passing.Contains(one.Name))
+            .Select(static one => $"{one.Name}: {one.Cause} {one.Remedy}".TrimEnd())];
+        return lasting.Length > 0 ? new("stuck", string.Join(' ', lasting))
+            : all.Length > 0 ? new("starting", Step: all.MaxBy(static one => one.Remedy.Length).Cause)
+            : new(RollupDocument.Running);
+    }
+
+    private static IEnumerable<(string, string, string)> ReasonsOf(KeyValuePair<string, HealthReportEntry> entry) =>
+        AlarmHealthCheck.AlarmsIn(entry.Value.Data) is { IsEmpty: false } alarms
+            ? from alarm in alarms
+              where alarm.Kind.Severity == AlarmSeverity.NotReady
+              select (alarm.Kind.Name, alarm.Cause, alarm.Remedy)
+            : [(entry.Key, entry.Value.Description ?? "failed", "")];
+}

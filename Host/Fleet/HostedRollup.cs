@@ -1,0 +1,209 @@
+using Cloud.Duties;
+using Cloud.Gateway.Eth;
+using Cloud.Replica.Node;
+using Cloud.Replica.Views;
+using Cloud.Settlement.Work;
+using Cloud.Silo.Hosting;
+using Cloud.Silo.Rollups;
+using Cloud.Silo.Tenants;
+using Cloud.Storage;
+using Cloud.Tenants;
+using Microsoft.Extensions.Diagnostics.HealthChecks;
+
+namespace Cloud.Host.Fleet;
+
+/// <summary>One rollup of a fleet: started, and started again where it fails, without the others noticing.</summary>
+/// <param name="name">Its name.</param>
+/// <param name="options">How it is set up.</param>
+/// <param name="starts">Lets as many start at once as there are processors.</param>
+internal sealed class HostedRollup(string name, RollupHostOptions options, SemaphoreSlim starts) : IAsyncDisposable
+{
+    private const int DrainSlots = 10;
+    private static readonly TimeSpan DrainPoll = TimeSpan.FromMilliseconds(50);
+
+    private static readonly TimeSpan StartPatience = TimeSpan.FromMinutes(10);
+
+    private readonly CancellationTokenSource _ended = new();
+    private readonly Retries _retries = new(TimeSpan.FromSeconds(1), TimeSpan.FromMinutes(1), TimeProvider.System);
+    private ulong? _storedChainId;
+    private NodePosting? _posting;
+    private Task _life = Task.CompletedTask;
+    private volatile HostedState _state = new HostedState.Starting();
+
+    internal string Name => name;
+
+    /// <summary>Its node, also after that has stopped; null before its first start.</summary>
+    internal ReplicaNode? Replica { get; private set; }
+
+    /// <summary>Its keys, usage and webhooks; null before its first start.</summary>
+    internal ITenantStore? Tenants { get; private set; }
+
+    /// <summary>What copies them into its folder; null before its first start.</summary>
+    internal TenantBackup? TenantBackup { get; private set; }
+
+    internal string Folder => options.DataFolder;
+
+    /// <summary>Its chain id, also while it does not run; null where its genesis cannot be read.</summary>
+    internal ulong? ChainId => (_state as HostedState.Running)?.ChainId ?? (_storedChainId ??= ReadChainId());
+
+    internal HostedState State => _state;
+
+    /// <summary>Where requests for it go; null while it does not run.</summary>
+    internal Uri? Address => (_state as HostedState.Running)?.Address;
+
+    internal void Start()
+    {
+        DutyLoop life = new(
+            new DutyKind("host-rollup"), LiveAsync, token => Task.Delay(_retries.Failed(), TimeProvider.System, token));
+        _life = LoneRunner.Of(TimeProvider.System, (line, _) => options.Progress?.Invoke(line))
+            .RepeatAllAsync([life with { Timeout = null }], TimeProvider.System, _ended.Token);
+    }
+
+    /// <summary>Closes it to transactions and waits until all that can run are on L1, then runs an action.</summary>
+    /// <param name="drained">The action. If the rollup still runs after it, it accepts transactions again.</param>
+    /// <param name="cancellationToken">Gives up.</param>
+    /// <returns>What the action gives, or why it was not run.</returns>
+    internal async Task<FleetChange> DrainAsync(Func<Task<FleetChange>> drained, CancellationToken cancellationToken)
+    {
+        const string Force = "--force removes it at once, and loses what is not on L1.";
+        long asked = TimeProvider.System.GetTimestamp();
+        while (_state is HostedState.Starting && !_life.IsCompleted)
+        {
+            if (TimeProvider.System.GetElapsedTime(asked) > StartPatience)
+            {
+                return new FleetChange.Refused(
+                    $"The rollup {name} is still being started; it was not removed.", $"Try again later. {Force}");
+            }
+
+            await Task.Delay(DrainPoll, cancellationToken).ConfigureAwait(false);
+        }
+
+        if (_state is not HostedState.Running running)
+        {
+            // Without a chain in its folder it has promised nothing here.
+            return Directory.Exists(Path.Combine(Folder, RollupNode.ReplicaFolder))
+                ? new FleetChange.Refused($"The rollup {name} does not run, so it cannot be drained.", Force)
+                : await drained().ConfigureAwait(false);
+        }
+
+        ReplicaNode replica = Replica!;
+        TimeSpan limit = replica.Genesis.Timing.Slot * DrainSlots;
+        long begin = TimeProvider.System.GetTimestamp();
+        NodePosting posting = _posting!;
+        running.Admission?.Close();
+        posting.BeginDrain();
+        try
+        {
+            while (running.Admission?.IsDrained == false || !IsSettled(replica))
+            {
+                if (TimeProvider.System.GetElapsedTime(begin) > limit || !ReferenceEquals(_state, running))
+                {
+                    return new FleetChange.Refused(
+                        $"What the rollup {name} has accepted did not reach L1 within {DrainSlots} slots; it was not removed.",
+                        $"Run cloud doctor on it. {Force}");
+                }
+
+                await Task.Delay(DrainPoll, cancellationToken).ConfigureAwait(false);
+            }
+
+            return await drained().ConfigureAwait(false);
+        }
+        finally
+        {
+            posting.EndDrain();
+            running.Admission?.Open();
+        }
+    }
+
+    /// <summary>Stops it. What is in its folder stays.</summary>
+    public async ValueTask DisposeAsync()
+    {
+        await _ended.CancelAsync().ConfigureAwait(false);
+        await _life.ConfigureAwait(false);
+        _ended.Dispose();
+    }
+
+    /// <summary>Even an empty locked checkpoint must reach L1, and the next process could not post it.</summary>
+    private static bool IsSettled(ReplicaNode replica)
+    {
+        if (ReplicaBacklog.HasDue(replica) || replica.Pool.Counts.InFlashblock > 0)
+        {
+            return false;
+        }
+
+        ReplicaView view = replica.View;
+        return ReplicaBacklog.CountOffL1(view) == 0 && view.Tips.Locked.Number <= view.Tips.Checkpointed.Number;
+    }
+
+    private ulong? ReadChainId()
+    {
+        try
+        {
+            return RollupDeployment.Load(Folder)?.Genesis.Chain.ChainId;
+        }
+        catch (StorageException)
+        {
+            // Its start fails for the same reason, and reports it.
+            return null;
+        }
+    }
+
+    /// <summary>Runs it once, and keeps the cause of its end for the host's list.</summary>
+    private async Task LiveAsync(CancellationToken ended)
+    {
+        string reason = "it has stopped";
+        try
+        {
+            await RunAsync().ConfigureAwait(false);
+        }
+        catch (Exception exception) when (exception is not OperationCanceledException || !ended.IsCancellationRequested)
+        {
+            reason = exception switch
+            {
+                RollupStartException start => $"{start.What} {start.Remedy}",
+                StorageException storage => $"{storage.File}: {storage.Rule} {storage.Remedy}",
+                _ => exception.GetBaseException().Message,
+            };
+        }
+
+        _state = new HostedState.Failed(reason);
+        options.Progress?.Invoke($"does not run: {reason}");
+    }
+
+    private async Task RunAsync()
+    {
+        RollupHost host;
+        await starts.WaitAsync(_ended.Token).ConfigureAwait(false);
+        try
+        {
+            host = await RollupHost.StartAsync(options, _ended.Token).ConfigureAwait(false);
+        }
+        finally
+        {
+            starts.Release();
+        }
+
+        await using (host.ConfigureAwait(false))
+        {
+            _retries.Succeeded();
+            (Replica, _posting) = (host.Replica, host.Node.Posting);
+            Tenants = host.Services.GetRequiredService<ITenantStore>();
+            TenantBackup = host.Services.GetRequiredService<TenantBackup>();
+            _state = new HostedState.Running(
+                host.Address,
+                host.Deployment.Genesis.Rollup,
+                host.ChainId,
+                host.Services.GetService<AdmissionGate>(),
+                host.Services.GetRequiredService<HealthCheckService>());
+            options.Progress?.Invoke($"runs, chain id {host.ChainId}");
+            if (HandedOverPool.Load(Folder) is { } pool)
+            {
+                int accepted = await pool.SubmitAsync(host.Replica, Folder, options.Progress, host.Clock, _ended.Token)
+                    .ConfigureAwait(false);
+                options.Progress?.Invoke($"accepted {accepted} of {pool.Transactions.Count} handed-over transactions");
+            }
+
+            await host.Replica.Completion.WaitAsync(_ended.Token).ConfigureAwait(false);
+        }
+    }
+}

@@ -1,0 +1,29 @@
+using Cloud.Gateway.Eth;
+using Cloud.Protocol.Primitives;
+using Microsoft.Extensions.Diagnostics.HealthChecks;
+
+namespace Cloud.Host.Fleet;
+
+/// <summary>How a rollup of a fleet does.</summary>
+internal abstract record HostedState
+{
+    private HostedState()
+    {
+    }
+
+    /// <summary>It is being started.</summary>
+    internal sealed record Starting : HostedState;
+
+    /// <summary>It runs.</summary>
+    /// <param name="Address">Its own gateway, on loopback.</param>
+    /// <param name="Rollup">Its contract.</param>
+    /// <param name="ChainId">Chain id of the L2.</param>
+    /// <param name="Admission">Its gateway's gate for transactions; null in a process that is only a silo.</param>
+    /// <param name="Health">Its health checks. It may run and do nothing.</param>
+    internal sealed record Running(
+        Uri Address, Address Rollup, ulong ChainId, AdmissionGate? Admission, HealthCheckService Health) : HostedState;
+
+    /// <summary>It could not start or go on, and will be tried again.</summary>
+    /// <param name="Reason">Why, with the remedy where one is known.</param>
+    internal sealed record Failed(string Reason) : HostedState;
+}

@@ -1,0 +1,263 @@
+using System.Collections.Immutable;
+using System.Security.Cryptography;
+using Cloud.Protocol.Inputs;
+using Cloud.Protocol.Primitives;
+using Cloud.Settlement.Deployment;
+using Cloud.Settlement.L1;
+using Cloud.Silo.Hosting;
+using Cloud.Silo.Rollups;
+using Cloud.Storage;
+
+namespace Cloud.Host.Fleet;
+
+/// <summary>New rollups, and the names and chain ids that are taken.</summary>
+internal sealed partial class RollupFleet
+{
+    /// <summary>Folder beside the rollups for those that are not deployed yet.</summary>
+    internal const string CreatingFolder = ".creating";
+
+    private const int MaxCreations = 16;
+
+    /// <summary>Chain ids are drawn from here on: two hosts then hardly ever choose the same one.</summary>
+    private const int LeastDrawnChainId = 1_000_000_000;
+
+    /// <summary>In their order. Replaced only by who holds <see cref="_changes"/>.</summary>
+    private volatile ImmutableList<RollupCreation> _creations = [];
+
+    internal IReadOnlyList<RollupCreation> Creations => _creations;
+
+    internal Address Payer => _options.Rollup.Payer.Address;
+
+    /// <summary>Without the cache that the rollups share: a sender needs L1's newest block.</summary>
+    private L1Client FreshL1 => new(_l1);
+
+    internal Task<L1Result<UInt256>> ReadPayerBalanceAsync(CancellationToken cancellationToken) =>
+        FreshL1.GetBalanceAsync(Payer, BlockTag.Latest, cancellationToken);
+
+    /// <summary>Checks a request and records it. The deployment then runs in the background.</summary>
+    internal async Task<FleetChange> CreateAsync(CreationRequest request, CancellationToken cancellationToken)
+    {
+        await _changes.WaitAsync(cancellationToken).ConfigureAwait(false);
+        try
+        {
+            RollupPlan defaults = _options.Rollup.Plan with { ChainId = DrawChainId() };
+            if (!request.TryPlan(defaults, out RollupPlan? plan, out FleetChange.Invalid? fault))
+            {
+                return fault;
+            }
+
+            return RefuseTaken(request.Name!) ?? RefuseTaken(plan.ChainId) ?? RefuseMore()
+                ?? await FundAsync(request.FixedTo(plan), plan, cancellationToken).ConfigureAwait(false);
+        }
+        catch (Exception exception) when (exception is IOException or UnauthorizedAccessException)
+        {
+            return new FleetChange.Unavailable($"Nothing was created or paid: {exception.Message}");
+        }
+        catch (RollupStartException exception)
+        {
+            return new FleetChange.Unavailable($"Nothing was created or paid: {exception.What}");
+        }
+        finally
+        {
+            _changes.Release();
+        }
+    }
+
+    /// <summary>Abandons a creation. Its folder is kept, since its keys may hold ETH.</summary>
+    internal async Task<FleetChange> CancelAsync(string name, CancellationToken cancellationToken)
+    {
+        await _changes.WaitAsync(cancellationToken).ConfigureAwait(false);
+        RollupCreation? creation = FindCreation(name);
+        Task ended = creation?.CancelAsync() ?? Task.CompletedTask;
+        _changes.Release();
+        if (creation is null)
+        {
+            return Find(name) is null
+                ? new FleetChange.Unknown(name)
+                : new FleetChange.Refused($"The rollup {name} is already created.", "Use cloud rollup remove.");
+        }
+
+        // This may take L1 blocks. Other changes need not wait, and a client that hangs up must not end it.
+        await ended.ConfigureAwait(false);
+        await _changes.WaitAsync(CancellationToken.None).ConfigureAwait(false);
+        try
+        {
+            if (_creations.Contains(creation))
+            {
+                SetAside(name, creation.Folder);
+                _creations = _creations.Remove(creation);
+                DurableFolder.Flush(Path.GetDirectoryName(creation.Folder)!);
+            }
+
+            return new FleetChange.Done(name);
+        }
+        finally
+        {
+            _changes.Release();
+        }
+    }
+
+    internal RollupCreation? FindCreation(string name) => _creations.Find(creation => creation.Name == name);
+
+    /// <summary>A rollup that is added keeps its chain id, so two can have the same.</summary>
+    internal string[] WarningsOf(HostedRollup rollup) =>
+        rollup.ChainId is { } id && NamesWith(id).Where(name => name != rollup.Name).ToArray() is [_, ..] others
+            ? [$"{rollup.Name} has the same chain id, {id}, as {string.Join(", ", others)}. "
+                + "A transaction that is signed for one can be replayed on the other."]
+            : [];
+
+    private IEnumerable<string> NamesWith(ulong chainId) =>
+        _creations.Where(creation => creation.Record.Request.ChainId == chainId).Select(creation => creation.Name)
+            .Union(All.Where(rollup => rollup.ChainId == chainId).Select(rollup => rollup.Name));
+
+    private ulong DrawChainId()
+    {
+        ulong id;
+        do
+        {
+            id = (ulong)RandomNumberGenerator.GetInt32(LeastDrawnChainId, (int)CreationRequest.MaxChainId);
+        }
+        while (NamesWith(id).Any());
+        return id;
+    }
+
+    private FleetChange Missing(string name) => FindCreation(name) is null
+        ? new FleetChange.Unknown(name)
+        : new FleetChange.Refused($"The rollup {name} is being created.", "Wait, or use cloud rollup cancel.");
+
+    private FleetChange.Refused? RefuseTaken(string name) =>
+        File.Exists(Path.Combine(CreationFolderOf(name), CreationRecord.FileName))
+            ? new($"The rollup {name} is being created already.", "cloud rollup list shows its progress.")
+            : _rollups.ContainsKey(name) || Path.Exists(Path.Combine(_options.Folder, name))
+                ? new($"There is a rollup {name} already.", "Choose another name, or remove that one first.")
+                : null;
+
+    private FleetChange.Refused? RefuseTaken(ulong chainId) => NamesWith(chainId).FirstOrDefault() is { } other
+        ? new($"The chain id {chainId} is taken by {other}.", "Choose another one, or omit it to get a free one.")
+        : null;
+
+    private FleetChange.Refused? RefuseMore() => _creations.Count >= MaxCreations
+        ? new($"{MaxCreations} rollups are being created, which is the limit.", "Try again when one is done.")
+        : null;
+
+    private string CreationFolderOf(string name) => Path.Combine(_options.Folder, CreatingFolder, name);
+
+    /// <summary>Begins the creation if both its budget and the payer's balance cover it.</summary>
+    private async Task<FleetChange> FundAsync(CreationRequest request, RollupPlan plan, CancellationToken token)
+    {
+        string folder = CreationFolderOf(request.Name!);
+        if (await new L1Check(FreshL1).ChainIdAsync(token).ConfigureAwait(false) == plan.ChainId)
+        {
+            return new FleetChange.Refused($"The chain id {plan.ChainId} is taken by L1.", "Choose another one.");
+        }
+
+        DeploymentQuote quote = await QuoteAsync(plan with { KeyFunds = default }, folder, token).ConfigureAwait(false);
+        UInt256 limit = request.Budget!.Value;
+        if (CreationBudget.Divide(limit, quote, plan.KeyFunds) is not { } budget)
+        {
+            return new FleetChange.Invalid(
+                "budgetEther",
+                $"The budget of {EtherAmount.Text(limit)} is too small. At L1's present prices the rollup needs "
+                + $"{EtherAmount.Text(CreationBudget.Least(quote))}, of which {EtherAmount.Text(quote.Value)} are "
+                + "stakes. Raise the budget, or choose a smaller committee.");
+        }
+
+        // The balance is read last: a step that is mined in between then counts twice, and never not at all.
+        UInt256 owed = default;
+        foreach (RollupCreation other in _creations)
+        {
+            DeploymentQuote rest = await QuoteAsync(other.ReadPlan(), other.Folder, token).ConfigureAwait(false);
+            owed += rest.Value + rest.Fees;
+        }
+
+        UInt256 balance = Require(await ReadPayerBalanceAsync(token).ConfigureAwait(false));
+        if (balance < owed + budget.Needed)
+        {
+            return new FleetChange.Refused(
+                $"The host's payer {Payer} has {EtherAmount.Text(balance)} on L1. This rollup needs "
+                + $"{EtherAmount.Text(budget.Needed)}, and those before it need {EtherAmount.Text(owed)}.",
+                "Send ETH to the payer, lower the budget, or start the host with another PRECONF_L1_KEY.");
+        }
+
+        long order = _creations.Select(other => other.Record.Order).LastOrDefault() + 1;
+        CreationRecord record = new(order, request, budget.KeyFunds.ToString(), budget.FeeCap.ToString());
+        Store(folder, record, plan.CommitteeSize);
+        Begin(folder, record);
+        return new FleetChange.Done(request.Name!);
+    }
+
+    private async Task<DeploymentQuote> QuoteAsync(RollupPlan plan, string folder, CancellationToken token) =>
+        Require(await DeploymentQuote.ReadAsync(FreshL1, plan, folder, token).ConfigureAwait(false));
+
+    private static T Require<T>(L1Result<T> result) => result is L1Result<T>.Ok ok
+        ? ok.Value
+        : throw new RollupStartException(((L1Result<T>.Failed)result).Failure.Message, "Check the L1 node.");
+
+    /// <summary>Fills a draft and renames it, so that a creation is on disk as a whole or not at all.</summary>
+    private void Store(string folder, CreationRecord record, int validators)
+    {
+        string parent = Directory.CreateDirectory(Path.GetDirectoryName(folder)!).FullName;
+        string draft = Path.Combine(parent, ".draft");
+        if (Directory.Exists(draft))
+        {
+            Directory.Delete(draft, recursive: true);
+        }
+
+        Directory.CreateDirectory(draft);
+        _ = RollupKeys.LoadOrCreate(Path.Combine(draft, RollupKeys.FileName), validators, _options.Rollup.KeyPassword);
+        record.Save(draft);
+        DurableFolder.Flush(_options.Folder);
+        Directory.Move(draft, folder);
+        DurableFolder.Flush(parent);
+    }
+
+    private void Begin(string folder, CreationRecord record)
+    {
+        RollupCreation creation = new(folder, record, _options, FreshL1);
+        ImmutableList<RollupCreation> earlier = _creations;
+        _creations = earlier.Add(creation);
+        creation.Start(earlier, AdoptAsync);
+    }
+
+    private async Task AdoptAsync(RollupCreation creation, CancellationToken stopped)
+    {
+        await _changes.WaitAsync(stopped).ConfigureAwait(false);
+        try
+        {
+            stopped.ThrowIfCancellationRequested();
+            string folder = Path.Combine(_options.Folder, creation.Name);
+            Directory.Move(creation.Folder, folder);
+            Host(creation.Name, folder);
+            _creations = _creations.Remove(creation);
+        }
+        finally
+        {
+            _changes.Release();
+        }
+    }
+
+    private void ResumeCreations()
+    {
+        string parent = Path.Combine(_options.Folder, CreatingFolder);
+        List<(string Folder, CreationRecord Record)> found = [];
+        foreach (string folder in Directory.Exists(parent) ? Directory.GetDirectories(parent) : [])
+        {
+            try
+            {
+                if (RollupName.IsValid(Path.GetFileName(folder)))
+                {
+                    found.Add((folder, CreationRecord.Load(folder)));
+                }
+            }
+            catch (StorageException exception)
+            {
+                _options.Progress?.Invoke($"{exception.File}: {exception.Rule} {exception.Remedy}");
+            }
+        }
+
+        foreach ((string folder, CreationRecord record) in found.OrderBy(one => one.Record.Order))
+        {
+            Begin(folder, record);
+        }
+    }
+}

@@ -1,0 +1,328 @@
+using System.Collections.Concurrent;
+using System.Globalization;
+using Cloud.Protocol.Crypto;
+using Cloud.Protocol.Primitives;
+using Cloud.Settlement.JsonRpc;
+using Cloud.Settlement.L1;
+using Cloud.Settlement.Work;
+using Cloud.Silo;
+using Cloud.Silo.Hosting;
+using Cloud.Silo.Rollups;
+using Cloud.Storage;
+
+namespace Cloud.Host.Fleet;
+
+/// <summary>The rollups of a process: each with a silo, storage, keys, quotas and metrics of its own, behind one address. Safe for several threads.</summary>
+internal sealed partial class RollupFleet : IAsyncDisposable
+{
+    /// <summary>Folder beside the rollups for those that were removed.</summary>
+    public const string RemovedFolder = ".removed";
+
+    /// <summary>From so many rollups on, tables of 50 MiB for the proofs of blobs are worth their memory.</summary>
+    private const int ManyRollups = 8;
+
+    /// <summary>Each rollup looks at L1 at least four times in an L1 slot, several times over: they are told the same for so long.</summary>
+    private static readonly TimeSpan L1Freshness = TimeSpan.FromMilliseconds(250);
+
+    private readonly ConcurrentDictionary<string, HostedRollup> _rollups = new(StringComparer.Ordinal);
+    private readonly SemaphoreSlim _changes = new(1);
+    private readonly SemaphoreSlim _starts = new(Environment.ProcessorCount);
+    private readonly TaskCompletionSource _loaded = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private readonly FleetOptions _options;
+    private readonly DirectoryLock _folder;
+    private readonly FailoverJsonRpc _l1;
+    private readonly SharedL1Client _sharedL1;
+    private FleetFront? _front;
+
+    private RollupFleet(FleetOptions options, DirectoryLock folder)
+    {
+        (_options, _folder) = (options, folder);
+        _l1 = RollupHost.Connect(options.Rollup.L1);
+        _sharedL1 = new SharedL1Client(new L1Client(_l1), L1Freshness, TimeProvider.System);
+    }
+
+    /// <summary>Where all rollups are served.</summary>
+    public Uri Address => _front!.Address;
+
+    /// <summary>The names of the rollups.</summary>
+    public IReadOnlyCollection<string> Names => [.. _rollups.Keys.Order(StringComparer.Ordinal)];
+
+    /// <summary>The services of its own web server.</summary>
+    internal IServiceProvider Services => _front!.Services;
+
+    /// <summary>Completes when the rollups and creations of the folder are known.</summary>
+    internal Task Loaded => _loaded.Task;
+
+    internal IEnumerable<HostedRollup> All => _rollups.Values.OrderBy(rollup => rollup.Name, StringComparer.Ordinal);
+
+    /// <summary>Starts every rollup that the folder holds. It does not wait until they run: one that cannot start keeps nobody waiting.</summary>
+    /// <param name="options">How the process is set up.</param>
+    /// <param name="cancellationToken">Ends the start.</param>
+    /// <returns>The fleet, to be disposed.</returns>
+    /// <exception cref="StorageException">Another process has the folder.</exception>
+    /// <exception cref="IOException">The address is taken.</exception>
+    public static async Task<RollupFleet> StartAsync(FleetOptions options, CancellationToken cancellationToken = default)
+    {
+        ArgumentNullException.ThrowIfNull(options);
+        RollupFleet fleet = new(options, DirectoryLock.Take(options.Folder));
+        try
+        {
+            fleet._front = await FleetFront.StartAsync(fleet, options, cancellationToken).ConfigureAwait(false);
+        }
+        catch
+        {
+            await fleet.DisposeAsync().ConfigureAwait(false);
+            throw;
+        }
+
+        if (fleet.ReadSettings()["Gateway:Webhooks:File"] is { Length: > 0 } shared)
+        {
+            options.Progress?.Invoke(
+                $"{shared} is not used: each rollup keeps its web-hooks in its own folder. Create its web-hooks again.");
+        }
+
+        foreach (string folder in Directory.EnumerateDirectories(options.Folder))
+        {
+            string name = Path.GetFileName(folder);
+            if (RollupName.IsValid(name) && File.Exists(Path.Combine(folder, RollupDeployment.FileNames[0])))
+            {
+                fleet.Host(name, folder);
+            }
+        }
+
+        fleet.ResumeCreations();
+        fleet._loaded.SetResult();
+        return fleet;
+    }
+
+    /// <summary>Waits until the process is asked to stop.</summary>
+    /// <param name="cancellationToken">Ends the wait.</param>
+    public Task WaitForShutdownAsync(CancellationToken cancellationToken = default) => _front!.WaitForShutdownAsync(cancellationToken);
+
+    /// <summary>Takes a rollup in, from a backup of it. Whoever ran it before has stopped.</summary>
+    /// <param name="name">Its name here.</param>
+    /// <param name="backup">What <c>cloud backup</c> has written, or a removal has given.</param>
+    /// <param name="cancellationToken">Gives up.</param>
+    /// <returns>What came of it. The rollup is being started then.</returns>
+    public async Task<FleetChange> AddAsync(string name, ReadOnlyMemory<byte> backup, CancellationToken cancellationToken = default)
+    {
+        if (!RollupName.IsValid(name))
+        {
+            return new FleetChange.Refused($"{RollupName.Quote(name)} cannot be a rollup's name.", RollupName.Rule);
+        }
+
+        await _changes.WaitAsync(cancellationToken).ConfigureAwait(false);
+        string coming = Path.Combine(_options.Folder, $".adding-{name}");
+        try
+        {
+            string folder = Path.Combine(_options.Folder, name);
+            if (RefuseTaken(name) is { } taken)
+            {
+                return taken;
+            }
+
+            // Under a name that no start looks at: what is half there after a crash is nothing.
+            Directory.CreateDirectory(coming);
+            string file = Path.Combine(coming, "backup.tar.gz");
+            DurableFile.Write(file, backup.Span, isPrivate: true);
+            RollupDeployment deployment = RollupHandover.Unpack(file, coming, TimeProvider.System.GetUtcNow());
+            File.Delete(file);
+            if (FindOther(deployment.Genesis.Rollup) is { } other)
+            {
+                return new FleetChange.Refused($"The rollup {deployment.Genesis.Rollup} runs here as {other}.", "Two instances would sign conflicting messages: remove that one first.");
+            }
+
+            Directory.Move(coming, folder);
+            Host(name, folder);
+            return new FleetChange.Done(name);
+        }
+        catch (StorageException exception)
+        {
+            return new FleetChange.Refused($"{Path.GetFileName(exception.File)}: {exception.Rule}", exception.Remedy);
+        }
+        finally
+        {
+            if (Directory.Exists(coming))
+            {
+                Directory.Delete(coming, recursive: true);
+            }
+
+            _changes.Release();
+        }
+    }
+
+    /// <summary>Waits until what a rollup has accepted is on L1, then stops it and takes it out.</summary>
+    /// <param name="name">Its name.</param>
+    /// <param name="cancellationToken">Gives up, as long as it has not been stopped; it runs on then.</param>
+    /// <returns>What came of it.</returns>
+    public async Task<FleetChange> RemoveAsync(string name, CancellationToken cancellationToken = default) =>
+        Find(name) is { } rollup
+            ? await rollup.DrainAsync(() => TakeOutAsync(rollup, isDrained: true, cancellationToken), cancellationToken)
+                .ConfigureAwait(false)
+            : Missing(name);
+
+    /// <summary>Stops a rollup at once and takes it out. Transactions that are not on L1 stay behind.</summary>
+    /// <param name="name">Its name.</param>
+    /// <param name="cancellationToken">Gives up, as long as it has not begun.</param>
+    /// <returns>What came of it.</returns>
+    public async Task<FleetChange> ForceRemoveAsync(string name, CancellationToken cancellationToken = default) =>
+        Find(name) is { } rollup
+            ? await TakeOutAsync(rollup, isDrained: false, cancellationToken).ConfigureAwait(false)
+            : Missing(name);
+
+    /// <inheritdoc/>
+    public async ValueTask DisposeAsync()
+    {
+        if (_front is { } front)
+        {
+            await front.DisposeAsync().ConfigureAwait(false);
+        }
+
+        // The last one first, since each begins to send when the one before it ends.
+        foreach (RollupCreation creation in _creations.Reverse())
+        {
+            await creation.DisposeAsync().ConfigureAwait(false);
+        }
+
+        _creations = [];
+        await Task.WhenAll(_rollups.Values.Select(rollup => rollup.DisposeAsync().AsTask())).ConfigureAwait(false);
+        _rollups.Clear();
+        _l1.Dispose();
+        _folder.Dispose();
+        _changes.Dispose();
+        _starts.Dispose();
+    }
+
+    internal HostedRollup? Find(string name) => _rollups.GetValueOrDefault(name);
+
+    private async Task<FleetChange> TakeOutAsync(
+        HostedRollup rollup, bool isDrained, CancellationToken cancellationToken)
+    {
+        string name = rollup.Name;
+        await _changes.WaitAsync(cancellationToken).ConfigureAwait(false);
+        try
+        {
+            if (Find(name) != rollup)
+            {
+                return new FleetChange.Unknown(name);
+            }
+
+            await rollup.DisposeAsync().ConfigureAwait(false);
+            _rollups.TryRemove(name, out _);
+            if (isDrained && rollup.Replica is { } replica && ReplicaBacklog.CountOffL1(replica.View) > 0)
+            {
+                // A deposit, or a transaction that a falling base fee let in, came after the drain.
+                Host(name, rollup.Folder);
+                return new FleetChange.Refused($"The rollup {name} built more blocks while stopping; it was not removed.", "Try again.");
+            }
+
+            if (isDrained && rollup.TenantBackup is { IsFinal: false })
+            {
+                Host(name, rollup.Folder);
+                return new FleetChange.Refused(
+                    $"The API keys and usage of the rollup {name} could not be saved; it was not removed.",
+                    "Check the disk and the database, and try again. --force takes their last copy.");
+            }
+
+            byte[] backup;
+            try
+            {
+                HandedOverPool pool = isDrained ? HandedOverPool.Of(rollup.Replica, rollup.Folder) : new(0, []);
+                backup = RollupHandover.Pack(
+                    rollup.Folder, pool, warning => _options.Progress?.Invoke($"{name}: warning: {warning}"));
+            }
+            catch (StorageException exception)
+            {
+                // Without a backup nobody could go on with it.
+                Host(name, rollup.Folder);
+                return new FleetChange.Refused($"{Path.GetFileName(exception.File)}: {exception.Rule}", exception.Remedy);
+            }
+
+            SetAside(name, rollup.Folder);
+            return new FleetChange.Removed(backup);
+        }
+        finally
+        {
+            _changes.Release();
+        }
+    }
+
+    private void SetAside(string name, string folder)
+    {
+        string removed = Directory.CreateDirectory(Path.Combine(_options.Folder, RemovedFolder)).FullName;
+        string now = TimeProvider.System.GetUtcNow().ToString("yyyyMMddHHmmssfff", CultureInfo.InvariantCulture);
+        Directory.Move(folder, Path.Combine(removed, $"{name}-{now}"));
+    }
+
+    internal IConfigurationRoot ReadSettings() => new ConfigurationBuilder()
+        .AddConfiguration(_options.Rollup.Settings ?? new ConfigurationBuilder().Build())
+        .AddEnvironmentVariables()
+        .Build();
+
+    private string? FindOther(Address rollup) => All.FirstOrDefault(other => RollupDeployment.Load(other.Folder)?.Genesis.Rollup == rollup)?.Name;
+
+    private void Host(string name, string folder)
+    {
+        HostedRollup rollup = new(name, OptionsOf(name, folder), _starts);
+        if (_rollups.TryAdd(name, rollup))
+        {
+            rollup.Start();
+            foreach (string warning in WarningsOf(rollup))
+            {
+                _options.Progress?.Invoke($"{name}: warning: {warning}");
+            }
+
+            if (_rollups.Count == ManyRollups)
+            {
+                // Each checkpoint of each rollup is a blob to prove, which is most of what a quiet one costs.
+                _ = BackgroundWork.RunAsync(static () =>
+                {
+                    Kzg.EnsureShortBlobTable();
+                    return true;
+                });
+            }
+        }
+    }
+
+    /// <summary>Each rollup has keys, usage and records of its own. Of the process's variables those count that are no rollup's.</summary>
+    private RollupHostOptions OptionsOf(string name, string folder)
+    {
+        IConfigurationRoot configured = ReadSettings();
+        int proxies = configured.GetValue("Gateway:Limits:TrustedProxies", 0);
+        Dictionary<string, string?> own = new()
+        {
+            ["Gateway:Keys:File"] = Path.Combine(folder, RollupHandover.KeysFile),
+            ["Gateway:Keys:UsageFile"] = Path.Combine(folder, RollupHandover.UsageFile),
+            ["Gateway:Keys:AuditFile"] = Path.Combine(folder, RollupHandover.AuditFile),
+            ["Gateway:Webhooks:File"] = Path.Combine(folder, RollupHandover.WebhooksFile),
+
+            // One customer's metrics are not for the others.
+            ["Gateway:Keys:RequireForMetrics"] = configured["Gateway:Keys:RequireForMetrics"] ?? "true",
+
+            // Most of what a quiet rollup costs are checkpoints in which nothing is.
+            ["Silo:LongestRest"] = configured["Silo:LongestRest"] ?? "01:00:00",
+
+            // The fleet's own front stands before it.
+            ["Gateway:Limits:TrustedProxies"] = (proxies + 1).ToString(CultureInfo.InvariantCulture),
+        };
+        if (configured.GetValue("Silo:GrainStorage", GrainStorageKind.Local) is GrainStorageKind.PostgreSql or GrainStorageKind.Azure)
+        {
+            // A cluster for each: processes find each other's ports in its table of members.
+            SiloOptions usual = new();
+            own["Silo:ClusterId"] = $"{configured["Silo:ClusterId"] ?? usual.ClusterId}-{name}";
+            own["Silo:ServiceId"] = $"{configured["Silo:ServiceId"] ?? usual.ServiceId}-{name}";
+            own["Silo:SiloPort"] = SiloPorts.FindFree().ToString(CultureInfo.InvariantCulture);
+            own["Silo:ClientPort"] = SiloPorts.FindFree().ToString(CultureInfo.InvariantCulture);
+        }
+
+        return _options.Rollup with
+        {
+            Name = name,
+            SharedL1 = _sharedL1,
+            DataFolder = folder,
+            Listen = "http://127.0.0.1:0",
+            Overrides = own,
+            Progress = _options.Progress is { } say ? step => say($"{name}: {step}") : null,
+        };
+    }
+}
