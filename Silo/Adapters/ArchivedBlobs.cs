@@ -1,4 +1,4 @@
-using Cloud.Consensus.Ports;
+using Cloud.Network.Ports;
 using Cloud.Protocol.Primitives;
 using Cloud.Settlement.BlobStores;
 

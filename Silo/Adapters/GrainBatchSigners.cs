@@ -1,6 +1,6 @@
-using Cloud.Consensus.Ports;
 using Cloud.Grains.Interfaces;
 using Cloud.Grains.Interfaces.Validators;
+using Cloud.Network.Ports;
 using Cloud.Protocol.Crypto;
 using Cloud.Protocol.Locks;
 using Cloud.Protocol.Primitives;

@@ -1,10 +1,10 @@
 using System.Collections.Immutable;
 using Cloud.Consensus.Cluster;
 using Cloud.Consensus.Feed;
-using Cloud.Consensus.Peering;
 using Cloud.Consensus.Ports;
 using Cloud.Grains.Chunks;
 using Cloud.Grains.Interfaces.Feed;
+using Cloud.Network.Links;
 using Cloud.Protocol.Flashblocks;
 using Cloud.Protocol.Locks;
 using Cloud.Protocol.Messages;

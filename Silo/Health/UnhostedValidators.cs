@@ -1,10 +1,10 @@
 using System.Collections.Immutable;
-using Cloud.Consensus.Peering;
 using Cloud.Consensus.Ports;
 using Cloud.Consensus.Settings;
 using Cloud.Consensus.Signing;
 using Cloud.Duties;
 using Cloud.Grains.Validators;
+using Cloud.Network.Node;
 using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Time;
 using Cloud.Protocol.Validation;

@@ -1,8 +1,9 @@
 using System.Collections.Immutable;
-using Cloud.Consensus.Settings;
 using Cloud.Duties;
 using Cloud.Gateway.Eth;
 using Cloud.Gateway.Health;
+using Cloud.Network.Links;
+using Cloud.Network.Sockets;
 using Cloud.Settlement.BlobStores;
 using Cloud.Settlement.Contracts;
 using Cloud.Settlement.Joining;

@@ -1,5 +1,5 @@
-using Cloud.Consensus.Peering;
 using Cloud.Gateway.Eth;
+using Cloud.Network.Node;
 using Cloud.Replica.Node;
 using Cloud.Settlement.Alarms;
 

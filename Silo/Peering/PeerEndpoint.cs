@@ -1,6 +1,7 @@
 using System.Net.WebSockets;
-using Cloud.Consensus.Ports;
 using Cloud.Gateway.Limits;
+using Cloud.Network.Links;
+using Cloud.Network.Sockets;
 using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.Hosting;
 

@@ -1,8 +1,8 @@
 using System.Collections.Frozen;
 using System.Text.Json;
 using System.Text.RegularExpressions;
-using Cloud.Consensus.Ports;
 using Cloud.Gateway.Limits;
+using Cloud.Network.Links;
 using Cloud.Protocol.Primitives;
 using Cloud.Settlement.BlobStores;
 using Cloud.Settlement.Joining;

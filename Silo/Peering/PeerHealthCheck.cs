@@ -1,6 +1,6 @@
 using System.Collections.Immutable;
-using Cloud.Consensus.Ports;
 using Cloud.Gateway.Status;
+using Cloud.Network.Links;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
 using static System.FormattableString;
 

@@ -1,10 +1,10 @@
 using System.Diagnostics.Metrics;
 using Cloud.Consensus.Node;
-using Cloud.Consensus.Peering;
 using Cloud.Consensus.Ports;
 using Cloud.Duties;
 using Cloud.Grains.Interfaces;
 using Cloud.Grains.Interfaces.Feed;
+using Cloud.Network.Node;
 using Cloud.Protocol.Primitives;
 using Cloud.Replica.Node;
 using Cloud.Replica.Work;

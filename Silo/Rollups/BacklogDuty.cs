@@ -1,6 +1,6 @@
 using System.Diagnostics.Metrics;
-using Cloud.Consensus.Peering;
 using Cloud.Duties;
+using Cloud.Network.Node;
 using Cloud.Settlement.LatePublishing;
 using Cloud.Settlement.Rollups;
 using Cloud.Settlement.Watching;

@@ -1,6 +1,6 @@
-using Cloud.Consensus.Peering;
-using Cloud.Consensus.Ports;
 using Cloud.Duties;
+using Cloud.Network.Node;
+using Cloud.Network.Ports;
 using Cloud.Replica.Node;
 using Cloud.Settlement.BlobStores;
 using Cloud.Settlement.Keys;

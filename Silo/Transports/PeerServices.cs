@@ -1,7 +1,6 @@
 using System.Diagnostics.Metrics;
 using Cloud.Consensus.Duties;
 using Cloud.Consensus.Node;
-using Cloud.Consensus.Peering;
 using Cloud.Consensus.Ports;
 using Cloud.Consensus.Settings;
 using Cloud.Consensus.Signing;
@@ -9,6 +8,9 @@ using Cloud.Duties;
 using Cloud.Grains.Feed;
 using Cloud.Grains.Hosting;
 using Cloud.Grains.Interfaces;
+using Cloud.Network.Links;
+using Cloud.Network.Node;
+using Cloud.Network.Ports;
 using Cloud.Settlement.Alarms;
 using Cloud.Settlement.L1Events;
 using Cloud.Silo.Adapters;

@@ -1,7 +1,7 @@
 using Cloud.Consensus.Cluster;
 using Cloud.Consensus.Ports;
-using Cloud.Consensus.Settings;
 using Cloud.Grains.Hosting;
+using Cloud.Network.Links;
 using Cloud.Silo.Logs;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.DependencyInjection.Extensions;

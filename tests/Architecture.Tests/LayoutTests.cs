@@ -9,7 +9,7 @@ public sealed partial class LayoutTests
     private static readonly string[] Order =
     [
         "Protocol", "Storage", "Duties", "Execution", "L1", "Bridge", "Deployment", "Settlement", "GplContracts",
-        "Traffic", "Replica", "Builder", "Consensus", "Tenants",
+        "Traffic", "Replica", "Builder", "Consensus", "Network", "Tenants",
         "Grains.Interfaces", "Grains", "Gateway", "Silo", "Cli", "EpochProver", "DevNet", "Testing", "Host",
     ];
 
@@ -52,9 +52,9 @@ public sealed partial class LayoutTests
     }
 
     [Fact]
-    public void Consensus_does_not_reference_orleans()
+    public void Consensus_and_network_do_not_reference_orleans()
     {
-        Queue<string> projects = new(["Consensus"]);
+        Queue<string> projects = new(["Consensus", "Network"]);
         while (projects.TryDequeue(out string? project))
         {
             XDocument file = Repository.ProductProjects[project];

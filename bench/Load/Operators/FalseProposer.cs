@@ -1,5 +1,5 @@
 using System.Collections.Concurrent;
-using Cloud.Consensus.Peering;
+using Cloud.Network.Gossiping;
 using Cloud.Protocol.Blocks;
 using Cloud.Protocol.Crypto;
 using Cloud.Protocol.Messages;

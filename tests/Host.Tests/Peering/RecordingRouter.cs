@@ -1,6 +1,6 @@
 using System.Collections.Immutable;
 using System.Threading.Channels;
-using Cloud.Consensus.Ports;
+using Cloud.Network.Links;
 
 namespace Cloud.Host.Tests.Peering;
 

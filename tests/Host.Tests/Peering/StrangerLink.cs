@@ -1,7 +1,7 @@
 using System.Net.WebSockets;
 using System.Security.Cryptography;
-using Cloud.Consensus.Peering;
-using Cloud.Consensus.Ports;
+using Cloud.Network.Gossiping;
+using Cloud.Network.Links;
 using Cloud.Protocol.Messages;
 using Cloud.Settlement.Joining;
 

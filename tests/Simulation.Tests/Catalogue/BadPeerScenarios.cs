@@ -1,7 +1,8 @@
 using Cloud.Consensus.Feed;
-using Cloud.Consensus.Peering;
 using Cloud.Consensus.Ports;
-using Cloud.Consensus.Settings;
+using Cloud.Network.Gossiping;
+using Cloud.Network.Links;
+using Cloud.Network.Pulls;
 using Cloud.Protocol.Crypto;
 using Cloud.Protocol.Messages;
 using Cloud.Protocol.Primitives;

@@ -1,5 +1,4 @@
-using Cloud.Consensus.Peering;
-using Cloud.Consensus.Ports;
+using Cloud.Network.Links;
 using Cloud.Protocol.Batches;
 using Cloud.Protocol.Locks;
 using Cloud.Protocol.Primitives;

@@ -1,5 +1,6 @@
-using Cloud.Consensus.Peering;
 using Cloud.Consensus.Ports;
+using Cloud.Network.Gossiping;
+using Cloud.Network.Links;
 using Cloud.Protocol.Committees;
 using Cloud.Protocol.Crypto;
 using Cloud.Protocol.Locks;

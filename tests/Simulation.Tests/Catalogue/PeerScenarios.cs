@@ -1,6 +1,6 @@
 using System.Collections.Immutable;
-using Cloud.Consensus.Peering;
 using Cloud.Grains.Interfaces.Faults;
+using Cloud.Network.Gossiping;
 using Cloud.Protocol.Crypto;
 using Cloud.Protocol.Locks;
 using Cloud.Protocol.Messages;

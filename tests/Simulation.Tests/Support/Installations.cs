@@ -1,4 +1,4 @@
-using Cloud.Consensus.Peering;
+using Cloud.Network.Node;
 using Cloud.Protocol.Locks;
 using Cloud.Protocol.Primitives;
 using Cloud.Replica.Events;

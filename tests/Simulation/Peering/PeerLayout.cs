@@ -1,5 +1,5 @@
 using System.Collections.Immutable;
-using Cloud.Consensus.Settings;
+using Cloud.Network.Links;
 
 namespace Cloud.Simulation.Peering;
 

@@ -1,6 +1,5 @@
-using Cloud.Consensus.Peering;
-using Cloud.Consensus.Ports;
-using Cloud.Consensus.Settings;
+using Cloud.Network.Gossiping;
+using Cloud.Network.Links;
 using Cloud.Protocol.Messages;
 using Cloud.Protocol.Primitives;
 using Cloud.Simulation.Pipeline;

@@ -1,5 +1,5 @@
 using System.Collections.Immutable;
-using Cloud.Consensus.Ports;
+using Cloud.Network.Ports;
 using Cloud.Protocol.Crypto;
 using Cloud.Protocol.Messages;
 using Cloud.Protocol.Primitives;

@@ -1,4 +1,4 @@
-using Cloud.Consensus.Ports;
+using Cloud.Network.Links;
 using Cloud.Simulation.Faults;
 using Cloud.Simulation.Scheduling;
 

@@ -1,7 +1,7 @@
-using Cloud.Consensus.Ports;
-using Cloud.Consensus.Settings;
 using Cloud.Consensus.Signing;
 using Cloud.Grains.Hosting;
+using Cloud.Network.Links;
+using Cloud.Network.Ports;
 using Cloud.Protocol.Primitives;
 using Cloud.Settlement.L1Events;
 using Cloud.Silo.Transports;

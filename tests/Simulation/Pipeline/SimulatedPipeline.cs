@@ -517,7 +517,8 @@ public sealed partial class SimulatedPipeline
             silo.Services.AddSingleton<ILoggerProvider>(new LogBook(line => _log.Add($"{Now:mm:ss.fff} silo {number} {line}")));
             silo.Services.AddLogging(logging => logging.SetMinimumLevel(LogLevel.Warning)
                 .AddFilter("Cloud.Grains", LogLevel.Debug)
-                .AddFilter("Cloud.Consensus", LogLevel.Debug));
+                .AddFilter("Cloud.Consensus", LogLevel.Debug)
+                .AddFilter("Cloud.Network", LogLevel.Debug));
         }
     }
 

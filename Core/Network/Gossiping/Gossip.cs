@@ -1,0 +1,140 @@
+using System.Collections.Concurrent;
+using System.Collections.Immutable;
+using Cloud.Consensus.Ports;
+using Cloud.Duties;
+using Cloud.Network.Links;
+using Cloud.Protocol.Crypto;
+using Cloud.Protocol.Messages;
+using Cloud.Protocol.Primitives;
+using Cloud.Protocol.Validation;
+
+namespace Cloud.Network.Gossiping;
+
+/// <summary>Floods signed messages: each is verified, pooled, and relayed once. Thread-safe.</summary>
+internal sealed class Gossip(
+    PeerRouter router, GossipPool pool, GossipRules rules, PeerMetrics metrics, DutyRunner duties, TimeProvider time)
+    : IEvidenceListener
+{
+    // What a useless message costs its sender, in messages: it may have taken two signature recoveries.
+    private const int UselessCost = 4;
+
+    private static readonly Validity.Rejected Undecodable = new(RejectReason.Undecodable, PeerPenalty.LowTolerance);
+
+    private readonly ConcurrentDictionary<Address, DateTimeOffset> _heard = new();
+
+    public void OnRecorded(Evidence evidence)
+    {
+        if (GossipRules.Travels(evidence))
+        {
+            duties.Start(DutyKind.Evidence, null, () => PublishAsync([evidence]));
+        }
+    }
+
+    /// <summary>When a new message of a member last came from a peer; null for never.</summary>
+    internal DateTimeOffset? HeardAt(Address member) => _heard.TryGetValue(member, out DateTimeOffset at) ? at : null;
+
+    /// <summary>Sends a proposal or certificate that this node has verified, unless the pool has it.</summary>
+    /// <param name="message">The message.</param>
+    /// <param name="isUrgent">False if each peer is likely to have it: those that do not will ask.</param>
+    internal void Publish(object message, bool isUrgent = true)
+    {
+        GossipItem item = GossipItem.Of(message);
+        if (!rules.IsCurrent(item.Key) || !pool.Wants(item)
+            || (message is CheckpointProposal { IsClosing: true } closing && !rules.IsCertified(closing.Header)))
+        {
+            return;
+        }
+
+        byte[] wire = item.Encode();
+        if (pool.TryAdd(item, Keccak256.Hash(wire), rules.ExpiryOf(item.Key)) && isUrgent)
+        {
+            router.Broadcast(FrameKind.Gossip, [wire]);
+        }
+    }
+
+    /// <summary>Offers what a slot's tally has, for a peer that has missed some of the votes.</summary>
+    internal void PublishTally(SlotSnapshot tally)
+    {
+        foreach (ChunkCertificate certificate in tally.Certificates)
+        {
+            Publish(certificate, isUrgent: false);
+        }
+
+        foreach (object? message in (object?[])[tally.Proposal?.WithoutLastChunk(), tally.Certificate, tally.Lock])
+        {
+            if (message is not null)
+            {
+                Publish(message, isUrgent: message is CheckpointProposal);
+            }
+        }
+    }
+
+    /// <summary>Sends messages whose position names their signer, in one frame.</summary>
+    /// <returns>Whether one of them was new.</returns>
+    internal async Task<bool> PublishAsync(IEnumerable<object> messages)
+    {
+        List<byte[]> fresh = [];
+        foreach (GossipItem item in messages.Select(GossipItem.Of))
+        {
+            byte[] wire = item.Encode();
+            Hash256 hash = Keccak256.Hash(wire);
+            if (!pool.HasEncoding(hash) && rules.IsCurrent(item.Key) && await rules.VerifyAsync(item) is ({ } valid, _)
+                && pool.TryAdd(valid, hash, rules.ExpiryOf(item.Key)))
+            {
+                fresh.Add(wire);
+            }
+        }
+
+        router.Broadcast(FrameKind.Gossip, fresh);
+        return fresh.Count > 0;
+    }
+
+    /// <summary>Checks a peer's messages, and relays those that are new and valid.</summary>
+    /// <returns>Those messages.</returns>
+    internal async ValueTask<List<GossipItem>> ReceiveAsync(PeerSession peer, ImmutableArray<byte[]> wires)
+    {
+        List<GossipItem> accepted = [];
+        List<byte[]> relayed = [];
+        foreach (byte[] wire in wires.TakeWhile(_ => !peer.IsClosed))
+        {
+            Hash256 hash = Keccak256.Hash(wire);
+            if (pool.HasEncoding(hash))
+            {
+                metrics.OnMessage("duplicate");
+                continue;
+            }
+
+            (GossipItem? valid, Validity.Rejected? fault) = GossipItem.Decode(wire) is not { } item
+                ? (null, Undecodable)
+                : IsWanted(item) ? await rules.VerifyAsync(item) : (null, null);
+            if (fault is not null)
+            {
+                metrics.OnMessage("rejected");
+                peer.Penalize(fault);
+            }
+            else if (valid is not null && pool.TryAdd(valid, hash, rules.ExpiryOf(valid.Key)))
+            {
+                metrics.OnMessage("accepted");
+                accepted.Add(valid);
+                relayed.Add(wire);
+                if (valid.Key.Topic != GossipTopic.Evidence)
+                {
+                    _heard[valid.Key.Signer] = time.GetUtcNow();
+                }
+            }
+            else
+            {
+                metrics.OnMessage("ignored");
+                _ = peer.TryCharge(UselessCost);
+            }
+        }
+
+        router.Broadcast(FrameKind.Gossip, relayed, peer);
+        return accepted;
+    }
+
+    /// <summary>A flashblock precedes its votes on every link. Votes for others would crowd the tally.</summary>
+    private bool IsWanted(GossipItem item) => rules.IsCurrent(item.Key) && pool.Wants(item)
+        && (item.Key.Topic != GossipTopic.FlashblockVote
+            || pool.At<Hash256>(item.Key with { Topic = GossipTopic.Flashblock }).Contains(item.Subject));
+}

@@ -1,0 +1,112 @@
+using Cloud.Protocol.Crypto;
+using Cloud.Protocol.Flashblocks;
+using Cloud.Protocol.Locks;
+using Cloud.Protocol.Messages;
+using Cloud.Protocol.Primitives;
+
+namespace Cloud.Network.Gossiping;
+
+/// <summary>A gossiped message with its identity. A relay can change an encoding, but not the identity.</summary>
+/// <param name="Key">Its position. The signer is filled in when it is verified.</param>
+/// <param name="Subject">What tells it from others at that position.</param>
+/// <param name="Message">The message.</param>
+internal sealed record GossipItem(GossipKey Key, Hash256 Subject, object Message)
+{
+    internal static GossipItem Of(object message)
+    {
+        (GossipKey key, Hash256 subject) = message switch
+        {
+            Flashblock { Payload: var it } =>
+                (new GossipKey(GossipTopic.Flashblock, it.Slot, it.Chunk, it.Index), it.Hash),
+            ChunkProposal { Header: var it } => (new(GossipTopic.Chunk, it.Slot, it.Index), it.Hash),
+            CheckpointProposal { Header: var it } => (new(GossipTopic.Checkpoint, it.Slot), it.Hash),
+            FlashblockVote it => (new(GossipTopic.FlashblockVote, it.Slot, it.Chunk, it.Index), it.BlockHash),
+
+            // By its whole encoding, so that a copy without an optional item does not keep the whole one out.
+            ChunkAttestation it =>
+                (new(GossipTopic.ChunkVote, it.Slot, it.Index, (uint)it.Attestation), Keccak256.Hash(it.Encode())),
+            CheckpointAttestation it =>
+                (new(GossipTopic.CheckpointVote, it.Slot, 0, (uint)it.Attestation), SubjectOf(it)),
+            ChunkCertificate it => (new(GossipTopic.ChunkCertificate, it.Slot, it.Index), it.ChunkHash),
+            CheckpointCertificate it =>
+                (new(GossipTopic.CheckpointCertificate, it.Slot, 0, (uint)it.Attestation), it.CheckpointHash),
+            LockCertificate { Checkpoint: var it } => (new(GossipTopic.Lock, it.Slot), it.Hash),
+            Evidence it => (new(GossipTopic.Evidence, it.Position.Slot), Hash256.Zero),
+            CertifiedBatch { Batch.Header: var it } =>
+                (new(GossipTopic.CertifiedBatch, it.Round.Slot, it.Listing is null ? 0u : 1u, it.Round.Index,
+                    it.Producer), it.Hash),
+            PeerNote it => (new GossipKey((GossipTopic)it.Topic, it.Slot, 0, it.Round), Hash256.Zero),
+            _ => throw new ArgumentException($"A {message.GetType().Name} is not gossiped.", nameof(message)),
+        };
+        return new GossipItem(key, subject, message);
+    }
+
+    /// <summary>Null if the bytes are no message.</summary>
+    internal static GossipItem? Decode(ReadOnlySpan<byte> wire)
+    {
+        if (wire.IsEmpty)
+        {
+            return null;
+        }
+
+        ReadOnlySpan<byte> encoded = wire[1..];
+        object? message = (GossipTopic)wire[0] switch
+        {
+            GossipTopic.Flashblock => Read<Flashblock>(encoded),
+            GossipTopic.Chunk => ChunkProposal.DecodeStored(encoded),
+            GossipTopic.Checkpoint => Read<CheckpointProposal>(encoded),
+            GossipTopic.FlashblockVote => FlashblockVote.Decode(encoded),
+            GossipTopic.ChunkVote => Read<ChunkAttestation>(encoded),
+            GossipTopic.CheckpointVote => Read<CheckpointAttestation>(encoded),
+            GossipTopic.ChunkCertificate => Read<ChunkCertificate>(encoded),
+            GossipTopic.CheckpointCertificate => Read<CheckpointCertificate>(encoded),
+            GossipTopic.Lock => Read<LockCertificate>(encoded),
+            GossipTopic.Evidence => Read<Evidence>(encoded),
+            GossipTopic.CertifiedBatch => CertifiedBatch.Decode(encoded),
+            >= GossipTopic.Choice and <= GossipTopic.BatchAnswer =>
+                Read<PeerNote>(encoded) is { } note && note.Topic == wire[0] ? note : null,
+            _ => null,
+        };
+        return message is null ? null : Of(message);
+    }
+
+    /// <summary>Decodes a message of the protocol; null if the bytes are none.</summary>
+    internal static T? Read<T>(ReadOnlySpan<byte> encoded)
+        where T : class, IMessage<T> => (T.Decode(encoded) as Decoded<T>.Ok)?.Value;
+
+    internal byte[] Encode()
+    {
+        byte[] encoded = Message switch
+        {
+            Flashblock it => it.Encode(),
+            ChunkProposal it => it.Encode(),
+            CheckpointProposal it => it.Encode(),
+            FlashblockVote it => it.Encode(),
+            ChunkAttestation it => it.Encode(),
+            CheckpointAttestation it => it.Encode(),
+            ChunkCertificate it => it.Encode(),
+            CheckpointCertificate it => it.Encode(),
+            LockCertificate it => it.Encode(),
+            Evidence it => it.Encode(),
+            CertifiedBatch it => it.Encode(),
+            PeerNote it => it.Encode(),
+            _ => throw new InvalidOperationException("Only the identity of this message was kept."),
+        };
+        return [(byte)Key.Topic, .. encoded];
+    }
+
+    /// <summary>What the pool keeps: no transactions, and of a flashblock only its block hash.</summary>
+    internal GossipItem Stripped() => Message switch
+    {
+        Flashblock it => this with { Message = it.Payload.Diff.BlockHash },
+        ChunkProposal it => this with { Message = it.WithoutBodies() },
+        CertifiedBatch => this with { Message = Subject },
+        _ => this,
+    };
+
+    internal GossipItem By(Address signer) => this with { Key = Key with { Signer = signer } };
+
+    private static Hash256 SubjectOf(CheckpointAttestation vote) => vote.Data is { } data
+        ? Keccak256.Hash((byte[])[.. vote.CheckpointHash.ToArray(), .. data.Blobs.Hash.ToArray()])
+        : vote.CheckpointHash;
+}

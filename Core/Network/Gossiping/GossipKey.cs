@@ -1,0 +1,45 @@
+using Cloud.Protocol.Messages;
+using Cloud.Protocol.Primitives;
+
+namespace Cloud.Network.Gossiping;
+
+/// <summary>The position of a gossiped message. A node keeps only a few messages at each.</summary>
+/// <param name="Topic">The topic.</param>
+/// <param name="Slot">The slot.</param>
+/// <param name="Chunk">The chunk, where there is one.</param>
+/// <param name="Index">The flashblock, the kind of attestation, the round or the offence.</param>
+/// <param name="Signer">The member, where each has a position of its own.</param>
+internal readonly record struct GossipKey(
+    GossipTopic Topic, ulong Slot, uint Chunk = 0, uint Index = 0, Address Signer = default)
+{
+    internal bool IsLockVote => Topic == GossipTopic.CheckpointVote && Index == (uint)AttestationKind.Locked;
+
+    /// <summary>Whether it is sent once, and not offered again. A later message or a pull makes up for it.</summary>
+    internal bool IsTransient =>
+        Topic is GossipTopic.Flashblock or GossipTopic.FlashblockVote or GossipTopic.CertifiedBatch;
+
+    /// <summary>How many are kept. Two prove equivocation, and a lock vote may name new blobs in each round.</summary>
+    internal int Capacity => IsLockVote ? 32 : Topic <= GossipTopic.CheckpointVote ? 2 : 1;
+
+    /// <summary>The position of the certificate that names a proposal here; null for other topics.</summary>
+    internal GossipKey? CertifiedBy => Topic switch
+    {
+        GossipTopic.Chunk => new GossipKey(GossipTopic.ChunkCertificate, Slot, Chunk),
+        GossipTopic.Checkpoint => CertificateOf(Slot),
+        _ => null,
+    };
+
+    /// <summary>The position of the message after which a peer needs this one no more; null for none.</summary>
+    internal GossipKey? SupersededBy => Topic switch
+    {
+        _ when IsLockVote || Topic == GossipTopic.Timeout => new GossipKey(GossipTopic.Lock, Slot),
+
+        // Until then the proposer may need a chunk's votes, for the certificate of a prefix.
+        GossipTopic.ChunkVote or GossipTopic.CheckpointVote => CertificateOf(Slot),
+        _ => null,
+    };
+
+    /// <summary>The position of a slot's final certificate.</summary>
+    internal static GossipKey CertificateOf(ulong slot) =>
+        new(GossipTopic.CheckpointCertificate, slot, Index: (uint)AttestationKind.Executed);
+}

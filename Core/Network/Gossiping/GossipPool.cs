@@ -1,0 +1,210 @@
+using System.Buffers.Binary;
+using Cloud.Protocol.Crypto;
+using Cloud.Protocol.Primitives;
+using Cloud.Protocol.Rlp;
+
+namespace Cloud.Network.Gossiping;
+
+/// <summary>The valid messages of recent slots. None is relayed twice, and a peer gets those it lacks.</summary>
+/// <remarks>Thread-safe. Positions and their capacities bound its size, whatever members sign.</remarks>
+internal sealed class GossipPool(TimeProvider time)
+{
+    private readonly Lock _gate = new();
+    private readonly Dictionary<GossipKey, List<Entry>> _positions = [];
+    private readonly HashSet<Hash256> _encodings = [];
+    private readonly SortedDictionary<ulong, List<Entry>> _slots = [];
+    private readonly PriorityQueue<Entry, DateTimeOffset> _expiries = new();
+
+    /// <summary>Pulsed for each new note.</summary>
+    internal Signal Notes { get; } = new(time);
+
+    internal int Count
+    {
+        get
+        {
+            lock (_gate)
+            {
+                return _expiries.Count;
+            }
+        }
+    }
+
+    /// <summary>Whether a message came in just these bytes, which makes decoding them needless.</summary>
+    internal bool HasEncoding(Hash256 hash)
+    {
+        lock (_gate)
+        {
+            return _encodings.Contains(hash);
+        }
+    }
+
+    /// <summary>Whether a message is new, and its position has room.</summary>
+    internal bool Wants(GossipItem item)
+    {
+        lock (_gate)
+        {
+            return !_positions.TryGetValue(item.Key, out List<Entry>? known)
+                || (!known.Exists(entry => entry.Item.Subject == item.Subject)
+                    && (known.Count < item.Key.Capacity || FindCertified(item.Key) == item.Subject));
+        }
+    }
+
+    /// <summary>Adds a verified message, if it is wanted.</summary>
+    internal bool TryAdd(GossipItem item, Hash256 encoding, DateTimeOffset expiry)
+    {
+        Entry entry = new(item.Stripped(), encoding, time.GetUtcNow());
+        lock (_gate)
+        {
+            Expire(entry.At);
+            if (!Wants(item))
+            {
+                return false;
+            }
+
+            ListOf(_positions, item.Key).Add(entry);
+            _encodings.Add(encoding);
+            _expiries.Enqueue(entry, expiry);
+            if (!item.Key.IsTransient)
+            {
+                ListOf(_slots, item.Key.Slot).Add(entry);
+            }
+        }
+
+        if (item.Key.Topic >= GossipTopic.Choice)
+        {
+            Notes.Pulse();
+        }
+
+        return true;
+    }
+
+    /// <summary>The messages at a position, in the order of their arrival.</summary>
+    internal T[] At<T>(GossipKey key)
+    {
+        lock (_gate)
+        {
+            return _positions.TryGetValue(key, out List<Entry>? known)
+                ? [.. known.Select(static entry => (T)entry.Item.Message)]
+                : [];
+        }
+    }
+
+    internal bool Has(GossipKey key)
+    {
+        lock (_gate)
+        {
+            return _positions.ContainsKey(key);
+        }
+    }
+
+    /// <summary>The messages of a topic in a slot, or in all slots.</summary>
+    internal GossipItem[] Find(GossipTopic topic, ulong? slot = null)
+    {
+        lock (_gate)
+        {
+            IEnumerable<Entry> entries = slot is { } one
+                ? _slots.GetValueOrDefault(one) ?? []
+                : _slots.Values.SelectMany(static list => list);
+            return [.. entries.Select(static entry => entry.Item).Where(item => item.Key.Topic == topic)];
+        }
+    }
+
+    /// <summary>The IDs of what a peer need not send: the messages here, and the positions that are full.</summary>
+    internal HashSet<ulong> Inventory()
+    {
+        lock (_gate)
+        {
+            Expire(time.GetUtcNow());
+            HashSet<ulong> ids = [];
+            foreach (Entry entry in Offered())
+            {
+                List<Entry> known = _positions[entry.Item.Key];
+                bool isFull = known.Count >= entry.Item.Key.Capacity
+                    && (FindCertified(entry.Item.Key) is not { } certified
+                        || known.Exists(other => other.Item.Subject == certified));
+                ids.Add(isFull ? entry.PositionId : entry.Id);
+            }
+
+            return ids;
+        }
+    }
+
+    /// <summary>What a peer lacks by its inventory, of the messages that came up to a time.</summary>
+    internal GossipItem[] FindMissing(HashSet<ulong> inventory, DateTimeOffset through)
+    {
+        lock (_gate)
+        {
+            return
+            [
+                .. Offered()
+                    .Where(entry => entry.At <= through && !inventory.Contains(entry.Id)
+                        && !inventory.Contains(entry.PositionId))
+                    .Select(static entry => entry.Item),
+            ];
+        }
+    }
+
+    private static List<Entry> ListOf<TKey>(IDictionary<TKey, List<Entry>> lists, TKey key)
+    {
+        if (!lists.TryGetValue(key, out List<Entry>? list))
+        {
+            lists.Add(key, list = []);
+        }
+
+        return list;
+    }
+
+    private static void Remove<TKey>(IDictionary<TKey, List<Entry>> lists, TKey key, Entry entry)
+    {
+        if (lists.TryGetValue(key, out List<Entry>? list) && list.Remove(entry) && list.Count == 0)
+        {
+            lists.Remove(key);
+        }
+    }
+
+    private IEnumerable<Entry> Offered() => _slots.Values.SelectMany(static list => list)
+        .Where(entry => entry.Item.Key.SupersededBy is not { } better || !_positions.ContainsKey(better));
+
+    /// <summary>A proposer may sign more proposals than are kept. The certified one always finds room.</summary>
+    private Hash256? FindCertified(GossipKey key) =>
+        key.CertifiedBy is { } certificate ? _positions.GetValueOrDefault(certificate)?[0].Item.Subject : null;
+
+    private void Expire(DateTimeOffset now)
+    {
+        while (_expiries.TryPeek(out Entry? entry, out DateTimeOffset expiry) && expiry < now)
+        {
+            _expiries.Dequeue();
+            _encodings.Remove(entry.Encoding);
+            Remove(_positions, entry.Item.Key, entry);
+            Remove(_slots, entry.Item.Key.Slot, entry);
+        }
+    }
+
+    private sealed class Entry(GossipItem item, Hash256 encoding, DateTimeOffset at)
+    {
+        private ulong? _id;
+        private ulong? _positionId;
+
+        internal GossipItem Item => item;
+
+        internal Hash256 Encoding => encoding;
+
+        internal DateTimeOffset At => at;
+
+        internal ulong Id => _id ??= IdOf(item.Subject.ToArray());
+
+        internal ulong PositionId => _positionId ??= IdOf([]);
+
+        private ulong IdOf(ReadOnlySpan<byte> subject)
+        {
+            using RlpWriter writer = RlpWriter.Rent();
+            writer.Write((ulong)item.Key.Topic);
+            writer.Write(item.Key.Slot);
+            writer.Write((ulong)item.Key.Chunk);
+            writer.Write((ulong)item.Key.Index);
+            writer.Write(Address.AsSpan(item.Key.Signer));
+            writer.Write(subject);
+            return BinaryPrimitives.ReadUInt64BigEndian(Keccak256.Hash(writer.WrittenSpan).ToArray());
+        }
+    }
+}

@@ -1,0 +1,130 @@
+using System.Collections.Immutable;
+using Cloud.Consensus.Feed;
+using Cloud.Consensus.Ports;
+using Cloud.Duties;
+using Cloud.Execution.Pool;
+using Cloud.Network.Links;
+using Cloud.Protocol.Crypto;
+using Cloud.Protocol.Primitives;
+using Cloud.Protocol.Validation;
+using Cloud.Replica.Node;
+
+namespace Cloud.Network.Gossiping;
+
+/// <summary>Floods transactions with their terms. A node relays only what its mempool has. Thread-safe.</summary>
+internal sealed class TransactionRelay(
+    PeerRouter router, LocalReplica replica, DutyRunner duties, TimeProvider time, CancellationToken stopped)
+    : IFeedSender
+{
+    private const int MaxSeen = 100_000;
+
+    // Transactions of one link that may wait for the replica. Those of all followers fill half of its inbox.
+    private const int FollowerInFlight = 128;
+    private const int MemberInFlight = 2048;
+
+    // An anchored transaction can overtake the flashblock that it names.
+    private static readonly TimeSpan AnchorWait = TimeSpan.FromMilliseconds(250);
+
+    // One is remembered for up to twice this time. Its origin's rebroadcast comes later, and must get through.
+    private static readonly TimeSpan Generation = TimeSpan.FromSeconds(1);
+
+    // Nodes can disagree about validity around a fork.
+    private static readonly Validity.Rejected Invalid = new(RejectReason.Undecodable, PeerPenalty.HighTolerance);
+
+    private readonly Lock _gate = new();
+    private HashSet<Hash256> _seen = [];
+    private HashSet<Hash256> _seenBefore = [];
+    private long _rotatedAt = time.GetTimestamp();
+
+    /// <summary>Sends transactions that were submitted here.</summary>
+    public void Publish(FeedTopic topic, params ImmutableArray<byte[]> messages)
+    {
+        _ = Unseen([.. messages]);
+        router.Broadcast(FrameKind.Transactions, messages);
+    }
+
+    /// <summary>Submits a peer's transactions in order. The link waits only while too many are not durable.</summary>
+    internal async ValueTask ReceiveAsync(PeerSession peer, ImmutableArray<byte[]> messages)
+    {
+        if (!peer.TryCharge(messages.Length / PeerBudget.TransactionsPerMessage))
+        {
+            return;
+        }
+
+        int limit = peer.IsTrusted ? MemberInFlight : FollowerInFlight;
+        foreach (byte[][] part in messages.Chunk(limit / 2).TakeWhile(_ => !peer.IsClosed))
+        {
+            if (Unseen(part) is not [_, ..] fresh)
+            {
+                continue;
+            }
+
+            Task done = duties.RunAsync(DutyKind.Import, null, () => SubmitAsync(peer, fresh, mayWait: true));
+
+            // The other silos' frames come concurrently, and their own links have paced them.
+            if (!peer.IsSilos)
+            {
+                Queue<(Task Done, int Count)> open = peer.Submissions;
+                open.Enqueue((done, fresh.Count));
+                while (open.TryPeek(out (Task Done, int) oldest)
+                    && (oldest.Done.IsCompleted || open.Sum(static one => one.Count) > limit / 2))
+                {
+                    await open.Dequeue().Done;
+                }
+            }
+        }
+    }
+
+    private async Task SubmitAsync(PeerSession peer, List<byte[]> messages, bool mayWait)
+    {
+        TermsOrigin origin = peer.IsTrusted ? TermsOrigin.Trusted : TermsOrigin.Stranger;
+        SubmitOutcome[] outcomes = await Task.WhenAll(messages.Select(AnchoredTransaction.Decode)
+            .Select(decoded => replica.Node.TransactionArrivedAsync(decoded.Raw, decoded.Terms, origin)));
+        List<byte[]> relayed = [];
+        List<byte[]> early = [];
+        foreach ((byte[] message, SubmitOutcome outcome) in messages.Zip(outcomes))
+        {
+            switch (outcome)
+            {
+                case SubmitOutcome.Accepted:
+                case SubmitOutcome.Refused { Reason: PoolRefusal.AlreadyKnown } when IsPooled(message):
+                    relayed.Add(message);
+                    break;
+                case SubmitOutcome.Refused { Reason: PoolRefusal.Invalid }:
+                    peer.Penalize(Invalid);
+                    break;
+                case SubmitOutcome.AnchorUnknown when mayWait:
+                    early.Add(message);
+                    break;
+                default:
+                    break;
+            }
+        }
+
+        router.Broadcast(FrameKind.Transactions, relayed, peer);
+        if (early.Count > 0)
+        {
+            await Task.Delay(AnchorWait, time, stopped);
+            await SubmitAsync(peer, early, mayWait: false);
+        }
+    }
+
+    /// <summary>Terms are not signed. By changing them, anybody could make any number of messages.</summary>
+    private bool IsPooled(byte[] message) => AnchoredTransaction.Decode(message) is var (raw, terms)
+        && replica.Node.Pool.TermsOf(Keccak256.Hash(raw.Span)) == terms;
+
+    private List<byte[]> Unseen(byte[][] messages)
+    {
+        Hash256[] hashes = [.. messages.Select(static message => Keccak256.Hash(message))];
+        lock (_gate)
+        {
+            TimeSpan age = time.GetElapsedTime(_rotatedAt);
+            if (age >= Generation || _seen.Count >= MaxSeen)
+            {
+                (_seenBefore, _seen, _rotatedAt) = (age < Generation * 2 ? _seen : [], [], time.GetTimestamp());
+            }
+
+            return [.. messages.Where((_, i) => !_seenBefore.Contains(hashes[i]) && _seen.Add(hashes[i]))];
+        }
+    }
+}

@@ -1,0 +1,281 @@
+using System.Diagnostics.Metrics;
+using Cloud.Consensus.Attesting;
+using Cloud.Consensus.Cluster;
+using Cloud.Consensus.Duties;
+using Cloud.Consensus.Feed;
+using Cloud.Consensus.Ports;
+using Cloud.Consensus.Settings;
+using Cloud.Consensus.Signing;
+using Cloud.Duties;
+using Cloud.Grains.Hosting;
+using Cloud.Network.Gossiping;
+using Cloud.Network.Links;
+using Cloud.Network.Ports;
+using Cloud.Network.Pulls;
+using Cloud.Network.Voting;
+using Cloud.Protocol.Locks;
+using Cloud.Replica.Chains;
+using Cloud.Replica.Views;
+using Cloud.Settlement.Alarms;
+using Cloud.Settlement.L1Events;
+using Microsoft.Extensions.Logging;
+
+namespace Cloud.Network.Node;
+
+/// <summary>Constructs the protocol between installations around one's own ports, and runs its loops.</summary>
+/// <remarks>The loops start with the first link, so a node without peers has none.</remarks>
+internal sealed class PeerNetwork : IFrameHandler
+{
+    // Shorter than this a relay still remembers a transaction, and drops it.
+    private static readonly TimeSpan ShortestResend = TimeSpan.FromSeconds(3);
+
+    private readonly PeerOptions _options;
+    private readonly LocalReplica _replica;
+    private readonly SiloTurns _turns;
+    private readonly DutyRunner _duties;
+    private readonly TimeProvider _time;
+    private readonly PullClient _client;
+    private readonly PullServer _server;
+    private readonly PeerPulls _pulls;
+    private readonly PeerSync _sync;
+    private readonly PeerContact _contact;
+    private readonly SlotCloser _closer;
+    private readonly bool _closesSlots;
+    private readonly SlotTimeouts _timeouts;
+    private readonly TransactionRelay _relay;
+    private readonly LockedDataKeeper _keeper;
+    private readonly PeerAlarms _alarms;
+    private readonly Func<FeedReceiver, ITransport, GossipDelivery> _newDelivery;
+    private GossipDelivery? _delivery;
+    private DutyLoops? _loops;
+    private int _isRunning;
+
+    public PeerNetwork(
+        PeerOptions options,
+        OwnPorts own,
+        RollupSettings rollup,
+        PipelineOptions pipeline,
+        LocalReplica replica,
+        IValidatorKeys keys,
+        ICommittees committees,
+        IL1 l1,
+        SiloTurns turns,
+        DutyRunner duties,
+        AlarmRegistry alarms,
+        Meter? meter,
+        TimeProvider time,
+        ILogger logger)
+    {
+        (_options, _replica, _turns, _duties, _time) = (options, replica, turns, duties, time);
+        CancellationToken stopped = turns.Stopped;
+        Requests requests = new(pipeline.CallTimeout, duties.Failures, time, stopped);
+        PeerMetrics metrics = new(meter);
+        Handshake handshake = new(rollup, options, keys, committees, duties.Failures, time, stopped);
+        Router = new PeerRouter(handshake, options, metrics, duties, time, logger, stopped);
+        Pool = new GossipPool(time);
+        metrics.Observe(Router, () => Pool.Count);
+
+        NoteRules noteRules = new(rollup, committees, time);
+        GossipRules rules = new(rollup, committees, noteRules, Pool, time);
+        Gossip = new Gossip(Router, Pool, rules, metrics, duties, time);
+        NoteSigner notes = new(Gossip, Pool, keys, rollup, duties.Failures, stopped);
+        _contact = new PeerContact(options, rollup, keys, committees, time);
+        _sync = new PeerSync(Router, Pool, _contact, options, replica, time);
+
+        // Only a lock that names its blobs takes a checkpoint to L1 without any signature of its proposer.
+        _closesSlots = rollup is { LocksNameBlobs: true, Batches: null };
+        _closer = new SlotCloser(Router, Pool, _contact, rollup, replica, own.SlotTallies, requests, time);
+        _client = new PullClient(Router, pipeline, time, stopped);
+        _server = new PullServer(Router, Pool, rules, replica, own.Blobs, time, stopped);
+        PeerPulls pulls = _pulls = new(_client, rules, own.Blobs, stopped);
+
+        _timeouts = new SlotTimeouts(
+            Pool, notes, Gossip, _closer, keys, rollup, replica, committees, own.SlotTallies, requests, time);
+        CertificateChoice choice = new(Router, Pool, noteRules, notes, rollup, committees, time, stopped);
+        BatchVotes = new PeerBatchVotes(
+            own.BatchSigners, Router, Pool, notes, keys, rollup, replica, committees, time, stopped);
+        Validators = new PeerValidators(
+            own.Validators, Router, Pool, notes, keys, rollup, pipeline, committees, requests, stopped);
+        ChunkTallies = new PeerChunkTallies(own.ChunkTallies, Router, Gossip, Pool, pulls, rollup, committees, time);
+        LateVotes lateVotes = new(Pool, _contact, rollup.Timetable.Consensus, time);
+        SlotTallies = new PeerSlotTallies(
+            own.SlotTallies, Router, Gossip, Pool, rules, pulls, _timeouts, lateVotes, choice, keys, options,
+            committees);
+        Archive = new PeerArchive(own.Archive, Router, pulls);
+
+        _relay = new TransactionRelay(Router, replica, duties, time, stopped);
+        PipelineOptions resending = pipeline.ResendTransactionsAfter > ShortestResend
+            ? pipeline
+            : pipeline with { ResendTransactionsAfter = ShortestResend };
+        Transactions = new TransactionGossip(_relay, resending, replica, Validators, duties, time);
+        LockPacker packer = new(l1, replica, ChunkTallies, pipeline, time, logger, stopped);
+        _keeper = new LockedDataKeeper(packer, choice, pulls, replica, own.Blobs);
+        _alarms = new PeerAlarms(Router, Gossip, keys, rollup, options, committees, alarms, time);
+        _newDelivery = (receiver, inner) => new GossipDelivery(
+            receiver, inner, Pool, BatchVotes, rollup, replica, own.ChunkTallies, own.SlotTallies, own.Slasher, duties,
+            time);
+    }
+
+    internal PeerRouter Router { get; }
+
+    internal GossipPool Pool { get; }
+
+    internal Gossip Gossip { get; }
+
+    internal TransactionGossip Transactions { get; }
+
+    internal PeerBatchVotes BatchVotes { get; }
+
+    internal PeerValidators Validators { get; }
+
+    internal PeerChunkTallies ChunkTallies { get; }
+
+    internal PeerSlotTallies SlotTallies { get; }
+
+    internal PeerArchive Archive { get; }
+
+    internal bool HasCaughtUp => _sync.HasCaughtUp;
+
+    /// <summary>The block that more than half of the members and dialed peers have reached; null without one.</summary>
+    internal ulong? PeersHead =>
+        _sync.Statuses.Select(static peer => peer.Head).Order().ToArray() is { Length: > 0 } heads
+            ? heads[(heads.Length - 1) / 2]
+            : null;
+
+    internal bool AwaitsPeers => _contact.IsBehind || _closer.IsDue;
+
+    public void OnActive()
+    {
+        if (Interlocked.Exchange(ref _isRunning, 1) == 0)
+        {
+            _turns.InTurn(DutyKind.Startup, null, () =>
+            {
+                _loops!.Start(DutyKind.Heartbeat, stopped => RepeatAsync(SyncAsync, stopped));
+                _loops.Start(DutyKind.Notify, stopped => RepeatAsync(SignNotesAsync, stopped));
+                _loops.Start(DutyKind.Import, stopped => RepeatAsync(KeepLockedDataAsync, stopped));
+                _loops.Start(DutyKind.Rebroadcast, Transactions.RunAsync);
+                if (_closesSlots)
+                {
+                    _loops.Start(DutyKind.Propose, _closer.RunAsync);
+                }
+            });
+        }
+    }
+
+    public void OnEstablished(PeerSession peer)
+    {
+        _sync.SendStatus([peer]);
+        if (peer.IsTrusted)
+        {
+            Transactions.SendAllAgain();
+        }
+    }
+
+    public async ValueTask HandleAsync(PeerSession peer, PeerFrame frame)
+    {
+        switch (frame)
+        {
+            case { Kind: FrameKind.Gossip }:
+                _delivery!.Deliver(await Gossip.ReceiveAsync(peer, frame.Items), isTallied: peer.IsSilos);
+                break;
+            case { Kind: FrameKind.Transactions }:
+                await _relay.ReceiveAsync(peer, frame.Items);
+                break;
+            case { Kind: FrameKind.Status } when _sync.OnStatus(peer, frame):
+                break;
+            case { Kind: FrameKind.Request } when PeerRequest.Read(frame) is { } request:
+                _duties.Start(DutyKind.Request, null, () => _server.AnswerAsync(peer, frame.Numbers[0], request));
+                break;
+            case { Kind: FrameKind.Answer, Numbers: [var id] }:
+                _client.OnAnswer(peer, id, frame.Items);
+                break;
+            default:
+                peer.Refuse(PeerFault.Undecodable, $"The peer has sent a malformed or misplaced {frame.Kind} frame.");
+                break;
+        }
+    }
+
+    /// <summary>Accepts links from now on. Called once, in the silo's turns.</summary>
+    internal void Start(ITransport inner, IFeedSender? silos, FeedReceiver receiver, DutyLoops loops)
+    {
+        (_delivery, _loops) = (_newDelivery(receiver, inner), loops);
+        Router.Start(this, silos);
+        if (_options.Dials)
+        {
+            OnActive();
+        }
+    }
+
+    private async Task RepeatAsync(Func<Task> step, CancellationToken cancellationToken)
+    {
+        while (true)
+        {
+            await step();
+            await Task.Delay(_options.SyncInterval, _time, cancellationToken);
+        }
+    }
+
+    private Task SyncAsync()
+    {
+        Router.CloseSilent();
+        ChunkTallies.Expire();
+        if (Router.HasPeers)
+        {
+            OfferChain(_replica.Node.View);
+            _sync.SendStatus(Router.Audience);
+        }
+
+        return Task.CompletedTask;
+    }
+
+    /// <summary>The replica has more than the pool after a restart, and after a time without peers.</summary>
+    private void OfferChain(ReplicaView view)
+    {
+        foreach (ExecutedBlock block in view.Recent.Where(block => block.Number > view.Tips.Checkpointed.Number))
+        {
+            if (block.Proposal is { } chunk && chunk.Signature != default)
+            {
+                Gossip.Publish(chunk.WithoutBodies(), isUrgent: false);
+            }
+        }
+
+        foreach (LockCertificate held in view.Locks)
+        {
+            Gossip.Publish(held, isUrgent: false);
+        }
+    }
+
+    private async Task SignNotesAsync()
+    {
+        await _alarms.UpdateAsync();
+        if (Router.IsActive)
+        {
+            await _timeouts.AnnounceAsync();
+            await Validators.JoinViewChangesAsync();
+        }
+    }
+
+    private async Task KeepLockedDataAsync()
+    {
+        if (Router.IsActive)
+        {
+            await PullNewestLocksAsync();
+            await _keeper.KeepAsync(_turns.Stopped);
+        }
+    }
+
+    /// <summary>Gossip forgets a lock, and a pull can miss it. The replica notices all but the newest one.</summary>
+    private async Task PullNewestLocksAsync()
+    {
+        foreach (ulong before in _sync.Statuses.Select(static peer => peer.LockedBefore).Distinct())
+        {
+            ReplicaView view = _replica.Node.View;
+            ulong? known = view.Locks is [.., var newest] ? newest.Checkpoint.Slot : view.CheckpointedSlot;
+            if (before > (known + 1 ?? 0) && await _replica.Node.FindLockAsync(before - 1) is null
+                && await _pulls.PullLockAsync(before - 1) is ({ } held, _))
+            {
+                _delivery!.Deliver([GossipItem.Of(held)], isTallied: true);
+            }
+        }
+    }
+}

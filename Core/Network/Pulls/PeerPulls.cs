@@ -1,0 +1,173 @@
+using System.Collections.Immutable;
+using Cloud.Consensus.Ports;
+using Cloud.Network.Gossiping;
+using Cloud.Network.Links;
+using Cloud.Network.Ports;
+using Cloud.Protocol.Crypto;
+using Cloud.Protocol.Flashblocks;
+using Cloud.Protocol.Locks;
+using Cloud.Protocol.Messages;
+using Cloud.Protocol.Primitives;
+
+namespace Cloud.Network.Pulls;
+
+/// <summary>Pulls from peers, and checks each answer by its signatures or its hash. Thread-safe.</summary>
+internal sealed class PeerPulls(PullClient client, GossipRules rules, IBlobShelf blobs, CancellationToken stopped)
+{
+    /// <summary>Whether a chunk's certificate is known, and the proposal that it names.</summary>
+    internal static bool IsCertified(ChunkSnapshot? chunk) => chunk is { Certificate.ChunkHash: var certified }
+        && chunk.Proposals.Any(proposal => proposal.Header.Hash == certified && proposal.Signature != default);
+
+    /// <summary>Adds messages to what is known of a chunk's position. The certified proposal comes first.</summary>
+    internal static ChunkSnapshot Merge(
+        ChunkSnapshot known, IEnumerable<ChunkProposal> proposals, IEnumerable<ChunkCertificate> certificates)
+    {
+        ChunkCertificate? certificate = known.Certificate ?? certificates.FirstOrDefault();
+        return known with
+        {
+            Certificate = certificate,
+            Proposals =
+            [
+                .. known.Proposals.Concat(proposals).OrderBy(static chunk => chunk.Signature == default)
+                    .DistinctBy(static chunk => chunk.Header.Hash)
+                    .OrderBy(chunk => chunk.Header.Hash != certificate?.ChunkHash),
+            ],
+        };
+    }
+
+    /// <summary>Adds what peers have at a chunk's position.</summary>
+    internal async Task<ChunkSnapshot> PullChunkAsync(ulong slot, uint index, ChunkSnapshot known)
+    {
+        await AskAsync(new PeerRequest(RequestKind.Chunk, slot, index), maxItems: 5, items =>
+        {
+            if (items.Exists(item => (item.Key.Slot, item.Key.Chunk) != (slot, index)))
+            {
+                return AnswerUse.Invalid;
+            }
+
+            known = Merge(known, Of<ChunkProposal>(items), Of<ChunkCertificate>(items));
+            return IsCertified(known) ? AnswerUse.Enough : AnswerUse.Partial;
+        });
+        return known;
+    }
+
+    internal async Task<ChunkPosition?> FindBlockAsync(Hash256 block) =>
+        await PullOneAsync<ChunkProposal>(
+            new(RequestKind.Block) { Hashes = [block] },
+            chunk => chunk.Header.Block.ComputeHash() == block && rules.IsInPlace(chunk.Header))
+            is ({ Header: var header }, _)
+            ? new ChunkPosition(header.Slot, header.Index)
+            : null;
+
+    internal Task<(LockCertificate? Found, bool IsAnswered)> PullLockAsync(ulong slot) =>
+        PullOneAsync<LockCertificate>(new(RequestKind.Lock, slot), held => held.Checkpoint.Slot == slot);
+
+    internal async Task<ImmutableArray<Flashblock>> PullFlashblocksAsync(ulong slot, uint chunk, uint from)
+    {
+        ImmutableArray<Flashblock> found = [];
+        await AskAsync(new PeerRequest(RequestKind.Flashblocks, slot, chunk, from), PeerFrame.MaxItems, items =>
+        {
+            if (items.Where((item, i) => item.Key != new GossipKey(GossipTopic.Flashblock, slot, chunk, from + (uint)i))
+                .Any())
+            {
+                return AnswerUse.Invalid;
+            }
+
+            found = [.. Of<Flashblock>(items)];
+            return found.IsEmpty ? AnswerUse.Partial : AnswerUse.Enough;
+        });
+        return found;
+    }
+
+    /// <summary>Fills the gaps in a list of transactions, as far as one answer goes. A missing one is empty.</summary>
+    internal async Task<ImmutableArray<byte[]>> PullBodiesAsync(
+        ulong slot, uint chunk, ImmutableArray<Hash256> hashes, ImmutableArray<byte[]> known)
+    {
+        Dictionary<Hash256, byte[]> bodies = [];
+        for (int i = 0; i < known.Length; i++)
+        {
+            bodies[hashes[i]] = known[i];
+        }
+
+        ImmutableArray<Hash256> asked =
+            [.. hashes.Where(hash => bodies.GetValueOrDefault(hash, []).Length == 0).Take(PeerFrame.MaxItems)];
+        HashSet<Hash256> missing = [.. asked];
+        if (missing.Count > 0)
+        {
+            await client.AskAsync(new(RequestKind.Bodies, slot, chunk) { Hashes = asked }, items => new(Take(items)));
+        }
+
+        return [.. hashes.Select(hash => bodies.GetValueOrDefault(hash, []))];
+
+        AnswerUse Take(ImmutableArray<byte[]> items)
+        {
+            long bytes = 0;
+            foreach (byte[] body in items)
+            {
+                Hash256 hash = Keccak256.Hash(body);
+                if (missing.Remove(hash))
+                {
+                    bodies[hash] = body;
+                    bytes += body.Length;
+                }
+                else if (!bodies.ContainsKey(hash))
+                {
+                    return AnswerUse.Invalid;
+                }
+            }
+
+            return missing.Count == 0 || bytes >= PeerFrame.TargetBytes ? AnswerUse.Enough : AnswerUse.Partial;
+        }
+    }
+
+    /// <summary>Puts a blob from a peer into the blob store.</summary>
+    /// <returns>Whether one had it.</returns>
+    internal async Task<bool> PullBlobAsync(Hash256 versionedHash)
+    {
+        bool isKept = false;
+        await client.AskAsync(new(RequestKind.Blob) { Hashes = [versionedHash] }, async items =>
+        {
+            isKept = items is [var blob] && await blobs.AddAsync(versionedHash, blob, stopped);
+            return isKept ? AnswerUse.Enough : items.IsEmpty ? AnswerUse.Partial : AnswerUse.Invalid;
+        });
+        return isKept;
+    }
+
+    private static IEnumerable<T> Of<T>(List<GossipItem> items) =>
+        items.Select(static item => item.Message).OfType<T>();
+
+    private async Task<(T? Found, bool IsAnswered)> PullOneAsync<T>(PeerRequest request, Func<T, bool> isWanted)
+        where T : class
+    {
+        T? found = null;
+        bool isAnswered = await AskAsync(request, maxItems: 1, items =>
+        {
+            found = Of<T>(items).FirstOrDefault(isWanted);
+            return found is not null ? AnswerUse.Enough : items.Count == 0 ? AnswerUse.Partial : AnswerUse.Invalid;
+        });
+        return (found, isAnswered);
+    }
+
+    /// <summary>Asks for signed messages. An answer ends before the first one that cannot be checked here.</summary>
+    private Task<bool> AskAsync(PeerRequest request, int maxItems, Func<List<GossipItem>, AnswerUse> take) =>
+        client.AskAsync(request, async wires =>
+        {
+            List<GossipItem> items = [];
+            foreach (byte[] wire in wires.Take(maxItems))
+            {
+                if (GossipItem.Decode(wire) is not { } item || await rules.VerifyAsync(item) is not (var valid, null))
+                {
+                    return AnswerUse.Invalid;
+                }
+
+                if (valid is null)
+                {
+                    break;
+                }
+
+                items.Add(valid);
+            }
+
+            return take(items);
+        });
+}

@@ -1,0 +1,125 @@
+using System.Collections.Immutable;
+using Cloud.Consensus.Ports;
+using Cloud.Network.Gossiping;
+using Cloud.Network.Links;
+using Cloud.Network.Ports;
+using Cloud.Protocol.Locks;
+using Cloud.Protocol.Messages;
+using Cloud.Protocol.Primitives;
+using Cloud.Replica.Views;
+
+namespace Cloud.Network.Pulls;
+
+/// <summary>Answers pulls from the pool, the replica and the blob store. Thread-safe.</summary>
+/// <remarks>It asks no grain, because a stranger could then activate one for each slot that there ever was.</remarks>
+internal sealed class PullServer(
+    PeerRouter router,
+    GossipPool pool,
+    GossipRules rules,
+    LocalReplica replica,
+    IBlobShelf blobs,
+    TimeProvider time,
+    CancellationToken stopped)
+{
+    // In requests. A blob is read from the disk.
+    private const int BlobCost = 8;
+
+    // Requests of all followers together. Each gets a new budget of its own by dialing again.
+    private readonly TokenBucket _followers = new(rate: 1000, capacity: 2000, time);
+
+    internal async Task AnswerAsync(PeerSession peer, ulong id, PeerRequest request)
+    {
+        // Within a cluster the silos with links answer, and only if they have something.
+        if (peer.IsSilos && !router.HasLinks)
+        {
+            return;
+        }
+
+        int cost = request.Kind == RequestKind.Blob ? BlobCost : 1;
+        ImmutableArray<byte[]> items =
+            peer.IsSilos || (peer.Budget.Requests.TryTake(cost) && (peer.IsTrusted || _followers.TryTake(cost)))
+                ? PeerFrame.Split(await FindAsync(request)).FirstOrDefault([])
+                : [];
+        bool isServed = peer.IsSilos || peer.Budget.Served.TryTake(items.Sum(static item => item.Length));
+        if (!peer.IsSilos || !items.IsEmpty)
+        {
+            peer.Send(new PeerFrame(FrameKind.Answer, [id], isServed ? items : []));
+        }
+    }
+
+    private static IEnumerable<byte[]> Encode(IEnumerable<object?> messages) =>
+        messages.OfType<object>().Select(static message => GossipItem.Of(message).Encode());
+
+    /// <summary>A chunk that was read from blobs lacks its signature, and proves nothing to a peer.</summary>
+    /// <remarks>The last chunk of a closing checkpoint has none either, but its certificate stands in.</remarks>
+    private IEnumerable<ChunkProposal> Signed(IEnumerable<ChunkProposal?> chunks) =>
+        chunks.OfType<ChunkProposal>().Where(chunk => chunk.Signature != default || rules.EndsClosing(chunk.Header))
+            .DistinctBy(static chunk => chunk.Header.Hash).Select(static chunk => chunk.WithoutBodies());
+
+    private async Task<IEnumerable<byte[]>> FindAsync(PeerRequest request)
+    {
+        (_, ulong slot, uint chunk, uint from) = request;
+        ReplicaView view = replica.Node.View;
+        return request switch
+        {
+            { Kind: RequestKind.Chunk } => Encode(
+            [
+                FindCertificate(view, slot, chunk),
+                .. Signed(
+                    [FindChunk(view, slot, chunk), .. pool.At<ChunkProposal>(new(GossipTopic.Chunk, slot, chunk))]),
+            ]),
+            { Kind: RequestKind.Block, Hashes: [var block] } => Encode(Signed([FindBlock(view, block)])),
+            { Kind: RequestKind.Flashblocks } => Encode(replica.Node.FindFlashblocks(slot, chunk).Skip((int)from)),
+            { Kind: RequestKind.Bodies } => FindBodies(view, request).Select(static body => body.ToArray()),
+            { Kind: RequestKind.Lock } => Encode([await replica.Node.FindLockAsync(slot)]),
+            { Kind: RequestKind.Blob, Hashes: [var hash] } =>
+                await blobs.FindAsync(hash, stopped) is { } blob ? [blob.ToArray()] : [],
+            _ => [],
+        };
+    }
+
+    private ChunkCertificate? FindCertificate(ReplicaView view, ulong slot, uint index) =>
+        pool.At<ChunkCertificate>(new(GossipTopic.ChunkCertificate, slot, index)).FirstOrDefault()
+        ?? view.Parked.FirstOrDefault(parked => parked.Slot == slot && parked.Outline.Header.Index == index)
+            ?.Certificate;
+
+    private ChunkProposal? FindBlock(ReplicaView view, Hash256 block) => view.FindRecent(block)?.Proposal
+        ?? pool.Find(GossipTopic.Chunk).Select(static item => (ChunkProposal)item.Message)
+            .FirstOrDefault(chunk => chunk.Header.Block.ComputeHash() == block);
+
+    /// <summary>With its transactions: from the chain in memory or on disk, or from an abandoned checkpoint.</summary>
+    private ChunkProposal? FindChunk(ReplicaView view, ulong slot, uint index)
+    {
+        if (view.Recent.FirstOrDefault(block => block.Slot == slot && block.Proposal?.Header.Index == index)
+            is { Proposal: { } recent })
+        {
+            return view.Complete(recent);
+        }
+
+        if (view.Parked.FirstOrDefault(parked => parked.Slot == slot && parked.Outline.Header.Index == index)
+            is { } stored && view.FindBlock(stored.Block.Number) is { Transactions: var transactions })
+        {
+            ChunkProposal chunk = stored.Restore(transactions);
+            return new(chunk.Context, chunk.Header, chunk.Signature, [.. transactions.Select(static one => one.Raw)]);
+        }
+
+        return pool.At<LockCertificate>(new(GossipTopic.Lock, slot)).Select(static held => held.Checkpoint)
+            .Concat(pool.At<CheckpointProposal>(new(GossipTopic.Checkpoint, slot)).Select(static one => one.Header))
+            .Select(header => view.FindChunks(header)?.ElementAtOrDefault((int)index))
+            .FirstOrDefault(static found => found is not null);
+    }
+
+    private IEnumerable<Bytes> FindBodies(ReplicaView view, PeerRequest request)
+    {
+        ImmutableArray<Bytes> inMemory = replica.Node.FindTransactions(request.Hashes.AsSpan());
+        if (inMemory.Length == request.Hashes.Length
+            || FindChunk(view, request.Slot, request.Chunk) is not { Bodies: { } bodies } chunk)
+        {
+            return inMemory;
+        }
+
+        HashSet<Hash256> wanted = [.. request.Hashes];
+        Bytes[] stored = [.. bodies.Where((_, place) => wanted.Contains(chunk.Header.Transactions[place]))];
+        return stored.Length > inMemory.Length ? stored : inMemory;
+    }
+}
