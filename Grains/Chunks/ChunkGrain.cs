@@ -62,7 +62,7 @@ internal sealed class ChunkGrain(
     public override Task<MessageReply> Propose(ChunkProposal proposal) =>
         (Rollup.Batches is null || proposal.Bodies is not null
             ? proposal
-            : ServiceProvider.GetRequiredService<ITransport>().FromBatches(proposal)) is { } complete
+            : ServiceProvider.GetRequiredService<TransportPorts>().Handover.FromBatches(proposal)) is { } complete
             ? base.Propose(complete)
             : Task.FromResult(Replies.BodiesMissing);
 

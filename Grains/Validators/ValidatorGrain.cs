@@ -46,7 +46,7 @@ internal sealed partial class ValidatorGrain(
     [PersistentState(GrainStates.Ledger, GrainStates.Storage)] IPersistentState<LedgerState> ledgerState,
     [PersistentState(GrainStates.Flashblocks, GrainStates.Storage)] IPersistentState<FlashblockShelf> shelf,
     SiloDuties node,
-    ITransport transport,
+    TransportPorts transport,
     IValidators validators,
     ILocalSiloDetails silo,
     ICommittees committees,
@@ -76,7 +76,7 @@ internal sealed partial class ValidatorGrain(
         {
             _hasKey = keys.Find(_self) is not null;
             _ledger = new SigningLedger(
-                ledgerState, shelf, keys.Find(_self), rollup, options.SignFrom, transport, logger);
+                ledgerState, shelf, keys.Find(_self), rollup, options.SignFrom, transport.Signing, logger);
             _member = node.NewMember(_self, _ledger);
             if (keys.Find(_self) is { } key)
             {
@@ -96,7 +96,7 @@ internal sealed partial class ValidatorGrain(
     {
         node.Residents.Leave(_self);
         _batchProducer?.End();
-        if (transport.HasPeers && reason.ReasonCode == DeactivationReasonCode.ShuttingDown
+        if (transport.Membership.HasPeers && reason.ReasonCode == DeactivationReasonCode.ShuttingDown
             && keys.Find(_self) is not null)
         {
             // Calls to a grain that leaves wait until it is gone, and then wake it in a silo that stays: the slot goes on at once, and not when somebody there finds that nobody builds it.

@@ -13,7 +13,7 @@ using Cloud.Protocol.Primitives;
 namespace Cloud.Silo.Adapters;
 
 /// <summary>Passes the direct calls of grains and peers to the silo's receiver.</summary>
-internal sealed class SiloFeed(FeedReceiver receiver, ITransport transport, LocalReplica replica, PeerRouter? peers)
+internal sealed class SiloFeed(FeedReceiver receiver, IMembership silos, LocalReplica replica, PeerRouter? peers)
     : ISiloFeed
 {
     public Task Take(string feed, FeedItem item) => feed switch
@@ -77,7 +77,7 @@ internal sealed class SiloFeed(FeedReceiver receiver, ITransport transport, Loca
 
     private Task NoteStandby(FeedItem item)
     {
-        transport.NoteStandby(item.Source, StandbyNotices.Read(item.Messages));
+        silos.NoteStandby(item.Source, StandbyNotices.Read(item.Messages));
         return Task.CompletedTask;
     }
 }

@@ -1,9 +1,7 @@
-using System.Diagnostics.Metrics;
 using Cloud.Consensus.Ports;
 using Cloud.Consensus.Settings;
 using Cloud.Consensus.Signing;
 using Cloud.Duties;
-using Cloud.Grains.Feed;
 using Cloud.Replica.Node;
 using Cloud.Silo.States;
 using Microsoft.Extensions.DependencyInjection;
@@ -58,7 +56,7 @@ public static class ClusterHostExtensions
             options.ClusterFormat,
             services.GetRequiredService<TimeProvider>(),
             services.GetRequiredService<ILogger<ClusterGuard>>());
-        services.GetService<IMeterFactory>()?.Create(SiloNode.MeterName).CreateObservableGauge(
+        SiloMeter.Of(services)?.CreateObservableGauge(
             "preconf.cluster.format", () => guard.Format, description: "The format that the cluster uses");
         return guard;
     }

@@ -1,4 +1,3 @@
-using System.Diagnostics.Metrics;
 using Cloud.Consensus.Duties;
 using Cloud.Consensus.Members;
 using Cloud.Consensus.Node;
@@ -17,6 +16,7 @@ using Cloud.Replica.Work;
 using Cloud.Settlement.Alarms;
 using Cloud.Settlement.L1Events;
 using Cloud.Silo.Adapters;
+using Cloud.Silo.Clustering;
 using Cloud.Silo.Transports;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.DependencyInjection.Extensions;
@@ -100,7 +100,7 @@ public static class PipelineSiloBuilderExtensions
         services.GetRequiredService<PipelineOptions>().BackOff,
         new DutyFailures(
             services.GetRequiredService<AlarmRegistry>(),
-            services.GetService<IMeterFactory>()?.Create(SiloNode.MeterName),
+            SiloMeter.Of(services),
             GrainCalls.IsRoutine,
             services.GetRequiredService<ILogger<DutyRunner>>()),
         services.GetRequiredService<Spans>());

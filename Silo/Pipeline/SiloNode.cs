@@ -9,6 +9,7 @@ using Cloud.Protocol.Primitives;
 using Cloud.Replica.Node;
 using Cloud.Replica.Work;
 using Cloud.Silo.Adapters;
+using Cloud.Silo.Clustering;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
 
@@ -18,10 +19,8 @@ namespace Cloud.Grains.Feed;
 /// <remarks>The duties run one turn at a time, on a scheduler of their own; in a simulation on the silo's.</remarks>
 public sealed partial class SiloNode : ILifecycleParticipant<ISiloLifecycle>, IAsyncDisposable
 {
-    internal const string MeterName = "PreconfCloud.Silo";
-
     private readonly IServiceProvider _services;
-    private readonly ITransport _transport;
+    private readonly ISyncStatus _sync;
     private readonly DutyRunner _runner;
 
     // A field, because Orleans itself does not keep it alive.
@@ -31,13 +30,15 @@ public sealed partial class SiloNode : ILifecycleParticipant<ISiloLifecycle>, IA
     internal SiloNode(IServiceProvider services)
     {
         _services = services;
-        _transport = services.GetRequiredService<ITransport>();
+        TransportPorts transport = services.GetRequiredService<TransportPorts>();
+        _sync = transport.Sync;
         _runner = services.GetRequiredService<DutyRunner>();
         Name = services.GetRequiredService<ILocalSiloDetails>().Name;
         Grains = services.GetRequiredService<RollupGrains>();
         Duties = services.GetRequiredService<SiloDuties>();
-        _feed = new SiloFeed(Duties.Receiver, _transport, Duties.Local, services.GetService<PeerNetwork>()?.Router);
-        Meter? meter = services.GetService<IMeterFactory>()?.Create(MeterName);
+        _feed = new SiloFeed(
+            Duties.Receiver, transport.Membership, Duties.Local, services.GetService<PeerNetwork>()?.Router);
+        Meter? meter = SiloMeter.Of(services);
         meter?.CreateObservableGauge(
             "preconf.validators.awake",
             () => Duties.Residents.Validators.Count,
@@ -58,7 +59,7 @@ public sealed partial class SiloNode : ILifecycleParticipant<ISiloLifecycle>, IA
     public ReplicaNode Replica => Duties.Local.Node;
 
     /// <summary>Whether the replica has had, once since the start, what others know of the running slots.</summary>
-    public bool HasCaughtUp => _transport.HasCaughtUp;
+    public bool HasCaughtUp => _sync.HasCaughtUp;
 
     internal SiloDuties Duties { get; }
 
@@ -98,7 +99,7 @@ public sealed partial class SiloNode : ILifecycleParticipant<ISiloLifecycle>, IA
             ? new ConcurrentExclusiveSchedulerPair().ExclusiveScheduler
             : TaskScheduler.Current;
         Duties.Local.Started = await _services.GetRequiredService<ReplicaOpener>()(_services, cancellationToken);
-        Replica.AwaitsPeers = () => _transport.AwaitsPeers;
+        Replica.AwaitsPeers = () => _sync.AwaitsPeers;
         Replica.Trace(_services.GetRequiredService<Spans>());
         Duties.Turns.Open(turns);
         _runner.Failures.PublishZeros();

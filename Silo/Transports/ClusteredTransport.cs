@@ -22,7 +22,7 @@ namespace Cloud.Silo.Transports;
 /// The silos of one Orleans cluster. They gossip, keep in shared storage what a successor needs, watch each other, and
 /// spread the validators among them.
 /// </summary>
-internal sealed class ClusteredTransport : ITransport
+internal sealed class ClusteredTransport : IGossip, ISyncStatus, IMembership, IHandover, ISigningHost
 {
     // One lost notice does not end a silo's standby.
     private const int StandbyBeats = 3;

@@ -11,7 +11,7 @@ using Cloud.Replica.Events;
 namespace Cloud.Silo.Transports;
 
 /// <summary>One process holds the whole committee. It sends nothing, and after a crash its journal is enough.</summary>
-internal sealed class LocalTransport(LocalReplica replica) : ITransport
+internal sealed class LocalTransport(LocalReplica replica) : IGossip, ISyncStatus, IMembership, IHandover, ISigningHost
 {
     private static readonly Task<bool> Allowed = Task.FromResult(true);
 
@@ -21,8 +21,6 @@ internal sealed class LocalTransport(LocalReplica replica) : ITransport
 
     /// <summary>Every client asks this process.</summary>
     public DateTimeOffset AwaitedAt => replica.Node.AwaitedAt;
-
-    public TimeSpan SigningBudget => TimeSpan.MaxValue;
 
     public void Start(ITransportInbox inbox, DutyLoops loops)
     {

@@ -1,11 +1,9 @@
-using System.Diagnostics.Metrics;
 using Cloud.Consensus.Duties;
 using Cloud.Consensus.Node;
 using Cloud.Consensus.Ports;
 using Cloud.Consensus.Settings;
 using Cloud.Consensus.Signing;
 using Cloud.Duties;
-using Cloud.Grains.Feed;
 using Cloud.Grains.Hosting;
 using Cloud.Grains.Interfaces;
 using Cloud.Network.Links;
@@ -14,6 +12,7 @@ using Cloud.Network.Ports;
 using Cloud.Settlement.Alarms;
 using Cloud.Settlement.L1Events;
 using Cloud.Silo.Adapters;
+using Cloud.Silo.Clustering;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
 
@@ -34,13 +33,18 @@ internal static class PeerServices
         services.AddSingleton<IArchive>(static all => NetworkOf(all).Archive);
     }
 
-    internal static ITransport Wrap(ITransport inner, IServiceProvider all) => new PeerTransport(
-        inner,
-        (inner as ClusteredTransport)?.Silos,
-        () => all.GetRequiredService<SiloDuties>().Receiver,
-        NetworkOf(all),
-        all.GetRequiredService<LocalReplica>(),
-        all.GetRequiredService<TimeProvider>());
+    /// <summary>Replaces the two ports that peers change.</summary>
+    internal static TransportPorts Wrap(TransportPorts own, IServiceProvider all)
+    {
+        PeerTransport peers = new(
+            own,
+            (own.Gossip as ClusteredTransport)?.Silos,
+            () => all.GetRequiredService<SiloDuties>().Receiver,
+            NetworkOf(all),
+            all.GetRequiredService<LocalReplica>(),
+            all.GetRequiredService<TimeProvider>());
+        return own with { Gossip = peers, Sync = peers };
+    }
 
     private static PeerNetwork NetworkOf(IServiceProvider all) => all.GetRequiredService<PeerNetwork>();
 
@@ -67,7 +71,7 @@ internal static class PeerServices
             all.GetRequiredService<SiloTurns>(),
             all.GetRequiredService<DutyRunner>(),
             all.GetRequiredService<AlarmRegistry>(),
-            all.GetService<IMeterFactory>()?.Create(SiloNode.MeterName),
+            SiloMeter.Of(all),
             all.GetRequiredService<TimeProvider>(),
             all.GetRequiredService<ILogger<PeerNetwork>>());
     }

@@ -15,14 +15,15 @@ internal sealed class TransportChoice
     private static readonly TimeSpan DefaultResend = TimeSpan.FromSeconds(3);
 
     private readonly PipelineOptions _options;
-    private readonly Func<IServiceCollection, Type> _add;
+    private readonly Action<IServiceCollection> _add;
     private readonly PeerOptions? _peers;
 
-    private TransportChoice(PipelineOptions options, Func<IServiceCollection, Type> add, PeerOptions? peers = null) =>
+    private TransportChoice(PipelineOptions options, Action<IServiceCollection> add, PeerOptions? peers = null) =>
         (_options, _add, _peers) = (options, add, peers);
 
     /// <summary>One process holds all validators of the installation.</summary>
-    internal static TransportChoice Local(PipelineOptions options) => new(options, static _ => typeof(LocalTransport));
+    internal static TransportChoice Local(PipelineOptions options) =>
+        new(options, static services => services.AddSingleton<LocalTransport>());
 
     /// <summary>The silos of one operator share grain storage, and take over each other's validators.</summary>
     internal static TransportChoice Clustered(PipelineOptions options) => new(
@@ -42,27 +43,31 @@ internal sealed class TransportChoice
     /// <summary>The same, as one installation among others. It adds an <see cref="IPeerRouter"/> for links.</summary>
     internal TransportChoice WithPeers(PeerOptions peers) => new(_options, _add, peers);
 
-    /// <summary>Adds the <see cref="ITransport"/> and the <see cref="PipelineOptions"/>, after the ports.</summary>
+    /// <summary>Adds the <see cref="TransportPorts"/> and the <see cref="PipelineOptions"/>, after the ports.</summary>
     internal void AddTo(IServiceCollection services)
     {
-        Type own = _add(services.AddSingleton(_options));
+        _add(services.AddSingleton(_options));
         if (_peers is null)
         {
-            services.AddSingleton(typeof(ITransport), own);
+            services.AddSingleton(OwnPortsOf);
             return;
         }
 
-        services.AddSingleton(own).AddPeers(_peers);
-        services.AddSingleton(all => PeerServices.Wrap((ITransport)all.GetRequiredService(own), all));
+        services.AddPeers(_peers);
+        services.AddSingleton(static all => PeerServices.Wrap(OwnPortsOf(all), all));
     }
 
-    private static Type AddCluster(IServiceCollection services)
+    private static TransportPorts OwnPortsOf(IServiceProvider all) => all.GetService<LocalTransport>() is { } local
+        ? TransportPorts.Of(local)
+        : TransportPorts.Of(all.GetRequiredService<ClusteredTransport>());
+
+    private static void AddCluster(IServiceCollection services)
     {
         services.TryAddSingleton<IDeathNotices, OrleansDeathNotices>();
         services.TryAddSingleton<ILogStore, GrainLogStore>();
-        return typeof(ClusteredTransport);
+        services.AddSingleton<ClusteredTransport>();
     }
 
-    private static Type AddSpreadingCluster(IServiceCollection services) =>
+    private static void AddSpreadingCluster(IServiceCollection services) =>
         AddCluster(services.AddSingleton<ValidatorSpread>());
 }

@@ -220,7 +220,8 @@ public sealed partial class LayoutTests
 
     /// <summary>Start-up of a silo, its streams, and adapters that implement a port of Consensus.</summary>
     [GeneratedRegex(@"ISilo(Builder|Lifecycle|Status)|IStreamProvider"
-        + @"|\)\s+: I(Archive|Committees|\w+Tallies|FeedSender|Peer|Publisher|Slasher|Transport|Validators?)\b")]
+        + @"|\)\s+: I(Archive|Committees|\w+Tallies|FeedSender|Peer|Publisher|Slasher|Validators?"
+        + @"|Gossip|Handover|Membership|SyncStatus)\b")]
     private static partial Regex SiloWide();
 
     [GeneratedRegex(@"\.(IsAlone|HasOtherSilos|SpreadsValidators|BacksOff)\b"

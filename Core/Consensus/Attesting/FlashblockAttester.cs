@@ -3,6 +3,7 @@ using Cloud.Consensus.Duties;
 using Cloud.Consensus.Members;
 using Cloud.Consensus.Ports;
 using Cloud.Consensus.Settings;
+using Cloud.Consensus.Signing;
 using Cloud.Duties;
 using Cloud.Grains.Hosting;
 using Cloud.Protocol.Attesting;
@@ -24,7 +25,7 @@ internal sealed class FlashblockAttester(
     RollupSettings rollup,
     PipelineOptions options,
     LocalReplica replica,
-    ITransport transport,
+    ISigningHost host,
     IChunkTallies chunkTallies,
     Requests requests,
     DutyRunner duties,
@@ -115,7 +116,7 @@ internal sealed class FlashblockAttester(
 
             // Each round writes every member's ledger. A silo that is over its budget for that twice in a row
             // leaves rounds out: the slot stands on chunks' attestations, not on these.
-            bool isLate = signing > transport.SigningBudget;
+            bool isLate = signing > host.SigningBudget;
             bool rests = isLate && _wasLate;
             _wasLate = isLate;
             if (rests)

@@ -16,7 +16,7 @@ namespace Cloud.Consensus.Batches;
 /// <summary>Certificates of batches and lists that reach a silo: each is checked once, gets its content, and is told to the others while they need it. For the silo's turns.</summary>
 internal sealed partial class CertifiedBatches(
     BatchValidator validator,
-    ITransport transport,
+    IGossip gossip,
     IWorkRunner work,
     RollupSettings rollup,
     PipelineOptions options,
@@ -40,7 +40,7 @@ internal sealed partial class CertifiedBatches(
     /// <summary>A member here has its certificate. The others hear of it first: what a user is told is stored must not die with this silo.</summary>
     internal Task<Batch?> AnnounceAsync(BatchCertificate certificate, Batch batch)
     {
-        transport.Announce(certificate, batch, isRepeated: false);
+        gossip.Announce(certificate, batch, isRepeated: false);
         return KeepAsync(certificate, batch);
     }
 
@@ -91,7 +91,7 @@ internal sealed partial class CertifiedBatches(
                 // Bodies fill the links that may be why it waits, so they go only with the first, and only after a slot.
                 bool isOld = repeated == 0 && batch.Header.Listing is null
                     && rollup.Timetable.Consensus.BuildingSlotAt(now) > batch.Header.Round.Slot + 1;
-                transport.Announce(certificate, batch, isRepeated: isOld);
+                gossip.Announce(certificate, batch, isRepeated: isOld);
                 _waiting[i] = (certificate, batch, now);
                 repeated++;
             }

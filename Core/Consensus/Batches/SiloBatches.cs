@@ -18,7 +18,7 @@ namespace Cloud.Consensus.Batches;
 /// </summary>
 internal sealed class SiloBatches(
     BatchValidator validator,
-    ITransport transport,
+    IGossip gossip,
     IWorkRunner work,
     RollupSettings rollup,
     PipelineOptions options,
@@ -43,7 +43,7 @@ internal sealed class SiloBatches(
         committees, validators, slasher, turns, requests, time);
 
     internal CertifiedBatches Certified { get; } =
-        new(validator, transport, work, rollup, options, replica, committees, validators, requests, duties, time,
+        new(validator, gossip, work, rollup, options, replica, committees, validators, requests, duties, time,
             logger);
 
     /// <summary>Whether the accounts get other producers within a round and what a call may take.</summary>

@@ -1,9 +1,7 @@
 using Cloud.Consensus.Attesting;
 using Cloud.Consensus.Batches;
-using Cloud.Consensus.Duties;
 using Cloud.Consensus.Members;
 using Cloud.Consensus.Ports;
-using Cloud.Consensus.Settings;
 using Cloud.Duties;
 using Cloud.Grains.Hosting;
 using Cloud.Replica.Events;
@@ -13,18 +11,15 @@ namespace Cloud.Consensus.Feed;
 /// <summary>Passes on what the silo's replica tells: own transactions, evidence, flashblocks to attest, tips.</summary>
 internal sealed class ReplicaFollower(
     Residents residents,
-    ITransport transport,
+    Func<FlashblockAttester> newAttester,
+    IGossip gossip,
     SiloBatches? batches,
-    RollupSettings rollup,
     PipelineOptions options,
     LocalReplica replica,
-    IChunkTallies chunkTallies,
     IArchive archive,
     ISlasher slasher,
-    Requests requests,
     DutyRunner duties,
-    TimeProvider time,
-    CancellationToken stopped)
+    TimeProvider time)
 {
     private long _newestTransaction;
 
@@ -42,14 +37,14 @@ internal sealed class ReplicaFollower(
                 case Subscribing.Subscribed { Subscription: { } subscription }:
                     if (after is null)
                     {
-                        transport.OfferPoolAgain();
+                        gossip.OfferPoolAgain();
                     }
 
                     // A burst can tell more than may wait. What was missed is still kept, and read from there on.
                     after = await FollowAsync(subscription, after ?? replica.Node.Events.Newest, cancellationToken);
                     break;
                 case Subscribing.TooOld gone:
-                    transport.OfferPoolAgain();
+                    gossip.OfferPoolAgain();
                     after = gone.Oldest;
                     break;
                 case Subscribing.Closed:
@@ -68,7 +63,7 @@ internal sealed class ReplicaFollower(
         TransactionRoute route = batches?.OnAccepted(accepted.Sender) ?? TransactionRoute.All;
         if (accepted.IsOwn)
         {
-            transport.Offer(accepted, route);
+            gossip.Offer(accepted, route);
         }
     }
 
@@ -76,8 +71,7 @@ internal sealed class ReplicaFollower(
     {
         using (subscription)
         {
-            FlashblockAttester attester =
-                new(residents, rollup, options, replica, transport, chunkTallies, requests, duties, time, stopped);
+            FlashblockAttester attester = newAttester();
             while (await subscription.Reader.WaitToReadAsync(cancellationToken))
             {
                 bool hasMoved = false;
@@ -115,10 +109,10 @@ internal sealed class ReplicaFollower(
 
                 if (hasReturned)
                 {
-                    transport.OfferPoolAgain();
+                    gossip.OfferPoolAgain();
                 }
 
-                TimeSpan pause = transport.Flush();
+                TimeSpan pause = gossip.Flush();
                 residents.OnAvailable();
                 if (hasMoved)
                 {

@@ -22,7 +22,8 @@ internal sealed class SlotHeartbeat(
     CertificateBook certificates,
     LockVoter locks,
     IValidatorKeys keys,
-    ITransport transport,
+    IGossip gossip,
+    IMembership membership,
     RollupSettings rollup,
     PipelineOptions options,
     LocalReplica replica,
@@ -92,7 +93,7 @@ internal sealed class SlotHeartbeat(
                 duties.Start(DutyKind.Heartbeat, slot + 1, () => Enter(slot + 1));
             }
 
-            transport.OnBeat();
+            membership.OnBeat();
             duties.Start(
                 DutyKind.Activate, slot, () => WakeValidators(oldest, slot, now >= ahead ? slot + 1 : slot));
             TimeSpan beat = quick > 0 ? options.Heartbeat / QuickBeats : options.Heartbeat;
@@ -119,7 +120,7 @@ internal sealed class SlotHeartbeat(
         bool[] isWhole = await Task.WhenAll(running);
         if (isWhole.All(static whole => whole))
         {
-            transport.OnCaughtUp();
+            membership.OnCaughtUp();
         }
     }
 
@@ -135,7 +136,7 @@ internal sealed class SlotHeartbeat(
 
         bool isWhole = view.Chunks.Count(notice => !replica.Node.View.HasChunk(slot, notice.Index)) <= 1
             || replica.Node.View.CheckpointedSlot >= slot;
-        transport.OnEntered(view);
+        gossip.OnEntered(view);
         foreach (ChunkAnnouncement notice in view.Chunks)
         {
             attester.Consider(notice);
@@ -196,7 +197,7 @@ internal sealed class SlotHeartbeat(
         string? host = await validators.Find(validator).Wake(slot);
 
         // Not if a silo was declared dead since the question: it may be this one.
-        if (host is not null && transport.NoteHost(validator, host) && !hurry.IsCompleted)
+        if (host is not null && membership.NoteHost(validator, host) && !hurry.IsCompleted)
         {
             _elsewhereUntil[validator] = time.GetUtcNow() + (options.Heartbeat * BeatsElsewhere);
         }

@@ -23,7 +23,7 @@ internal sealed class SiloDuties : ITransportInbox
 {
     private readonly RollupSettings _rollup;
     private readonly PipelineOptions _options;
-    private readonly ITransport _transport;
+    private readonly TransportPorts _transport;
     private readonly ICommittees _committees;
     private readonly IValidators _validators;
     private readonly IChunkTallies _chunkTallies;
@@ -48,7 +48,7 @@ internal sealed class SiloDuties : ITransportInbox
     public SiloDuties(
         RollupSettings rollup,
         PipelineOptions options,
-        ITransport transport,
+        TransportPorts transport,
         LocalReplica replica,
         Residents residents,
         IValidatorKeys keys,
@@ -89,20 +89,20 @@ internal sealed class SiloDuties : ITransportInbox
         _l1 = new L1Follower(residents, l1, rollup, replica);
         Batches = rollup.Batches is { } batches
             ? new SiloBatches(
-                batches, transport, work, rollup, options, replica, committees, validators, slasher, turns, _requests,
+                batches, transport.Gossip, work, rollup, options, replica, committees, validators, slasher, turns, _requests,
                 duties, time, logger)
             : null;
         _follower = new ReplicaFollower(
-            residents, transport, Batches, rollup, options, replica, chunkTallies, archive, slasher, _requests, duties,
-            time, stopped);
+            residents, NewFlashblockAttester, transport.Gossip, Batches, options, replica, archive, slasher, duties,
+            time);
         Receiver = new FeedReceiver(
             _attester, _certificates, locks, Batches?.Certified, rollup, options, replica, committees, turns, duties,
             time, logger, stopped);
         _source = new FeedSource(l1, replica, rollup, committees, chunkTallies, archive, time);
         _backlog = new BacklogSync(locks, rollup, options, replica, committees, slotTallies, _requests, duties, time);
         _heartbeat = new SlotHeartbeat(
-            residents, _attester, _certificates, locks, keys, transport, rollup, options, replica, committees,
-            validators, slotTallies, duties, time, stopped);
+            residents, _attester, _certificates, locks, keys, transport.Gossip, transport.Membership, rollup, options,
+            replica, committees, validators, slotTallies, duties, time, stopped);
     }
 
     internal LocalReplica Local { get; }
@@ -129,7 +129,7 @@ internal sealed class SiloDuties : ITransportInbox
     /// <summary>Starts the loops. Called once, in the silo's turns, when the ports can be called.</summary>
     internal void Start()
     {
-        _transport.Start(this, _loops);
+        _transport.Gossip.Start(this, _loops);
         _loops.Start(DutyKind.Heartbeat, _heartbeat.RunAsync);
         _loops.Start(DutyKind.FollowL1, _l1.RunAsync);
         _loops.Start(DutyKind.FollowReplica, _follower.RunAsync);
@@ -171,7 +171,7 @@ internal sealed class SiloDuties : ITransportInbox
     internal ProposerDuty NewProposer(Address self, ISigningLedger ledger, ulong slot)
     {
         ProposerMessages messages =
-            new(_transport, slot, _rollup, _options, _chunkTallies, _slotTallies, _duties, _time, _logger);
+            new(_transport.Gossip, _transport.Handover, slot, _rollup, _options, _chunkTallies, _slotTallies, _duties, _time, _logger);
         SlotPublication publication =
             new(ledger, _sender, slot, _rollup, _options, Local, _chunkTallies, _slotTallies, _duties, _time);
         ParentSearch parentSearch = new(slot, _rollup, Local, _time, _logger);
@@ -180,9 +180,12 @@ internal sealed class SiloDuties : ITransportInbox
             slot, self, Batches, NewCertifier(Batches, ledger), ledger, _rollup, _options, Local, _committees,
             _validators, Turns, _requests, _duties, _time);
         return new ProposerDuty(
-            slot, self, ledger, messages, publication, lists, _transport, parentSearch, prefixSearch, Residents,
+            slot, self, ledger, messages, publication, lists, _transport.Handover, _transport.Sync, parentSearch, prefixSearch, Residents,
             _attester, _certificates, _follower, _l1, _rollup, _options, Local, _duties, _time, _logger, Turns.Stopped);
     }
+
+    private FlashblockAttester NewFlashblockAttester() =>
+        new(Residents, _rollup, _options, Local, _transport.Signing, _chunkTallies, _requests, _duties, _time, Turns.Stopped);
 
     private BatchCertifier NewCertifier(SiloBatches batches, ISigningLedger ledger) =>
         new(batches, ledger, _rollup, Local, _validators, Turns, _requests, _duties, _logger);

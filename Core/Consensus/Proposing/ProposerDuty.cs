@@ -32,7 +32,8 @@ internal sealed partial class ProposerDuty(
     ProposerMessages messages,
     SlotPublication publication,
     ListProposer? lists,
-    ITransport transport,
+    IHandover handover,
+    ISyncStatus sync,
     ParentSearch parentSearch,
     PrefixSearch prefixSearch,
     Residents residents,
@@ -86,7 +87,7 @@ internal sealed partial class ProposerDuty(
     /// look for its next block. They also do for a transaction that waits for the base fee: only blocks lower it.
     /// </summary>
     private DateTimeOffset? NewestTransactionAt => replica.Node.AwaitsLowerBaseFee ? time.GetUtcNow()
-        : options.LongestRest > TimeSpan.Zero && time.GetUtcNow() - transport.AwaitedAt > Attention
+        : options.LongestRest > TimeSpan.Zero && time.GetUtcNow() - sync.AwaitedAt > Attention
             ? DateTimeOffset.MinValue : follower.NewestTransactionAt;
 
     /// <summary>A slot has one, also if it is resumed by a process with another setting.</summary>
@@ -158,7 +159,7 @@ internal sealed partial class ProposerDuty(
     /// <inheritdoc/>
     public ValueTask EmitAsync(Flashblock flashblock, CancellationToken cancellationToken)
     {
-        transport.Announce(flashblock);
+        messages.Send(flashblock);
         return ValueTask.CompletedTask;
     }
 
@@ -166,7 +167,7 @@ internal sealed partial class ProposerDuty(
 
     private async Task StartAsync()
     {
-        await transport.TakeOverAsync(Slot, self, ledger, _ended.Token);
+        await handover.TakeOverAsync(Slot, self, ledger, _ended.Token);
         if (options.LongestRest == TimeSpan.Zero || follower.NewestTransactionAt > time.GetUtcNow() - Attention)
         {
             // A resting chain writes nothing. Its first flashblock takes the term, as it does if this fails.

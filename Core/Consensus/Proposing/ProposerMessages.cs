@@ -3,6 +3,7 @@ using Cloud.Consensus.Ports;
 using Cloud.Consensus.Settings;
 using Cloud.Duties;
 using Cloud.Grains.Hosting;
+using Cloud.Protocol.Flashblocks;
 using Cloud.Protocol.Messages;
 using Microsoft.Extensions.Logging;
 
@@ -12,7 +13,8 @@ namespace Cloud.Consensus.Proposing;
 /// How a proposer's messages get to the others: to all silos without waiting, and to the grain that must have them.
 /// </summary>
 internal sealed partial class ProposerMessages(
-    ITransport transport,
+    IGossip gossip,
+    IHandover handover,
     ulong slot,
     RollupSettings rollup,
     PipelineOptions options,
@@ -22,10 +24,12 @@ internal sealed partial class ProposerMessages(
     TimeProvider time,
     ILogger logger)
 {
+    internal void Send(Flashblock flashblock) => gossip.Announce(flashblock);
+
     internal Task Send(ChunkProposal proposal, CancellationToken cancellationToken)
     {
-        ChunkProposal kept = transport.ForTally(proposal);
-        transport.Announce(kept);
+        ChunkProposal kept = handover.ForTally(proposal);
+        gossip.Announce(kept);
         return Deliver(
             attempt => chunkTallies.Propose(slot, proposal.Header.Index, Shorten(kept, attempt)), cancellationToken);
     }
@@ -33,9 +37,9 @@ internal sealed partial class ProposerMessages(
     internal Task Send(CheckpointProposal proposal, CancellationToken cancellationToken)
     {
         CheckpointProposal kept = proposal.LastChunk is { } last
-            ? new(proposal.Context, proposal.Header, proposal.Signature, transport.ForTally(last))
+            ? new(proposal.Context, proposal.Header, proposal.Signature, handover.ForTally(last))
             : proposal;
-        transport.Announce(kept);
+        gossip.Announce(kept);
         return Deliver(
             attempt => slotTallies.Propose(
                 slot,
@@ -48,7 +52,7 @@ internal sealed partial class ProposerMessages(
     /// The tally's silo has the bodies from their batches. If it lacks them twice, it gets them here.
     /// </summary>
     private ChunkProposal Shorten(ChunkProposal chunk, int attempt) =>
-        rollup.Batches is not null && attempt <= 2 && transport.FromBatches(chunk.WithoutBodies()) is not null
+        rollup.Batches is not null && attempt <= 2 && handover.FromBatches(chunk.WithoutBodies()) is not null
             ? chunk.WithoutBodies()
             : chunk;
 

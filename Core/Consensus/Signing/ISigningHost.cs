@@ -11,6 +11,9 @@ internal interface ISigningHost
     /// <summary>The first slot that no key can have signed when the store last lost writes; 0 for never.</summary>
     ulong SignFrom => 0;
 
+    /// <summary>How long the validators here may take to sign a flashblock before they skip some.</summary>
+    TimeSpan SigningBudget => TimeSpan.MaxValue;
+
     /// <summary>Whether this process may sign: false if others may have taken over its validators.</summary>
     Task<bool> MayActAsync();
 

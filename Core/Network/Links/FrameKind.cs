@@ -1,4 +1,3 @@
-using Cloud.Network.Gossiping;
 
 namespace Cloud.Network.Links;
 

@@ -1,6 +1,5 @@
 using System.Security.Cryptography;
 using Cloud.Duties;
-using Cloud.Network.Gossiping;
 using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Validation;
 using static System.FormattableString;

@@ -17,7 +17,7 @@ namespace Cloud.Network.Node;
 /// <remarks>Thread-safe. Nothing here waits, so a slow grain holds up no link.</remarks>
 internal sealed class GossipDelivery(
     FeedReceiver receiver,
-    ITransport inner,
+    IHandover handover,
     GossipPool pool,
     PeerBatchVotes batchVotes,
     RollupSettings rollup,
@@ -92,7 +92,7 @@ internal sealed class GossipDelivery(
         switch (items[0].Message)
         {
             case ChunkProposal proposal when IsTimely(slot):
-                return chunkTallies.Propose(slot, chunk, inner.ForTally(proposal));
+                return chunkTallies.Propose(slot, chunk, handover.ForTally(proposal));
             case CheckpointProposal proposal when IsTimely(slot):
                 return slotTallies.Propose(slot, proposal);
             case CheckpointProposal or CheckpointCertificate:

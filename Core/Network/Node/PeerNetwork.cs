@@ -45,7 +45,7 @@ internal sealed class PeerNetwork : IFrameHandler
     private readonly TransactionRelay _relay;
     private readonly LockedDataKeeper _keeper;
     private readonly PeerAlarms _alarms;
-    private readonly Func<FeedReceiver, ITransport, GossipDelivery> _newDelivery;
+    private readonly Func<FeedReceiver, IHandover, GossipDelivery> _newDelivery;
     private GossipDelivery? _delivery;
     private DutyLoops? _loops;
     private int _isRunning;
@@ -111,8 +111,8 @@ internal sealed class PeerNetwork : IFrameHandler
         LockPacker packer = new(l1, replica, ChunkTallies, pipeline, time, logger, stopped);
         _keeper = new LockedDataKeeper(packer, choice, pulls, replica, own.Blobs);
         _alarms = new PeerAlarms(Router, Gossip, keys, rollup, options, committees, alarms, time);
-        _newDelivery = (receiver, inner) => new GossipDelivery(
-            receiver, inner, Pool, BatchVotes, rollup, replica, own.ChunkTallies, own.SlotTallies, own.Slasher, duties,
+        _newDelivery = (receiver, handover) => new GossipDelivery(
+            receiver, handover, Pool, BatchVotes, rollup, replica, own.ChunkTallies, own.SlotTallies, own.Slasher, duties,
             time);
     }
 
@@ -196,9 +196,9 @@ internal sealed class PeerNetwork : IFrameHandler
     }
 
     /// <summary>Accepts links from now on. Called once, in the silo's turns.</summary>
-    internal void Start(ITransport inner, IFeedSender? silos, FeedReceiver receiver, DutyLoops loops)
+    internal void Start(IHandover handover, IFeedSender? silos, FeedReceiver receiver, DutyLoops loops)
     {
-        (_delivery, _loops) = (_newDelivery(receiver, inner), loops);
+        (_delivery, _loops) = (_newDelivery(receiver, handover), loops);
         Router.Start(this, silos);
         if (_options.Dials)
         {

@@ -1,6 +1,5 @@
 using Cloud.Consensus.Feed;
 using Cloud.Consensus.Ports;
-using Cloud.Consensus.Signing;
 using Cloud.Duties;
 using Cloud.Network.Gossiping;
 using Cloud.Protocol.Batches;
@@ -12,65 +11,43 @@ using Cloud.Replica.Events;
 namespace Cloud.Network.Node;
 
 /// <summary>One installation among others. It wraps the installation's own transport, and gossips beside it.</summary>
-/// <param name="inner">The local or the clustered transport.</param>
+/// <param name="own">The local or the clustered transport.</param>
 /// <param name="silos">Reaches the other silos; null outside a cluster.</param>
 /// <param name="receiver">The duties' receiver, which is constructed after the transport.</param>
 /// <param name="network">The protocol between installations.</param>
 /// <param name="replica">This process's replica.</param>
 /// <param name="time">The clock.</param>
 internal sealed class PeerTransport(
-    ITransport inner,
+    TransportPorts own,
     IFeedSender? silos,
     Func<FeedReceiver> receiver,
     PeerNetwork network,
     LocalReplica replica,
-    TimeProvider time) : ITransport
+    TimeProvider time) : IGossip, ISyncStatus
 {
     // Under load this bounds the frames of transactions: a peer closes a link that sends too many.
     private static readonly TimeSpan TransactionPause = TimeSpan.FromMilliseconds(5);
 
     private bool _hasOffered;
 
-    public bool HasCaughtUp => inner.HasCaughtUp && network.HasCaughtUp;
+    public bool HasCaughtUp => own.Sync.HasCaughtUp && network.HasCaughtUp;
 
     public bool AwaitsPeers => network.AwaitsPeers;
 
-    public bool HasPeers => inner.HasPeers;
-
     /// <summary>With peers it is now: clients ask them too, and this node does not hear of it.</summary>
-    public DateTimeOffset AwaitedAt => network.Router.HasPeers ? time.GetUtcNow() : inner.AwaitedAt;
-
-    public TimeSpan SigningBudget => inner.SigningBudget;
+    public DateTimeOffset AwaitedAt => network.Router.HasPeers ? time.GetUtcNow() : own.Sync.AwaitedAt;
 
     private bool IsActive => network.Router.IsActive;
 
     public void Start(ITransportInbox inbox, DutyLoops loops)
     {
-        inner.Start(inbox, loops);
-        network.Start(inner, silos, receiver(), loops);
+        own.Gossip.Start(inbox, loops);
+        network.Start(own.Handover, silos, receiver(), loops);
     }
-
-    public Task<bool> MayActAsync() => inner.MayActAsync();
-
-    public IFlashblockLog OpenLog(Address key, ulong slot) => inner.OpenLog(key, slot);
-
-    public bool KeepsLogs => inner.KeepsLogs;
-
-    public ulong SignFrom => inner.SignFrom;
-
-    public bool NeedsIntent(IValidatorSigner key) => inner.NeedsIntent(key);
-
-    public ChunkProposal ForTally(ChunkProposal proposal) => inner.ForTally(proposal);
-
-    public ChunkProposal? FromBatches(ChunkProposal outline) => inner.FromBatches(outline);
-
-    public Task TakeOverAsync(
-        ulong slot, Address proposer, ISigningLedger ledger, CancellationToken cancellationToken) =>
-        inner.TakeOverAsync(slot, proposer, ledger, cancellationToken);
 
     public void Announce(Flashblock flashblock)
     {
-        inner.Announce(flashblock);
+        own.Gossip.Announce(flashblock);
         if (network.Router.HasPeers)
         {
             network.Gossip.Publish(flashblock);
@@ -79,13 +56,13 @@ internal sealed class PeerTransport(
 
     public void Announce(ChunkProposal proposal)
     {
-        inner.Announce(proposal);
+        own.Gossip.Announce(proposal);
         Publish(proposal);
     }
 
     public void Announce(CheckpointProposal proposal)
     {
-        inner.Announce(proposal);
+        own.Gossip.Announce(proposal);
         if (IsActive)
         {
             Publish(proposal.LastChunk);
@@ -95,7 +72,7 @@ internal sealed class PeerTransport(
 
     public void Announce(BatchCertificate certificate, Batch batch, bool isRepeated)
     {
-        inner.Announce(certificate, batch, isRepeated);
+        own.Gossip.Announce(certificate, batch, isRepeated);
         if (network.Router.HasPeers)
         {
             network.Gossip.Publish(new CertifiedBatch(certificate, batch));
@@ -104,7 +81,7 @@ internal sealed class PeerTransport(
 
     public void Offer(ReplicaEvent.TransactionAccepted accepted, TransactionRoute route)
     {
-        inner.Offer(accepted, route);
+        own.Gossip.Offer(accepted, route);
         if (IsActive)
         {
             _hasOffered = true;
@@ -114,7 +91,7 @@ internal sealed class PeerTransport(
 
     public void OfferPoolAgain()
     {
-        inner.OfferPoolAgain();
+        own.Gossip.OfferPoolAgain();
         if (IsActive)
         {
             network.Transactions.SendAllAgain();
@@ -123,7 +100,7 @@ internal sealed class PeerTransport(
 
     public TimeSpan Flush()
     {
-        TimeSpan pause = inner.Flush();
+        TimeSpan pause = own.Gossip.Flush();
         if (!_hasOffered)
         {
             return pause;
@@ -134,22 +111,14 @@ internal sealed class PeerTransport(
         return pause > TransactionPause ? pause : TransactionPause;
     }
 
-    public void OnBeat() => inner.OnBeat();
-
     public void OnEntered(SlotSnapshot slot)
     {
-        inner.OnEntered(slot);
+        own.Gossip.OnEntered(slot);
         if (IsActive)
         {
             network.Gossip.PublishTally(slot);
         }
     }
-
-    public void OnCaughtUp() => inner.OnCaughtUp();
-
-    public bool NoteHost(Address validator, string host) => inner.NoteHost(validator, host);
-
-    public void NoteStandby(string silo, bool isOnStandby) => inner.NoteStandby(silo, isOnStandby);
 
     /// <summary>With its transactions, so that a peer which has missed a flashblock needs no round trip.</summary>
     private void Publish(ChunkProposal? chunk)

@@ -34,7 +34,7 @@ public sealed class TransportScenarios
             async pipeline =>
             {
                 IServiceProvider services = pipeline.Context.Silos[0].Services;
-                Assert.IsType(expected, services.GetRequiredService<ITransport>());
+                Assert.IsType(expected, services.GetRequiredService<TransportPorts>().Gossip);
                 Assert.Equal(spreads, services.GetService<ValidatorSpread>() is not null);
                 await pipeline.Until(() => pipeline.Node(0).HasCaughtUp);
             },
