@@ -1,7 +1,7 @@
 namespace Cloud.Duties;
 
 /// <summary>The committee's loops, which run on the chain's clock until the silo stops. Thread-safe.</summary>
-internal sealed class DutyLoops(DutyRunner duties, TimeProvider time, CancellationToken stopped)
+internal sealed class DutyLoops(DutyScope scope)
 {
     private readonly List<Task> _loops = [];
 
@@ -20,7 +20,7 @@ internal sealed class DutyLoops(DutyRunner duties, TimeProvider time, Cancellati
     /// <summary>Starts a loop on the caller's scheduler, and restarts it when it fails or returns.</summary>
     internal void Start(DutyKind kind, Func<CancellationToken, Task> body)
     {
-        Task loop = duties.RepeatAsync(DutyLoop.Endless(kind, body), time, stopped);
+        Task loop = scope.Runner.RepeatAsync(DutyLoop.Endless(kind, body), scope.Time, scope.Stopped);
         lock (_loops)
         {
             _loops.Add(loop);

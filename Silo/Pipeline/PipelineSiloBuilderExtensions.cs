@@ -87,8 +87,12 @@ public static class PipelineSiloBuilderExtensions
         services.AddSingleton<LocalReplica>();
         services.AddSingleton<Residents>();
         services.AddSingleton(static services => new SiloTurns(services.GetRequiredService<DutyRunner>()));
-        services.AddSingleton(
-            static services => ActivatorUtilities.CreateInstance<SiloDuties>(services, LoggerOf(services)));
+        services.AddSingleton(static services => new DutyScope(
+            services.GetRequiredService<DutyRunner>(),
+            services.GetRequiredService<TimeProvider>(),
+            LoggerOf(services),
+            services.GetRequiredService<SiloTurns>().Stopped));
+        services.AddSingleton(static services => ActivatorUtilities.CreateInstance<SiloDuties>(services));
         services.AddSingleton(static services => new SiloNode(services));
         services.AddSingleton<ILifecycleParticipant<ISiloLifecycle>>(
             static provider => provider.GetRequiredService<SiloNode>());

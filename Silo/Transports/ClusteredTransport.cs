@@ -6,7 +6,6 @@ using Cloud.Consensus.Ports;
 using Cloud.Consensus.Settings;
 using Cloud.Consensus.Signing;
 using Cloud.Duties;
-using Cloud.Grains.Feed;
 using Cloud.Grains.Hosting;
 using Cloud.Protocol.Batches;
 using Cloud.Protocol.Flashblocks;
@@ -14,7 +13,6 @@ using Cloud.Protocol.Messages;
 using Cloud.Protocol.Primitives;
 using Cloud.Replica.Events;
 using Cloud.Silo.Clustering;
-using Microsoft.Extensions.Logging;
 
 namespace Cloud.Silo.Transports;
 
@@ -35,10 +33,7 @@ internal sealed class ClusteredTransport : IGossip, ISyncStatus, IMembership, IH
     private readonly ClusterGuard? _guard;
     private readonly FlashblockCopies _copies;
     private readonly IPublisher _publisher;
-    private readonly DutyRunner _duties;
-    private readonly TimeProvider _time;
-    private readonly ILogger _logger;
-    private readonly CancellationToken _stopped;
+    private readonly DutyScope _scope;
     private readonly IDeathNotices _deaths;
     private readonly ValidatorSpread? _spread;
     private readonly Peers _peers;
@@ -65,10 +60,8 @@ internal sealed class ClusteredTransport : IGossip, ISyncStatus, IMembership, IH
         ILogStore logs,
         IPublisher publisher,
         SiloTurns turns,
-        DutyRunner duties,
-        TimeProvider time,
+        DutyScope scope,
         IServiceProvider services,
-        ILogger<SiloNode> logger,
         IDeathNotices deaths,
         IDepartures? departures = null,
         ValidatorSpread? spread = null,
@@ -76,27 +69,26 @@ internal sealed class ClusteredTransport : IGossip, ISyncStatus, IMembership, IH
     {
         (_rollup, _options, _name, _replica, _guard) = (rollup, options, silo.Name, replica, guard);
         _logs = guard is null ? logs : new GuardedLogs(logs, guard);
-        (_publisher, _duties, _time, _logger, _stopped) = (publisher, duties, time, logger, turns.Stopped);
-        (_deaths, _spread) = (deaths, spread);
-        _peers = new Peers(options, _name, time);
+        (_publisher, _scope, _deaths, _spread) = (publisher, scope, deaths, spread);
+        _peers = new Peers(options, _name, scope.Time);
         _queues = new GossipQueues(
             _peers, message => AnchoredTransaction.IsNeeded(replica, message), options.Heartbeat * StandbyBeats, turns,
-            duties, time);
-        _streams = new FeedSender(_queues, services, rollup, _name, duties);
-        _copies = new FlashblockCopies(chunkTallies, options, turns, duties, time);
-        _relay = new ProposalRelay(_streams, _peers, _queues, _copies, rollup, options, replica, duties);
-        _gossip = new TransactionGossip(_streams, options, replica, validators, duties, time);
+            scope);
+        _streams = new FeedSender(_queues, services, rollup, _name, scope.Runner);
+        _copies = new FlashblockCopies(chunkTallies, options, turns, scope);
+        _relay = new ProposalRelay(_streams, _peers, _queues, _copies, rollup, options, replica, scope.Runner);
+        _gossip = new TransactionGossip(_streams, options, replica, validators, scope);
 
         // Every member of a rollup with batches works on transactions, not only the proposer.
         if (options.MayStandBy && rollup.Batches is null)
         {
-            _standby = new StandbyNotices(_streams, residents, rollup.Timetable.Consensus, time);
+            _standby = new StandbyNotices(_streams, residents, rollup.Timetable.Consensus, scope.Time);
         }
 
         if (departures is not null)
         {
-            _standstill = new Standstill(options.PeerPatience, time, departures.IsMemberAsync);
-            _watch = new PeerWatch(_peers, departures, _standstill, options, duties, time, _stopped);
+            _standstill = new Standstill(options.PeerPatience, scope.Time, departures.IsMemberAsync);
+            _watch = new PeerWatch(_peers, departures, _standstill, options, scope);
         }
     }
 
@@ -112,7 +104,7 @@ internal sealed class ClusteredTransport : IGossip, ISyncStatus, IMembership, IH
     public bool HasPeers => _peers.All.Any();
 
     /// <summary>Now: clients ask other silos too, and this one does not hear of it.</summary>
-    public DateTimeOffset AwaitedAt => _time.GetUtcNow();
+    public DateTimeOffset AwaitedAt => _scope.Now;
 
     /// <summary>Half of the shortest time between two rounds, each of which writes every member's ledger.</summary>
     public TimeSpan SigningBudget { get; } = TimeSpan.FromMilliseconds(100);
@@ -120,7 +112,7 @@ internal sealed class ClusteredTransport : IGossip, ISyncStatus, IMembership, IH
     public void Start(ITransportInbox inbox, DutyLoops loops)
     {
         _replica.Node.JournalIsCache = true;
-        _duties.Start(DutyKind.Startup, null, () => _streams.SubscribeAsync(inbox, _stopped));
+        _scope.Runner.Start(DutyKind.Startup, null, () => _streams.SubscribeAsync(inbox, _scope.Stopped));
         _deaths.Subscribe(name =>
         {
             if (name is not null)
@@ -151,7 +143,7 @@ internal sealed class ClusteredTransport : IGossip, ISyncStatus, IMembership, IH
     public Task<bool> MayActAsync() => _standstill?.MayActAsync() ?? Task.FromResult(true);
 
     public IFlashblockLog OpenLog(Address key, ulong slot) =>
-        new SharedLog(_logs, _rollup.Context.Rollup, key, slot, _duties);
+        new SharedLog(_logs, _rollup.Context.Rollup, key, slot, _scope.Runner);
 
     /// <summary>Never: the shared log has it before the key is asked.</summary>
     public bool NeedsIntent(IValidatorSigner key) => false;
@@ -165,7 +157,7 @@ internal sealed class ClusteredTransport : IGossip, ISyncStatus, IMembership, IH
         ulong slot, Address proposer, ISigningLedger ledger, CancellationToken cancellationToken)
     {
         _standby?.Send();
-        return new SlotTakeover(ledger, _relay, proposer, slot, _rollup, _replica, _copies, _duties, _time, _logger)
+        return new SlotTakeover(ledger, _relay, proposer, slot, _rollup, _replica, _copies, _scope)
             .RunAsync(cancellationToken);
     }
 
@@ -195,7 +187,7 @@ internal sealed class ClusteredTransport : IGossip, ISyncStatus, IMembership, IH
         _standby?.Send();
         if (!_publisher.IsHere)
         {
-            _duties.Start(DutyKind.Activate, null, _publisher.Wake);
+            _scope.Runner.Start(DutyKind.Activate, null, _publisher.Wake);
         }
     }
 

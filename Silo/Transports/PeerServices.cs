@@ -69,10 +69,8 @@ internal static class PeerServices
             all.GetRequiredService<ICommittees>(),
             all.GetRequiredService<IL1>(),
             all.GetRequiredService<SiloTurns>(),
-            all.GetRequiredService<DutyRunner>(),
             all.GetRequiredService<AlarmRegistry>(),
             SiloMeter.Of(all),
-            all.GetRequiredService<TimeProvider>(),
-            all.GetRequiredService<ILogger<PeerNetwork>>());
+            all.GetRequiredService<DutyScope>() with { Logger = all.GetRequiredService<ILogger<PeerNetwork>>() });
     }
 }

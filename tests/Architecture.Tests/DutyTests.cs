@@ -40,6 +40,6 @@ public sealed partial class DutyTests
     [GeneratedRegex(@"Orleans|Grain|Silo(?!Turns)")]
     private static partial Regex Runtime();
 
-    [GeneratedRegex(@"\.Forget\([\w.]*[dD]uties\)")]
+    [GeneratedRegex(@"\.Forget\((duties|scope\.Runner)\)")]
     private static partial Regex Forgotten();
 }

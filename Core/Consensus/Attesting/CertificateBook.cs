@@ -3,6 +3,7 @@ using Cloud.Consensus.Duties;
 using Cloud.Consensus.Members;
 using Cloud.Consensus.Ports;
 using Cloud.Consensus.Settings;
+using Cloud.Duties;
 using Cloud.Protocol.Committees;
 using Cloud.Protocol.Messages;
 using Cloud.Protocol.Primitives;
@@ -19,8 +20,7 @@ internal sealed partial class CertificateBook(
     RollupSettings rollup,
     LocalReplica replica,
     ICommittees committees,
-    TimeProvider time,
-    ILogger logger)
+    DutyScope scope)
 {
     private readonly ConcurrentDictionary<Hash256, ulong> _certified = new();
     private readonly ConcurrentDictionary<Hash256, CheckpointCertificate> _checkpoints = new();
@@ -34,7 +34,7 @@ internal sealed partial class CertificateBook(
     internal async Task Take(ChunkCertificate certificate)
     {
         if (Has(certificate.ChunkHash)
-            || await committees.OfNearSlot(rollup, time, certificate.Slot) is not Committee committee
+            || await committees.OfNearSlot(rollup, scope.Time, certificate.Slot) is not Committee committee
             || !IsValid(nameof(ChunkCertificate), await work.Run(() => certificate.Check(rollup.Domains, committee)))
             || !_certified.TryAdd(certificate.ChunkHash, certificate.Slot))
         {
@@ -52,7 +52,7 @@ internal sealed partial class CertificateBook(
     /// <summary>One of a chunk under construction.</summary>
     internal async Task Take(FlashblockCertificate certificate)
     {
-        if (await committees.OfNearSlot(rollup, time, certificate.Slot) is Committee committee
+        if (await committees.OfNearSlot(rollup, scope.Time, certificate.Slot) is Committee committee
             && certificate.Producer == committee.ProposerAt(certificate.Slot)
             && IsValid(
                 nameof(FlashblockCertificate), await work.Run(() => certificate.Check(rollup.Domains, committee))))
@@ -69,7 +69,7 @@ internal sealed partial class CertificateBook(
     internal async Task Take(CheckpointCertificate certificate)
     {
         if (Has(certificate.CheckpointHash) || certificate.Attestation != AttestationKind.Executed
-            || await committees.OfNearSlot(rollup, time, certificate.Slot) is not Committee committee
+            || await committees.OfNearSlot(rollup, scope.Time, certificate.Slot) is not Committee committee
             || !IsValid(
                 nameof(CheckpointCertificate), await work.Run(() => certificate.Check(rollup.Domains, committee)))
             || !_certified.TryAdd(certificate.CheckpointHash, certificate.Slot))
@@ -99,7 +99,7 @@ internal sealed partial class CertificateBook(
     {
         if (check is not CertificateCheck.Valid)
         {
-            LogRefused(logger, kind, check.ToString());
+            LogRefused(scope.Logger, kind, check.ToString());
         }
 
         return check is CertificateCheck.Valid;

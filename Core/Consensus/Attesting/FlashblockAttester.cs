@@ -28,9 +28,7 @@ internal sealed class FlashblockAttester(
     ISigningHost host,
     IChunkTallies chunkTallies,
     Requests requests,
-    DutyRunner duties,
-    TimeProvider time,
-    CancellationToken stopped)
+    DutyScope scope)
 {
     private static readonly TimeSpan LongestRest = TimeSpan.FromSeconds(5);
     private const int RestFactor = 10;
@@ -49,7 +47,7 @@ internal sealed class FlashblockAttester(
     {
         // The chunk itself is attested right after its last flashblock. A silo that catches up sees flashblocks that
         // all others have attested.
-        long age = time.GetUtcNow().ToUnixTimeMilliseconds() - (long)payload.EmittedAt;
+        long age = scope.Now.ToUnixTimeMilliseconds() - (long)payload.EmittedAt;
         if (age > rollup.Timetable.Consensus.Timing.Chunk.TotalMilliseconds)
         {
             return;
@@ -86,7 +84,7 @@ internal sealed class FlashblockAttester(
             payload.Diff.BlockHash,
             count,
             FlashblockPrefix.HashOf(transactions));
-        duties.Start(DutyKind.Attest, payload.Slot, () => AttestAsync(payload, flashblock));
+        scope.Runner.Start(DutyKind.Attest, payload.Slot, () => AttestAsync(payload, flashblock));
     }
 
     private static int CountAt(PendingBlock pending, uint index) =>
@@ -96,15 +94,15 @@ internal sealed class FlashblockAttester(
     {
         try
         {
-            if (!await replica.Node.WaitForReexecutionAsync(payload).WaitAsync(stopped))
+            if (!await replica.Node.WaitForReexecutionAsync(payload).WaitAsync(scope.Stopped))
             {
                 return;
             }
 
-            long begin = time.GetTimestamp();
+            long begin = scope.Time.GetTimestamp();
             byte[]?[] replies = await Task.WhenAll(
                 residents.Validators.Values.Select(validator => requests.Ask(validator.Attest(flashblock))));
-            TimeSpan signing = time.GetElapsedTime(begin);
+            TimeSpan signing = scope.Time.GetElapsedTime(begin);
             ImmutableArray<byte[]> signatures =
                 [.. replies.Where(reply => reply is { Length: > 0 }).Select(reply => reply!)];
             if (!signatures.IsEmpty)
@@ -121,8 +119,7 @@ internal sealed class FlashblockAttester(
             _wasLate = isLate;
             if (rests)
             {
-                await Task.Delay(
-                    signing * RestFactor < LongestRest ? signing * RestFactor : LongestRest, time, stopped);
+                await scope.DelayAsync(signing * RestFactor < LongestRest ? signing * RestFactor : LongestRest);
             }
         }
         finally

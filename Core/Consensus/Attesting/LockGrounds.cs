@@ -25,8 +25,7 @@ internal sealed class LockGrounds(
     IValidators validators,
     ISlotTallies slotTallies,
     Requests requests,
-    DutyRunner duties,
-    TimeProvider time)
+    DutyScope scope)
 {
     // Of slots that pass others by; signatures were checked where the member gave one.
     private readonly ConcurrentDictionary<(ulong Epoch, ulong Slot, int Member), EntryAnswer> _entries = new();
@@ -130,7 +129,7 @@ internal sealed class LockGrounds(
     /// </summary>
     internal async Task<bool> IsLeftAsync(ulong slot, ISigningLedger member) =>
         slot == 0
-            || (time.GetUtcNow() > rollup.Timetable.Consensus.ReceiveDeadline(slot - 1)
+            || (scope.Now > rollup.Timetable.Consensus.ReceiveDeadline(slot - 1)
             && await FindLockableAsync(replica.Node.RunAhead?.FirstUnlockedSlot ?? 0, slot, member, isAttestable: true)
                 is null);
 
@@ -157,7 +156,7 @@ internal sealed class LockGrounds(
             }
 
             if (isAttestable && view is { Certificate: null, Proposal: not null }
-                && time.GetUtcNow() <= rollup.Timetable.Consensus.AttestationDeadline(slot))
+                && scope.Now <= rollup.Timetable.Consensus.AttestationDeadline(slot))
             {
                 return slot;
             }
@@ -170,7 +169,7 @@ internal sealed class LockGrounds(
                 && await replica.Node.IsHeldOrSettlingAsync(proposal.Header.Parent)
                 && !await replica.Node.IsVoidAsync(proposal.Header.Hash))
             {
-                duties.Start(DutyKind.Import, slot, () => certificates.Take(certificate));
+                scope.Runner.Start(DutyKind.Import, slot, () => certificates.Take(certificate));
 
                 // A member that has left the slot has no vote to lose. If all have, waiting would only stop the chain.
                 if (view.Lock is not null || !member.HasLeft(slot, proposal.Header.Hash)

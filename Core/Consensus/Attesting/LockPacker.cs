@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using Cloud.Consensus.Duties;
 using Cloud.Consensus.Ports;
+using Cloud.Duties;
 using Cloud.Grains.Hosting;
 using Cloud.Protocol.Locks;
 using Cloud.Protocol.Messages;
@@ -13,13 +14,7 @@ namespace Cloud.Consensus.Attesting;
 /// <summary>Packs and stores the blobs that the local validators name in their lock votes.</summary>
 /// <remarks>They are the blobs that the proposer publishes: the same chunks, certificate and packer.</remarks>
 internal sealed partial class LockPacker(
-    IL1 l1,
-    LocalReplica replica,
-    IChunkTallies chunkTallies,
-    PipelineOptions options,
-    TimeProvider time,
-    ILogger logger,
-    CancellationToken stopped)
+    IL1 l1, LocalReplica replica, IChunkTallies chunkTallies, PipelineOptions options, DutyScope scope)
 {
     /// <summary>The blobs of a checkpoint; null while they cannot be packed.</summary>
     /// <param name="header">The checkpoint.</param>
@@ -27,27 +22,27 @@ internal sealed partial class LockPacker(
     internal async Task<LockedBlobs?> PackAsync(CheckpointHeader header, CheckpointCertificate certificate)
     {
         // The slots of all rollups of a process end together, and so would their blob commitments.
-        await Task.Delay(options.Stagger, time, stopped);
+        await scope.DelayAsync(options.Stagger);
         PackingOutcome outcome = await FindChunksAsync(header) is { } chunks
             ? await l1.PackAsync(
                 new CheckpointPublication(header, certificate, chunks, default, DateTimeOffset.MaxValue)
                 {
                     IsForLockVote = true,
                 },
-                stopped)
+                scope.Stopped)
             : new PackingOutcome.Early("its chunks were not found");
         switch (outcome)
         {
             case PackingOutcome.Packed { IsKept: false }:
-                LogNotPacked(logger, header.Slot, "they could not be stored. Check the data folder's disk");
+                LogNotPacked(scope.Logger, header.Slot, "they could not be stored. Check the data folder's disk");
                 return null;
             case PackingOutcome.Packed packed:
                 return new LockedBlobs(packed.VersionedHashes);
             case PackingOutcome.Early early:
-                LogNotPacked(logger, header.Slot, early.Reason);
+                LogNotPacked(scope.Logger, header.Slot, early.Reason);
                 return null;
             case PackingOutcome.Refused refused:
-                LogNotPacked(logger, header.Slot, refused.Reason);
+                LogNotPacked(scope.Logger, header.Slot, refused.Reason);
                 return null;
             default:
                 throw new InvalidOperationException("An outcome of an unknown kind.");
@@ -67,7 +62,7 @@ internal sealed partial class LockPacker(
         {
             if (chunks[i].Bodies is null)
             {
-                chunks[i] = await chunkTallies.CompleteAsync(chunks[i], options.CallTimeout, time, stopped);
+                chunks[i] = await chunkTallies.CompleteAsync(chunks[i], options.CallTimeout, scope.Time, scope.Stopped);
             }
         }
 
@@ -77,7 +72,7 @@ internal sealed partial class LockPacker(
     private Task<ImmutableArray<ChunkProposal>?> PullAsync(CheckpointHeader header) => CheckpointChunks.PullAsync(
         header,
         async index =>
-            (await chunkTallies.Pull(header.Slot, index).Within(options.CallTimeout, time, stopped))?.Proposals ?? []);
+            (await chunkTallies.Pull(header.Slot, index).Within(options.CallTimeout, scope))?.Proposals ?? []);
 
     [LoggerMessage(7, LogLevel.Information, "The lock votes of slot {Slot} wait for its blobs: {Reason}")]
     private static partial void LogNotPacked(ILogger logger, ulong slot, string reason);

@@ -29,10 +29,7 @@ internal sealed partial class LockVoter(
     ISlotTallies slotTallies,
     ISlasher slasher,
     Requests requests,
-    DutyRunner duties,
-    TimeProvider time,
-    ILogger logger,
-    CancellationToken stopped)
+    DutyScope scope)
 {
     private const int AttemptsAlone = 2;
 
@@ -43,8 +40,8 @@ internal sealed partial class LockVoter(
     /// <param name="certificate">A certificate that was checked.</param>
     internal void Begin(CheckpointCertificate certificate)
     {
-        _attested.TryAdd(certificate.CheckpointHash, (certificate.Slot, time.GetUtcNow()));
-        duties.Start(DutyKind.Attest, certificate.Slot, () => VoteAsync(certificate));
+        _attested.TryAdd(certificate.CheckpointHash, (certificate.Slot, scope.Now));
+        scope.Runner.Start(DutyKind.Attest, certificate.Slot, () => VoteAsync(certificate));
     }
 
     /// <summary>A lock reached the silo.</summary>
@@ -53,7 +50,7 @@ internal sealed partial class LockVoter(
         Hash256 checkpoint = certificate.Checkpoint.Hash;
         ulong slot = certificate.Checkpoint.Slot;
         if (_locked.ContainsKey(checkpoint)
-            || await committees.OfNearSlot(rollup, time, slot) is not Committee committee)
+            || await committees.OfNearSlot(rollup, scope.Time, slot) is not Committee committee)
         {
             return;
         }
@@ -61,7 +58,7 @@ internal sealed partial class LockVoter(
         CertificateCheck check = await work.Run(() => certificate.Check(rollup.Domains, committee));
         if (check is not CertificateCheck.Valid)
         {
-            LogRefused(logger, slot, check.ToString());
+            LogRefused(scope.Logger, slot, check.ToString());
         }
         else if (_locked.TryAdd(checkpoint, certificate))
         {
@@ -143,14 +140,14 @@ internal sealed partial class LockVoter(
     {
         ulong slot = certificate.Slot;
         DateTimeOffset deadline = rollup.Timetable.Consensus.LockWindow(slot).End;
-        SigningRound<CheckpointAttestation> round = new(residents, slot, logger);
+        SigningRound<CheckpointAttestation> round = new(residents, slot, scope.Logger);
         CheckpointProposal? proposal = null;
         bool isCompared = false;
         CheckpointCertificate? stored = null;
         CheckpointCertificate? packed = null;
         LockedBlobs? blobs = null;
         RetryPolicy policy = new(deadline) { RetriesExceptions = rollup.LocksNameBlobs };
-        await duties.RetryAsync(DutyKind.Attest, slot, policy, TryAsync, stopped);
+        await scope.Runner.RetryAsync(DutyKind.Attest, slot, policy, TryAsync, scope.Stopped);
 
         async Task<bool> TryAsync(int attempt)
         {
@@ -177,7 +174,7 @@ internal sealed partial class LockVoter(
                 && await slotTallies.Choose(stored, mayWait: packed is null) is var chosen && chosen != packed
                 && await packer.PackAsync(proposal.Header, chosen) is { } named)
             {
-                (packed, blobs, round) = (chosen, named, new(residents, slot, logger));
+                (packed, blobs, round) = (chosen, named, new(residents, slot, scope.Logger));
             }
 
             // What is locked must be able to land, also late: it stands on what is locked, or deep in L1.
@@ -197,7 +194,7 @@ internal sealed partial class LockVoter(
 
             if (attempt >= AttemptsAlone && proposal is not null)
             {
-                duties.Start(DutyKind.Notify, slot, () => slotTallies.Remind(slot, proposal, certificate));
+                scope.Runner.Start(DutyKind.Notify, slot, () => slotTallies.Remind(slot, proposal, certificate));
             }
 
             return false;

@@ -20,10 +20,9 @@ internal sealed class Member(
     PipelineOptions options,
     LocalReplica replica,
     ICommittees committees,
-    DutyRunner duties,
-    TimeProvider time)
+    DutyScope scope)
 {
-    private readonly MemberMachine _machine = new(self, rollup.Timetable.Consensus, options.Mode, time.GetUtcNow())
+    private readonly MemberMachine _machine = new(self, rollup.Timetable.Consensus, options.Mode, scope.Now)
     {
         AttestsPrefixes = rollup.HasPrefixes,
         IsIsolated = options.Isolated,
@@ -133,7 +132,7 @@ internal sealed class Member(
         }
     }
 
-    private MemberEffect Apply(long id, MemberInput input) => _machine.Apply(id, input, time.GetUtcNow());
+    private MemberEffect Apply(long id, MemberInput input) => _machine.Apply(id, input, scope.Now);
 
     private async ValueTask<MemberInput> PerformAsync(MemberEffect effect)
     {
@@ -175,7 +174,7 @@ internal sealed class Member(
     {
         (Duty duty, TypedMessage message) = (sign.Statement.Duty, rollup.Domains.MessageOf(sign.Statement));
         Task<LedgerOutcome> signing = sign.RetryUntil is { } deadline
-            ? ledger.SignBefore(duties, deadline, duty, message, ground: sign.Ground)
+            ? ledger.SignBefore(scope.Runner, deadline, duty, message, ground: sign.Ground)
             : ledger.SignAsync(duty, message, ground: sign.Ground);
         if (sign.Prefix is not { } prefix)
         {

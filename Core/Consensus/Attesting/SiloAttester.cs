@@ -35,11 +35,8 @@ internal sealed partial class SiloAttester(
     ISlasher slasher,
     SiloTurns turns,
     Requests requests,
-    DutyRunner duties,
     AlarmRegistry alarms,
-    TimeProvider time,
-    ILogger logger,
-    CancellationToken stopped)
+    DutyScope scope)
 {
     private static readonly AlarmKind Mismatch = new(
         "execution-mismatch",
@@ -57,8 +54,8 @@ internal sealed partial class SiloAttester(
         Lifetime = TimeSpan.FromHours(1),
     };
 
-    private readonly IsolatedVerdicts? _isolated = options.Isolated ? new IsolatedVerdicts(rollup, replica, stopped)
-        : null;
+    private readonly IsolatedVerdicts? _isolated =
+        options.Isolated ? new IsolatedVerdicts(rollup, replica, scope.Stopped) : null;
 
     // What was begun, by payload; only of slots that are near.
     private readonly Dictionary<Hash256, ulong> _begun = [];
@@ -66,13 +63,13 @@ internal sealed partial class SiloAttester(
     /// <summary>A chunk is announced.</summary>
     internal void Consider(ChunkAnnouncement notice)
     {
-        if (!rollup.IsNear(notice.Slot, time.GetUtcNow())
+        if (!rollup.IsNear(notice.Slot, scope.Now)
             || notice.Index >= (uint)rollup.Timetable.Consensus.Timing.MaxChunksPerSlot)
         {
             return;
         }
 
-        duties.Start(
+        scope.Runner.Start(
             DutyKind.Import,
             notice.Slot,
             () => replica.Node.ChunkAnnouncedAsync(notice.Slot, notice.Index, notice.BlockHash));
@@ -87,18 +84,18 @@ internal sealed partial class SiloAttester(
     internal async Task Consider(CheckpointProposal proposal)
     {
         ulong slot = proposal.Header.Slot;
-        if (!rollup.IsNear(slot, time.GetUtcNow()) || _begun.ContainsKey(proposal.Header.Hash)
+        if (!rollup.IsNear(slot, scope.Now) || _begun.ContainsKey(proposal.Header.Hash)
             || await committees.OfSlot(slot) is not Committee committee)
         {
             return;
         }
 
         // The slot's grain took it in time; how long it was on the way from there is nobody's fault.
-        DateTimeOffset now = time.GetUtcNow();
+        DateTimeOffset now = scope.Now;
         Validity validity = await work.Run(() => rollup.Validator.Revalidate(proposal, committee, now));
         if (validity is not Validity.Accepted)
         {
-            LogRefused(logger, validity.ToString());
+            LogRefused(scope.Logger, validity.ToString());
             return;
         }
 
@@ -123,7 +120,7 @@ internal sealed partial class SiloAttester(
     {
         if (MayBegin(slot, chunkHash))
         {
-            duties.Start(DutyKind.Attest, slot, () => Attest(slot, index, chunkHash, blockHash));
+            scope.Runner.Start(DutyKind.Attest, slot, () => Attest(slot, index, chunkHash, blockHash));
         }
     }
 
@@ -131,13 +128,13 @@ internal sealed partial class SiloAttester(
     {
         if (MayBegin(proposal.Header.Slot, proposal.Header.Hash))
         {
-            duties.Start(DutyKind.Attest, proposal.Header.Slot, () => Attest(proposal.WithoutLastChunk()));
+            scope.Runner.Start(DutyKind.Attest, proposal.Header.Slot, () => Attest(proposal.WithoutLastChunk()));
         }
     }
 
     private bool MayBegin(ulong slot, Hash256 payload)
     {
-        if (time.GetUtcNow() > rollup.Timetable.Consensus.AttestationDeadline(slot) || !_begun.TryAdd(payload, slot))
+        if (scope.Now > rollup.Timetable.Consensus.AttestationDeadline(slot) || !_begun.TryAdd(payload, slot))
         {
             return false;
         }
@@ -160,11 +157,11 @@ internal sealed partial class SiloAttester(
     private async Task Attest(ulong slot, uint index, Hash256 chunkHash, Hash256 blockHash)
     {
         DateTimeOffset deadline = rollup.Timetable.Consensus.AttestationDeadline(slot);
-        await Task.Delay(options.ChunkStagger, time, stopped);
+        await scope.DelayAsync(options.ChunkStagger);
         ChunkProposal? proposal = null;
         bool isInOrder = rollup.Batches is null;
-        SigningRound<ChunkAttestation> round = new(residents, slot, logger);
-        await duties.RetryAsync(DutyKind.Attest, slot, new RetryPolicy(deadline), TryAsync, stopped);
+        SigningRound<ChunkAttestation> round = new(residents, slot, scope.Logger);
+        await scope.Runner.RetryAsync(DutyKind.Attest, slot, new RetryPolicy(deadline), TryAsync, scope.Stopped);
 
         async Task<bool> TryAsync(int attempt)
         {
@@ -178,7 +175,7 @@ internal sealed partial class SiloAttester(
                 }
                 else
                 {
-                    LogNotAttested(logger, slot, index, check.Verdict.ToString(), check.Detail);
+                    LogNotAttested(scope.Logger, slot, index, check.Verdict.ToString(), check.Detail);
                     if (VerdictTable.BlameOf(check.Verdict) == Blame.Proposer)
                     {
                         alarms.Raise(
@@ -224,7 +221,7 @@ internal sealed partial class SiloAttester(
                 {
                     // The slot's grain tells all silos, and may have died before it did. A proposer would wait for it
                     // until its slot's time is nearly over.
-                    duties.Start(DutyKind.Import, slot, () => FetchCertificate(slot, index));
+                    scope.Runner.Start(DutyKind.Import, slot, () => FetchCertificate(slot, index));
                 }
             }
 
@@ -234,7 +231,7 @@ internal sealed partial class SiloAttester(
 
     private async Task FetchCertificate(ulong slot, uint index)
     {
-        if (await chunkTallies.PullOutline(slot, index).Within(options.CallTimeout, time, stopped)
+        if (await chunkTallies.PullOutline(slot, index).Within(options.CallTimeout, scope)
             is { Certificate: { } certificate })
         {
             await certificates.Take(certificate);
@@ -245,11 +242,11 @@ internal sealed partial class SiloAttester(
     {
         CheckpointHeader header = proposal.Header;
         DateTimeOffset deadline = rollup.Timetable.Consensus.AttestationDeadline(header.Slot);
-        CheckpointCheck check = await replica.Node.WaitForCheckpointAsync(header, stopped);
+        CheckpointCheck check = await replica.Node.WaitForCheckpointAsync(header, scope.Stopped);
         if (check is not CheckpointCheck.Valid)
         {
             LogCheckpointNotAttested(
-                logger, header.Slot, check.GetType().Name, (check as CheckpointCheck.Invalid)?.Fault.ToString());
+                scope.Logger, header.Slot, check.GetType().Name, (check as CheckpointCheck.Invalid)?.Fault.ToString());
             if (!proposal.IsClosing && check is CheckpointCheck.Invalid
                 { Fault: not (CheckpointFault.WrongParent
                     or CheckpointFault.LastChunkMismatch or CheckpointFault.InHashMismatch
@@ -263,10 +260,10 @@ internal sealed partial class SiloAttester(
             return;
         }
 
-        SigningRound<CheckpointAttestation> round = new(residents, header.Slot, logger);
+        SigningRound<CheckpointAttestation> round = new(residents, header.Slot, scope.Logger);
         bool isHeldUp = false;
         bool isInOrder = rollup.Batches is null;
-        await duties.RetryAsync(DutyKind.Attest, header.Slot, new RetryPolicy(deadline), TryAsync, stopped);
+        await scope.Runner.RetryAsync(DutyKind.Attest, header.Slot, new RetryPolicy(deadline), TryAsync, scope.Stopped);
 
         async Task<bool> TryAsync(int attempt)
         {
@@ -276,7 +273,7 @@ internal sealed partial class SiloAttester(
                 if (!isHeldUp)
                 {
                     isHeldUp = true;
-                    LogCheckpointNotAttested(logger, header.Slot, stop.GetType().Name, stop.Cause);
+                    LogCheckpointNotAttested(scope.Logger, header.Slot, stop.GetType().Name, stop.Cause);
                 }
 
                 return certificates.Has(header.Hash);
@@ -332,16 +329,16 @@ internal sealed partial class SiloAttester(
 
     private async Task<ChunkCheck> WaitForVerdict(Hash256 chunkHash, DateTimeOffset deadline)
     {
-        using CancellationTokenSource limit = CancellationTokenSource.CreateLinkedTokenSource(stopped);
-        TimeSpan left = deadline - time.GetUtcNow();
-        using ITimer timer = time.CreateTimer(
+        using CancellationTokenSource limit = CancellationTokenSource.CreateLinkedTokenSource(scope.Stopped);
+        TimeSpan left = deadline - scope.Now;
+        using ITimer timer = scope.Time.CreateTimer(
             static state => ((CancellationTokenSource)state!).Cancel(), limit,
             left > TimeSpan.Zero ? left : TimeSpan.Zero, Timeout.InfiniteTimeSpan);
         try
         {
             return await replica.Node.WaitForVerdictAsync(chunkHash, limit.Token);
         }
-        catch (OperationCanceledException) when (!stopped.IsCancellationRequested)
+        catch (OperationCanceledException) when (!scope.Stopped.IsCancellationRequested)
         {
             return new ChunkCheck(ChunkVerdict.TimedOut, default);
         }

@@ -20,8 +20,7 @@ internal sealed partial class BatchCertifier(
     IValidators validators,
     SiloTurns turns,
     Requests requests,
-    DutyRunner duties,
-    ILogger logger)
+    DutyScope scope)
 {
     /// <param name="batch">The batch or list.</param>
     /// <param name="committee">The committee of its slot.</param>
@@ -31,7 +30,7 @@ internal sealed partial class BatchCertifier(
         BatchHeader header = batch.Header;
         if (await replica.Node.StoreBatchAsync(batch) is { } refusal)
         {
-            LogRefused(logger, header.Producer, header.Producer, refusal.Fault, refusal.Detail);
+            LogRefused(scope.Logger, header.Producer, header.Producer, refusal.Fault, refusal.Detail);
             return Certification.Refused;
         }
 
@@ -65,14 +64,14 @@ internal sealed partial class BatchCertifier(
         RetryPolicy policy = new(expired.AddTicks(-1));
         foreach (Address member in committee.Members)
         {
-            duties.Start(DutyKind.Batch, slot, () => AskAsync(member));
+            scope.Runner.Start(DutyKind.Batch, slot, () => AskAsync(member));
         }
 
         return done.Task;
 
         async Task AskAsync(Address member)
         {
-            await duties.RetryAsync(DutyKind.Batch, slot, policy, _ => TryAsync(member), turns.Stopped);
+            await scope.Runner.RetryAsync(DutyKind.Batch, slot, policy, _ => TryAsync(member), scope.Stopped);
             if (--open + tally.Signers < committee.Quorum || tally.Certificate is not null)
             {
                 done.TrySetResult(tally.Certificate);
@@ -95,7 +94,7 @@ internal sealed partial class BatchCertifier(
 
             if (reply?.Refusal is { MayRetry: false } refusal)
             {
-                LogRefused(logger, member, proposal.Header.Producer, refusal.Fault, refusal.Detail);
+                LogRefused(scope.Logger, member, proposal.Header.Producer, refusal.Fault, refusal.Detail);
                 return true;
             }
 

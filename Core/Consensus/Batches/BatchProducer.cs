@@ -25,9 +25,7 @@ internal sealed class BatchProducer(
     PipelineOptions options,
     LocalReplica replica,
     ICommittees committees,
-    DutyRunner duties,
-    TimeProvider time,
-    CancellationToken stopped)
+    DutyScope scope)
 {
     private readonly TaskScheduler _turns = TaskScheduler.Current;
     private readonly BatchRules _rules = batches.Validator.Rules;
@@ -50,7 +48,7 @@ internal sealed class BatchProducer(
     {
         if (Interlocked.Exchange(ref _isWanted, 1) == 0)
         {
-            duties.Post(_turns, DutyKind.Batch, null, RunAsync);
+            scope.Runner.Post(_turns, DutyKind.Batch, null, RunAsync);
         }
     }
 
@@ -73,7 +71,7 @@ internal sealed class BatchProducer(
                         is Certification.NotSigned or Certification.Forbidden)
                     {
                         // Each attempt stores the same transactions once more.
-                        await Task.Delay(options.ResendAfter, time, stopped);
+                        await scope.DelayAsync(options.ResendAfter);
                     }
                 }
             }
@@ -94,7 +92,7 @@ internal sealed class BatchProducer(
     {
         while (true)
         {
-            DateTimeOffset now = time.GetUtcNow();
+            DateTimeOffset now = scope.Now;
             BatchRound round = _rules.RoundAt(now, rollup.Timetable.Consensus);
             if (round != _used)
             {
@@ -103,13 +101,13 @@ internal sealed class BatchProducer(
 
             // Timers count whole milliseconds, and cut off the rest.
             TimeSpan left = _rules.StartOf(round, rollup.Timetable.Consensus) + _rules.Interval - now;
-            await Task.Delay(left + TimeSpan.FromMilliseconds(1), time, stopped);
+            await scope.DelayAsync(left + TimeSpan.FromMilliseconds(1));
         }
     }
 
     private async Task<(Batch Batch, Committee Committee)?> BundleAsync(BatchRound round)
     {
-        if (await committees.OfNearSlot(rollup, time, round.Slot) is not { } committee
+        if (await committees.OfNearSlot(rollup, scope.Time, round.Slot) is not { } committee
             || committee.IndexOf(self) is not (>= 0 and int position))
         {
             return null;

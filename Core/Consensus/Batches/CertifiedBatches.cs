@@ -24,9 +24,7 @@ internal sealed partial class CertifiedBatches(
     ICommittees committees,
     IValidators validators,
     Requests requests,
-    DutyRunner duties,
-    TimeProvider time,
-    ILogger logger)
+    DutyScope scope)
 {
     /// <summary>Signers that are asked at a time: one that is silent or lies costs no wait.</summary>
     private const int AskedAtOnce = 2;
@@ -78,7 +76,7 @@ internal sealed partial class CertifiedBatches(
     /// <summary>Tells again what waits: the proposer's silo may have missed it, and the producer's may be gone.</summary>
     internal void Repeat()
     {
-        DateTimeOffset now = time.GetUtcNow();
+        DateTimeOffset now = scope.Now;
         FetchMissing();
         _waiting.RemoveAll(
             waiting => waiting.Batch.Header.Expiry < (ulong)now.ToUnixTimeMilliseconds() || !IsNeeded(waiting.Batch));
@@ -111,20 +109,21 @@ internal sealed partial class CertifiedBatches(
         {
             if (!_coming.ContainsKey(missing))
             {
-                duties.Start(DutyKind.Batch, missing.Header.Round.Slot, () => TakeAsync(missing, null, isListed: true));
+                scope.Runner.Start(
+                    DutyKind.Batch, missing.Header.Round.Slot, () => TakeAsync(missing, null, isListed: true));
             }
         }
     }
 
     private async Task<Batch?> CheckAsync(BatchCertificate certificate, Batch? batch, bool isListed)
     {
-        Committee? committee = await committees.OfNearSlot(rollup, time, certificate.Header.Round.Slot);
+        Committee? committee = await committees.OfNearSlot(rollup, scope.Time, certificate.Header.Round.Slot);
 
         // The voters of a list have checked its certificates, at the list's time and not by this clock.
         if ((!isListed || committee is null)
-            && await work.Run(() => validator.Validate(certificate, committee, time.GetUtcNow())) is { } refusal)
+            && await work.Run(() => validator.Validate(certificate, committee, scope.Now)) is { } refusal)
         {
-            LogRefused(logger, refusal.Fault, refusal.Detail);
+            LogRefused(scope.Logger, refusal.Fault, refusal.Detail);
             return null;
         }
 
@@ -135,7 +134,7 @@ internal sealed partial class CertifiedBatches(
     private async Task<Batch?> KeepAsync(BatchCertificate certificate, Batch batch)
     {
         await await work.Run(() => replica.Node.BatchCertifiedAsync(batch, certificate));
-        _waiting.Add((certificate, batch, time.GetUtcNow()));
+        _waiting.Add((certificate, batch, scope.Now));
         if (batch.Header.Listing is not null)
         {
             FetchMissing();
@@ -155,7 +154,7 @@ internal sealed partial class CertifiedBatches(
         int asking = AskedAtOnce;
         for (int i = 0; i < AskedAtOnce; i++)
         {
-            duties.Start(DutyKind.Batch, header.Round.Slot, AskAsync);
+            scope.Runner.Start(DutyKind.Batch, header.Round.Slot, AskAsync);
         }
 
         return found.Task;

@@ -9,13 +9,7 @@ namespace Cloud.Consensus.Batches;
 
 /// <summary>Fills the transactions into flashblocks that list batches, and passes all flashblocks on in the order in which they came. For the silo's turns.</summary>
 internal sealed partial class FlashblockFiller(
-    CertifiedBatches batches,
-    Func<Flashblock, Task> take,
-    PipelineOptions options,
-    DutyRunner duties,
-    TimeProvider time,
-    ILogger logger,
-    CancellationToken stopped)
+    CertifiedBatches batches, Func<Flashblock, Task> take, PipelineOptions options, DutyScope scope)
 {
     private Task _last = Task.CompletedTask;
 
@@ -24,12 +18,12 @@ internal sealed partial class FlashblockFiller(
 
     /// <summary>One whose batches do not come in time is left out: the replica sees the gap, and pulls it whole from its chunk's grain.</summary>
     internal void Take(ListedFlashblock listed) =>
-        Enqueue(null, FillAsync(listed).Within(options.ResendAfter, time, stopped));
+        Enqueue(null, FillAsync(listed).Within(options.ResendAfter, scope));
 
     private void Enqueue(ulong? slot, Task<Flashblock?> filled)
     {
         Task before = _last;
-        _last = duties.RunAsync(DutyKind.Import, slot, () => PassAsync(before, filled));
+        _last = scope.Runner.RunAsync(DutyKind.Import, slot, () => PassAsync(before, filled));
     }
 
     private async Task PassAsync(Task before, Task<Flashblock?> filled)
@@ -65,7 +59,7 @@ internal sealed partial class FlashblockFiller(
 
     private Flashblock? Refuse(BatchRefusal refusal)
     {
-        LogRefused(logger, refusal.Fault, refusal.Detail);
+        LogRefused(scope.Logger, refusal.Fault, refusal.Detail);
         return null;
     }
 

@@ -29,8 +29,7 @@ internal sealed class ListProposer(
     IValidators validators,
     SiloTurns turns,
     Requests requests,
-    DutyRunner duties,
-    TimeProvider time)
+    DutyScope scope)
 {
     private readonly ListRules _rules = batches.Validator.Lists;
 
@@ -38,7 +37,7 @@ internal sealed class ListProposer(
     private readonly Dictionary<Address, uint> _listedIn = [];
 
     // Another activation may have proposed lists of a slot that has begun.
-    private bool _mayHaveLists = time.GetUtcNow() > rollup.Timetable.Consensus.FrameStart(slot);
+    private bool _mayHaveLists = scope.Now > rollup.Timetable.Consensus.FrameStart(slot);
     private (DateTimeOffset Deadline, bool IsLast)? _chunk;
     private Hash256 _unsignable;
     private TimeSpan _took;
@@ -52,7 +51,7 @@ internal sealed class ListProposer(
         _chunk = (deadline, isLast);
         if (!_isRunning)
         {
-            duties.Start(DutyKind.Batch, slot, () => RunAsync(ended), owner);
+            scope.Runner.Start(DutyKind.Batch, slot, () => RunAsync(ended), owner);
         }
     }
 
@@ -66,21 +65,21 @@ internal sealed class ListProposer(
         {
             while (_chunk is not null)
             {
-                DateTimeOffset now = time.GetUtcNow();
+                DateTimeOffset now = scope.Now;
                 DateTimeOffset next = rollup.Timetable.Consensus.FrameStart(slot);
                 if (now >= next)
                 {
                     next = _rules.TimeOf(_rules.RoundAt(slot, now)) + batches.Validator.Rules.ListInterval;
                     if (await committees.OfSlot(slot) is { } committee && !await TryListAsync(committee, now, ended))
                     {
-                        next = time.GetUtcNow() + options.ResendAfter;
+                        next = scope.Now + options.ResendAfter;
                     }
                 }
 
                 // Timers count whole milliseconds, and cut off the rest.
-                if (next - time.GetUtcNow() is { Ticks: > 0 } left)
+                if (next - scope.Now is { Ticks: > 0 } left)
                 {
-                    await Task.Delay(left + TimeSpan.FromMilliseconds(1), time, ended);
+                    await Task.Delay(left + TimeSpan.FromMilliseconds(1), scope.Time, ended);
                 }
 
                 ended.ThrowIfCancellationRequested();
@@ -111,7 +110,7 @@ internal sealed class ListProposer(
         }
 
         Certification outcome = await certifier.CertifyAsync(list, committee, () => ended.IsCancellationRequested);
-        _took = time.GetUtcNow() - now;
+        _took = scope.Now - now;
         _unsignable = outcome == Certification.Forbidden ? list.Header.Hash : _unsignable;
         _mayHaveLists = outcome is Certification.Refused or Certification.Forbidden;
         return outcome == Certification.Certified;
@@ -185,7 +184,7 @@ internal sealed class ListProposer(
         (int answered, int open) = (0, committee.Size);
         foreach (Address member in committee.Members)
         {
-            duties.Start(DutyKind.Batch, slot, async () =>
+            scope.Runner.Start(DutyKind.Batch, slot, async () =>
             {
                 Batch[]? answer = await requests.Ask(validators.Find(member).RequestBatch(BatchList.NewestOf(slot), 0)
                     .Map(static Batch[] (list) => list is null ? [] : [list]));

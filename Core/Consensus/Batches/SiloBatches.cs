@@ -1,5 +1,4 @@
 using System.Collections.Immutable;
-using Cloud.Consensus.Duties;
 using Cloud.Consensus.Ports;
 using Cloud.Consensus.Settings;
 using Cloud.Duties;
@@ -7,8 +6,6 @@ using Cloud.Grains.Hosting;
 using Cloud.Protocol.Batches;
 using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Validation;
-using Cloud.Replica.Work;
-using Microsoft.Extensions.Logging;
 
 namespace Cloud.Consensus.Batches;
 
@@ -18,19 +15,13 @@ namespace Cloud.Consensus.Batches;
 /// </summary>
 internal sealed class SiloBatches(
     BatchValidator validator,
-    IGossip gossip,
-    IWorkRunner work,
+    BatchIntake intake,
+    CertifiedBatches certified,
     RollupSettings rollup,
     PipelineOptions options,
     LocalReplica replica,
     ICommittees committees,
-    IValidators validators,
-    ISlasher slasher,
-    SiloTurns turns,
-    Requests requests,
-    DutyRunner duties,
-    TimeProvider time,
-    ILogger logger)
+    DutyScope scope)
 {
     // In an order of their own: a simulation wakes them in the same order each time.
     private ImmutableSortedDictionary<Address, BatchProducer> _producers =
@@ -38,17 +29,13 @@ internal sealed class SiloBatches(
 
     internal BatchValidator Validator => validator;
 
-    internal BatchIntake Intake { get; } = new(
-        validator, new ListChecker(validator, work, rollup, replica, committees, time), work, rollup, replica,
-        committees, validators, slasher, turns, requests, time);
+    internal BatchIntake Intake => intake;
 
-    internal CertifiedBatches Certified { get; } =
-        new(validator, gossip, work, rollup, options, replica, committees, validators, requests, duties, time,
-            logger);
+    internal CertifiedBatches Certified => certified;
 
     /// <summary>Whether the accounts get other producers within a round and what a call may take.</summary>
     private bool IsEpochEnding =>
-        EpochAt(time.GetUtcNow()) != EpochAt(time.GetUtcNow() + validator.Rules.Interval + options.ResendAfter);
+        EpochAt(scope.Now) != EpochAt(scope.Now + validator.Rules.Interval + options.ResendAfter);
 
     internal void Join(Address member, BatchProducer producer) =>
         ImmutableInterlocked.Update(ref _producers, producers => producers.SetItem(member, producer));
@@ -60,7 +47,7 @@ internal sealed class SiloBatches(
 
     /// <summary>Who bundles an account's transactions now; null where the committee is not known here.</summary>
     private Address? ProducerOf(in Address sender) =>
-        committees.Known(rollup.Timetable.Consensus.BuildingSlotAt(time.GetUtcNow()) ?? 0) is SlotCommittee.Known known
+        committees.Known(rollup.Timetable.Consensus.BuildingSlotAt(scope.Now) ?? 0) is SlotCommittee.Known known
             ? AccountPartition.ProducerOf(known.Committee, in sender) : null;
 
     /// <summary>The pool took a transaction of an account: wakes its producer, if that is here.</summary>
@@ -89,7 +76,7 @@ internal sealed class SiloBatches(
     {
         while (true)
         {
-            await Task.Delay(options.Heartbeat, time, cancellationToken);
+            await Task.Delay(options.Heartbeat, scope.Time, cancellationToken);
             Certified.Repeat();
             if (replica.Node.Pool.Counts.Pending > 0)
             {

@@ -8,8 +8,7 @@ namespace Cloud.Consensus.Cluster;
 
 /// <summary>Gives flashblocks to their chunks' tallies, from which a silo pulls what it missed. Thread-safe.</summary>
 /// <remarks>Nobody waits for it. A tally takes them only in order, so one call is under way at a time.</remarks>
-internal sealed class FlashblockCopies(
-    IChunkTallies tallies, PipelineOptions options, SiloTurns turns, DutyRunner duties, TimeProvider time)
+internal sealed class FlashblockCopies(IChunkTallies tallies, PipelineOptions options, SiloTurns turns, DutyScope scope)
 {
     // Half of the time after which a silo pulls what it has missed.
     private static readonly TimeSpan Gathering = TimeSpan.FromMilliseconds(25);
@@ -41,10 +40,10 @@ internal sealed class FlashblockCopies(
             foreach (IGrouping<(ulong Slot, uint Chunk), Flashblock> chunk in all.GroupBy(
                 static one => (one.Payload.Slot, one.Payload.Chunk)))
             {
-                await duties.RunAsync(DutyKind.Notify, chunk.Key.Slot, () => SendAsync(chunk));
+                await scope.Runner.RunAsync(DutyKind.Notify, chunk.Key.Slot, () => SendAsync(chunk));
             }
 
-            await Task.Delay(Gathering, time, turns.Stopped);
+            await scope.DelayAsync(Gathering);
         }
     }
 
@@ -54,7 +53,7 @@ internal sealed class FlashblockCopies(
         foreach (Flashblock[] some in chunk.Chunk(tallies.MaxFlashblocks))
         {
             await tallies.Add(chunk.Key.Slot, chunk.Key.Chunk, [.. some])
-                .Within(options.FlashblockReplication, time, turns.Stopped);
+                .Within(options.FlashblockReplication, scope);
         }
     }
 

@@ -14,10 +14,9 @@ namespace Cloud.Consensus.Cluster;
 /// <param name="isNeeded">Whether a silo that gets the flashblocks still needs an encoded transaction.</param>
 /// <param name="lease">How long a silo stays on standby after it has said so.</param>
 /// <param name="turns">Where the timer runs.</param>
-/// <param name="duties">Where failures go.</param>
-/// <param name="time">The clock.</param>
+/// <param name="scope">The clock, and where failures go.</param>
 internal sealed class GossipQueues(
-    Peers peers, Func<byte[], bool> isNeeded, TimeSpan lease, SiloTurns turns, DutyRunner duties, TimeProvider time)
+    Peers peers, Func<byte[], bool> isNeeded, TimeSpan lease, SiloTurns turns, DutyScope scope)
 {
     /// <summary>Half of the time between two rounds of attestations, and far less than a failover takes.</summary>
     internal static readonly TimeSpan LongestWait = TimeSpan.FromMilliseconds(100);
@@ -37,7 +36,7 @@ internal sealed class GossipQueues(
             if (isOnStandby)
             {
                 _standbys.TryAdd(silo, new Standby());
-                _standbys[silo].Until = time.GetUtcNow() + lease;
+                _standbys[silo].Until = scope.Now + lease;
             }
             else if (_standbys.Remove(silo, out Standby? ended))
             {
@@ -59,7 +58,7 @@ internal sealed class GossipQueues(
             {
                 if (_standbys.GetValueOrDefault(name)?.BatchOf(topic) is not { } batch)
                 {
-                    peer.Send(topic, sequence, messages).Forget(duties);
+                    peer.Send(topic, sequence, messages).Forget(scope.Runner);
                     continue;
                 }
 
@@ -94,7 +93,7 @@ internal sealed class GossipQueues(
     private async Task FlushLaterAsync()
     {
         // A silo that stops sends what waits at once.
-        await Task.Delay(LongestWait, time, turns.Stopped).ConfigureAwait(
+        await scope.DelayAsync(LongestWait).ConfigureAwait(
             ConfigureAwaitOptions.ContinueOnCapturedContext | ConfigureAwaitOptions.SuppressThrowing);
         lock (_gate)
         {
@@ -102,7 +101,7 @@ internal sealed class GossipQueues(
             foreach ((string name, Standby standby) in _standbys.ToArray())
             {
                 Flush(name, standby);
-                if (standby.Until < time.GetUtcNow())
+                if (standby.Until < scope.Now)
                 {
                     _standbys.Remove(name);
                 }
@@ -123,7 +122,7 @@ internal sealed class GossipQueues(
         batch.Clear();
         if (!messages.IsEmpty)
         {
-            peers.Find(silo)?.Send(batch.Topic, batch.Sequence, messages).Forget(duties);
+            peers.Find(silo)?.Send(batch.Topic, batch.Sequence, messages).Forget(scope.Runner);
         }
     }
 

@@ -8,13 +8,7 @@ namespace Cloud.Consensus.Cluster;
 
 /// <summary>Asks the other silos several times a second whether they are there. Until a silo counts as dead, its proposers wake nowhere else, and the cluster's own probes take seconds.</summary>
 internal sealed class PeerWatch(
-    Peers peers,
-    IDepartures departures,
-    Standstill standstill,
-    PipelineOptions options,
-    DutyRunner duties,
-    TimeProvider time,
-    CancellationToken stopped)
+    Peers peers, IDepartures departures, Standstill standstill, PipelineOptions options, DutyScope scope)
 {
     private readonly ConcurrentDictionary<string, bool> _examined = new(StringComparer.Ordinal);
 
@@ -27,17 +21,17 @@ internal sealed class PeerWatch(
         {
             _ = standstill.MayActAsync();
             (string Name, IPeer Feed)[] all = [.. peers.All];
-            _answers.Ask([.. all.Select(peer => peer.Name)], time.GetUtcNow());
+            _answers.Ask([.. all.Select(peer => peer.Name)], scope.Now);
             foreach ((string name, IPeer feed) in all)
             {
-                duties.Start(DutyKind.Probe, null, () => Ask(name, feed));
-                if (peers.IsHost(name) && _answers.IsLost(name, time.GetUtcNow()))
+                scope.Runner.Start(DutyKind.Probe, null, () => Ask(name, feed));
+                if (peers.IsHost(name) && _answers.IsLost(name, scope.Now))
                 {
-                    duties.Start(DutyKind.Probe, null, () => Examine(name, isSilent: true));
+                    scope.Runner.Start(DutyKind.Probe, null, () => Examine(name, isSilent: true));
                 }
             }
 
-            await Task.Delay(options.PeerCheck, time, cancellationToken);
+            await Task.Delay(options.PeerCheck, scope.Time, cancellationToken);
         }
     }
 
@@ -46,13 +40,13 @@ internal sealed class PeerWatch(
         try
         {
             // An empty question, which costs next to nothing.
-            await feed.Probe().Within(options.CallTimeout, time, stopped);
-            _answers.Answer(name, time.GetUtcNow());
+            await feed.Probe().Within(options.CallTimeout, scope);
+            _answers.Answer(name, scope.Now);
         }
         catch (Exception exception) when (exception is not (TimeoutException or OperationCanceledException))
         {
             // The runtime says so, which has no connection: where the process is gone, nobody has to wait until its silence is long enough.
-            if (_answers.IsItsOwn(name, time.GetUtcNow()))
+            if (_answers.IsItsOwn(name, scope.Now))
             {
                 await Examine(name, isSilent: false);
             }
@@ -65,7 +59,7 @@ internal sealed class PeerWatch(
         {
             try
             {
-                await departures.ExamineAsync(name, isSilent, stopped);
+                await departures.ExamineAsync(name, isSilent, scope.Stopped);
             }
             finally
             {

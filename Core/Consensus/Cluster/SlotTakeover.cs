@@ -21,16 +21,14 @@ internal sealed partial class SlotTakeover(
     RollupSettings rollup,
     LocalReplica replica,
     FlashblockCopies copies,
-    DutyRunner duties,
-    TimeProvider time,
-    ILogger logger)
+    DutyScope scope)
 {
     private static readonly TimeSpan Poll = TimeSpan.FromMilliseconds(20);
 
     internal async Task RunAsync(CancellationToken cancellationToken)
     {
         IReadOnlyList<FlashblockPayload>? found = null;
-        await duties.RetryAsync(
+        await scope.Runner.RetryAsync(
             DutyKind.Propose,
             slot,
             new RetryPolicy(rollup.Timetable.Consensus.ReceiveDeadline(slot), DeadlineCheck.AfterEachFailure),
@@ -41,7 +39,7 @@ internal sealed partial class SlotTakeover(
             FlashblockPayload[] signed = [.. chunk];
             if (signed[0].Base is { } @base && !IsDone(chunk.Key))
             {
-                LogTakenOver(logger, slot, chunk.Key, signed.Length);
+                LogTakenOver(scope.Logger, slot, chunk.Key, signed.Length);
                 await ShowAsync(chunk.Key, signed, @base, cancellationToken);
             }
         }
@@ -53,12 +51,12 @@ internal sealed partial class SlotTakeover(
         DateTimeOffset deadline = rollup.Timetable.Consensus.ReceiveDeadline(slot);
         if (!replica.Node.View.HasBlock(@base.ParentHash))
         {
-            LogWaits(logger, slot, chunk, @base.ParentHash);
+            LogWaits(scope.Logger, slot, chunk, @base.ParentHash);
         }
 
-        while (!replica.Node.View.HasBlock(@base.ParentHash) && !IsDone(chunk) && time.GetUtcNow() < deadline)
+        while (!replica.Node.View.HasBlock(@base.ParentHash) && !IsDone(chunk) && scope.Now < deadline)
         {
-            await Task.Delay(Poll, time, cancellationToken);
+            await Task.Delay(Poll, scope.Time, cancellationToken);
         }
 
         if (IsDone(chunk))
@@ -77,7 +75,7 @@ internal sealed partial class SlotTakeover(
 
         foreach (FlashblockPayload payload in signed.Where(payload => !known.Contains(payload.Hash)))
         {
-            if (await ledger.SignBefore(duties, deadline, payload, cancellationToken)
+            if (await ledger.SignBefore(scope.Runner, deadline, payload, cancellationToken)
                 is LedgerOutcome.Signed { Signature: var signature })
             {
                 Flashblock whole = new(rollup.Context, payload, signature);
@@ -87,9 +85,9 @@ internal sealed partial class SlotTakeover(
         }
 
         while (replica.Node.FindFlashblocks(slot, chunk).Length < signed.Length && !IsDone(chunk)
-            && time.GetUtcNow() < deadline)
+            && scope.Now < deadline)
         {
-            await Task.Delay(Poll, time, cancellationToken);
+            await Task.Delay(Poll, scope.Time, cancellationToken);
         }
     }
 

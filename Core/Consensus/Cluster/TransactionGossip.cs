@@ -19,12 +19,7 @@ namespace Cloud.Consensus.Cluster;
 /// With certified batches they go to their producer alone the first time, and to nobody once they are stored.
 /// </remarks>
 internal sealed class TransactionGossip(
-    IFeedSender streams,
-    PipelineOptions options,
-    LocalReplica replica,
-    IValidators validators,
-    DutyRunner duties,
-    TimeProvider time)
+    IFeedSender streams, PipelineOptions options, LocalReplica replica, IValidators validators, DutyScope scope)
 {
     private const int ResentPerSender = 32;
 
@@ -40,7 +35,7 @@ internal sealed class TransactionGossip(
     {
         if (Resends)
         {
-            _sent[accepted.Transaction.Hash] = time.GetUtcNow();
+            _sent[accepted.Transaction.Hash] = scope.Now;
         }
 
         InclusionTerms terms = new(accepted.Anchor, accepted.Conditions);
@@ -66,7 +61,7 @@ internal sealed class TransactionGossip(
         {
             foreach (byte[][] part in transactions.Chunk(options.MaxTransactionsPerItem))
             {
-                validators.Find(producer).Bundle([.. part]).Forget(duties);
+                validators.Find(producer).Bundle([.. part]).Forget(scope.Runner);
             }
         }
 
@@ -98,8 +93,8 @@ internal sealed class TransactionGossip(
     {
         while (true)
         {
-            await Task.Delay(options.ResendTransactionsAfter / 2, time, cancellationToken);
-            DateTimeOffset now = time.GetUtcNow();
+            await Task.Delay(options.ResendTransactionsAfter / 2, scope.Time, cancellationToken);
+            DateTimeOffset now = scope.Now;
             foreach (Hash256 hash in _sent.Keys)
             {
                 if (!replica.Node.Pool.TryGet(in hash, out _))

@@ -3,7 +3,7 @@ using Cloud.Duties;
 namespace Cloud.Consensus.Duties;
 
 /// <summary>Calls whose caller asks again if no answer comes.</summary>
-internal sealed class Requests(TimeSpan timeout, DutyFailures failures, TimeProvider time, CancellationToken stopped)
+internal sealed class Requests(TimeSpan timeout, DutyScope scope)
 {
     /// <summary>The answer, or null if the call failed or timed out.</summary>
     internal async Task<T?> Ask<T>(Task<T> call)
@@ -11,12 +11,12 @@ internal sealed class Requests(TimeSpan timeout, DutyFailures failures, TimeProv
     {
         try
         {
-            return await call.Within(timeout, time, stopped);
+            return await call.Within(timeout, scope);
         }
         catch (Exception exception)
-            when (exception is not OperationCanceledException || !stopped.IsCancellationRequested)
+            when (exception is not OperationCanceledException || !scope.Stopped.IsCancellationRequested)
         {
-            failures.Report(DutyKind.Request, null, exception);
+            scope.Runner.Failures.Report(DutyKind.Request, null, exception);
             return null;
         }
     }

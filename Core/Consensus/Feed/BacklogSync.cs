@@ -21,8 +21,7 @@ internal sealed class BacklogSync(
     ICommittees committees,
     ISlotTallies slotTallies,
     Requests requests,
-    DutyRunner duties,
-    TimeProvider time)
+    DutyScope scope)
 {
     // Between two batches L1 may show that the remaining slots are settled.
     private const int SlotsPerBeat = 64;
@@ -46,13 +45,13 @@ internal sealed class BacklogSync(
             }
 
             ClearSettled(replica.Node.View);
-            await Task.Delay(options.Heartbeat, time, cancellationToken);
+            await Task.Delay(options.Heartbeat, scope.Time, cancellationToken);
         }
     }
 
     private async Task FetchAsync(LockCoverage coverage, LateInclusion late)
     {
-        ulong building = Timetable.BuildingSlotAt(time.GetUtcNow()) ?? 0;
+        ulong building = Timetable.BuildingSlotAt(scope.Now) ?? 0;
         ulong first = Math.Max(coverage.From, late.FirstOpen(building));
         ulong end = coverage.HasGap ? building : building - Math.Min(building, ConsensusTimetable.LateSlots);
         _next = coverage.HasGap && _next >= end ? first : Math.Max(_next, first);
@@ -78,7 +77,7 @@ internal sealed class BacklogSync(
 
     private void ClearSettled(ReplicaView view)
     {
-        DateTimeOffset now = time.GetUtcNow();
+        DateTimeOffset now = scope.Now;
         _late.UnionWith(view.Locks.Select(static held => held.Checkpoint.Slot)
             .TakeWhile(slot => now >= Timetable.InclusionEnd(slot)));
 
@@ -87,7 +86,7 @@ internal sealed class BacklogSync(
         foreach (ulong slot in _late.TakeWhile(slot => slot <= view.SettledSlot).Take(SlotsPerBeat).ToArray())
         {
             _late.Remove(slot);
-            duties.Start(
+            scope.Runner.Start(
                 DutyKind.Cleanup, slot, () => slotTallies.Expire(slot, (uint)Timetable.Timing.MaxChunksPerSlot));
         }
     }

@@ -31,14 +31,11 @@ internal sealed partial class FeedReceiver(
     LocalReplica replica,
     ICommittees committees,
     SiloTurns turns,
-    DutyRunner duties,
-    TimeProvider time,
-    ILogger logger,
-    CancellationToken stopped)
+    DutyScope scope)
 {
     /// <summary>For the silo's turns, where the rollup has batches.</summary>
     private FlashblockFiller Filler =>
-        field ??= new FlashblockFiller(batches!, TakeFlashblock, options, duties, time, logger, stopped);
+        field ??= new FlashblockFiller(batches!, TakeFlashblock, options, scope);
 
     /// <summary>Whether the rollup has certified batches. Without them their gossip must not be passed in.</summary>
     internal bool HasBatches => batches is not null;
@@ -63,7 +60,7 @@ internal sealed partial class FeedReceiver(
 
     internal Task TakeTransactions(ImmutableArray<byte[]> messages)
     {
-        AnchoredTransaction.Submit(replica, duties, messages);
+        AnchoredTransaction.Submit(replica, scope.Runner, messages);
         return Task.CompletedTask;
     }
 
@@ -113,14 +110,14 @@ internal sealed partial class FeedReceiver(
 
     private async Task TakeFlashblock(Flashblock flashblock)
     {
-        if (await committees.OfNearSlot(rollup, time, flashblock.Payload.Slot) is Committee committee)
+        if (await committees.OfNearSlot(rollup, scope.Time, flashblock.Payload.Slot) is Committee committee)
         {
             Validity validity =
-                rollup.Validator.Validate(flashblock, new SlotCommittee.Known(committee), time.GetUtcNow());
+                rollup.Validator.Validate(flashblock, new SlotCommittee.Known(committee), scope.Now);
             if (Accept(nameof(Flashblock), validity))
             {
                 // Calls come one after the other: none waits until the one before is on disk.
-                duties.Start(
+                scope.Runner.Start(
                     DutyKind.Import,
                     flashblock.Payload.Slot,
                     () => replica.Node.FlashblockArrivedAsync(new Validated<Flashblock>(flashblock, validity)));
@@ -133,10 +130,10 @@ internal sealed partial class FeedReceiver(
         foreach (byte[] encoded in messages)
         {
             if (Read<ChunkProposal>(encoded) is { } proposal
-                && await committees.OfNearSlot(rollup, time, proposal.Header.Slot) is Committee committee)
+                && await committees.OfNearSlot(rollup, scope.Time, proposal.Header.Slot) is Committee committee)
             {
                 Validity validity =
-                    rollup.Validator.Validate(proposal, new SlotCommittee.Known(committee), time.GetUtcNow());
+                    rollup.Validator.Validate(proposal, new SlotCommittee.Known(committee), scope.Now);
                 if (Accept(nameof(ChunkProposal), validity))
                 {
                     await replica.Node.ChunkArrivedAsync(new Validated<ChunkProposal>(proposal, validity));
@@ -167,7 +164,7 @@ internal sealed partial class FeedReceiver(
             case Decoded<T>.Ok ok:
                 return ok.Value;
             case Decoded<T>.Refused refused:
-                LogRefused(logger, typeof(T).Name, refused.Reason.ToString());
+                LogRefused(scope.Logger, typeof(T).Name, refused.Reason.ToString());
                 return null;
             default:
                 throw new InvalidOperationException("A decoding of an unknown kind.");
@@ -181,7 +178,7 @@ internal sealed partial class FeedReceiver(
             return true;
         }
 
-        LogRefused(logger, kind, validity.ToString());
+        LogRefused(scope.Logger, kind, validity.ToString());
         return false;
     }
 

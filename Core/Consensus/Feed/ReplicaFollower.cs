@@ -18,8 +18,7 @@ internal sealed class ReplicaFollower(
     LocalReplica replica,
     IArchive archive,
     ISlasher slasher,
-    DutyRunner duties,
-    TimeProvider time)
+    DutyScope scope)
 {
     private long _newestTransaction;
 
@@ -52,7 +51,7 @@ internal sealed class ReplicaFollower(
                     await DutyLoop.IdleAsync(cancellationToken);
                     break;
                 default:
-                    await Task.Delay(options.ResendAfter, time, cancellationToken);
+                    await Task.Delay(options.ResendAfter, scope.Time, cancellationToken);
                     break;
             }
         }
@@ -85,7 +84,7 @@ internal sealed class ReplicaFollower(
                             Offer(accepted);
                             break;
                         case ReplicaEvent.ChunkExecuted { Block.Transactions: var executed } when executed.Any(transaction => transaction.Deposit is null):
-                            Interlocked.Exchange(ref _newestTransaction, time.GetUtcNow().UtcTicks);
+                            Interlocked.Exchange(ref _newestTransaction, scope.Now.UtcTicks);
                             break;
                         case ReplicaEvent.FlashblockShown shown:
                             attester.Take(shown.Flashblock.Payload, shown.Pending);
@@ -116,10 +115,10 @@ internal sealed class ReplicaFollower(
                 residents.OnAvailable();
                 if (hasMoved)
                 {
-                    duties.Start(DutyKind.Notify, null, () => archive.Report(replica.Node.View.Tips));
+                    scope.Runner.Start(DutyKind.Notify, null, () => archive.Report(replica.Node.View.Tips));
                 }
 
-                await Task.Delay(pause, time, cancellationToken);
+                await Task.Delay(pause, scope.Time, cancellationToken);
             }
         }
 

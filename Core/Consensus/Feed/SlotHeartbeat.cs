@@ -30,9 +30,7 @@ internal sealed class SlotHeartbeat(
     ICommittees committees,
     IValidators validators,
     ISlotTallies slotTallies,
-    DutyRunner duties,
-    TimeProvider time,
-    CancellationToken stopped)
+    DutyScope scope)
 {
     /// <summary>Beats for which a validator that answered from another silo is left alone: that silo looks after it, and its end is told.</summary>
     private const int BeatsElsewhere = 20;
@@ -61,7 +59,7 @@ internal sealed class SlotHeartbeat(
         {
             // Who hurries while this beat runs wants another one.
             Task hurry = _hurry.Task;
-            DateTimeOffset now = time.GetUtcNow();
+            DateTimeOffset now = scope.Now;
             ulong slot = consensus.BuildingSlotAt(now) ?? 0;
             if (quick == QuickBeats)
             {
@@ -76,7 +74,7 @@ internal sealed class SlotHeartbeat(
                 running.Add(Enter(--oldest));
             }
 
-            duties.Start(DutyKind.Heartbeat, slot, () => Compare(running));
+            scope.Runner.Start(DutyKind.Heartbeat, slot, () => Compare(running));
 
             // A slot that is not on L1 may have been locked without this silo hearing of it.
             ulong missing = Math.Max(
@@ -84,21 +82,21 @@ internal sealed class SlotHeartbeat(
             missing = Math.Max(missing, replica.Node.RunAhead?.FirstUnlockedSlot ?? 0);
             for (ulong late = missing; replica.Node.Options.Chain.Late is not null && late < oldest; late++)
             {
-                duties.Start(DutyKind.Heartbeat, late, () => Enter(late));
+                scope.Runner.Start(DutyKind.Heartbeat, late, () => Enter(late));
             }
 
             DateTimeOffset ahead = consensus.FrameStart(slot + 1) - options.EnterAhead;
             if (now >= ahead)
             {
-                duties.Start(DutyKind.Heartbeat, slot + 1, () => Enter(slot + 1));
+                scope.Runner.Start(DutyKind.Heartbeat, slot + 1, () => Enter(slot + 1));
             }
 
             membership.OnBeat();
-            duties.Start(
+            scope.Runner.Start(
                 DutyKind.Activate, slot, () => WakeValidators(oldest, slot, now >= ahead ? slot + 1 : slot));
             TimeSpan beat = quick > 0 ? options.Heartbeat / QuickBeats : options.Heartbeat;
             TimeSpan wait = ahead > now && ahead - now < beat ? ahead - now : beat;
-            await Task.WhenAny(Task.Delay(wait + TimeSpan.FromMilliseconds(1), time, cancellationToken), hurry);
+            await Task.WhenAny(Task.Delay(wait + TimeSpan.FromMilliseconds(1), scope.Time, cancellationToken), hurry);
             quick = hurry.IsCompleted ? QuickBeats : Math.Max(0, quick - 1);
             cancellationToken.ThrowIfCancellationRequested();
         }
@@ -110,8 +108,8 @@ internal sealed class SlotHeartbeat(
         if (committees.Known(slot) is SlotCommittee.Known known && known.Committee.ProposerAt(slot) is var proposer
             && keys.Find(proposer) is not null)
         {
-            Task waking = duties.RunAsync(DutyKind.Activate, slot, () => Wake(proposer, slot));
-            await Task.WhenAny(waking, Task.Delay(options.Heartbeat / QuickBeats, time, cancellationToken));
+            Task waking = scope.Runner.RunAsync(DutyKind.Activate, slot, () => Wake(proposer, slot));
+            await Task.WhenAny(waking, Task.Delay(options.Heartbeat / QuickBeats, scope.Time, cancellationToken));
         }
     }
 
@@ -128,7 +126,7 @@ internal sealed class SlotHeartbeat(
     /// <returns>Whether its chunks were here, but for the newest, which may be on its way.</returns>
     private async Task<bool> Enter(ulong slot)
     {
-        SlotSnapshot? view = await slotTallies.Enter(slot).Within(options.CallTimeout, time, stopped);
+        SlotSnapshot? view = await slotTallies.Enter(slot).Within(options.CallTimeout, scope);
         if (view is null)
         {
             return false;
@@ -183,9 +181,9 @@ internal sealed class SlotHeartbeat(
                 bool isHere = isProposer && residents.Proposers.Any(duty => duty.Slot == wanted);
                 if ((isProposer && !isHere)
                     || (wanted == slot && !residents.Validators.ContainsKey(validator)
-                    && _elsewhereUntil.GetValueOrDefault(validator) < time.GetUtcNow()))
+                    && _elsewhereUntil.GetValueOrDefault(validator) < scope.Now))
                 {
-                    duties.Start(DutyKind.Activate, wanted, () => Wake(validator, wanted));
+                    scope.Runner.Start(DutyKind.Activate, wanted, () => Wake(validator, wanted));
                 }
             }
         }
@@ -199,7 +197,7 @@ internal sealed class SlotHeartbeat(
         // Not if a silo was declared dead since the question: it may be this one.
         if (host is not null && membership.NoteHost(validator, host) && !hurry.IsCompleted)
         {
-            _elsewhereUntil[validator] = time.GetUtcNow() + (options.Heartbeat * BeatsElsewhere);
+            _elsewhereUntil[validator] = scope.Now + (options.Heartbeat * BeatsElsewhere);
         }
     }
 }

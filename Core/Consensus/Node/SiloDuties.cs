@@ -10,11 +10,11 @@ using Cloud.Consensus.Settings;
 using Cloud.Consensus.Signing;
 using Cloud.Duties;
 using Cloud.Grains.Hosting;
+using Cloud.Protocol.Batches;
 using Cloud.Protocol.Primitives;
 using Cloud.Replica.Work;
 using Cloud.Settlement.Alarms;
 using Cloud.Settlement.L1Events;
-using Microsoft.Extensions.Logging;
 
 namespace Cloud.Consensus.Node;
 
@@ -30,10 +30,8 @@ internal sealed class SiloDuties : ITransportInbox
     private readonly ISlotTallies _slotTallies;
     private readonly IPublisher _publisher;
     private readonly PublicationSender _sender;
-    private readonly DutyRunner _duties;
     private readonly AlarmRegistry _alarms;
-    private readonly TimeProvider _time;
-    private readonly ILogger _logger;
+    private readonly DutyScope _scope;
     private readonly Requests _requests;
     private readonly DutyLoops _loops;
     private readonly CertificateBook _certificates;
@@ -63,46 +61,37 @@ internal sealed class SiloDuties : ITransportInbox
         IL1 l1,
         IWorkRunner work,
         SiloTurns turns,
-        DutyRunner duties,
         AlarmRegistry alarms,
-        TimeProvider time,
-        ILogger logger)
+        DutyScope scope)
     {
         (_rollup, _options, _transport, _committees, _validators) =
             (rollup, options, transport, committees, validators);
         (_chunkTallies, _slotTallies, _publisher, _sender) = (chunkTallies, slotTallies, publisher, sender);
-        (_duties, _alarms, _time, _logger) = (duties, alarms, time, logger);
+        (_alarms, _scope) = (alarms, scope);
         (Local, Residents, Turns) = (replica, residents, turns);
-        CancellationToken stopped = turns.Stopped;
-        _requests = new Requests(options.CallTimeout, duties.Failures, time, stopped);
-        _loops = new DutyLoops(duties, time, stopped);
-        LockPacker packer = new(l1, replica, chunkTallies, options, time, logger, stopped);
-        LockVoter locks = new(
-            residents, packer, work, rollup, replica, committees, slotTallies, slasher, _requests, duties, time, logger,
-            stopped);
-        _certificates = new CertificateBook(residents, locks, work, rollup, replica, committees, time, logger);
+        _requests = new Requests(options.CallTimeout, scope);
+        _loops = new DutyLoops(scope);
+
+        LockPacker packer = new(l1, replica, chunkTallies, options, scope);
+        LockVoter locks =
+            new(residents, packer, work, rollup, replica, committees, slotTallies, slasher, _requests, scope);
+        _certificates = new CertificateBook(residents, locks, work, rollup, replica, committees, scope);
         _grounds = new LockGrounds(
-            _certificates, locks, rollup, replica, committees, validators, slotTallies, _requests, duties, time);
+            _certificates, locks, rollup, replica, committees, validators, slotTallies, _requests, scope);
         _attester = new SiloAttester(
             residents, _certificates, work, rollup, options, replica, committees, chunkTallies, slotTallies, slasher,
-            turns, _requests, duties, alarms, time, logger, stopped);
+            turns, _requests, alarms, scope);
         _l1 = new L1Follower(residents, l1, rollup, replica);
-        Batches = rollup.Batches is { } batches
-            ? new SiloBatches(
-                batches, transport.Gossip, work, rollup, options, replica, committees, validators, slasher, turns, _requests,
-                duties, time, logger)
-            : null;
+        Batches = rollup.Batches is { } batches ? NewBatches(batches, work, slasher) : null;
         _follower = new ReplicaFollower(
-            residents, NewFlashblockAttester, transport.Gossip, Batches, options, replica, archive, slasher, duties,
-            time);
+            residents, NewFlashblockAttester, transport.Gossip, Batches, options, replica, archive, slasher, scope);
         Receiver = new FeedReceiver(
-            _attester, _certificates, locks, Batches?.Certified, rollup, options, replica, committees, turns, duties,
-            time, logger, stopped);
-        _source = new FeedSource(l1, replica, rollup, committees, chunkTallies, archive, time);
-        _backlog = new BacklogSync(locks, rollup, options, replica, committees, slotTallies, _requests, duties, time);
+            _attester, _certificates, locks, Batches?.Certified, rollup, options, replica, committees, turns, scope);
+        _source = new FeedSource(l1, replica, rollup, committees, chunkTallies, archive, scope.Time);
+        _backlog = new BacklogSync(locks, rollup, options, replica, committees, slotTallies, _requests, scope);
         _heartbeat = new SlotHeartbeat(
             residents, _attester, _certificates, locks, keys, transport.Gossip, transport.Membership, rollup, options,
-            replica, committees, validators, slotTallies, duties, time, stopped);
+            replica, committees, validators, slotTallies, scope);
     }
 
     internal LocalReplica Local { get; }
@@ -144,7 +133,7 @@ internal sealed class SiloDuties : ITransportInbox
         }
 
         // Publications that a process left behind when it died go on at once, and not with the next one.
-        _duties.Start(DutyKind.Activate, null, _publisher.Wake);
+        _scope.Runner.Start(DutyKind.Activate, null, _publisher.Wake);
     }
 
     internal async Task StopAsync(CancellationToken cancellationToken)
@@ -159,34 +148,43 @@ internal sealed class SiloDuties : ITransportInbox
     // What a validator's grain runs. Each is made in a turn of that grain, whose scheduler it keeps.
 
     internal Member NewMember(Address self, ISigningLedger ledger) =>
-        new(self, ledger, _grounds, _rollup, _options, Local, _committees, _duties, _time);
+        new(self, ledger, _grounds, _rollup, _options, Local, _committees, _scope);
 
     internal BatchSigner NewBatchSigner(SiloBatches batches, ISigningLedger ledger, IValidatorSigner key) =>
-        new(batches, ledger, key, _rollup, _alarms, Turns.Stopped);
+        new(batches, ledger, key, _rollup, _alarms, _scope.Stopped);
 
     internal BatchProducer NewBatchProducer(SiloBatches batches, ISigningLedger ledger, Address self) =>
-        new(batches, NewCertifier(batches, ledger), self, _rollup, _options, Local, _committees, _duties, _time,
-            Turns.Stopped);
+        new(batches, NewCertifier(batches, ledger), self, _rollup, _options, Local, _committees, _scope);
 
     internal ProposerDuty NewProposer(Address self, ISigningLedger ledger, ulong slot)
     {
         ProposerMessages messages =
-            new(_transport.Gossip, _transport.Handover, slot, _rollup, _options, _chunkTallies, _slotTallies, _duties, _time, _logger);
+            new(_transport.Gossip, _transport.Handover, slot, _rollup, _options, _chunkTallies, _slotTallies, _scope);
         SlotPublication publication =
-            new(ledger, _sender, slot, _rollup, _options, Local, _chunkTallies, _slotTallies, _duties, _time);
-        ParentSearch parentSearch = new(slot, _rollup, Local, _time, _logger);
-        PrefixSearch prefixSearch = new(slot, _rollup, _options, _committees, _chunkTallies, _duties, _time);
+            new(ledger, _sender, slot, _rollup, _options, Local, _chunkTallies, _slotTallies, _scope);
+        ParentSearch parentSearch = new(slot, _rollup, Local, _scope.Time, _scope.Logger);
+        PrefixSearch prefixSearch = new(slot, _rollup, _options, _committees, _chunkTallies, _scope);
         ListProposer? lists = Batches is null ? null : new(
             slot, self, Batches, NewCertifier(Batches, ledger), ledger, _rollup, _options, Local, _committees,
-            _validators, Turns, _requests, _duties, _time);
+            _validators, Turns, _requests, _scope);
         return new ProposerDuty(
-            slot, self, ledger, messages, publication, lists, _transport.Handover, _transport.Sync, parentSearch, prefixSearch, Residents,
-            _attester, _certificates, _follower, _l1, _rollup, _options, Local, _duties, _time, _logger, Turns.Stopped);
+            slot, self, ledger, messages, publication, lists, _transport.Handover, _transport.Sync, parentSearch,
+            prefixSearch, Residents, _attester, _certificates, _follower, _l1, _rollup, _options, Local, _scope);
     }
 
-    private FlashblockAttester NewFlashblockAttester() =>
-        new(Residents, _rollup, _options, Local, _transport.Signing, _chunkTallies, _requests, _duties, _time, Turns.Stopped);
-
     private BatchCertifier NewCertifier(SiloBatches batches, ISigningLedger ledger) =>
-        new(batches, ledger, _rollup, Local, _validators, Turns, _requests, _duties, _logger);
+        new(batches, ledger, _rollup, Local, _validators, Turns, _requests, _scope);
+
+    private FlashblockAttester NewFlashblockAttester() =>
+        new(Residents, _rollup, _options, Local, _transport.Signing, _chunkTallies, _requests, _scope);
+
+    private SiloBatches NewBatches(BatchValidator validator, IWorkRunner work, ISlasher slasher)
+    {
+        ListChecker lists = new(validator, work, _rollup, Local, _committees, _scope.Time);
+        BatchIntake intake = new(
+            validator, lists, work, _rollup, Local, _committees, _validators, slasher, Turns, _requests, _scope.Time);
+        CertifiedBatches certified = new(
+            validator, _transport.Gossip, work, _rollup, _options, Local, _committees, _validators, _requests, _scope);
+        return new SiloBatches(validator, intake, certified, _rollup, _options, Local, _committees, _scope);
+    }
 }

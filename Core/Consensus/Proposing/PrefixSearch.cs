@@ -17,8 +17,7 @@ internal sealed class PrefixSearch(
     PipelineOptions options,
     ICommittees committees,
     IChunkTallies chunkTallies,
-    DutyRunner duties,
-    TimeProvider time)
+    DutyScope scope)
 {
     /// <summary>Searches until the attestation deadline.</summary>
     /// <param name="prefixes">The candidates, the longest first.</param>
@@ -32,7 +31,7 @@ internal sealed class PrefixSearch(
 
         // A tally that does not answer is asked again: a shorter prefix would break the promises of its chunk.
         RetryPolicy policy = new(rollup.Timetable.Consensus.AttestationDeadline(slot)) { RetriesExceptions = true };
-        await duties.RetryAsync(DutyKind.Publish, slot, policy, TryAsync, cancellationToken);
+        await scope.Runner.RetryAsync(DutyKind.Publish, slot, policy, TryAsync, cancellationToken);
         return found;
 
         async Task<bool> TryAsync(int attempt) =>
@@ -44,8 +43,8 @@ internal sealed class PrefixSearch(
     {
         foreach (CheckpointHeader prefix in prefixes)
         {
-            ChunkSnapshot? tally =
-                await chunkTallies.Pull(slot, prefix.Chunks - 1).Within(options.CallTimeout, time, cancellationToken);
+            ChunkSnapshot? tally = await chunkTallies.Pull(slot, prefix.Chunks - 1)
+                .Within(options.CallTimeout, scope.Time, cancellationToken);
 
             // The proposer signs one publication, and pays for bad attestations in it.
             if (tally?.Prefix is { } certificate && certificate.Statement == PrefixKinds.StatementOf(prefix)

@@ -44,10 +44,7 @@ internal sealed partial class ProposerDuty(
     RollupSettings rollup,
     PipelineOptions options,
     LocalReplica replica,
-    DutyRunner duties,
-    TimeProvider time,
-    ILogger logger,
-    CancellationToken stopped)
+    DutyScope scope)
     : IFlashblockPublisher, IDutyOwner, IProposer
 {
     /// <summary>Longer than the time between two questions of a client that polls.</summary>
@@ -86,15 +83,15 @@ internal sealed partial class ProposerDuty(
     /// For a while after a transaction empty chunks keep the pace. Where the chain may rest they do so for those who
     /// look for its next block. They also do for a transaction that waits for the base fee: only blocks lower it.
     /// </summary>
-    private DateTimeOffset? NewestTransactionAt => replica.Node.AwaitsLowerBaseFee ? time.GetUtcNow()
-        : options.LongestRest > TimeSpan.Zero && time.GetUtcNow() - sync.AwaitedAt > Attention
+    private DateTimeOffset? NewestTransactionAt => replica.Node.AwaitsLowerBaseFee ? scope.Now
+        : options.LongestRest > TimeSpan.Zero && scope.Now - sync.AwaitedAt > Attention
             ? DateTimeOffset.MinValue : follower.NewestTransactionAt;
 
     /// <summary>A slot has one, also if it is resumed by a process with another setting.</summary>
     private Address FeeRecipient =>
         _chunks.Count > 0 ? _chunks[0].Header.Block.FeeRecipient : options.FeeRecipient ?? self;
 
-    public bool IsEnded => _ended.IsCancellationRequested || stopped.IsCancellationRequested;
+    public bool IsEnded => _ended.IsCancellationRequested || scope.Stopped.IsCancellationRequested;
 
     private DateTimeOffset ReceiveDeadline => rollup.Timetable.Consensus.ReceiveDeadline(Slot);
 
@@ -149,7 +146,7 @@ internal sealed partial class ProposerDuty(
     /// <inheritdoc/>
     public async ValueTask<Signature?> SignAsync(FlashblockPayload payload, CancellationToken cancellationToken)
     {
-        using Activity? span = duties.Trace(DutyKind.Sign, Slot);
+        using Activity? span = scope.Runner.Trace(DutyKind.Sign, Slot);
 
         // The turns of a silo that dies are never run: who waits for one must still come to an end.
         LedgerOutcome outcome = await InTurn(() => SignInTime(payload)).WaitAsync(cancellationToken);
@@ -168,10 +165,10 @@ internal sealed partial class ProposerDuty(
     private async Task StartAsync()
     {
         await handover.TakeOverAsync(Slot, self, ledger, _ended.Token);
-        if (options.LongestRest == TimeSpan.Zero || follower.NewestTransactionAt > time.GetUtcNow() - Attention)
+        if (options.LongestRest == TimeSpan.Zero || follower.NewestTransactionAt > scope.Now - Attention)
         {
             // A resting chain writes nothing. Its first flashblock takes the term, as it does if this fails.
-            duties.Start(DutyKind.Propose, Slot, () => ledger.TakeTermAsync(Slot), this);
+            scope.Runner.Start(DutyKind.Propose, Slot, () => ledger.TakeTermAsync(Slot), this);
         }
 
         if (await replica.Node.FindResumptionAsync(Slot, self) is { } found)
@@ -203,7 +200,7 @@ internal sealed partial class ProposerDuty(
 
     private void Resume(SlotResumption found)
     {
-        LogResumed(logger, Slot, found.Chunks.Length, found.IsChunkOpen);
+        LogResumed(scope.Logger, Slot, found.Chunks.Length, found.IsChunkOpen);
         (_parent, _parentCheckpoint) = (found.Block, found.Checkpoint);
         _chunks.AddRange(found.Chunks);
         _hasChunks = _chunks.Count > 0;
@@ -254,13 +251,13 @@ internal sealed partial class ProposerDuty(
     {
         if (!_ended.IsCancellationRequested)
         {
-            duties.Post(_turns, DutyKind.Propose, Slot, turn, this);
+            scope.Runner.Post(_turns, DutyKind.Propose, Slot, turn, this);
         }
     }
 
     /// <summary>Starts a duty. The machine hears of its exception, with the effect that it was for.</summary>
     private void Run(DutyKind kind, ProposerEffect? effect, Func<Task> work) =>
-        duties.Start(kind, Slot, work, this, () => Apply(new ProposerInput.Faulted(effect)));
+        scope.Runner.Start(kind, Slot, work, this, () => Apply(new ProposerInput.Faulted(effect)));
 
     private Task<T> InTurn<T>(Func<Task<T>> turn) =>
         Unwrap(Task.Factory.StartNew(turn, CancellationToken.None, TaskCreationOptions.DenyChildAttach, _turns));
@@ -273,7 +270,7 @@ internal sealed partial class ProposerDuty(
         }
 
         ProposerState before = _machine.State;
-        foreach (ProposerEffect effect in _machine.Apply(input, time.GetUtcNow()))
+        foreach (ProposerEffect effect in _machine.Apply(input, scope.Now))
         {
             Do(effect);
         }
@@ -299,14 +296,14 @@ internal sealed partial class ProposerDuty(
                 break;
             case ProposerEffect.BroadcastChunk broadcast:
                 // Also when the validator goes on in another silo, which may lack the chunk.
-                Run(DutyKind.Broadcast, effect, () => messages.Send(broadcast.Proposal, stopped));
+                Run(DutyKind.Broadcast, effect, () => messages.Send(broadcast.Proposal, scope.Stopped));
                 break;
             case ProposerEffect.StoreCheckpoint store:
                 Run(DutyKind.Store, effect, () => Store(store.Proposal));
                 break;
             case ProposerEffect.SendCheckpoint send:
                 _proposed = send.Proposal.Header;
-                Run(DutyKind.Broadcast, effect, () => messages.Send(send.Proposal, stopped));
+                Run(DutyKind.Broadcast, effect, () => messages.Send(send.Proposal, scope.Stopped));
                 break;
             case ProposerEffect.RequestPublish publish:
                 Run(DutyKind.Publish, effect, () => Publish(publish));
@@ -323,7 +320,7 @@ internal sealed partial class ProposerDuty(
             case ProposerEffect.Abandon abandon:
                 if (!_mayRest || abandon.Reason != AbandonReason.NoChunks)
                 {
-                    LogAbandoned(logger, Slot, abandon.Reason);
+                    LogAbandoned(scope.Logger, Slot, abandon.Reason);
                 }
 
                 residents.Leave(this);
@@ -335,18 +332,18 @@ internal sealed partial class ProposerDuty(
 
     private async Task Wake(DateTimeOffset at)
     {
-        if (_wake is { } set && set <= at && set > time.GetUtcNow())
+        if (_wake is { } set && set <= at && set > scope.Now)
         {
             // The earlier tick asks again.
             return;
         }
 
         _wake = at;
-        TimeSpan wait = at - time.GetUtcNow();
+        TimeSpan wait = at - scope.Now;
         if (wait > TimeSpan.Zero)
         {
             // Timers count whole milliseconds, and cut off the rest.
-            await Task.Delay(wait + TimeSpan.FromMilliseconds(1), time, _ended.Token);
+            await Task.Delay(wait + TimeSpan.FromMilliseconds(1), scope.Time, _ended.Token);
         }
 
         if (_wake == at)
@@ -397,11 +394,11 @@ internal sealed partial class ProposerDuty(
             default:
                 if (outcome is BuildOutcome.StorageFailed failed)
                 {
-                    duties.Failures.Report(DutyKind.Build, Slot, failed.Message);
+                    scope.Runner.Failures.Report(DutyKind.Build, Slot, failed.Message);
                 }
                 else if (outcome is not BuildOutcome.Stopped)
                 {
-                    LogNotBuilt(logger, Slot, build.Index, outcome.ToString());
+                    LogNotBuilt(scope.Logger, Slot, build.Index, outcome.ToString());
                 }
 
                 // Only a successor can have shown this activation's flashblock before it did.
@@ -425,10 +422,11 @@ internal sealed partial class ProposerDuty(
             signed.Signature) : new ProposerInput.SigningRefused());
 
     private Task<LedgerOutcome> SignInTime(Statement statement) => Reported(ledger.SignBefore(
-        duties, ReceiveDeadline, statement.Duty, rollup.Domains.MessageOf(statement), cancellationToken: _ended.Token));
+        scope.Runner, ReceiveDeadline, statement.Duty, rollup.Domains.MessageOf(statement),
+        cancellationToken: _ended.Token));
 
     private Task<LedgerOutcome> SignInTime(FlashblockPayload flashblock) =>
-        Reported(ledger.SignBefore(duties, ReceiveDeadline, flashblock, _ended.Token));
+        Reported(ledger.SignBefore(scope.Runner, ReceiveDeadline, flashblock, _ended.Token));
 
     private async Task<LedgerOutcome> Reported(Task<LedgerOutcome> signing)
     {
@@ -436,7 +434,7 @@ internal sealed partial class ProposerDuty(
         IsTakenOver |= outcome is LedgerOutcome.Refused { IsTakenOver: true };
         if (outcome is LedgerOutcome.Failed failed && !IsEnded)
         {
-            duties.Failures.Report(DutyKind.Sign, Slot, failed.Message);
+            scope.Runner.Failures.Report(DutyKind.Sign, Slot, failed.Message);
         }
 
         return outcome;
@@ -488,7 +486,7 @@ internal sealed partial class ProposerDuty(
         }
     }
 
-    private void ReportNotStored(string reason) => duties.Failures.Report(
+    private void ReportNotStored(string reason) => scope.Runner.Failures.Report(
         DutyKind.Store, Slot, $"a signed message could not be stored and does not go out: {reason}");
 
     /// <summary>Follows L1 until it is clear what it has before the slot.</summary>
@@ -496,7 +494,7 @@ internal sealed partial class ProposerDuty(
     {
         // The machine has the deadline: it leaves the state when the time is over.
         RetryPolicy policy = new(DateTimeOffset.MaxValue) { Pause = options.ResendAfter };
-        await duties.RetryAsync(DutyKind.Propose, Slot, policy, TryAsync, _ended.Token);
+        await scope.Runner.RetryAsync(DutyKind.Propose, Slot, policy, TryAsync, _ended.Token);
 
         async Task<bool> TryAsync(int attempt)
         {
@@ -505,7 +503,7 @@ internal sealed partial class ProposerDuty(
                 return true;
             }
 
-            if (await l1.FindStanding(_proposed!, _parentCheckpoint, time.GetUtcNow()) is not { } standing)
+            if (await l1.FindStanding(_proposed!, _parentCheckpoint, scope.Now) is not { } standing)
             {
                 return false;
             }
@@ -519,7 +517,7 @@ internal sealed partial class ProposerDuty(
     {
         if (await prefixSearch.FindAsync(find.Prefixes, IsWanted, _ended.Token) is { } found && IsWanted())
         {
-            LogPrefix(logger, Slot, found.Header.Chunks);
+            LogPrefix(scope.Logger, Slot, found.Header.Chunks);
             Apply(found);
         }
 

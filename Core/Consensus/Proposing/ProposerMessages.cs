@@ -20,9 +20,7 @@ internal sealed partial class ProposerMessages(
     PipelineOptions options,
     IChunkTallies chunkTallies,
     ISlotTallies slotTallies,
-    DutyRunner duties,
-    TimeProvider time,
-    ILogger logger)
+    DutyScope scope)
 {
     internal void Send(Flashblock flashblock) => gossip.Announce(flashblock);
 
@@ -61,18 +59,18 @@ internal sealed partial class ProposerMessages(
     {
         DateTimeOffset deadline = rollup.Timetable.Consensus.ReceiveDeadline(slot);
         RetryPolicy policy = new(deadline, DeadlineCheck.AfterEachFailure) { RetriesExceptions = true };
-        await duties.RetryAsync(DutyKind.Broadcast, slot, policy, TryAsync, cancellationToken);
+        await scope.Runner.RetryAsync(DutyKind.Broadcast, slot, policy, TryAsync, cancellationToken);
 
         async Task<bool> TryAsync(int attempt)
         {
             cancellationToken.ThrowIfCancellationRequested();
-            Delivery reply = await send(attempt).Within(options.CallTimeout, time, cancellationToken);
+            Delivery reply = await send(attempt).Within(options.CallTimeout, scope.Time, cancellationToken);
             if (reply.IsHere)
             {
                 return true;
             }
 
-            LogNotTaken(logger, slot, reply.Outcome, reply.Reason);
+            LogNotTaken(scope.Logger, slot, reply.Outcome, reply.Reason);
             return !reply.MayRetry;
         }
     }

@@ -21,8 +21,7 @@ internal sealed class SlotPublication(
     LocalReplica replica,
     IChunkTallies chunkTallies,
     ISlotTallies slotTallies,
-    DutyRunner duties,
-    TimeProvider time)
+    DutyScope scope)
 {
     /// <summary>Publishes the slot, where that is possible in time.</summary>
     /// <param name="publish">What the proposer's machine asks for.</param>
@@ -31,24 +30,24 @@ internal sealed class SlotPublication(
     internal async Task SendAsync(
         ProposerEffect.RequestPublish publish, List<ChunkProposal> chunks, CancellationToken cancellationToken)
     {
-        if (publish.Expires - time.GetUtcNow() > options.Stagger * 4)
+        if (publish.Expires - scope.Now > options.Stagger * 4)
         {
-            await Task.Delay(options.Stagger, time, cancellationToken);
+            await Task.Delay(options.Stagger, scope.Time, cancellationToken);
         }
 
         // The slot's tally keeps the certificate that lock votes name. A prefix gets no votes.
         CheckpointCertificate? certificate = publish.Certificate.Attestation.IsPrefix() ? publish.Certificate : null;
         RetryPolicy policy = new(publish.Expires) { RetriesExceptions = true };
-        if (!await duties.RetryAsync(DutyKind.Publish, slot, policy, TryAsync, cancellationToken))
+        if (!await scope.Runner.RetryAsync(DutyKind.Publish, slot, policy, TryAsync, cancellationToken))
         {
-            duties.Failures.Report(
+            scope.Runner.Failures.Report(
                 DutyKind.Publish, slot, "its transactions or certificate were not found in time");
         }
 
         async Task<bool> TryAsync(int attempt)
         {
             certificate ??= await slotTallies.Keep(slot, publish.Certificate)
-                .Within(options.CallTimeout, time, cancellationToken);
+                .Within(options.CallTimeout, scope.Time, cancellationToken);
             if (!await Complete(publish.Header, chunks, cancellationToken)
                 || certificate?.CheckpointHash != publish.Header.Hash)
             {
@@ -63,7 +62,7 @@ internal sealed class SlotPublication(
                 cancellationToken);
             if (!isQueued)
             {
-                duties.Failures.Report(DutyKind.Publish, slot, "the checkpoint was not queued for L1");
+                scope.Runner.Failures.Report(DutyKind.Publish, slot, "the checkpoint was not queued for L1");
             }
 
             return true;
@@ -79,8 +78,8 @@ internal sealed class SlotPublication(
     {
         while ((uint)chunks.Count < header.Chunks)
         {
-            ChunkSnapshot? view =
-                await chunkTallies.Pull(slot, (uint)chunks.Count).Within(options.CallTimeout, time, cancellationToken);
+            ChunkSnapshot? view = await chunkTallies.Pull(slot, (uint)chunks.Count)
+                .Within(options.CallTimeout, scope.Time, cancellationToken);
             if (view is not { Proposals: [var first, ..] })
             {
                 return false;
@@ -95,7 +94,8 @@ internal sealed class SlotPublication(
             chunks[i] = replica.Node.View.Complete(chunks[i]);
             if (chunks[i].Bodies is null)
             {
-                chunks[i] = await chunkTallies.CompleteAsync(chunks[i], options.CallTimeout, time, cancellationToken);
+                chunks[i] =
+                    await chunkTallies.CompleteAsync(chunks[i], options.CallTimeout, scope.Time, cancellationToken);
                 isComplete &= chunks[i].Bodies is not null;
             }
         }

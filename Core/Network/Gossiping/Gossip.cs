@@ -12,7 +12,7 @@ namespace Cloud.Network.Gossiping;
 
 /// <summary>Floods signed messages: each is verified, pooled, and relayed once. Thread-safe.</summary>
 internal sealed class Gossip(
-    PeerRouter router, GossipPool pool, GossipRules rules, PeerMetrics metrics, DutyRunner duties, TimeProvider time)
+    PeerRouter router, GossipPool pool, GossipRules rules, PeerMetrics metrics, DutyScope scope)
     : IEvidenceListener
 {
     // What a useless message costs its sender, in messages: it may have taken two signature recoveries.
@@ -26,7 +26,7 @@ internal sealed class Gossip(
     {
         if (GossipRules.Travels(evidence))
         {
-            duties.Start(DutyKind.Evidence, null, () => PublishAsync([evidence]));
+            scope.Runner.Start(DutyKind.Evidence, null, () => PublishAsync([evidence]));
         }
     }
 
@@ -119,7 +119,7 @@ internal sealed class Gossip(
                 relayed.Add(wire);
                 if (valid.Key.Topic != GossipTopic.Evidence)
                 {
-                    _heard[valid.Key.Signer] = time.GetUtcNow();
+                    _heard[valid.Key.Signer] = scope.Now;
                 }
             }
             else

@@ -8,12 +8,7 @@ namespace Cloud.Network.Gossiping;
 
 /// <summary>Signs and sends notes. No two of them are a fault, so slashing protection records none.</summary>
 internal sealed class NoteSigner(
-    Gossip gossip,
-    GossipPool pool,
-    IValidatorKeys keys,
-    RollupSettings rollup,
-    DutyFailures failures,
-    CancellationToken stopped)
+    Gossip gossip, GossipPool pool, IValidatorKeys keys, RollupSettings rollup, DutyScope scope)
 {
     /// <summary>Whether this installation has the key, and no note of it is at the position yet.</summary>
     internal bool IsDue(GossipKey position) => keys.Find(position.Signer) is not null && !pool.Has(position);
@@ -40,12 +35,12 @@ internal sealed class NoteSigner(
         {
             note = note with
             {
-                Signature = await keys.Find(position.Signer)!.SignAsync(default, note.ToMessage(), stopped),
+                Signature = await keys.Find(position.Signer)!.SignAsync(default, note.ToMessage(), scope.Stopped),
             };
         }
-        catch (Exception exception) when (!stopped.IsCancellationRequested)
+        catch (Exception exception) when (!scope.Stopped.IsCancellationRequested)
         {
-            failures.Report(DutyKind.Notify, position.Slot, exception);
+            scope.Runner.Failures.Report(DutyKind.Notify, position.Slot, exception);
             return;
         }
 

@@ -12,8 +12,7 @@ using Cloud.Replica.Node;
 namespace Cloud.Network.Gossiping;
 
 /// <summary>Floods transactions with their terms. A node relays only what its mempool has. Thread-safe.</summary>
-internal sealed class TransactionRelay(
-    PeerRouter router, LocalReplica replica, DutyRunner duties, TimeProvider time, CancellationToken stopped)
+internal sealed class TransactionRelay(PeerRouter router, LocalReplica replica, DutyScope scope)
     : IFeedSender
 {
     private const int MaxSeen = 100_000;
@@ -34,7 +33,7 @@ internal sealed class TransactionRelay(
     private readonly Lock _gate = new();
     private HashSet<Hash256> _seen = [];
     private HashSet<Hash256> _seenBefore = [];
-    private long _rotatedAt = time.GetTimestamp();
+    private long _rotatedAt = scope.Time.GetTimestamp();
 
     /// <summary>Sends transactions that were submitted here.</summary>
     public void Publish(FeedTopic topic, params ImmutableArray<byte[]> messages)
@@ -59,7 +58,7 @@ internal sealed class TransactionRelay(
                 continue;
             }
 
-            Task done = duties.RunAsync(DutyKind.Import, null, () => SubmitAsync(peer, fresh, mayWait: true));
+            Task done = scope.Runner.RunAsync(DutyKind.Import, null, () => SubmitAsync(peer, fresh, mayWait: true));
 
             // The other silos' frames come concurrently, and their own links have paced them.
             if (!peer.IsSilos)
@@ -104,7 +103,7 @@ internal sealed class TransactionRelay(
         router.Broadcast(FrameKind.Transactions, relayed, peer);
         if (early.Count > 0)
         {
-            await Task.Delay(AnchorWait, time, stopped);
+            await scope.DelayAsync(AnchorWait);
             await SubmitAsync(peer, early, mayWait: false);
         }
     }
@@ -118,10 +117,10 @@ internal sealed class TransactionRelay(
         Hash256[] hashes = [.. messages.Select(static message => Keccak256.Hash(message))];
         lock (_gate)
         {
-            TimeSpan age = time.GetElapsedTime(_rotatedAt);
+            TimeSpan age = scope.Time.GetElapsedTime(_rotatedAt);
             if (age >= Generation || _seen.Count >= MaxSeen)
             {
-                (_seenBefore, _seen, _rotatedAt) = (age < Generation * 2 ? _seen : [], [], time.GetTimestamp());
+                (_seenBefore, _seen, _rotatedAt) = (age < Generation * 2 ? _seen : [], [], scope.Time.GetTimestamp());
             }
 
             return [.. messages.Where((_, i) => !_seenBefore.Contains(hashes[i]) && _seen.Add(hashes[i]))];

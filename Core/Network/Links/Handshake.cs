@@ -11,23 +11,17 @@ namespace Cloud.Network.Links;
 
 /// <summary>Makes and checks the first two frames of a link. Thread-safe.</summary>
 internal sealed class Handshake(
-    RollupSettings rollup,
-    PeerOptions options,
-    IValidatorKeys keys,
-    ICommittees committees,
-    DutyFailures failures,
-    TimeProvider time,
-    CancellationToken stopped)
+    RollupSettings rollup, PeerOptions options, IValidatorKeys keys, ICommittees committees, DutyScope scope)
 {
     internal const ulong Version = 1;
     internal const int NonceLength = 32;
 
     // Anybody can connect, and a remote signer charges for each signature.
-    private readonly TokenBucket _signatures = new(rate: 4, capacity: 128, time);
+    private readonly TokenBucket _signatures = new(rate: 4, capacity: 128, scope.Time);
 
     internal PeerFrame Hello(byte[] nonce) => new(
         FrameKind.Hello,
-        [Version, rollup.Context.ChainId, (ulong)time.GetUtcNow().ToUnixTimeMilliseconds()],
+        [Version, rollup.Context.ChainId, (ulong)scope.Now.ToUnixTimeMilliseconds()],
         [Address.AsSpan(rollup.Context.Rollup).ToArray(), options.Genesis.ToArray(), nonce]);
 
     /// <summary>Why a peer's first frame is refused; null if its last item is its nonce.</summary>
@@ -56,7 +50,7 @@ internal sealed class Handshake(
                 PeerFault.OtherRollup, Invariant($"The peer has chain {chainId} at {address}, genesis {genesis}."));
         }
 
-        double skew = Math.Abs((double)clock - time.GetUtcNow().ToUnixTimeMilliseconds()) / 1000;
+        double skew = Math.Abs((double)clock - scope.Now.ToUnixTimeMilliseconds()) / 1000;
         double limit = options.MaxClockSkew.TotalSeconds;
         return skew > limit
             ? Refusals.Of(PeerFault.ClockSkew, Invariant($"The clocks differ by {skew:F1} s; the limit is {limit} s."))
@@ -70,15 +64,15 @@ internal sealed class Handshake(
         {
             if (await ChooseKeyAsync(isDialer) is { } key && (isDialer || _signatures.TryTake(1)))
             {
-                Signature signature = await key.SignAsync(default, MessageOf(isDialer, own, other), stopped);
+                Signature signature = await key.SignAsync(default, MessageOf(isDialer, own, other), scope.Stopped);
                 return (new(FrameKind.Proof, [], [Address.AsSpan(key.Address).ToArray(), signature.ToArray()]),
                     key.Address);
             }
         }
-        catch (Exception exception) when (!stopped.IsCancellationRequested)
+        catch (Exception exception) when (!scope.Stopped.IsCancellationRequested)
         {
             // A node whose signer is down must still hear the others.
-            failures.Report(DutyKind.Request, null, exception);
+            scope.Runner.Failures.Report(DutyKind.Request, null, exception);
         }
 
         return (new(FrameKind.Proof, [], []), null);
@@ -129,7 +123,7 @@ internal sealed class Handshake(
     private async ValueTask<bool> IsRegisteredAsync(Address key)
     {
         // A validator that has exited still serves in the committees that were drawn before.
-        ulong slot = rollup.Timetable.Consensus.BuildingSlotAt(time.GetUtcNow()) ?? 0;
+        ulong slot = rollup.Timetable.Consensus.BuildingSlotAt(scope.Now) ?? 0;
         ulong epoch = (ulong)rollup.Committees.SlotsPerEpoch;
         foreach (ulong near in (ulong[])[slot, slot - Math.Min(slot, epoch), slot + epoch])
         {
@@ -139,6 +133,6 @@ internal sealed class Handshake(
             }
         }
 
-        return options.IsRegistered is { } isRegistered && await isRegistered(key, stopped);
+        return options.IsRegistered is { } isRegistered && await isRegistered(key, scope.Stopped);
     }
 }

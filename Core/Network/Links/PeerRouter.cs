@@ -9,13 +9,7 @@ namespace Cloud.Network.Links;
 
 /// <summary>The links of one process: who is admitted, and who gets a frame. Thread-safe.</summary>
 internal sealed partial class PeerRouter(
-    Handshake handshake,
-    PeerOptions options,
-    PeerMetrics metrics,
-    DutyRunner duties,
-    TimeProvider time,
-    ILogger logger,
-    CancellationToken stopped) : IPeerRouter
+    Handshake handshake, PeerOptions options, PeerMetrics metrics, DutyScope scope) : IPeerRouter
 {
     // A node whose links have just broken keeps its messages, for the peers that come back.
     private static readonly TimeSpan Linger = TimeSpan.FromMinutes(10);
@@ -60,8 +54,8 @@ internal sealed partial class PeerRouter(
 
     public IPeerSession Attach(IPeerLink link)
     {
-        PeerSession session = new(link, this, handshake, options, metrics, duties, time);
-        if (_handler is not { } handler || stopped.IsCancellationRequested)
+        PeerSession session = new(link, this, handshake, options, metrics, scope);
+        if (_handler is not { } handler || scope.Stopped.IsCancellationRequested)
         {
             session.Refuse(PeerFault.NotRunning, "The node is starting or stopping.");
             return session;
@@ -90,7 +84,7 @@ internal sealed partial class PeerRouter(
     /// <param name="silos">Reaches the other silos; null outside a cluster.</param>
     internal void Start(IFrameHandler handler, IFeedSender? silos)
     {
-        _silos = silos is null ? null : new(new SiloLink(silos), this, handshake, options, metrics, duties, time);
+        _silos = silos is null ? null : new(new SiloLink(silos), this, handshake, options, metrics, scope);
         _handler = handler;
     }
 
@@ -108,7 +102,7 @@ internal sealed partial class PeerRouter(
 
     internal void OnSilosLinked()
     {
-        long now = time.GetUtcNow().UtcTicks;
+        long now = scope.Now.UtcTicks;
         Volatile.Write(ref _silosLinkedAt, now);
         Volatile.Write(ref _linkedAt, now);
         Handler.OnActive();
@@ -176,7 +170,7 @@ internal sealed partial class PeerRouter(
             _established = Array.FindAll(_sessions, static other => other.IsEstablished);
         }
 
-        LogConnected(logger, peer.Link.Name, peer.Member);
+        LogConnected(scope.Logger, peer.Link.Name, peer.Member);
         Handler.OnEstablished(peer);
     }
 
@@ -184,7 +178,7 @@ internal sealed partial class PeerRouter(
     {
         if (peer.IsEstablished)
         {
-            Volatile.Write(ref _linkedAt, time.GetUtcNow().UtcTicks);
+            Volatile.Write(ref _linkedAt, scope.Now.UtcTicks);
         }
 
         lock (_gate)
@@ -195,7 +189,7 @@ internal sealed partial class PeerRouter(
 
         if (refusal is null)
         {
-            LogLost(logger, peer.IsTrusted ? LogLevel.Information : LogLevel.Debug, peer.Link.Name);
+            LogLost(scope.Logger, peer.IsTrusted ? LogLevel.Information : LogLevel.Debug, peer.Link.Name);
             return;
         }
 
@@ -208,10 +202,10 @@ internal sealed partial class PeerRouter(
 
         // Strangers must not be able to fill the log.
         LogLevel level = peer.IsTrusted && refusal.Fault != PeerFault.NotRunning ? LogLevel.Warning : LogLevel.Debug;
-        LogRefused(logger, level, peer.Link.Name, refusal);
+        LogRefused(scope.Logger, level, peer.Link.Name, refusal);
     }
 
-    private bool IsWithin(long ticks, TimeSpan span) => ticks > 0 && time.GetUtcNow().UtcTicks - ticks < span.Ticks;
+    private bool IsWithin(long ticks, TimeSpan span) => ticks > 0 && scope.Now.UtcTicks - ticks < span.Ticks;
 
     [LoggerMessage(40, LogLevel.Information, "Connected to the peer {Peer}, with the validator key {Member}")]
     private static partial void LogConnected(ILogger logger, string peer, Address? member);

@@ -13,8 +13,7 @@ internal sealed class PeerSession(
     Handshake handshake,
     PeerOptions options,
     PeerMetrics metrics,
-    DutyRunner duties,
-    TimeProvider time) : IPeerSession
+    DutyScope scope) : IPeerSession
 {
     // Relayed gossip and relayed transactions may each use a third of the budget that the peer gives this node.
     private const int RelayShares = 3;
@@ -24,7 +23,7 @@ internal sealed class PeerSession(
     private Address? _ownKey;
     private volatile bool _isEstablished;
     private int _isClosed;
-    private long _heardAt = time.GetTimestamp();
+    private long _heardAt = scope.Time.GetTimestamp();
 
     public int MaxFrameBytes => IsEstablished ? PeerFrame.MaxBytes : PeerFrame.MaxHandshakeBytes;
 
@@ -46,14 +45,14 @@ internal sealed class PeerSession(
 
     internal bool IsTrusted => Member is not null || link.IsDialed;
 
-    internal PeerBudget Budget { get; private set; } = new(options, link.IsDialed, time);
+    internal PeerBudget Budget { get; private set; } = new(options, link.IsDialed, scope.Time);
 
     internal DateTimeOffset Since { get; private set; }
 
     /// <summary>Time since its last frame, or since its start while it shakes hands.</summary>
-    internal TimeSpan Silence => time.GetElapsedTime(Volatile.Read(ref _heardAt));
+    internal TimeSpan Silence => scope.Time.GetElapsedTime(Volatile.Read(ref _heardAt));
 
-    internal RoundTrips RoundTrips { get; } = new(time);
+    internal RoundTrips RoundTrips { get; } = new(scope.Time);
 
     /// <summary>Its newest status; null before the first.</summary>
     internal PeerStatus? Status { get; set; }
@@ -83,7 +82,7 @@ internal sealed class PeerSession(
         else if (TryCharge(1))
         {
             PeerFrame? decoded = PeerFrame.Decode(frame.Span);
-            await duties.RunAsync(DutyKind.Import, null, () => HandleAsync(decoded));
+            await scope.Runner.RunAsync(DutyKind.Import, null, () => HandleAsync(decoded));
         }
     }
 
@@ -172,7 +171,7 @@ internal sealed class PeerSession(
         }
         else if (IsEstablished)
         {
-            Volatile.Write(ref _heardAt, time.GetTimestamp());
+            Volatile.Write(ref _heardAt, scope.Time.GetTimestamp());
             await router.Handler.HandleAsync(this, frame);
         }
         else if (await (_peerNonce is null ? OnHelloAsync(frame) : OnProofAsync(frame, _peerNonce)) is { } refusal)
@@ -217,9 +216,9 @@ internal sealed class PeerSession(
         }
 
         bool isTrustedThere = _ownKey is not null || !link.IsDialed;
-        _relayed = (new PeerBudget(options, isTrustedThere, time), new PeerBudget(options, isTrustedThere, time));
-        (Budget, Since) = (new PeerBudget(options, IsTrusted, time), time.GetUtcNow());
-        Volatile.Write(ref _heardAt, time.GetTimestamp());
+        _relayed = (new(options, isTrustedThere, scope.Time), new(options, isTrustedThere, scope.Time));
+        (Budget, Since) = (new PeerBudget(options, IsTrusted, scope.Time), scope.Now);
+        Volatile.Write(ref _heardAt, scope.Time.GetTimestamp());
         _isEstablished = true;
         router.OnEstablished(this);
         return null;

@@ -25,8 +25,7 @@ internal sealed class GossipDelivery(
     IChunkTallies chunkTallies,
     ISlotTallies slotTallies,
     ISlasher slasher,
-    DutyRunner duties,
-    TimeProvider time)
+    DutyScope scope)
 {
     /// <summary>Delivers new, verified messages.</summary>
     /// <param name="items">The messages of one frame.</param>
@@ -43,12 +42,12 @@ internal sealed class GossipDelivery(
         foreach (IGrouping<(GossipKey Key, Hash256?), GossipItem> position in items.GroupBy(static item =>
             (item.Key with { Signer = default }, item.Message is ChunkAttestation ? (Hash256?)null : item.Subject)))
         {
-            duties.Start(DutyKind.Import, position.Key.Key.Slot, () => ToTallies([.. position]));
+            scope.Runner.Start(DutyKind.Import, position.Key.Key.Slot, () => ToTallies([.. position]));
         }
     }
 
     private bool IsTimely(ulong slot) =>
-        time.GetUtcNow() <= rollup.Timetable.Consensus.ReceiveDeadline(slot) + ConsensusTimetable.ClockTolerance;
+        scope.Now <= rollup.Timetable.Consensus.ReceiveDeadline(slot) + ConsensusTimetable.ClockTolerance;
 
     private void ToProcess(GossipItem item)
     {
@@ -57,13 +56,14 @@ internal sealed class GossipDelivery(
         {
             case Flashblock flashblock:
                 Validity signed = new Validity.Accepted(flashblock.Payload.Producer);
-                duties.Start(DutyKind.Import, slot, () => replica.Node.FlashblockArrivedAsync(new(flashblock, signed)));
+                scope.Runner.Start(
+                    DutyKind.Import, slot, () => replica.Node.FlashblockArrivedAsync(new(flashblock, signed)));
                 break;
             case ChunkProposal chunk when IsTimely(slot):
-                duties.Start(DutyKind.Import, slot, () => receiver.TakeChunks([chunk.Encode()]));
+                scope.Runner.Start(DutyKind.Import, slot, () => receiver.TakeChunks([chunk.Encode()]));
                 break;
             case CheckpointProposal checkpoint when IsTimely(slot):
-                duties.Start(DutyKind.Import, slot, () => receiver.TakeCheckpoints([checkpoint.Encode()]));
+                scope.Runner.Start(DutyKind.Import, slot, () => receiver.TakeCheckpoints([checkpoint.Encode()]));
                 break;
             case ChunkCertificate certificate:
                 receiver.Certified(certificate);
@@ -75,10 +75,11 @@ internal sealed class GossipDelivery(
                 receiver.Locked(held);
                 break;
             case CertifiedBatch { Certificate: var certificate, Batch: var batch }:
-                duties.Start(DutyKind.Batch, slot, () => receiver.TakeBatch([certificate.Encode(), batch.Encode()]));
+                scope.Runner.Start(
+                    DutyKind.Batch, slot, () => receiver.TakeBatch([certificate.Encode(), batch.Encode()]));
                 break;
             case PeerNote request when item.Key.Topic == GossipTopic.BatchRequest:
-                duties.Start(DutyKind.Request, slot, () => batchVotes.AnswerAsync(request, item.Key.Signer));
+                scope.Runner.Start(DutyKind.Request, slot, () => batchVotes.AnswerAsync(request, item.Key.Signer));
                 break;
             default:
                 break;

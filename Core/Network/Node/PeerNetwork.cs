@@ -18,7 +18,6 @@ using Cloud.Replica.Chains;
 using Cloud.Replica.Views;
 using Cloud.Settlement.Alarms;
 using Cloud.Settlement.L1Events;
-using Microsoft.Extensions.Logging;
 
 namespace Cloud.Network.Node;
 
@@ -32,8 +31,7 @@ internal sealed class PeerNetwork : IFrameHandler
     private readonly PeerOptions _options;
     private readonly LocalReplica _replica;
     private readonly SiloTurns _turns;
-    private readonly DutyRunner _duties;
-    private readonly TimeProvider _time;
+    private readonly DutyScope _scope;
     private readonly PullClient _client;
     private readonly PullServer _server;
     private readonly PeerPulls _pulls;
@@ -60,42 +58,40 @@ internal sealed class PeerNetwork : IFrameHandler
         ICommittees committees,
         IL1 l1,
         SiloTurns turns,
-        DutyRunner duties,
         AlarmRegistry alarms,
         Meter? meter,
-        TimeProvider time,
-        ILogger logger)
+        DutyScope scope)
     {
-        (_options, _replica, _turns, _duties, _time) = (options, replica, turns, duties, time);
-        CancellationToken stopped = turns.Stopped;
-        Requests requests = new(pipeline.CallTimeout, duties.Failures, time, stopped);
+        (_options, _replica, _turns, _scope) = (options, replica, turns, scope);
+        TimeProvider time = scope.Time;
+        Requests requests = new(pipeline.CallTimeout, scope);
         PeerMetrics metrics = new(meter);
-        Handshake handshake = new(rollup, options, keys, committees, duties.Failures, time, stopped);
-        Router = new PeerRouter(handshake, options, metrics, duties, time, logger, stopped);
+        Handshake handshake = new(rollup, options, keys, committees, scope);
+        Router = new PeerRouter(handshake, options, metrics, scope);
         Pool = new GossipPool(time);
         metrics.Observe(Router, () => Pool.Count);
 
         NoteRules noteRules = new(rollup, committees, time);
         GossipRules rules = new(rollup, committees, noteRules, Pool, time);
-        Gossip = new Gossip(Router, Pool, rules, metrics, duties, time);
-        NoteSigner notes = new(Gossip, Pool, keys, rollup, duties.Failures, stopped);
+        Gossip = new Gossip(Router, Pool, rules, metrics, scope);
+        NoteSigner notes = new(Gossip, Pool, keys, rollup, scope);
         _contact = new PeerContact(options, rollup, keys, committees, time);
         _sync = new PeerSync(Router, Pool, _contact, options, replica, time);
 
         // Only a lock that names its blobs takes a checkpoint to L1 without any signature of its proposer.
         _closesSlots = rollup is { LocksNameBlobs: true, Batches: null };
         _closer = new SlotCloser(Router, Pool, _contact, rollup, replica, own.SlotTallies, requests, time);
-        _client = new PullClient(Router, pipeline, time, stopped);
-        _server = new PullServer(Router, Pool, rules, replica, own.Blobs, time, stopped);
-        PeerPulls pulls = _pulls = new(_client, rules, own.Blobs, stopped);
+        _client = new PullClient(Router, pipeline, scope);
+        _server = new PullServer(Router, Pool, rules, replica, own.Blobs, scope);
+        PeerPulls pulls = _pulls = new(_client, rules, own.Blobs, scope.Stopped);
 
         _timeouts = new SlotTimeouts(
             Pool, notes, Gossip, _closer, keys, rollup, replica, committees, own.SlotTallies, requests, time);
-        CertificateChoice choice = new(Router, Pool, noteRules, notes, rollup, committees, time, stopped);
+        CertificateChoice choice = new(Router, Pool, noteRules, notes, rollup, committees, scope);
         BatchVotes = new PeerBatchVotes(
-            own.BatchSigners, Router, Pool, notes, keys, rollup, replica, committees, time, stopped);
+            own.BatchSigners, Router, Pool, notes, keys, rollup, replica, committees, scope);
         Validators = new PeerValidators(
-            own.Validators, Router, Pool, notes, keys, rollup, pipeline, committees, requests, stopped);
+            own.Validators, Router, Pool, notes, keys, rollup, pipeline, committees, requests, scope.Stopped);
         ChunkTallies = new PeerChunkTallies(own.ChunkTallies, Router, Gossip, Pool, pulls, rollup, committees, time);
         LateVotes lateVotes = new(Pool, _contact, rollup.Timetable.Consensus, time);
         SlotTallies = new PeerSlotTallies(
@@ -103,17 +99,17 @@ internal sealed class PeerNetwork : IFrameHandler
             committees);
         Archive = new PeerArchive(own.Archive, Router, pulls);
 
-        _relay = new TransactionRelay(Router, replica, duties, time, stopped);
+        _relay = new TransactionRelay(Router, replica, scope);
         PipelineOptions resending = pipeline.ResendTransactionsAfter > ShortestResend
             ? pipeline
             : pipeline with { ResendTransactionsAfter = ShortestResend };
-        Transactions = new TransactionGossip(_relay, resending, replica, Validators, duties, time);
-        LockPacker packer = new(l1, replica, ChunkTallies, pipeline, time, logger, stopped);
+        Transactions = new TransactionGossip(_relay, resending, replica, Validators, scope);
+        LockPacker packer = new(l1, replica, ChunkTallies, pipeline, scope);
         _keeper = new LockedDataKeeper(packer, choice, pulls, replica, own.Blobs);
         _alarms = new PeerAlarms(Router, Gossip, keys, rollup, options, committees, alarms, time);
         _newDelivery = (receiver, handover) => new GossipDelivery(
-            receiver, handover, Pool, BatchVotes, rollup, replica, own.ChunkTallies, own.SlotTallies, own.Slasher, duties,
-            time);
+            receiver, handover, Pool, BatchVotes, rollup, replica, own.ChunkTallies, own.SlotTallies, own.Slasher,
+            scope);
     }
 
     internal PeerRouter Router { get; }
@@ -184,7 +180,8 @@ internal sealed class PeerNetwork : IFrameHandler
             case { Kind: FrameKind.Status } when _sync.OnStatus(peer, frame):
                 break;
             case { Kind: FrameKind.Request } when PeerRequest.Read(frame) is { } request:
-                _duties.Start(DutyKind.Request, null, () => _server.AnswerAsync(peer, frame.Numbers[0], request));
+                _scope.Runner.Start(
+                    DutyKind.Request, null, () => _server.AnswerAsync(peer, frame.Numbers[0], request));
                 break;
             case { Kind: FrameKind.Answer, Numbers: [var id] }:
                 _client.OnAnswer(peer, id, frame.Items);
@@ -211,7 +208,7 @@ internal sealed class PeerNetwork : IFrameHandler
         while (true)
         {
             await step();
-            await Task.Delay(_options.SyncInterval, _time, cancellationToken);
+            await Task.Delay(_options.SyncInterval, _scope.Time, cancellationToken);
         }
     }
 
@@ -260,7 +257,7 @@ internal sealed class PeerNetwork : IFrameHandler
         if (Router.IsActive)
         {
             await PullNewestLocksAsync();
-            await _keeper.KeepAsync(_turns.Stopped);
+            await _keeper.KeepAsync(_scope.Stopped);
         }
     }
 

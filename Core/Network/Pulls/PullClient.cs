@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using System.Collections.Immutable;
 using System.Security.Cryptography;
+using Cloud.Duties;
 using Cloud.Grains.Hosting;
 using Cloud.Network.Gossiping;
 using Cloud.Network.Links;
@@ -9,8 +10,7 @@ using Cloud.Protocol.Validation;
 namespace Cloud.Network.Pulls;
 
 /// <summary>Asks several peers, so that one which is silent or lies decides nothing. Thread-safe.</summary>
-internal sealed class PullClient(
-    PeerRouter router, PipelineOptions options, TimeProvider time, CancellationToken stopped)
+internal sealed class PullClient(PeerRouter router, PipelineOptions options, DutyScope scope)
 {
     private const int MaxAsked = 8;
 
@@ -32,7 +32,7 @@ internal sealed class PullClient(
     internal async Task<bool> AskAsync(PeerRequest request, Func<ImmutableArray<byte[]>, ValueTask<AnswerUse>> take)
     {
         ulong id = (ulong)Interlocked.Increment(ref _lastId);
-        Call call = _calls[id] = new Call(new Signal(time));
+        Call call = _calls[id] = new Call(new Signal(scope.Time));
         try
         {
             return await AskAsync(call, request, request.ToFrame(id).Encode(), take);
@@ -61,7 +61,7 @@ internal sealed class PullClient(
         TimeSpan stagger = request.IsBulky ? limit / 4 : TimeSpan.Zero;
         Queue<PeerSession> left = new(ChoosePeers());
         List<PeerSession> waiting = [];
-        long start = time.GetTimestamp();
+        long start = scope.Time.GetTimestamp();
         TimeSpan nextAt = TimeSpan.Zero;
 
         // Anybody can connect and stay silent, so only members and dialed peers get all the time.
@@ -85,11 +85,11 @@ internal sealed class PullClient(
                 }
             }
 
-            TimeSpan elapsed = time.GetElapsedTime(start);
+            TimeSpan elapsed = scope.Time.GetElapsedTime(start);
             bool isAwaited = waiting.Exists(peer => IsResponsive(peer) && (peer.IsTrusted || elapsed < graceEnd));
             if (elapsed >= limit)
             {
-                waiting.ForEach(peer => peer.MissedAt = time.GetTimestamp());
+                waiting.ForEach(peer => peer.MissedAt = scope.Time.GetTimestamp());
                 return isAnswered;
             }
 
@@ -111,13 +111,13 @@ internal sealed class PullClient(
             {
                 TimeSpan until = left.Count > 0 && nextAt < limit ? nextAt : limit;
                 until = elapsed < graceEnd && graceEnd < until ? graceEnd : until;
-                await call.Changed.WaitAsync(() => !call.Answers.IsEmpty, until - elapsed, stopped);
+                await call.Changed.WaitAsync(() => !call.Answers.IsEmpty, until - elapsed, scope.Stopped);
             }
         }
     }
 
     private bool IsResponsive(PeerSession peer) =>
-        !peer.IsClosed && (peer.MissedAt is not { } at || time.GetElapsedTime(at) > Distrust);
+        !peer.IsClosed && (peer.MissedAt is not { } at || scope.Time.GetElapsedTime(at) > Distrust);
 
     /// <summary>Members and dialed peers first, and each time beginning with another.</summary>
     private IEnumerable<PeerSession> ChoosePeers()

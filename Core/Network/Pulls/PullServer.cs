@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using Cloud.Consensus.Ports;
+using Cloud.Duties;
 using Cloud.Network.Gossiping;
 using Cloud.Network.Links;
 using Cloud.Network.Ports;
@@ -13,19 +14,13 @@ namespace Cloud.Network.Pulls;
 /// <summary>Answers pulls from the pool, the replica and the blob store. Thread-safe.</summary>
 /// <remarks>It asks no grain, because a stranger could then activate one for each slot that there ever was.</remarks>
 internal sealed class PullServer(
-    PeerRouter router,
-    GossipPool pool,
-    GossipRules rules,
-    LocalReplica replica,
-    IBlobShelf blobs,
-    TimeProvider time,
-    CancellationToken stopped)
+    PeerRouter router, GossipPool pool, GossipRules rules, LocalReplica replica, IBlobShelf blobs, DutyScope scope)
 {
     // In requests. A blob is read from the disk.
     private const int BlobCost = 8;
 
     // Requests of all followers together. Each gets a new budget of its own by dialing again.
-    private readonly TokenBucket _followers = new(rate: 1000, capacity: 2000, time);
+    private readonly TokenBucket _followers = new(rate: 1000, capacity: 2000, scope.Time);
 
     internal async Task AnswerAsync(PeerSession peer, ulong id, PeerRequest request)
     {
@@ -73,7 +68,7 @@ internal sealed class PullServer(
             { Kind: RequestKind.Bodies } => FindBodies(view, request).Select(static body => body.ToArray()),
             { Kind: RequestKind.Lock } => Encode([await replica.Node.FindLockAsync(slot)]),
             { Kind: RequestKind.Blob, Hashes: [var hash] } =>
-                await blobs.FindAsync(hash, stopped) is { } blob ? [blob.ToArray()] : [],
+                await blobs.FindAsync(hash, scope.Stopped) is { } blob ? [blob.ToArray()] : [],
             _ => [],
         };
     }

@@ -1,5 +1,6 @@
 using Cloud.Consensus.Ports;
 using Cloud.Consensus.Settings;
+using Cloud.Duties;
 using Cloud.Network.Gossiping;
 using Cloud.Network.Links;
 using Cloud.Protocol.Messages;
@@ -14,8 +15,7 @@ internal sealed class CertificateChoice(
     NoteSigner notes,
     RollupSettings rollup,
     ICommittees committees,
-    TimeProvider time,
-    CancellationToken stopped)
+    DutyScope scope)
 {
     /// <summary>A member has half a slot to vote. A silent proposer must leave it most of that.</summary>
     private TimeSpan Patience => rollup.Timetable.Consensus.Timing.Slot / 8;
@@ -33,14 +33,14 @@ internal sealed class CertificateChoice(
         await notes.PublishAsync(PositionOf(0), stored.Encode());
 
         // The chooser of a later round has nobody to wait for.
-        if (mayWait && !notes.IsDue(PositionOf(rules.RoundAt(slot, time.GetUtcNow()))))
+        if (mayWait && !notes.IsDue(PositionOf(rules.RoundAt(slot, scope.Now))))
         {
-            await pool.Notes.WaitAsync(() => pool.Find(GossipTopic.Choice, slot).Length > 0, Patience, stopped);
+            await pool.Notes.WaitAsync(() => pool.Find(GossipTopic.Choice, slot).Length > 0, Patience, scope.Stopped);
         }
 
         // A later chooser repeats the choice that it knows, so that those who have it need not pack again.
         CheckpointCertificate chosen = Find(slot) is { } known && known.Statement == stored.Statement ? known : stored;
-        await notes.PublishAsync(PositionOf(rules.RoundAt(slot, time.GetUtcNow())), chosen.Encode());
+        await notes.PublishAsync(PositionOf(rules.RoundAt(slot, scope.Now)), chosen.Encode());
         return chosen;
 
         GossipKey PositionOf(uint round) =>

@@ -1,6 +1,7 @@
 using Cloud.Consensus.Ports;
 using Cloud.Consensus.Settings;
 using Cloud.Consensus.Signing;
+using Cloud.Duties;
 using Cloud.Network.Gossiping;
 using Cloud.Network.Links;
 using Cloud.Network.Ports;
@@ -22,8 +23,7 @@ internal sealed class PeerBatchVotes(
     RollupSettings rollup,
     LocalReplica replica,
     ICommittees committees,
-    TimeProvider time,
-    CancellationToken stopped)
+    DutyScope scope)
 {
     // The others commit to up to six blobs first.
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(10);
@@ -47,7 +47,7 @@ internal sealed class PeerBatchVotes(
         }
 
         GossipKey position = answers with { Signer = member };
-        await pool.Notes.WaitAsync(() => pool.Has(position), Patience, stopped);
+        await pool.Notes.WaitAsync(() => pool.Has(position), Patience, scope.Stopped);
         return pool.At<PeerNote>(position) is [var note] ? NoteBodies.ReadBatchVote(note.Body)! : NoAnswer;
     }
 
@@ -78,7 +78,7 @@ internal sealed class PeerBatchVotes(
         lock (_gate)
         {
             // The poster asks all members at once. When it tries again, those that have refused get a new request.
-            DateTimeOffset now = time.GetUtcNow();
+            DateTimeOffset now = scope.Now;
             if (_newest is not { } known || known.Batch != batch || now - known.At > TimeSpan.FromMilliseconds(500))
             {
                 _newest = (batch, now, RequestAsync(batch, rollup.Timetable.Consensus.BuildingSlotAt(now) ?? 0));
