@@ -7,6 +7,7 @@ using Cloud.Duties;
 using Cloud.Protocol.Committees;
 using Cloud.Protocol.Messages;
 using Cloud.Protocol.Primitives;
+using Cloud.Replica.Node;
 using Cloud.Replica.Work;
 using Microsoft.Extensions.Logging;
 
@@ -18,7 +19,7 @@ internal sealed partial class CertificateBook(
     LockVoter locks,
     IWorkRunner work,
     RollupSettings rollup,
-    LocalReplica replica,
+    ILocal<IImportingReplica> replica,
     ICommittees committees,
     DutyScope scope)
 {

@@ -11,6 +11,7 @@ using Cloud.Protocol.Flashblocks;
 using Cloud.Protocol.Messages;
 using Cloud.Protocol.Primitives;
 using Cloud.Replica.Chains;
+using Cloud.Replica.Node;
 
 namespace Cloud.Consensus.Attesting;
 
@@ -24,7 +25,7 @@ internal sealed class FlashblockAttester(
     Residents residents,
     RollupSettings rollup,
     PipelineOptions options,
-    LocalReplica replica,
+    ILocal<IVotingReplica> replica,
     ISigningHost host,
     IChunkTallies chunkTallies,
     Requests requests,

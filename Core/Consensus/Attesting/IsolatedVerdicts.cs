@@ -5,12 +5,13 @@ using Cloud.Grains.Hosting;
 using Cloud.Protocol.Attesting;
 using Cloud.Protocol.Messages;
 using Cloud.Protocol.Primitives;
+using Cloud.Replica.Node;
 
 namespace Cloud.Consensus.Attesting;
 
 /// <summary>What each validator's own execution of a chunk gave, see <see cref="PipelineOptions.Isolated"/>.</summary>
 /// <remarks>Runs in the silo's turns.</remarks>
-internal sealed class IsolatedVerdicts(RollupSettings rollup, LocalReplica replica, CancellationToken stopped)
+internal sealed class IsolatedVerdicts(RollupSettings rollup, ILocal<IVotingReplica> replica, CancellationToken stopped)
 {
     private readonly Dictionary<(ulong Slot, Hash256 Chunk, Address Validator), Task<ChunkVerdict>> _verdicts = [];
 

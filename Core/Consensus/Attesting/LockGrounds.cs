@@ -10,6 +10,7 @@ using Cloud.Protocol.Locks;
 using Cloud.Protocol.Messages;
 using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Time;
+using Cloud.Replica.Node;
 
 namespace Cloud.Consensus.Attesting;
 
@@ -20,7 +21,7 @@ internal sealed class LockGrounds(
     CertificateBook certificates,
     LockVoter locks,
     RollupSettings rollup,
-    LocalReplica replica,
+    ILocal<IVotingReplica> replica,
     ICommittees committees,
     IValidators validators,
     ISlotTallies slotTallies,

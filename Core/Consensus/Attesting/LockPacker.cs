@@ -5,6 +5,7 @@ using Cloud.Duties;
 using Cloud.Grains.Hosting;
 using Cloud.Protocol.Locks;
 using Cloud.Protocol.Messages;
+using Cloud.Replica.Node;
 using Cloud.Settlement.L1Events;
 using Cloud.Settlement.Publishing;
 using Microsoft.Extensions.Logging;
@@ -14,7 +15,7 @@ namespace Cloud.Consensus.Attesting;
 /// <summary>Packs and stores the blobs that the local validators name in their lock votes.</summary>
 /// <remarks>They are the blobs that the proposer publishes: the same chunks, certificate and packer.</remarks>
 internal sealed partial class LockPacker(
-    IL1 l1, LocalReplica replica, IChunkTallies chunkTallies, PipelineOptions options, DutyScope scope)
+    IL1 l1, ILocal<IReplicaReader> replica, IChunkTallies chunkTallies, PipelineOptions options, DutyScope scope)
 {
     /// <summary>The blobs of a checkpoint; null while they cannot be packed.</summary>
     /// <param name="header">The checkpoint.</param>

@@ -10,6 +10,7 @@ using Cloud.Protocol.Locks;
 using Cloud.Protocol.Messages;
 using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Time;
+using Cloud.Replica.Node;
 using Cloud.Replica.Work;
 using Microsoft.Extensions.Logging;
 
@@ -24,7 +25,7 @@ internal sealed partial class LockVoter(
     LockPacker packer,
     IWorkRunner work,
     RollupSettings rollup,
-    LocalReplica replica,
+    ILocal<IVotingReplica> replica,
     ICommittees committees,
     ISlotTallies slotTallies,
     ISlasher slasher,

@@ -7,6 +7,7 @@ using Cloud.Protocol.Attesting;
 using Cloud.Protocol.Locks;
 using Cloud.Protocol.Messages;
 using Cloud.Protocol.Primitives;
+using Cloud.Replica.Node;
 
 namespace Cloud.Consensus.Attesting;
 
@@ -18,7 +19,7 @@ internal sealed class Member(
     LockGrounds grounds,
     RollupSettings rollup,
     PipelineOptions options,
-    LocalReplica replica,
+    ILocal<IVotingReplica> replica,
     ICommittees committees,
     DutyScope scope)
 {

@@ -28,7 +28,7 @@ internal sealed partial class SiloAttester(
     IWorkRunner work,
     RollupSettings rollup,
     PipelineOptions options,
-    LocalReplica replica,
+    ILocal<IVotingReplica> replica,
     ICommittees committees,
     IChunkTallies chunkTallies,
     ISlotTallies slotTallies,

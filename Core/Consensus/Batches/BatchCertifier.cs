@@ -7,6 +7,7 @@ using Cloud.Protocol.Batches;
 using Cloud.Protocol.Committees;
 using Cloud.Protocol.Messages;
 using Cloud.Protocol.Primitives;
+using Cloud.Replica.Node;
 using Microsoft.Extensions.Logging;
 
 namespace Cloud.Consensus.Batches;
@@ -16,7 +17,7 @@ internal sealed partial class BatchCertifier(
     SiloBatches batches,
     ISigningLedger ledger,
     RollupSettings rollup,
-    LocalReplica replica,
+    ILocal<IBuildingReplica> replica,
     IValidators validators,
     SiloTurns turns,
     Requests requests,

@@ -5,6 +5,7 @@ using Cloud.Duties;
 using Cloud.Protocol.Batches;
 using Cloud.Protocol.Messages;
 using Cloud.Protocol.Primitives;
+using Cloud.Replica.Node;
 using Cloud.Replica.Work;
 
 namespace Cloud.Consensus.Batches;
@@ -15,7 +16,7 @@ internal sealed class BatchIntake(
     ListChecker lists,
     IWorkRunner work,
     RollupSettings rollup,
-    LocalReplica replica,
+    ILocal<IVotingReplica> replica,
     ICommittees committees,
     IValidators validators,
     ISlasher slasher,

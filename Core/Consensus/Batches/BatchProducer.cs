@@ -7,6 +7,7 @@ using Cloud.Protocol.Batches;
 using Cloud.Protocol.Committees;
 using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Transactions;
+using Cloud.Replica.Node;
 
 namespace Cloud.Consensus.Batches;
 
@@ -23,7 +24,7 @@ internal sealed class BatchProducer(
     Address self,
     RollupSettings rollup,
     PipelineOptions options,
-    LocalReplica replica,
+    ILocal<IBuildingReplica> replica,
     ICommittees committees,
     DutyScope scope)
 {

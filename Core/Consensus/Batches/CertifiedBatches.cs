@@ -8,6 +8,7 @@ using Cloud.Grains.Hosting;
 using Cloud.Protocol.Batches;
 using Cloud.Protocol.Committees;
 using Cloud.Protocol.Primitives;
+using Cloud.Replica.Node;
 using Cloud.Replica.Work;
 using Microsoft.Extensions.Logging;
 
@@ -20,7 +21,7 @@ internal sealed partial class CertifiedBatches(
     IWorkRunner work,
     RollupSettings rollup,
     PipelineOptions options,
-    LocalReplica replica,
+    ILocal<IImportingReplica> replica,
     ICommittees committees,
     IValidators validators,
     Requests requests,

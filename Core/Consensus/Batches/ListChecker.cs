@@ -4,6 +4,7 @@ using Cloud.Consensus.Settings;
 using Cloud.Protocol.Batches;
 using Cloud.Protocol.Committees;
 using Cloud.Protocol.Time;
+using Cloud.Replica.Node;
 using Cloud.Replica.Work;
 
 namespace Cloud.Consensus.Batches;
@@ -13,7 +14,7 @@ internal sealed class ListChecker(
     BatchValidator validator,
     IWorkRunner work,
     RollupSettings rollup,
-    LocalReplica replica,
+    ILocal<IReplicaReader> replica,
     ICommittees committees,
     TimeProvider time)
 {

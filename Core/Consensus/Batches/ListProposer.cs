@@ -9,6 +9,7 @@ using Cloud.Grains.Hosting;
 using Cloud.Protocol.Batches;
 using Cloud.Protocol.Committees;
 using Cloud.Protocol.Primitives;
+using Cloud.Replica.Node;
 
 namespace Cloud.Consensus.Batches;
 
@@ -24,7 +25,7 @@ internal sealed class ListProposer(
     ISigningLedger ledger,
     RollupSettings rollup,
     PipelineOptions options,
-    LocalReplica replica,
+    ILocal<IBuildingReplica> replica,
     ICommittees committees,
     IValidators validators,
     SiloTurns turns,

@@ -6,6 +6,7 @@ using Cloud.Grains.Hosting;
 using Cloud.Protocol.Batches;
 using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Validation;
+using Cloud.Replica.Node;
 
 namespace Cloud.Consensus.Batches;
 
@@ -19,7 +20,7 @@ internal sealed class SiloBatches(
     CertifiedBatches certified,
     RollupSettings rollup,
     PipelineOptions options,
-    LocalReplica replica,
+    ILocal<IReplicaReader> replica,
     ICommittees committees,
     DutyScope scope)
 {

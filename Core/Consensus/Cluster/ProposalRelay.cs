@@ -6,6 +6,7 @@ using Cloud.Grains.Hosting;
 using Cloud.Protocol.Batches;
 using Cloud.Protocol.Flashblocks;
 using Cloud.Protocol.Messages;
+using Cloud.Replica.Node;
 
 namespace Cloud.Consensus.Cluster;
 
@@ -17,7 +18,7 @@ internal sealed class ProposalRelay(
     FlashblockCopies copies,
     RollupSettings rollup,
     PipelineOptions options,
-    LocalReplica replica,
+    ILocal<IReplicaReader> replica,
     DutyRunner duties)
 {
     // Two slots' flashblocks can meet here. A wrong answer then only moves the time of a batch.

@@ -5,6 +5,7 @@ using Cloud.Duties;
 using Cloud.Protocol.Flashblocks;
 using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Validation;
+using Cloud.Replica.Node;
 using Microsoft.Extensions.Logging;
 
 namespace Cloud.Consensus.Cluster;
@@ -19,7 +20,7 @@ internal sealed partial class SlotTakeover(
     Address self,
     ulong slot,
     RollupSettings rollup,
-    LocalReplica replica,
+    ILocal<IImportingReplica> replica,
     FlashblockCopies copies,
     DutyScope scope)
 {

@@ -8,6 +8,7 @@ using Cloud.Grains.Hosting;
 using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Transactions;
 using Cloud.Replica.Events;
+using Cloud.Replica.Node;
 
 namespace Cloud.Consensus.Cluster;
 
@@ -19,7 +20,11 @@ namespace Cloud.Consensus.Cluster;
 /// With certified batches they go to their producer alone the first time, and to nobody once they are stored.
 /// </remarks>
 internal sealed class TransactionGossip(
-    IFeedSender streams, PipelineOptions options, LocalReplica replica, IValidators validators, DutyScope scope)
+    IFeedSender streams,
+    PipelineOptions options,
+    ILocal<IReplicaReader> replica,
+    IValidators validators,
+    DutyScope scope)
 {
     private const int ResentPerSender = 32;
 

@@ -7,6 +7,7 @@ using Cloud.Execution.Pool;
 using Cloud.Protocol.Crypto;
 using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Rlp;
+using Cloud.Replica.Node;
 
 namespace Cloud.Consensus.Feed;
 
@@ -55,7 +56,7 @@ internal static class AnchoredTransaction
     }
 
     /// <summary>Whether a message says more than the flashblocks do: it has terms, or waits in the pool.</summary>
-    internal static bool IsNeeded(LocalReplica replica, byte[] message) =>
+    internal static bool IsNeeded(ILocal<IReplicaReader> replica, byte[] message) =>
         message is [Mark or ConditionsMark, ..]
         || replica.Node.Pool.Status(Keccak256.Hash(message)) is PoolStatus.Queued or PoolStatus.Pending;
 
@@ -63,7 +64,7 @@ internal static class AnchoredTransaction
     /// They are in the pool, in this order, when this returns. Nobody waits until each is durable here too: whoever
     /// accepted them has them on disk.
     /// </summary>
-    internal static void Submit(LocalReplica replica, DutyRunner duties, ImmutableArray<byte[]> messages)
+    internal static void Submit(ILocal<IImportingReplica> replica, DutyRunner duties, ImmutableArray<byte[]> messages)
     {
         foreach (byte[] message in messages)
         {

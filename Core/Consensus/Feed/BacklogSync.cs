@@ -7,6 +7,7 @@ using Cloud.Grains.Hosting;
 using Cloud.Protocol.Locks;
 using Cloud.Protocol.Time;
 using Cloud.Replica.Chain;
+using Cloud.Replica.Node;
 using Cloud.Replica.Views;
 
 namespace Cloud.Consensus.Feed;
@@ -17,7 +18,7 @@ internal sealed class BacklogSync(
     LockVoter locks,
     RollupSettings rollup,
     PipelineOptions options,
-    LocalReplica replica,
+    ILocal<IImportingReplica> replica,
     ICommittees committees,
     ISlotTallies slotTallies,
     Requests requests,

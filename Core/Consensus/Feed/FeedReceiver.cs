@@ -13,6 +13,7 @@ using Cloud.Protocol.Locks;
 using Cloud.Protocol.Messages;
 using Cloud.Protocol.Tallies;
 using Cloud.Protocol.Validation;
+using Cloud.Replica.Node;
 using Microsoft.Extensions.Logging;
 
 namespace Cloud.Consensus.Feed;
@@ -28,7 +29,7 @@ internal sealed partial class FeedReceiver(
     CertifiedBatches? batches,
     RollupSettings rollup,
     PipelineOptions options,
-    LocalReplica replica,
+    ILocal<IImportingReplica> replica,
     ICommittees committees,
     SiloTurns turns,
     DutyScope scope)

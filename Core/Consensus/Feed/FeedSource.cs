@@ -16,7 +16,7 @@ namespace Cloud.Consensus.Feed;
 /// <summary>Pulls from chunk grains, and what is on L1 from there.</summary>
 internal sealed class FeedSource(
     IL1 l1,
-    LocalReplica replica,
+    ILocal<IReplicaReader> replica,
     RollupSettings rollup,
     ICommittees committees,
     IChunkTallies chunkTallies,

@@ -11,7 +11,7 @@ using Cloud.Settlement.L1Events;
 namespace Cloud.Consensus.Feed;
 
 /// <summary>Feeds the silo's replica from L1.</summary>
-internal sealed class L1Follower(Residents residents, IL1 l1, RollupSettings rollup, LocalReplica replica)
+internal sealed class L1Follower(Residents residents, IL1 l1, RollupSettings rollup, ILocal<IImportingReplica> replica)
 {
     private DateTimeOffset? _time;
 

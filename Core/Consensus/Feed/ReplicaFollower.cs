@@ -5,6 +5,7 @@ using Cloud.Consensus.Ports;
 using Cloud.Duties;
 using Cloud.Grains.Hosting;
 using Cloud.Replica.Events;
+using Cloud.Replica.Node;
 
 namespace Cloud.Consensus.Feed;
 
@@ -15,7 +16,7 @@ internal sealed class ReplicaFollower(
     IGossip gossip,
     SiloBatches? batches,
     PipelineOptions options,
-    LocalReplica replica,
+    ILocal<IReplicaReader> replica,
     IArchive archive,
     ISlasher slasher,
     DutyScope scope)

@@ -12,6 +12,7 @@ using Cloud.Protocol.Messages;
 using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Time;
 using Cloud.Protocol.Validation;
+using Cloud.Replica.Node;
 
 namespace Cloud.Consensus.Feed;
 
@@ -26,7 +27,7 @@ internal sealed class SlotHeartbeat(
     IMembership membership,
     RollupSettings rollup,
     PipelineOptions options,
-    LocalReplica replica,
+    ILocal<IReplicaReader> replica,
     ICommittees committees,
     IValidators validators,
     ISlotTallies slotTallies,

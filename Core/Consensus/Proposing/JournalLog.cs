@@ -2,6 +2,7 @@ using Cloud.Consensus.Ports;
 using Cloud.Consensus.Signing;
 using Cloud.Protocol.Flashblocks;
 using Cloud.Protocol.Primitives;
+using Cloud.Replica.Node;
 
 namespace Cloud.Consensus.Proposing;
 
@@ -10,7 +11,7 @@ namespace Cloud.Consensus.Proposing;
 /// Appending is the replica's own step: it refuses a second flashblock at a position, and journals the first before
 /// its signature leaves the process.
 /// </remarks>
-internal sealed class JournalLog(LocalReplica replica, Address key, ulong slot) : IFlashblockLog
+internal sealed class JournalLog(ILocal<IBuildingReplica> replica, Address key, ulong slot) : IFlashblockLog
 {
     private static readonly Task<LedgerOutcome.Refused?> LeftToReplica = Task.FromResult<LedgerOutcome.Refused?>(null);
 

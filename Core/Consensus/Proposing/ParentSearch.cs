@@ -13,7 +13,7 @@ namespace Cloud.Consensus.Proposing;
 /// its way.
 /// </summary>
 internal sealed partial class ParentSearch(
-    ulong slot, RollupSettings rollup, LocalReplica replica, TimeProvider time, ILogger logger)
+    ulong slot, RollupSettings rollup, ILocal<IBuildingReplica> replica, TimeProvider time, ILogger logger)
 {
     private static readonly TimeSpan Poll = TimeSpan.FromMilliseconds(20);
 

@@ -43,7 +43,7 @@ internal sealed partial class ProposerDuty(
     L1Follower l1,
     RollupSettings rollup,
     PipelineOptions options,
-    LocalReplica replica,
+    ILocal<IBuildingReplica> replica,
     DutyScope scope)
     : IFlashblockPublisher, IDutyOwner, IProposer
 {

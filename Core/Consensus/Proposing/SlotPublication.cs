@@ -7,6 +7,7 @@ using Cloud.Duties;
 using Cloud.Grains.Hosting;
 using Cloud.Protocol.Messages;
 using Cloud.Protocol.Proposing;
+using Cloud.Replica.Node;
 using Cloud.Settlement.Publishing;
 
 namespace Cloud.Consensus.Proposing;
@@ -18,7 +19,7 @@ internal sealed class SlotPublication(
     ulong slot,
     RollupSettings rollup,
     PipelineOptions options,
-    LocalReplica replica,
+    ILocal<IReplicaReader> replica,
     IChunkTallies chunkTallies,
     ISlotTallies slotTallies,
     DutyScope scope)

@@ -2,6 +2,7 @@ using System.Buffers.Binary;
 using System.Collections.Immutable;
 using Cloud.Consensus.Ports;
 using Cloud.Network.Links;
+using Cloud.Replica.Node;
 using Cloud.Replica.Views;
 
 namespace Cloud.Network.Gossiping;
@@ -13,7 +14,7 @@ internal sealed class PeerSync(
     GossipPool pool,
     PeerContact contact,
     PeerOptions options,
-    LocalReplica replica,
+    ILocal<IReplicaReader> replica,
     TimeProvider time)
 {
     private const int MaxIds = 65_536;

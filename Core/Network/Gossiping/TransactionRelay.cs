@@ -12,7 +12,7 @@ using Cloud.Replica.Node;
 namespace Cloud.Network.Gossiping;
 
 /// <summary>Floods transactions with their terms. A node relays only what its mempool has. Thread-safe.</summary>
-internal sealed class TransactionRelay(PeerRouter router, LocalReplica replica, DutyScope scope)
+internal sealed class TransactionRelay(PeerRouter router, ILocal<IImportingReplica> replica, DutyScope scope)
     : IFeedSender
 {
     private const int MaxSeen = 100_000;

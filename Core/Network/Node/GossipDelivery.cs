@@ -10,6 +10,7 @@ using Cloud.Protocol.Messages;
 using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Time;
 using Cloud.Protocol.Validation;
+using Cloud.Replica.Node;
 
 namespace Cloud.Network.Node;
 
@@ -21,7 +22,7 @@ internal sealed class GossipDelivery(
     GossipPool pool,
     PeerBatchVotes batchVotes,
     RollupSettings rollup,
-    LocalReplica replica,
+    ILocal<IImportingReplica> replica,
     IChunkTallies chunkTallies,
     ISlotTallies slotTallies,
     ISlasher slasher,

@@ -7,6 +7,7 @@ using Cloud.Protocol.Flashblocks;
 using Cloud.Protocol.Messages;
 using Cloud.Protocol.Primitives;
 using Cloud.Replica.Events;
+using Cloud.Replica.Node;
 
 namespace Cloud.Network.Node;
 
@@ -22,7 +23,7 @@ internal sealed class PeerTransport(
     IFeedSender? silos,
     Func<FeedReceiver> receiver,
     PeerNetwork network,
-    LocalReplica replica,
+    ILocal<IReplicaReader> replica,
     TimeProvider time) : IGossip, ISyncStatus
 {
     // Under load this bounds the frames of transactions: a peer closes a link that sends too many.

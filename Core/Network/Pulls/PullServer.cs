@@ -7,6 +7,7 @@ using Cloud.Network.Ports;
 using Cloud.Protocol.Locks;
 using Cloud.Protocol.Messages;
 using Cloud.Protocol.Primitives;
+using Cloud.Replica.Node;
 using Cloud.Replica.Views;
 
 namespace Cloud.Network.Pulls;
@@ -14,7 +15,12 @@ namespace Cloud.Network.Pulls;
 /// <summary>Answers pulls from the pool, the replica and the blob store. Thread-safe.</summary>
 /// <remarks>It asks no grain, because a stranger could then activate one for each slot that there ever was.</remarks>
 internal sealed class PullServer(
-    PeerRouter router, GossipPool pool, GossipRules rules, LocalReplica replica, IBlobShelf blobs, DutyScope scope)
+    PeerRouter router,
+    GossipPool pool,
+    GossipRules rules,
+    ILocal<IReplicaReader> replica,
+    IBlobShelf blobs,
+    DutyScope scope)
 {
     // In requests. A blob is read from the disk.
     private const int BlobCost = 8;

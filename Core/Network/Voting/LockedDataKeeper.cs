@@ -4,6 +4,7 @@ using Cloud.Network.Ports;
 using Cloud.Network.Pulls;
 using Cloud.Protocol.Locks;
 using Cloud.Protocol.Primitives;
+using Cloud.Replica.Node;
 using Cloud.Replica.Views;
 
 namespace Cloud.Network.Voting;
@@ -11,7 +12,7 @@ namespace Cloud.Network.Voting;
 /// <summary>Stores the blobs of each lock, so that this node can post it when the others are gone.</summary>
 /// <remarks>A follower has packed none, and a member may have packed another certificate. Not thread-safe.</remarks>
 internal sealed class LockedDataKeeper(
-    LockPacker packer, CertificateChoice choice, PeerPulls pulls, LocalReplica replica, IBlobShelf shelf)
+    LockPacker packer, CertificateChoice choice, PeerPulls pulls, ILocal<IReplicaReader> replica, IBlobShelf shelf)
 {
     private readonly HashSet<Hash256> _kept = [];
     private readonly HashSet<Hash256> _packed = [];

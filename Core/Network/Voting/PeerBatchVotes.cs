@@ -8,6 +8,7 @@ using Cloud.Network.Ports;
 using Cloud.Protocol.Locks;
 using Cloud.Protocol.Messages;
 using Cloud.Protocol.Primitives;
+using Cloud.Replica.Node;
 using Cloud.Settlement.LatePublishing;
 
 namespace Cloud.Network.Voting;
@@ -21,7 +22,7 @@ internal sealed class PeerBatchVotes(
     NoteSigner notes,
     IValidatorKeys keys,
     RollupSettings rollup,
-    LocalReplica replica,
+    ILocal<IReplicaReader> replica,
     ICommittees committees,
     DutyScope scope)
 {

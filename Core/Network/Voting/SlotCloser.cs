@@ -4,6 +4,7 @@ using Cloud.Consensus.Settings;
 using Cloud.Network.Gossiping;
 using Cloud.Network.Links;
 using Cloud.Protocol.Time;
+using Cloud.Replica.Node;
 
 namespace Cloud.Network.Voting;
 
@@ -17,7 +18,7 @@ internal sealed class SlotCloser(
     GossipPool pool,
     PeerContact contact,
     RollupSettings rollup,
-    LocalReplica replica,
+    ILocal<IBuildingReplica> replica,
     ISlotTallies slotTallies,
     Requests requests,
     TimeProvider time)

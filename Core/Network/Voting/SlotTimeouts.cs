@@ -6,6 +6,7 @@ using Cloud.Network.Gossiping;
 using Cloud.Protocol.Committees;
 using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Time;
+using Cloud.Replica.Node;
 
 namespace Cloud.Network.Voting;
 
@@ -21,7 +22,7 @@ internal sealed class SlotTimeouts(
     SlotCloser closer,
     IValidatorKeys keys,
     RollupSettings rollup,
-    LocalReplica replica,
+    ILocal<IReplicaReader> replica,
     ICommittees committees,
     ISlotTallies slotTallies,
     Requests requests,

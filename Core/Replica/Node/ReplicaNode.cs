@@ -31,7 +31,7 @@ namespace Cloud.Replica.Node;
 /// subscribers and callers learn what followed. So nothing is shown that a crash could take back, and waiting inputs share one flush.</para>
 /// <para>The journal holds the inputs that changed something, in order. Opening handles them again, on top of the stored blocks: the same head, the same statuses.</para>
 /// </remarks>
-public sealed partial class ReplicaNode : IAsyncDisposable
+public sealed partial class ReplicaNode : IBuildingReplica, IVotingReplica, IImportingReplica, IAsyncDisposable
 {
     private readonly DiskChainStorage? _ownStorage;
     private readonly Journal? _ownJournal;

@@ -1,0 +1,39 @@
+using Cloud.Protocol.Batches;
+using Cloud.Protocol.Messages;
+using Cloud.Protocol.Primitives;
+using Cloud.Protocol.Tallies;
+using Cloud.Replica.Chain;
+using Cloud.Replica.Chains;
+
+namespace Cloud.Replica.Node;
+
+/// <summary>What a proposer needs of a replica: a parent, a builder, and a place for what it has signed.</summary>
+internal interface IBuildingReplica : IReplicaReader
+{
+    BlockRules Rules { get; }
+
+    int WaitingDeposits { get; }
+
+    bool AwaitsLowerBaseFee { get; }
+
+    Task<bool> HasTermAsync(ulong slot, Address producer);
+
+    Task BeginTermAsync(ulong slot, Address producer);
+
+    Task<ParentChoice> ChooseParentAsync(ulong slot);
+
+    Task<SlotResumption?> FindResumptionAsync(ulong slot, Address producer);
+
+    Task<Hash256?> FindCheckpointAsync(Hash256 block);
+
+    Task<BuildOutcome> BuildAsync(
+        BuildRequest request, IFlashblockPublisher publisher, CancellationToken cancellationToken);
+
+    Task<AdoptOutcome> AdoptAsync(ChunkProposal proposal);
+
+    Task<ChainOutcome> CheckpointArrivedAsync(Validated<CheckpointProposal> proposal);
+
+    Task<CheckpointProposal?> CloseSlotAsync(ulong slot);
+
+    Task<BatchRefusal?> StoreBatchAsync(Batch batch);
+}

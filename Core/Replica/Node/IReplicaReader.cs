@@ -1,0 +1,43 @@
+using System.Collections.Immutable;
+using Cloud.Execution.Pool;
+using Cloud.Protocol.Flashblocks;
+using Cloud.Protocol.Locks;
+using Cloud.Protocol.Messages;
+using Cloud.Protocol.Primitives;
+using Cloud.Replica.Batches;
+using Cloud.Replica.Events;
+using Cloud.Replica.Views;
+
+namespace Cloud.Replica.Node;
+
+/// <summary>What every duty may read of a replica. <see cref="ReplicaNode"/> describes the members.</summary>
+internal interface IReplicaReader
+{
+    ReplicaOptions Options { get; }
+
+    ReplicaView View { get; }
+
+    ReplicaEvents Events { get; }
+
+    TransactionPool Pool { get; }
+
+    BatchStore? Batches { get; }
+
+    AcceptedLists? Lists { get; }
+
+    RunAheadGuard? RunAhead { get; }
+
+    CheckpointHeader? ReplaceablePrefix { get; }
+
+    ulong LockableFrom { get; }
+
+    ImmutableArray<Flashblock> FindFlashblocks(ulong slot, uint chunk);
+
+    ImmutableArray<Bytes> FindTransactions(ReadOnlySpan<Hash256> hashes);
+
+    Task<LockCertificate?> FindLockAsync(ulong slot);
+
+    Task<LapsedSlots> FindLapsedSlotsAsync();
+
+    Task<L1Tip> FindL1TipAsync();
+}
