@@ -279,6 +279,6 @@ public static class GatewayExtensions
                 services.GetRequiredService<Spans>()).All(),
             .. new SubscriptionMethods(services.GetRequiredService<SubscriptionHub>(), options).All(),
         ];
-        return new RpcMethodTable(methods.Select(seals.Guard).Select(standing.Guard));
+        return new RpcMethodTable(methods.Select(standing.Guard), seals.EnterAsync);
     }
 }

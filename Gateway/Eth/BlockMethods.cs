@@ -17,7 +17,7 @@ internal sealed class BlockMethods(ChainReader chain)
     public IEnumerable<RpcMethod> All() =>
     [
         new("eth_chainId", 0, call => Quantity(call, chain.Genesis.Chain.ChainId)),
-        new("eth_blockNumber", 0, GetNumber),
+        new("eth_blockNumber", 0, GetNumber) { BlockOf = static _ => BlockReference.Latest },
         new("eth_accounts", 0, GetAccounts),
         new("eth_pendingTransactions", 0, GetAccounts),
         new("eth_flashblocksEnabled", 0, call => Boolean(call, !chain.View.IsDegraded)),
@@ -61,7 +61,7 @@ internal sealed class BlockMethods(ChainReader chain)
     private ValueTask<RpcError?> GetNumber(RpcCall call)
     {
         chain.Node.NoteAwaited();
-        return Quantity(call, chain.View.Latest.Number);
+        return Quantity(call, call.Chain.View.Latest.Number);
     }
 
     private static ValueTask<RpcError?> GetAccounts(RpcCall call)
@@ -114,7 +114,7 @@ internal sealed class BlockMethods(ChainReader chain)
             return new(error);
         }
 
-        ReplicaView view = chain.View;
+        ReplicaView view = call.Chain.View;
         if ((isHeader ? ChainReader.FindHeader(view, reference) : ChainReader.FindBlock(view, reference)) is { } block)
         {
             write(block, call.Result);
@@ -215,7 +215,8 @@ internal sealed class BlockMethods(ChainReader chain)
             return new(error);
         }
 
-        if (chain.View.FindTransaction(in hash) is { } found)
+        // A receipt must not be newer than the state that the rest of its batch reads.
+        if (call.Chain.View.FindTransaction(in hash) is { } found)
         {
             BlockJson.WriteReceipt(call.Result, found.Block, found.Index);
         }
@@ -257,7 +258,7 @@ internal sealed class BlockMethods(ChainReader chain)
             return new(error);
         }
 
-        ReplicaView view = chain.View;
+        ReplicaView view = call.Chain.View;
         if ((isHeader ? ChainReader.FindHeader(view, reference) : ChainReader.FindBlock(view, reference)) is not { } block)
         {
             return new(ChainReader.BlockNotFound(view, reference));

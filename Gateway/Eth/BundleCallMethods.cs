@@ -30,7 +30,8 @@ internal sealed class BundleCallMethods(ChainReader chain, CallGate gate, RpcOpt
         {
             Cost = SimulateCost,
             Duration = RpcDuration.Call,
-            Awaits = static parameters => SealGate.NumberIn(parameters.Raw(0).Field("stateBlockNumber"u8)),
+            BlockOf = static parameters => SealGate.BlockIn(parameters.Raw(0).Field("stateBlockNumber"u8)),
+            ReadsState = true,
         },
     ];
 
@@ -128,7 +129,7 @@ internal sealed class BundleCallMethods(ChainReader chain, CallGate gate, RpcOpt
             return new(RpcError.Server(malformed.Reason.Message));
         }
 
-        if (FindSceneAfter(chain.View, reference, out Scene scene) is { } missing)
+        if (FindSceneAfter(call.Chain, reference, out Scene scene) is { } missing)
         {
             return new(missing);
         }
@@ -145,9 +146,10 @@ internal sealed class BundleCallMethods(ChainReader chain, CallGate gate, RpcOpt
     }
 
     /// <summary>The state after a block, in the block that follows it.</summary>
-    private RpcError? FindSceneAfter(ReplicaView view, BlockReference reference, out Scene scene)
+    private RpcError? FindSceneAfter(ChainMoment moment, BlockReference reference, out Scene scene)
     {
-        if (chain.FindScene(view, reference, out scene) is { } missing)
+        ReplicaView view = moment.View;
+        if (chain.FindScene(moment, reference, out scene) is { } missing)
         {
             return missing;
         }
@@ -159,7 +161,7 @@ internal sealed class BundleCallMethods(ChainReader chain, CallGate gate, RpcOpt
         }
 
         // On the newest state it runs where a bundle that is sent now would.
-        if (_scenes.Find(view, BlockReference.Pending, out Scene next) is { } unknown)
+        if (_scenes.Find(moment, BlockReference.Pending, out Scene next) is { } unknown)
         {
             return unknown;
         }

@@ -25,9 +25,9 @@ internal sealed class CallMethods(ChainReader chain, CallGate gate, RpcOptions o
     /// <returns>One for each name.</returns>
     public IEnumerable<RpcMethod> All() =>
     [
-        new("eth_call", 4, CallAsync) { Cost = CallCost, Duration = RpcDuration.Call, BlockAt = 1 },
-        new("eth_estimateGas", 4, EstimateAsync) { Cost = SearchCost, Duration = RpcDuration.Call, BlockAt = 1 },
-        new("eth_createAccessList", 3, CreateAccessListAsync) { Cost = SearchCost, Duration = RpcDuration.Call, BlockAt = 1 },
+        Method("eth_call", 4, CallCost, CallAsync),
+        Method("eth_estimateGas", 4, SearchCost, EstimateAsync),
+        Method("eth_createAccessList", 3, SearchCost, CreateAccessListAsync),
     ];
 
     /// <summary>Reads call, block and overrides, and finds the block.</summary>
@@ -63,7 +63,7 @@ internal sealed class CallMethods(ChainReader chain, CallGate gate, RpcOptions o
             return error;
         }
 
-        return scene is null && _scenes.Find(chain.View, reference, out scene) is { } missing
+        return scene is null && _scenes.Find(call.Chain, reference, out scene) is { } missing
             ? missing
             : Prepare(request, scene, stateOverrides, blockOverrides, out prepared);
     }
@@ -127,6 +127,9 @@ internal sealed class CallMethods(ChainReader chain, CallGate gate, RpcOptions o
         prepared = new PreparedCall(wanted, state, context, rules);
         return null;
     }
+
+    private static RpcMethod Method(string name, int parameters, int cost, RpcHandler handler) =>
+        new(name, parameters, handler) { Cost = cost, Duration = RpcDuration.Call, BlockAt = 1, ReadsState = true };
 
     /// <summary>A method whose standard is pending prepares a transaction, which cannot get into latest.</summary>
     private static BlockReference BlockOf(RpcParameters parameters, BlockReference standard) =>

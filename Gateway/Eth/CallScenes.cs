@@ -15,13 +15,14 @@ internal sealed class CallScenes(ChainReader chain)
     private volatile Opening? _opening;
 
     /// <summary>Finds the block and the state for a call.</summary>
-    /// <param name="view">The view to look in.</param>
+    /// <param name="moment">The chain.</param>
     /// <param name="reference">Which block. Pending is the one that a transaction sent now would get into.</param>
     /// <param name="scene">Both.</param>
     /// <returns>Why there is none, or null.</returns>
-    public RpcError? Find(ReplicaView view, BlockReference reference, out Scene scene)
+    public RpcError? Find(ChainMoment moment, BlockReference reference, out Scene scene)
     {
-        if (chain.FindScene(view, reference, out scene) is { } missing)
+        ReplicaView view = moment.View;
+        if (chain.FindScene(moment, reference, out scene) is { } missing)
         {
             return missing;
         }

@@ -28,7 +28,7 @@ internal sealed class ChainReader
     /// <summary>What a next block would be like.</summary>
     public BlockRules Rules => Node.Rules;
 
-    /// <summary>The chain at this moment.</summary>
+    /// <summary>The chain right now. What names a block reads <see cref="RpcCall.Chain"/> instead.</summary>
     public ReplicaView View => Node.View;
 
     /// <summary>Finds the block that a caller names.</summary>
@@ -69,13 +69,14 @@ internal sealed class ChainReader
     };
 
     /// <summary>Finds the state after the block that a caller names.</summary>
-    /// <param name="view">The view to look in.</param>
+    /// <param name="moment">The chain.</param>
     /// <param name="reference">Which block.</param>
     /// <param name="state">The state.</param>
     /// <returns>Why there is none, or null.</returns>
-    public static RpcError? FindState(ReplicaView view, BlockReference reference, out IStateReader state)
+    public static RpcError? FindState(ChainMoment moment, BlockReference reference, out IStateReader state)
     {
-        reference = LatestBlock.ForState(view, reference);
+        ReplicaView view = moment.View;
+        reference = moment.ForState(reference);
         IStateReader? found = reference is BlockReference.Tagged tagged ? view.FindState(TagOf(tagged.Tag)) : null;
         if (found is null && NumberOf(view, reference) is { } number && (reference is not BlockReference.ByNumber || number <= view.Latest.Number))
         {
@@ -92,20 +93,21 @@ internal sealed class ChainReader
     }
 
     /// <summary>Finds the block that a caller names, and the state after it, to run calls there.</summary>
-    /// <param name="view">The view to look in.</param>
+    /// <param name="moment">The chain.</param>
     /// <param name="reference">Which block.</param>
     /// <param name="scene">Both.</param>
     /// <returns>Why there is none, or null.</returns>
-    public RpcError? FindScene(ReplicaView view, BlockReference reference, out Scene scene)
+    public RpcError? FindScene(ChainMoment moment, BlockReference reference, out Scene scene)
     {
         scene = null!;
-        reference = LatestBlock.ForState(view, reference);
+        ReplicaView view = moment.View;
+        reference = moment.ForState(reference);
         if (FindHeader(view, reference) is not { } block)
         {
             return PrunedErrors.OfBlock(view, reference) ?? HeaderNotFound;
         }
 
-        RpcError? error = FindState(view, reference, out IStateReader state);
+        RpcError? error = FindState(moment, reference, out IStateReader state);
         scene = new Scene(block.Header, state, ContextOf(block.Header, view), Rules.Chain.RulesAt(block.Header.Timestamp));
         return error;
     }

@@ -119,7 +119,7 @@ internal sealed class FeeMethods(ChainReader chain, RpcOptions options)
             return new(error);
         }
 
-        ReplicaView view = chain.View;
+        ReplicaView view = call.Chain.View;
         if (ChainReader.NumberOf(view, reference) is not { } newest || newest > view.NumberOf(Replica.Views.BlockTag.Pending))
         {
             ulong requested = (reference as BlockReference.ByNumber)?.Number ?? 0;

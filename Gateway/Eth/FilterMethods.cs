@@ -37,12 +37,12 @@ internal sealed class FilterMethods(ChainReader chain, LogMethods logs, RpcOptio
         new("eth_newPendingTransactionFilter", 1, NewTransactionFilter),
         new("eth_uninstallFilter", 1, Uninstall),
         new("eth_getFilterChanges", 1, GetChanges) { Cost = PollCost, Duration = RpcDuration.Call },
-        new("eth_getFilterLogs", 1, GetLogs) { Cost = PollCost, Duration = RpcDuration.Call, Awaits = Awaited },
+        new("eth_getFilterLogs", 1, GetLogs) { Cost = PollCost, Duration = RpcDuration.Call, BlockOf = EndOf },
     ];
 
-    private ulong? Awaited(RpcParameters parameters) =>
+    private BlockReference? EndOf(RpcParameters parameters) =>
         RpcValues.Text(parameters.Raw(0)) is { } id && _filters.GetValueOrDefault(id)?.Logs is { } query
-            ? logs.Awaited(query)
+            ? SealGate.EndOf(query.From, query.To ?? BlockReference.Latest)
             : null;
 
     private ValueTask<RpcError?> NewTransactionFilter(RpcCall call)
@@ -126,7 +126,7 @@ internal sealed class FilterMethods(ChainReader chain, LogMethods logs, RpcOptio
         }
 
         filter.PolledAt = time.GetTimestamp();
-        return new(logs.Search(call.Result, query, call.Cancellation));
+        return new(logs.Search(call, query));
     }
 
     private ValueTask<RpcError?> GetChanges(RpcCall call)

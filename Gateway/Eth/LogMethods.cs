@@ -8,35 +8,22 @@ using Cloud.Replica.Views;
 namespace Cloud.Gateway.Eth;
 
 /// <summary>eth_getLogs.</summary>
-/// <param name="chain">The chain.</param>
 /// <param name="options">Bounds.</param>
-internal sealed class LogMethods(ChainReader chain, RpcOptions options)
+internal sealed class LogMethods(RpcOptions options)
 {
     private const int LogCost = 20;
 
     /// <summary>The methods.</summary>
     /// <returns>One for each name.</returns>
-    public IEnumerable<RpcMethod> All() => [new("eth_getLogs", 1, GetLogs) { Cost = LogCost, Duration = RpcDuration.Call, BlockAt = 0, Awaits = Awaited }];
-
-    /// <summary>
-    /// The block that a search up to the latest one has to wait for: where logs that it looks for are in a block under construction, somebody may have their receipt, and would miss them.
-    /// </summary>
-    /// <param name="query">The search.</param>
-    /// <returns>Its height; null for none.</returns>
-    public ulong? Awaited(LogQuery query) => query.Block is null && query.From != BlockReference.Pending
-        && (query.To ?? BlockReference.Latest) == BlockReference.Latest
-            ? LatestBlock.Awaited(chain.View, block => query.Filter.MayMatch(block.Header.LogsBloom)
-                && block.Receipts.Any(receipt => receipt.Logs.Any(query.Filter.Matches)))
-            : null;
+    public IEnumerable<RpcMethod> All() => [new("eth_getLogs", 1, GetLogs) { Cost = LogCost, Duration = RpcDuration.Call, BlockAt = 0 }];
 
     /// <summary>Searches and writes an array of logs.</summary>
-    /// <param name="writer">Where to.</param>
+    /// <param name="call">The request.</param>
     /// <param name="query">What to search.</param>
-    /// <param name="cancellationToken">Stops the search.</param>
     /// <returns>Why there is no result, or null.</returns>
-    public RpcError? Search(Utf8JsonWriter writer, LogQuery query, CancellationToken cancellationToken)
+    public RpcError? Search(RpcCall call, LogQuery query)
     {
-        ReplicaView view = chain.View;
+        ReplicaView view = call.Chain.View;
         if (query.Block is { } hash)
         {
             if (ChainReader.FindBlock(view, new BlockReference.ByHash(hash)) is not { } block)
@@ -44,7 +31,7 @@ internal sealed class LogMethods(ChainReader chain, RpcOptions options)
                 return PrunedErrors.OfBlock(view, new BlockReference.ByHash(hash)) ?? RpcError.Server("unknown block");
             }
 
-            return Write(writer, view, query.Filter, block.Number, block.Number, cancellationToken);
+            return Write(call.Result, view, query.Filter, block.Number, block.Number, call.Cancellation);
         }
 
         BlockReference to = query.To ?? BlockReference.Latest;
@@ -76,13 +63,8 @@ internal sealed class LogMethods(ChainReader chain, RpcOptions options)
                 ?? RpcError.Limit($"query exceeds max block range {options.MaxLogBlocks}: from 0x{from:x} to 0x{last:x}");
         }
 
-        return Write(writer, view, query.Filter, from, last, cancellationToken);
+        return Write(call.Result, view, query.Filter, from, last, call.Cancellation);
     }
-
-    private ulong? Awaited(RpcParameters parameters) => chain.View.Pending is not null
-        && LogFilterReader.TryRead(parameters.Raw(0), options.MaxFilterItems, out LogQuery query) is null
-            ? Awaited(query)
-            : null;
 
     private ValueTask<RpcError?> GetLogs(RpcCall call)
     {
@@ -94,7 +76,7 @@ internal sealed class LogMethods(ChainReader chain, RpcOptions options)
 
         return LogFilterReader.TryRead(filter, options.MaxFilterItems, out LogQuery query) is { } fault
             ? new(RpcError.InvalidArgument(0, fault))
-            : new(Search(call.Result, query, call.Cancellation));
+            : new(Search(call, query));
     }
 
     private RpcError? Write(Utf8JsonWriter writer, ReplicaView view, LogFilter filter, ulong from, ulong last, CancellationToken cancellationToken)

@@ -1,14 +1,16 @@
 using System.Text.Json;
 using Cloud.Gateway.Events;
 using Cloud.Gateway.JsonRpc;
+using Cloud.Replica.Chains;
 using Cloud.Replica.Views;
 
 namespace Cloud.Gateway.Eth;
 
-/// <summary>
-/// Numbers name sealed blocks, so that none changes its hash for who follows them. A receipt that comes with a flashblock names the block under construction already: who asks for that one by its number
-/// gets the answer when it is sealed.
-/// </summary>
+/// <summary>Decides which block is latest, and what waits for a seal. Thread-safe.</summary>
+/// <remarks>
+/// Latest is the newest block that is sealed or has a receipt. Until its seal a block has no hash that stays, so only
+/// states and calls are read from it. Everything else waits, and so does whoever names it by its number.
+/// </remarks>
 /// <param name="chain">The chain.</param>
 /// <param name="positions">Tells when blocks are sealed.</param>
 internal sealed class SealGate(ChainReader chain, PositionGate positions)
@@ -16,36 +18,69 @@ internal sealed class SealGate(ChainReader chain, PositionGate positions)
     /// <summary>Longest wait: a chunk, and as much for its way through the node.</summary>
     private readonly TimeSpan _patience = 2 * chain.Genesis.Timing.Chunk;
 
-    /// <summary>Makes a method wait for the block that its argument names, or that its answer must not miss.</summary>
-    /// <param name="method">The method.</param>
-    /// <returns>The method that waits; the same one where it takes no block.</returns>
-    public RpcMethod Guard(RpcMethod method) => method is { BlockAt: null, Awaits: null } ? method : method with
-    {
-        Awaits = parameters => IsOpen(Highest(
-            method.BlockAt is { } at ? NumberIn(parameters.Raw(at)) : null, method.Awaits?.Invoke(parameters))),
-        Ready = WaitAsync,
-    };
+    // The timestamp of the block that latest has waited for in vain. Monitors must not hang on a chain that stands.
+    private ulong _overdue;
 
-    private async ValueTask WaitAsync(ulong number, CancellationToken cancellationToken) =>
-        _ = await positions.WaitForSealAsync(number, _patience, cancellationToken).ConfigureAwait(false);
-
-    private ulong? IsOpen(ulong? number)
+    /// <inheritdoc cref="MomentFinder"/>
+    public async ValueTask<ChainMoment> EnterAsync(
+        IReadOnlyList<(RpcMethod Method, RpcParameters Parameters)> requests, CancellationToken cancellationToken)
     {
         ReplicaView view = chain.View;
-        return number > view.Latest.Number && number <= view.NumberOf(Replica.Views.BlockTag.Pending) ? number : null;
+        if (view.Pending is not { } pending)
+        {
+            return new ChainMoment(view, null);
+        }
+
+        ulong awaited = 0;
+        bool needsSeal = false;
+        foreach ((RpcMethod method, RpcParameters parameters) in requests)
+        {
+            BlockReference? block = method.BlockAt is { } at ? BlockIn(parameters.Raw(at))
+                : method.BlockOf?.Invoke(parameters);
+            needsSeal |= block == BlockReference.Latest && !method.ReadsState;
+            if (block is BlockReference.ByNumber named && named.Number <= pending.Number)
+            {
+                awaited = Math.Max(awaited, named.Number);
+            }
+        }
+
+        PendingBlock? open = needsSeal ? OpenIn(view) : null;
+        if (open is not null && open.Header.Timestamp != Volatile.Read(ref _overdue))
+        {
+            awaited = Math.Max(awaited, open.Number);
+        }
+
+        if (awaited > view.Latest.Number)
+        {
+            _ = await positions.WaitForSealAsync(awaited, _patience, cancellationToken).ConfigureAwait(false);
+            view = chain.View;
+        }
+
+        if (open?.Number > view.Latest.Number)
+        {
+            Volatile.Write(ref _overdue, open.Header.Timestamp);
+            needsSeal = false;
+        }
+
+        // The next block may have receipts by now. They came after the requests, which must agree with each other.
+        return new ChainMoment(view, needsSeal ? null : OpenIn(view));
     }
 
-    /// <summary>The highest height in a block argument or a log filter.</summary>
-    internal static ulong? NumberIn(JsonElement element) => element.ValueKind switch
+    /// <summary>The block that an argument names, or at which its range ends; null if it is malformed.</summary>
+    internal static BlockReference? BlockIn(JsonElement element) => element.ValueKind switch
     {
-        JsonValueKind.Number => element.TryGetUInt64(out ulong plain) ? plain : null,
-        JsonValueKind.String => RpcValues.TryReadBlock(element, out BlockReference reference) is null && reference is BlockReference.ByNumber named ? named.Number : null,
-        JsonValueKind.Object => Highest(Highest(NumberAt(element, "blockNumber"u8), NumberAt(element, "fromBlock"u8)), NumberAt(element, "toBlock"u8)),
+        JsonValueKind.Undefined or JsonValueKind.Null => BlockReference.Latest,
+        JsonValueKind.Number => element.TryGetUInt64(out ulong plain) ? new BlockReference.ByNumber(plain) : null,
+        _ when RpcValues.TryReadBlock(element, out BlockReference block) is null => block,
+        JsonValueKind.Object when element.Field("blockHash"u8).ValueKind == JsonValueKind.Undefined =>
+            EndOf(BlockIn(element.Field("fromBlock"u8)), BlockIn(element.Field("toBlock"u8))),
         _ => null,
     };
 
-    private static ulong? NumberAt(JsonElement element, ReadOnlySpan<byte> name) =>
-        element.Field(name) is { ValueKind: JsonValueKind.String } value ? NumberIn(value) : null;
+    /// <summary>The highest sealed block that a range needs, or pending if it has none.</summary>
+    internal static BlockReference? EndOf(BlockReference? from, BlockReference? to) =>
+        from == BlockReference.Pending || (from is BlockReference.ByNumber && to == BlockReference.Pending) ? from : to;
 
-    private static ulong? Highest(ulong? left, ulong? right) => left > right || right is null ? left : right;
+    private static PendingBlock? OpenIn(ReplicaView view) =>
+        view.Pending is null ? null : view.PendingBlocks.LastOrDefault(static block => !block.Transactions.IsEmpty);
 }

@@ -19,15 +19,12 @@ internal sealed class StateMethods(ChainReader chain, CallGate gate, RpcOptions 
     /// <returns>One for each name.</returns>
     public IEnumerable<RpcMethod> All() =>
     [
-        new("eth_getBalance", 2, GetBalance) { BlockAt = 1 },
-        new("eth_getTransactionCount", 2, GetTransactionCount) { BlockAt = 1 },
-        new("eth_getCode", 2, GetCode) { BlockAt = 1 },
-        new("eth_getStorageAt", 3, GetStorageAt) { BlockAt = 2 },
-        new("eth_getStorageValues", 2, GetStorageValues) { Cost = ProofCost, BlockAt = 1 },
-        new("eth_getProof", 3, GetProof)
-        {
-            Cost = ProofCost, Duration = RpcDuration.Call, BlockAt = 2, Awaits = AwaitedByProof, HoldsBatch = true,
-        },
+        new("eth_getBalance", 2, GetBalance) { BlockAt = 1, ReadsState = true },
+        new("eth_getTransactionCount", 2, GetTransactionCount) { BlockAt = 1, ReadsState = true },
+        new("eth_getCode", 2, GetCode) { BlockAt = 1, ReadsState = true },
+        new("eth_getStorageAt", 3, GetStorageAt) { BlockAt = 2, ReadsState = true },
+        new("eth_getStorageValues", 2, GetStorageValues) { Cost = ProofCost, BlockAt = 1, ReadsState = true },
+        new("eth_getProof", 3, GetProof) { Cost = ProofCost, Duration = RpcDuration.Call, BlockAt = 2 },
     ];
 
     private ValueTask<RpcError?> GetBalance(RpcCall call)
@@ -116,7 +113,7 @@ internal sealed class StateMethods(ChainReader chain, CallGate gate, RpcOptions 
         RpcError? error = call.Parameters.Error;
         if (error is null)
         {
-            error = ChainReader.FindState(chain.View, block, out IStateReader state);
+            error = ChainReader.FindState(call.Chain, block, out IStateReader state);
             if (error is null)
             {
                 try
@@ -139,15 +136,6 @@ internal sealed class StateMethods(ChainReader chain, CallGate gate, RpcOptions 
         return PrunedErrors.OfState(view, Math.Max(view.OldestState, 1) - 1);
     }
 
-    /// <summary>A proof at latest has the values that the other reads at latest give.</summary>
-    private ulong? AwaitedByProof(RpcParameters parameters)
-    {
-        Address address = parameters.Address(0);
-        return parameters.Block(2) == BlockReference.Latest && parameters.Error is null
-            ? LatestBlock.Awaited(chain.View, block => block.Changes.Any(one => one.Accounts.ContainsKey(address)))
-            : null;
-    }
-
     private ValueTask<RpcError?> GetProof(RpcCall call)
     {
         Address address = call.Parameters.Address(0);
@@ -158,7 +146,7 @@ internal sealed class StateMethods(ChainReader chain, CallGate gate, RpcOptions 
             return new(error);
         }
 
-        ReplicaView view = chain.View;
+        ReplicaView view = call.Chain.View;
         if (ChainReader.NumberOf(view, reference) is not { } number
             || (number > view.Latest.Number && reference != BlockReference.Pending))
         {

@@ -12,7 +12,7 @@ internal abstract record BlockReference
     /// <summary>The newest flashblock.</summary>
     public static Tagged Pending { get; } = new(BlockTag.Pending);
 
-    /// <summary>The newest sealed block; where a state is meant, the newest flashblock's.</summary>
+    /// <summary>The newest block that is sealed or has a receipt.</summary>
     public static Tagged Latest { get; } = new(BlockTag.Latest);
 
     /// <summary>The head of a view.</summary>

@@ -21,7 +21,7 @@ internal enum BlockTag
     /// <summary>The newest block with the signatures of a quorum.</summary>
     Attested,
 
-    /// <summary>See <see cref="Eth.LatestBlock"/>; <c>unsafe</c> is another word for it.</summary>
+    /// <summary>See <see cref="Eth.SealGate"/>; <c>unsafe</c> is another word for it.</summary>
     Latest,
 
     /// <summary>The block that a transaction sent now would get into, as far as it exists.</summary>

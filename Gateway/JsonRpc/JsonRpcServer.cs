@@ -79,9 +79,13 @@ internal sealed partial class JsonRpcServer
         {
             using Utf8JsonWriter writer = new(output, RpcJson.WriterOptions);
             JsonElement root = document.RootElement;
-            return root.ValueKind == JsonValueKind.Array
-                ? await HandleBatchAsync(root, session, output, writer, cancellationToken).ConfigureAwait(false)
-                : await HandleOneAsync(root, session, output, writer, null, cancellationToken).ConfigureAwait(false);
+            if (root.ValueKind == JsonValueKind.Array)
+            {
+                return await HandleBatchAsync(root, session, output, writer, cancellationToken).ConfigureAwait(false);
+            }
+
+            Part alone = await AdmitAsync([root], 0, session, cancellationToken).ConfigureAwait(false);
+            return await HandleOneAsync(root, alone, session, output, writer, cancellationToken).ConfigureAwait(false);
         }
     }
 
@@ -147,8 +151,7 @@ internal sealed partial class JsonRpcServer
         }
 
         JsonElement[] requests = [.. batch.EnumerateArray()];
-        Admission?[] admitted = new Admission?[count];
-        int held = await HoldAsync(requests, 0, admitted, session, cancellationToken).ConfigureAwait(false);
+        Part part = await AdmitAsync(requests, 0, session, cancellationToken).ConfigureAwait(false);
         long start = _time.GetTimestamp();
         bool isAny = false;
         output.Write("["u8);
@@ -170,12 +173,12 @@ internal sealed partial class JsonRpcServer
                 }
                 else
                 {
-                    if (i == held)
+                    if (i == part.End)
                     {
-                        held = await HoldAsync(requests, i, admitted, session, cancellationToken).ConfigureAwait(false);
+                        part = await AdmitAsync(requests, i, session, cancellationToken).ConfigureAwait(false);
                     }
 
-                    await HandleOneAsync(request, session, output, writer, admitted[i], cancellationToken)
+                    await HandleOneAsync(request, part, session, output, writer, cancellationToken)
                         .ConfigureAwait(false);
                 }
             }
@@ -207,39 +210,28 @@ internal sealed partial class JsonRpcServer
         return new RpcReply(true, null);
     }
 
-    /// <summary>Admits the requests that hold a batch, and waits once for the highest block that they need.</summary>
-    /// <remarks>It looks no further than the next transaction, whose receipt can change what follows it.</remarks>
-    /// <returns>The index of the first request that it has not looked at.</returns>
-    private async ValueTask<int> HoldAsync(
-        JsonElement[] requests, int next, Admission?[] admitted, RpcSession session, CancellationToken cancellation)
+    /// <summary>Admits requests, and finds the one moment of the chain at which they are answered.</summary>
+    /// <remarks>It goes no further than the next transaction, whose receipt can change what follows it.</remarks>
+    private async ValueTask<Part> AdmitAsync(
+        JsonElement[] requests, int next, RpcSession session, CancellationToken cancellationToken)
     {
-        (ulong Number, Func<ulong, CancellationToken, ValueTask> Ready)? highest = null;
-        for (RpcMethod? method = null; next < requests.Length && method is not { Sends: true }; next++)
+        Queue<Admission> admissions = new(1);
+        List<(RpcMethod, RpcParameters)> accepted = new(1);
+        for (bool sends = false; next < requests.Length && !sends; next++)
         {
-            JsonElement request = requests[next];
-            method = request.ValueKind == JsonValueKind.Object && TryGetId(request, out _)
-                && TryReadHead(request, out string name, out _) is null ? _methods.Find(name) : null;
-            if (method is not { HoldsBatch: true, Awaits: { } awaits, Ready: { } ready })
+            if (requests[next].ValueKind == JsonValueKind.Object && TryGetId(requests[next], out _))
             {
-                continue;
-            }
-
-            // A wait of its own could end after another block than the batch's.
-            Admission admission = Admit(request, session) with { Method = method with { Ready = null } };
-            admitted[next] = admission;
-            if (admission.Error is null && awaits(new RpcParameters(admission.Parameters)) is { } number
-                && (highest is null || number > highest.Value.Number))
-            {
-                highest = (number, ready);
+                Admission admission = Admit(requests[next], session);
+                admissions.Enqueue(admission);
+                if (admission is { Error: null, Method: { } method })
+                {
+                    accepted.Add((method, new RpcParameters(admission.Parameters)));
+                    sends = method.Sends;
+                }
             }
         }
 
-        if (highest is { } wait)
-        {
-            await wait.Ready(wait.Number, cancellation).ConfigureAwait(false);
-        }
-
-        return next;
+        return new Part(admissions, await _methods.FindMoment(accepted, cancellationToken).ConfigureAwait(false), next);
     }
 
     /// <summary>Finds a request's method, checks the scope, and takes the cost from the client's rate.</summary>
@@ -304,10 +296,10 @@ internal sealed partial class JsonRpcServer
 
     private async ValueTask<RpcReply> HandleOneAsync(
         JsonElement request,
+        Part part,
         RpcSession session,
         PooledBuffer output,
         Utf8JsonWriter writer,
-        Admission? admitted,
         CancellationToken cancellationToken)
     {
         writer.Reset(output);
@@ -324,8 +316,7 @@ internal sealed partial class JsonRpcServer
         }
 
         long start = _time.GetTimestamp();
-        (RpcMethod? method, JsonElement parameters, RpcError? error, TimeSpan? retryAfter) =
-            admitted ?? Admit(request, session);
+        (RpcMethod? method, JsonElement parameters, RpcError? error, TimeSpan? retryAfter) = part.Admissions.Dequeue();
 
         // A request without an id wants no answer, not even an error (JSON-RPC 2.0 section 4.1). What is no request at all gets one under the id null (section 5).
         bool wantsAnswer = id.ValueKind != JsonValueKind.Undefined || error?.Code == RpcErrorCode.InvalidRequest;
@@ -334,7 +325,8 @@ internal sealed partial class JsonRpcServer
         {
             WriteHead(output, id);
             output.Write(",\"result\":"u8);
-            error = await CallAsync(method!, parameters, session, output, writer, cancellationToken).ConfigureAwait(false);
+            error = await CallAsync(method!, parameters, session, part.Chain, output, writer, cancellationToken)
+                .ConfigureAwait(false);
         }
 
         if (!wantsAnswer || error is not null)
@@ -357,7 +349,8 @@ internal sealed partial class JsonRpcServer
     }
 
     private async ValueTask<RpcError?> CallAsync(
-        RpcMethod method, JsonElement parameters, RpcSession session, PooledBuffer output, Utf8JsonWriter writer, CancellationToken cancellationToken)
+        RpcMethod method, JsonElement parameters, RpcSession session, ChainMoment chain, PooledBuffer output,
+        Utf8JsonWriter writer, CancellationToken cancellationToken)
     {
         RpcParameters arguments = new(parameters);
         if (arguments.Count > method.MaxParameters)
@@ -370,17 +363,12 @@ internal sealed partial class JsonRpcServer
             return new RpcError(RpcErrorCode.Server, "notifications not supported");
         }
 
-        if (method.Ready is { } ready && method.Awaits?.Invoke(arguments) is { } awaited)
-        {
-            await ready(awaited, cancellationToken).ConfigureAwait(false);
-        }
-
         TimeSpan limit = method.Duration == RpcDuration.Trace ? _options.TraceTimeout : _options.MethodTimeout;
         CancellationTokenSource? timer = method.Duration is RpcDuration.Call or RpcDuration.Trace ? new CancellationTokenSource(limit, _time) : null;
         CancellationTokenSource? linked = timer is null ? null : CancellationTokenSource.CreateLinkedTokenSource(timer.Token, cancellationToken);
         try
         {
-            RpcCall call = new(arguments, writer, session, _time, linked?.Token ?? cancellationToken);
+            RpcCall call = new(arguments, writer, session, chain, _time, linked?.Token ?? cancellationToken);
             RpcError? error = await method.Handler(call).ConfigureAwait(false);
             if (error is null)
             {
@@ -444,4 +432,7 @@ internal sealed partial class JsonRpcServer
 
     private readonly record struct Admission(
         RpcMethod? Method, JsonElement Parameters, RpcError? Error, TimeSpan? RetryAfter);
+
+    /// <summary>Requests that are answered at one moment, and the index of the first one after them.</summary>
+    private readonly record struct Part(Queue<Admission> Admissions, ChainMoment Chain, int End);
 }

@@ -15,17 +15,14 @@ internal sealed record RpcMethod(string Name, int MaxParameters, RpcHandler Hand
     /// <summary>How long it may take.</summary>
     public RpcDuration Duration { get; init; }
 
-    /// <summary>Which argument names a block, or has fields that do; null for none.</summary>
+    /// <summary>Which argument names a block, or a range of blocks; null for none.</summary>
     public int? BlockAt { get; init; }
 
-    /// <summary>Finds the height of a block under construction that the answer must not miss; null for none.</summary>
-    public Func<RpcParameters, ulong?>? Awaits { get; init; }
+    /// <summary>Finds the block that a request names elsewhere than in one argument; null for none.</summary>
+    public Func<RpcParameters, BlockReference?>? BlockOf { get; init; }
 
-    /// <summary>Waits for the block that <see cref="Awaits"/> has found. That does not count as its time.</summary>
-    public Func<ulong, CancellationToken, ValueTask>? Ready { get; init; }
-
-    /// <summary>Whether its answer must fit the others of a batch, so that they all wait for it.</summary>
-    public bool HoldsBatch { get; init; }
+    /// <summary>Whether it needs only the state of its block, which is there before the seal.</summary>
+    public bool ReadsState { get; init; }
 
     /// <summary>Whether it sends transactions.</summary>
     public bool Sends => Name.StartsWith("eth_send", StringComparison.Ordinal);

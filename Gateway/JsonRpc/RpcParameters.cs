@@ -46,7 +46,7 @@ internal sealed class RpcParameters
     /// <summary>A storage slot.</summary>
     public UInt256 Slot(int position) => Read<UInt256>(position, RpcValues.TryReadSlot);
 
-    /// <summary>A block; the newest sealed one, or another default, where there is none.</summary>
+    /// <summary>A block; the latest one, or another default, where there is none.</summary>
     public BlockReference Block(int position, BlockReference? standard = null) =>
         Has(position) ? Read<BlockReference>(position, RpcValues.TryReadBlock) : standard ?? BlockReference.Latest;
 

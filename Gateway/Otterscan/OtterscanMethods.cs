@@ -30,7 +30,7 @@ internal sealed class OtterscanMethods(ChainReader chain, TraceMethods traces, A
     public IEnumerable<RpcMethod> All() =>
     [
         new("ots_getApiLevel", 0, WriteLevel),
-        new("ots_hasCode", 2, HasCode) { BlockAt = 1 },
+        new("ots_hasCode", 2, HasCode) { BlockAt = 1, ReadsState = true },
         new("ots_getBlockDetails", 1, call => GetDetails(call, NumberAt(call.Parameters, 0)))
         {
             Cost = BlockCost, BlockAt = 0,
@@ -76,7 +76,7 @@ internal sealed class OtterscanMethods(ChainReader chain, TraceMethods traces, A
         RpcError? error = call.Parameters.Error;
         if (error is null)
         {
-            error = ChainReader.FindState(chain.View, block, out IStateReader state);
+            error = ChainReader.FindState(call.Chain, block, out IStateReader state);
             if (error is null)
             {
                 call.Result.WriteBooleanValue(state.TryGetAccount(in address, out Account account) && account.CodeHash != Keccak256.OfEmpty);
@@ -94,9 +94,9 @@ internal sealed class OtterscanMethods(ChainReader chain, TraceMethods traces, A
             return new(error);
         }
 
-        if (ChainReader.FindHeader(chain.View, reference) is not { } block)
+        if (ChainReader.FindHeader(call.Chain.View, reference) is not { } block)
         {
-            return WriteNull(call, PrunedErrors.OfBlock(chain.View, reference));
+            return WriteNull(call, PrunedErrors.OfBlock(call.Chain.View, reference));
         }
 
         BlockJson.WriteHeader(call.Result, block);
@@ -110,9 +110,9 @@ internal sealed class OtterscanMethods(ChainReader chain, TraceMethods traces, A
             return new(error);
         }
 
-        if (ChainReader.FindBlock(chain.View, reference) is not { } block)
+        if (ChainReader.FindBlock(call.Chain.View, reference) is not { } block)
         {
-            return WriteNull(call, PrunedErrors.OfBlock(chain.View, reference));
+            return WriteNull(call, PrunedErrors.OfBlock(call.Chain.View, reference));
         }
 
         UInt256 fees = UInt256.Zero;
@@ -154,9 +154,9 @@ internal sealed class OtterscanMethods(ChainReader chain, TraceMethods traces, A
             return new(error);
         }
 
-        if (ChainReader.FindBlock(chain.View, reference) is not { } block)
+        if (ChainReader.FindBlock(call.Chain.View, reference) is not { } block)
         {
-            return WriteNull(call, PrunedErrors.OfBlock(chain.View, reference));
+            return WriteNull(call, PrunedErrors.OfBlock(call.Chain.View, reference));
         }
 
         // Page 0 has the block's last transactions.

@@ -17,7 +17,13 @@ internal sealed class SimulateMethods(ChainReader chain, CallGate gate, RpcOptio
 
     /// <summary>The methods.</summary>
     /// <returns>One for each name.</returns>
-    public IEnumerable<RpcMethod> All() => [new("eth_simulateV1", 2, SimulateAsync) { Cost = SimulateCost, Duration = RpcDuration.Call, BlockAt = 1 }];
+    public IEnumerable<RpcMethod> All() =>
+    [
+        new("eth_simulateV1", 2, SimulateAsync)
+        {
+            Cost = SimulateCost, Duration = RpcDuration.Call, BlockAt = 1, ReadsState = true,
+        },
+    ];
 
     private ValueTask<RpcError?> SimulateAsync(RpcCall call)
     {
@@ -33,22 +39,14 @@ internal sealed class SimulateMethods(ChainReader chain, CallGate gate, RpcOptio
             return new(fault);
         }
 
-        ReplicaView view = chain.View;
-        if (chain.FindScene(view, reference, out Scene scene) is { } missing)
+        if (chain.FindScene(call.Chain, reference, out Scene scene) is { } missing)
         {
             return new(missing);
         }
 
-        (ulong slot, uint index) = chain.Node.NextPlace(view);
+        (ulong slot, uint index) = chain.Node.NextPlace(call.Chain.View);
         ulong earliest =
             reference == BlockReference.Pending ? chain.Node.Timetable.Consensus.ChunkTimestamp(slot, index) : 0;
-        if (reference == BlockReference.Latest && scene.Header.Number > view.Latest.Number)
-        {
-            // Clients count from the latest header. So the first block takes the open one's place, with its state.
-            earliest = scene.Header.Timestamp;
-            scene = scene with { Header = view.FindHeader(scene.Header.Number - 1)! };
-        }
-
         return gate.RunAsync(
             execution =>
             {

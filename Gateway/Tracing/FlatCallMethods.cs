@@ -24,17 +24,20 @@ internal sealed class FlatCallMethods(ChainReader chain, CallMethods calls, Call
     /// <summary>The methods.</summary>
     public IEnumerable<RpcMethod> All() =>
     [
-        new("trace_call", 5, CallAsync) { Cost = OneCost, Duration = RpcDuration.Trace, BlockAt = 2 },
-        new("trace_callMany", 2, CallManyAsync) { Cost = ManyCost, Duration = RpcDuration.Trace, BlockAt = 1 },
-        new("trace_rawTransaction", 3, RawAsync) { Cost = OneCost, Duration = RpcDuration.Trace, BlockAt = 2 },
+        Method("trace_call", 5, OneCost, CallAsync) with { BlockAt = 2 },
+        Method("trace_callMany", 2, ManyCost, CallManyAsync) with { BlockAt = 1 },
+        Method("trace_rawTransaction", 3, OneCost, RawAsync) with { BlockAt = 2 },
     ];
+
+    private static RpcMethod Method(string name, int parameters, int cost, RpcHandler handler) =>
+        new(name, parameters, handler) { Cost = cost, Duration = RpcDuration.Trace, ReadsState = true };
 
     private ValueTask<RpcError?> CallAsync(RpcCall call)
     {
         RpcParameters parameters = call.Parameters;
         JsonElement request = parameters.Object(0);
         ReplayParts parts = ReplayParts.Read(parameters, 1);
-        if (FindScene(parameters, 2, BlockReference.Latest, out Scene scene) is { } missing)
+        if (FindScene(call, 2, BlockReference.Latest, out Scene scene) is { } missing)
         {
             return new(missing);
         }
@@ -58,7 +61,7 @@ internal sealed class FlatCallMethods(ChainReader chain, CallMethods calls, Call
             call.Parameters.Refuse(0, ReplayParts.Rule);
         }
 
-        return FindScene(call.Parameters, 1, BlockReference.Pending, out Scene scene) is { } missing
+        return FindScene(call, 1, BlockReference.Pending, out Scene scene) is { } missing
             ? new(missing)
             : gate.RunAsync(execution => SimulateAll(execution, list, scene, call), call.Cancellation);
 
@@ -108,7 +111,7 @@ internal sealed class FlatCallMethods(ChainReader chain, CallMethods calls, Call
     {
         Bytes raw = call.Parameters.Bytes(0);
         ReplayParts parts = ReplayParts.Read(call.Parameters, 1);
-        if (FindScene(call.Parameters, 2, BlockReference.Latest, out Scene scene) is { } missing)
+        if (FindScene(call, 2, BlockReference.Latest, out Scene scene) is { } missing)
         {
             return new(missing);
         }
@@ -171,10 +174,10 @@ internal sealed class FlatCallMethods(ChainReader chain, CallMethods calls, Call
     private TraceBudget BudgetOf(RpcCall call) => new(options, call.Cancellation);
 
     /// <summary>Also returns the first fault of the arguments that were read before.</summary>
-    private RpcError? FindScene(RpcParameters parameters, int position, BlockReference standard, out Scene scene)
+    private RpcError? FindScene(RpcCall call, int position, BlockReference standard, out Scene scene)
     {
-        BlockReference reference = parameters.Block(position, standard);
+        BlockReference reference = call.Parameters.Block(position, standard);
         scene = null!;
-        return parameters.Error ?? _scenes.Find(chain.View, reference, out scene);
+        return call.Parameters.Error ?? _scenes.Find(call.Chain, reference, out scene);
     }
 }

@@ -69,7 +69,7 @@ internal sealed class FlatTraceMethods(ChainReader chain, CallGate gate, RpcOpti
     private ValueTask<RpcError?> WithBlockAsync(RpcCall call, Func<BlockReplay, BlockView, RpcError?> trace)
     {
         BlockReference reference = call.Parameters.RequiredBlock(0);
-        ReplicaView view = chain.View;
+        ReplicaView view = call.Chain.View;
         return call.Parameters.Error is { } error ? new(error)
             : ChainReader.FindBlock(view, reference) is { } block
                 ? ReplayAsync(call, view, replay => trace(replay, block))
@@ -170,7 +170,7 @@ internal sealed class FlatTraceMethods(ChainReader chain, CallGate gate, RpcOpti
             return new(RpcError.InvalidArgument(0, fault));
         }
 
-        ReplicaView view = chain.View;
+        ReplicaView view = call.Chain.View;
         if (ChainReader.NumberOf(view, filter.From) is not { } from || from > view.Latest.Number)
         {
             return new(PrunedErrors.OfBlock(view, filter.From) ?? BeyondHead(view));

@@ -23,7 +23,10 @@ internal sealed class TraceMethods(ChainReader chain, CallMethods calls, CallGat
     public IEnumerable<RpcMethod> All() =>
     [
         new("debug_traceTransaction", 2, TraceTransactionAsync) { Cost = TraceCost, Duration = RpcDuration.Trace },
-        new("debug_traceCall", 3, TraceCallAsync) { Cost = TraceCost, Duration = RpcDuration.Trace, BlockAt = 1 },
+        new("debug_traceCall", 3, TraceCallAsync)
+        {
+            Cost = TraceCost, Duration = RpcDuration.Trace, BlockAt = 1, ReadsState = true,
+        },
         new("debug_traceBlockByNumber", 2, TraceBlockAsync) { Cost = BlockCost, Duration = RpcDuration.Trace, BlockAt = 0 },
         new("debug_traceBlockByHash", 2, TraceBlockAsync) { Cost = BlockCost, Duration = RpcDuration.Trace },
         .. new FlatTraceMethods(chain, gate, options).All(),
@@ -89,7 +92,7 @@ internal sealed class TraceMethods(ChainReader chain, CallMethods calls, CallGat
             return new(RpcError.InvalidArgument(1, fault));
         }
 
-        ReplicaView view = chain.View;
+        ReplicaView view = call.Chain.View;
         return ChainReader.FindBlock(view, reference) is not { } block ? new(ChainReader.BlockNotFound(view, reference))
             : block.Number == 0 ? new(RpcError.Server("genesis is not traceable"))
             : gate.RunAsync(execution => Replay(execution, view, block, only: null, budget => Begin(request, budget, call), call), call.Cancellation);
@@ -124,8 +127,8 @@ internal sealed class TraceMethods(ChainReader chain, CallMethods calls, CallGat
     private RpcError? FindSceneBefore(BlockExecution execution, RpcCall call, ulong index, out Scene? scene)
     {
         scene = null;
-        BlockReference reference = call.Parameters.Block(1);
-        ReplicaView view = chain.View;
+        BlockReference reference = call.Chain.ForState(call.Parameters.Block(1));
+        ReplicaView view = call.Chain.View;
         if (call.Parameters.Error is not null || ChainReader.FindBlock(view, reference) is not { } block)
         {
             return call.Parameters.Error ?? ChainReader.BlockNotFound(view, reference);

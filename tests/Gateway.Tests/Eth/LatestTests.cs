@@ -1,9 +1,12 @@
+using System.Diagnostics;
 using System.Net.Http.Json;
 using System.Text.Json;
+using Cloud.Gateway.JsonRpc;
 using Cloud.Gateway.Tests.Support;
 using Cloud.Protocol.Crypto;
 using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Transactions;
+using Microsoft.Extensions.DependencyInjection;
 
 namespace Cloud.Gateway.Tests.Eth;
 
@@ -19,11 +22,6 @@ public sealed class LatestTests
         string user = $"{chain.User(0)}";
         string? balance = (await chain.ResultAsync("eth_getBalance", user, "latest")).GetString();
         Task<JsonElement> proof = chain.ResultAsync("eth_getProof", user, Array.Empty<string>(), "latest");
-
-        // The proof of an account that the open block has not changed needs no seal.
-        JsonElement other = await chain.ResultAsync("eth_getProof", $"{chain.User(5)}", Array.Empty<string>());
-        Assert.Equal(chain.Node.View.Latest.Header.StateRoot, RootOf(other));
-
         await chain.SealAsync();
         Assert.Equal(balance, (await proof).GetProperty("balance").GetString());
         Assert.Equal(chain.Node.View.Latest.Header.StateRoot, RootOf(await proof));
@@ -41,7 +39,7 @@ public sealed class LatestTests
             new { id = 3, method = "eth_getProof", @params = (object[])[user, Array.Empty<string>(), "latest"] },
         ];
         Task<HttpResponseMessage> asked = chain.Http.PostAsJsonAsync("/", batch, Token);
-        await chain.ResultAsync("eth_getProof", $"{chain.User(5)}", Array.Empty<string>());
+        await chain.ResultAsync("eth_getBalance", $"{chain.User(5)}");
         await chain.SealAsync();
         using HttpResponseMessage response = await asked;
         JsonElement[] results =
@@ -66,7 +64,7 @@ public sealed class LatestTests
         Task<HttpResponseMessage> asked = chain.Http.PostAsJsonAsync("/", batch, Token);
         await TestChain.UntilAsync(() => chain.Node.FindReport(sent.Hash) is not null);
         await chain.FlashblockAsync();
-        await chain.ResultAsync("eth_getProof", $"{chain.User(5)}", Array.Empty<string>());
+        await chain.ResultAsync("eth_getBalance", $"{chain.User(5)}");
         await chain.SealAsync();
         using HttpResponseMessage response = await asked;
         JsonElement[] answers = (await response.Content.ReadFromJsonAsync<JsonElement[]>(Token))!;
@@ -74,16 +72,69 @@ public sealed class LatestTests
     }
 
     [Fact]
-    public async Task A_simulation_after_a_receipt_follows_the_latest_header_and_has_the_transaction()
+    public async Task A_simulation_after_a_receipt_follows_the_block_of_that_receipt()
     {
         await using TestChain chain = await StartWithReceiptAsync();
-        object[] calls = [new { from = $"{chain.User(0)}", to = $"{chain.User(1)}" }];
-        object[] blockStateCalls = [new { blockOverrides = new { number = "0x2" }, calls }];
+        object[] blockStateCalls = [new { calls = (object[])[new { from = $"{chain.User(0)}" }] }];
         JsonElement block = (await chain.ResultAsync(
             "eth_simulateV1", new { blockStateCalls, returnFullTransactions = true }, "latest"))[0];
-        Assert.Equal($"{chain.Node.View.Latest.Hash}", block.GetProperty("parentHash").GetString());
-        Assert.Equal($"0x{chain.Node.View.Pending!.Header.Timestamp:x}", block.GetProperty("timestamp").GetString());
+        Assert.Equal("0x3", block.GetProperty("number").GetString());
         Assert.Equal("0x1", block.GetProperty("transactions")[0].GetProperty("nonce").GetString());
+    }
+
+    [Theory]
+    [InlineData("eth_blockNumber", "[]", "\"0x2\"")]
+    [InlineData("eth_getBlockByNumber", """["latest",false]""", "\"number\":\"0x2\"")]
+    [InlineData("eth_feeHistory", """["0x1","latest"]""", "\"oldestBlock\":\"0x2\"")]
+    [InlineData("eth_getBlockReceipts", """["unsafe"]""", "\"blockNumber\":\"0x2\"")]
+    [InlineData("eth_getLogs", """[{"fromBlock":"0x2","toBlock":"pending"}]""", "[]")]
+    [InlineData("trace_filter", "[{}]", "\"blockNumber\":2")]
+    public async Task No_answer_after_a_receipt_is_about_an_older_block(string method, string arguments, string part)
+    {
+        WatchedTime time = new();
+        await using TestChain chain = await StartWithReceiptAsync(time);
+        object?[] parameters = JsonSerializer.Deserialize<object?[]>(arguments)!;
+        Task<JsonElement> asked = await time.HeldAsync(() => chain.ResultAsync(method, parameters));
+        await chain.SealAsync();
+        Assert.Contains(part, (await asked).GetRawText(), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task A_block_that_is_not_sealed_in_time_is_waited_for_once_and_its_receipts_still_count()
+    {
+        WatchedTime time = new();
+        await using TestChain chain = await StartWithReceiptAsync(time);
+        object[] batch =
+        [
+            new { id = 1, method = "eth_blockNumber" },
+            new { id = 2, method = "eth_getTransactionCount", @params = (object[])[$"{chain.User(0)}"] },
+        ];
+        Task<string[]> asked = await time.HeldAsync(() => AskAsync(chain, batch));
+        Assert.False(asked.IsCompleted);
+        time.Clock.Advance(2 * chain.Genesis.Timing.Chunk);
+        Assert.Equal(["0x1", "0x1"], await asked);
+        Assert.Equal(["0x1", "0x1"], await AskAsync(chain, batch));
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task A_batch_stays_at_its_block_while_the_chain_moves(bool hasHeader)
+    {
+        WatchedTime time = new();
+        await using TestChain chain = await StartWithReceiptAsync(time);
+        await chain.SealAsync();
+        object nonce = new { id = 1, method = "eth_getTransactionCount", @params = (object[])[$"{chain.User(0)}"] };
+        object number = new { id = 2, method = "eth_call", @params = (object[])[new { data = "0x435f526001601ff3" }] };
+        object last = hasHeader ? new { id = 3, method = "eth_blockNumber" } : number;
+
+        // A call sets a timer for its limit, and there the batch stands still.
+        TaskCompletionSource moved = time.StopAtNextTimer();
+        Task<string[]> asked = await time.HeldAsync(() => AskAsync(chain, [nonce, number, nonce, last]));
+        await chain.SendAsync(chain.Transfer(0, 1));
+        await chain.SealAsync();
+        moved.SetResult();
+        Assert.Equal(["0x1", "0x02", "0x1", hasHeader ? "0x2" : "0x02"], await asked);
     }
 
     [Fact]
@@ -113,15 +164,62 @@ public sealed class LatestTests
         Assert.DoesNotContain(answers, static answer => answer.ValueKind == JsonValueKind.Null);
     }
 
-    private static async Task<TestChain> StartWithReceiptAsync()
+    private static async Task<TestChain> StartWithReceiptAsync(TimeProvider? gateways = null)
     {
-        TestChain chain = await TestChain.StartAsync();
+        TestChain chain = await TestChain.StartAsync(
+            configure: builder => builder.Services.AddSingleton(gateways ?? TimeProvider.System));
         await chain.SealAsync();
         await chain.SendAsync(chain.Transfer(0, 0));
         await chain.FlashblockAsync();
         return chain;
     }
 
+    private static async Task<string[]> AskAsync(TestChain chain, object[] batch)
+    {
+        using HttpResponseMessage response = await chain.Http.PostAsJsonAsync("/", batch, Token);
+        JsonElement[] answers = (await response.Content.ReadFromJsonAsync<JsonElement[]>(Token))!;
+        return [.. answers.Select(static answer => answer.GetProperty("result").GetString()!)];
+    }
+
     private static Hash256 RootOf(JsonElement proof) =>
         Keccak256.Hash(Convert.FromHexString(proof.GetProperty("accountProof")[0].GetString()![2..]));
+
+    /// <summary>A gateway's clock that stands, and tells when a request sets a timer.</summary>
+    private sealed class WatchedTime : TimeProvider
+    {
+        private TaskCompletionSource? _set;
+        private TaskCompletionSource? _stop;
+
+        public ManualTime Clock { get; } = new();
+
+        public override long TimestampFrequency => Clock.TimestampFrequency;
+
+        public override long GetTimestamp() => Clock.GetTimestamp();
+
+        public override ITimer CreateTimer(TimerCallback callback, object? state, TimeSpan dueTime, TimeSpan period)
+        {
+            ITimer timer = Clock.CreateTimer(callback, state, dueTime, period);
+
+            // The gateway's background work sets timers too.
+            if (new StackTrace().ToString().Contains(nameof(JsonRpcServer), StringComparison.Ordinal))
+            {
+                _set?.TrySetResult();
+                Interlocked.Exchange(ref _stop, null)?.Task.Wait(TimeSpan.FromMinutes(1), Token);
+            }
+
+            return timer;
+        }
+
+        /// <summary>Starts a request, and returns it once it has set a timer or is answered.</summary>
+        public async Task<Task<T>> HeldAsync<T>(Func<Task<T>> ask)
+        {
+            _set = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+            Task<T> asked = ask();
+            await Task.WhenAny(asked, _set.Task);
+            return asked;
+        }
+
+        /// <summary>Blocks the request that sets the next timer, until the result is set.</summary>
+        public TaskCompletionSource StopAtNextTimer() => _stop = new TaskCompletionSource();
+    }
 }

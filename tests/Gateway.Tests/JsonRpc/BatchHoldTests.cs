@@ -50,21 +50,20 @@ public sealed class BatchHoldTests
     /// <returns>The error code of each answer, or 0.</returns>
     private async Task<int[]> SendAsync(ClientId client, int burst, params string[] names)
     {
-        RpcMethod proof = Noted("proof") with
-        {
-            Cost = 10,
-            HoldsBatch = true,
-            Awaits = static _ => 1,
-            Ready = (_, _) =>
-            {
-                _steps.Add("wait");
-                return default;
-            },
-        };
+        RpcMethod proof = Noted("proof") with { Cost = 10 };
         using TestServer server = new(
             [Noted("header"), Noted("eth_sendRawTransactionSync"), proof],
             limits: new LimitOptions { AddressPerSecond = 1, AddressBurst = burst },
-            time: new ManualTime());
+            time: new ManualTime(),
+            findMoment: (requests, _) =>
+            {
+                if (requests.Any(static request => request.Method.Name == "proof"))
+                {
+                    _steps.Add("wait");
+                }
+
+                return default;
+            });
         RpcSession session = new(client);
 
         // A full bucket may let one request pass that costs more than it holds.

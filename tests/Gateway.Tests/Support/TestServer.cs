@@ -18,14 +18,16 @@ internal sealed class TestServer : IDisposable
     private readonly ServiceProvider _services = new ServiceCollection().AddMetrics().BuildServiceProvider();
     private readonly DefectLog _defects = new();
 
-    public TestServer(IEnumerable<RpcMethod>? methods = null, RpcOptions? options = null, LimitOptions? limits = null, TimeProvider? time = null)
+    public TestServer(
+        IEnumerable<RpcMethod>? methods = null, RpcOptions? options = null, LimitOptions? limits = null,
+        TimeProvider? time = null, MomentFinder? findMoment = null)
     {
         Options = options ?? new RpcOptions();
         TimeProvider clock = time ?? TimeProvider.System;
         Metrics = new GatewayMetrics(_services.GetRequiredService<IMeterFactory>());
         UsageBook usage = new(new MemoryTenantStore(clock), new KeyCache(new KeyOptions(), clock), clock);
         Server = new JsonRpcServer(
-            new RpcMethodTable([.. new NodeMethods(31337).All(), .. methods ?? []]),
+            new RpcMethodTable([.. new NodeMethods(31337).All(), .. methods ?? []], findMoment),
             Options,
             new RateGate(limits ?? new LimitOptions(), new ClientLimiter(clock), usage, clock),
             Metrics,
