@@ -24,6 +24,9 @@ internal static class RpcErrorCode
     /// <summary>The caller may not use the method.</summary>
     public const int Unauthorized = -32001;
 
+    /// <summary>A trace_ method does not find its block (EIP-1474).</summary>
+    public const int NotFound = -32001;
+
     /// <summary>The method took longer than it may.</summary>
     public const int Timeout = -32002;
 

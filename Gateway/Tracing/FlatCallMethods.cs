@@ -178,6 +178,7 @@ internal sealed class FlatCallMethods(ChainReader chain, CallMethods calls, Call
     {
         BlockReference reference = call.Parameters.Block(position, standard);
         scene = null!;
-        return call.Parameters.Error ?? _scenes.Find(call.Chain, reference, out scene);
+        RpcError? error = call.Parameters.Error ?? _scenes.Find(call.Chain, reference, out scene);
+        return error == ChainReader.HeaderNotFound ? UnknownBlock.Of(call.Chain.View, reference) : error;
     }
 }

@@ -37,9 +37,6 @@ internal sealed class FlatTraceMethods(ChainReader chain, CallGate gate, RpcOpti
 
     private static ReplayParts ReadParts(RpcCall call) => ReplayParts.Read(call.Parameters, 1);
 
-    private static RpcError BeyondHead(ReplicaView view) =>
-        RpcError.InvalidParams($"block range extends beyond current head block 0x{view.Latest.Number:x}");
-
     private static ValueTask<RpcError?> NotFound(RpcCall call, RpcError? pruned)
     {
         if (pruned is null)
@@ -54,7 +51,7 @@ internal sealed class FlatTraceMethods(ChainReader chain, CallGate gate, RpcOpti
         call, (replay, block, index) => Trace(call, replay, block, index, parts));
 
     private ValueTask<RpcError?> OfBlockAsync(RpcCall call, ReplayParts? parts) => WithBlockAsync(
-        call, (replay, block) => Trace(call, replay, block, null, parts));
+        call, isNullIfUnknown: true, (replay, block) => Trace(call, replay, block, null, parts));
 
     private ValueTask<RpcError?> WithTransactionAsync(RpcCall call, Func<BlockReplay, BlockView, int, RpcError?> trace)
     {
@@ -66,14 +63,16 @@ internal sealed class FlatTraceMethods(ChainReader chain, CallGate gate, RpcOpti
             : NotFound(call, PrunedErrors.OfTransaction(view, in hash));
     }
 
-    private ValueTask<RpcError?> WithBlockAsync(RpcCall call, Func<BlockReplay, BlockView, RpcError?> trace)
+    private ValueTask<RpcError?> WithBlockAsync(
+        RpcCall call, bool isNullIfUnknown, Func<BlockReplay, BlockView, RpcError?> trace)
     {
         BlockReference reference = call.Parameters.RequiredBlock(0);
         ReplicaView view = call.Chain.View;
         return call.Parameters.Error is { } error ? new(error)
             : ChainReader.FindBlock(view, reference) is { } block
                 ? ReplayAsync(call, view, replay => trace(replay, block))
-            : NotFound(call, PrunedErrors.OfBlock(view, reference));
+            : NotFound(
+                call, isNullIfUnknown ? PrunedErrors.OfBlock(view, reference) : UnknownBlock.Of(view, reference));
     }
 
     private ValueTask<RpcError?> ReplayAsync(RpcCall call, ReplicaView view, Func<BlockReplay, RpcError?> trace) =>
@@ -138,7 +137,10 @@ internal sealed class FlatTraceMethods(ChainReader chain, CallGate gate, RpcOpti
     private ValueTask<RpcError?> OpcodesOfTransactionAsync(RpcCall call) =>
         WithTransactionAsync(call, (replay, block, index) => CountOpcodes(call, replay, block, index));
 
-    private ValueTask<RpcError?> OpcodesOfBlockAsync(RpcCall call) => WithBlockAsync(call, (replay, block) =>
+    private ValueTask<RpcError?> OpcodesOfBlockAsync(RpcCall call) =>
+        WithBlockAsync(call, isNullIfUnknown: false, (replay, block) => CountOpcodesOfBlock(call, replay, block));
+
+    private RpcError? CountOpcodesOfBlock(RpcCall call, BlockReplay replay, BlockView block)
     {
         call.Result.WriteStartObject();
         call.Result.WriteHashOrNull("blockHash"u8, block.IsPending ? null : block.Hash);
@@ -148,7 +150,7 @@ internal sealed class FlatTraceMethods(ChainReader chain, CallGate gate, RpcOpti
         call.Result.WriteEndArray();
         call.Result.WriteEndObject();
         return error;
-    });
+    }
 
     private RpcError? CountOpcodes(RpcCall call, BlockReplay replay, BlockView block, int? only) => replay.Run(
         block,
@@ -171,14 +173,21 @@ internal sealed class FlatTraceMethods(ChainReader chain, CallGate gate, RpcOpti
         }
 
         ReplicaView view = call.Chain.View;
-        if (ChainReader.NumberOf(view, filter.From) is not { } from || from > view.Latest.Number)
+        BlockReference first = filter.From ?? BlockReference.Latest;
+        if (ChainReader.NumberOf(view, first) is not { } from || from > view.Latest.Number)
         {
-            return new(PrunedErrors.OfBlock(view, filter.From) ?? BeyondHead(view));
+            return new(UnknownBlock.Of(view, first));
         }
 
         if (ChainReader.NumberOf(view, filter.To) is not { } to || to > view.Latest.Number)
         {
-            return new(PrunedErrors.OfBlock(view, filter.To) ?? BeyondHead(view));
+            return new(UnknownBlock.Of(view, filter.To));
+        }
+
+        // reth starts at block 0, and refuses a range that is too long or pruned. Released clients get latest then.
+        if (filter.From is null && to < options.MaxTraceBlocks && view is { Oldest: 0, OldestState: 0 })
+        {
+            from = 0;
         }
 
         return from > to ? new(RpcError.InvalidParams("invalid block range params: fromBlock is above toBlock"))

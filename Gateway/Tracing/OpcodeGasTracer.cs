@@ -10,6 +10,7 @@ internal sealed class OpcodeGasTracer(TraceBudget budget) : TraceRecorder
 {
     private readonly SortedDictionary<Opcode, (long Count, long Gas)> _opcodes = [];
     private readonly Stack<Frame> _frames = new();
+    private readonly LastInstruction _last = new();
 
     /// <inheritdoc/>
     public override bool WantsSteps => true;
@@ -24,6 +25,7 @@ internal sealed class OpcodeGasTracer(TraceBudget budget) : TraceRecorder
         budget.Look();
         Frame frame = _frames.Peek();
         Settle(frame, step.Gas);
+        _last.Note(in step);
         (frame.Last, frame.GasBefore) = (Enum.IsDefined(step.Opcode) ? step.Opcode : null, step.Gas);
     }
 
@@ -33,8 +35,8 @@ internal sealed class OpcodeGasTracer(TraceBudget budget) : TraceRecorder
         // Neither the gas that a halt burns nor the price of a new contract's code is an opcode's.
         Frame frame = _frames.Pop();
         long deposit = frame.IsCreation && !isReverted ? GasSchedule.CodeDepositByte * output.Length : 0;
-        bool burns = halt is not (HaltReason.None or HaltReason.OutOfGas);
-        Settle(frame, burns ? frame.GasBefore : frame.Given - gasUsed + deposit);
+        bool halts = halt != HaltReason.None && frame.Last is not null;
+        Settle(frame, halts ? frame.GasBefore - _last.Halt(halt).Cost : frame.Given - gasUsed + deposit);
         if (_frames.TryPeek(out Frame? caller))
         {
             caller.GasBefore -= gasUsed;

@@ -13,8 +13,8 @@ internal sealed class TraceFilter
     private ulong _skip;
     private ulong _count = ulong.MaxValue;
 
-    /// <summary>The first block.</summary>
-    public BlockReference From { get; private set; } = BlockReference.Latest;
+    /// <summary>The first block; null if none is named.</summary>
+    public BlockReference? From { get; private set; }
 
     /// <summary>The last block.</summary>
     public BlockReference To { get; private set; } = BlockReference.Latest;

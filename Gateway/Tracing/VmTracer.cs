@@ -19,6 +19,7 @@ internal sealed class VmTracer(TraceBudget budget) : TraceRecorder
     private const int WordBytes = 70;
 
     private readonly Stack<Call> _open = new();
+    private readonly LastInstruction _last = new();
     private Call? _root;
 
     /// <inheritdoc/>
@@ -50,9 +51,10 @@ internal sealed class VmTracer(TraceBudget budget) : TraceRecorder
             last.Pushed = Calls(last.Opcode) ? last.Pushed : TopOf(step.Stack, last.Pushes);
         }
 
-        // reth looks at the stack before a call's result is on it. An instruction that halts pushes nothing either.
+        // reth looks at the stack before a call's result is on it.
         bool takesArguments = Calls(step.Opcode) && step.Halt == HaltReason.None;
-        steps.Add(new Step(step.Pc, step.Opcode, step.Gas, step.StaticGas, step.Pushes)
+        _last.Note(in step);
+        steps.Add(new Step(step.Pc, step.Opcode, step.Gas, step.Pushes)
         {
             Memory = step.Memory.SequenceEqual(memory.Span) ? memory : Bytes.CopyOf(step.Memory),
             Pushed = TopOf(takesArguments ? step.Stack[..^step.Pops] : step.Stack, step.Pushes),
@@ -67,9 +69,9 @@ internal sealed class VmTracer(TraceBudget budget) : TraceRecorder
         {
             // Neither the gas that a halt burns nor the price of a new contract's code is an instruction's.
             long deposit = call.IsCreation && !isReverted ? GasSchedule.CodeDepositByte * output.Length : 0;
-            last.Cost = halt == HaltReason.None ? last.Gas - (call.Gas - gasUsed + deposit)
-                : halt == HaltReason.OutOfGas && !PaysOnlyForMemory(last.Opcode) ? last.Gas
-                : Math.Min(last.StaticGas, last.Gas);
+            (last.Cost, last.Pushed) = halt == HaltReason.None
+                ? (last.Gas - (call.Gas - gasUsed + deposit), last.Pushed)
+                : _last.Halt(halt);
         }
 
         // The cost of a call has all the gas that it passes on, also what comes back.
@@ -86,10 +88,6 @@ internal sealed class VmTracer(TraceBudget budget) : TraceRecorder
     private static bool Calls(Opcode opcode) => opcode
         is Opcode.Call or Opcode.CallCode or Opcode.DelegateCall or Opcode.StaticCall
         or Opcode.Create or Opcode.Create2;
-
-    /// <summary>For reth, memory that cannot be paid for is a halt that the instruction is not charged with.</summary>
-    private static bool PaysOnlyForMemory(Opcode opcode) =>
-        opcode is Opcode.MLoad or Opcode.MStore or Opcode.MStore8 or Opcode.Return or Opcode.Revert;
 
     private static UInt256[] TopOf(ReadOnlySpan<UInt256> stack, int count) =>
         stack[Math.Max(0, stack.Length - count)..].ToArray();
@@ -151,7 +149,7 @@ internal sealed class VmTracer(TraceBudget budget) : TraceRecorder
         public List<Step> Steps { get; } = [];
     }
 
-    private sealed record Step(int Pc, Opcode Opcode, long Gas, long StaticGas, int Pushes)
+    private sealed record Step(int Pc, Opcode Opcode, long Gas, int Pushes)
     {
         public required Bytes Memory { get; init; }
 

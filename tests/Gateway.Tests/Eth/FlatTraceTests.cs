@@ -116,6 +116,64 @@ public sealed class FlatTraceTests
         }
     }
 
+    /// <summary>The values are those of anvil 1.7.1. A cost of -1 stands for all the gas that is left.</summary>
+    [Fact]
+    public async Task An_instruction_that_halts_has_the_cost_and_the_stack_of_reth()
+    {
+        const string Far = "63ffffffff";
+        const string Huge = "68010000000000000000";
+        const string Static = "36600e575f5f60015f305afa00005b";
+        const string Three = "600760086009";
+        await using TestChain chain = await TestChain.StartAsync();
+        List<string> differences = [];
+        foreach ((string code, int gas, int cost, string push) in ((string, int, int, string)[])
+        [
+            ($"{Three}01", 11, -1, "0x9"), ("600701", 99_000, 3, "0x7"), ($"{Three}56", 99_000, 8, ""),
+            ($"{Three}f1", 99_000, 100, ""), ($"{Three}6001f1", 99_000, 100, "0x7"), ($"{Three}fa", 99_000, 100, "0x7"),
+            ("60076008f0", 99_000, 0, "0x8"), ($"{Three}f5", 99_000, 5, ""), ("60015fa1", 99_000, 761, ""),
+            ($"{Far}51", 99_000, 3, "0xffffffff"), ($"6020{Far}f3", 99_000, 0, ""), ("60015f5f3e", 99_000, 3, ""),
+            ($"6020{Far}20", 99_000, 36, "0x20"), ($"{Far}600120", 99_000, -1, "0xffffffff"),
+            ($"60205f{Far}37", 99_000, 6, ""), ($"{Huge}5f5f37", 99_000, 3, ""), ($"60205f{Far}5e", 99_000, 6, ""),
+            ($"60205f{Far}60aa3c", 99_000, 103, ""), ("60205f5f60aa3c", 1000, -1, ""),
+            ($"{Far}60020a", 100, -1, "0xffffffff"), ($"{Three}6020{Far}a1", 99_000, 1006, ""),
+            ($"{Three}54", 1000, -1, "0x9"), ($"{Three}55", 2000, 0, ""), ($"{Three}55", 10_000, -1, ""),
+            ($"{Three}6020{Far}60205f5f60aa6005f1", 99_000, 103, "0x9"),
+            ($"{Three}5f5f5f5f600160aa6005f1", 5000, -1, "0x9"), ($"{Three}6020{Far}5ff0", 99_000, 2, "0x9"),
+            ($"{Three}620100005f5ff0", 99_000, 0, "0x9"), ($"{Three}60205f5ff5", 1000, -1, "0x8"),
+            ($"{Static}{Three}a1", 99_000, 375, ""), ($"{Static}{Three}f0", 99_000, 0, "0x9"),
+            ($"{Static}{Three}5f5f5f5f600160aa6005f1", 99_000, 100, "0x0"),
+        ])
+        {
+            string to = $"0x{0xcc:x40}";
+            Dictionary<string, object> codes = new() { [to] = new { code = $"0x{code}" } };
+            JsonElement trace = (await chain.ResultAsync(
+                "trace_call", new { to, gas = $"0x{21_000 + gas:x}" }, Instructions, "latest", codes))
+                .GetProperty("vmTrace");
+            JsonElement last = (code.StartsWith(Static, StringComparison.Ordinal)
+                ? trace.GetProperty("ops").EnumerateArray().ToArray()[^2].GetProperty("sub")
+                : trace).GetProperty("ops").EnumerateArray().Last();
+            JsonElement effects = last.GetProperty("ex");
+            (int, string) wanted = (cost < 0 ? effects.GetProperty("used").GetInt32() : cost, push);
+            (int, string) found =
+                (last.GetProperty("cost").GetInt32(), string.Join(' ', effects.GetProperty("push").EnumerateArray()));
+            if (found != wanted)
+            {
+                differences.Add($"{code}: {found}, not {wanted}");
+            }
+        }
+
+        Assert.True(differences.Count == 0, string.Join('\n', differences));
+
+        // The code is too long, and its RETURN has paid for the memory.
+        JsonElement creation = await chain.ResultAsync("trace_call", new { data = "0x620100005ff3" }, Instructions);
+        Assert.Equal(14_336, creation.GetProperty("vmTrace").GetProperty("ops")[2].GetProperty("cost").GetInt32());
+
+        string hash = $"{await chain.SendAsync(chain.Transfer(0, 0, null, 0, 99_000, [0x01], creates: true))}";
+        await chain.SealAsync();
+        JsonElement counted = (await chain.ResultAsync("trace_transactionOpcodeGas", hash)).GetProperty("opcodeGas");
+        Assert.Equal(3, counted[0].GetProperty("gasUsed").GetInt32());
+    }
+
     [Fact]
     public async Task The_first_call_of_a_transfer_leaves_out_the_intrinsic_gas()
     {
@@ -239,23 +297,27 @@ public sealed class FlatTraceTests
     }
 
     [Fact]
-    public async Task What_is_unknown_is_null_and_a_filter_starts_at_the_latest_block()
+    public async Task What_is_unknown_and_a_filter_without_a_start_are_as_in_reth_unless_that_would_fail_anew()
     {
-        await using TestChain chain = await TestChain.StartAsync();
+        await using TestChain chain = await TestChain.StartAsync(
+            configure: builder => builder.Configuration["Gateway:Rpc:MaxTraceBlocks"] = "3");
         for (ulong nonce = 0; nonce < 2; nonce++)
         {
             await chain.SendAsync(chain.Transfer(0, nonce));
             await chain.SealAsync();
         }
 
+        Assert.Equal(2, (await chain.ResultAsync("trace_filter", new { })).GetArrayLength());
+        await chain.SendAsync(chain.Transfer(0, 2));
+        await chain.SealAsync();
+        Assert.Equal(2, (await chain.ResultAsync("trace_filter", new { toBlock = "0x2" })).GetArrayLength());
         JsonElement only = Assert.Single((await chain.ResultAsync("trace_filter", new { })).EnumerateArray());
-        Assert.Equal(2, only.GetProperty("blockNumber").GetInt32());
+        Assert.Equal(3, only.GetProperty("blockNumber").GetInt32());
         string hash = $"0x{7:x64}";
         foreach (object[] request in (object[][])
         [
             ["trace_replayTransaction", hash, Calls],
             ["trace_block", "0x9"],
-            ["trace_blockOpcodeGas", hash],
             ["trace_replayBlockTransactions", "0x9", Calls],
             ["trace_transaction", hash],
             ["trace_transactionOpcodeGas", hash],
@@ -264,8 +326,10 @@ public sealed class FlatTraceTests
             Assert.Equal(JsonValueKind.Null, (await chain.ResultAsync((string)request[0], request[1..])).ValueKind);
         }
 
-        Assert.Equal(-32602, (await chain.ErrorAsync("trace_filter", new { toBlock = "0x9" })).Code);
-        Assert.Equal((-32000, "header not found", null), await chain.ErrorAsync("trace_call", new { }, Calls, "0x9"));
+        (int, string, string?) missing = (-32001, "block not found: 0x9", null);
+        Assert.Equal(missing, await chain.ErrorAsync("trace_filter", new { toBlock = "0x9" }));
+        Assert.Equal(missing, await chain.ErrorAsync("trace_call", new { }, Calls, "0x9"));
+        Assert.Equal(missing, await chain.ErrorAsync("trace_blockOpcodeGas", "0x9"));
     }
 
     [Fact]

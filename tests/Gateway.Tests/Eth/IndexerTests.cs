@@ -169,8 +169,8 @@ public sealed class IndexerTests
         foreach ((string words, object[] request) in ((string, object[])[])
         [
             ("max block range 1 (MaxTraceBlocks)", ["trace_filter", new { fromBlock = "0x0" }]),
-            ("beyond current head", ["trace_filter", new { toBlock = "0x9" }]),
-            ("fromBlock is above toBlock", ["trace_filter", new { toBlock = "0x0" }]),
+            ("block not found: 0x9", ["trace_filter", new { toBlock = "0x9" }]),
+            ("fromBlock is above toBlock", ["trace_filter", new { fromBlock = "0x1", toBlock = "0x0" }]),
             ("topics", ["trace_filter", new { topics = 1 }]),
             ("count", ["trace_filter", new { count = -1 }]),
             ("mode", ["trace_filter", new { mode = 1 }]),
