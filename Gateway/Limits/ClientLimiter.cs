@@ -1,3 +1,5 @@
+using Cloud.Protocol.Time;
+
 namespace Cloud.Gateway.Limits;
 
 /// <summary>A token bucket for each client. Holds only clients that are below their full bucket; safe for several threads.</summary>
@@ -8,8 +10,9 @@ internal sealed class ClientLimiter(TimeProvider time, int maxClients = 100_000)
     private static readonly TimeSpan SweepInterval = TimeSpan.FromSeconds(1);
 
     private readonly Lock _gate = new();
-    private readonly Dictionary<string, Bucket> _buckets = [];
-    private long? _sweptAt;
+    private readonly Dictionary<string, RateBucket> _buckets = [];
+    private readonly long _start = time.GetTimestamp();
+    private TimeSpan? _sweptAt;
 
     /// <summary>How many clients have a bucket.</summary>
     public int Count
@@ -37,61 +40,42 @@ internal sealed class ClientLimiter(TimeProvider time, int maxClients = 100_000)
             return true;
         }
 
-        long now = time.GetTimestamp();
         lock (_gate)
         {
-            if (!_buckets.TryGetValue(client, out Bucket bucket))
+            TimeSpan now = time.GetElapsedTime(_start);
+            bool isKnown = _buckets.TryGetValue(client, out RateBucket bucket);
+            if (!isKnown && _buckets.Count >= maxClients && !Sweep(now))
             {
-                if (_buckets.Count >= maxClients && !Sweep(now))
-                {
-                    retryAfter = TimeSpan.FromSeconds(1);
-                    return false;
-                }
-
-                bucket = new Bucket(limit.Burst, now, limit);
+                retryAfter = TimeSpan.FromSeconds(1);
+                return false;
             }
 
-            double tokens = Math.Min(limit.Burst, bucket.Tokens + (time.GetElapsedTime(bucket.At, now).TotalSeconds * limit.PerSecond));
-            bool taken = tokens >= Math.Min(cost, limit.Burst);
-            if (taken)
-            {
-                tokens -= Math.Min(cost, limit.Burst);
-            }
-            else
-            {
-                retryAfter = TimeSpan.FromSeconds((cost - tokens) / limit.PerSecond);
-            }
-
-            _buckets[client] = new Bucket(tokens, now, limit);
+            // The limit of a key can change.
+            bucket = isKnown
+                ? bucket with { PerSecond = limit.PerSecond, Capacity = limit.Burst }
+                : new RateBucket(limit.PerSecond, limit.Burst);
+            double charge = Math.Min(cost, limit.Burst);
+            bool taken = bucket.Left(now) >= charge;
+            retryAfter = taken ? TimeSpan.Zero : TimeSpan.FromSeconds((cost - bucket.Left(now)) / limit.PerSecond);
+            _buckets[client] = bucket.Take(taken ? charge : 0, now);
             return taken;
         }
     }
 
-    private bool Sweep(long now)
+    private bool Sweep(TimeSpan now)
     {
         // To look at all of them for each newcomer would itself be the overload.
-        if (_sweptAt is { } last && time.GetElapsedTime(last, now) < SweepInterval)
+        if (now - _sweptAt < SweepInterval)
         {
             return false;
         }
 
         _sweptAt = now;
-        List<string> full = [];
-        foreach ((string client, Bucket bucket) in _buckets)
-        {
-            if (bucket.Tokens + (time.GetElapsedTime(bucket.At, now).TotalSeconds * bucket.Limit.PerSecond) >= bucket.Limit.Burst)
-            {
-                full.Add(client);
-            }
-        }
-
-        foreach (string client in full)
+        foreach ((string client, _) in _buckets.Where(one => one.Value.IsFull(now)))
         {
             _buckets.Remove(client);
         }
 
         return _buckets.Count < maxClients;
     }
-
-    private readonly record struct Bucket(double Tokens, long At, RateLimit Limit);
 }

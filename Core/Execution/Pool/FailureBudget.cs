@@ -1,4 +1,5 @@
 using Cloud.Protocol.Primitives;
+using Cloud.Protocol.Time;
 
 namespace Cloud.Execution.Pool;
 
@@ -15,52 +16,41 @@ internal sealed class FailureBudget(TimeProvider time)
     private const int Spare = 1024;
 
     private readonly long _start = time.GetTimestamp();
-
-    // When each budget is full again, since the start.
-    private readonly Dictionary<Address, TimeSpan> _fullAt = [];
+    private readonly Dictionary<Address, RateBucket> _buckets = [];
     private int _sweepAt = Spare;
 
     private TimeSpan Now => time.GetElapsedTime(_start);
 
     /// <summary>Whether a sender has the budget for a gas limit.</summary>
-    public bool Allows(in Address sender, ulong gas) => Owed(in sender) + TimeOf(gas) <= TimeOf(Capacity);
+    public bool Allows(in Address sender, ulong gas) => BucketOf(in sender).Left(Now) >= ChargeOf(gas);
 
     /// <summary>Whether anything is left of a sender's budget.</summary>
-    public bool HasRest(in Address sender) => Owed(in sender) < TimeOf(Capacity);
+    public bool HasRest(in Address sender) => BucketOf(in sender).Left(Now) > 0;
 
-    public void Charge(in Address sender, ulong gas) => Take(in sender, TimeOf(gas));
+    public void Charge(in Address sender, ulong gas) => Take(in sender, ChargeOf(gas));
 
     /// <summary>Charges work that is done. It has no least charge and no refund.</summary>
-    public void ChargeWork(in Address sender, ulong gas) =>
-        Take(in sender, TimeSpan.FromSeconds((double)gas / GasPerSecond));
+    public void ChargeWork(in Address sender, ulong gas) => Take(in sender, gas);
 
-    public void Refund(in Address sender, ulong gas)
-    {
-        if (_fullAt.TryGetValue(sender, out TimeSpan fullAt))
-        {
-            _fullAt[sender] = fullAt - TimeOf(gas);
-        }
-    }
+    public void Refund(in Address sender, ulong gas) => Take(in sender, -ChargeOf(gas));
 
-    private void Take(in Address sender, TimeSpan charge)
+    private static double ChargeOf(ulong gas) => Math.Clamp(gas, GasPerSecond, Capacity);
+
+    private RateBucket BucketOf(in Address sender) => _buckets.GetValueOrDefault(sender, new(GasPerSecond, Capacity));
+
+    private void Take(in Address sender, double gas)
     {
         TimeSpan now = Now;
-        if (_fullAt.Count >= _sweepAt)
+        if (_buckets.Count >= _sweepAt)
         {
-            foreach ((Address full, _) in _fullAt.Where(one => one.Value <= now))
+            foreach ((Address full, _) in _buckets.Where(one => one.Value.IsFull(now)))
             {
-                _fullAt.Remove(full);
+                _buckets.Remove(full);
             }
 
-            _sweepAt = (2 * _fullAt.Count) + Spare;
+            _sweepAt = (2 * _buckets.Count) + Spare;
         }
 
-        _fullAt[sender] = now + Owed(in sender) + charge;
+        _buckets[sender] = BucketOf(in sender).Take(gas, now);
     }
-
-    private static TimeSpan TimeOf(ulong gas) =>
-        TimeSpan.FromSeconds((double)Math.Clamp(gas, GasPerSecond, Capacity) / GasPerSecond);
-
-    private TimeSpan Owed(in Address sender) =>
-        TimeSpan.FromTicks(Math.Max(0, (_fullAt.GetValueOrDefault(sender) - Now).Ticks));
 }
