@@ -118,6 +118,12 @@ public sealed partial class TransactionPool
     /// <param name="isClients">Whether <see cref="CheckKnown"/> has passed it. A peer may only repeat itself.</param>
     private PoolAdmission AdmitCopy(PoolEntry known, PoolEntry copy, bool isClients)
     {
+        // Nobody can tell whether the sender has sent the conditions or this copy, so each gets its turn.
+        if (known.Conditions is not null && copy.Conditions is null)
+        {
+            known.PlainTerms ??= new InclusionTerms(copy.Anchor);
+        }
+
         // No signature covers conditions, so a stranger must not widen those that came from somebody else.
         if (known is not { Flashblock: null, Conditions: { } held }
             || copy.Conditions is not { } wanted || !wanted.IsCopyOf(held)

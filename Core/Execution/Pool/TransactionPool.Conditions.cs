@@ -332,8 +332,8 @@ public sealed partial class TransactionPool
         Order is not null ? new PoolRefusal.ConditionsUnsupported()
         : Remembered(entry.Transaction.Hash) is PoolStatus.Dropped { Reason: DropReason.ConditionFailed failed }
             && failed.Conditions == conditions.Hash ? new PoolRefusal.ConditionFailed(failed.Detail)
-        : _remembered.GetValueOrDefault(entry.Transaction.Hash).IsPlainElsewhere
-            ? new PoolRefusal.ConditionFailed($"another node has {entry.Transaction.Hash} as a plain transaction")
+        : _remembered.GetValueOrDefault(entry.Transaction.Hash).HasPlainCopy
+            ? new PoolRefusal.ConditionFailed($"{entry.Transaction.Hash} was also sent as a plain transaction")
         : null;
 
     private FailureBudget BudgetOf(bool isRepeat) => isRepeat ? _repeats : _failures;

@@ -86,8 +86,16 @@ public sealed partial class TransactionPool
 
     private void Remember(in Hash256 hash, in Address sender, PoolStatus status, PoolEntry? dropped = null)
     {
-        Tell(new PoolChange(hash, sender, status));
-        Keep(in hash, new RememberedStatus(status, dropped?.Conditions is not null, dropped?.IsPlainElsewhere == true));
+        // A full pool evicts what has conditions first.
+        PoolChange change = new(hash, sender, status)
+        {
+            PlainCopy = dropped is { Conditions: not null, PlainTerms: { } terms }
+                && status is PoolStatus.Dropped { Reason: DropReason.ConditionFailed or DropReason.Evicted }
+                    ? (dropped.Transaction, terms)
+                    : null,
+        };
+        Tell(in change);
+        Keep(in hash, new RememberedStatus(status, dropped?.Conditions is not null, change.PlainCopy is not null));
     }
 
     private void Keep(in Hash256 hash, RememberedStatus status)
@@ -154,7 +162,7 @@ public sealed partial class TransactionPool
     }
 
     private readonly record struct RememberedStatus(
-        PoolStatus Status, bool HadConditions = false, bool IsPlainElsewhere = false, long Stamp = 0);
+        PoolStatus Status, bool HadConditions = false, bool HasPlainCopy = false, long Stamp = 0);
 
     private sealed class Observation(TransactionPool pool, Action<IReadOnlyList<PoolChange>> observer) : IDisposable
     {

@@ -188,6 +188,14 @@ internal sealed class TransactionIngress(
             {
                 foreach (PoolChange change in dropped)
                 {
+                    // Anybody could send it plainly now, so its conditions lose nothing if the node does it.
+                    if (change.PlainCopy is var (transaction, terms)
+                        && (terms.Anchor is not { } anchor || view.Value.FindAnchor(in anchor) is not null)
+                        && pool.Add(transaction, terms) is PoolAdmission.Added added)
+                    {
+                        _ = HandleSubmission(added, terms, isOwn: true, now);
+                    }
+
                     Drop(change.Hash, ((PoolStatus.Dropped)change.Status).Reason.Message, now);
                 }
             });

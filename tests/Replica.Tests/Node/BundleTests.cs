@@ -130,8 +130,7 @@ public sealed class BundleTests
             Assert.False(node.Node.Pool.HasConditions);
             Assert.IsType<PoolRefusal.ConditionFailed>(
                 Assert.IsType<SubmitOutcome.Refused>(await WrapAsync(1_002)).Reason);
-            Assert.IsType<SubmitOutcome.Accepted>(
-                await node.Node.TransactionArrivedAsync(_first.Raw.Memory, default, peer));
+            Assert.Equal(default(InclusionTerms), node.Node.Pool.TermsOf(_first.Hash));
 
             Task<SubmitOutcome> WrapAsync(ulong block) => node.Node.SubmitAsync(
                 [_first.Raw, _second.Raw],
