@@ -15,7 +15,7 @@ internal sealed record Scenario(int Seed, ImmutableSortedSet<Item> Items)
         (Watchtower, 0.15, null),
         (TwoOfThreeProvers, 0.3, null),
         (CertifiedBatches, 0.2, static it => !it.Has(Item.Operators)),
-        (Builder, 0.25, static it => !it.Has(CertifiedBatches) && !it.Has(Item.Host)),
+        (Item.Builder, 0.25, static it => !it.Has(CertifiedBatches) && !it.Has(Item.Host)),
         (Bundles, 0.3, static it => !it.Has(CertifiedBatches)),
         (Resting, 0.2, null),
         (PostingBatches, 0.7, null),
