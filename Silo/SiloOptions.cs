@@ -44,7 +44,7 @@ public sealed class SiloOptions
     /// <summary>The IP address at which other processes reach this silo, where it is not its own, as behind a platform's ingress; empty for its own.</summary>
     public string AdvertisedAddress { get; set; } = "";
 
-    /// <summary>How often the silos of a cluster ask each other whether they live, 200 ms to 1 min. One that does not answer twice is taken for dead, and others go on with its work; one with validators after a quarter of one already, where all others answer.</summary>
+    /// <summary>How often the silos of a cluster ask each other whether they live, 200 ms to 1 min. One that does not answer twice is taken for dead, and others take over its work; one with validators after a quarter of one already, where all others answer.</summary>
     public TimeSpan ProbeInterval { get; set; } = TimeSpan.FromSeconds(2);
 
     /// <summary>How long a silo with validators may be silent, in probe intervals: 0.4 s by default, so that others build again within a second where it stands still.</summary>

@@ -79,6 +79,6 @@ internal sealed partial class BuilderFeed(
         }
     }
 
-    [LoggerMessage(1, LogLevel.Debug, "The builder did not take transactions: {Detail}")]
+    [LoggerMessage(1, LogLevel.Debug, "The builder rejected transactions: {Detail}")]
     private partial void LogNotSent(string detail);
 }

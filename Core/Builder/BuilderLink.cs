@@ -123,6 +123,6 @@ internal sealed partial class BuilderLink(
     [LoggerMessage(1, LogLevel.Error, "A frame of the builder could not be executed")]
     private partial void LogCheckFailed(Exception exception);
 
-    [LoggerMessage(2, LogLevel.Debug, "The builder did not take engine_getPayloadV4: {Detail}")]
+    [LoggerMessage(2, LogLevel.Debug, "The builder rejected engine_getPayloadV4: {Detail}")]
     private partial void LogNotEnded(string detail);
 }

@@ -136,7 +136,7 @@ internal sealed partial class EngineMethods(
         return running?.Job.Describe() is { } payload ? Result(payload) : Error(-38001, "Unknown payload");
     }
 
-    [LoggerMessage(1, LogLevel.Error, "The builder has given up a payload")]
+    [LoggerMessage(1, LogLevel.Error, "The builder abandoned a payload")]
     private static partial void LogFailed(ILogger logger, Exception exception);
 
     private sealed record Running(PayloadJob Job, CancellationTokenSource Stop, Task Done);

@@ -44,10 +44,10 @@ internal sealed partial class WebhookDelivery(StoredWebhook hook, WebhookProgres
 
     [LoggerMessage(
         LogLevel.Warning,
-        "The web-hook {Hook} is disabled: {Reason}. POST /operator/v1/webhooks/{Hook}/enable resumes it.")]
+        "The webhook {Hook} is disabled: {Reason}. POST /operator/v1/webhooks/{Hook}/enable resumes it.")]
     private static partial void LogDisabled(ILogger logger, string hook, string reason);
 
-    [LoggerMessage(LogLevel.Warning, "The events of the web-hook {Hook} could not be posted; retrying.")]
+    [LoggerMessage(LogLevel.Warning, "The events of the webhook {Hook} could not be posted; retrying.")]
     private static partial void LogFailure(ILogger logger, string hook, Exception exception);
 
     private DutyLoop Loop() => new(new DutyKind("deliver-webhook"), StepAsync, static _ => Task.CompletedTask)

@@ -399,10 +399,10 @@ internal sealed partial class SigningLedger(
     [LoggerMessage(9, LogLevel.Error, "The signer of {Validator} signs with the key of {Signer}: nothing that it signs is used")]
     private static partial void LogWrongKey(ILogger logger, Address validator, Address signer);
 
-    [LoggerMessage(1, LogLevel.Warning, "The signing ledger could not be written, attempt {Attempt}")]
+    [LoggerMessage(1, LogLevel.Warning, "Slashing protection could not be stored, attempt {Attempt}")]
     private static partial void LogWriteFailed(ILogger logger, Exception exception, int attempt);
 
-    [LoggerMessage(2, LogLevel.Error, "Signature refused: {Message}")]
+    [LoggerMessage(2, LogLevel.Error, "Refused to sign: {Message}")]
     private static partial void LogRefused(ILogger logger, string message);
 
     [LoggerMessage(3, LogLevel.Error, "The key of {Validator} does not sign: {Fault}")]

@@ -83,13 +83,13 @@ public sealed partial class ClusterStoreWatch : HostedDuties, IHealthCheck
         _fault = fault;
     }
 
-    [LoggerMessage(1, LogLevel.Error, "The cluster's database {State}: {Reason}. Nothing is signed until that has passed; then this process goes on by itself. {Remedy}")]
+    [LoggerMessage(1, LogLevel.Error, "The cluster's database {State}: {Reason}. Nothing is signed until that has passed; then this process resumes by itself. {Remedy}")]
     private static partial void LogDown(ILogger logger, string state, string reason, string remedy);
 
     [LoggerMessage(2, LogLevel.Warning, "The cluster's database answers again")]
     private static partial void LogUp(ILogger logger);
 
-    [LoggerMessage(3, LogLevel.Warning, "The cluster's database is slow: it took {Milliseconds:F0} ms to answer. Every flashblock waits until its signature is stored there: look at its load, its disk and the way to it")]
+    [LoggerMessage(3, LogLevel.Warning, "The cluster's database is slow: it took {Milliseconds:F0} ms to answer. Every flashblock waits until its signature is stored there: check its load, its disk and the network")]
     private static partial void LogSlow(ILogger logger, double milliseconds);
 
     [LoggerMessage(4, LogLevel.Warning, "The cluster's database {State}: {Reason}. {Remedy}")]

@@ -76,9 +76,9 @@ internal sealed partial class Departures(IClusterMembershipService membership, I
         }
     }
 
-    [LoggerMessage(1, LogLevel.Warning, "The process of {Silo} at {Address} is gone: others go on with its work")]
+    [LoggerMessage(1, LogLevel.Warning, "The process of {Silo} at {Address} is gone: others take over its work")]
     private static partial void LogGone(ILogger logger, string silo, SiloAddress address);
 
-    [LoggerMessage(2, LogLevel.Warning, "{Silo} at {Address} has validators and does not answer: others go on with its work, and it has to start again")]
+    [LoggerMessage(2, LogLevel.Warning, "{Silo} at {Address} has validators and does not answer: others take over its work, and it has to start again")]
     private static partial void LogSilent(ILogger logger, string silo, SiloAddress address);
 }

@@ -106,6 +106,6 @@ internal sealed partial class CertificateBook(
         return check is CertificateCheck.Valid;
     }
 
-    [LoggerMessage(1, LogLevel.Warning, "A {Kind} was not taken: {Reason}")]
+    [LoggerMessage(1, LogLevel.Warning, "Rejected a {Kind}: {Reason}")]
     private static partial void LogRefused(ILogger logger, string kind, string reason);
 }

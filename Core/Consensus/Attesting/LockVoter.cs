@@ -213,6 +213,6 @@ internal sealed partial class LockVoter(
         (await requests.Ask(slotTallies.View(certificate.Slot)))?.Proposal is { } proposal
             && proposal.Header.Hash == certificate.CheckpointHash ? proposal : null;
 
-    [LoggerMessage(1, LogLevel.Warning, "A lock on the checkpoint of slot {Slot} was not taken: {Reason}")]
+    [LoggerMessage(1, LogLevel.Warning, "Rejected a lock on the checkpoint of slot {Slot}: {Reason}")]
     private static partial void LogRefused(ILogger logger, ulong slot, string reason);
 }

@@ -344,7 +344,7 @@ internal sealed partial class SiloAttester(
         }
     }
 
-    [LoggerMessage(1, LogLevel.Warning, "A checkpoint proposal was not taken: {Reason}")]
+    [LoggerMessage(1, LogLevel.Warning, "Rejected a checkpoint proposal: {Reason}")]
     private static partial void LogRefused(ILogger logger, string reason);
 
     [LoggerMessage(3, LogLevel.Information, "Chunk {Index} of slot {Slot} is not attested: {Verdict} {Detail}")]

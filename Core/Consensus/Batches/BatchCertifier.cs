@@ -103,7 +103,7 @@ internal sealed partial class BatchCertifier(
         }
     }
 
-    [LoggerMessage(1, LogLevel.Information, "{Member} refuses a batch or list of {Producer}: {Fault}, {Detail}")]
+    [LoggerMessage(1, LogLevel.Information, "{Member} rejects a batch or list of {Producer}: {Fault}, {Detail}")]
     private static partial void LogRefused(
         ILogger logger, Address member, Address producer, BatchFault fault, string detail);
 }

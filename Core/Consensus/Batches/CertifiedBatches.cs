@@ -180,6 +180,6 @@ internal sealed partial class CertifiedBatches(
         }
     }
 
-    [LoggerMessage(1, LogLevel.Information, "The certificate of a batch was refused: {Fault}, {Detail}")]
+    [LoggerMessage(1, LogLevel.Information, "Rejected the certificate of a batch: {Fault}, {Detail}")]
     private static partial void LogRefused(ILogger logger, BatchFault fault, string detail);
 }

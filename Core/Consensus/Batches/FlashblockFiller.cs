@@ -63,6 +63,6 @@ internal sealed partial class FlashblockFiller(
         return null;
     }
 
-    [LoggerMessage(1, LogLevel.Information, "A flashblock that lists batches was refused: {Fault}, {Detail}")]
+    [LoggerMessage(1, LogLevel.Information, "Rejected a flashblock that lists batches: {Fault}, {Detail}")]
     private static partial void LogRefused(ILogger logger, BatchFault fault, string detail);
 }

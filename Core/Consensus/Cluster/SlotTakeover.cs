@@ -101,6 +101,6 @@ internal sealed partial class SlotTakeover(
     private static partial void LogTakenOver(ILogger logger, ulong slot, uint chunk, int count);
 
     [LoggerMessage(
-        7, LogLevel.Information, "Slot {Slot}: chunk {Chunk} waits for the block that it stands on, {Parent}")]
+        7, LogLevel.Information, "Slot {Slot}: chunk {Chunk} waits for its parent block, {Parent}")]
     private static partial void LogWaits(ILogger logger, ulong slot, uint chunk, Hash256 parent);
 }

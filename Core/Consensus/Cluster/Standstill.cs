@@ -1,6 +1,6 @@
 namespace Cloud.Consensus.Cluster;
 
-/// <summary>Whether this process may still act for its validators. One that stood still, with its machine or alone, may have been declared dead, and others go on with its work: it asks before it signs anything. Safe for several threads.</summary>
+/// <summary>Whether this process may still act for its validators. One that stood still, with its machine or alone, may have been declared dead, and others take over its work: it asks before it signs anything. Safe for several threads.</summary>
 /// <param name="patience">Silence after which others may have taken over; above zero.</param>
 /// <param name="time">The clock, which goes on while the process does not.</param>
 /// <param name="isMember">Asks the cluster whether this silo still counts.</param>

@@ -183,6 +183,6 @@ internal sealed partial class FeedReceiver(
         return false;
     }
 
-    [LoggerMessage(21, LogLevel.Information, "A {Kind} from a stream was refused: {Reason}")]
+    [LoggerMessage(21, LogLevel.Information, "Rejected a {Kind} from a stream: {Reason}")]
     private static partial void LogRefused(ILogger logger, string kind, string reason);
 }

@@ -530,13 +530,13 @@ internal sealed partial class ProposerDuty(
         residents.Leave(this);
     }
 
-    [LoggerMessage(1, LogLevel.Information, "Slot {Slot} goes on with {Chunks} chunks; one is open: {IsOpen}")]
+    [LoggerMessage(1, LogLevel.Information, "Slot {Slot} resumes with {Chunks} chunks; one is open: {IsOpen}")]
     private static partial void LogResumed(ILogger logger, ulong slot, int chunks, bool isOpen);
 
     [LoggerMessage(2, LogLevel.Warning, "Slot {Slot} lacks a quorum: only its first {Chunks} chunks are published")]
     private static partial void LogPrefix(ILogger logger, ulong slot, uint chunks);
 
-    [LoggerMessage(4, LogLevel.Warning, "Slot {Slot} is given up: {Reason}")]
+    [LoggerMessage(4, LogLevel.Warning, "Slot {Slot} is abandoned: {Reason}")]
     private static partial void LogAbandoned(ILogger logger, ulong slot, AbandonReason reason);
 
     [LoggerMessage(5, LogLevel.Warning, "Chunk {Index} of slot {Slot} was not built: {Outcome}")]

@@ -75,6 +75,6 @@ internal sealed partial class ProposerMessages(
         }
     }
 
-    [LoggerMessage(1, LogLevel.Information, "Slot {Slot}: a message was not taken: {Outcome} {Reason}")]
+    [LoggerMessage(1, LogLevel.Information, "Slot {Slot}: a message was rejected: {Outcome} {Reason}")]
     private static partial void LogNotTaken(ILogger logger, ulong slot, string outcome, string reason);
 }

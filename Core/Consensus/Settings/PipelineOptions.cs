@@ -38,7 +38,7 @@ public sealed record PipelineOptions
     /// <summary>How often a silo asks the others whether it can reach them; above zero. Where a process dies, the others know it after about this long.</summary>
     public TimeSpan PeerCheck { get; init; } = TimeSpan.FromMilliseconds(100);
 
-    /// <summary>How long a silo with validators may be silent until others go on with its work, and it has to start again. Several times the longest pause of the collector. Others take over in another half a second.</summary>
+    /// <summary>How long a silo with validators may be silent until others take over its work, and it has to start again. Several times the longest pause of the collector. Others take over in another half a second.</summary>
     public TimeSpan PeerPatience { get; init; } = TimeSpan.FromMilliseconds(400);
 
     /// <summary>How long before its frame a slot is entered, so that its grain and its proposer are awake when it begins.</summary>

@@ -193,7 +193,7 @@ public sealed class BuildingScenarios
 
         // Another process has signed there, and goes on: neither does this one close the slot with what is below.
         Assert.Null((await pipeline.Grains.Slot(2).View())!.Proposal);
-        Assert.Contains(pipeline.Log, line => line.Contains($"Slot 2 is given up: {AbandonReason.SigningRefused}", StringComparison.Ordinal));
+        Assert.Contains(pipeline.Log, line => line.Contains($"Slot 2 is abandoned: {AbandonReason.SigningRefused}", StringComparison.Ordinal));
         for (int silo = 0; silo < 3; silo++)
         {
             Assert.DoesNotContain(pipeline.Events(silo), happened => happened is ReplicaEvent.ChunkExecuted { Block: { Slot: 2, Proposal.Header.Index: > 0 } });
@@ -238,7 +238,7 @@ public sealed class BuildingScenarios
             await pipeline.UntilSlot(18);
             Assert.Empty(Assert.Single(Chunks(), chunk => chunk.Slot > 4).Transactions);
             Assert.Equal(2, pipeline.Landed().Count());
-            Assert.DoesNotContain(pipeline.Log, line => line.Contains("is given up", StringComparison.Ordinal));
+            Assert.DoesNotContain(pipeline.Log, line => line.Contains("is abandoned", StringComparison.Ordinal));
             for (ulong slot = 5; slot < 13; slot++)
             {
                 Assert.Empty(await pipeline.Grains.Slasher().Reports(slot, slot));
@@ -272,7 +272,7 @@ public sealed class BuildingScenarios
         pipeline.Lose = static message => message is { Interface: nameof(ISlotGrain), Method: nameof(ISlotGrain.Attest) } && message.Target.GetIntegerKey() == 2;
         await pipeline.UntilSlot(5);
         Assert.DoesNotContain(pipeline.Landed(), landed => landed.Header.Slot == 2);
-        Assert.Contains(pipeline.Log, line => line.Contains($"Slot 2 is given up: {AbandonReason.AttestationTimeout}", StringComparison.Ordinal));
+        Assert.Contains(pipeline.Log, line => line.Contains($"Slot 2 is abandoned: {AbandonReason.AttestationTimeout}", StringComparison.Ordinal));
         for (int silo = 0; silo < 3; silo++)
         {
             Assert.Contains(pipeline.Events(silo), happened => happened is ReplicaEvent.Pruned { Slot: 2 });

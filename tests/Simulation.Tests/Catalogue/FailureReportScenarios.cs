@@ -62,7 +62,7 @@ public sealed class FailureReportScenarios
                     + $"(the last transaction executed was {hash})";
                 Assert.Contains(pipeline.Log, line => line.Contains(error, StringComparison.Ordinal));
                 Assert.Contains(pipeline.Log, line =>
-                    line.Contains($"Slot 2 is given up: {AbandonReason.Faulted}", StringComparison.Ordinal));
+                    line.Contains($"Slot 2 is abandoned: {AbandonReason.Faulted}", StringComparison.Ordinal));
                 Assert.Equal(["build"], counted);
                 Assert.Equal("The task build failed in slot 2.", Assert.Single(AlarmsOf(pipeline)).Cause);
             },

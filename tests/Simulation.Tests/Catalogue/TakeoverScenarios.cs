@@ -28,7 +28,7 @@ public sealed class TakeoverScenarios
             await pipeline.Ask(pipeline.Grains.Validator(pipeline.ProposerOf(Slot)).Wake(Slot));
             await pipeline.Delay(pipeline.Setup.Chunk);
             Assert.Contains(
-                pipeline.Log, static line => line.Contains($"Slot {Slot} is given up", StringComparison.Ordinal));
+                pipeline.Log, static line => line.Contains($"Slot {Slot} is abandoned", StringComparison.Ordinal));
             Assert.DoesNotContain(
                 pipeline.Signed.Skip(before), static one => one.Duty is { Kind: MessageKind.Flashblock, Slot: Slot });
         },
