@@ -75,7 +75,8 @@ public sealed class L1CostReader(IL1Client client, Address rollup)
             return new L1Result<PostingCost>.Failed(Missing(posted.Transaction));
         }
 
-        ImmutableArray<Hash256> parts = PostedBlobs.PartsOf(transaction, posted.Record.BlobsHash) ?? [];
+        ImmutableArray<ImmutableArray<Hash256>> parts =
+            PostedBlobs.PartsOf(transaction, posted.Record.BlobsHash) ?? [];
         if (!(await PostedBlobs.FindAsync(client, rollup, posted, parts, cancellationToken).ConfigureAwait(false))
             .TryGet(out ImmutableArray<L1Log> ahead, out failure))
         {
@@ -93,7 +94,8 @@ public sealed class L1CostReader(IL1Client client, Address rollup)
             whole = whole.Add(own.Cost);
         }
 
-        return new L1Result<PostingCost>.Ok(new PostingCost(whole, numbers, [.. transaction.BlobHashes, .. parts]));
+        return new L1Result<PostingCost>.Ok(
+            new PostingCost(whole, numbers, [.. transaction.BlobHashes, .. parts.SelectMany(static part => part)]));
     }
 
     private static L1Failure.Unavailable Missing(Hash256 transaction) =>

@@ -28,7 +28,7 @@ internal sealed class PartSearch(IL1Client client, IBlobSource blobs, Address ro
     internal async Task<L1Result<Hashes>> FindAsync(
         PostedCheckpoint posted, L1TransactionData transaction, CancellationToken token)
     {
-        if (PostedBlobs.PartsOf(transaction, posted.Record.BlobsHash) is { } named)
+        if (PostedBlobs.AheadOf(transaction, posted.Record.BlobsHash) is { } named)
         {
             return new L1Result<Hashes>.Ok(named);
         }

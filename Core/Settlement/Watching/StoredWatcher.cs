@@ -165,7 +165,7 @@ public sealed class StoredWatcher : IDisposable
         }
 
         ImmutableArray<Hash256> blobs = log.FindTransaction(posted.Transaction, posted.Block.Number) is { } transaction
-            && PostedBlobs.PartsOf(transaction, posted.Record.BlobsHash) is { } parts
+            && PostedBlobs.AheadOf(transaction, posted.Record.BlobsHash) is { } parts
                 ? [.. transaction.BlobHashes, .. parts]
                 : [];
         return new CheckpointTrace(posted, blobs, log.FindProof(number));

@@ -44,7 +44,7 @@ internal sealed record L1Costs(ulong Gas, double GasPerPropose, UInt256 Wei, int
             seen++;
             gas += receipt.GasUsed;
             wei += (receipt.EffectiveGasPrice * receipt.GasUsed) + (blobFee * receipt.BlobGasUsed);
-            ImmutableArray<Hash256> parts = PostedBlobs.PartsOf(transaction, posted.Record.BlobsHash) ?? [];
+            ImmutableArray<ImmutableArray<Hash256>> parts = PostedBlobs.PartsOf(transaction, posted.Record.BlobsHash) ?? [];
             if (!parts.IsEmpty && (await PostedBlobs.FindAsync(rollup.L1Client, rollup.Deployment.Genesis.Rollup, posted, parts).ConfigureAwait(false)).TryGet(out ImmutableArray<L1Log> ahead, out _))
             {
                 foreach (L1Log log in ahead)
@@ -58,7 +58,7 @@ internal sealed record L1Costs(ulong Gas, double GasPerPropose, UInt256 Wei, int
             }
 
             // The node that posted them has them all.
-            ImmutableArray<Hash256> hashes = [.. transaction.BlobHashes, .. parts];
+            ImmutableArray<Hash256> hashes = [.. transaction.BlobHashes, .. parts.SelectMany(static part => part)];
             blobs += hashes.Length;
             if (await rollup.Node.Blobs.ReadAsync(posted.Block, posted.Timestamp, hashes).ConfigureAwait(false) is BlobReading.Found found)
             {

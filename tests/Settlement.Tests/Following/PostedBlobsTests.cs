@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using Cloud.Protocol.Primitives;
 using Cloud.Settlement.Contracts;
 using Cloud.Settlement.Following;
@@ -22,6 +23,14 @@ public sealed class PostedBlobsTests
     public void Only_the_first_calls_in_calldata_are_looked_at(int decoys, bool isRead) => Assert.Equal(
         isRead,
         IsFound([.. Enumerable.Repeat(CallOf(1, 2), decoys).SelectMany(static one => one), .. CallOf(1, 1)], 1));
+
+    [Fact]
+    public void The_blobs_of_each_transaction_are_one_item_as_in_the_releases()
+    {
+        ImmutableArray<ImmutableArray<Hash256>>? parts = PostedBlobs.PartsOf(
+            new L1TransactionData(default, CallOf(3, 2), [default]), CheckpointRecord.HashOfBlobs(new Hash256[7]));
+        Assert.Equal([2, 2, 2], parts!.Value.Select(static part => part.Length));
+    }
 
     private static byte[] CallOf(int parts, int blobs) => RollupCalls.ProposeWith(
         default, default, new byte[100], 0, [], [.. Enumerable.Repeat(new Hash256[blobs], parts)]).ToArray();

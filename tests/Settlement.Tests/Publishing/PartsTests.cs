@@ -111,7 +111,7 @@ public sealed class PartsTests
         byte[] wrapped = RollupCalls.Multicall([new byte[7], call]).ToArray();
         foreach (byte[] input in (byte[][])[call, wrapped, [1, 2, 3, .. call]])
         {
-            Assert.Equal(ahead.AsEnumerable(), PostedBlobs.PartsOf(new L1TransactionData(default, input, own), all)!.Value);
+            Assert.Equal(ahead.AsEnumerable(), PostedBlobs.AheadOf(new L1TransactionData(default, input, own), all)!.Value);
         }
 
         Assert.Empty(PostedBlobs.PartsOf(new L1TransactionData(default, default, own), CheckpointRecord.HashOfBlobs(own.AsSpan()))!.Value);
@@ -121,7 +121,7 @@ public sealed class PartsTests
             byte[] input = [.. call];
             input[random.Next(4, input.Length)] ^= (byte)(1 << random.Next(8));
             input = random.Next(4) == 0 ? input[..random.Next(input.Length)] : input;
-            if (PostedBlobs.PartsOf(new L1TransactionData(default, input, own), all) is { } parts)
+            if (PostedBlobs.AheadOf(new L1TransactionData(default, input, own), all) is { } parts)
             {
                 Assert.Equal(ahead.AsEnumerable(), parts);
             }
