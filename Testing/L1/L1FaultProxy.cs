@@ -262,7 +262,8 @@ public sealed class L1FaultProxy : IAsyncDisposable
                 && !filter.ContainsKey("blockHash"):
                 ulong blocks = NumberOf(filter["toBlock"]) - NumberOf(filter["fromBlock"]) + 1;
                 return blocks > most ? Error(request, -32602, $"eth_getLogs is limited to a {most} range") : null;
-            case "eth_getBlockByNumber" when limits.HasNoFinalBlock && request["params"]![0]!.GetValue<string>() is "finalized" or "safe":
+            case "eth_getBlockByNumber" or "ots_getBlockDetails"
+                when limits.HasNoFinalBlock && request["params"]![0]!.GetValue<string>() is "finalized" or "safe":
                 return Error(request, -39001, "finalized block not found");
             case "eth_getTransactionByHash" when limits.IndexedBlocks is { } indexed && Hex.TryDecode(request["params"]![0]!.GetValue<string>(), out byte[] hash):
                 ulong head = (await _node.GetBlockAsync(BlockTag.Latest, cancellationToken).ConfigureAwait(false)).Require()!.Number;
@@ -280,6 +281,8 @@ public sealed class L1FaultProxy : IAsyncDisposable
             "eth_getLogs" => request["params"]![0]!["fromBlock"]
                 ?? (JsonNode.Parse(reply)!["result"] as JsonArray)?.FirstOrDefault()?["blockNumber"],
             "eth_getBlockByNumber" or "eth_getBlockByHash" => JsonNode.Parse(reply)!["result"]?["number"],
+            "ots_getBlockDetails" or "ots_getBlockDetailsByHash" =>
+                JsonNode.Parse(reply)!["result"]?["block"]?["number"],
             "eth_getTransactionByHash" => JsonNode.Parse(reply)!["result"]?["blockNumber"],
             _ => null,
         };

@@ -21,12 +21,9 @@ internal static class Json
     /// <summary>A block's keys: the header's up to Amsterdam, then those that nodes add and no hash covers.</summary>
     private static readonly FrozenSet<string> BlockKeys =
     [
-        "parentHash", "sha3Uncles", "miner", "stateRoot", "transactionsRoot", "receiptsRoot", "logsBloom", "difficulty",
-        "number", "gasLimit", "gasUsed", "timestamp", "extraData", "mixHash", "nonce", "baseFeePerGas",
-        "withdrawalsRoot", "blobGasUsed", "excessBlobGas", "parentBeaconBlockRoot", "requestsHash",
-        "blockAccessListHash", "slotNumber",
+        .. HeaderMethod.Fields,
         "hash", "size", "totalDifficulty", "transactions", "uncles", "withdrawals", "requests", "blockAccessList",
-        "author", "sealFields",
+        "author", "sealFields", "transactionCount",
     ];
 
     public static UInt256 Quantity(JsonElement value)

@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using System.Collections.Immutable;
 using System.Text.Json;
 using System.Text.Json.Nodes;
@@ -15,9 +16,10 @@ internal sealed class RpcServer(IJsonRpc rpc, Uri? address = null)
     private const int ShortestKey = 8;
 
     private readonly ImmutableArray<string> _secrets = address is null ? [] : SecretsIn(address);
+
+    /// <summary>Whether a method has given a header by hash or by number, once that is known.</summary>
+    private readonly ConcurrentDictionary<(HeaderMethod Method, bool ByHash), bool> _works = [];
     private ulong _chainId;
-    private volatile bool _hasHeaders;
-    private volatile bool _lacksHeaders;
 
     public IJsonRpc Rpc => rpc;
 
@@ -38,7 +40,7 @@ internal sealed class RpcServer(IJsonRpc rpc, Uri? address = null)
 
     public async Task<L1Result<JsonElement>> AskAsync(RpcQuestion question, CancellationToken token)
     {
-        L1Result<JsonElement> result = question.WantsHeader && !_lacksHeaders
+        L1Result<JsonElement> result = question.WantsHeader
             ? await AskForHeaderAsync(question, token).ConfigureAwait(false)
             : await CallAsync(question, token).ConfigureAwait(false);
         if (result is not L1Result<JsonElement>.Failed { Failure: L1Failure.Refused refused })
@@ -62,34 +64,53 @@ internal sealed class RpcServer(IJsonRpc rpc, Uri? address = null)
             .SelectMany(static secret => (string[])[secret, Uri.UnescapeDataString(secret)]).Distinct(),
     ];
 
-    private static bool IsBlock(L1Result<JsonElement> result) =>
-        result is L1Result<JsonElement>.Ok { Value.ValueKind: JsonValueKind.Object };
-
     /// <summary>A block lists its transactions, and strangers decide how many. A header has one size.</summary>
     private async Task<L1Result<JsonElement>> AskForHeaderAsync(RpcQuestion question, CancellationToken token)
     {
-        string method = question.Method.Replace("Block", "Header", StringComparison.Ordinal);
-        L1Result<JsonElement> header =
-            await rpc.CallAsync(method, [$"{question.Parameters[0]}"], token).ConfigureAwait(false);
-        _ = header.TryGet(out _, out L1Failure? failure);
-        if (IsBlock(header))
+        (string which, bool byHash) = ($"{question.Parameters[0]}", question.Method == "eth_getBlockByHash");
+        List<HeaderMethod> refused = [];
+        foreach (HeaderMethod method in HeaderMethod.All.Where(one => _works.GetValueOrDefault((one, byHash), true)))
         {
-            _hasHeaders = true;
-            return header;
-        }
+            bool hasWorked = _works.GetValueOrDefault((method, byHash));
+            L1Result<JsonElement> answer =
+                await rpc.CallAsync(byHash ? method.ByHash : method.ByNumber, [which], token).ConfigureAwait(false);
+            if (answer.TryGet(out JsonElement value, out L1Failure? failure)
+                && method.HeaderIn(value, byHash ? which : null) is { } header)
+            {
+                Strike(refused, byHash);
+                _works[(method, byHash)] = true;
+                return new L1Result<JsonElement>.Ok(header);
+            }
 
-        // Servers refuse a method in many ways, so any way counts if the block is then given. One address may also
-        // lead to several nodes, of which only some have the method.
-        bool isUnknown = failure is L1Failure.Refused { Code: L1Failure.Refused.MethodNotFound };
-        if ((_hasHeaders && !isUnknown) || failure is L1Failure.TimedOut or L1Failure.Refused { IsTransient: true })
-        {
-            return header;
+            if (failure is L1Failure.Refused { Code: L1Failure.Refused.MethodNotFound })
+            {
+                // Even if it has worked: one address may lead to several nodes, of which only some have the method.
+                _works[(method, byHash)] = false;
+            }
+            else if (hasWorked && !method.IsStandard && failure is null or L1Failure.Refused { IsRateLimit: false })
+            {
+                // Each of these has its own words for a block that does not exist.
+                break;
+            }
+            else if (hasWorked
+                || (method.IsStandard && failure is L1Failure.TimedOut or L1Failure.Refused { IsTransient: true }))
+            {
+                return answer;
+            }
+            else if (failure is not L1Failure.Refused { IsRateLimit: true })
+            {
+                refused.Add(method);
+            }
         }
 
         L1Result<JsonElement> block = await CallAsync(question, token).ConfigureAwait(false);
-        _lacksHeaders = isUnknown || IsBlock(block);
+        Strike(block is L1Result<JsonElement>.Ok { Value.ValueKind: JsonValueKind.Object } ? refused : [], byHash);
         return block;
     }
+
+    /// <summary>Servers refuse a method in many ways, so any way counts if the block is then given.</summary>
+    private void Strike(List<HeaderMethod> refused, bool byHash) =>
+        refused.ForEach(method => _works.TryAdd((method, byHash), false));
 
     private Task<L1Result<JsonElement>> CallAsync(RpcQuestion question, CancellationToken token) =>
         rpc.CallAsync(question.Method, (JsonArray)question.Parameters.DeepClone(), token);

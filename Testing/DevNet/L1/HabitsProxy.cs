@@ -135,6 +135,7 @@ internal sealed class HabitsProxy : IAsyncDisposable
         JsonNode? oldest = _habits.HistoryBlocks is null ? null : method switch
         {
             "eth_getBlockByNumber" or "eth_getBlockByHash" => result?["number"],
+            "ots_getBlockDetails" or "ots_getBlockDetailsByHash" => result?["block"]?["number"],
             "eth_getBlockReceipts" => (await FindBlockAsync(first, cancellationToken).ConfigureAwait(false))?["number"],
             "eth_getTransactionByHash" or "eth_getTransactionReceipt" => result?["blockNumber"],
             "eth_getLogs" when (first as JsonObject)?["blockHash"] is { } hash =>

@@ -45,6 +45,22 @@ public sealed class ForkTests : IDisposable
             change.Added.Select(block => (block.Fork, block.UnknownFields)));
     }
 
+    [Fact]
+    public async Task Raw_headers_give_the_same_blocks_and_show_an_unknown_fork_by_the_place_of_its_field()
+    {
+        await using LocalL1 l1 = await StartAsync(_folder, Forks with { ServesRawHeaders = true });
+        await using L1Front front = await L1Front.StartAsync(l1.Address);
+        front.HeaderMethods = "none but the proxy's";
+        using FailoverJsonRpc rpc = FailoverJsonRpc.Connect([front.Address], TimeProvider.System);
+        L1Client raw = new(rpc);
+
+        Assert.Equal(await BlockAsync(l1.Client, 2), await BlockAsync(raw, 2));
+        Assert.Equal(await BlockAsync(l1.Client, 4), await BlockAsync(raw, 4));
+        L1Block unknown = await BlockAsync(l1.Client, 6) with { UnknownFields = "field24" };
+        Assert.Equal(unknown, (await raw.GetBlockAsync(unknown.Hash, Cancel)).Require());
+        Assert.Null((await raw.GetBlockAsync(BlockTag.Of(7), Cancel)).Require());
+    }
+
     [Theory]
     [InlineData(2, "gasLimit", "does not give its hash")]
     [InlineData(4, "slotNumber", "does not give its hash")]
@@ -171,7 +187,7 @@ public sealed class ForkTests : IDisposable
         {
             if (answer is JsonObject block)
             {
-                block[field] = "0x77";
+                (block["block"] ?? block)[field] = "0x77";
             }
 
             return answer;

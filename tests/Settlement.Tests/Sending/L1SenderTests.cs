@@ -342,7 +342,7 @@ public sealed class L1SenderTests : IAsyncLifetime
         public async Task<L1Result<JsonElement>> CallAsync(
             string method, JsonArray parameters, CancellationToken cancellationToken = default)
         {
-            if (method == "eth_getBlockByNumber")
+            if (method is "eth_getBlockByNumber" or "ots_getBlockDetails")
             {
                 UInt256 fee = (_blocks >= _spike.From && _blocks < _spike.To ? 100UL : 10UL) * Gwei;
                 _blocks++;

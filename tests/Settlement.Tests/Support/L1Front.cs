@@ -1,7 +1,10 @@
 using System.Net;
 using System.Net.Http.Json;
+using System.Text.Json;
 using System.Text.Json.Nodes;
 using Cloud.Gateway.Http;
+using Cloud.Protocol.Primitives;
+using Cloud.Settlement.L1;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Hosting;
 using Microsoft.AspNetCore.Http;
@@ -42,8 +45,8 @@ internal sealed class L1Front : IAsyncDisposable
 
     public bool DropsBlobHashes { get; set; }
 
-    /// <summary>Whether it has geth's methods for headers, which anvil lacks.</summary>
-    public bool ServesHeaders { get; set; }
+    /// <summary>How the names of its only methods for headers begin; null for anvil's own.</summary>
+    public string? HeaderMethods { get; set; }
 
     public static async Task<L1Front> StartAsync(Uri node)
     {
@@ -85,11 +88,17 @@ internal sealed class L1Front : IAsyncDisposable
     private async Task<JsonNode> ForwardAsync(JsonNode call, CancellationToken token)
     {
         JsonArray parameters = call["params"]!.AsArray();
-        bool isHeader = ServesHeaders && $"{call["method"]}".StartsWith("eth_getHeaderBy", StringComparison.Ordinal);
+        string method = $"{call["method"]}";
+        bool isHeader = HeaderMethods is not null && method.StartsWith(HeaderMethods, StringComparison.Ordinal);
         if (isHeader)
         {
-            call["method"] = $"{call["method"]}".Replace("Header", "Block", StringComparison.Ordinal);
+            // Like Besu, it gives a raw header by number only.
+            call["method"] = $"eth_getBlockBy{(method.EndsWith("Hash", StringComparison.Ordinal) ? "Hash" : "Number")}";
             parameters.Add(false);
+        }
+        else if (HeaderMethods is not null && method.StartsWith("ots_", StringComparison.Ordinal))
+        {
+            call["method"] = "closed";
         }
 
         if (Head is { } head && parameters.FirstOrDefault(parameter => $"{parameter}" == "latest") is { } tag)
@@ -104,9 +113,13 @@ internal sealed class L1Front : IAsyncDisposable
 
         using HttpResponseMessage response = await _node.PostAsJsonAsync(_node.BaseAddress, call, token);
         JsonNode reply = (await response.Content.ReadFromJsonAsync<JsonNode>(token))!;
-        if (isHeader)
+        if (isHeader && reply["result"] is JsonObject block)
         {
-            (reply["result"] as JsonObject)?.Remove("transactions");
+            block.Remove("transactions");
+            if (method == "debug_getRawHeader")
+            {
+                reply["result"] = Hex.Encode(Json.Header(JsonSerializer.SerializeToElement(block)).Encode());
+            }
         }
 
         return reply;

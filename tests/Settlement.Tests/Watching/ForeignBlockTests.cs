@@ -26,15 +26,18 @@ public sealed class ForeignBlockTests : IAsyncLifetime
     public ValueTask DisposeAsync() => _anvil.DisposeAsync();
 
     [Theory]
-    [InlineData(true, 0)]
-    [InlineData(false, HashLength)]
+    [InlineData(null, 0)]
+    [InlineData("eth_getHeaderBy", 0)]
+    [InlineData("erigon_getHeaderBy", 0)]
+    [InlineData("debug_getRawHeader", 0)]
+    [InlineData("none", HashLength)]
     public async Task The_bytes_read_for_a_block_without_the_rollups_events_do_not_depend_on_its_size(
-        bool servesHeaders, int bytesPerTransaction)
+        string? headerMethods, int bytesPerTransaction)
     {
         const int More = 40;
         TestRollup rollup = await TestRollup.StartAsync(_anvil);
         await using L1Front front = await L1Front.StartAsync(_anvil.Address);
-        front.ServesHeaders = servesHeaders;
+        front.HeaderMethods = headerMethods;
         using FailoverJsonRpc rpc = FailoverJsonRpc.Connect([front.Address], TimeProvider.System);
         WatcherOptions options = new() { Rollup = rollup.Address, GenesisHash = rollup.Parameters.GenesisHash };
         RollupWatcher watcher = new(new L1Client(rpc), options);

@@ -148,11 +148,12 @@ public sealed class RollupWatcherTests(Anvil anvil)
             await rollup.ProposeInAsync(slot);
         }
 
-        JsonNode first = JsonNode.Parse((await anvil.AskAsync("eth_getBlockByNumber", "0x0", false)).GetRawText())!;
+        JsonNode first = JsonNode.Parse((await anvil.AskAsync("ots_getBlockDetails", "0x0")).GetRawText())!;
         liar.Lie = (method, answer) => (what, method) switch
         {
-            ("a header that does not give its hash", "eth_getBlockByNumber") => With(answer, "parentHash"),
-            ("a parent that is not there", "eth_getBlockByHash") => first.DeepClone(),
+            ("a header that does not give its hash", "ots_getBlockDetails") =>
+                new JsonObject { ["block"] = With(answer["block"]!, "parentHash") },
+            ("a parent that is not there", "ots_getBlockDetailsByHash") => first.DeepClone(),
             ("events left out", "eth_getLogs") => new JsonArray(),
             ("events added", "eth_getLogs") => Each(answer, log => [log, log]),
             ("events changed", "eth_getLogs") => Each(answer, log => [With(log, "data")]),
