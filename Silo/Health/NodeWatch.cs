@@ -45,7 +45,7 @@ internal sealed class NodeWatch(
     private readonly ChainRules _rules = new(clock, node.Alarms);
     private readonly MissedDuties _duties = new(node.Alarms);
     private readonly StakeAlarms _stakes = new(node.Alarms, logger);
-    private readonly StakeFalls _falls = new(client, node.Replica.Genesis.Rollup, clock, node.Alarms);
+    private readonly StakeFalls _falls = new(l1.Watcher, clock, node.Alarms);
     private readonly L1PriceWatch _prices =
         new(client, node.Replica.Fees, node.Alarms, node.Replica.Genesis.Timing.L1Slot);
 
@@ -116,8 +116,7 @@ internal sealed class NodeWatch(
         {
             stakes.Refresh(view);
             _stakes.Observe(stakes.Recent, node.Validators);
-            await _falls.ObserveAsync(view.Head, stakes.Recent, node.Validators, cancellationToken)
-                .ConfigureAwait(false);
+            await _falls.ObserveAsync(view.Head, node.Validators, cancellationToken).ConfigureAwait(false);
         }
     }
 

@@ -52,6 +52,16 @@ public interface IL1Client
     /// <param name="cancellationToken">Ends the wait.</param>
     Task<L1Result<UInt256>> GetBalanceAsync(Address account, BlockTag block, CancellationToken cancellationToken = default);
 
+    /// <summary>A word of an account's storage.</summary>
+    /// <param name="account">The account.</param>
+    /// <param name="slot">Which word.</param>
+    /// <param name="block">As of when.</param>
+    /// <param name="cancellationToken">Ends the wait.</param>
+    Task<L1Result<Hash256>> GetStorageAsync(
+        Address account, UInt256 slot, BlockTag block, CancellationToken cancellationToken = default) =>
+        Task.FromResult<L1Result<Hash256>>(new L1Result<Hash256>.Failed(
+            new L1Failure.Unavailable($"The client of L1 endpoint {Endpoint} cannot read storage.")));
+
     /// <summary>An account's code.</summary>
     /// <param name="account">The account.</param>
     /// <param name="block">As of when.</param>

@@ -80,6 +80,11 @@ public sealed class L1Client : IL1Client
         AskAsync("eth_getBalance", [account.ToString(), block.Text], Json.Quantity, cancellationToken);
 
     /// <inheritdoc/>
+    public Task<L1Result<Hash256>> GetStorageAsync(
+        Address account, UInt256 slot, BlockTag block, CancellationToken cancellationToken = default) =>
+        AskAsync("eth_getStorageAt", [account.ToString(), slot.ToQuantity(), block.Text], Json.Hash, cancellationToken);
+
+    /// <inheritdoc/>
     public Task<L1Result<Bytes>> GetCodeAsync(Address account, BlockTag block, CancellationToken cancellationToken = default) =>
         AskAsync("eth_getCode", [account.ToString(), block.Text], Json.Data, cancellationToken);
 

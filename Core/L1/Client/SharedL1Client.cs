@@ -49,6 +49,11 @@ public sealed class SharedL1Client(L1Client client, TimeSpan freshness, TimeProv
     public Task<L1Result<UInt256>> GetBalanceAsync(Address account, BlockTag block, CancellationToken cancellationToken = default) => client.GetBalanceAsync(account, block, cancellationToken);
 
     /// <inheritdoc/>
+    public Task<L1Result<Hash256>> GetStorageAsync(
+        Address account, UInt256 slot, BlockTag block, CancellationToken cancellationToken = default) =>
+        client.GetStorageAsync(account, slot, block, cancellationToken);
+
+    /// <inheritdoc/>
     public Task<L1Result<Bytes>> GetCodeAsync(Address account, BlockTag block, CancellationToken cancellationToken = default) => client.GetCodeAsync(account, block, cancellationToken);
 
     /// <inheritdoc/>

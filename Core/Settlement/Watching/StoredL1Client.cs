@@ -97,6 +97,10 @@ internal sealed class StoredL1Client(IL1Client l1, StoredWatcher watcher) : IL1C
         Address account, BlockTag block, CancellationToken cancellationToken = default) =>
         l1.GetBalanceAsync(account, block, cancellationToken);
 
+    public Task<L1Result<Hash256>> GetStorageAsync(
+        Address account, UInt256 slot, BlockTag block, CancellationToken cancellationToken = default) =>
+        l1.GetStorageAsync(account, slot, block, cancellationToken);
+
     public Task<L1Result<Bytes>> GetCodeAsync(
         Address account, BlockTag block, CancellationToken cancellationToken = default) =>
         l1.GetCodeAsync(account, block, cancellationToken);
