@@ -17,12 +17,18 @@ internal readonly record struct ServerHead(ulong Number, ulong Timestamp)
     /// <summary>Blocks by which a server may be behind another: the newest one may still be on its way.</summary>
     private const ulong MaxLag = 1;
 
+    /// <summary>Its hash; null where the server has given none.</summary>
+    public Hash256? Hash { get; init; }
+
+    /// <summary>Its parent's hash; null where the server has given none.</summary>
+    public Hash256? ParentHash { get; init; }
+
     /// <summary>Height and time of a block; null where it has none, which its reader reports.</summary>
     public static ServerHead? In(JsonElement block) =>
         block.ValueKind == JsonValueKind.Object
         && block.TryGetProperty("number", out JsonElement height) && NumberIn(height) is { } number
         && block.TryGetProperty("timestamp", out JsonElement time) && NumberIn(time) is { } timestamp
-            ? new ServerHead(number, timestamp)
+            ? new(number, timestamp) { Hash = HashIn(block, "hash"), ParentHash = HashIn(block, "parentHash") }
             : null;
 
     /// <summary>A quantity of up to 64 bits; null for anything else.</summary>
@@ -43,4 +49,14 @@ internal readonly record struct ServerHead(ulong Number, ulong Timestamp)
     public bool IsBehind(ServerHead other, DateTimeOffset now) =>
         other.Number > Number && other.Number - Number > MaxLag && other.Timestamp >= Timestamp
         && !(Math.Abs(AgeAt(now)) <= MaxAge && other.AgeAt(now) < -MaxAge);
+
+    /// <summary>Whether another head is as high, but for a block that may be on its way.</summary>
+    public bool IsLevelWith(ServerHead other) =>
+        Math.Max(Number, other.Number) - Math.Min(Number, other.Number) <= MaxLag;
+
+    private static Hash256? HashIn(JsonElement block, string name) =>
+        block.TryGetProperty(name, out JsonElement value) && value.ValueKind == JsonValueKind.String
+        && Hex.TryDecode(value.GetString(), out byte[] bytes) && bytes.Length == Hash256.Length
+            ? new Hash256(bytes)
+            : (Hash256?)null;
 }

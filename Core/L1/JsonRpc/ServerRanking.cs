@@ -125,6 +125,33 @@ internal sealed class ServerRanking(
         }
     }
 
+    /// <summary>The heads up to a height that the other servers of the same chain id have shown lately.</summary>
+    public (RpcServer Server, ServerHead Head)[] HeadsUpTo(ulong number, RpcServer except)
+    {
+        lock (_gate)
+        {
+            return
+            [
+                .. from other in Peers(except)
+                   let head = _standings[other].Head!.Value
+                   where head.Number <= number
+                   select (other, head),
+            ];
+        }
+    }
+
+    /// <summary>Notes whether two servers have the same block at a height.</summary>
+    public void NoteComparison(RpcServer one, RpcServer other, ulong number, bool isSame)
+    {
+        lock (_gate)
+        {
+            TimeSpan since = _standings[one].Comparisons.GetValueOrDefault(other) is { IsSame: false } earlier
+                ? earlier.Since
+                : Now;
+            _standings[one].Comparisons[other] = _standings[other].Comparisons[one] = new(number, isSame, since);
+        }
+    }
+
     /// <summary>How each server is doing.</summary>
     /// <param name="chainTime">The time by which the chain's blocks are made.</param>
     public ImmutableArray<EndpointStatus> Report(DateTimeOffset chainTime)
@@ -143,7 +170,11 @@ internal sealed class ServerRanking(
                         new L1Failure.Behind(server.Name, $"{age:0} s behind the clock, unless L1 itself has stopped"),
                         standing.Late?.Since ?? now)
                     : null;
-                Trouble? lasting = ((Trouble?[])[standing.Fault, standing.Unfit, standing.Late])
+
+                // Between equals the order of the list decides whose block is taken, and so who is named.
+                Trouble? dispute = FindDispute(server, rival =>
+                    (Backing(rival), -servers.IndexOf(rival)).CompareTo((Backing(server), 1 - place)) > 0);
+                Trouble? lasting = ((Trouble?[])[dispute, standing.Fault, standing.Unfit, standing.Late])
                     .FirstOrDefault(trouble => now - trouble?.Since >= Lasting);
                 return new(
                     $"{place} {server.Name}", lasting is null ? null : $"Entry {place} of --l1: {lasting.Failure}");
@@ -156,7 +187,7 @@ internal sealed class ServerRanking(
     {
         DateTimeOffset clock = time.GetUtcNow();
         standing.HeadSince = standing.Head?.Number == head.Number ? standing.HeadSince : Now;
-        standing.Head = head;
+        (standing.Head, standing.HeardAt) = (head, Now);
         standing.StandsStill = (Now - standing.HeadSince).TotalSeconds > ServerHead.MaxPause;
         standing.Leaders =
         [
@@ -179,12 +210,51 @@ internal sealed class ServerRanking(
                 : new L1Failure.Unavailable($"L1 endpoint {server.Name} has not told its chain id.");
         }
 
-        // A head that moves, however late, is of more use than a server that answers nothing.
+        if (FindDispute(server, rival => Backing(rival) > Backing(server)) is { } outvoted)
+        {
+            return outvoted.Failure;
+        }
+
+        // A head that moves, however late, is of more use than a server that answers nothing. The height of another
+        // chain counts only once this one has stopped for long: it may have stopped at a block that L1 has dropped.
         Standing standing = _standings[server];
-        return standing.Leaders.Where(leader => standing.StandsStill || !IsUseless(_standings[leader.Server]))
-            .Select(leader => new L1Failure.Behind(server.Name, $"{leader.Blocks} blocks behind {leader.Server.Name}"))
-            .FirstOrDefault();
+        bool hasStopped = (Now - standing.HeadSince).TotalSeconds > ServerHead.MaxAge;
+        (RpcServer Server, ulong Blocks)[] leaders =
+        [
+            .. standing.Leaders.Where(leader => (standing.StandsStill || !IsUseless(_standings[leader.Server]))
+                && (hasStopped || !Differ(server, leader.Server))),
+        ];
+
+        // One that is ahead overrules one that stands alone, but not two that stand at the same block.
+        return leaders is [var first, ..] && leaders.Length > Peers(server).Count(IsLevel)
+            ? new L1Failure.Behind(server.Name, $"{first.Blocks} blocks behind {first.Server.Name}")
+            : null;
+
+        bool IsLevel(RpcServer other) =>
+            !Differ(server, other) && standing.Head?.IsLevelWith(_standings[other].Head!.Value) == true;
     }
+
+    /// <summary>The other servers of its chain id that have shown a head lately.</summary>
+    private IEnumerable<RpcServer> Peers(RpcServer server) => servers.Where(other =>
+        other != server && other.ChainId is { } id && id == server.ChainId
+        && _standings[other] is { Head: not null } its && (Now - its.HeardAt).TotalSeconds <= ServerHead.MaxAge);
+
+    private bool Differ(RpcServer one, RpcServer other) =>
+        _standings[one].Comparisons.GetValueOrDefault(other) is { IsSame: false };
+
+    /// <summary>How many others are on its chain.</summary>
+    private int Backing(RpcServer server) =>
+        Peers(server).Count(other => _standings[server].Comparisons.GetValueOrDefault(other) is { IsSame: true });
+
+    /// <summary>That a server has another block than a rival that prevails; null if there is no such rival.</summary>
+    private Trouble? FindDispute(RpcServer server, Func<RpcServer, bool> prevails) => (
+        from rival in Peers(server)
+        where Differ(server, rival) && prevails(rival)
+        let found = _standings[server].Comparisons[rival]
+        select new Trouble(
+            new L1Failure.Unavailable($"L1 endpoint {server.Name} has another block {found.Number} than {rival.Name}. "
+                + "Compare both with a source that you trust, and take the wrong one out of --l1."),
+            found.Since)).FirstOrDefault();
 
     /// <summary>Whether it has failed for long: with its head, or lately with every other call.</summary>
     private bool IsUseless(Standing standing) => Now - standing.Fault?.Since >= Lasting
@@ -217,8 +287,13 @@ internal sealed class ServerRanking(
 
     private sealed record Trouble(L1Failure Failure, TimeSpan Since);
 
+    private sealed record Comparison(ulong Number, bool IsSame, TimeSpan Since);
+
     private sealed class Standing
     {
+        /// <summary>The last comparison of its chain with that of each other server.</summary>
+        public Dictionary<RpcServer, Comparison> Comparisons { get; } = [];
+
         /// <summary>Why it has lost its place.</summary>
         public Trouble? Fault { get; set; }
 
@@ -234,6 +309,8 @@ internal sealed class ServerRanking(
         public ServerHead? Head { get; set; }
 
         public TimeSpan HeadSince { get; set; }
+
+        public TimeSpan HeardAt { get; set; }
 
         public bool StandsStill { get; set; }
 

@@ -1,12 +1,14 @@
 using System.Collections.Immutable;
 using System.Text.Json;
+using Cloud.Protocol.Primitives;
 using Cloud.Settlement.L1;
 
 namespace Cloud.Settlement.JsonRpc;
 
 /// <summary>Asks all servers for their heads, beside the calls. Thread-safe.</summary>
 /// <remarks>
-/// This shows that the server in use stands still, that a spare one is broken, and that one which failed is back.
+/// This shows that the server in use stands still, that a spare one is broken or on another chain, and that one which
+/// failed is back.
 /// </remarks>
 /// <param name="servers">All servers.</param>
 /// <param name="ranking">Told of the answers.</param>
@@ -95,5 +97,26 @@ internal sealed class ServerSurvey(
         }
 
         _ = ranking.End(asking, head);
+        if (head.TryGet(out JsonElement newest, out _) && ServerHead.In(newest) is { } own)
+        {
+            await CompareAsync(server, own, closed).ConfigureAwait(false);
+        }
+    }
+
+    /// <summary>Looks whether the heads of the servers that are not ahead of this one are on its chain.</summary>
+    private async Task CompareAsync(RpcServer server, ServerHead own, CancellationToken closed)
+    {
+        foreach ((RpcServer other, ServerHead its) in ranking.HeadsUpTo(own.Number, except: server))
+        {
+            Hash256? hash = its.Number == own.Number ? own.Hash
+                : its.Number + 1 == own.Number ? own.ParentHash
+                : (await server.AskAsync(RpcQuestion.ForHeader(BlockTag.Of(its.Number).Text), closed)
+                    .ConfigureAwait(false)).TryGet(out JsonElement header, out _) ? ServerHead.In(header)?.Hash
+                : null;
+            if (hash is not null && its.Hash is not null)
+            {
+                ranking.NoteComparison(server, other, its.Number, hash == its.Hash);
+            }
+        }
     }
 }

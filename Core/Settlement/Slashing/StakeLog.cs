@@ -35,7 +35,9 @@ public sealed class StakeLog(StoredWatcher watcher, TimeSpan l1Slot)
 
         ulong head = view.Head.Number;
         ulong oldest = head - Math.Min(head, _keptBlocks);
-        ulong from = Math.Max(oldest, Math.Min(_next, head));
+
+        // The final block goes back where an endpoint had forged it.
+        ulong from = Math.Max(oldest, Math.Min(Math.Min(_next, view.FinalizedNumber + 1), head));
         List<StakeEvent> events = [.. _recent.Where(one => one.Block.Number >= oldest && one.Block.Number < from)];
         for (ulong first = from; first <= head; first += BlocksPerRead)
         {
