@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using System.Globalization;
+using System.Text.Json;
 using Cloud.Cli.CommandLine;
 using Cloud.Cli.Funds;
 using Cloud.Protocol.Crypto;
@@ -9,7 +10,9 @@ using Cloud.Protocol.Transactions;
 using Cloud.Settlement.JsonRpc;
 using Cloud.Settlement.Keys;
 using Cloud.Settlement.L1;
+using Cloud.Settlement.Rollups;
 using Cloud.Settlement.Transactions;
+using Cloud.Silo.Rollups;
 using Cloud.Traffic;
 
 namespace Cloud.Cli.Load;
@@ -21,7 +24,9 @@ internal sealed class GatewayLoad : ILoadWatch
     private const int FundingWave = 16;
     private const int ReceiptsAtOnce = 32;
     private static readonly TimeSpan Poll = TimeSpan.FromMilliseconds(250);
-    private static readonly TimeSpan RungLimit = TimeSpan.FromMinutes(10);
+
+    // For what does not wait for L1: the committee's tips, and the gateway's answers.
+    private static readonly TimeSpan Patience = TimeSpan.FromMinutes(10);
 
     // What the pool has taken waits there while nobody builds, as for some slots after a restore.
     private static readonly TimeSpan InclusionLimit = TimeSpan.FromMinutes(2);
@@ -55,7 +60,7 @@ internal sealed class GatewayLoad : ILoadWatch
 
     /// <summary>Funds the accounts, sends, and waits.</summary>
     /// <param name="progress">Told of each step.</param>
-    /// <param name="cancellationToken">Ends the sending; what was sent is still reported.</param>
+    /// <param name="cancellationToken">Ends the sending and the wait for a tip; what was sent is still reported.</param>
     /// <returns>What came of it, or why nothing was sent and what to do.</returns>
     public async Task<(LoadResult? Result, string? Refusal, string? Remedy)> RunAsync(Action<string> progress, CancellationToken cancellationToken)
     {
@@ -90,7 +95,7 @@ internal sealed class GatewayLoad : ILoadWatch
         await sender.RunAsync(_settings.Rate, _settings.Duration, (_, number) => Transfer(senders[(int)((number + 1) % senders.Length)].Address), cancellationToken).ConfigureAwait(false);
         double seconds = _time.GetElapsedTime(start).TotalSeconds;
         progress($"waiting until all of it is {_settings.Until}");
-        (bool reached, int lost) = await WatchAsync().ConfigureAwait(false);
+        (bool reached, int lost) = await WatchAsync(cancellationToken).ConfigureAwait(false);
         return (
             new LoadResult(
                 sender.Accepted,
@@ -254,7 +259,7 @@ internal sealed class GatewayLoad : ILoadWatch
     }
 
     /// <summary>Waits until the tip has passed the highest block of the load; then what has no receipt is lost.</summary>
-    private async Task<(bool Reached, int Lost)> WatchAsync()
+    private async Task<(bool Reached, int Lost)> WatchAsync(CancellationToken cancellationToken)
     {
         ulong highest = 0;
         int lost = await CountLostAsync(number => highest = Math.Max(highest, number)).ConfigureAwait(false);
@@ -270,21 +275,59 @@ internal sealed class GatewayLoad : ILoadWatch
             return (lost == 0, lost);
         }
 
-        long start = _time.GetTimestamp();
-        while (_time.GetElapsedTime(start) < RungLimit)
+        if (!await ReachesAsync(highest, cancellationToken).ConfigureAwait(false))
         {
-            if ((await _gateway.GetAsync("tips", CancellationToken.None).ConfigureAwait(false)).Document is { } tips
-                && tips.GetProperty(_settings.Until).GetProperty("number").GetUInt64() >= highest)
-            {
-                // The chain may have taken something back in between.
-                lost = await CountLostAsync(static _ => { }).ConfigureAwait(false);
-                return (lost == 0, lost);
-            }
-
-            await Task.Delay(Poll, _time).ConfigureAwait(false);
+            return (false, lost);
         }
 
-        return (false, lost);
+        // The chain may have taken something back in between.
+        lost = await CountLostAsync(static _ => { }).ConfigureAwait(false);
+        return (lost == 0, lost);
+    }
+
+    /// <summary>Waits for the tip to reach a block, as long as it moves.</summary>
+    private async Task<bool> ReachesAsync(ulong block, CancellationToken cancellationToken)
+    {
+        Standstill silence = new(_time, Patience);
+        Standstill? standstill = _settings.Until is "proposed" or "attested" ? new(_time, Patience) : null;
+        for (long answers = 0; ; await Task.Delay(Poll, _time, CancellationToken.None).ConfigureAwait(false))
+        {
+            standstill ??= await ReadStandstillAsync().ConfigureAwait(false);
+            if ((await _gateway.GetAsync("tips", CancellationToken.None).ConfigureAwait(false)).Document is { } tips)
+            {
+                ulong tip = tips.GetProperty(_settings.Until).GetProperty("number").GetUInt64();
+                if (tip >= block || standstill?.IsOver(tip) == true)
+                {
+                    return tip >= block;
+                }
+
+                answers += standstill is null ? 0 : 1;
+            }
+
+            if (silence.IsOver(answers) || cancellationToken.IsCancellationRequested)
+            {
+                return false;
+            }
+        }
+    }
+
+    /// <summary>A gateway does not tell its proof window, so that of a new rollup with its timing stands in.</summary>
+    private async Task<Standstill?> ReadStandstillAsync()
+    {
+        if ((await _gateway.GetAsync("network", CancellationToken.None).ConfigureAwait(false)).Document
+            is not { } network)
+        {
+            return null;
+        }
+
+        JsonElement timing = network.GetProperty("timing");
+        RollupPlan plan = new RollupPlan
+        {
+            Slot = TimeSpan.FromMilliseconds(timing.GetProperty("slotMs").GetInt64()),
+            EpochSlots = timing.GetProperty("slotsPerEpoch").GetUInt32(),
+        }.For(network.GetProperty("l1ChainId").GetUInt64());
+        return Standstill.OfChain(
+            _time, new RollupClock(0, (uint)plan.Slot.TotalSeconds, plan.EpochSlots, 0, 0, plan.ProofWindow));
     }
 
     private async Task<int> CountLostAsync(Action<ulong> found)
