@@ -252,6 +252,12 @@ internal static class DeployCommand
             terminal.Warn(risk);
         }
 
+        // Without --json the deployment's progress has it.
+        if (isJson && plan.CheckPredeploys().Warning is { } lack)
+        {
+            terminal.Warn(lack);
+        }
+
         RollupProvisioner provisioner = new(client, l1ChainId, payer, Poll, terminal.Time);
         IAnsiConsoleOutput console = terminal.Console.Profile.Out;
         ProgressWriter progress = new(console.Writer, console.IsTerminal ? ProgressWriter.TerminalColumns : null);

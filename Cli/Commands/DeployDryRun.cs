@@ -19,6 +19,18 @@ internal static class DeployDryRun
         Terminal terminal, IL1Client client, RollupPlan plan, string data, bool isJson,
         CancellationToken cancellationToken)
     {
+        (string? warning, string? error) = plan.CheckPredeploys();
+        if (error is not null)
+        {
+            terminal.Fail(error, "install the program again");
+            return ExitCode.Unusable;
+        }
+
+        if (warning is not null)
+        {
+            terminal.Warn(warning);
+        }
+
         if (!(await DeploymentQuote.ReadAsync(client, plan, data, cancellationToken).ConfigureAwait(false))
             .TryGet(out DeploymentQuote? quote, out L1Failure? failure))
         {

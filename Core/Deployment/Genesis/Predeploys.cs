@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using System.Reflection;
+using System.Text.Json;
 using System.Text.Json.Nodes;
 using Cloud.Execution.Evm;
 using Cloud.Execution.Journal;
@@ -27,6 +28,10 @@ public static class Predeploys
     private const ulong CreationGas = 10_000_000;
 
     private const string GplAssembly = "Cloud.GplContracts";
+
+    private const string Lack =
+        "block 0 lacks WETH9 and the ERC-4337 EntryPoints 0.6, 0.7 and 0.8, because this program has no "
+        + "Cloud.GplContracts.dll; to have them, deploy with a build that has the package PreconfCloud.GplContracts";
 
     private static readonly JsonNode Code = Load(typeof(Predeploys).Assembly);
 
@@ -57,7 +62,25 @@ public static class Predeploys
     /// <summary>Creates the contracts for one chain.</summary>
     /// <param name="chainId">The chain.</param>
     /// <returns>The contracts, and the helper contracts that their constructors create.</returns>
-    public static ImmutableArray<GenesisAccount> Create(ulong chainId) => Create(chainId, FindGplContracts());
+    /// <exception cref="InvalidOperationException">The GPL package is there, and cannot be loaded.</exception>
+    public static ImmutableArray<GenesisAccount> Create(ulong chainId) =>
+        Create(chainId, FindGplContracts(GplAssembly, AppContext.BaseDirectory));
+
+    /// <summary>A warning if this program has no GPL package, or an error if that cannot be loaded.</summary>
+    internal static (string? Warning, string? Error) Check() => Check(GplAssembly, AppContext.BaseDirectory);
+
+    /// <summary>The same for an assembly of a name, in a program's folder.</summary>
+    internal static (string? Warning, string? Error) Check(string name, string folder)
+    {
+        try
+        {
+            return (FindGplContracts(name, folder) is null ? Lack : null, null);
+        }
+        catch (InvalidOperationException exception)
+        {
+            return (null, exception.Message);
+        }
+    }
 
     /// <summary>Creates them with the code of that assembly, or without the contracts under the GPL.</summary>
     internal static ImmutableArray<GenesisAccount> Create(ulong chainId, Assembly? gplContracts)
@@ -143,22 +166,32 @@ public static class Predeploys
         return created;
     }
 
-    private static Assembly? FindGplContracts()
+    private static Assembly? FindGplContracts(string name, string folder)
     {
+        string file = Path.Combine(folder, $"{name}.dll");
         try
         {
-            return Assembly.Load(GplAssembly);
+            Assembly assembly = Assembly.Load(name);
+            _ = Load(assembly);
+            return assembly;
         }
-        catch (FileNotFoundException)
+        catch (FileNotFoundException) when (!File.Exists(file))
         {
             // The program's maker has left the package out.
             return null;
+        }
+        catch (Exception exception) when (exception is IOException or BadImageFormatException or JsonException)
+        {
+            throw new InvalidOperationException(
+                $"{file} has WETH9 and the EntryPoints for block 0, and cannot be loaded: {exception.Message.Trim()}",
+                exception);
         }
     }
 
     private static JsonNode Load(Assembly assembly)
     {
-        using Stream stream = assembly.GetManifestResourceStream("predeploys.json")!;
+        using Stream stream = assembly.GetManifestResourceStream("predeploys.json")
+            ?? throw new BadImageFormatException("It holds no bytecode.");
         return JsonNode.Parse(stream)!;
     }
 }

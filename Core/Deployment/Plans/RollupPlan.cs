@@ -236,6 +236,10 @@ public sealed record RollupPlan
             : risks.Append("a slot has 8 L1 blocks or more, so anybody can fill the inbox faster than it drains");
     }
 
+    /// <summary>What this program cannot put into block 0.</summary>
+    /// <returns>A warning if it was built without the GPL package, or an error if that cannot be loaded.</returns>
+    public (string? Warning, string? Error) CheckPredeploys() => WithPredeploys ? Predeploys.Check() : default;
+
     /// <summary>What the contract is deployed with.</summary>
     /// <param name="genesis">Start of slot 0.</param>
     /// <param name="verifier">The contract that judges epoch proofs.</param>

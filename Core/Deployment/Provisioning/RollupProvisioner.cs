@@ -55,6 +55,11 @@ public sealed class RollupProvisioner
     public static IReadOnlyList<string> CheckGenesis(RollupPlan plan)
     {
         ArgumentNullException.ThrowIfNull(plan);
+        if (plan.CheckPredeploys().Error is { } error)
+        {
+            return [error];
+        }
+
         GenesisConfig genesis = GenesisOf(plan, default, default, DateTimeOffset.UnixEpoch.AddDays(365));
 
         // The file has bounds of its own, and cannot hold every fault: it lists an account once.
@@ -91,7 +96,7 @@ public sealed class RollupProvisioner
         ArgumentNullException.ThrowIfNull(plan);
         ArgumentNullException.ThrowIfNull(keys);
         plan = plan.For(_l1ChainId);
-        if (RefusalOf(plan) is { } refusal)
+        if (RefusalOf(plan, progress) is { } refusal)
         {
             return refusal;
         }
@@ -126,7 +131,7 @@ public sealed class RollupProvisioner
         ArgumentNullException.ThrowIfNull(plan);
         ArgumentNullException.ThrowIfNull(keys);
         plan = plan.For(_l1ChainId);
-        if (RefusalOf(plan) is { } refusal)
+        if (RefusalOf(plan, progress) is { } refusal)
         {
             return refusal;
         }
@@ -215,9 +220,21 @@ public sealed class RollupProvisioner
     }
 
     /// <summary>A plan that fits a development chain may not fit the longer default periods of this L1.</summary>
-    private static ProvisioningOutcome.Failed? RefusalOf(RollupPlan plan) => plan.Check() is { IsEmpty: false } faults
-        ? new(string.Join(' ', faults), "Correct the plan of the rollup; nothing was paid.")
-        : null;
+    private static ProvisioningOutcome.Failed? RefusalOf(RollupPlan plan, Action<string>? progress)
+    {
+        if (plan.Check() is { IsEmpty: false } faults)
+        {
+            return new(string.Join(' ', faults), "Correct the plan of the rollup; nothing was paid.");
+        }
+
+        (string? warning, string? error) = plan.CheckPredeploys();
+        if (warning is not null)
+        {
+            progress?.Invoke($"warning: {warning}");
+        }
+
+        return error is null ? null : new(error, "Install the program again; nothing was paid.");
+    }
 
     private L1Sender Sender(IL1Signer key, SendJournal journal) =>
         new(_client, key, _l1ChainId, MineLimit, _poll, _time) { Journal = journal, FeeCap = FeeCap };

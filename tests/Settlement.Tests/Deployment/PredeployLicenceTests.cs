@@ -2,6 +2,8 @@ using System.Collections.Immutable;
 using Cloud.Protocol.Primitives;
 using Cloud.Replica.Genesis;
 using Cloud.Settlement.Deployment;
+using Cloud.Settlement.Tests.Support;
+using Cloud.Silo.Rollups;
 
 namespace Cloud.Settlement.Tests.Deployment;
 
@@ -24,5 +26,20 @@ public sealed class PredeployLicenceTests
         Assert.Contains(EntryPoint, missing);
         Assert.Contains(free, static account => account.Address == Permit2);
         Assert.Contains(Predeploys.FillReserved(free), static account => account.Address == Weth);
+    }
+
+    [Fact]
+    public void A_missing_package_is_a_warning_that_names_the_contracts_and_one_that_cannot_be_loaded_is_an_error()
+    {
+        using TemporaryFolder folder = new();
+        Assert.Equal((null, null), new RollupPlan().CheckPredeploys());
+
+        (string? warning, string? error) = Predeploys.Check("Absent", folder.Path);
+        Assert.Matches("WETH9.*EntryPoints.*PreconfCloud.GplContracts", warning);
+        Assert.Null(error);
+
+        File.WriteAllText(Path.Combine(folder.Path, "Absent.dll"), "damaged");
+        Assert.Contains("cannot be loaded", Predeploys.Check("Absent", folder.Path).Error, StringComparison.Ordinal);
+        Assert.Contains("no bytecode", Predeploys.Check("Cloud.L1", folder.Path).Error, StringComparison.Ordinal);
     }
 }
