@@ -2,7 +2,6 @@ using System.Data.Common;
 using System.Globalization;
 using System.Reflection;
 using Cloud.Duties;
-using Microsoft.Extensions.Logging.Abstractions;
 using Npgsql;
 
 namespace Cloud.Silo.Clustering;
@@ -30,18 +29,22 @@ internal sealed class PostgreSqlHosts : DbDataSource
 
     // For each host, why it could lose an acknowledged write when it was last asked.
     private readonly string?[] _risks;
+
+    // Only for a short check: for each host, why it did not answer when it was last asked.
+    private readonly string?[]? _faults;
     private readonly Lock _gate = new();
     private readonly CancellationTokenSource _ended = new();
     private readonly TaskCompletionSource _hasPrimary = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly Task _chosen;
     private volatile Choice _choice = new(0);
+    private volatile NpgsqlException? _watchFailure;
     private long _timeline;
     private bool _isPrimary;
 
     /// <param name="connection">The operator's connection string.</param>
     /// <param name="timeout">How long a statement may take, where the string does not say.</param>
     /// <param name="refusesLoss">Whether no connection is given out while there is a <see cref="Risk"/>.</param>
-    /// <param name="runner">Runs the watch of each host; null for a short check, which reports by its result.</param>
+    /// <param name="runner">Runs the watch of each host; null for a short check, to which failures are thrown.</param>
     internal PostgreSqlHosts(string connection, TimeSpan timeout, bool refusesLoss = false, DutyRunner? runner = null)
     {
         NpgsqlConnectionStringBuilder settings = SettingsOf(connection, timeout);
@@ -51,9 +54,11 @@ internal sealed class PostgreSqlHosts : DbDataSource
                 SourceOf(new NpgsqlConnectionStringBuilder(settings.ConnectionString) { Host = host })),
         ];
         (_refusesLoss, _risks) = (refusesLoss, new string?[_hosts.Length]);
+        _faults = runner is null ? new string?[_hosts.Length] : null;
         _chosen = _hosts.Length == 1
             ? Task.CompletedTask
-            : ChooseAsync(runner ?? LoneRunner.Of(TimeProvider.System, NullLogger.Instance));
+            : ChooseAsync(
+                runner ?? LoneRunner.Of(TimeProvider.System, (line, cause) => _watchFailure = new(line, cause)));
     }
 
     public override string ConnectionString => _hosts[_choice.Host].ConnectionString;
@@ -80,6 +85,11 @@ internal sealed class PostgreSqlHosts : DbDataSource
     internal async ValueTask<NpgsqlConnection> OpenAsync(CancellationToken cancellationToken = default)
     {
         await _chosen.WaitAsync(cancellationToken).ConfigureAwait(false);
+        if (_watchFailure is { } failure)
+        {
+            throw failure;
+        }
+
         for (int attempt = 1; ; attempt++)
         {
             Choice choice = _choice;
@@ -95,7 +105,9 @@ internal sealed class PostgreSqlHosts : DbDataSource
             bool isLate = opening.Exception?.InnerException is TimeoutException or { InnerException: TimeoutException };
             if (choice == _choice && !(isLate && attempt < OpenAttempts))
             {
-                return await opening.ConfigureAwait(false);
+                return opening.Exception?.InnerException is NpgsqlException own && FaultsBeside(choice) is { } others
+                    ? throw new NpgsqlException($"{own.Message}. Other hosts: {others}", own)
+                    : await opening.ConfigureAwait(false);
             }
 
             CloseAsync(opening).Ignore();
@@ -160,6 +172,13 @@ internal sealed class PostgreSqlHosts : DbDataSource
     private static async Task CloseAsync(Task<NpgsqlConnection> opening) =>
         await (await opening.ConfigureAwait(false)).DisposeAsync().ConfigureAwait(false);
 
+    /// <summary>Why the other hosts do not answer, while none is the primary: it may be one of them.</summary>
+    private string? FaultsBeside(Choice choice) =>
+        !Volatile.Read(ref _isPrimary)
+        && _faults?.Where((fault, host) => fault is not null && host != choice.Host).ToList() is [_, ..] others
+            ? string.Join("; ", others)
+            : null;
+
     /// <summary>Ends when all hosts were asked, or a primary has answered and the others have had a moment.</summary>
     private async Task ChooseAsync(DutyRunner runner)
     {
@@ -192,7 +211,7 @@ internal sealed class PostgreSqlHosts : DbDataSource
 
     private async Task AskAsync(int host, CancellationToken ended)
     {
-        long? timeline = null;
+        (long? timeline, string? fault) = (null, null);
         try
         {
             await using NpgsqlCommand command = _hosts[host].CreateCommand(Timeline);
@@ -207,11 +226,14 @@ internal sealed class PostgreSqlHosts : DbDataSource
                 timeline = long.Parse(digits, NumberStyles.HexNumber, CultureInfo.InvariantCulture);
             }
         }
-        catch (Exception) when (!ended.IsCancellationRequested)
+        catch (Exception exception) when (!ended.IsCancellationRequested)
         {
-            // Whatever is wrong, it is no primary. If no host is one, the health check's write reports why.
+            // Whatever is wrong, it is no primary. If no host is one, the health check reports why.
+            fault = $"{new NpgsqlConnectionStringBuilder(_hosts[host].ConnectionString).Host}: {exception.Message}";
             _hosts[host].Clear();
         }
+
+        _faults?[host] = fault;
 
         if (Note(host, timeline) is { } left)
         {
