@@ -1,3 +1,4 @@
+using Cloud.Cli;
 using Cloud.Cli.Commands;
 using Cloud.Protocol.Primitives;
 using Cloud.Settlement.Tests.Support;
