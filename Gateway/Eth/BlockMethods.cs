@@ -72,29 +72,29 @@ internal sealed class BlockMethods(ChainReader chain)
         return default;
     }
 
-    private ValueTask<RpcError?> GetBlock(RpcCall call)
+    private static ValueTask<RpcError?> GetBlock(RpcCall call)
     {
         BlockReference reference = call.Parameters.RequiredBlock(0);
         bool isFull = call.Parameters.Boolean(1, false);
         return WithBlock(call, reference, (block, writer) => BlockJson.WriteBlock(writer, block, isFull));
     }
 
-    private ValueTask<RpcError?> GetHeader(RpcCall call) =>
+    private static ValueTask<RpcError?> GetHeader(RpcCall call) =>
         WithBlock(call, call.Parameters.RequiredBlock(0), (block, writer) => BlockJson.WriteHeader(writer, block), isHeader: true);
 
-    private ValueTask<RpcError?> GetCount(RpcCall call) =>
+    private static ValueTask<RpcError?> GetCount(RpcCall call) =>
         WithBlock(call, call.Parameters.RequiredBlock(0), (block, writer) => writer.WriteQuantity((ulong)block.Transactions.Length));
 
-    private ValueTask<RpcError?> GetUncleCount(RpcCall call) => WithBlock(call, call.Parameters.RequiredBlock(0), (_, writer) => writer.WriteQuantity(0));
+    private static ValueTask<RpcError?> GetUncleCount(RpcCall call) => WithBlock(call, call.Parameters.RequiredBlock(0), (_, writer) => writer.WriteQuantity(0));
 
-    private ValueTask<RpcError?> GetUncle(RpcCall call)
+    private static ValueTask<RpcError?> GetUncle(RpcCall call)
     {
         BlockReference reference = call.Parameters.RequiredBlock(0);
         _ = call.Parameters.UInt64(1);
         return WithBlock(call, reference, (_, writer) => writer.WriteNullValue());
     }
 
-    private ValueTask<RpcError?> GetBlockReceipts(RpcCall call) => WithBlock(call, call.Parameters.RequiredBlock(0), static (block, writer) =>
+    private static ValueTask<RpcError?> GetBlockReceipts(RpcCall call) => WithBlock(call, call.Parameters.RequiredBlock(0), static (block, writer) =>
     {
         writer.WriteStartArray();
         int firstLog = 0;
@@ -107,7 +107,7 @@ internal sealed class BlockMethods(ChainReader chain)
         writer.WriteEndArray();
     });
 
-    private ValueTask<RpcError?> WithBlock(RpcCall call, BlockReference reference, Action<BlockView, Utf8JsonWriter> write, bool isHeader = false)
+    private static ValueTask<RpcError?> WithBlock(RpcCall call, BlockReference reference, Action<BlockView, Utf8JsonWriter> write, bool isHeader = false)
     {
         if (call.Parameters.Error is { } error)
         {
@@ -164,7 +164,7 @@ internal sealed class BlockMethods(ChainReader chain)
         return default;
     }
 
-    private ValueTask<RpcError?> GetTransactionAt(RpcCall call)
+    private static ValueTask<RpcError?> GetTransactionAt(RpcCall call)
     {
         BlockReference reference = call.Parameters.RequiredBlock(0);
         ulong index = call.Parameters.UInt64(1);
@@ -200,7 +200,7 @@ internal sealed class BlockMethods(ChainReader chain)
         return default;
     }
 
-    private ValueTask<RpcError?> GetRawTransactionAt(RpcCall call)
+    private static ValueTask<RpcError?> GetRawTransactionAt(RpcCall call)
     {
         BlockReference reference = call.Parameters.RequiredBlock(0);
         ulong index = call.Parameters.UInt64(1);
@@ -233,13 +233,13 @@ internal sealed class BlockMethods(ChainReader chain)
         return default;
     }
 
-    private ValueTask<RpcError?> GetRawBlock(RpcCall call) =>
+    private static ValueTask<RpcError?> GetRawBlock(RpcCall call) =>
         WithNamedBlock(call, (block, writer) => writer.WriteHex(new Protocol.Blocks.Block(block.Header, block.Transactions).Encode()));
 
-    private ValueTask<RpcError?> GetRawHeader(RpcCall call) =>
+    private static ValueTask<RpcError?> GetRawHeader(RpcCall call) =>
         WithNamedBlock(call, (block, writer) => writer.WriteHex(block.Header.Encode()), isHeader: true);
 
-    private ValueTask<RpcError?> GetRawReceipts(RpcCall call) => WithNamedBlock(call, (block, writer) =>
+    private static ValueTask<RpcError?> GetRawReceipts(RpcCall call) => WithNamedBlock(call, (block, writer) =>
     {
         writer.WriteStartArray();
         foreach (Protocol.Blocks.Receipt receipt in block.Receipts)
@@ -250,7 +250,7 @@ internal sealed class BlockMethods(ChainReader chain)
         writer.WriteEndArray();
     });
 
-    private ValueTask<RpcError?> WithNamedBlock(RpcCall call, Action<BlockView, Utf8JsonWriter> write, bool isHeader = false)
+    private static ValueTask<RpcError?> WithNamedBlock(RpcCall call, Action<BlockView, Utf8JsonWriter> write, bool isHeader = false)
     {
         BlockReference reference = call.Parameters.RequiredBlock(0);
         if (call.Parameters.Error is { } error)

@@ -69,7 +69,7 @@ internal sealed class OtterscanMethods(ChainReader chain, TraceMethods traces, A
         return new(pruned);
     }
 
-    private ValueTask<RpcError?> HasCode(RpcCall call)
+    private static ValueTask<RpcError?> HasCode(RpcCall call)
     {
         Address address = call.Parameters.Address(0);
         BlockReference block = NumberAt(call.Parameters, 1);
@@ -86,7 +86,7 @@ internal sealed class OtterscanMethods(ChainReader chain, TraceMethods traces, A
         return new(error);
     }
 
-    private ValueTask<RpcError?> GetHeader(RpcCall call)
+    private static ValueTask<RpcError?> GetHeader(RpcCall call)
     {
         BlockReference reference = NumberAt(call.Parameters, 0);
         if (call.Parameters.Error is { } error)
@@ -103,7 +103,7 @@ internal sealed class OtterscanMethods(ChainReader chain, TraceMethods traces, A
         return default;
     }
 
-    private ValueTask<RpcError?> GetDetails(RpcCall call, BlockReference reference)
+    private static ValueTask<RpcError?> GetDetails(RpcCall call, BlockReference reference)
     {
         if (call.Parameters.Error is { } error)
         {
@@ -144,7 +144,7 @@ internal sealed class OtterscanMethods(ChainReader chain, TraceMethods traces, A
         return default;
     }
 
-    private ValueTask<RpcError?> GetTransactions(RpcCall call)
+    private static ValueTask<RpcError?> GetTransactions(RpcCall call)
     {
         BlockReference reference = NumberAt(call.Parameters, 0);
         ulong page = UInt64At(call.Parameters, 1);
