@@ -174,7 +174,9 @@ const recordCommands = async (found, { hash }) => {
   const describe = async (...command) => {
     const help = await program('dotnet', cloud, ...command, '--help');
     options(['cloud', ...command].join(' '), help);
-    for (const [, inner] of (help.split('\nCommands:\n')[1] ?? '').matchAll(/^ {2}([a-z0-9-]+)/gm)) {
+    // The first level lists its commands in groups.
+    const commands = help.split(/^(?=\S)/m).filter((part) => /^(Commands|For .*):\n/.test(part)).join('');
+    for (const [, inner] of commands.matchAll(/^ {2}([a-z0-9-]+)/gm)) {
       found[['cloud', ...command, inner].join(' ')] = 'command';
       await describe(...command, inner);
     }
