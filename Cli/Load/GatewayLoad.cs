@@ -266,7 +266,7 @@ internal sealed class GatewayLoad : ILoadWatch
         long sent = _time.GetTimestamp();
         while (lost > 0 && _time.GetElapsedTime(sent) < InclusionLimit)
         {
-            await Task.Delay(Poll, _time).ConfigureAwait(false);
+            await Task.Delay(Poll, _time, CancellationToken.None).ConfigureAwait(false);
             lost = await CountLostAsync(number => highest = Math.Max(highest, number)).ConfigureAwait(false);
         }
 
