@@ -17,13 +17,13 @@ internal sealed class BlockMethods(ChainReader chain)
     public IEnumerable<RpcMethod> All() =>
     [
         new("eth_chainId", 0, call => Quantity(call, chain.Genesis.Chain.ChainId)),
-        new("eth_blockNumber", 0, GetNumber) { BlockOf = static _ => BlockReference.Latest },
+        new("eth_blockNumber", 0, GetNumber) { BlockOf = static _ => BlockReference.Latest, Use = BlockUse.Head },
         new("eth_accounts", 0, GetAccounts),
         new("eth_pendingTransactions", 0, GetAccounts),
         new("eth_flashblocksEnabled", 0, call => Boolean(call, !chain.View.IsDegraded)),
-        new("eth_getBlockByNumber", 2, GetBlock) { Cost = BlockCost, BlockAt = 0 },
+        new("eth_getBlockByNumber", 2, GetBlock) { Cost = BlockCost, BlockAt = 0, Use = BlockUse.Head },
         new("eth_getBlockByHash", 2, GetBlock) { Cost = BlockCost },
-        new("eth_getHeaderByNumber", 1, GetHeader) { BlockAt = 0 },
+        new("eth_getHeaderByNumber", 1, GetHeader) { BlockAt = 0, Use = BlockUse.Head },
         new("eth_getHeaderByHash", 1, GetHeader),
         new("eth_getBlockTransactionCountByNumber", 1, GetCount) { BlockAt = 0 },
         new("eth_getBlockTransactionCountByHash", 1, GetCount),

@@ -31,7 +31,7 @@ internal sealed class BundleCallMethods(ChainReader chain, CallGate gate, RpcOpt
             Cost = SimulateCost,
             Duration = RpcDuration.Call,
             BlockOf = static parameters => SealGate.BlockIn(parameters.Raw(0).Field("stateBlockNumber"u8)),
-            ReadsState = true,
+            Use = BlockUse.State,
         },
     ];
 

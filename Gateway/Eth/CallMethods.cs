@@ -26,8 +26,8 @@ internal sealed class CallMethods(ChainReader chain, CallGate gate, RpcOptions o
     public IEnumerable<RpcMethod> All() =>
     [
         Method("eth_call", 4, CallCost, CallAsync),
-        Method("eth_estimateGas", 4, SearchCost, EstimateAsync),
-        Method("eth_createAccessList", 3, SearchCost, CreateAccessListAsync),
+        Method("eth_estimateGas", 4, SearchCost, EstimateAsync) with { Use = BlockUse.Preparation },
+        Method("eth_createAccessList", 3, SearchCost, CreateAccessListAsync) with { Use = BlockUse.Preparation },
     ];
 
     /// <summary>Reads call, block and overrides, and finds the block.</summary>
@@ -129,7 +129,7 @@ internal sealed class CallMethods(ChainReader chain, CallGate gate, RpcOptions o
     }
 
     private static RpcMethod Method(string name, int parameters, int cost, RpcHandler handler) =>
-        new(name, parameters, handler) { Cost = cost, Duration = RpcDuration.Call, BlockAt = 1, ReadsState = true };
+        new(name, parameters, handler) { Cost = cost, Duration = RpcDuration.Call, BlockAt = 1, Use = BlockUse.State };
 
     /// <summary>A method whose standard is pending prepares a transaction, which cannot get into latest.</summary>
     private static BlockReference BlockOf(RpcParameters parameters, BlockReference standard) =>

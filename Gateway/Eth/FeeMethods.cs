@@ -33,7 +33,10 @@ internal sealed class FeeMethods(ChainReader chain, RpcOptions options)
         new("eth_maxPriorityFeePerGas", 0, GetTip),
         new("eth_baseFee", 0, GetBaseFee),
         new("eth_blobBaseFee", 0, GetBlobBaseFee),
-        new("eth_feeHistory", 3, GetHistory) { Cost = HistoryCost, Duration = RpcDuration.Call, BlockAt = 1 },
+        new("eth_feeHistory", 3, GetHistory)
+        {
+            Cost = HistoryCost, Duration = RpcDuration.Call, BlockAt = 1, Use = BlockUse.Head,
+        },
     ];
 
     private static ValueTask<RpcError?> GetBlobBaseFee(RpcCall call)

@@ -19,11 +19,11 @@ internal sealed class StateMethods(ChainReader chain, CallGate gate, RpcOptions 
     /// <returns>One for each name.</returns>
     public IEnumerable<RpcMethod> All() =>
     [
-        new("eth_getBalance", 2, GetBalance) { BlockAt = 1, ReadsState = true },
-        new("eth_getTransactionCount", 2, GetTransactionCount) { BlockAt = 1, ReadsState = true },
-        new("eth_getCode", 2, GetCode) { BlockAt = 1, ReadsState = true },
-        new("eth_getStorageAt", 3, GetStorageAt) { BlockAt = 2, ReadsState = true },
-        new("eth_getStorageValues", 2, GetStorageValues) { Cost = ProofCost, BlockAt = 1, ReadsState = true },
+        new("eth_getBalance", 2, GetBalance) { BlockAt = 1, Use = BlockUse.State },
+        new("eth_getTransactionCount", 2, GetTransactionCount) { BlockAt = 1, Use = BlockUse.State },
+        new("eth_getCode", 2, GetCode) { BlockAt = 1, Use = BlockUse.State },
+        new("eth_getStorageAt", 3, GetStorageAt) { BlockAt = 2, Use = BlockUse.State },
+        new("eth_getStorageValues", 2, GetStorageValues) { Cost = ProofCost, BlockAt = 1, Use = BlockUse.State },
         new("eth_getProof", 3, GetProof) { Cost = ProofCost, Duration = RpcDuration.Call, BlockAt = 2 },
     ];
 

@@ -231,7 +231,9 @@ internal sealed partial class JsonRpcServer
             }
         }
 
-        return new Part(admissions, await _methods.FindMoment(accepted, cancellationToken).ConfigureAwait(false), next);
+        ChainMoment moment =
+            await _methods.FindMoment(accepted, session.Client, cancellationToken).ConfigureAwait(false);
+        return new Part(admissions, moment, next);
     }
 
     /// <summary>Finds a request's method, checks the scope, and takes the cost from the client's rate.</summary>

@@ -21,8 +21,8 @@ internal sealed record RpcMethod(string Name, int MaxParameters, RpcHandler Hand
     /// <summary>Finds the block that a request names elsewhere than in one argument; null for none.</summary>
     public Func<RpcParameters, BlockReference?>? BlockOf { get; init; }
 
-    /// <summary>Whether it needs only the state of its block, which is there before the seal.</summary>
-    public bool ReadsState { get; init; }
+    /// <summary>What it needs of that block.</summary>
+    public BlockUse Use { get; init; }
 
     /// <summary>Whether it sends transactions.</summary>
     public bool Sends => Name.StartsWith("eth_send", StringComparison.Ordinal);

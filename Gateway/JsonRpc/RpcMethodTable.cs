@@ -13,7 +13,7 @@ internal sealed class RpcMethodTable(IEnumerable<RpcMethod> methods, MomentFinde
     public IEnumerable<string> Names => _methods.Keys;
 
     /// <summary>What requests pass before they are answered. That does not count as their time.</summary>
-    public MomentFinder FindMoment { get; } = findMoment ?? (static (_, _) => default);
+    public MomentFinder FindMoment { get; } = findMoment ?? (static (_, _, _) => default);
 
     /// <summary>Finds a method.</summary>
     /// <param name="name">Its name.</param>

@@ -30,7 +30,7 @@ internal sealed class OtterscanMethods(ChainReader chain, TraceMethods traces, A
     public IEnumerable<RpcMethod> All() =>
     [
         new("ots_getApiLevel", 0, WriteLevel),
-        new("ots_hasCode", 2, HasCode) { BlockAt = 1, ReadsState = true },
+        new("ots_hasCode", 2, HasCode) { BlockAt = 1, Use = BlockUse.State },
         new("ots_getBlockDetails", 1, call => GetDetails(call, NumberAt(call.Parameters, 0)))
         {
             Cost = BlockCost, BlockAt = 0,

@@ -21,7 +21,7 @@ internal sealed class SimulateMethods(ChainReader chain, CallGate gate, RpcOptio
     [
         new("eth_simulateV1", 2, SimulateAsync)
         {
-            Cost = SimulateCost, Duration = RpcDuration.Call, BlockAt = 1, ReadsState = true,
+            Cost = SimulateCost, Duration = RpcDuration.Call, BlockAt = 1, Use = BlockUse.State,
         },
     ];
 

@@ -30,7 +30,7 @@ internal sealed class FlatCallMethods(ChainReader chain, CallMethods calls, Call
     ];
 
     private static RpcMethod Method(string name, int parameters, int cost, RpcHandler handler) =>
-        new(name, parameters, handler) { Cost = cost, Duration = RpcDuration.Trace, ReadsState = true };
+        new(name, parameters, handler) { Cost = cost, Duration = RpcDuration.Trace, Use = BlockUse.State };
 
     private ValueTask<RpcError?> CallAsync(RpcCall call)
     {

@@ -25,7 +25,7 @@ internal sealed class TraceMethods(ChainReader chain, CallMethods calls, CallGat
         new("debug_traceTransaction", 2, TraceTransactionAsync) { Cost = TraceCost, Duration = RpcDuration.Trace },
         new("debug_traceCall", 3, TraceCallAsync)
         {
-            Cost = TraceCost, Duration = RpcDuration.Trace, BlockAt = 1, ReadsState = true,
+            Cost = TraceCost, Duration = RpcDuration.Trace, BlockAt = 1, Use = BlockUse.State,
         },
         new("debug_traceBlockByNumber", 2, TraceBlockAsync) { Cost = BlockCost, Duration = RpcDuration.Trace, BlockAt = 0 },
         new("debug_traceBlockByHash", 2, TraceBlockAsync) { Cost = BlockCost, Duration = RpcDuration.Trace },

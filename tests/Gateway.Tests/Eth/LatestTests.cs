@@ -89,14 +89,29 @@ public sealed class LatestTests
     [InlineData("eth_getBlockReceipts", """["unsafe"]""", "\"blockNumber\":\"0x2\"")]
     [InlineData("eth_getLogs", """[{"fromBlock":"0x2","toBlock":"pending"}]""", "[]")]
     [InlineData("trace_filter", "[{}]", "\"blockNumber\":2")]
-    public async Task No_answer_after_a_receipt_is_about_an_older_block(string method, string arguments, string part)
+    public async Task No_answer_after_a_read_is_about_an_older_block(string method, string arguments, string part)
     {
         WatchedTime time = new();
         await using TestChain chain = await StartWithReceiptAsync(time);
+        await chain.ResultAsync("eth_getBalance", $"{chain.User(0)}");
         object?[] parameters = JsonSerializer.Deserialize<object?[]>(arguments)!;
         Task<JsonElement> asked = await time.HeldAsync(() => chain.ResultAsync(method, parameters));
         await chain.SealAsync();
         Assert.Contains(part, (await asked).GetRawText(), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task A_wallet_prepares_its_next_transaction_without_waiting_for_a_seal()
+    {
+        // The gateway's clock stands, so a request that waits never ends.
+        await using TestChain chain = await StartWithReceiptAsync(new WatchedTime());
+        string user = $"{chain.User(0)}";
+        Assert.Equal("0x1", (await chain.ResultAsync("eth_getTransactionCount", user, "pending")).GetString());
+        await chain.ResultAsync("eth_estimateGas", new { from = user, to = user });
+        JsonElement header = await chain.ResultAsync("eth_getBlockByNumber", "latest", false);
+        Assert.Equal("0x1", header.GetProperty("number").GetString());
+        Assert.Equal("0x1", (await chain.ResultAsync("eth_blockNumber")).GetString());
+        await chain.ResultAsync("eth_feeHistory", "0x1", "latest");
     }
 
     [Fact]

@@ -55,7 +55,7 @@ public sealed class BatchHoldTests
             [Noted("header"), Noted("eth_sendRawTransactionSync"), proof],
             limits: new LimitOptions { AddressPerSecond = 1, AddressBurst = burst },
             time: new ManualTime(),
-            findMoment: (requests, _) =>
+            findMoment: (requests, _, _) =>
             {
                 if (requests.Any(static request => request.Method.Name == "proof"))
                 {
