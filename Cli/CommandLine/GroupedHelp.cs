@@ -44,8 +44,12 @@ internal sealed class GroupedHelp(HelpAction ofCommand, GroupedHelp.Group[] grou
             }
         }
 
-        output.WriteLine($"\n{root.Name} [command] --help shows a command's options and exit codes.");
-        output.WriteLine($"{root.Name} --version shows the version.");
+        output.WriteLine("""
+
+            Options:
+              -?, -h, --help  Show this help; after a command, its options and exit codes
+              --version       Show the version
+            """);
         return 0;
     }
 

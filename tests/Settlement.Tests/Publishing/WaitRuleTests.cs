@@ -1,5 +1,4 @@
 using Cloud.Protocol.Locks;
-using Cloud.Settlement.Publishing;
 
 namespace Cloud.Settlement.Tests.Publishing;
 
