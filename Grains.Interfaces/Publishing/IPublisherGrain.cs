@@ -22,6 +22,13 @@ public interface IPublisherGrain : IGrainWithStringKey
     [AlwaysInterleave]
     Task Wake();
 
+    /// <summary>Ends the checkpoints' wait for a batch, for some seconds. A drain calls it again and again.</summary>
+    /// <remarks>It fails, and changes nothing, while a release without it has the publisher.</remarks>
+    /// <returns>When the publisher knows.</returns>
+    [Alias("Hurry")]
+    [AlwaysInterleave]
+    Task Hurry();
+
     /// <summary>Reads the publisher, for a gateway in another process.</summary>
     /// <returns>Its keys and its state.</returns>
     [Alias("Read")]

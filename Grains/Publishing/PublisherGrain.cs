@@ -73,6 +73,17 @@ internal sealed class PublisherGrain(
 
     public Task Wake() => Task.CompletedTask;
 
+    public Task Hurry()
+    {
+        // A program that adds the pipeline itself has no urgency, and no wait that it could end.
+        if (IsOwn)
+        {
+            ServiceProvider.GetService<PostingUrgency>()?.Renew();
+        }
+
+        return Task.CompletedTask;
+    }
+
     public async Task<PublisherView> Read()
     {
         PublicationLedger ledger = await queue.ReadAsync(_stopped.Token);

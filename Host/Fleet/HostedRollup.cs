@@ -1,5 +1,6 @@
 using Cloud.Duties;
 using Cloud.Gateway.Eth;
+using Cloud.Grains.Interfaces;
 using Cloud.Replica.Node;
 using Cloud.Replica.Views;
 using Cloud.Settlement.Work;
@@ -20,13 +21,13 @@ internal sealed class HostedRollup(string name, RollupHostOptions options, Semap
 {
     private const int DrainSlots = 10;
     private static readonly TimeSpan DrainPoll = TimeSpan.FromMilliseconds(50);
+    private static readonly TimeSpan HurryInterval = TimeSpan.FromSeconds(1);
 
     private static readonly TimeSpan StartPatience = TimeSpan.FromMinutes(10);
 
     private readonly CancellationTokenSource _ended = new();
     private readonly Retries _retries = new(TimeSpan.FromSeconds(1), TimeSpan.FromMinutes(1), TimeProvider.System);
     private ulong? _storedChainId;
-    private NodePosting? _posting;
     private Task _life = Task.CompletedTask;
     private volatile HostedState _state = new HostedState.Starting();
 
@@ -55,8 +56,7 @@ internal sealed class HostedRollup(string name, RollupHostOptions options, Semap
     {
         DutyLoop life = new(
             new DutyKind("host-rollup"), LiveAsync, token => Task.Delay(_retries.Failed(), TimeProvider.System, token));
-        _life = LoneRunner.Of(TimeProvider.System, (line, _) => options.Progress?.Invoke(line))
-            .RepeatAllAsync([life with { Timeout = null }], TimeProvider.System, _ended.Token);
+        _life = NewRunner().RepeatAllAsync([life with { Timeout = null }], TimeProvider.System, _ended.Token);
     }
 
     /// <summary>Closes it to transactions and waits until all that can run are on L1, then runs an action.</summary>
@@ -86,31 +86,17 @@ internal sealed class HostedRollup(string name, RollupHostOptions options, Semap
                 : await drained().ConfigureAwait(false);
         }
 
-        ReplicaNode replica = Replica!;
-        TimeSpan limit = replica.Genesis.Timing.Slot * DrainSlots;
-        long begin = TimeProvider.System.GetTimestamp();
-        NodePosting posting = _posting!;
         running.Admission?.Close();
-        posting.BeginDrain();
         try
         {
-            while (running.Admission?.IsDrained == false || !IsSettled(replica))
-            {
-                if (TimeProvider.System.GetElapsedTime(begin) > limit || !ReferenceEquals(_state, running))
-                {
-                    return new FleetChange.Refused(
-                        $"What the rollup {name} has accepted did not reach L1 within {DrainSlots} slots; it was not removed.",
-                        $"Run cloud doctor on it. {Force}");
-                }
-
-                await Task.Delay(DrainPoll, cancellationToken).ConfigureAwait(false);
-            }
-
-            return await drained().ConfigureAwait(false);
+            return await SettleAsync(running, cancellationToken).ConfigureAwait(false)
+                ? await drained().ConfigureAwait(false)
+                : new FleetChange.Refused(
+                    $"What the rollup {name} has accepted did not reach L1 within {DrainSlots} slots; it was not removed.",
+                    $"Run cloud doctor on it. {Force}");
         }
         finally
         {
-            posting.EndDrain();
             running.Admission?.Open();
         }
     }
@@ -134,6 +120,42 @@ internal sealed class HostedRollup(string name, RollupHostOptions options, Semap
         ReplicaView view = replica.View;
         return ReplicaBacklog.CountOffL1(view) == 0 && view.Tips.Locked.Number <= view.Tips.Checkpointed.Number;
     }
+
+    /// <summary>Hurries the publisher, in whichever process it is, until all is on L1. False if that fails.</summary>
+    private async Task<bool> SettleAsync(HostedState.Running running, CancellationToken cancellationToken)
+    {
+        ReplicaNode replica = Replica!;
+        TimeSpan limit = replica.Genesis.Timing.Slot * DrainSlots;
+        long begin = TimeProvider.System.GetTimestamp();
+        using CancellationTokenSource over = new();
+        DutyLoop hurry = DutyLoop.Every(
+            "hurry-publisher",
+            HurryInterval,
+            TimeProvider.System,
+            token => running.Grains.Publisher().Hurry().WaitAsync(token));
+        Task hurrying = NewRunner().RepeatAllAsync([hurry], TimeProvider.System, over.Token);
+        try
+        {
+            while (running.Admission?.IsDrained == false || !IsSettled(replica))
+            {
+                if (TimeProvider.System.GetElapsedTime(begin) > limit || !ReferenceEquals(_state, running))
+                {
+                    return false;
+                }
+
+                await Task.Delay(DrainPoll, cancellationToken).ConfigureAwait(false);
+            }
+
+            return true;
+        }
+        finally
+        {
+            await over.CancelAsync().ConfigureAwait(false);
+            await hurrying.ConfigureAwait(false);
+        }
+    }
+
+    private DutyRunner NewRunner() => LoneRunner.Of(TimeProvider.System, (line, _) => options.Progress?.Invoke(line));
 
     private ulong? ReadChainId()
     {
@@ -186,7 +208,7 @@ internal sealed class HostedRollup(string name, RollupHostOptions options, Semap
         await using (host.ConfigureAwait(false))
         {
             _retries.Succeeded();
-            (Replica, _posting) = (host.Replica, host.Node.Posting);
+            Replica = host.Replica;
             Tenants = host.Services.GetRequiredService<ITenantStore>();
             TenantBackup = host.Services.GetRequiredService<TenantBackup>();
             _state = new HostedState.Running(
@@ -194,7 +216,8 @@ internal sealed class HostedRollup(string name, RollupHostOptions options, Semap
                 host.Deployment.Genesis.Rollup,
                 host.ChainId,
                 host.Services.GetService<AdmissionGate>(),
-                host.Services.GetRequiredService<HealthCheckService>());
+                host.Services.GetRequiredService<HealthCheckService>(),
+                host.Services.GetRequiredService<RollupGrains>());
             options.Progress?.Invoke($"runs, chain id {host.ChainId}");
             if (HandedOverPool.Load(Folder) is { } pool)
             {

@@ -1,4 +1,5 @@
 using Cloud.Gateway.Eth;
+using Cloud.Grains.Interfaces;
 using Cloud.Protocol.Primitives;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
 
@@ -20,8 +21,14 @@ internal abstract record HostedState
     /// <param name="ChainId">Chain id of the L2.</param>
     /// <param name="Admission">Its gateway's gate for transactions; null in a process that is only a silo.</param>
     /// <param name="Health">Its health checks. It may run and do nothing.</param>
+    /// <param name="Grains">Its grains, in this process or another one.</param>
     internal sealed record Running(
-        Uri Address, Address Rollup, ulong ChainId, AdmissionGate? Admission, HealthCheckService Health) : HostedState;
+        Uri Address,
+        Address Rollup,
+        ulong ChainId,
+        AdmissionGate? Admission,
+        HealthCheckService Health,
+        RollupGrains Grains) : HostedState;
 
     /// <summary>It could not start or go on, and will be tried again.</summary>
     /// <param name="Reason">Why, with the remedy where one is known.</param>

@@ -419,9 +419,10 @@ public sealed class RollupHost : IAsyncDisposable
         Watchtower = _watchtower,
         Participation = _options.Participation,
         HoldsLocks = silo.HoldsLocks,
-        MaxPostDelay = _options.OwnL1 is { IsRealistic: true }
-            ? PostDelay.Choose(silo.MaxPostDelay, Deployment.Genesis, savesMoney: true)
-            : PostDelay.Of(silo.MaxPostDelay, Deployment.Genesis, Deployment.L1ChainId),
+        MaxPostDelay = PostDelay.Choose(
+            silo.MaxPostDelay,
+            Deployment.Genesis,
+            savesMoney: _options.OwnL1 is { IsRealistic: true } || PostDelay.SavesMoneyOn(Deployment.L1ChainId)),
         StartsWithoutL1 = _startsWithoutL1,
         Pipeline = RollupNodeOptions.DefaultPipeline with
         {

@@ -18,7 +18,6 @@ internal sealed class NodePosting(
     RollupDeployment deployment, RollupNodeOptions options, RollupClock clock, ReplicaNode replica, BlobArchive blobs)
 {
     private readonly LockedBacklog _backlog = new(replica, blobs);
-    private int _drains;
 
     /// <summary>What the publisher posts besides timely publications; null where no poster runs.</summary>
     public IBacklog? Backlog => HasBatches && options.DoesL1Duties ? _backlog : null;
@@ -27,14 +26,7 @@ internal sealed class NodePosting(
     public WaitRule Wait =>
         PostDelay.RuleOf(Backlog is null ? TimeSpan.Zero : options.MaxPostDelay, deployment.Genesis.Timing, clock);
 
-    /// <summary>While true no checkpoint waits, since the rollup is about to leave this process.</summary>
-    public bool IsDraining => Volatile.Read(ref _drains) > 0;
-
     private bool HasBatches => deployment.Version >= 3 && options.HoldsLocks;
-
-    public void BeginDrain() => Interlocked.Increment(ref _drains);
-
-    public void EndDrain() => Interlocked.Decrement(ref _drains);
 
     /// <summary>Lets the process's validators sign batches, and its peers exchange the blobs of locks.</summary>
     public void AddPackerTo(IServiceCollection services)

@@ -18,7 +18,10 @@ public static class PostDelay
     /// <returns>Zero for a rollup that cannot run ahead of L1.</returns>
     /// <exception cref="RollupStartException">The setting is too long for the rollup's bound.</exception>
     public static TimeSpan Of(TimeSpan? setting, GenesisConfig genesis, ulong l1ChainId) =>
-        Choose(setting, genesis, savesMoney: !RollupPlan.IsDevelopmentChain(l1ChainId));
+        Choose(setting, genesis, SavesMoneyOn(l1ChainId));
+
+    /// <summary>Whether checkpoints wait by default. On a development chain ether is free.</summary>
+    internal static bool SavesMoneyOn(ulong l1ChainId) => !RollupPlan.IsDevelopmentChain(l1ChainId);
 
     /// <summary>The same for an L1 on which checkpoints wait by default, or do not.</summary>
     internal static TimeSpan Choose(TimeSpan? setting, GenesisConfig genesis, bool savesMoney)

@@ -81,6 +81,7 @@ public sealed class RollupNode : IAsyncDisposable
     private readonly WorldState _followed;
     private readonly BlobArchive _blobs;
     private readonly NodeProving _proving;
+    private readonly PostingUrgency _urgency;
 
     private RollupNode(
         RollupDeployment deployment,
@@ -98,6 +99,7 @@ public sealed class RollupNode : IAsyncDisposable
         _client = client;
         _options = options;
         _time = time;
+        _urgency = new PostingUrgency(time);
         Replica = replica;
         _publications = publications;
         _followed = followed;
@@ -155,7 +157,7 @@ public sealed class RollupNode : IAsyncDisposable
                 Policy = L1Policy,
                 Backlog = Posting.Backlog,
                 Wait = Posting.Wait,
-                IsUrgent = () => Posting.IsDraining,
+                IsUrgent = () => _urgency.IsActive,
                 Sending = sent => _sent.Add(PayerRole.Publisher, sent),
                 Calls = Calls,
             });
@@ -286,6 +288,7 @@ public sealed class RollupNode : IAsyncDisposable
         {
             services.AddSingleton(_publisher);
             services.AddSingleton(_publisher.Queue);
+            services.AddSingleton(_urgency);
         }
 
         services.AddSingleton(_client);

@@ -16,8 +16,7 @@ public sealed record PublicationLedger(
 
     /// <summary>Whether all that is queued or sent is in a block, and only waits for its depth.</summary>
     internal bool IsAllIncluded =>
-        Lanes.All(static lane => lane.Items.All(static item => item.Inclusion is not null))
-        && Queue.All(queued => Lanes.Any(lane => lane.Items.Any(item => item.Job.Checkpoint == queued.Job.Checkpoint)));
+        Lanes.All(static lane => lane.Items.All(static item => item.Inclusion is not null)) && CountUnmined() == 0;
 
     /// <summary>A ledger that remembers nothing.</summary>
     public static PublicationLedger Empty { get; } = new(0, [], [], []);

@@ -174,12 +174,13 @@ public sealed partial class FleetTests : IAsyncLifetime, IDisposable
         },
         _token);
 
-    private async Task<byte[]> DeployAsync(string name, ulong chainId, params GenesisAccount[] accounts)
+    private Task<byte[]> DeployAsync(string name, ulong chainId, params GenesisAccount[] accounts) => DeployAsync(
+        name, PreconfCloudOptions.Quick with { ChainId = chainId, CommitteeSize = 1, Accounts = [.. accounts] });
+
+    private async Task<byte[]> DeployAsync(string name, RollupPlan plan)
     {
         string folder = Path.Combine(_folder, "deployed", name);
         Directory.CreateDirectory(folder);
-        RollupPlan plan =
-            PreconfCloudOptions.Quick with { ChainId = chainId, CommitteeSize = 1, Accounts = [.. accounts] };
         RollupKeys keys = RollupKeys.LoadOrCreate(Path.Combine(folder, RollupKeys.FileName), plan.CommitteeSize);
         RollupProvisioner provisioner = new(_l1.Client, AnvilProcess.ChainId, LocalL1.Rich, TimeSpan.FromMilliseconds(50), TimeProvider.System);
         L1Block head = (await _l1.Client.GetBlockAsync(BlockTag.Latest, _token)).Require()!;

@@ -1,0 +1,81 @@
+using System.Net;
+using Cloud.Grains.Publishing;
+using Cloud.Host.Fleet;
+using Cloud.Silo;
+using Cloud.Silo.Hosting;
+using Cloud.Silo.Rollups;
+using Cloud.Silo.States;
+using Cloud.Testing.L1;
+using Microsoft.Extensions.DependencyInjection;
+using Orleans.Configuration;
+using Names = Cloud.Silo.SiloBuilderExtensions;
+
+namespace Cloud.Host.Tests.Fleet;
+
+public sealed partial class FleetTests
+{
+    [Fact]
+    [Trait("Time", "Driven")]
+    public async Task A_drain_ends_the_wait_for_a_batch_in_another_process_that_publishes()
+    {
+        RollupPlan plan = new()
+        {
+            L1Slot = TimeSpan.FromSeconds(1),
+            CommitteeSize = 1,
+            MaxBacklog = TimeSpan.FromMinutes(10),
+        };
+        await DeployAsync("bakery", plan);
+        string deployed = Path.Combine(_folder, "deployed", "bakery");
+        string copy = Directory.CreateDirectory(Path.Combine(_folder, "gateway")).FullName;
+        foreach (string file in RollupDeployment.FileNames)
+        {
+            File.Copy(Path.Combine(deployed, file), Path.Combine(copy, file));
+        }
+
+        int primary = SiloPorts.FindFree();
+        await using RollupHost silo = await RollupHost.StartAsync(OptionsOf(deployed, SiloRole.Silo, primary), _token);
+        using SemaphoreSlim starts = new(1);
+        await using HostedRollup gateway =
+            new("bakery", OptionsOf(copy, SiloRole.Gateway, SiloPorts.FindFree()), starts);
+        gateway.Start();
+
+        // An empty checkpoint pays for nothing, so it waits behind its lock.
+        await UntilAsync(() => Task.FromResult(
+            gateway is { State: HostedState.Running, Replica.View: { Locks.Length: > 1, Checkpoints: 0 } }));
+        Assert.True(silo.Services.GetRequiredService<PublisherPresence>().IsHere);
+
+        FleetChange done = new FleetChange.Done("bakery");
+        Assert.Equal(done, await gateway.DrainAsync(() => Task.FromResult(done), _token));
+        Assert.NotEqual(0UL, gateway.Replica!.View.Checkpoints);
+
+        RollupHostOptions OptionsOf(string folder, SiloRole role, int port) => new()
+        {
+            DataFolder = folder,
+            Listen = "http://127.0.0.1:0",
+            Plan = plan,
+            Payer = LocalL1.Rich,
+            L1 = [_l1.Address],
+            Overrides = new Dictionary<string, string?>
+            {
+                ["Silo:Role"] = $"{role}",
+                ["Silo:AdvertisedAddress"] = "127.0.0.1",
+                ["Silo:SiloPort"] = $"{port}",
+                ["Silo:ClientPort"] = $"{SiloPorts.FindFree()}",
+                ["Silo:ProbeInterval"] = "00:01:00",
+                ["Silo:MaxPostDelay"] = "00:07:00",
+            },
+            AddClusterProviders = cluster => ShareStorage(cluster, primary),
+        };
+    }
+
+    /// <summary>Makes the silo one of a cluster in this process, with one LMDB file for a database.</summary>
+    private void ShareStorage(ISiloBuilder silo, int primaryPort)
+    {
+        string folder = Path.Combine(_folder, "cluster");
+        silo.UseDevelopmentClustering(new IPEndPoint(IPAddress.Loopback, primaryPort))
+            .Configure<EndpointOptions>(static endpoints => endpoints.GatewayPort = 0)
+            .AddLmdbGrainStorage(Names.StateStorage, storage => storage.Directory = folder)
+            .AddLmdbGrainStorage(Names.SubscriptionStorage, storage => storage.Directory = folder)
+            .AddLmdbGrainStorageAsDefault(storage => storage.Directory = folder);
+    }
+}
