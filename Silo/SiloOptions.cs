@@ -33,7 +33,7 @@ public sealed class SiloOptions
     public bool AcceptsLostWrites { get; set; }
 
     /// <summary>The newest format that this process lets its cluster start: this release's or the one before.</summary>
-    public int ClusterFormat { get; set; } = Clustering.ClusterFormats.Newest;
+    public int ClusterFormat { get; set; } = ClusterFormats.Newest;
 
     /// <summary>The TCP port between silos, 1 to 65535; by default 11111 in a cluster, and a free one on loopback where there is one process only.</summary>
     public int? SiloPort { get; set; }
@@ -115,8 +115,10 @@ public sealed class SiloOptions
     public bool Isolated { get; set; }
 
     /// <summary>Whether other processes share this one's grain storage.</summary>
-    public bool IsClustered =>
-        GrainStorage is GrainStorageKind.PostgreSql or GrainStorageKind.Azure || AddProviders is not null;
+    public bool IsClustered => HasSharedStore || AddProviders is not null;
+
+    /// <summary>Whether the grain storage is a service outside of the process.</summary>
+    internal bool HasSharedStore => GrainStorage is GrainStorageKind.PostgreSql or GrainStorageKind.Azure;
 
     /// <summary>Adds membership and storage for a cluster inside one process; null for any other.</summary>
     internal Action<ISiloBuilder>? AddProviders { get; set; }

@@ -1,5 +1,4 @@
 using Cloud.Protocol.Inputs;
-using Cloud.Silo.Clustering;
 using Microsoft.Extensions.Options;
 
 namespace Cloud.Silo;

@@ -1,5 +1,5 @@
 using System.Data.Common;
-using Cloud.Silo.Clustering;
+using Cloud.Silo;
 using Npgsql;
 
 namespace Cloud.Cli.Clustering;

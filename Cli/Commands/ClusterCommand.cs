@@ -1,6 +1,6 @@
 using System.CommandLine;
 using Cloud.Cli.Clustering;
-using Cloud.Silo.Clustering;
+using Cloud.Silo;
 
 namespace Cloud.Cli.Commands;
 

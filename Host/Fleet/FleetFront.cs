@@ -2,6 +2,7 @@ using System.Net;
 using Cloud.Gateway.Http;
 using Cloud.Gateway.Status;
 using Cloud.Silo.Hosting;
+using Cloud.Silo.Operating;
 using Microsoft.AspNetCore.Hosting.Server;
 using Microsoft.AspNetCore.Hosting.Server.Features;
 using Microsoft.AspNetCore.Http.Features;
@@ -47,7 +48,7 @@ internal sealed partial class FleetFront : IAsyncDisposable
             await ForwardAsync(context, next).ConfigureAwait(false);
         });
         string? dashboard = fleet.ReadSettings()["Gateway:Status:DashboardFolder"];
-        DashboardFiles.MapConsole(_application, dashboard ?? RollupHost.FindDashboard());
+        DashboardFiles.MapConsole(_application, dashboard ?? HostServices.FindDashboard());
         _application.UseRoutingWithHead();
         _application.MapGet("/health/live", static () => Results.Text("Healthy"));
         _application.MapGet("/health/ready", ReadReadyAsync);

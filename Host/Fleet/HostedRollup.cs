@@ -4,6 +4,7 @@ using Cloud.Grains.Interfaces;
 using Cloud.Replica.Node;
 using Cloud.Replica.Views;
 using Cloud.Settlement.Work;
+using Cloud.Silo.Health;
 using Cloud.Silo.Hosting;
 using Cloud.Silo.Rollups;
 using Cloud.Silo.Tenants;

@@ -6,6 +6,7 @@ using Cloud.Settlement.JsonRpc;
 using Cloud.Settlement.L1;
 using Cloud.Settlement.Work;
 using Cloud.Silo;
+using Cloud.Silo.Health;
 using Cloud.Silo.Hosting;
 using Cloud.Silo.Rollups;
 using Cloud.Storage;
@@ -37,7 +38,7 @@ internal sealed partial class RollupFleet : IAsyncDisposable
     private RollupFleet(FleetOptions options, DirectoryLock folder)
     {
         (_options, _folder) = (options, folder);
-        _l1 = RollupHost.Connect(options.Rollup.L1);
+        _l1 = HostL1.Connect(options.Rollup.L1);
         _sharedL1 = new SharedL1Client(new L1Client(_l1), L1Freshness, TimeProvider.System);
     }
 

@@ -40,6 +40,9 @@ internal sealed partial class ClusterPulse(
     private DateTimeOffset _joinedAt;
     private bool _hasFile = true;
 
+    /// <summary>Whether validators can sign in this process.</summary>
+    internal bool MaySign { get; init; } = true;
+
     private ConsensusTimetable Timetable => rollup.Timetable.Consensus;
 
     public void Participate(ISiloLifecycle lifecycle) =>
@@ -104,9 +107,8 @@ internal sealed partial class ClusterPulse(
                 "Stop that process, and upgrade it.") { IsBearable = true }
             : null;
 
-    private ClusterRecord Stamp(ClusterRecord record) => options.Role == SiloRole.Gateway
-        ? record
-        : record with { UnsignedFrom = Timetable.FirstUnsignedSlotAt(time.GetUtcNow()) };
+    private ClusterRecord Stamp(ClusterRecord record) =>
+        MaySign ? record with { UnsignedFrom = Timetable.FirstUnsignedSlotAt(time.GetUtcNow()) } : record;
 
     /// <summary>Whether keys may have signed, and no process runs that would notice an old copy of the store.</summary>
     private async Task<bool> LacksWitnessAsync()

@@ -18,7 +18,6 @@ using Cloud.Settlement.Rollups;
 using Cloud.Settlement.Slashing;
 using Cloud.Settlement.Watching;
 using Cloud.Silo.Operating;
-using Cloud.Silo.Rollups;
 using Cloud.Silo.Runtime;
 using Microsoft.Extensions.Logging;
 
@@ -26,7 +25,7 @@ namespace Cloud.Silo.Health;
 
 /// <summary>Polls the chain, the validators' duties and the keys' balances, for alarms and metrics.</summary>
 internal sealed class NodeWatch(
-    RollupNode node,
+    WatchedNode node,
     RollupClock clock,
     KeyBalances balances,
     Func<ulong?> publisherRunway,
@@ -178,7 +177,7 @@ internal sealed class NodeWatch(
         Seconds("preconf.slot.duration", "Length of a slot", () => Replica.Genesis.Timing.Slot);
         Seconds("preconf.idle.limit", "Longest time that the chain may idle", () => Replica.Options.LongestRest);
         Seconds(
-            "preconf.post.delay", "Longest wait to save money", () => TimeSpan.FromSeconds(node.Posting.Wait.MaxDelay));
+            "preconf.post.delay", "Longest wait to save money", () => TimeSpan.FromSeconds(node.Wait.MaxDelay));
         Seconds("preconf.proof.age", "Time since the end of the oldest unproven epoch", () => ProofAge);
         Seconds("preconf.proof.window", "Proof age at which checkpoints are dropped", () => _rules.ProofWindow);
         meter.CreateObservableGauge("preconf.key.balance", () => balances.Balances, "{ether}", "L1 balance by role");

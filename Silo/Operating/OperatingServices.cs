@@ -2,9 +2,11 @@ using Cloud.Duties;
 using Cloud.Gateway.Health;
 using Cloud.Gateway.Operators;
 using Cloud.Gateway.Status;
+using Cloud.Grains.State;
 using Cloud.Grains.Validators;
+using Cloud.Replica.Genesis;
 using Cloud.Settlement.Deployment;
-using Cloud.Silo.Rollups;
+using Cloud.Silo.Keys;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
@@ -12,15 +14,16 @@ using Orleans.Storage;
 
 namespace Cloud.Silo.Operating;
 
-/// <summary>Chooses what stands behind the operator API: this process alone, or its cluster.</summary>
-/// <param name="node">The rollup.</param>
+/// <summary>Adds what stands behind the operator API: this process alone, or its cluster.</summary>
+/// <param name="genesis">The rollup.</param>
+/// <param name="validators">The process's keys.</param>
 /// <param name="registry">L1, with this process's payer.</param>
 /// <param name="folder">The hosted validators of its data folder.</param>
 /// <param name="proofWindow">How long an epoch may be proven. No stake is withdrawn sooner.</param>
 /// <param name="time">The clock.</param>
 internal sealed class OperatingServices(
-    RollupNode node, ValidatorRegistry registry, Func<FolderValidatorStore> folder, TimeSpan proofWindow,
-    TimeProvider time)
+    GenesisConfig genesis, SiloValidatorKeys validators, ValidatorRegistry registry, Func<FolderValidatorStore> folder,
+    TimeSpan proofWindow, TimeProvider time)
 {
     internal void AddAlone(IServiceCollection services) =>
         services.AddSingleton<IHostedValidators>(_ => Hosted(folder()));
@@ -33,8 +36,9 @@ internal sealed class OperatingServices(
     {
         services.AddSingleton(all => new SharedValidatorStore(
             folder(),
-            all.GetRequiredKeyedService<IGrainStorage>(SiloBuilderExtensions.StateStorage),
-            node,
+            all.GetRequiredKeyedService<IGrainStorage>(GrainStates.Storage),
+            genesis.Rollup,
+            validators,
             cipher,
             all.GetRequiredService<IHostApplicationLifetime>(),
             all.GetRequiredService<ILogger<SharedValidatorStore>>()));
@@ -61,7 +65,7 @@ internal sealed class OperatingServices(
     }
 
     private HostedValidators Hosted(IValidatorStore store) =>
-        new(node.Add, registry, node.Replica.Genesis.Chain.ChainId, store, time) { RepeatWindow = proofWindow };
+        new(validators.Add, registry, genesis.Chain.ChainId, store, time) { RepeatWindow = proofWindow };
 
     /// <summary>Copies something that the processes of a cluster share into this one, once in each L1 block.</summary>
     private void AddPoll<T>(IServiceCollection services, string name, Func<T, CancellationToken, Task> read)
@@ -69,7 +73,7 @@ internal sealed class OperatingServices(
     [
         DutyLoop.Every(
             name,
-            node.Replica.Genesis.Timing.L1Slot,
+            genesis.Timing.L1Slot,
             time,
             token => read(all.GetRequiredService<T>(), token).WaitAsync(token)),
     ]);

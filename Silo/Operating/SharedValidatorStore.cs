@@ -5,7 +5,7 @@ using Cloud.Gateway.Operators;
 using Cloud.Protocol.Primitives;
 using Cloud.Settlement.Deployment;
 using Cloud.Settlement.Keys;
-using Cloud.Silo.Rollups;
+using Cloud.Silo.Keys;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 using Orleans.Storage;
@@ -16,14 +16,16 @@ namespace Cloud.Silo.Operating;
 /// <remarks>A silo's backup therefore has them, and a restored folder brings its validators along.</remarks>
 /// <param name="local">The data folder.</param>
 /// <param name="storage">The cluster's storage.</param>
-/// <param name="node">Signs with the keys.</param>
+/// <param name="rollup">The rollup contract.</param>
+/// <param name="validators">Signs with the keys.</param>
 /// <param name="cipher">Null in a gateway, which gets no keys.</param>
 /// <param name="lifetime">Ends the attempts to write.</param>
 /// <param name="logger">The log.</param>
 internal sealed partial class SharedValidatorStore(
     FolderValidatorStore local,
     IGrainStorage storage,
-    RollupNode node,
+    Address rollup,
+    SiloValidatorKeys validators,
     ValidatorKeyCipher? cipher,
     IHostApplicationLifetime lifetime,
     ILogger<SharedValidatorStore> logger) : IValidatorStore, IDisposable
@@ -34,7 +36,7 @@ internal sealed partial class SharedValidatorStore(
 
     private static readonly TimeSpan RetryDelay = TimeSpan.FromSeconds(1);
 
-    private readonly GrainId _id = GrainId.Create(State, node.Replica.Genesis.Rollup.ToString());
+    private readonly GrainId _id = GrainId.Create(State, rollup.ToString());
     private readonly SemaphoreSlim _copying = new(1, 1);
     private bool _hasJoined;
 
@@ -56,11 +58,11 @@ internal sealed partial class SharedValidatorStore(
 
             SharedValidatorState state = (await ReadAsync().ConfigureAwait(false)).State!;
             bool canDecrypt = cipher is not null && cipher.FindFault(state) is null;
-            foreach (Address validator in canDecrypt ? state.GetValidators().Except(node.LocalValidators) : [])
+            foreach (Address validator in canDecrypt ? state.GetValidators().Except(validators.Validators) : [])
             {
                 byte[] secret = await cipher!.DecryptAsync(state.Keys[validator.ToString()]).ConfigureAwait(false);
                 local.Keep(secret);
-                node.Add(SignerOf(secret));
+                validators.Add(SignerOf(secret));
             }
 
             if (state.Payments.Length > 0)

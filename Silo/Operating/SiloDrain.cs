@@ -1,6 +1,5 @@
 using Cloud.Grains.Publishing;
 using Cloud.Settlement.Publishing;
-using Cloud.Silo.Hosting;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Routing;

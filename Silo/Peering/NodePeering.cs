@@ -26,6 +26,9 @@ internal sealed class NodePeering(PeerSettings settings, IEnumerable<Uri> named)
             .Select(static url => new PeerClient(url, TimeProvider.System)),
     ];
 
+    /// <summary>The setting for the time that the network takes; null for none.</summary>
+    internal TimeSpan? Propagation => settings.Propagation;
+
     public void Dispose()
     {
         foreach (PeerClient client in Clients)
@@ -33,16 +36,6 @@ internal sealed class NodePeering(PeerSettings settings, IEnumerable<Uri> named)
             client.Dispose();
         }
     }
-
-    /// <summary>Adds the time that the network takes to a node's options, if it has peers or the setting.</summary>
-    internal RollupNodeOptions ApplyTo(RollupNodeOptions options, RollupDeployment deployment) =>
-        Clients.IsEmpty && settings.Propagation is null ? options with { Peering = this } : options with
-        {
-            Peering = this,
-            Propagation = NetworkTiming.PropagationOf(
-                deployment.Genesis.Timing, options.BudgetsFor(deployment.Genesis.Timing), settings.Propagation),
-            FlashblockSpacing = options.FlashblockSpacing ?? NetworkTiming.FlashblockSpacing,
-        };
 
     internal IBlobSource BlobsAfter(IBlobSource beacon) => new PeerBlobSource(beacon, Clients);
 
@@ -58,10 +51,9 @@ internal sealed class NodePeering(PeerSettings settings, IEnumerable<Uri> named)
     };
 
     /// <summary>Call it after the silo is added, so that the dialer starts after it and stops before it.</summary>
-    internal void AddTo(IServiceCollection services, Participation participation)
+    internal void AddTo(IServiceCollection services, bool isFollower)
     {
-        services.AddSingleton(
-            all => ActivatorUtilities.CreateInstance<NodeStanding>(all, participation == Participation.Follower));
+        services.AddSingleton(all => ActivatorUtilities.CreateInstance<NodeStanding>(all, isFollower));
         services.AddSingleton<INodeStanding>(static all => all.GetRequiredService<NodeStanding>());
         services.AddHealthChecks().AddCheck<PeerHealthCheck>("peers", tags: [HealthEndpoints.ReadyTag]);
         if (!Clients.IsEmpty)

@@ -9,10 +9,13 @@ using Cloud.Silo.Rollups;
 
 namespace Cloud.Silo.Peering;
 
-/// <summary>What a member or a follower does before it opens its stores. Each refusal has a remedy.</summary>
-/// <param name="options">The process's options.</param>
+/// <summary>How a node finds its rollup before it opens its stores. Each refusal has a remedy.</summary>
+/// <param name="folder">The data folder.</param>
 /// <param name="peers">The peers that it dials.</param>
-internal sealed class PeerStart(RollupHostOptions options, IReadOnlyList<PeerClient> peers)
+/// <param name="connect">Opens a connection to L1.</param>
+/// <param name="progress">Told of each step; null for nobody.</param>
+internal sealed class PeerStart(
+    string folder, IReadOnlyList<PeerClient> peers, Func<FailoverJsonRpc> connect, Action<string>? progress)
 {
     private const string Register = "Run cloud join and cloud validator register on the data folder, or name a "
         + "registered key in Silo:Keys:Validators. --follow needs no key.";
@@ -23,52 +26,48 @@ internal sealed class PeerStart(RollupHostOptions options, IReadOnlyList<PeerCli
     /// <summary>The time of a peer's local L1; null for the real time.</summary>
     internal TimeProvider? Clock { get; private set; }
 
-    private string Folder => options.DataFolder;
-
-    /// <summary>Gives a new folder the peers' rollup, and checks that of an old one against them.</summary>
+    /// <summary>Refuses another operator's rollup to a founder.</summary>
     /// <param name="found">The folder's rollup; null for none.</param>
-    /// <param name="needsKeyFile">Whether a member's validators can only come from the folder's key file.</param>
+    /// <returns>The same.</returns>
+    internal RollupDeployment? CheckOwn(RollupDeployment? found) =>
+        found is not { IsAdopted: true } ? found : throw new RollupStartException(
+            $"The data folder {folder} follows or has joined the rollup of another operator.",
+            "Start with --follow URL or --join URL, as before.");
+
+    /// <summary>As <see cref="FollowAsync"/>, and refuses a folder or a rollup with which nobody can join.</summary>
+    /// <param name="found">The folder's rollup; null for none.</param>
+    /// <param name="needsKeyFile">Whether the validators can only come from the folder's key file.</param>
     /// <param name="cancellationToken">Ends the start.</param>
-    /// <returns>The folder's rollup; null for a founder that has to deploy one.</returns>
-    /// <exception cref="RollupStartException">The options, the folder, the peers and L1 do not fit.</exception>
-    internal async Task<RollupDeployment?> FindRollupAsync(
+    internal async Task<RollupDeployment> JoinAsync(
         RollupDeployment? found, bool needsKeyFile, CancellationToken cancellationToken)
     {
-        if (options.Participation == Participation.Founder)
-        {
-            return found is not { IsAdopted: true } ? found : throw new RollupStartException(
-                $"The data folder {Folder} follows or has joined the rollup of another operator.",
-                "Start with --follow URL or --join URL, as before.");
-        }
-
         // Its keys sign in the installation that deployed it, and would sign a second time here.
-        if (options.Participation == Participation.Member && found is { IsAdopted: false })
+        if (found is { IsAdopted: false })
         {
             throw new RollupStartException(
-                $"The data folder {Folder} holds the deployment of the rollup, whose validators must not sign twice.",
+                $"The data folder {folder} holds the deployment of the rollup, whose validators must not sign twice.",
                 "Prepare a new folder with cloud join. The deploying installation dials peers with Silo:Peers:Urls.");
         }
 
-        if (options.Participation == Participation.Member && needsKeyFile
-            && !File.Exists(Path.Combine(Folder, RollupKeys.FileName)))
+        if (needsKeyFile && !File.Exists(Path.Combine(folder, RollupKeys.FileName)))
         {
             throw NoValidator();
         }
 
         RollupDeployment deployment = found ?? await AdoptAsync(cancellationToken).ConfigureAwait(false);
-        if (options.Participation == Participation.Member && RollupAdopter.RefuseMembers(deployment) is { } refused)
-        {
-            throw new RollupStartException(refused.What, refused.Remedy);
-        }
+        return RollupAdopter.RefuseMembers(deployment) is { } refused
+            ? throw new RollupStartException(refused.What, refused.Remedy)
+            : await EnterAsync(deployment, isNew: found is null, cancellationToken).ConfigureAwait(false);
+    }
 
-        if (found is null)
-        {
-            deployment.Save(Folder);
-            options.Progress?.Invoke($"rollup {deployment.Genesis.Rollup}. {RollupAdopter.Caveat}");
-        }
-
-        await MeetAsync(deployment, cancellationToken).ConfigureAwait(false);
-        return deployment;
+    /// <summary>Gives a new folder the peers' rollup, and checks that of an old one against them.</summary>
+    /// <param name="found">The folder's rollup; null for none.</param>
+    /// <param name="cancellationToken">Ends the start.</param>
+    /// <exception cref="RollupStartException">The folder, the peers and L1 do not fit.</exception>
+    internal async Task<RollupDeployment> FollowAsync(RollupDeployment? found, CancellationToken cancellationToken)
+    {
+        RollupDeployment deployment = found ?? await AdoptAsync(cancellationToken).ConfigureAwait(false);
+        return await EnterAsync(deployment, isNew: found is null, cancellationToken).ConfigureAwait(false);
     }
 
     /// <summary>Refuses a member none of whose validators L1 knows.</summary>
@@ -91,7 +90,7 @@ internal sealed class PeerStart(RollupHostOptions options, IReadOnlyList<PeerCli
                 && await RegisteredValidator.ReadAsync(l1, rollup, key, cancellationToken).ConfigureAwait(false)
                     is L1Result<RegisteredValidator>.Ok { Value: var validator })
             {
-                options.Progress?.Invoke($"validator {key}: {validator.Describe()}");
+                progress?.Invoke($"validator {key}: {validator.Describe()}");
                 unknown += validator.Status == RegistrationStatus.None ? 1 : 0;
             }
         }
@@ -104,11 +103,24 @@ internal sealed class PeerStart(RollupHostOptions options, IReadOnlyList<PeerCli
     }
 
     private RollupStartException NoValidator() =>
-        new($"The data folder {Folder} has no validator key to join with.", Register);
+        new($"The data folder {folder} has no validator key to join with.", Register);
+
+    private async Task<RollupDeployment> EnterAsync(
+        RollupDeployment deployment, bool isNew, CancellationToken cancellationToken)
+    {
+        if (isNew)
+        {
+            deployment.Save(folder);
+            progress?.Invoke($"rollup {deployment.Genesis.Rollup}. {RollupAdopter.Caveat}");
+        }
+
+        await MeetAsync(deployment, cancellationToken).ConfigureAwait(false);
+        return deployment;
+    }
 
     private async Task<RollupDeployment> AdoptAsync(CancellationToken cancellationToken)
     {
-        using FailoverJsonRpc rpc = RollupHost.Connect(options.L1);
+        using FailoverJsonRpc rpc = connect();
         Adoption outcome =
             await new RollupAdopter(new L1Client(rpc)).AdoptAsync(peers, cancellationToken).ConfigureAwait(false);
         return outcome is Adoption.Refused refused
@@ -144,7 +156,7 @@ internal sealed class PeerStart(RollupHostOptions options, IReadOnlyList<PeerCli
         if (others == peers.Count)
         {
             throw new RollupStartException(
-                $"The data folder {Folder} holds the rollup {deployment.Genesis.Rollup}, and {peers[0].Url} runs "
+                $"The data folder {folder} holds the rollup {deployment.Genesis.Rollup}, and {peers[0].Url} runs "
                     + "another one.",
                 "Name a peer of the folder's rollup, or another folder with --data.");
         }
@@ -158,7 +170,7 @@ internal sealed class PeerStart(RollupHostOptions options, IReadOnlyList<PeerCli
         }
         catch (IOException failure)
         {
-            options.Progress?.Invoke($"{failure.Message} The node starts, and keeps dialing.");
+            progress?.Invoke($"{failure.Message} The node starts, and keeps dialing.");
             return (peer, null);
         }
     }

@@ -6,7 +6,6 @@ using Cloud.Replica.Recovery;
 using Cloud.Settlement.Alarms;
 using Cloud.Settlement.Watching;
 using Cloud.Silo.Health;
-using Cloud.Silo.Rollups;
 using Cloud.Storage;
 using Cloud.Storage.Lmdb;
 
@@ -51,7 +50,7 @@ internal sealed class NodeRepair : IAlarmListener, IDisposable
 
     /// <summary>Opens the node. Whatever is due or turns out to be damaged is set aside first.</summary>
     /// <exception cref="StorageException">The keys or the deployment are damaged, or repairs do not help.</exception>
-    internal async Task<RollupNode> OpenAsync(Func<Task<RollupNode>> open)
+    internal async Task<T> OpenAsync<T>(Func<Task<T>> open)
     {
         bool hasCrashed = new FileInfo(StartsFile) is { Exists: true, Length: >= CrashesBeforeCheck };
         while (true)
@@ -73,7 +72,7 @@ internal sealed class NodeRepair : IAlarmListener, IDisposable
                     LmdbEnvironment.CheckIfShort(store, FolderCheck.RemedyOf(_dataFolder, store));
                 }
 
-                return Attach(await open().ConfigureAwait(false));
+                return await open().ConfigureAwait(false);
             }
             catch (Exception failure) when (DamageOf(failure) is { } damage)
             {
@@ -83,6 +82,22 @@ internal sealed class NodeRepair : IAlarmListener, IDisposable
                     throw TooOften(CauseOf(damage));
                 }
             }
+        }
+    }
+
+    /// <summary>Watches the node that <see cref="OpenAsync"/> has opened.</summary>
+    internal void Attach(ReplicaNode replica, AlarmRegistry alarms)
+    {
+        StorageException? early;
+        lock (_gate)
+        {
+            (_replica, early, Replaced) = (replica, _damage, _log.Replaced);
+        }
+
+        alarms.Subscribe(this);
+        if (early is not null)
+        {
+            OnDamage(early);
         }
     }
 
@@ -136,23 +151,6 @@ internal sealed class NodeRepair : IAlarmListener, IDisposable
         {
             ForgetStarts();
         }
-    }
-
-    private RollupNode Attach(RollupNode node)
-    {
-        StorageException? early;
-        lock (_gate)
-        {
-            (_replica, early, Replaced) = (node.Replica, _damage, _log.Replaced);
-        }
-
-        node.Alarms.Subscribe(this);
-        if (early is not null)
-        {
-            OnDamage(early);
-        }
-
-        return node;
     }
 
     private StorageException? DamageOf(Exception failure) => failure.GetBaseException() switch

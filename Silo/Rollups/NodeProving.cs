@@ -13,10 +13,10 @@ namespace Cloud.Silo.Rollups;
 
 /// <summary>Sets up a node's prover, and its watch over provers and vetoes.</summary>
 /// <param name="deployment">The rollup.</param>
-/// <param name="keys">The data folder's keys; null in a process without any.</param>
+/// <param name="own">The data folder's prover key; null in a process without keys.</param>
 /// <param name="named">The prover key that a setting names in place of the data folder's; null for none.</param>
 /// <param name="client">L1.</param>
-internal sealed class NodeProving(RollupDeployment deployment, RollupKeys? keys, IL1Signer? named, IL1Client client)
+internal sealed class NodeProving(RollupDeployment deployment, IL1Signer? own, IL1Signer? named, IL1Client client)
 {
     /// <summary>
     /// Whether it proves also while the publisher runs on another silo, which may lack the named key. The data
@@ -26,7 +26,7 @@ internal sealed class NodeProving(RollupDeployment deployment, RollupKeys? keys,
 
     private bool HasVetoes => deployment.Version >= 3;
 
-    private IL1Signer? Key => named ?? keys?.Prover;
+    private IL1Signer? Key => named ?? own;
 
     private TimeSpan L1BlockTime => deployment.Genesis.Timing.L1Slot;
 

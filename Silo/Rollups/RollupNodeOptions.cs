@@ -77,12 +77,6 @@ public sealed record RollupNodeOptions
     /// <summary>The prover's key in place of the data folder's; null for that one.</summary>
     public IL1Signer? Prover { get; init; }
 
-    /// <summary>The key that makes a follower a watchtower; null for none.</summary>
-    internal IL1Signer? Watchtower { get; init; }
-
-    /// <summary>How its installation takes part in the rollup.</summary>
-    internal Participation Participation { get; init; }
-
     /// <summary>Its links to other installations; null for a node that can have none.</summary>
     internal NodePeering? Peering { get; init; }
 
@@ -113,4 +107,13 @@ public sealed record RollupNodeOptions
 
     /// <summary>Whether what is locked holds, see <see cref="SiloOptions.HoldsLocks"/>.</summary>
     public bool HoldsLocks { get; init; }
+
+    /// <summary>Adds the links, and the time that the network takes if the node has peers or the setting.</summary>
+    internal RollupNodeOptions WithPeers(NodePeering peering, ConsensusTiming timing) =>
+        peering.Clients.IsEmpty && peering.Propagation is null ? this with { Peering = peering } : this with
+        {
+            Peering = peering,
+            Propagation = NetworkTiming.PropagationOf(timing, BudgetsFor(timing), peering.Propagation),
+            FlashblockSpacing = FlashblockSpacing ?? NetworkTiming.FlashblockSpacing,
+        };
 }

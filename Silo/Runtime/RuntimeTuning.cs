@@ -50,7 +50,9 @@ public sealed class RuntimeTuning : IDisposable
     internal static RuntimeTuning? Start(IConfiguration configuration, IManagedHeap heap, TimeProvider time)
     {
         ArgumentNullException.ThrowIfNull(configuration);
-        RuntimeOptions options = HostConfiguration.ReadRuntime(configuration);
-        return options.Enabled ? new RuntimeTuning(options, heap, time) : null;
+        RuntimeOptions options = SettingsBinder.Bind<RuntimeOptions>(configuration, RuntimeOptions.Section);
+        return options.FindFault() is { } fault ? throw new RollupStartException(fault, SettingsBinder.Remedy)
+            : options.Enabled ? new RuntimeTuning(options, heap, time)
+            : null;
     }
 }

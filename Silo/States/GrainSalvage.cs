@@ -22,7 +22,7 @@ internal static class GrainSalvage
         using LmdbEnvironment copy =
             LmdbEnvironment.Open(folder, new LmdbOptions { Format = GrainRecord.FileFormat, HasChecksums = true });
         (int kept, bool isCurrent) = (0, old.HasIntactPages());
-        string[] storages = [SiloBuilderExtensions.StateStorage, ProviderConstants.DEFAULT_STORAGE_PROVIDER_NAME];
+        string[] storages = [GrainStates.Storage, ProviderConstants.DEFAULT_STORAGE_PROVIDER_NAME];
         foreach (string name in storages.Select(GrainRecord.DatabaseOf))
         {
             LmdbDatabase database = copy.OpenDatabase(name);

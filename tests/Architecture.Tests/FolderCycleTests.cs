@@ -4,7 +4,7 @@ public sealed class FolderCycleTests
 {
     /// <summary>Messages and what they carry refer to each other, so Protocol is left out.</summary>
     public static TheoryData<string> Projects =>
-        [.. Repository.ProductProjects.Keys.Except(["Protocol", "Silo"])];
+        [.. Repository.ProductProjects.Keys.Except(["Protocol"])];
 
     [Theory]
     [MemberData(nameof(Projects))]

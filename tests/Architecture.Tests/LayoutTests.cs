@@ -94,6 +94,13 @@ public sealed partial class LayoutTests
             .Select(Repository.Relative));
 
     [Fact]
+    public void Only_the_choice_of_the_role_reads_the_role() => Assert.Equal(
+        ["Silo/Roles/RoleChoice.cs"],
+        Repository.SourceFiles("Silo")
+            .Where(source => RoleUse().IsMatch(File.ReadAllText(source)))
+            .Select(Repository.Relative));
+
+    [Fact]
     public void Protocol_uses_no_package_no_file_and_no_clock()
     {
         Assert.Empty(Repository.ProductProjects["Protocol"].Descendants("PackageReference"));
@@ -227,6 +234,11 @@ public sealed partial class LayoutTests
     [GeneratedRegex(@"\.(IsAlone|HasOtherSilos|SpreadsValidators|BacksOff)\b"
         + @"|\b(IsAlone|HasOtherSilos|SpreadsValidators|BacksOff)(:| = )")]
     private static partial Regex ModeFlagUse();
+
+    /// <summary>A role by name or by type, the watchtower's key, or a test of whether there are keys.</summary>
+    [GeneratedRegex(@"\bParticipation\.\w|\bSiloRole\.(Silo|Gateway)\b|(?<!Settings|_settings)\.Watchtower\b"
+        + @"|\b_?keys(\?\.|!\.| is (not )?(null|\{))|\b(is|as) (not )?\w+Role\b")]
+    private static partial Regex RoleUse();
 
     [GeneratedRegex(@"\b(DateTime(Offset)?\.(Utc)?Now|Stopwatch\.|File\.|Directory\.|Environment\.TickCount|Socket|HttpClient)\b?", RegexOptions.CultureInvariant)]
     private static partial Regex ClockOrFile();

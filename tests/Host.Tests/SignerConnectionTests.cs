@@ -5,6 +5,7 @@ using Cloud.Protocol.Primitives;
 using Cloud.Settlement.Deployment;
 using Cloud.Settlement.Keys;
 using Cloud.Silo.Hosting;
+using Cloud.Silo.Keys;
 using Microsoft.AspNetCore.Server.Kestrel.Https;
 
 namespace Cloud.Host.Tests;

@@ -3,6 +3,7 @@ using System.Text.RegularExpressions;
 using Cloud.Gateway.Tests.Status;
 using Cloud.Protocol.Inputs;
 using Cloud.Protocol.Time;
+using Cloud.Silo;
 using Cloud.Silo.Clustering;
 using Cloud.Silo.Hosting;
 using Microsoft.Extensions.Configuration;

@@ -34,7 +34,7 @@ internal static class Version1Migration
             Format = GrainRecord.FileFormat,
             Migration = new LmdbMigration(FileFormat, transaction =>
             {
-                foreach (string storage in (string[])[SiloBuilderExtensions.StateStorage, Orleans.Providers.ProviderConstants.DEFAULT_STORAGE_PROVIDER_NAME])
+                foreach (string storage in (string[])[GrainStates.Storage, Orleans.Providers.ProviderConstants.DEFAULT_STORAGE_PROVIDER_NAME])
                 {
                     Move(transaction, storage, of, serializer);
                 }

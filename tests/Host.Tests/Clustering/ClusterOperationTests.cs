@@ -181,7 +181,8 @@ public sealed class ClusterOperationTests : IDisposable
             silo.Services,
             new FolderValidatorStore(folder, null),
             silo.Services.GetRequiredKeyedService<IGrainStorage>(Silo.SiloBuilderExtensions.StateStorage),
-            silo.Node,
+            silo.Deployment.Genesis.Rollup,
+            silo.Node.Parts.Keys,
             new ValidatorKeyCipher(keeper, isOfDeployment: false));
         ValidatorOutcome refused = Assert.IsType<HostedOutcome.Asked>(await RegisterAsync(stranger, "other")).Outcome;
         SenderOutcome unsent = Assert.IsType<ValidatorOutcome.NotDone>(refused).Outcome;

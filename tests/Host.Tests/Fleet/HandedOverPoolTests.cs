@@ -10,7 +10,7 @@ using Cloud.Protocol.Transactions;
 using Cloud.Replica.Genesis;
 using Cloud.Replica.Node;
 using Cloud.Replica.Statuses;
-using Cloud.Silo.Rollups;
+using Cloud.Silo.Health;
 using Cloud.Simulation.Tests.Support;
 using Cloud.Storage;
 using Cloud.Storage.Journals;

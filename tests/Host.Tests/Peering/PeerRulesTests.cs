@@ -70,8 +70,7 @@ public sealed class PeerRulesTests
             Committee = plan.Committee,
         };
         using NodePeering peering = new(new PeerSettings { Urls = urls }, []);
-        RollupNodeOptions options = peering.ApplyTo(
-            new() { DataFolder = "data" }, new(1, 0, default, default, default, 1, default, genesis));
+        RollupNodeOptions options = new RollupNodeOptions { DataFolder = "data" }.WithPeers(peering, genesis.Timing);
         Assert.Equal(TimeSpan.FromMilliseconds(milliseconds), options.BudgetsFor(genesis.Timing).FlashblockSpacing);
     }
 

@@ -4,7 +4,7 @@ using Cloud.Gateway.Http;
 using Cloud.Gateway.Keys;
 using Microsoft.AspNetCore.Http;
 
-namespace Cloud.Silo.Hosting;
+namespace Cloud.Silo.Operating;
 
 /// <summary>Admits only the host's key, where a process has no gateway that knows others.</summary>
 /// <param name="key">The key; one that is shorter than <see cref="KeyOptions.LeastSecret"/> admits nobody.</param>

@@ -1,9 +1,9 @@
-namespace Cloud.Silo.Clustering;
+namespace Cloud.Silo;
 
 /// <summary>The formats of what the processes of a cluster share. A release knows its own and the one before.</summary>
 /// <remarks>
 /// Whatever the release before could not read, in the store or in a message, needs a new format. Code uses it only
-/// when <see cref="ClusterGuard.Format"/> has reached that number. A call needs none if its caller can do without it.
+/// when <c>ClusterGuard.Format</c> has reached that number. A call needs none if its caller can do without it.
 /// </remarks>
 internal static class ClusterFormats
 {

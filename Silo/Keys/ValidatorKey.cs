@@ -6,7 +6,7 @@ using Cloud.Protocol.Messages;
 using Cloud.Protocol.Primitives;
 using Cloud.Settlement.Keys;
 
-namespace Cloud.Silo.Rollups;
+namespace Cloud.Silo.Keys;
 
 /// <summary>A validator's key, wherever it is. Its ledger decides what it signs, before any signer is asked.</summary>
 /// <param name="key">Signs.</param>

@@ -3,18 +3,25 @@ using Cloud.Consensus.Signing;
 using Cloud.Grains.Validators;
 using Cloud.Protocol.Batches;
 using Cloud.Protocol.Primitives;
-using Cloud.Settlement.Deployment;
 using Cloud.Settlement.Keys;
 
-namespace Cloud.Silo.Rollups;
+namespace Cloud.Silo.Keys;
 
 /// <summary>The validators' keys of a process. One that is added signs from the next slot on. Safe for several threads.</summary>
-/// <param name="keys">The keys at the start; null for a process that only follows.</param>
+/// <param name="signers">The keys at the start.</param>
+/// <param name="local">A key that is in this process's memory; null where it has none.</param>
 /// <param name="blsKeys">The BLS keys of the genesis file.</param>
-internal sealed class SiloValidatorKeys(RollupKeys? keys, ImmutableArray<BlsKey> blsKeys) : IValidatorKeys
+internal sealed class SiloValidatorKeys(
+    IEnumerable<IL1Signer> signers, IL1Signer? local, ImmutableArray<BlsKey> blsKeys) : IValidatorKeys
 {
     private ImmutableList<ValidatorKey> _keys =
-        keys is { Keeper: var local } ? [.. keys.Signers.Select(key => new ValidatorKey(key, local, blsKeys))] : [];
+        [.. signers.Select(key => new ValidatorKey(key, local ?? key, blsKeys))];
+
+    /// <summary>What a process without keys counts as its installation's validators; null for its own keys.</summary>
+    public ImmutableArray<Address>? Assumed { get; init; }
+
+    /// <summary>The validators whose keys this process, or its cluster, holds.</summary>
+    public ImmutableArray<Address> Known => [.. (Assumed ?? Validators).Union(Cluster?.Known ?? [])];
 
     /// <inheritdoc/>
     public ImmutableArray<Address> Validators => [.. _keys.Select(static key => key.Address)];
@@ -36,5 +43,5 @@ internal sealed class SiloValidatorKeys(RollupKeys? keys, ImmutableArray<BlsKey>
     public void Add(IL1Signer key) => ImmutableInterlocked.Update(
         ref _keys,
         static (present, added) => present.Exists(known => known.Address == added.Address) ? present : present.Add(added),
-        new ValidatorKey(key, keys?.Keeper ?? key, blsKeys));
+        new ValidatorKey(key, local ?? key, blsKeys));
 }

@@ -1,7 +1,7 @@
 using System.ComponentModel;
 using System.Globalization;
 
-namespace Cloud.Silo.Hosting;
+namespace Cloud.Silo;
 
 /// <summary>Reads a choice of a configuration by its name, and tells the names where it is none of them.</summary>
 /// <typeparam name="T">The choices.</typeparam>

@@ -3,6 +3,7 @@ using Cloud.Consensus.Settings;
 using Cloud.Consensus.Signing;
 using Cloud.Duties;
 using Cloud.Replica.Node;
+using Cloud.Silo.Roles;
 using Cloud.Silo.States;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
@@ -22,7 +23,7 @@ public static class ClusterHostExtensions
     {
         ArgumentNullException.ThrowIfNull(builder);
         ArgumentNullException.ThrowIfNull(options);
-        if (options.GrainStorage is not (GrainStorageKind.PostgreSql or GrainStorageKind.Azure))
+        if (!options.HasSharedStore)
         {
             return;
         }
@@ -41,7 +42,7 @@ public static class ClusterHostExtensions
             Risk = () => services.GetService<PostgreSqlHosts>()?.Risk,
         });
         builder.Services.AddHealthChecks().AddCheck<ClusterStoreWatch>("database", tags: [healthTag]);
-        if (options is { GrainStorage: GrainStorageKind.PostgreSql, Role: not SiloRole.Gateway })
+        if (options.GrainStorage == GrainStorageKind.PostgreSql && RoleChoice.HostsGrains(options))
         {
             builder.Services.AddDuties<StateVacuum>();
         }
@@ -69,7 +70,10 @@ public static class ClusterHostExtensions
         () => services.GetRequiredService<ReplicaNode>().View.CheckpointedSlot,
         slot => IsOwnAsync(services, slot),
         services.GetRequiredService<TimeProvider>(),
-        services.GetRequiredService<ILogger<ClusterPulse>>());
+        services.GetRequiredService<ILogger<ClusterPulse>>())
+    {
+        MaySign = RoleChoice.HostsGrains(options),
+    };
 
     private static async Task<bool> IsOwnAsync(IServiceProvider services, ulong slot) =>
         await services.GetRequiredService<ICommittees>().OfSlot(slot).ConfigureAwait(false) is { } committee

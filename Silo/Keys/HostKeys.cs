@@ -3,9 +3,10 @@ using Cloud.Protocol.Inputs;
 using Cloud.Protocol.Primitives;
 using Cloud.Settlement.Deployment;
 using Cloud.Settlement.Keys;
+using Cloud.Silo.Hosting;
 using Cloud.Silo.Rollups;
 
-namespace Cloud.Silo.Hosting;
+namespace Cloud.Silo.Keys;
 
 /// <summary>The keys of a process: those of its data folder, and those that its settings name elsewhere.</summary>
 internal sealed class HostKeys : IDisposable

@@ -2,7 +2,7 @@ using Cloud.Execution.Pool;
 using Cloud.Replica.Node;
 using Cloud.Replica.Views;
 
-namespace Cloud.Silo.Rollups;
+namespace Cloud.Silo.Health;
 
 /// <summary>What a replica has accepted and not finished.</summary>
 internal static class ReplicaBacklog

@@ -1,7 +1,7 @@
 using Cloud.Consensus.Ports;
 using Cloud.Protocol.Messages;
 
-namespace Cloud.Silo.Peering;
+namespace Cloud.Silo.Roles;
 
 /// <summary>The publisher of a follower, which has no proposer and so no queue for L1.</summary>
 internal sealed class NoPublisher : IPublisher

@@ -1,6 +1,7 @@
 using System.Net;
 using Cloud.Consensus.Cluster;
 using Cloud.Silo.Clustering;
+using Cloud.Silo.Roles;
 using Cloud.Silo.States.Version1;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Options;
@@ -84,7 +85,7 @@ public static class SiloBuilderExtensions
             membership.TableRefreshTimeout = options.ProbeInterval * 5;
         });
         silo.Services.AddSingleton<IDepartures, Departures>();
-        if (options.Role == SiloRole.Gateway)
+        if (!RoleChoice.HostsGrains(options))
         {
             // It takes part in the cluster, so that it hears what silos hear, and hosts none of the rollup's grains.
             System.Reflection.Assembly grains = typeof(Grains.State.GrainStates).Assembly;

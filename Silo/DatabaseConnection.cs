@@ -2,7 +2,7 @@ using System.Data.Common;
 using System.Text.RegularExpressions;
 using Npgsql;
 
-namespace Cloud.Silo.Clustering;
+namespace Cloud.Silo;
 
 /// <summary>Reads the address of a PostgreSQL database in the forms that hosts hand out.</summary>
 public static partial class DatabaseConnection

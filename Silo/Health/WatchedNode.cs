@@ -1,0 +1,19 @@
+using System.Collections.Immutable;
+using Cloud.Protocol.Primitives;
+using Cloud.Replica.Node;
+using Cloud.Settlement.Alarms;
+using Cloud.Settlement.Publishing;
+using Cloud.Silo.Keys;
+
+namespace Cloud.Silo.Health;
+
+/// <summary>The parts of a node that <see cref="NodeWatch"/> reads.</summary>
+/// <param name="Replica">The chain.</param>
+/// <param name="Alarms">Where faults are reported.</param>
+/// <param name="Keys">The validators' keys.</param>
+/// <param name="Wait">How long checkpoints wait to save money.</param>
+internal sealed record WatchedNode(ReplicaNode Replica, AlarmRegistry Alarms, SiloValidatorKeys Keys, WaitRule Wait)
+{
+    /// <inheritdoc cref="SiloValidatorKeys.Known"/>
+    public ImmutableArray<Address> Validators => Keys.Known;
+}

@@ -1,0 +1,139 @@
+using Cloud.Settlement.BlobStores;
+using Cloud.Settlement.Deployment;
+using Cloud.Settlement.JsonRpc;
+using Cloud.Settlement.Keys;
+using Cloud.Settlement.L1;
+using Cloud.Silo.Rollups;
+
+namespace Cloud.Silo.Hosting;
+
+/// <summary>A host's L1: it starts the process's own or reaches the named one, checks it, and deploys on it.</summary>
+/// <param name="options">How the process is set up.</param>
+/// <param name="peerClock">The time of a peer's local L1; null for none.</param>
+internal sealed class HostL1(RollupHostOptions options, TimeProvider? peerClock) : IAsyncDisposable
+{
+    /// <summary>How often an L1 that is down is tried: the chain waits for it, so its return is seen at once.</summary>
+    private static readonly TimeSpan OutagePoll = TimeSpan.FromMilliseconds(500);
+
+    private FailoverJsonRpc? _rpc;
+    private L1Check _check = null!;
+
+    /// <summary>L1 as this process sees it, once it is open.</summary>
+    public IL1Client Client { get; private set; } = null!;
+
+    /// <summary>Whether L1 did not answer, so that the node begins with what it has stored of it.</summary>
+    public bool IsDown { get; private set; }
+
+    /// <summary>Where L1 listens, whatever lies between.</summary>
+    public Uri Address => options.OwnL1?.Address ?? options.L1[0];
+
+    /// <summary>The clock by which slots are counted.</summary>
+    public TimeProvider Clock => options.OwnL1?.Clock ?? options.L1Clock ?? peerClock ?? TimeProvider.System;
+
+    /// <summary>Connects to L1's endpoints, best first.</summary>
+    public static FailoverJsonRpc Connect(IEnumerable<Uri> endpoints) => FailoverJsonRpc.Connect(
+        endpoints,
+        TimeProvider.System,
+        new L1Options { RequestTimeout = TimeSpan.FromSeconds(30), Attempts = 5, LongestWait = OutagePoll });
+
+    /// <summary>Reaches L1, or starts the process's own, and checks that the rollup can be on it.</summary>
+    public async Task OpenAsync(
+        RollupDeployment? deployment, SiloOptions silo, bool hasSnapshots, CancellationToken cancellationToken)
+    {
+        if (options.OwnL1 is { } own)
+        {
+            await own.OpenAsync(options.DataFolder, deployment is null, cancellationToken).ConfigureAwait(false);
+        }
+
+        Uri[] fallbacks = [.. options.L1.Skip(1)];
+        if (options.SharedL1 is { } shared)
+        {
+            Client = shared;
+        }
+        else
+        {
+            Uri address = options.L1Route is { } route
+                ? await route(Address, cancellationToken).ConfigureAwait(false)
+                : Address;
+            _rpc = Connect([address, .. fallbacks]);
+            Client = new L1Client(_rpc);
+        }
+
+        L1Check check = _check = new(Client) { HasSnapshots = hasSnapshots };
+        if (silo.HoldsLocks && await check.FindBearableOutageAsync(deployment, options.DataFolder, cancellationToken)
+            .ConfigureAwait(false) is { } outage)
+        {
+            options.Progress?.Invoke($"starting without L1, from what the data folder has of it: {outage}");
+            IsDown = true;
+            return;
+        }
+
+        await check.AgreesWithAsync(fallbacks, cancellationToken).ConfigureAwait(false);
+        if (deployment is not null)
+        {
+            await check.HasAsync(deployment, options.DataFolder, Address, cancellationToken).ConfigureAwait(false);
+        }
+
+        if (options.OwnL1 is null)
+        {
+            await check.KeepsTimeAsync(Clock, cancellationToken).ConfigureAwait(false);
+            BeaconOptions beacon = new()
+            {
+                Endpoint = options.L1Beacon ?? Address,
+                Fallbacks = options.FurtherBeacons,
+                RequestTimeout = TimeSpan.FromSeconds(5),
+            };
+            if (await check.FindFaultAsync(beacon, cancellationToken).ConfigureAwait(false) is { } fault)
+            {
+                options.Progress?.Invoke(fault);
+            }
+        }
+    }
+
+    /// <summary>Deploys the rollup of the plan, with a prover that the settings name, if they do.</summary>
+    public async Task<RollupDeployment> DeployAsync(
+        RollupKeys keys, IL1Signer? prover, CancellationToken cancellationToken)
+    {
+        ulong chainId = await _check.ChainIdAsync(cancellationToken).ConfigureAwait(false);
+        IOwnL1? own = options.OwnL1;
+        TimeSpan poll = TimeSpan.FromMilliseconds(own is null ? 250 : 5);
+        RollupProvisioner provisioner = new(Client, chainId, options.Payer, poll, TimeProvider.System);
+        RollupPlan plan = prover is not null && options.Plan.Safeguards is { Provers.IsEmpty: true } guards
+            ? options.Plan with { Safeguards = guards with { Provers = [prover.Address] } }
+            : options.Plan;
+        ProvisioningOutcome outcome;
+        if (own is null)
+        {
+            outcome = await provisioner.DeployIntoAsync(
+                options.DataFolder, plan, keys, options.Progress, cancellationToken).ConfigureAwait(false);
+        }
+        else
+        {
+            // Nothing is resumed on the process's own L1: its ether is free, and a kill can lose its newest blocks.
+            DateTimeOffset head = await _check.HeadTimeAsync(cancellationToken).ConfigureAwait(false);
+            outcome = await provisioner.DeployAsync(
+                plan, keys, head + own.DeploymentTime, own.ReachAsync, options.Progress, cancellationToken)
+                .ConfigureAwait(false);
+            (outcome as ProvisioningOutcome.Deployed)?.Deployment.Save(options.DataFolder);
+        }
+
+        return outcome is ProvisioningOutcome.Failed failed
+            ? throw new RollupStartException(failed.What, failed.Remedy)
+            : ((ProvisioningOutcome.Deployed)outcome).Deployment;
+    }
+
+    public async ValueTask DisposeAsync()
+    {
+        try
+        {
+            _rpc?.Dispose();
+        }
+        finally
+        {
+            if (options.OwnL1 is { } own)
+            {
+                await own.DisposeAsync().ConfigureAwait(false);
+            }
+        }
+    }
+}

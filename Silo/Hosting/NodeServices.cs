@@ -1,0 +1,168 @@
+using Cloud.Duties;
+using Cloud.Gateway.Status;
+using Cloud.Grains.Hosting;
+using Cloud.Grains.Interfaces;
+using Cloud.Grains.Validators;
+using Cloud.Replica.Genesis;
+using Cloud.Settlement.BlobStores;
+using Cloud.Settlement.Deployment;
+using Cloud.Settlement.LatePublishing;
+using Cloud.Settlement.Rollups;
+using Cloud.Silo.Admission;
+using Cloud.Silo.Books;
+using Cloud.Silo.Clustering;
+using Cloud.Silo.Governance;
+using Cloud.Silo.Health;
+using Cloud.Silo.Repair;
+using Cloud.Silo.Roles;
+using Cloud.Silo.Rollups;
+using Cloud.Silo.Tenants;
+using Cloud.Silo.Transports;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Hosting;
+using Microsoft.Extensions.Logging;
+using Orleans.Runtime.MembershipService.SiloMetadata;
+
+namespace Cloud.Silo.Hosting;
+
+/// <summary>Adds the services that every role has to a host, and then lets the role add its own.</summary>
+/// <remarks>Services start in the order of these calls, and stop in reverse.</remarks>
+internal sealed class NodeServices(NodeParts node, NodeRole role, SiloOptions silo)
+{
+    private readonly ContractCommittees _committees = new();
+
+    private GenesisConfig Genesis => node.Deployment.Genesis;
+
+    public void AddTo(IHostApplicationBuilder builder)
+    {
+        AddChain(builder.Services);
+        builder.UseOrleans(AddSilo);
+        AddWatches(builder.Services);
+        role.AddTo(builder.Services, node, silo);
+    }
+
+    private void AddChain(IServiceCollection services)
+    {
+        services.AddSingleton(node.Replica);
+        services.AddSingleton(node.Alarms);
+        if (node.Publisher is not null)
+        {
+            services.AddSingleton(node.Publisher);
+            services.AddSingleton(node.Publisher.Queue);
+            services.AddSingleton(node.Urgency);
+        }
+
+        services.AddSingleton(node.Client);
+        services.AddSingleton(services => node.OpenL1(services, _committees));
+        services.AddSingleton(services => new ReplicaLocks(
+            node.Replica,
+            services.GetRequiredService<RollupGrains>(),
+            services.GetRequiredService<RollupL1>(),
+            node.Clock,
+            node.Publisher?.Queue,
+            node.Blobs,
+            needsData: node.Deployment.Version >= 3));
+        services.AddSingleton<ILatePublications>(static services => services.GetRequiredService<ReplicaLocks>());
+        services.AddSingleton<ICertificateSource, TallyCertificates>();
+        node.Posting.AddPackerTo(services);
+
+        // L1 is followed before the silo starts, and until it has stopped.
+        services.AddDuties<RollupL1Service>();
+        services.AddDuties(services => new HistoryBackfill(
+            node.Deployment,
+            services.GetRequiredService<RollupL1>().Watcher,
+            NodeSnapshots.LogsOf(silo, node.Options.Peering?.Clients ?? []),
+            node.Blobs,
+            node.Replica.Disk!,
+            Path.Combine(node.Replica.Options.DataFolder, "backfill"),
+            node.Alarms,
+            node.Time,
+            services.GetRequiredService<ILogger<HistoryBackfill>>()));
+        services.AddSingleton(new StatusFolder(Path.Combine(node.Options.DataFolder, "status")));
+        if (node.Options.BlobStore is { } archive)
+        {
+            FileBlobStore local = node.OpenLocalBlobs();
+            services.AddDuties(_ => new BlobPruning(new BlobPruner(local, archive), node.Alarms));
+        }
+
+        ProofQueue proofs = new();
+        services.AddDuties(services => ActivatorUtilities.CreateInstance<AdmissionService>(
+            services, proofs, () => services.GetService<L1Duties>()?.Followed, node.Time));
+        if (node.Publisher is not null && node.Deployment.Genesis.SlotLimits.Blobs is not null)
+        {
+            services.AddDuties(services => new EarlyProofsService(
+                node.Replica, proofs, node.IsPublisher(services), node.Time));
+        }
+    }
+
+    private void AddSilo(ISiloBuilder host)
+    {
+        host.AddPreconfCloud(silo);
+        if (silo.IsClustered)
+        {
+            host.Configure<Orleans.Configuration.SiloOptions>(names => names.SiloName = SiloName.For(Genesis.Rollup));
+            host.UseSiloMetadata(KeyHolders.MetadataOf(role.Signs ? node.Keys.Validators : null));
+            host.Services.AddSingleton<KeyHolders>();
+        }
+
+        TransportChoice transport = ChooseTransport();
+        host.AddPipeline(
+            node.Settings,
+            _committees,
+            node.Keys,
+            (all, _) =>
+            {
+                node.Keys.Cluster = all.GetService<KeyHolders>();
+                return Task.FromResult(node.Replica);
+            },
+            static services => services.GetRequiredService<RollupL1>(),
+            node.Options.Peering is { } peers
+                ? transport.WithPeers(peers.OptionsOf(node.Deployment, node.Client))
+                : transport);
+    }
+
+    private void AddWatches(IServiceCollection services)
+    {
+        if (silo.IsClustered)
+        {
+            services.AddDuties(
+                all => ActivatorUtilities.CreateInstance<UnhostedValidators>(all, role.ExpectedOf(Genesis)));
+        }
+
+        services.AddTenants(node.Options.DataFolder, silo.IsClustered);
+        KeyBalances balances = new(role.PayersOf(node.Options), node.Client, node.Alarms);
+        services.AddBooks(node.Sent, balances, node.IsPublisher);
+        services.AddDuties(all => OpenWatch(all, balances));
+        services.AddSingleton(node.Replica.Rules.Governance!).AddDuties<GovernanceService>();
+        node.Proving.AddWatchTo(services);
+    }
+
+    private TransportChoice ChooseTransport()
+    {
+        RollupNodeOptions own = node.Options;
+        PipelineOptions options = own.Pipeline with
+        {
+            LongestRest = own.LongestRest,
+            SignFrom = Math.Max(own.Pipeline.SignFrom, RollupBackup.SignFrom(own.DataFolder)),
+        };
+        if (own.SharesStorage)
+        {
+            options = options with { MayStandBy = role.Signs && !RoleChoice.ServesUsers(silo) };
+            return TransportChoice.Clustered(options.WithPatience(silo.ProbeInterval * SiloOptions.PatienceInProbes));
+        }
+
+        // Alone, nobody has to be missed. Where the chain may rest, and many of its kind are in the process, a few
+        // polls in each slot are enough.
+        options = RollupStagger.Of(Genesis, own).Apply(options, Genesis.Timing);
+        return TransportChoice.Local(
+            own.LongestRest > TimeSpan.Zero ? options with { Heartbeat = Genesis.Timing.Slot / 8 } : options);
+    }
+
+    private NodeWatch OpenWatch(IServiceProvider services, KeyBalances balances)
+    {
+        Func<bool> isPublisher = node.IsPublisher(services);
+        Func<ulong?> runway = () => isPublisher() ? node.Publisher?.Keys.Min(static key => key.Runway) : null;
+        WatchedNode watched = new(node.Replica, node.Alarms, node.Keys, node.Posting.Wait);
+        return ActivatorUtilities.CreateInstance<NodeWatch>(services, watched, node.Clock, balances, runway);
+    }
+}

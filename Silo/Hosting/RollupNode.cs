@@ -1,0 +1,149 @@
+using System.Collections.Immutable;
+using Cloud.Execution.Pool;
+using Cloud.Execution.State;
+using Cloud.Protocol.Locks;
+using Cloud.Protocol.Primitives;
+using Cloud.Replica.Chains;
+using Cloud.Replica.Genesis;
+using Cloud.Replica.Node;
+using Cloud.Settlement.Alarms;
+using Cloud.Settlement.BlobStores;
+using Cloud.Settlement.Deployment;
+using Cloud.Settlement.Governance;
+using Cloud.Settlement.Keys;
+using Cloud.Settlement.L1;
+using Cloud.Settlement.Publishing;
+using Cloud.Settlement.Transactions;
+using Cloud.Silo.Hosting;
+using Cloud.Silo.Keys;
+using Cloud.Silo.Publishing;
+using Cloud.Silo.Roles;
+using Cloud.Silo.States.Version1;
+using Cloud.Storage;
+using Microsoft.Extensions.Hosting;
+
+namespace Cloud.Silo.Rollups;
+
+/// <summary>Everything of a rollup that a process with a silo runs: replica, committee, publisher, keeper, prover and follower, on durable storage. It outlives the host that it is added to.</summary>
+public sealed class RollupNode : IAsyncDisposable
+{
+    /// <summary>Folder of the chain in the data folder.</summary>
+    internal const string ReplicaFolder = "replica";
+
+    private const string ForksFile = "forks";
+
+    private RollupNode(NodeRole role, NodeParts parts) => (Role, Parts) = (role, parts);
+
+    /// <summary>The process's replica.</summary>
+    public ReplicaNode Replica => Parts.Replica;
+
+    /// <summary>The rollup's alarms in this process. The host's services have them too.</summary>
+    public AlarmRegistry Alarms => Parts.Alarms;
+
+    /// <summary>Addresses of the validators whose keys this process, or its cluster, holds.</summary>
+    public ImmutableArray<Address> Validators => Parts.Keys.Known;
+
+    /// <summary>Blobs of posted checkpoints.</summary>
+    public BlobArchive Blobs => Parts.Blobs;
+
+    internal NodeRole Role { get; }
+
+    internal NodeParts Parts { get; }
+
+    /// <summary>Opens what the data folder holds, or starts with an empty one.</summary>
+    /// <param name="deployment">The rollup.</param>
+    /// <param name="keys">Its keys; null for a process that only follows, such as a gateway of a cluster.</param>
+    /// <param name="client">L1.</param>
+    /// <param name="options">What this process decides by itself.</param>
+    /// <param name="time">The clock.</param>
+    /// <returns>The node, to be disposed after the host.</returns>
+    /// <exception cref="StorageException">The folder is in use, damaged, full, or of another rollup.</exception>
+    public static Task<RollupNode> OpenAsync(RollupDeployment deployment, RollupKeys? keys, IL1Client client, RollupNodeOptions options, TimeProvider time) =>
+        OpenAsAsync(RoleChoice.OfFounder(keys), deployment, client, options, time);
+
+    /// <summary>Takes one more validator's key, which signs from the next slot on in which the validator has duties.</summary>
+    /// <param name="validator">The key.</param>
+    public void Add(IL1Signer validator) => Parts.Keys.Add(validator);
+
+    /// <summary>Adds the node to a host: the silo, the pipeline in it, and what runs beside it.</summary>
+    /// <param name="builder">The host. Its clock has to be the node's.</param>
+    /// <param name="silo">Options of the silo.</param>
+    public void AddTo(IHostApplicationBuilder builder, SiloOptions silo)
+    {
+        ArgumentNullException.ThrowIfNull(builder);
+        new NodeServices(Parts, Role, silo).AddTo(builder);
+    }
+
+    /// <inheritdoc/>
+    public ValueTask DisposeAsync() => Parts.DisposeAsync();
+
+    /// <summary>Opens the node for a role.</summary>
+    internal static async Task<RollupNode> OpenAsAsync(
+        NodeRole role, RollupDeployment deployment, IL1Client client, RollupNodeOptions options, TimeProvider time)
+    {
+        ArgumentNullException.ThrowIfNull(deployment);
+        ArgumentNullException.ThrowIfNull(options);
+        options = options with { Alarms = options.Alarms ?? new AlarmRegistry(time) };
+        string folder = options.DataFolder;
+
+        // The first proofs of a process take seconds where the machine is busy, and the first checkpoint has a deadline.
+        Task ready = Task.Run(static () => BlobSidecarBuilder.Build([new byte[BlobSidecar.BlobLength]], parallelism: 1));
+        GenesisConfig genesis = deployment.Genesis;
+        if (!options.SharesStorage)
+        {
+            Version1Migration.Run(Path.Combine(folder, LocalProviders.Folder), genesis.Rollup);
+        }
+
+        // After a failure the journal is replayed with the stored forks, and new blocks wait for the next reading.
+        GovernanceWatch governance = new(client, genesis.Rollup, genesis.Chain, Path.Combine(folder, ForksFile))
+        {
+            KeepsFixedUntil = genesis.Backlog is not null,
+        };
+        if (options.StartsWithoutL1)
+        {
+            governance.Recall();
+        }
+        else
+        {
+            _ = await governance.RefreshAsync().ConfigureAwait(false);
+        }
+
+        ReplicaNode replica = await ReplicaNode.OpenAsync(
+            genesis,
+            new ReplicaOptions
+            {
+                DataFolder = Path.Combine(folder, ReplicaFolder),
+                TermPath = Path.Combine(folder, "term"),
+                Budgets = RollupStagger.Of(genesis, options).Apply(options.BudgetsFor(genesis.Timing)),
+                LongestRest = options.LongestRest,
+                BlockHistory = options.BlockHistory,
+                State = new WorldStateOptions { HistoryBlocks = options.StateHistory },
+                RequiresJournal = true,
+                Pool = new PoolOptions { MaxBacklog = RollupCapacity.BacklogOf(genesis) },
+                Feed = role.Feed,
+
+                // Contracts of version 1, which have no portal, take nothing late.
+                Chain = new ReplicaOptions().Chain with { Late = deployment.Portal is null || !options.HoldsLocks ? null : new LateInclusion(genesis.Committee.SlotsPerEpoch, deployment.ProofWindow) },
+            },
+            new() { Time = time, Alarms = options.Alarms, Governance = governance, Builder = options.Builder })
+            .ConfigureAwait(false);
+        IPublicationStore? publications = null;
+        try
+        {
+            NodeKeys keys = role.KeysOf(genesis);
+            publications = keys.Publisher is null ? null
+                : options.SharesStorage ? new GrainPublicationStore(genesis.Rollup)
+                : LmdbPublicationStore.Open(Path.Combine(folder, "publications"));
+            WorldState followed = RebuiltRollup.OpenWorld(Path.Combine(folder, "follower"), genesis);
+            await ready.ConfigureAwait(false);
+            return new RollupNode(
+                role, new NodeParts(deployment, keys, client, options, time, replica, publications, followed));
+        }
+        catch
+        {
+            (publications as IDisposable)?.Dispose();
+            await replica.DisposeAsync().ConfigureAwait(false);
+            throw;
+        }
+    }
+}

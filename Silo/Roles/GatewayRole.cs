@@ -1,0 +1,27 @@
+using System.Collections.Immutable;
+using Cloud.Protocol.Primitives;
+using Cloud.Replica.Genesis;
+using Cloud.Silo.Keys;
+using Cloud.Silo.Operating;
+using Cloud.Silo.Rollups;
+using Microsoft.Extensions.DependencyInjection;
+
+namespace Cloud.Silo.Roles;
+
+/// <summary>A process of a cluster that serves users, and holds no key.</summary>
+/// <param name="hasGenesisValidators">Whether its cluster hosts the rollup's first validators.</param>
+internal sealed class GatewayRole(bool hasGenesisValidators) : NodeRole
+{
+    public override NodeKeys KeysOf(GenesisConfig genesis) => new(
+        new SiloValidatorKeys([], null, genesis.Batches?.BlsKeys ?? [])
+        {
+            Assumed = hasGenesisValidators ? genesis.Validators : null,
+        });
+
+    public override ImmutableArray<Address> ExpectedOf(GenesisConfig genesis) =>
+        hasGenesisValidators ? genesis.Validators : [];
+
+    public override void AddOperating(
+        IServiceCollection services, OperatingServices operating, RollupDeployment deployment, SiloOptions silo) =>
+        operating.AddClustered(services, cipher: null, isGateway: true);
+}

@@ -1,0 +1,199 @@
+using Cloud.Consensus.Settings;
+using Cloud.Execution.State;
+using Cloud.Grains.Publishing;
+using Cloud.Grains.State;
+using Cloud.Protocol.Time;
+using Cloud.Replica.Chains;
+using Cloud.Replica.Genesis;
+using Cloud.Replica.Node;
+using Cloud.Settlement.Alarms;
+using Cloud.Settlement.BlobStores;
+using Cloud.Settlement.L1;
+using Cloud.Settlement.Publishing;
+using Cloud.Settlement.Rollups;
+using Cloud.Settlement.Transactions;
+using Cloud.Settlement.Watching;
+using Cloud.Silo.Books;
+using Cloud.Silo.Keys;
+using Cloud.Silo.Publishing;
+using Cloud.Tenants;
+using Microsoft.Extensions.DependencyInjection;
+using Orleans.Storage;
+
+namespace Cloud.Silo.Rollups;
+
+/// <summary>The parts of a node that outlive its host, from which each role assembles its services.</summary>
+internal sealed class NodeParts : IAsyncDisposable
+{
+    private const string BlobsFolder = "blobs";
+
+    private readonly IPublicationStore? _publications;
+    private readonly BeaconBlobSource? _beacon;
+
+    /// <summary>Takes over the stores, which are open.</summary>
+    internal NodeParts(
+        RollupDeployment deployment,
+        NodeKeys keys,
+        IL1Client client,
+        RollupNodeOptions options,
+        TimeProvider time,
+        ReplicaNode replica,
+        IPublicationStore? publications,
+        WorldState followed)
+    {
+        (Deployment, Keys, Client, Options, Time) = (deployment, keys.Validators, client, options, time);
+        (Replica, _publications, Followed) = (replica, publications, followed);
+        Urgency = new PostingUrgency(time);
+        Proving = new NodeProving(deployment, keys.Prover, options.Prover, client);
+        GenesisConfig genesis = deployment.Genesis;
+        LocalBudgets budgets = RollupStagger.Of(genesis, options).Apply(options.BudgetsFor(genesis.Timing));
+        Timetable timetable = Timetable.Create(genesis.Timing, budgets).OrThrow();
+        Settings = new RollupSettings(genesis.Context, timetable, genesis.Committee, batches: genesis.Batches)
+        {
+            LocksNameBlobs = deployment.Version >= 3 && options.HoldsLocks,
+        };
+        Clock = new RollupClock(
+            (ulong)genesis.Timing.Genesis.ToUnixTimeSeconds(),
+            (uint)genesis.Timing.Slot.TotalSeconds,
+            (uint)genesis.Committee.SlotsPerEpoch,
+            (uint)genesis.Timing.InclusionWindow,
+            (uint)genesis.Committee.ValidatorSetLag,
+            deployment.ProofWindow);
+        ulong l1Slot = (ulong)genesis.Timing.L1Slot.TotalSeconds;
+        _beacon = options.Beacon is not { } beacon ? null : new BeaconBlobSource(
+            new BeaconOptions
+            {
+                Endpoint = beacon,
+                Fallbacks = options.BeaconFallbacks,
+                SecondsPerSlot = l1Slot,
+            },
+            time);
+        FileBlobStore own = OpenLocalBlobs();
+        Blobs = new BlobArchive(
+            options.BlobStore is { } shared ? new BlobStorePair(own, shared) : own,
+            _beacon is null ? null : options.Peering?.BlobsAfter(_beacon) ?? _beacon);
+        Posting = new NodePosting(deployment, options, Clock, replica, Blobs);
+        L1Policy = new PublishingPolicy
+        {
+            L1BlockTime = l1Slot,
+            MaxWaitBlocks = 0,
+            MarginBlocks = 1,
+            MinTip = options.MinTip,
+            MaxTip = options.MaxTip,
+            MaxFeeCap = options.MaxFeeCap,
+            MaxBlobFeeCap = options.MaxBlobFeeCap,
+
+            // A checkpoint of many blobs is in several transactions, and so is a backlog.
+            MaxInFlight = genesis.SlotLimits.Blobs > BlobSidecar.MaxBlobs || Posting.Backlog is not null
+                ? 12
+                : new PublishingPolicy().MaxInFlight,
+        };
+        Publisher = keys.Publisher is not { } payer || publications is null ? null : new Publisher(
+            client,
+            [payer],
+            publications,
+            new PublisherOptions
+            {
+                ChainId = deployment.L1ChainId,
+                Rollup = genesis.Rollup,
+                Policy = L1Policy,
+                Backlog = Posting.Backlog,
+                Wait = Posting.Wait,
+                IsUrgent = () => Urgency.IsActive,
+                Sending = sent => Sent.Add(PayerRole.Publisher, sent),
+                Calls = Calls,
+            });
+    }
+
+    public RollupDeployment Deployment { get; }
+
+    public RollupNodeOptions Options { get; }
+
+    public IL1Client Client { get; }
+
+    public TimeProvider Time { get; }
+
+    public ReplicaNode Replica { get; }
+
+    public SiloValidatorKeys Keys { get; }
+
+    public RollupSettings Settings { get; }
+
+    /// <summary>The contract's time.</summary>
+    public RollupClock Clock { get; }
+
+    /// <summary>Blobs of posted checkpoints.</summary>
+    public BlobArchive Blobs { get; }
+
+    /// <summary>The state that the prover derives from L1.</summary>
+    public WorldState Followed { get; }
+
+    /// <summary>What this process has sent to L1, for the books.</summary>
+    public SentTransactions Sent { get; } = new();
+
+    /// <summary>What this process pays on L1.</summary>
+    public PublishingPolicy L1Policy { get; }
+
+    /// <summary>Null in a process without keys.</summary>
+    public Publisher? Publisher { get; }
+
+    public PostingUrgency Urgency { get; }
+
+    public NodePosting Posting { get; }
+
+    public NodeProving Proving { get; }
+
+    public AlarmRegistry Alarms => Options.Alarms!;
+
+    public CallRule? Calls => Deployment.Version >= 3 ? new CallRule(Clock) : null;
+
+    /// <summary>Whether this process does what has to be done once on L1.</summary>
+    public Func<bool> IsPublisher(IServiceProvider services)
+    {
+        PublisherPresence presence = services.GetRequiredService<PublisherPresence>();
+        return () => !Options.SharesStorage || presence.IsHere;
+    }
+
+    /// <summary>The blobs in the data folder.</summary>
+    public FileBlobStore OpenLocalBlobs() => new(Path.Combine(Options.DataFolder, BlobsFolder));
+
+    public RollupL1 OpenL1(IServiceProvider services, ContractCommittees committees)
+    {
+        if (_publications is GrainPublicationStore shared)
+        {
+            shared.Connect(services.GetRequiredKeyedService<IGrainStorage>(GrainStates.Storage));
+        }
+
+        RollupL1 l1 = new(
+            Client,
+            Publisher,
+            Blobs,
+            new RollupL1Options
+            {
+                Watcher = RebuiltRollup.WatcherOptionsOf(Deployment, Replica.Disk!, Followed),
+                Folder = Path.Combine(Options.DataFolder, StoredWatcher.FolderName),
+                StartsWithoutL1 = Options.StartsWithoutL1,
+                Context = Deployment.Genesis.Context,
+                Clock = Clock,
+                Calls = Calls,
+                FindLock = Replica.FindLockAsync,
+                Alarms = Alarms,
+                PollInterval = Options.L1Poll,
+                ProvesEarly = Deployment.Genesis.SlotLimits.Blobs is not null,
+                IsPublisher = IsPublisher(services),
+                SharesQueue = Options.SharesStorage,
+            },
+            Time);
+        committees.Connect(l1);
+        return l1;
+    }
+
+    public async ValueTask DisposeAsync()
+    {
+        await Replica.DisposeAsync().ConfigureAwait(false);
+        Publisher?.Dispose();
+        (_publications as IDisposable)?.Dispose();
+        Followed.Dispose();
+        _beacon?.Dispose();
+    }
+}
