@@ -137,6 +137,7 @@ public sealed partial class ReferenceTests
     }
 
     private static IEnumerable<string> ProductFolders() => Directory.EnumerateDirectories(Tools.Root!)
+        .Concat(Directory.EnumerateDirectories(Path.Combine(Tools.Root!, "Core")))
         .Where(static folder => Directory.EnumerateFiles(folder, "*.csproj").Any());
 
     private static IEnumerable<string> Sections(System.CommandLine.Command command, string name)
