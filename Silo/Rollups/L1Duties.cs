@@ -169,7 +169,7 @@ public sealed partial class L1Duties : HostedDuties
         }
     }
 
-    [LoggerMessage(2, LogLevel.Information, "The follower of L1 found: {Found}")]
+    [LoggerMessage(2, LogLevel.Information, "Derivation from L1 found: {Found}")]
     private partial void LogFound(string found);
 
     [LoggerMessage(3, LogLevel.Information, "The proof up to checkpoint {To}: {Outcome}")]
