@@ -35,7 +35,8 @@ internal static class StaleNode
         return reply.ToJsonString();
 
         bool IsLater(JsonNode? found) =>
-            found is JsonObject item && (item["blockNumber"] ?? item["number"]) is { } number
+            found is JsonObject item
+            && (item["blockNumber"] ?? item["number"] ?? item["block"]?["number"]) is { } number
             && (ulong)UInt256.Parse($"{number}") > newest;
     }
 }

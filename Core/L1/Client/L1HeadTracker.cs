@@ -53,16 +53,16 @@ public sealed class L1HeadTracker
         PollAsync(0, ulong.MaxValue, cancellationToken);
 
     /// <summary>Looks at the chain up to a height, so that a gap of any length can be closed piece by piece.</summary>
-    /// <param name="final">Height of a final block. A head below it may be of a node that is syncing.</param>
+    /// <param name="final">Height of a final block. A head below it is of a node that is syncing.</param>
     /// <param name="highest">The height.</param>
     /// <param name="cancellationToken">Ends the wait.</param>
     internal async Task<L1Result<L1HeadChange>> PollAsync(
         ulong final, ulong highest, CancellationToken cancellationToken)
     {
         L1Result<L1Block?> latest = await _client.GetBlockAsync(BlockTag.Latest, cancellationToken).ConfigureAwait(false);
-        if (latest is L1Result<L1Block?>.Ok { Value: { Number: var newest } top })
+        if (latest is L1Result<L1Block?>.Ok { Value.Number: var newest })
         {
-            if (newest < final && !IsOffChain(top))
+            if (newest < final)
             {
                 return new L1Result<L1HeadChange>.Failed(
                     new L1Failure.Behind(_client.Endpoint, $"at block {newest}, below the final block {final}"));
@@ -127,11 +127,6 @@ public sealed class L1HeadTracker
     }
 
     private bool IsKnown(L1Block block) => At(block.Number)?.Hash == block.Hash;
-
-    /// <summary>Whether a block cannot be an ancestor of the head. Then what was called final was not.</summary>
-    private bool IsOffChain(L1Block block) => At(block.Number) is { } known
-        ? known.Hash != block.Hash
-        : _chain is [var oldest, ..] && block.Number < oldest.Number && block.Timestamp > oldest.Timestamp;
 
     private L1Result<L1HeadChange>.Ok Replace(List<L1Block> added, bool isComplete)
     {

@@ -50,10 +50,6 @@ internal readonly record struct ServerHead(ulong Number, ulong Timestamp)
         other.Number > Number && other.Number - Number > MaxLag && other.Timestamp >= Timestamp
         && !(Math.Abs(AgeAt(now)) <= MaxAge && other.AgeAt(now) < -MaxAge);
 
-    /// <summary>Whether another head is as high, but for a block that may be on its way.</summary>
-    public bool IsLevelWith(ServerHead other) =>
-        Math.Max(Number, other.Number) - Math.Min(Number, other.Number) <= MaxLag;
-
     private static Hash256? HashIn(JsonElement block, string name) =>
         block.TryGetProperty(name, out JsonElement value) && value.ValueKind == JsonValueKind.String
         && Hex.TryDecode(value.GetString(), out byte[] bytes) && bytes.Length == Hash256.Length

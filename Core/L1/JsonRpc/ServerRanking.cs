@@ -170,11 +170,7 @@ internal sealed class ServerRanking(
                         new L1Failure.Behind(server.Name, $"{age:0} s behind the clock, unless L1 itself has stopped"),
                         standing.Late?.Since ?? now)
                     : null;
-
-                // Between equals the order of the list decides whose block is taken, and so who is named.
-                Trouble? dispute = FindDispute(server, rival =>
-                    (Backing(rival), -servers.IndexOf(rival)).CompareTo((Backing(server), 1 - place)) > 0);
-                Trouble? lasting = ((Trouble?[])[dispute, standing.Fault, standing.Unfit, standing.Late])
+                Trouble? lasting = ((Trouble?[])[FindDispute(server), standing.Fault, standing.Unfit, standing.Late])
                     .FirstOrDefault(trouble => now - trouble?.Since >= Lasting);
                 return new(
                     $"{place} {server.Name}", lasting is null ? null : $"Entry {place} of --l1: {lasting.Failure}");
@@ -210,28 +206,11 @@ internal sealed class ServerRanking(
                 : new L1Failure.Unavailable($"L1 endpoint {server.Name} has not told its chain id.");
         }
 
-        if (FindDispute(server, rival => Backing(rival) > Backing(server)) is { } outvoted)
-        {
-            return outvoted.Failure;
-        }
-
-        // A head that moves, however late, is of more use than a server that answers nothing. The height of another
-        // chain counts only once this one has stopped for long: it may have stopped at a block that L1 has dropped.
+        // A head that moves, however late, is of more use than a server that answers nothing.
         Standing standing = _standings[server];
-        bool hasStopped = (Now - standing.HeadSince).TotalSeconds > ServerHead.MaxAge;
-        (RpcServer Server, ulong Blocks)[] leaders =
-        [
-            .. standing.Leaders.Where(leader => (standing.StandsStill || !IsUseless(_standings[leader.Server]))
-                && (hasStopped || !Differ(server, leader.Server))),
-        ];
-
-        // One that is ahead overrules one that stands alone, but not two that stand at the same block.
-        return leaders is [var first, ..] && leaders.Length > Peers(server).Count(IsLevel)
-            ? new L1Failure.Behind(server.Name, $"{first.Blocks} blocks behind {first.Server.Name}")
-            : null;
-
-        bool IsLevel(RpcServer other) =>
-            !Differ(server, other) && standing.Head?.IsLevelWith(_standings[other].Head!.Value) == true;
+        return standing.Leaders.Where(leader => standing.StandsStill || !IsUseless(_standings[leader.Server]))
+            .Select(leader => new L1Failure.Behind(server.Name, $"{leader.Blocks} blocks behind {leader.Server.Name}"))
+            .FirstOrDefault();
     }
 
     /// <summary>The other servers of its chain id that have shown a head lately.</summary>
@@ -239,18 +218,13 @@ internal sealed class ServerRanking(
         other != server && other.ChainId is { } id && id == server.ChainId
         && _standings[other] is { Head: not null } its && (Now - its.HeardAt).TotalSeconds <= ServerHead.MaxAge);
 
-    private bool Differ(RpcServer one, RpcServer other) =>
-        _standings[one].Comparisons.GetValueOrDefault(other) is { IsSame: false };
-
-    /// <summary>How many others are on its chain.</summary>
-    private int Backing(RpcServer server) =>
-        Peers(server).Count(other => _standings[server].Comparisons.GetValueOrDefault(other) is { IsSame: true });
-
-    /// <summary>That a server has another block than a rival that prevails; null if there is no such rival.</summary>
-    private Trouble? FindDispute(RpcServer server, Func<RpcServer, bool> prevails) => (
+    /// <summary>That a server has another block than an earlier one of the list; null if it has not.</summary>
+    /// <remarks>This only raises an alarm. A vote would let two servers that are stuck exclude a good one.</remarks>
+    private Trouble? FindDispute(RpcServer server) => (
         from rival in Peers(server)
-        where Differ(server, rival) && prevails(rival)
-        let found = _standings[server].Comparisons[rival]
+        where servers.IndexOf(rival) < servers.IndexOf(server)
+        let found = _standings[server].Comparisons.GetValueOrDefault(rival)
+        where found is { IsSame: false }
         select new Trouble(
             new L1Failure.Unavailable($"L1 endpoint {server.Name} has another block {found.Number} than {rival.Name}. "
                 + "Compare both with a source that you trust, and take the wrong one out of --l1."),

@@ -35,9 +35,7 @@ public sealed class StakeLog(StoredWatcher watcher, TimeSpan l1Slot)
 
         ulong head = view.Head.Number;
         ulong oldest = head - Math.Min(head, _keptBlocks);
-
-        // The final block goes back where an endpoint had forged it.
-        ulong from = Math.Max(oldest, Math.Min(Math.Min(_next, view.FinalizedNumber + 1), head));
+        ulong from = Math.Max(oldest, Math.Min(_next, head));
         List<StakeEvent> events = [.. _recent.Where(one => one.Block.Number >= oldest && one.Block.Number < from)];
         for (ulong first = from; first <= head; first += BlocksPerRead)
         {

@@ -352,9 +352,6 @@ public sealed class RollupWatcher : IWatchSteps
         {
             _blocks.RemoveRange(keep, _blocks.Count - keep);
             steps.Add(new WatchStep.Reorged(Position!.Value, State));
-
-            // Only an endpoint's word made it final.
-            Finalized = Finalized?.Number > Position.Value.Number ? null : Finalized;
         }
 
         failure = await AddAsync(tracker, head, steps, cancellationToken).ConfigureAwait(false);
@@ -504,7 +501,6 @@ public sealed class RollupWatcher : IWatchSteps
         _base = RollupState.Genesis(_options.GenesisHash);
         _baseBlock = null;
         Origin = null;
-        Finalized = null;
         _finalityAskedAt = null;
         _next = _options.DeploymentBlock;
     }
