@@ -3,12 +3,14 @@ using Cloud.Protocol.Primitives;
 using Cloud.Settlement.Contracts;
 using Cloud.Settlement.L1;
 using Cloud.Settlement.Watching;
+using Cloud.Storage.Records;
 
 namespace Cloud.Settlement.Slashing;
 
 /// <summary>Compares what a validator has lost by the contract with the stored events. Not thread-safe.</summary>
 /// <remarks>
-/// Only a slashing takes a stake below its deposit. The events are read only after one, and only back to it.
+/// Only a slashing takes a stake below its deposit. The events are read once after each, and only back to it.
+/// The finding is stored with them, so a start reads none.
 /// </remarks>
 internal sealed class StakeAudit(StoredWatcher watcher)
 {
@@ -21,10 +23,7 @@ internal sealed class StakeAudit(StoredWatcher watcher)
 
     private static readonly Hash256 Registered = ContractArtifact.Rollup.Topic("ValidatorRegistered");
 
-    private readonly Dictionary<Address, UInt256> _explained = [];
-
-    // What a validator may have lost before the first stored event, as after a snapshot.
-    private readonly Dictionary<Address, UInt256> _older = [];
+    private readonly Dictionary<Address, Finding> _findings = [];
     private Penalties? _terms;
 
     /// <summary>Wei that a validator has lost without an event; or why that is not known at present.</summary>
@@ -40,25 +39,56 @@ internal sealed class StakeAudit(StoredWatcher watcher)
             return new L1Result<UInt256>.Failed(failure);
         }
 
-        if (loss.IsZero || loss == _explained.GetValueOrDefault(validator))
+        ulong gapEnd = watcher.Find(static log => log.Gap)?.Below ?? 0;
+        Finding? last = _findings.GetValueOrDefault(validator) ?? Load(validator);
+        if (last is not null && last.Loss == loss && last.GapEnd == gapEnd)
         {
-            (_explained[validator], _older[validator]) = (loss, UInt256.Zero);
-            return new L1Result<UInt256>.Ok(UInt256.Zero);
+            return new L1Result<UInt256>.Ok(last.Hidden);
         }
 
-        // The stake and the events must be of one chain.
-        if (Subtract(validator, loss, head) is not var (hidden, isComplete)
-            || !(await watcher.Client.GetBlockAsync(at, token).ConfigureAwait(false)).TryGet(out L1Block? same, out _)
-            || same?.Hash != head.Hash)
+        Finding found = new(loss, gapEnd, UInt256.Zero, UInt256.Zero);
+        if (!loss.IsZero)
         {
-            return new L1Result<UInt256>.Failed(new L1Failure.Unavailable($"Block {head.Number} is read again."));
+            // The stake and the events must be of one chain.
+            if (Subtract(validator, loss, gapEnd, head, token) is not var (rest, isComplete)
+                || !(await watcher.Client.GetBlockAsync(at, token).ConfigureAwait(false))
+                    .TryGet(out L1Block? same, out _)
+                || same?.Hash != head.Hash)
+            {
+                return new L1Result<UInt256>.Failed(new L1Failure.Unavailable($"Block {head.Number} is read again."));
+            }
+
+            // Missing events excuse only what was lost at the first comparison, or was explained before they went.
+            UInt256 excused = isComplete ? UInt256.Zero
+                : last is null ? rest
+                : UInt256.Min(rest, last.GapEnd >= gapEnd ? last.Excused : last.Loss - last.Hidden);
+            found = found with { Excused = excused, Hidden = rest - excused };
         }
 
-        _explained[validator] = hidden.IsZero ? loss : UInt256.Zero;
-        _older[validator] =
-            isComplete ? UInt256.Zero : UInt256.Min(hidden, _older.GetValueOrDefault(validator, hidden));
-        return new L1Result<UInt256>.Ok(hidden - _older[validator]);
+        if (!loss.IsZero || last is { Loss.IsZero: false })
+        {
+            Store(validator, found);
+        }
+
+        _findings[validator] = found;
+        return new L1Result<UInt256>.Ok(found.Hidden);
     }
+
+    private static Hash256 NameOf(Address validator) => Keccak256.Hash([.. "stake"u8, .. validator.ToArray()]);
+
+    private Finding? Load(Address validator) => watcher.Find(log => log.FindBookmark(NameOf(validator)) is { } stored
+        ? RecordFields.Decode(stored, static reader =>
+            new Finding(reader.ReadUInt256(), reader.ReadUInt64(), reader.ReadUInt256(), reader.ReadUInt256()))
+        : null);
+
+    private void Store(Address validator, Finding found) =>
+        watcher.SetBookmark(NameOf(validator), RecordFields.Encode(writer =>
+        {
+            writer.WriteUInt256(found.Loss);
+            writer.Write(found.GapEnd);
+            writer.WriteUInt256(found.Excused);
+            writer.WriteUInt256(found.Hidden);
+        }));
 
     private async Task<L1Result<UInt256>> ReadLossAsync(Address validator, BlockTag at, CancellationToken token)
     {
@@ -87,12 +117,13 @@ internal sealed class StakeAudit(StoredWatcher watcher)
 
     /// <summary>Takes the slashings of the present registration from a loss, newest first.</summary>
     /// <returns>The rest, and whether all of the registration is stored; null while the store is filled.</returns>
-    private (UInt256 Hidden, bool IsComplete)? Subtract(Address validator, UInt256 loss, L1Block head)
+    private (UInt256 Hidden, bool IsComplete)? Subtract(
+        Address validator, UInt256 loss, ulong gapEnd, L1Block head, CancellationToken token)
     {
-        ulong? gapEnd = watcher.Find(static log => log.Gap)?.Below;
-        ulong oldest = gapEnd ?? watcher.Options.DeploymentBlock;
+        ulong oldest = Math.Max(gapEnd, watcher.Options.DeploymentBlock);
         for (ulong end = head.Number + 1; end > oldest;)
         {
+            token.ThrowIfCancellationRequested();
             ulong first = end - Math.Min(end - oldest, BlocksPerRead);
             if (watcher.Find<List<L1Log>>(log => log.FindBlock(head.Number)?.Header.Hash != head.Hash ? null
                 : [.. log.ReadBlocks(first, end - 1).SelectMany(static block => block.Logs).Reverse()]) is not { } logs)
@@ -115,6 +146,13 @@ internal sealed class StakeAudit(StoredWatcher watcher)
             end = first;
         }
 
-        return (loss, gapEnd is null);
+        return (loss, gapEnd == 0);
     }
+
+    /// <summary>What a comparison found. Amounts are in wei.</summary>
+    /// <param name="Loss">The deposit less the stake.</param>
+    /// <param name="GapEnd">The L1 block below which events were missing, as after a snapshot; 0 for none.</param>
+    /// <param name="Excused">The part of the loss that the missing events may explain.</param>
+    /// <param name="Hidden">The part that nothing explains.</param>
+    private sealed record Finding(UInt256 Loss, ulong GapEnd, UInt256 Excused, UInt256 Hidden);
 }

@@ -100,6 +100,8 @@ public sealed class HiddenSlashingTests(Anvil anvil) : IDisposable
         await SlashAsync(slot: 2, isHidden: true);
         await _rollup.GoToSlotAsync(2 * _rollup.Parameters.EpochSlots);
         Assert.NotNull(await ObserveAsync());
+        Restart();
+        Assert.NotNull(await ObserveAsync());
     }
 
     private async Task StartAsync(int version)
