@@ -119,9 +119,11 @@ public sealed partial class TransactionPool
     private PoolAdmission AdmitCopy(PoolEntry known, PoolEntry copy, bool isClients)
     {
         // Nobody can tell whether the sender has sent the conditions or this copy, so each gets its turn.
-        if (known.Conditions is not null && copy.Conditions is null)
+        // An anchor can age out, so a copy without one prevails.
+        if (known.Conditions is not null && copy.Conditions is null
+            && (known.PlainTerms is null || copy.Anchor is null))
         {
-            known.PlainTerms ??= new InclusionTerms(copy.Anchor);
+            known.PlainTerms = new InclusionTerms(copy.Anchor);
         }
 
         // No signature covers conditions, so a stranger must not widen those that came from somebody else.
