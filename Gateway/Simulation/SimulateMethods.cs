@@ -47,6 +47,14 @@ internal sealed class SimulateMethods(ChainReader chain, CallGate gate, RpcOptio
         (ulong slot, uint index) = chain.Node.NextPlace(call.Chain.View);
         ulong earliest =
             reference == BlockReference.Pending ? chain.Node.Timetable.Consensus.ChunkTimestamp(slot, index) : 0;
+        ReplicaView view = call.Chain.View;
+        if (reference == BlockReference.Latest && scene.Header.Number > view.Latest.Number)
+        {
+            // Clients count from the latest header. So the first block takes the open one's place, with its state.
+            earliest = scene.Header.Timestamp;
+            scene = scene with { Header = view.FindHeader(scene.Header.Number - 1)! };
+        }
+
         return gate.RunAsync(
             execution =>
             {

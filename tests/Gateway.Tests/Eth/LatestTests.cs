@@ -72,13 +72,15 @@ public sealed class LatestTests
     }
 
     [Fact]
-    public async Task A_simulation_after_a_receipt_follows_the_block_of_that_receipt()
+    public async Task A_simulation_after_a_receipt_follows_the_latest_header_and_has_the_transaction()
     {
         await using TestChain chain = await StartWithReceiptAsync();
-        object[] blockStateCalls = [new { calls = (object[])[new { from = $"{chain.User(0)}" }] }];
+        object[] calls = [new { from = $"{chain.User(0)}", to = $"{chain.User(1)}" }];
+        object[] blockStateCalls = [new { blockOverrides = new { number = "0x2" }, calls }];
         JsonElement block = (await chain.ResultAsync(
             "eth_simulateV1", new { blockStateCalls, returnFullTransactions = true }, "latest"))[0];
-        Assert.Equal("0x3", block.GetProperty("number").GetString());
+        Assert.Equal($"{chain.Node.View.Latest.Hash}", block.GetProperty("parentHash").GetString());
+        Assert.Equal($"0x{chain.Node.View.Pending!.Header.Timestamp:x}", block.GetProperty("timestamp").GetString());
         Assert.Equal("0x1", block.GetProperty("transactions")[0].GetProperty("nonce").GetString());
     }
 
