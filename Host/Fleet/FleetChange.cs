@@ -31,5 +31,9 @@ internal abstract record FleetChange
     /// <summary>Nothing was changed.</summary>
     /// <param name="What">What is wrong, a sentence.</param>
     /// <param name="Remedy">What to do, a sentence.</param>
-    public sealed record Refused(string What, string Remedy) : FleetChange;
+    public sealed record Refused(string What, string Remedy) : FleetChange
+    {
+        /// <summary>Whether the chain moved between the drain and the stop, so that another drain may succeed.</summary>
+        public bool WasOvertaken { get; init; }
+    }
 }

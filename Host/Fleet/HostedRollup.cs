@@ -87,6 +87,14 @@ internal sealed class HostedRollup(string name, RollupHostOptions options, Semap
                 : await drained().ConfigureAwait(false);
         }
 
+        // The publisher may be in another process. It is hurried until the rollup has stopped, which can take a while.
+        using CancellationTokenSource over = CancellationTokenSource.CreateLinkedTokenSource(_ended.Token);
+        DutyLoop hurry = DutyLoop.Every(
+            "hurry-publisher",
+            HurryInterval,
+            TimeProvider.System,
+            token => running.Grains.Publisher().Hurry().WaitAsync(token));
+        Task hurrying = NewRunner().RepeatAllAsync([hurry], TimeProvider.System, over.Token);
         running.Admission?.Close();
         try
         {
@@ -99,8 +107,14 @@ internal sealed class HostedRollup(string name, RollupHostOptions options, Semap
         finally
         {
             running.Admission?.Open();
+            await over.CancelAsync().ConfigureAwait(false);
+            await hurrying.ConfigureAwait(false);
         }
     }
+
+    /// <summary>Even an empty locked checkpoint must reach L1, since the next process could not post it.</summary>
+    public static bool IsAllOnL1(ReplicaView view) =>
+        ReplicaBacklog.CountOffL1(view) == 0 && view.Tips.Locked.Number <= view.Tips.Checkpointed.Number;
 
     /// <summary>Stops it. What is in its folder stays.</summary>
     public async ValueTask DisposeAsync()
@@ -110,50 +124,26 @@ internal sealed class HostedRollup(string name, RollupHostOptions options, Semap
         _ended.Dispose();
     }
 
-    /// <summary>Even an empty locked checkpoint must reach L1, and the next process could not post it.</summary>
-    private static bool IsSettled(ReplicaNode replica)
-    {
-        if (ReplicaBacklog.HasDue(replica) || replica.Pool.Counts.InFlashblock > 0)
-        {
-            return false;
-        }
+    private static bool IsSettled(ReplicaNode replica) =>
+        !ReplicaBacklog.HasDue(replica) && replica.Pool.Counts.InFlashblock == 0 && IsAllOnL1(replica.View);
 
-        ReplicaView view = replica.View;
-        return ReplicaBacklog.CountOffL1(view) == 0 && view.Tips.Locked.Number <= view.Tips.Checkpointed.Number;
-    }
-
-    /// <summary>Hurries the publisher, in whichever process it is, until all is on L1. False if that fails.</summary>
+    /// <summary>Waits until all is on L1. False if that takes too long, or the rollup stops.</summary>
     private async Task<bool> SettleAsync(HostedState.Running running, CancellationToken cancellationToken)
     {
         ReplicaNode replica = Replica!;
         TimeSpan limit = replica.Genesis.Timing.Slot * DrainSlots;
         long begin = TimeProvider.System.GetTimestamp();
-        using CancellationTokenSource over = new();
-        DutyLoop hurry = DutyLoop.Every(
-            "hurry-publisher",
-            HurryInterval,
-            TimeProvider.System,
-            token => running.Grains.Publisher().Hurry().WaitAsync(token));
-        Task hurrying = NewRunner().RepeatAllAsync([hurry], TimeProvider.System, over.Token);
-        try
+        while (running.Admission?.IsDrained == false || !IsSettled(replica))
         {
-            while (running.Admission?.IsDrained == false || !IsSettled(replica))
+            if (TimeProvider.System.GetElapsedTime(begin) > limit || !ReferenceEquals(_state, running))
             {
-                if (TimeProvider.System.GetElapsedTime(begin) > limit || !ReferenceEquals(_state, running))
-                {
-                    return false;
-                }
-
-                await Task.Delay(DrainPoll, cancellationToken).ConfigureAwait(false);
+                return false;
             }
 
-            return true;
+            await Task.Delay(DrainPoll, cancellationToken).ConfigureAwait(false);
         }
-        finally
-        {
-            await over.CancelAsync().ConfigureAwait(false);
-            await hurrying.ConfigureAwait(false);
-        }
+
+        return true;
     }
 
     private DutyRunner NewRunner() => LoneRunner.Of(TimeProvider.System, (line, _) => options.Progress?.Invoke(line));

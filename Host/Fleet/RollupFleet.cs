@@ -6,7 +6,6 @@ using Cloud.Settlement.JsonRpc;
 using Cloud.Settlement.L1;
 using Cloud.Settlement.Work;
 using Cloud.Silo;
-using Cloud.Silo.Health;
 using Cloud.Silo.Hosting;
 using Cloud.Silo.Rollups;
 using Cloud.Storage;
@@ -16,6 +15,9 @@ namespace Cloud.Host.Fleet;
 /// <summary>The rollups of a process: each with a silo, storage, keys, quotas and metrics of its own, behind one address. Safe for several threads.</summary>
 internal sealed partial class RollupFleet : IAsyncDisposable
 {
+    /// <summary>How often a removal drains a rollup that builds more while it stops.</summary>
+    private const int MaxDrains = 3;
+
     /// <summary>Folder beside the rollups for those that were removed.</summary>
     public const string RemovedFolder = ".removed";
 
@@ -156,11 +158,21 @@ internal sealed partial class RollupFleet : IAsyncDisposable
     /// <param name="name">Its name.</param>
     /// <param name="cancellationToken">Gives up, as long as it has not been stopped; it runs on then.</param>
     /// <returns>What came of it.</returns>
-    public async Task<FleetChange> RemoveAsync(string name, CancellationToken cancellationToken = default) =>
-        Find(name) is { } rollup
-            ? await rollup.DrainAsync(() => TakeOutAsync(rollup, isDrained: true, cancellationToken), cancellationToken)
-                .ConfigureAwait(false)
-            : Missing(name);
+    public async Task<FleetChange> RemoveAsync(string name, CancellationToken cancellationToken = default)
+    {
+        for (int attempt = 1; Find(name) is { } rollup; attempt++)
+        {
+            FleetChange change = await rollup
+                .DrainAsync(() => TakeOutAsync(rollup, isDrained: true, cancellationToken), cancellationToken)
+                .ConfigureAwait(false);
+            if (change is not FleetChange.Refused { WasOvertaken: true } || attempt == MaxDrains)
+            {
+                return change;
+            }
+        }
+
+        return Missing(name);
+    }
 
     /// <summary>Stops a rollup at once and takes it out. Transactions that are not on L1 stay behind.</summary>
     /// <param name="name">Its name.</param>
@@ -210,11 +222,15 @@ internal sealed partial class RollupFleet : IAsyncDisposable
 
             await rollup.DisposeAsync().ConfigureAwait(false);
             _rollups.TryRemove(name, out _);
-            if (isDrained && rollup.Replica is { } replica && ReplicaBacklog.CountOffL1(replica.View) > 0)
+            if (isDrained && rollup.Replica is { } replica && !HostedRollup.IsAllOnL1(replica.View))
             {
-                // A deposit, or a transaction that a falling base fee let in, came after the drain.
+                // A lock, a deposit, or a transaction that a falling base fee let in, came after the drain.
                 Host(name, rollup.Folder);
-                return new FleetChange.Refused($"The rollup {name} built more blocks while stopping; it was not removed.", "Try again.");
+                return new FleetChange.Refused(
+                    $"The rollup {name} built more blocks while stopping; it was not removed.", "Try again.")
+                {
+                    WasOvertaken = true,
+                };
             }
 
             if (isDrained && rollup.TenantBackup is { IsFinal: false })
