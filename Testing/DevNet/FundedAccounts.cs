@@ -50,7 +50,9 @@ public static class FundedAccounts
             {
                 if (!HasMoney(rollup, account))
                 {
+                    // Once is enough, although the deposits can arrive in several blocks.
                     progress?.Invoke("bringing deposits from L1");
+                    progress = null;
                 }
 
                 while (!HasMoney(rollup, account))
