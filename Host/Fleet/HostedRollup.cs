@@ -88,7 +88,7 @@ internal sealed class HostedRollup(string name, RollupHostOptions options, Semap
         }
 
         // The publisher may be in another process. It is hurried until the rollup has stopped, which can take a while.
-        using CancellationTokenSource over = CancellationTokenSource.CreateLinkedTokenSource(_ended.Token);
+        using CancellationTokenSource over = new();
         DutyLoop hurry = DutyLoop.Every(
             "hurry-publisher",
             HurryInterval,

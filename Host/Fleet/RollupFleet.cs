@@ -16,7 +16,7 @@ namespace Cloud.Host.Fleet;
 internal sealed partial class RollupFleet : IAsyncDisposable
 {
     /// <summary>How often a removal drains a rollup that builds more while it stops.</summary>
-    private const int MaxDrains = 3;
+    private const int MaxDrains = 5;
 
     /// <summary>Folder beside the rollups for those that were removed.</summary>
     public const string RemovedFolder = ".removed";

@@ -218,13 +218,13 @@ internal sealed class ServerRanking(
         other != server && other.ChainId is { } id && id == server.ChainId
         && _standings[other] is { Head: not null } its && (Now - its.HeardAt).TotalSeconds <= ServerHead.MaxAge);
 
-    /// <summary>That a server has another block than an earlier one of the list; null if it has not.</summary>
+    /// <summary>That a server differs from an earlier one in use, for longer than a fork at the tip lasts.</summary>
     /// <remarks>This only raises an alarm. A vote would let two servers that are stuck exclude a good one.</remarks>
     private Trouble? FindDispute(RpcServer server) => (
         from rival in Peers(server)
-        where servers.IndexOf(rival) < servers.IndexOf(server)
+        where servers.IndexOf(rival) < servers.IndexOf(server) && WhyOut(rival) is null
         let found = _standings[server].Comparisons.GetValueOrDefault(rival)
-        where found is { IsSame: false }
+        where found is { IsSame: false } && (Now - found.Since).TotalSeconds > ServerHead.MaxAge
         select new Trouble(
             new L1Failure.Unavailable($"L1 endpoint {server.Name} has another block {found.Number} than {rival.Name}. "
                 + "Compare both with a source that you trust, and take the wrong one out of --l1."),

@@ -41,9 +41,11 @@ internal sealed class StakeAudit(StoredWatcher watcher)
 
         ulong gapEnd = watcher.Find(static log => log.Gap)?.Below ?? 0;
         Finding? last = _findings.GetValueOrDefault(validator) ?? Load(validator);
-        if (last is not null && last.Loss == loss && last.GapEnd == gapEnd)
+
+        // A loss without an event is looked for again, since a reorganisation or a repair can bring the event.
+        if (last is { Hidden.IsZero: true } && last.Loss == loss && last.GapEnd == gapEnd)
         {
-            return new L1Result<UInt256>.Ok(last.Hidden);
+            return new L1Result<UInt256>.Ok(UInt256.Zero);
         }
 
         Finding found = new(loss, gapEnd, UInt256.Zero, UInt256.Zero);

@@ -54,8 +54,10 @@ public sealed class DisagreeingEndpointTests : IAsyncLifetime
         Connect(_true.Address, _other.Address);
         await FollowsAsync(_true);
 
+        ulong start = _time.Seconds;
         await UntilAsync(() => FaultOf(1)?.Contains("another block 2", StringComparison.Ordinal) == true);
 
+        Assert.True(_time.Seconds - start > 60, "a fork at the tip raises the alarm");
         Assert.Contains($":{_true.Address.Port}", FaultOf(1), StringComparison.Ordinal);
         Assert.Equal(await HeadOfAsync(_true), _watcher.Head);
     }
@@ -71,6 +73,9 @@ public sealed class DisagreeingEndpointTests : IAsyncLifetime
         await _true.AskAsync("evm_mine", [_time.Seconds], Cancel);
 
         await FollowsAsync(_true);
+        ulong end = _time.Seconds + 150;
+        await UntilAsync(() => _time.Seconds > end);
+        Assert.DoesNotContain("another block", FaultOf(2) ?? "", StringComparison.Ordinal);
     }
 
     private static async Task<L1Block> HeadOfAsync(AnvilProcess chain) =>
@@ -91,7 +96,7 @@ public sealed class DisagreeingEndpointTests : IAsyncLifetime
         await UntilAsync(() => _watcher.View?.Head == head);
     }
 
-    /// <summary>Polls, with a second before each poll. Endpoints are compared beside the calls.</summary>
+    /// <summary>Polls, with some seconds before each poll. Endpoints are compared beside the calls.</summary>
     private async Task UntilAsync(Func<bool> isDone)
     {
         for (long start = Stopwatch.GetTimestamp(); !isDone(); await Task.Delay(20, Cancel))
@@ -99,7 +104,7 @@ public sealed class DisagreeingEndpointTests : IAsyncLifetime
             Assert.True(
                 Stopwatch.GetElapsedTime(start) < TimeSpan.FromSeconds(30),
                 $"at block {_watcher.Head?.Number} of {_rpc!.Endpoint}: {_watcher.Problem}");
-            _time.Shift += TimeSpan.FromSeconds(1);
+            _time.Shift += TimeSpan.FromSeconds(3);
             await _watcher.PollAsync(Cancel);
         }
     }
