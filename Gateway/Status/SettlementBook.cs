@@ -95,9 +95,6 @@ internal sealed class SettlementBook
     /// <summary>L1 as the host follows it, seconds ahead of <see cref="Present"/>; null where it follows none.</summary>
     public RollupL1? L1 => _l1;
 
-    /// <summary>Whether there is a publisher in this process.</summary>
-    public bool Publishes => _publisher is not null;
-
     /// <summary>Chain id of L1; 0 until it is known.</summary>
     public ulong L1ChainId => Volatile.Read(ref _l1ChainId);
 
