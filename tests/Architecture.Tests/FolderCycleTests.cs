@@ -2,9 +2,7 @@ namespace Cloud.Architecture.Tests;
 
 public sealed class FolderCycleTests
 {
-    /// <summary>Messages and what they carry refer to each other, so Protocol is left out.</summary>
-    public static TheoryData<string> Projects =>
-        [.. Repository.ProductProjects.Keys.Except(["Protocol"])];
+    public static TheoryData<string> Projects => [.. Repository.ProductProjects.Keys];
 
     [Theory]
     [MemberData(nameof(Projects))]
