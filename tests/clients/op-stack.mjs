@@ -87,7 +87,10 @@ assert.equal(await status(), 'ready-to-finalize');
 // viem goes by this machine's clock. A busy local L1 can be behind it.
 const now = BigInt(Math.ceil(Date.now() / 1000));
 await until(async () => (await l1.getBlock()).timestamp >= now);
-assert.ok((await l1.estimateFinalizeWithdrawalGas({ account, targetChain, withdrawal })) > 0n);
-await done(l1, walletL1.finalizeWithdrawal({ targetChain, withdrawal }));
+const estimate = await l1.estimateFinalizeWithdrawalGas({ account, targetChain, withdrawal });
+assert.ok(estimate > 0n);
+
+// The contract searches its proofs, so one that lands after the estimate can make the payment cost more.
+await done(l1, walletL1.finalizeWithdrawal({ targetChain, withdrawal, gas: estimate + 20_000n }));
 assert.equal(await status(), 'finalized');
 assert.equal(await l1.getBalance({ address: receiver }), parseEther('0.5'));
