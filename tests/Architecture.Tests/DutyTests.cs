@@ -40,6 +40,6 @@ public sealed partial class DutyTests
     [GeneratedRegex(@"Orleans|Grain|Silo(?!Turns)")]
     private static partial Regex Runtime();
 
-    [GeneratedRegex(@"\.Forget\((duties|scope\.Runner)\)")]
+    [GeneratedRegex(@"\.Forget\([\w.]*([dD]uties|Runner)\)")]
     private static partial Regex Forgotten();
 }

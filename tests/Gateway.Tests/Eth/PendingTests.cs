@@ -123,11 +123,11 @@ public sealed class PendingTests
         await using TestChain chain = await TestChain.StartAsync();
         for (ulong nonce = 0; nonce < 2; nonce++)
         {
+            await chain.SendAsync(chain.Transfer(0, nonce));
+            await chain.FlashblockAsync();
             JsonElement latest = await chain.ResultAsync("eth_getBlockByNumber", "latest", false);
             Assert.Equal($"0x{nonce:x}", latest.GetProperty("number").GetString());
             Assert.Equal(chain.Node.View.Latest.Hash.ToString(), latest.GetProperty("hash").GetString());
-            await chain.SendAsync(chain.Transfer(0, nonce));
-            await chain.FlashblockAsync();
             Task<JsonElement> next = chain.ResultAsync("eth_getBlockByNumber", $"0x{nonce + 1:x}", false);
             await chain.SealAsync();
             Assert.Equal(latest.GetProperty("hash").GetString(), (await next).GetProperty("parentHash").GetString());
@@ -343,17 +343,17 @@ public sealed class PendingTests
         await using TestChain chain = await TestChain.StartAsync();
         await chain.SendAsync(chain.Transfer(0, 0));
         await chain.FlashblockAsync();
-        using HttpRequestMessage request = new(HttpMethod.Post, "/") { Content = new StringContent("""{"id":1,"method":"eth_chainId"}""", System.Text.Encoding.UTF8, "application/json") };
+        using HttpRequestMessage request = new(HttpMethod.Post, "/") { Content = new StringContent("""{"id":1,"method":"eth_blockNumber"}""", System.Text.Encoding.UTF8, "application/json") };
         request.Headers.Add("Preconf-Min-Position", "1.0");
         using HttpResponseMessage reached = await chain.Http.SendAsync(request, TestContext.Current.CancellationToken);
         Assert.Equal("1.0", reached.Headers.GetValues("Preconf-Position").Single());
-        using HttpRequestMessage ahead = new(HttpMethod.Post, "/") { Content = new StringContent("""{"id":1,"method":"eth_chainId"}""", System.Text.Encoding.UTF8, "application/json") };
+        using HttpRequestMessage ahead = new(HttpMethod.Post, "/") { Content = new StringContent("""{"id":1,"method":"eth_blockNumber"}""", System.Text.Encoding.UTF8, "application/json") };
         ahead.Headers.Add("Preconf-Min-Position", "1.1");
         ahead.Headers.Add("Preconf-Wait", "5000");
         Task<HttpResponseMessage> waiting = chain.Http.SendAsync(ahead, TestContext.Current.CancellationToken);
         await chain.FlashblockAsync();
         Assert.Equal(System.Net.HttpStatusCode.OK, (await waiting).StatusCode);
-        using HttpRequestMessage far = new(HttpMethod.Post, "/") { Content = new StringContent("""{"id":1,"method":"eth_chainId"}""", System.Text.Encoding.UTF8, "application/json") };
+        using HttpRequestMessage far = new(HttpMethod.Post, "/") { Content = new StringContent("""{"id":1,"method":"eth_blockNumber"}""", System.Text.Encoding.UTF8, "application/json") };
         far.Headers.Add("Preconf-Min-Position", "9.0");
         far.Headers.Add("Preconf-Wait", "1");
         using HttpResponseMessage refused = await chain.Http.SendAsync(far, TestContext.Current.CancellationToken);
