@@ -33,6 +33,8 @@ locked() {
   # The command does not inherit the lock, since the compiler leaves servers behind that would hold it.
   "$@" {lock}>&-
   outcome=$?
+  # Closing is not enough: a child of a function has the shell's copy of the descriptor until it starts a program.
+  flock -u "$lock"
   exec {lock}>&-
   return $outcome
 }

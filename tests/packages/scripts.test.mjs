@@ -44,7 +44,10 @@ test('scripts that start together install a folder once', async (t) => {
 
 test('a process that a command leaves behind does not hold its lock', async (t) => {
   const { run } = checkout(t);
-  const leave = 'serve() { sleep 60 >/dev/null 2>&1 & echo $! >server; }; locked build serve';
+
+  // A subshell that starts no program keeps every descriptor of the shell.
+  const server = '{ read -rt 60 <>pipe; } >/dev/null 2>&1 &';
+  const leave = `serve() { mkfifo pipe; ${server} echo $! >server; }; locked build serve`;
   const { stderr } = await run(`. scripts/common.sh; trap 'kill $(cat server)' EXIT; ${leave}; locked build true`);
   assert.equal(stderr, '');
 });
