@@ -82,7 +82,7 @@ public sealed class RollupTests : IDisposable
         {
             Assert.Equal(0, (await CloudProcess.RunAsync(Payer, "backup", backup, "--data", data)).Code);
             await CloudProcess.JsonAsync(Payer, "load", "--url", cloud.Address.ToString(), "--tps", "5", "--duration", "2s", "--until", "checkpointed");
-            (height, hash) = (cloud.Replica.View.Tips.Checkpointed.Number, cloud.Replica.View.Tips.Checkpointed.Hash);
+            (height, hash) = cloud.Replica.View.Tips.Checkpointed;
         }
 
         Assert.True(height > 0);

@@ -148,7 +148,9 @@ public sealed class KeysElsewhereTests : IDisposable
         new RollupHostOptions
         {
             DataFolder = Path.Combine(_folder, "data"),
-            Plan = PreconfCloudOptions.Quick with { CommitteeSize = 4 },
+
+            // The first epoch outlasts the test. The next one would take a queued validator into the set.
+            Plan = PreconfCloudOptions.Quick with { CommitteeSize = 4, EpochSlots = 50, ProofWindow = 30 },
             Payer = LocalL1.Rich,
             L1 = l1 is null ? [new Uri($"http://127.0.0.1:{SiloPorts.FindFree()}")] : [],
             OwnL1 = l1,

@@ -20,7 +20,9 @@ test('the network and its fees', async () => {
   assert.equal(Number((await provider.send('eth_chainId', []))), chainId);
   const fees = await provider.getFeeData();
   assert.ok(fees.maxFeePerGas > 0n && fees.gasPrice > 0n);
-  assert.equal((await provider.getBlock('pending')).number >= await provider.getBlockNumber(), true);
+  // Latest is read first: the chain moves between the two reads.
+  const latest = await provider.getBlockNumber();
+  assert.equal((await provider.getBlock('pending')).number >= latest, true);
 });
 
 test('ten transactions follow each other, each awaited, with a plain wallet', async () => {

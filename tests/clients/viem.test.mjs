@@ -74,8 +74,10 @@ test('pending reads see what is not sealed yet', async () => {
   const nonce = await early.getTransactionCount({ address: bob.address, blockTag: 'pending' });
   await wallet(bob).sendTransactionSync({ to: carol.address, value: 7n });
   assert.equal(await early.getTransactionCount({ address: bob.address, blockTag: 'pending' }), nonce + 1);
+  // Latest is read first: the chain moves between the two reads.
+  const latest = await early.getBlockNumber({ cacheTime: 0 });
   const block = await early.getBlock({ blockTag: 'pending', includeTransactions: true });
-  assert.ok(block.number >= await early.getBlockNumber({ cacheTime: 0 }));
+  assert.ok(block.number >= latest);
   assert.equal(await early.getBlockTransactionCount({ blockTag: 'pending' }) >= 0, true);
 });
 

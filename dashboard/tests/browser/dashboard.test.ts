@@ -166,6 +166,7 @@ test('search finds slots, blocks, hashes and addresses from the keyboard', async
 test('the heat map is walked with the arrow keys', async () => {
   const page = await open('/committee');
   const cell = page.locator('.heat td[tabindex="0"]');
+  await cell.first().waitFor();
   assert.equal(await cell.count(), 1);
   await cell.focus();
   await page.keyboard.press('ArrowDown');

@@ -54,7 +54,7 @@ public sealed class LatestTests
     [Fact]
     public async Task A_proof_has_the_receipt_of_its_own_batch()
     {
-        await using TestChain chain = await TestChain.StartAsync();
+        await using TestChain chain = await TestChain.StartPatientAsync();
         Transaction sent = chain.Transfer(0, 0);
         object[] batch =
         [
@@ -157,7 +157,7 @@ public sealed class LatestTests
     [Fact]
     public async Task Explorers_searchers_and_filters_get_the_block_of_a_receipt()
     {
-        await using TestChain chain = await TestChain.StartAsync();
+        await using TestChain chain = await TestChain.StartPatientAsync();
         string filter = (await chain.ResultAsync("eth_newFilter", new { fromBlock = "0x0" })).GetString()!;
         byte[] logs = Convert.FromHexString(Contracts.Logger);
         await chain.SendAsync(chain.Transfer(0, 0, gas: 100_000, data: logs, creates: true));
@@ -184,7 +184,7 @@ public sealed class LatestTests
     private static async Task<TestChain> StartWithReceiptAsync(TimeProvider? gateways = null)
     {
         TestChain chain = await TestChain.StartAsync(
-            configure: builder => builder.Services.AddSingleton(gateways ?? TimeProvider.System));
+            configure: builder => builder.Services.AddSingleton<TimeProvider>(gateways ?? new ManualTime()));
         await chain.SealAsync();
         await chain.SendAsync(chain.Transfer(0, 0));
         await chain.FlashblockAsync();

@@ -19,7 +19,7 @@ public sealed class PendingTests
     [Fact]
     public async Task R1_R22_the_pending_block_is_latest_without_flashblocks_and_grows_with_them()
     {
-        await using TestChain chain = await TestChain.StartAsync();
+        await using TestChain chain = await TestChain.StartPatientAsync();
         Assert.Equal("0x0", (await chain.ResultAsync("eth_getBlockByNumber", "pending", false)).GetProperty("number").GetString());
         await chain.SendAsync(chain.Transfer(0, 0));
         await chain.FlashblockAsync();
@@ -80,7 +80,7 @@ public sealed class PendingTests
     [Fact]
     public async Task T19_the_block_of_a_preconfirmed_receipt_can_be_read_at_the_same_endpoint()
     {
-        await using TestChain chain = await TestChain.StartAsync();
+        await using TestChain chain = await TestChain.StartPatientAsync();
         Hash256 hash = await chain.SendAsync(chain.Transfer(0, 0));
         await chain.FlashblockAsync();
         JsonElement receipt = await chain.ResultAsync("eth_getTransactionReceipt", hash.ToString());
@@ -95,7 +95,7 @@ public sealed class PendingTests
     [Fact]
     public async Task What_clients_read_after_a_receipt_has_its_transaction()
     {
-        await using TestChain chain = await TestChain.StartAsync();
+        await using TestChain chain = await TestChain.StartPatientAsync();
         Address contract = await chain.DeployAsync(Contracts.Logger, 0, 0);
         Hash256 hash = await chain.SendAsync(chain.Transfer(0, 1, contract, 0, 100_000));
         await chain.FlashblockAsync();
@@ -120,7 +120,7 @@ public sealed class PendingTests
     [Fact]
     public async Task A_number_names_one_block_for_ever()
     {
-        await using TestChain chain = await TestChain.StartAsync();
+        await using TestChain chain = await TestChain.StartPatientAsync();
         for (ulong nonce = 0; nonce < 2; nonce++)
         {
             await chain.SendAsync(chain.Transfer(0, nonce));
@@ -183,7 +183,7 @@ public sealed class PendingTests
     [Fact]
     public async Task R9_R47_T18_sending_synchronously_gives_the_preconfirmed_receipt_and_the_transaction_is_visible()
     {
-        await using TestChain chain = await TestChain.StartAsync();
+        await using TestChain chain = await TestChain.StartPatientAsync();
         Transaction transfer = chain.Transfer(0, 0);
         Task<JsonElement> receipt = chain.ResultAsync("eth_sendRawTransactionSync", transfer.Raw.ToString(), 5000);
         await TestChain.UntilAsync(() => chain.Node.Pool.TryGet(transfer.Hash, out _));

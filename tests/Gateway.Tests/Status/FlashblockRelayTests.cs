@@ -26,6 +26,8 @@ public sealed class FlashblockRelayTests
         await TestChain.UntilAsync(() => IsReady(chain.Http, address));
         using ClientWebSocket direct = await ConnectAsync(chain.Address, "?frames=text");
         using ClientWebSocket relayed = await ConnectAsync(address, "?frames=text");
+        await UntilSubscribedAsync(chain.Services, 2);
+        await UntilSubscribedAsync(relay.Services, 1);
         for (ulong i = 0; i < 3; i++)
         {
             await chain.SendAsync(chain.Transfer(0, i));
@@ -62,8 +64,8 @@ public sealed class FlashblockRelayTests
                 await ConnectAsync(server, $"?format=ssz&end=true{query}")));
         }
 
-        await TestChain.UntilAsync(() => chain.Services.GetRequiredService<FlashblockStreams>().Count == 7
-            && relay.Services.GetRequiredService<FlashblockStreams>().Count == 2);
+        await UntilSubscribedAsync(chain.Services, 7);
+        await UntilSubscribedAsync(relay.Services, 2);
         Address counter = await chain.DeployAsync(Contracts.Counter, 0, 0);
         Address logger = await chain.DeployAsync(Contracts.Logger, 1, 0);
         await chain.SendAsync(chain.Transfer(0, 1, counter, 0, 100_000, new byte[1_000]));
@@ -106,6 +108,7 @@ public sealed class FlashblockRelayTests
         await using StatusChain chain = await StatusChain.StartAsync();
         using ClientWebSocket plain = await ConnectAsync(chain.Address, "?frames=text");
         using ClientWebSocket detailed = await ConnectAsync(chain.Address, "?frames=text&metadata=full");
+        await UntilSubscribedAsync(chain.Services, 2);
         Address contract = await chain.DeployAsync(Contracts.Counter, 0, 0);
         await chain.SendAsync(chain.Transfer(0, 1, contract, 0, 100_000));
         await chain.FlashblockAsync();
@@ -132,6 +135,10 @@ public sealed class FlashblockRelayTests
         await relay.StartAsync(Token);
         return relay;
     }
+
+    /// <summary>A server subscribes a reader only after it has answered the upgrade. A relay is a reader too.</summary>
+    private static Task UntilSubscribedAsync(IServiceProvider server, int readers) =>
+        TestChain.UntilAsync(() => server.GetRequiredService<FlashblockStreams>().Count == readers);
 
     private static bool IsReady(HttpClient http, Uri relay)
     {

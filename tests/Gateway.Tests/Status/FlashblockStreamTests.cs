@@ -55,6 +55,10 @@ public sealed class FlashblockStreamTests
                 },
                 Token);
             await opened.Task;
+
+            // The gateway subscribes the checker only after it has answered the upgrade.
+            await StatusChain.UntilAsync(
+                () => reading.IsCompleted || chain.Services.GetRequiredService<FlashblockStreams>().Count > 0);
             ulong[] nonces = new ulong[chain.Users.Length];
             int sent = 0;
             for (int built = 0; built < chunks + 1 && !reading.IsCompleted; built++)

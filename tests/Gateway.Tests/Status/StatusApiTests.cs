@@ -228,7 +228,8 @@ public sealed class StatusApiTests
         JsonElement broken = await chain.GetUntilAsync("/api/v1/broken-promises", page => page.GetProperty("items").GetArrayLength() > 0);
         _schemas.Answers("/api/v1/broken-promises", broken);
         Assert.Equal(hash.ToString(), broken.GetProperty("items")[0].GetProperty("transaction").GetString());
-        JsonElement reorgs = await chain.GetAsync("/api/v1/reorgs");
+        JsonElement reorgs =
+            await chain.GetUntilAsync("/api/v1/reorgs", page => page.GetProperty("items").GetArrayLength() > 0);
         _schemas.Answers("/api/v1/reorgs", reorgs);
         Assert.Equal("pruned", reorgs.GetProperty("items")[0].GetProperty("kind").GetString());
         JsonElement transaction = await chain.GetAsync($"/api/v1/transactions/{hash}");

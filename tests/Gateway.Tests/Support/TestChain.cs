@@ -106,6 +106,10 @@ internal class TestChain : IAsyncDisposable, IFlashblockPublisher
 
     public static Task<TestChain> StartAsync(TimeProvider? time = null, Action<WebApplicationBuilder>? configure = null) => OpenAsync(new TestChain(time), configure);
 
+    /// <summary>The gateway's clock stands, so a request's wait for a flashblock or seal never times out.</summary>
+    public static Task<TestChain> StartPatientAsync() =>
+        StartAsync(configure: static builder => builder.Services.AddSingleton<TimeProvider>(new ManualTime()));
+
     protected static async Task<T> OpenAsync<T>(T chain, Action<WebApplicationBuilder>? configure)
         where T : TestChain
     {

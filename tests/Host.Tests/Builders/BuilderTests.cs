@@ -2,7 +2,6 @@ using System.Collections.Concurrent;
 using System.Diagnostics;
 using System.Net;
 using System.Net.Http.Json;
-using System.Net.Sockets;
 using System.Text.Json.Nodes;
 using Cloud.Execution.Ordering;
 using Cloud.Gateway.Tests.Status;
@@ -10,6 +9,7 @@ using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Transactions;
 using Cloud.Replica.Node;
 using Cloud.Replica.Statuses;
+using Cloud.Silo;
 using Cloud.Testing;
 
 namespace Cloud.Host.Tests.Builders;
@@ -23,7 +23,7 @@ public sealed class BuilderTests : IAsyncLifetime
     private readonly string _folder = Directory.CreateTempSubdirectory("builder-").FullName;
     private readonly ConcurrentQueue<string> _calls = new();
     private readonly List<Process> _processes = [];
-    private readonly int _port = FreePort();
+    private readonly int _port = SiloPorts.FindFree();
     private PreconfCloud _cloud = null!;
     private HttpClient _http = null!;
     private ulong _nonce;
@@ -155,13 +155,6 @@ public sealed class BuilderTests : IAsyncLifetime
         Assert.All(faults, kind => Assert.True(
             kind is BuilderFaultKind.Unreachable or BuilderFaultKind.Silent or BuilderFaultKind.OtherPayload,
             $"{kind}"));
-    }
-
-    private static int FreePort()
-    {
-        using TcpListener listener = new(IPAddress.Loopback, 0);
-        listener.Start();
-        return ((IPEndPoint)listener.LocalEndpoint).Port;
     }
 
     private int IndexOf(Hash256 hash) => _cloud.Replica.View.FindTransaction(hash)!.Index;

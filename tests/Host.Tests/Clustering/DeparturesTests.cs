@@ -1,5 +1,6 @@
 using System.Net;
 using System.Net.Sockets;
+using Cloud.Host.Tests.Fleet;
 using Cloud.Silo.Clustering;
 
 namespace Cloud.Host.Tests.Clustering;
@@ -14,6 +15,9 @@ public sealed class DeparturesTests
         IPEndPoint address = (IPEndPoint)listener.LocalEndpoint;
         Assert.False(await Departures.RefusesAsync(address, TestContext.Current.CancellationToken));
         listener.Stop();
+
+        // A child that another test has just forked keeps the socket listening until its exec.
+        await HostApi.UntilAsync(() => Departures.RefusesAsync(address, TestContext.Current.CancellationToken));
         Assert.True(await Departures.RefusesAsync(address, TestContext.Current.CancellationToken));
     }
 }
