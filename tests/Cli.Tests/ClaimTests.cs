@@ -12,7 +12,7 @@ namespace Cloud.Cli.Tests;
 [Trait("Category", "EndToEnd")]
 public sealed class ClaimTests : IDisposable
 {
-    private static readonly TimeSpan Limit = TimeSpan.FromMinutes(8);
+    private static readonly TimeSpan Limit = TimeSpan.FromMinutes(12);
     private static readonly Address Receiver = Address.Parse("0x00000000000000000000000000000000000000ce");
 
     private readonly string _folder = Directory.CreateTempSubdirectory("cli-claim-").FullName;

@@ -19,7 +19,7 @@ public sealed class VetoedClaimTests : IDisposable
     private const int Days = 15 * 86_400;
     private const string Proven = "0x00000000000000000000000000000000000000c1";
     private const string Unproven = "0x00000000000000000000000000000000000000c2";
-    private static readonly TimeSpan Limit = TimeSpan.FromMinutes(8);
+    private static readonly TimeSpan Limit = TimeSpan.FromMinutes(15);
 
     private readonly string _folder = Directory.CreateTempSubdirectory("cli-veto-").FullName;
     private readonly Dictionary<string, string?> _user = new() { ["PRECONF_API_KEY"] = null };

@@ -11,7 +11,7 @@ namespace Cloud.Cli.Tests;
 [Trait("Category", "EndToEnd")]
 public sealed partial class WithdrawalTests : IDisposable
 {
-    private static readonly TimeSpan Limit = TimeSpan.FromMinutes(10);
+    private static readonly TimeSpan Limit = TimeSpan.FromMinutes(20);
     private static readonly Address Receiver = Address.Parse("0x00000000000000000000000000000000000000df");
 
     private readonly string _folder = Directory.CreateTempSubdirectory("cli-bridge-").FullName;

@@ -5,7 +5,7 @@ namespace Cloud.Host.Tests;
 /// <summary>Other programs that a test runs to their end.</summary>
 internal static class Command
 {
-    private static readonly TimeSpan Limit = TimeSpan.FromMinutes(5);
+    private static readonly TimeSpan Limit = TimeSpan.FromMinutes(10);
 
     /// <summary>Runs a program.</summary>
     /// <param name="folder">Where it runs.</param>

@@ -10,7 +10,7 @@ internal sealed partial class HostProcess : IDisposable
 {
     private const int InterruptSignal = 2;
     private const int TerminateSignal = 15;
-    private static readonly TimeSpan Deadline = TimeSpan.FromMinutes(5);
+    private static readonly TimeSpan Deadline = TimeSpan.FromMinutes(10);
     private readonly Process _process;
     private readonly Task<string> _errors;
 

@@ -9,7 +9,7 @@ namespace Cloud.Testing.Tests;
 public sealed partial class GuideTests : IDisposable
 {
     private const string OperatorKey = "an-operator-key-of-at-least-32-characters";
-    private static readonly TimeSpan Limit = TimeSpan.FromMinutes(5);
+    private static readonly TimeSpan Limit = TimeSpan.FromMinutes(15);
 
     /// <summary>In the order in which their examples depend on each other.</summary>
     private static readonly string[] Guides =

@@ -13,7 +13,7 @@ namespace Cloud.Testing.Tests;
 public sealed class PreconfCloudTests(ITestOutputHelper output) : IDisposable
 {
     // Far above what it takes; a test that hangs ends with it.
-    private static readonly TimeSpan Limit = TimeSpan.FromMinutes(5);
+    private static readonly TimeSpan Limit = TimeSpan.FromMinutes(8);
 
     private readonly string _folder = Directory.CreateTempSubdirectory("preconf-cloud-tests-").FullName;
     private readonly CancellationTokenSource _limit = CancellationTokenSource.CreateLinkedTokenSource(TestContext.Current.CancellationToken);

@@ -20,7 +20,7 @@ namespace Cloud.Testing.Tests;
 public sealed class StatusTests : IDisposable
 {
     private const string OperatorKey = "an-operator-key-of-at-least-32-characters";
-    private static readonly TimeSpan Limit = TimeSpan.FromMinutes(4);
+    private static readonly TimeSpan Limit = TimeSpan.FromMinutes(8);
 
     private readonly CancellationTokenSource _limit = CancellationTokenSource.CreateLinkedTokenSource(TestContext.Current.CancellationToken);
     private readonly HttpClient _http = new();

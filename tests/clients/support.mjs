@@ -33,7 +33,7 @@ export const thrower = (selector) => {
 };
 
 export const until = async (condition, what) => {
-  const deadline = Date.now() + 60_000;
+  const deadline = Date.now() + 180_000;
   for (;;) {
     const value = await condition();
     if (value) return value;

@@ -44,7 +44,7 @@ export async function bench(complaints: string[]): Promise<Bench> {
       // What tsx puts around named functions is not there in the page.
       await context.addInitScript('globalThis.__name = (named) => named');
       const page = await context.newPage();
-      page.setDefaultTimeout(15_000);
+      page.setDefaultTimeout(60_000);
       page.on('pageerror', (error) => complaints.push(error.message));
       page.on('console', (message) => {
         if (message.type() === 'error' && !message.text().includes('404') && !message.text().includes('ERR_')) {

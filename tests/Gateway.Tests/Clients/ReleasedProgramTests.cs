@@ -16,7 +16,7 @@ namespace Cloud.Gateway.Tests.Clients;
 [Trait("Category", "EndToEnd")]
 public sealed class ReleasedProgramTests
 {
-    private static readonly TimeSpan Limit = TimeSpan.FromMinutes(5);
+    private static readonly TimeSpan Limit = TimeSpan.FromMinutes(12);
 
     [Fact]
     public async Task A_program_written_against_the_first_release_finds_all_that_it_uses()

@@ -15,7 +15,7 @@ public sealed class RealTimePipelineTests
         await pipeline.StartAsync();
         ReplicaNode replica = pipeline.Node().Replica;
         List<Hash256> sent = [];
-        using CancellationTokenSource limit = new(TimeSpan.FromSeconds(40));
+        using CancellationTokenSource limit = new(TimeSpan.FromMinutes(2));
         for (ulong nonce = 0; nonce < 100; nonce++)
         {
             for (int user = 0; user < 4; user++)

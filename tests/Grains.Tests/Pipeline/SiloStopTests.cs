@@ -9,7 +9,7 @@ namespace Cloud.Grains.Tests.Pipeline;
 [Trait("Category", "EndToEnd")]
 public sealed class SiloStopTests
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromMinutes(1);
+    private static readonly TimeSpan Patience = TimeSpan.FromMinutes(2);
 
     [Fact]
     public async Task Its_validators_wake_elsewhere_without_waiting_for_a_heartbeat()

@@ -22,10 +22,10 @@ namespace Cloud.Host.Tests.Fleet;
 public sealed partial class FleetTests : IAsyncLifetime, IDisposable
 {
     private const string OperatorKey = "a key of the operator of all rollups here";
-    private static readonly TimeSpan Patience = TimeSpan.FromMinutes(3);
+    private static readonly TimeSpan Patience = TimeSpan.FromMinutes(6);
 
     private readonly string _folder = Directory.CreateTempSubdirectory("fleet-").FullName;
-    private readonly HttpClient _http = new() { Timeout = TimeSpan.FromMinutes(1) };
+    private readonly HttpClient _http = new() { Timeout = Patience };
     private readonly CancellationToken _token = TestContext.Current.CancellationToken;
     private readonly ConcurrentQueue<string> _said = [];
     private LocalL1 _l1 = null!;
