@@ -7,7 +7,7 @@ namespace Cloud.Settlement.Publishing;
 /// <param name="Job">The publication.</param>
 /// <param name="Attempts">Its transactions, oldest first; any of them may be the one that is mined.</param>
 /// <param name="Inclusion">Where one was mined; null while none is.</param>
-/// <param name="LostAt">Height of L1 when the nonce was first seen as used by another transaction.</param>
+/// <param name="LostAt">Height of L1 when the nonce was first seen as used by another transaction, or above a gap.</param>
 public sealed record LaneItem(ulong Nonce, PublicationJob Job, ImmutableArray<LaneAttempt> Attempts, Inclusion? Inclusion = null, ulong? LostAt = null)
 {
     /// <summary>The newest transaction.</summary>

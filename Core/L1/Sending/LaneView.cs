@@ -25,4 +25,7 @@ public sealed record LaneView(
 {
     /// <summary>The key's first nonce that neither the chain nor the node's pool has; 0 where it is not known.</summary>
     public ulong PendingNonce { get; init; }
+
+    /// <summary>Whether the lane has all that the key sends, so that nobody else fills a gap in its nonces.</summary>
+    internal bool OwnsKey { get; init; }
 }

@@ -125,7 +125,7 @@ public static class PublicationLane
                 Report(new PublicationOutcome.Removed(item.Job));
             }
 
-            if (item.Nonce < view.Nonce)
+            if (item.Nonce < view.Nonce || IsStranded(item))
             {
                 NonceUsed(item);
                 return;
@@ -160,7 +160,7 @@ public static class PublicationLane
                     continue;
                 }
 
-                if (inFlight >= policy.MaxInFlight)
+                if (inFlight >= policy.MaxInFlight || Items.Exists(IsStranded))
                 {
                     continue;
                 }
@@ -240,6 +240,11 @@ public static class PublicationLane
         }
 
         private bool IsFollowed(LaneItem item) => state.Items.Any(other => other.Job.Checkpoint == item.Job.Checkpoint && other.Nonce > item.Nonce);
+
+        /// <summary>Whether L1 has given back a lower nonce that no item has. Nothing above it can be mined.</summary>
+        private bool IsStranded(LaneItem item) => view.OwnsKey && item.Nonce > view.Nonce
+            && (ulong)state.Items.Concat(Items).Select(static other => other.Nonce).Distinct()
+                .Count(nonce => nonce >= view.Nonce && nonce < item.Nonce) < item.Nonce - view.Nonce;
 
         private void NonceUsed(LaneItem item)
         {

@@ -32,7 +32,7 @@ public abstract record PublicationOutcome(PublicationJob Job)
     /// <param name="Job">The publication.</param>
     public sealed record PostedElsewhere(PublicationJob Job) : PublicationOutcome(Job);
 
-    /// <summary>Another transaction of the key has used up its nonce; it is to be queued again.</summary>
+    /// <summary>Another transaction has used its nonce, or L1 has given back a lower one. It is sent anew.</summary>
     /// <param name="Job">The publication.</param>
     /// <param name="Nonce">The nonce.</param>
     public sealed record NonceTaken(PublicationJob Job, ulong Nonce) : PublicationOutcome(Job);

@@ -377,6 +377,7 @@ public sealed partial class Publisher : IDisposable
                 view.Head, view.FinalizedNumber, next, owner._keys[manager.Address].Balance, _market, [], [.. _posted], waiting)
             {
                 PendingNonce = await ReadPendingNonceAsync(before, next).ConfigureAwait(false),
+                OwnsKey = true,
             };
             LaneStep step = await manager.StepAsync(this, laneView, Policy, cancellationToken).ConfigureAwait(false);
             _alarms.AddRange(step.Alarms);

@@ -277,6 +277,25 @@ public sealed class PublicationLaneTests
     }
 
     [Fact]
+    public void A_publication_above_a_nonce_that_L1_has_given_back_is_sent_anew_with_that_nonce()
+    {
+        PublicationJob next = Job with { Checkpoint = Hash(99) };
+        LaneState state = Pending();
+        for (ulong head = 101; head < 104; head++)
+        {
+            LaneDecision waits = Decide(state, View(head: head, nonce: 5, waiting: [next]) with { OwnsKey = true });
+            Assert.Empty(waits.Actions);
+            state = waits.State;
+        }
+
+        LaneDecision lost = Decide(state, View(head: 104, nonce: 5) with { OwnsKey = true });
+        Assert.Equal([new LaneAction.Report(new PublicationOutcome.NonceTaken(Job, 7))], lost.Actions);
+        Assert.Equal(
+            [new LaneAction.Sign(5), new LaneAction.Sign(6)],
+            Decide(lost.State, View(head: 105, nonce: 5, waiting: [Job, next]) with { OwnsKey = true }).Actions);
+    }
+
+    [Fact]
     public void Mined_removed_by_a_reorg_mined_again_and_landed()
     {
         Inclusion one = new(101, Hash(51), true);

@@ -94,7 +94,10 @@ public sealed class PublicationSimulationTests(ITestOutputHelper output)
                 .Where(attempt => attempt.Hash is { } hash && _l1.Find(hash) is not null)
                 .ToImmutableDictionary(attempt => attempt.Hash!.Value, attempt => _l1.Find(attempt.Hash!.Value)!);
             LaneView view = new(
-                _l1.Head, _l1.Finalized, _l1.Nonce, UInt256.MaxValue, _l1.Market, included, _l1.Posted, [.. _waiting.Values.OrderBy(job => job.Slot)]);
+                _l1.Head, _l1.Finalized, _l1.Nonce, UInt256.MaxValue, _l1.Market, included, _l1.Posted, [.. _waiting.Values.OrderBy(job => job.Slot)])
+            {
+                OwnsKey = true,
+            };
             LaneDecision decision = PublicationLane.Decide(_stored, view, _policy);
             MayCrash();
 
