@@ -18,6 +18,7 @@ internal sealed class StakeFalls(StoredWatcher watcher, RollupClock clock, Alarm
     /// <param name="head">The newest block whose events were read.</param>
     /// <param name="own">The validators that this installation runs.</param>
     /// <param name="token">Ends the wait.</param>
+    /// <exception cref="IOException">L1's endpoints refuse the question.</exception>
     public async Task ObserveAsync(L1Block head, IReadOnlyCollection<Address> own, CancellationToken token)
     {
         foreach (Address gone in _due.Keys.Except(own).ToList())
@@ -29,9 +30,14 @@ internal sealed class StakeFalls(StoredWatcher watcher, RollupClock clock, Alarm
         foreach (Address validator in own.Where(one => head.Timestamp >= _due.GetValueOrDefault(one)))
         {
             if (!(await _audit.FindHiddenAsync(validator, head, token).ConfigureAwait(false))
-                .TryGet(out UInt256 hidden, out _))
+                .TryGet(out UInt256 hidden, out L1Failure? failure))
             {
-                // The next poll asks again, and the alarms of L1 name the cause.
+                // The alarms of L1 name an outage, but not one method that every endpoint refuses.
+                if (failure is L1Failure.Refused { IsTransient: false })
+                {
+                    throw new IOException($"The stake of validator {validator} cannot be read. {failure.Message}");
+                }
+
                 break;
             }
 

@@ -13,8 +13,16 @@ internal sealed class LyingRpc(IJsonRpc inner) : IJsonRpc
     /// <summary>Method and true answer to the answer that is given; null for the true one.</summary>
     public Func<string, JsonNode, JsonNode?>? Lie { get; set; }
 
+    /// <summary>A method that it does not pass on.</summary>
+    public string? Refused { get; init; }
+
     public async Task<L1Result<JsonElement>> CallAsync(string method, JsonArray parameters, CancellationToken cancellationToken = default)
     {
+        if (method == Refused)
+        {
+            return new L1Result<JsonElement>.Failed(new L1Failure.Refused(Endpoint, method, -32000, "closed", default));
+        }
+
         L1Result<JsonElement> result = await inner.CallAsync(method, parameters, cancellationToken);
         return Lie is { } lie && result.TryGet(out JsonElement value, out _) && value.ValueKind is JsonValueKind.Object or JsonValueKind.Array or JsonValueKind.String
             && lie(method, JsonNode.Parse(value.GetRawText())!) is { } told

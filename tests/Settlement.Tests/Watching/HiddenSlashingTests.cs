@@ -104,6 +104,17 @@ public sealed class HiddenSlashingTests(Anvil anvil) : IDisposable
         Assert.NotNull(await ObserveAsync());
     }
 
+    [Fact]
+    public async Task An_endpoint_that_refuses_to_read_a_stake_fails_the_duty_with_its_words()
+    {
+        await StartAsync(3);
+        Restart(refused: "eth_getStorageAt");
+
+        IOException failure = await Assert.ThrowsAsync<IOException>(ObserveAsync);
+
+        Assert.Contains("refused eth_getStorageAt", failure.Message, StringComparison.Ordinal);
+    }
+
     private async Task StartAsync(int version)
     {
         ulong first = (await anvil.HeadAsync()).Number;
@@ -115,10 +126,11 @@ public sealed class HiddenSlashingTests(Anvil anvil) : IDisposable
         };
     }
 
-    private void Restart()
+    private void Restart(string? refused = null)
     {
         L1Client client = new(new LyingRpc(anvil.Rpc)
         {
+            Refused = refused,
             Lie = (method, answer) => method != "eth_getLogs" ? null : new JsonArray(
             [
                 .. answer.AsArray().Where(log => !_hidden.Contains($"{log!["transactionHash"]}"))
