@@ -158,7 +158,9 @@ public sealed class HostTests : IDisposable
         Assert.Contains("--password-file", errors, StringComparison.Ordinal);
     }
 
+    /// <summary>In real time a busy machine makes a posting late, which raises the mean gas.</summary>
     [Fact]
+    [Trait("Time", "Driven")]
     public async Task An_unattended_run_reports_what_was_promised_and_what_it_cost()
     {
         string file = Path.Combine(_data, "report.json");
@@ -173,9 +175,7 @@ public sealed class HostTests : IDisposable
         Assert.Empty(keys.Except(report.RootElement.EnumerateObject().Select(property => property.Name)));
         Assert.True(report.RootElement.GetProperty("submitted").GetInt32() > 0);
         Assert.True(report.RootElement.GetProperty("checkpointedMs").GetProperty("p50").GetDouble() > 0);
-
-        // This is a mean, and on a busy machine it includes late postings. ProposeGasTests bounds one in time.
-        Assert.InRange(report.RootElement.GetProperty("l1GasPerPropose").GetDouble(), 21_000, 200_000);
+        Assert.InRange(report.RootElement.GetProperty("l1GasPerPropose").GetDouble(), 21_000, 67_000);
 
         // On a machine that is too slow for its slots promises are broken, and then the exit code says so.
         bool isGood = report.RootElement.GetProperty("lost").GetInt32() == 0 && report.RootElement.GetProperty("broken").GetInt32() == 0
