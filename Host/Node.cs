@@ -7,7 +7,7 @@ using Cloud.Protocol.Crypto;
 using Cloud.Replica.Genesis;
 using Cloud.Settlement.Keys;
 using Cloud.Silo.Hosting;
-using Cloud.Silo.Peering;
+using Cloud.Silo.Roles;
 using Cloud.Storage;
 using Cloud.Testing;
 using Cloud.Testing.L1;
@@ -68,13 +68,8 @@ internal static class Node
 
             host = await RollupHost.StartAsync(OptionsOf(options) with { KeyPassword = password }, stopped.Token).ConfigureAwait(false);
             ImmutableArray<TestAccount> accounts = await FundedAccounts.FindAsync(host, LoadOptions.FundedAccounts, Say, stopped.Token).ConfigureAwait(false);
-            Say(options.Participation switch
-            {
-                Participation.Member => "running as a member of the committee",
-                Participation.Follower => "running as a follower",
-                _ => "running",
-            });
-            if (options is { L1: not null, Participation: Participation.Founder } && !accounts.IsEmpty)
+            Say(RoleChoice.Describe(options.Participation));
+            if (options.L1 is not null && !RoleChoice.NeedsPeer(options.Participation) && !accounts.IsEmpty)
             {
                 Say($"everybody knows the keys of {accounts.Length} accounts with funds on this rollup: if its ETH has value, deploy with {Launcher.Cli} deploy");
             }

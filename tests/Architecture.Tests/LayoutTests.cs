@@ -101,6 +101,13 @@ public sealed partial class LayoutTests
             .Select(Repository.Relative));
 
     [Fact]
+    public void Outside_the_silo_a_role_is_named_only_where_it_is_set() => Assert.Equal(
+        ["Cli/Commands/BuilderCommand.cs", "Host/RunOptions.cs", "Testing/Clusters/SiloCluster.cs"],
+        Repository.ProductProjects.Keys.Except(["Silo"]).SelectMany(Repository.SourceFiles)
+            .Where(source => RoleName().IsMatch(File.ReadAllText(source)))
+            .Select(Repository.Relative).Order(StringComparer.Ordinal));
+
+    [Fact]
     public void Protocol_uses_no_package_no_file_and_no_clock()
     {
         Assert.Empty(Repository.ProductProjects["Protocol"].Descendants("PackageReference"));
@@ -239,6 +246,9 @@ public sealed partial class LayoutTests
     [GeneratedRegex(@"\bParticipation\.\w|\bSiloRole\.(Silo|Gateway)\b|(?<!Settings|_settings)\.Watchtower\b"
         + @"|\b_?keys(\?\.|!\.| is (not )?(null|\{))|\b(is|as) (not )?\w+Role\b")]
     private static partial Regex RoleUse();
+
+    [GeneratedRegex(@"\b(Participation|SiloRole)\.\w")]
+    private static partial Regex RoleName();
 
     [GeneratedRegex(@"\b(DateTime(Offset)?\.(Utc)?Now|Stopwatch\.|File\.|Directory\.|Environment\.TickCount|Socket|HttpClient)\b?", RegexOptions.CultureInvariant)]
     private static partial Regex ClockOrFile();
