@@ -5,7 +5,7 @@ using Npgsql;
 namespace Cloud.Silo;
 
 /// <summary>Reads the address of a PostgreSQL database in the forms that hosts hand out.</summary>
-public static partial class DatabaseConnection
+internal static partial class DatabaseConnection
 {
     /// <summary>The accepted forms, for messages.</summary>
     public const string Forms =

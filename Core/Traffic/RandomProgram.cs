@@ -9,7 +9,7 @@ namespace Cloud.Traffic;
 /// Two executions that see another environment get other roots. So whoever executes the block again, a validator or a
 /// prover, checks every read.
 /// </remarks>
-public sealed class RandomProgram
+internal sealed class RandomProgram
 {
     /// <summary>Gas with which every program succeeds.</summary>
     public const ulong Gas = 300_000;

@@ -71,7 +71,7 @@ internal sealed class SettlementBook
     public StakeBook Stakes { get; }
 
     /// <summary>What L1 has done to validators; null where the host follows none.</summary>
-    public StakeLog? StakeLog { get; }
+    internal StakeLog? StakeLog { get; }
 
     /// <summary>Why L1 could not be read, since the last time that it could.</summary>
     public L1Failure? Failure => Volatile.Read(ref _failure);

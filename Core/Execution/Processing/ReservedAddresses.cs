@@ -9,7 +9,7 @@ namespace Cloud.Execution.Processing;
 /// <remarks>
 /// Tools call them with ether. Where one has no code, such a call succeeds, and nobody can ever spend what it kept.
 /// </remarks>
-public static class ReservedAddresses
+internal static class ReservedAddresses
 {
     private const int Count = 0x43;
 

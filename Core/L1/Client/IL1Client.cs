@@ -16,7 +16,7 @@ public interface IL1Client
     /// <summary>How each endpoint is doing. Nothing is asked of L1.</summary>
     /// <param name="chainTime">The time by which L1's blocks are made.</param>
     /// <returns>The same endpoints in the same order each time.</returns>
-    IReadOnlyList<EndpointStatus> Report(DateTimeOffset chainTime) => [];
+    internal IReadOnlyList<EndpointStatus> Report(DateTimeOffset chainTime) => [];
 
     /// <summary>The chain id (EIP-155).</summary>
     Task<L1Result<ulong>> GetChainIdAsync(CancellationToken cancellationToken = default);

@@ -48,7 +48,7 @@ public sealed class L1Client : IL1Client
     public void Distrust() => _rpc.Distrust();
 
     /// <inheritdoc/>
-    public IReadOnlyList<EndpointStatus> Report(DateTimeOffset chainTime) => _rpc.Report(chainTime);
+    IReadOnlyList<EndpointStatus> IL1Client.Report(DateTimeOffset chainTime) => _rpc.Report(chainTime);
 
     /// <inheritdoc/>
     public Task<L1Result<ulong>> GetChainIdAsync(CancellationToken cancellationToken = default) =>

@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using Cloud.Settlement.JsonRpc;
 
 namespace Cloud.Settlement.L1;
 
@@ -50,19 +51,20 @@ public sealed class L1HeadTracker
     /// <param name="cancellationToken">Ends the wait.</param>
     /// <returns>The change, empty where there is none; or why L1 did not answer, with nothing changed.</returns>
     public Task<L1Result<L1HeadChange>> PollAsync(CancellationToken cancellationToken = default) =>
-        PollAsync(0, ulong.MaxValue, cancellationToken);
+        PollAsync(0, ulong.MaxValue, DateTimeOffset.MaxValue, cancellationToken);
 
     /// <summary>Looks at the chain up to a height, so that a gap of any length can be closed piece by piece.</summary>
-    /// <param name="final">Height of a final block. A head below it is of a node that is syncing.</param>
+    /// <param name="final">Height of a final block. An ancestor of it is the head of a node that is syncing.</param>
     /// <param name="highest">The height.</param>
+    /// <param name="now">The time by which L1's blocks are made.</param>
     /// <param name="cancellationToken">Ends the wait.</param>
     internal async Task<L1Result<L1HeadChange>> PollAsync(
-        ulong final, ulong highest, CancellationToken cancellationToken)
+        ulong final, ulong highest, DateTimeOffset now, CancellationToken cancellationToken)
     {
         L1Result<L1Block?> latest = await _client.GetBlockAsync(BlockTag.Latest, cancellationToken).ConfigureAwait(false);
-        if (latest is L1Result<L1Block?>.Ok { Value.Number: var newest })
+        if (latest is L1Result<L1Block?>.Ok { Value: { Number: var newest } top })
         {
-            if (newest < final)
+            if (newest < final && MayBeAncestor(top, now))
             {
                 return new L1Result<L1HeadChange>.Failed(
                     new L1Failure.Behind(_client.Endpoint, $"at block {newest}, below the final block {final}"));
@@ -127,6 +129,14 @@ public sealed class L1HeadTracker
     }
 
     private bool IsKnown(L1Block block) => At(block.Number)?.Hash == block.Hash;
+
+    /// <summary>Whether a lower block can be on the known chain. If not, that chain was not L1, final or not.</summary>
+    /// <remarks>Below what is remembered only the times tell, and blocks of the future prove nothing.</remarks>
+    private bool MayBeAncestor(L1Block block, DateTimeOffset now) => At(block.Number) is { } known
+        ? known.Hash == block.Hash
+        : _chain is not [var oldest, ..]
+            || (block.Timestamp <= oldest.Timestamp
+                && new ServerHead(oldest.Number, oldest.Timestamp).AgeAt(now) >= -ServerHead.MaxAge);
 
     private L1Result<L1HeadChange>.Ok Replace(List<L1Block> added, bool isComplete)
     {

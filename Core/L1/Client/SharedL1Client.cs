@@ -37,7 +37,8 @@ public sealed class SharedL1Client(L1Client client, TimeSpan freshness, TimeProv
         client.GetKeptBlockAsync(number, cancellationToken);
 
     /// <inheritdoc/>
-    public IReadOnlyList<EndpointStatus> Report(DateTimeOffset chainTime) => client.Report(chainTime);
+    IReadOnlyList<EndpointStatus> IL1Client.Report(DateTimeOffset chainTime) =>
+        ((IL1Client)client).Report(chainTime);
 
     /// <inheritdoc/>
     public Task<L1Result<ulong>> GetChainIdAsync(CancellationToken cancellationToken = default) => client.GetChainIdAsync(cancellationToken);

@@ -137,7 +137,7 @@ public sealed class FailoverJsonRpc : IJsonRpc, IDisposable
     }
 
     /// <inheritdoc/>
-    public IReadOnlyList<EndpointStatus> Report(DateTimeOffset chainTime) => _ranking.Report(chainTime);
+    IReadOnlyList<EndpointStatus> IJsonRpc.Report(DateTimeOffset chainTime) => _ranking.Report(chainTime);
 
     /// <summary>Closes the connections to all servers.</summary>
     public void Dispose()

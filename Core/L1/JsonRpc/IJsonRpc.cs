@@ -31,7 +31,7 @@ public interface IJsonRpc
     /// <summary>How each of the servers is doing. A plain connection keeps no record.</summary>
     /// <param name="chainTime">The time by which the chain's blocks are made.</param>
     /// <returns>The same servers in the same order each time.</returns>
-    IReadOnlyList<EndpointStatus> Report(DateTimeOffset chainTime) => [];
+    internal IReadOnlyList<EndpointStatus> Report(DateTimeOffset chainTime) => [];
 
     /// <summary>Asks each of the other servers once, for a second opinion. A single server has no others.</summary>
     /// <remarks>Of a block only the header may come.</remarks>

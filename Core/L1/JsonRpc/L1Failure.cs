@@ -133,6 +133,17 @@ public abstract record L1Failure
         public override bool IsTransient => true;
     }
 
+    /// <summary>An endpoint is on another chain than one that prevails.</summary>
+    /// <param name="Endpoint">Where.</param>
+    /// <param name="Rival">The endpoint that prevails.</param>
+    /// <param name="Number">A height at which they differ.</param>
+    internal sealed record OnOtherChain(string Endpoint, string Rival, ulong Number) : L1Failure
+    {
+        /// <inheritdoc/>
+        public override string Message => $"L1 endpoint {Endpoint} has another block {Number} than {Rival}. "
+            + "Compare both with a source that you trust, and take the wrong one out of --l1.";
+    }
+
     /// <summary>An endpoint simulates a transaction with blobs as one without.</summary>
     /// <param name="Endpoint">Where.</param>
     public sealed record DropsBlobHashes(string Endpoint) : L1Failure

@@ -15,6 +15,9 @@ internal sealed record RpcQuestion(string Method, JsonArray Parameters, bool Wan
     /// <summary>Whether it asks for the newest header.</summary>
     public bool IsForHead => WantsHeader && $"{Parameters[0]}" == BlockTag.Latest.Text;
 
+    /// <summary>Whether it asks for the newest final header.</summary>
+    public bool IsForFinal => WantsHeader && $"{Parameters[0]}" == BlockTag.Finalized.Text;
+
     /// <summary>Whether it simulates a transaction with blobs.</summary>
     public bool HasBlobHashes => Parameters is [JsonObject call, ..] && call.ContainsKey("blobVersionedHashes");
 

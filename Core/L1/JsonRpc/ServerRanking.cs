@@ -17,10 +17,17 @@ internal sealed class ServerRanking(
     /// <summary>How long a fault lasts before the operator hears of it.</summary>
     private static readonly TimeSpan Lasting = TimeSpan.FromSeconds(10);
 
+    /// <summary>The same for another chain, which a fork at the tip also shows for a moment.</summary>
+    private static readonly TimeSpan LastingFork = TimeSpan.FromSeconds(ServerHead.MaxAge);
+
+    private static readonly JsonElement NoBlock = JsonElement.Parse("null");
+
     private readonly Dictionary<RpcServer, Standing> _standings = servers.ToDictionary(one => one, _ => new Standing());
     private readonly Lock _gate = new();
     private readonly long _start = time.GetTimestamp();
     private ulong? _chainId;
+
+    private ChainVote Vote => field ??= new ChainVote(servers, IsCurrent);
 
     /// <summary>Time since the start. It does not step when the machine's clock is set.</summary>
     private TimeSpan Now => time.GetElapsedTime(_start);
@@ -76,7 +83,10 @@ internal sealed class ServerRanking(
     }
 
     /// <summary>Notes what a server has said.</summary>
-    /// <returns>The same, or a failure in place of a head that is old or of another chain.</returns>
+    /// <returns>
+    /// The same; or a failure in place of a head that is old or of another chain; or no final block in place of one
+    /// that a better server has not reached.
+    /// </returns>
     public L1Result<JsonElement> End(Asking asking, L1Result<JsonElement> result)
     {
         lock (_gate)
@@ -97,6 +107,12 @@ internal sealed class ServerRanking(
             {
                 NoteHead(standing, head, asking);
                 failure = WhyOut(asking.Server);
+            }
+
+            if (isOk && asking.Question.IsForFinal && ServerHead.In(value) is { } final
+                && IsPremature(asking.Server, final))
+            {
+                result = new L1Result<JsonElement>.Ok(NoBlock);
             }
 
             // Whatever its words are, a server that refuses the newest block is of no use. Other refusals may be of
@@ -145,10 +161,7 @@ internal sealed class ServerRanking(
     {
         lock (_gate)
         {
-            TimeSpan since = _standings[one].Comparisons.GetValueOrDefault(other) is { IsSame: false } earlier
-                ? earlier.Since
-                : Now;
-            _standings[one].Comparisons[other] = _standings[other].Comparisons[one] = new(number, isSame, since);
+            Vote.Record(one, other, number, isSame);
         }
     }
 
@@ -170,8 +183,8 @@ internal sealed class ServerRanking(
                         new L1Failure.Behind(server.Name, $"{age:0} s behind the clock, unless L1 itself has stopped"),
                         standing.Late?.Since ?? now)
                     : null;
-                Trouble? lasting = ((Trouble?[])[FindDispute(server), standing.Fault, standing.Unfit, standing.Late])
-                    .FirstOrDefault(trouble => now - trouble?.Since >= Lasting);
+                Trouble? lasting = ((Trouble?[])[standing.Fault, standing.Unfit, standing.Late]).FirstOrDefault(
+                    one => now - one?.Since >= (one?.Failure is L1Failure.OnOtherChain ? LastingFork : Lasting));
                 return new(
                     $"{place} {server.Name}", lasting is null ? null : $"Entry {place} of --l1: {lasting.Failure}");
             }
@@ -206,29 +219,39 @@ internal sealed class ServerRanking(
                 : new L1Failure.Unavailable($"L1 endpoint {server.Name} has not told its chain id.");
         }
 
+        return Vote.FindDefeat(server) ?? FindLag(server);
+    }
+
+    /// <summary>That a server is behind others; null if it is not, or if L1 itself may pause.</summary>
+    private L1Failure.Behind? FindLag(RpcServer server)
+    {
         // A head that moves, however late, is of more use than a server that answers nothing.
         Standing standing = _standings[server];
-        return standing.Leaders.Where(leader => standing.StandsStill || !IsUseless(_standings[leader.Server]))
-            .Select(leader => new L1Failure.Behind(server.Name, $"{leader.Blocks} blocks behind {leader.Server.Name}"))
-            .FirstOrDefault();
+        (RpcServer Server, ulong Blocks)[] leaders =
+        [
+            .. standing.Leaders.Where(leader => Vote.FindDefeat(leader.Server) is null
+                && (standing.StandsStill || !IsUseless(_standings[leader.Server]))),
+        ];
+        return leaders is [var first, ..] && leaders.Length > Peers(server).Count(Confirms)
+            ? new L1Failure.Behind(server.Name, $"{first.Blocks} blocks behind {first.Server.Name}")
+            : null;
+
+        bool Confirms(RpcServer other) => IsCurrent(other) && Vote.Agree(server, other)
+            && standing.Head?.IsLevelWith(_standings[other].Head!.Value) == true;
     }
+
+    /// <summary>Whether a better server that keeps up with the clock is still below a block.</summary>
+    /// <remarks>Finality takes L1 over ten minutes, so a spare server has made such a final block up.</remarks>
+    private bool IsPremature(RpcServer server, ServerHead final) => Peers(server).Any(better =>
+        servers.IndexOf(better) < servers.IndexOf(server) && IsCurrent(better) && Vote.FindDefeat(better) is null
+        && _standings[better].Head!.Value.Number < final.Number);
+
+    private bool IsCurrent(RpcServer server) => _standings[server].Head?.IsCurrentAt(time.GetUtcNow()) == true;
 
     /// <summary>The other servers of its chain id that have shown a head lately.</summary>
     private IEnumerable<RpcServer> Peers(RpcServer server) => servers.Where(other =>
         other != server && other.ChainId is { } id && id == server.ChainId
         && _standings[other] is { Head: not null } its && (Now - its.HeardAt).TotalSeconds <= ServerHead.MaxAge);
-
-    /// <summary>That a server differs from an earlier one in use, for longer than a fork at the tip lasts.</summary>
-    /// <remarks>This only raises an alarm. A vote would let two servers that are stuck exclude a good one.</remarks>
-    private Trouble? FindDispute(RpcServer server) => (
-        from rival in Peers(server)
-        where servers.IndexOf(rival) < servers.IndexOf(server) && WhyOut(rival) is null
-        let found = _standings[server].Comparisons.GetValueOrDefault(rival)
-        where found is { IsSame: false } && (Now - found.Since).TotalSeconds > ServerHead.MaxAge
-        select new Trouble(
-            new L1Failure.Unavailable($"L1 endpoint {server.Name} has another block {found.Number} than {rival.Name}. "
-                + "Compare both with a source that you trust, and take the wrong one out of --l1."),
-            found.Since)).FirstOrDefault();
 
     /// <summary>Whether it has failed for long: with its head, or lately with every other call.</summary>
     private bool IsUseless(Standing standing) => Now - standing.Fault?.Since >= Lasting
@@ -261,13 +284,8 @@ internal sealed class ServerRanking(
 
     private sealed record Trouble(L1Failure Failure, TimeSpan Since);
 
-    private sealed record Comparison(ulong Number, bool IsSame, TimeSpan Since);
-
     private sealed class Standing
     {
-        /// <summary>The last comparison of its chain with that of each other server.</summary>
-        public Dictionary<RpcServer, Comparison> Comparisons { get; } = [];
-
         /// <summary>Why it has lost its place.</summary>
         public Trouble? Fault { get; set; }
 

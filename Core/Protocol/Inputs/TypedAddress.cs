@@ -5,7 +5,7 @@ using Cloud.Protocol.Primitives;
 namespace Cloud.Protocol.Inputs;
 
 /// <summary>Reads addresses that people type or paste, with the checks that wallets make.</summary>
-public static class TypedAddress
+internal static class TypedAddress
 {
     /// <summary>What a mistyped address is, to follow "NAME is".</summary>
     public const string WrongChecksum =

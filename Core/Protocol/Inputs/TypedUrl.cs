@@ -1,7 +1,7 @@
 namespace Cloud.Protocol.Inputs;
 
 /// <summary>URLs of servers as people type them, in options, variables and files.</summary>
-public static class TypedUrl
+internal static class TypedUrl
 {
     /// <summary>What to say where <see cref="Http"/> finds none.</summary>
     public const string HttpRule = "an http or https address such as http://127.0.0.1:8545";

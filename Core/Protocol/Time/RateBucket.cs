@@ -3,7 +3,7 @@ namespace Cloud.Protocol.Time;
 /// <summary>A token bucket that starts full. Its holder has the clock and the lock.</summary>
 /// <param name="PerSecond">The tokens that come back each second.</param>
 /// <param name="Capacity">The most tokens that it holds.</param>
-public readonly record struct RateBucket(double PerSecond, double Capacity)
+internal readonly record struct RateBucket(double PerSecond, double Capacity)
 {
     private double Tokens { get; init; } = Capacity;
 

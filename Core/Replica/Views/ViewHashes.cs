@@ -6,7 +6,7 @@ namespace Cloud.Replica.Views;
 
 /// <summary>The hashes for BLOCKHASH in calls, traces and trials on a view. One serves one request.</summary>
 /// <param name="view">The chain.</param>
-public sealed class ViewHashes(ReplicaView view) : IBlockHashes
+internal sealed class ViewHashes(ReplicaView view) : IBlockHashes
 {
     // BLOCKHASH costs 20 gas, which does not pay for a read of the disk each time.
     private ConcurrentDictionary<ulong, Hash256>? _stored;

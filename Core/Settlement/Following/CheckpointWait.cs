@@ -5,7 +5,7 @@ namespace Cloud.Settlement.Following;
 /// <summary>The alarm of a node that needs a checkpoint from L1 and cannot read it. Not thread-safe.</summary>
 /// <param name="alarms">The node's alarms; null for none.</param>
 /// <param name="subject">Which part of the node waits.</param>
-public sealed class CheckpointWait(AlarmRegistry? alarms, string subject)
+internal sealed class CheckpointWait(AlarmRegistry? alarms, string subject)
 {
     private (ulong Number, DateTimeOffset Since)? _waiting;
 

@@ -288,6 +288,12 @@ public sealed class Follower
 
     private void Take(WatchStep step, List<FollowerEvent> events)
     {
+        // A false chain's final block must not make the blocks that replace it final.
+        if (step is WatchStep.Reorged { Ancestor.Number: var ancestor } && _final?.Number > ancestor)
+        {
+            _final = null;
+        }
+
         switch (step)
         {
             case WatchStep.Reorged { State.Pending.Number: 0 } reorged when reorged.Ancestor.Hash.IsZero:

@@ -50,7 +50,7 @@ public sealed class RollupL1 : IL1, IDisposable
     {
         ArgumentNullException.ThrowIfNull(options);
         _folder = options.Folder ?? Directory.CreateTempSubdirectory("preconf-watcher").FullName;
-        _watcher = StoredWatcher.Open(_folder, client, options.Watcher);
+        _watcher = StoredWatcher.Open(_folder, client, options.Watcher with { Time = time });
         if (options.StartsWithoutL1)
         {
             _watcher.RecallView();

@@ -10,7 +10,7 @@ namespace Cloud.Settlement.Slashing;
 /// <param name="Validator">Whose.</param>
 /// <param name="Block">The L1 block.</param>
 /// <param name="Transaction">The L1 transaction. That of a slashing holds the evidence.</param>
-public sealed record StakeEvent(StakeEventKind Kind, Address Validator, L1BlockRef Block, Hash256 Transaction)
+internal sealed record StakeEvent(StakeEventKind Kind, Address Validator, L1BlockRef Block, Hash256 Transaction)
 {
     private static readonly Dictionary<Hash256, StakeEventKind> SeatTopics = new()
     {

@@ -1,7 +1,7 @@
 namespace Cloud.Settlement.Slashing;
 
 /// <summary>What L1 has done to a validator's stake or seat.</summary>
-public enum StakeEventKind
+internal enum StakeEventKind
 {
     /// <summary>Slashed for two signatures that contradict each other.</summary>
     Equivocation,

@@ -8,7 +8,7 @@ namespace Cloud.Settlement.Slashing;
 /// <summary>The last week's changes to stakes and seats, from the watcher's store. One writer, many readers.</summary>
 /// <param name="watcher">Has the contract's events, also those from before a restart.</param>
 /// <param name="l1Slot">L1's block time.</param>
-public sealed class StakeLog(StoredWatcher watcher, TimeSpan l1Slot)
+internal sealed class StakeLog(StoredWatcher watcher, TimeSpan l1Slot)
 {
     // The watcher waits for each read.
     private const ulong BlocksPerRead = 1024;
@@ -35,7 +35,9 @@ public sealed class StakeLog(StoredWatcher watcher, TimeSpan l1Slot)
 
         ulong head = view.Head.Number;
         ulong oldest = head - Math.Min(head, _keptBlocks);
-        ulong from = Math.Max(oldest, Math.Min(_next, head));
+
+        // The final block goes back when the node leaves a false chain.
+        ulong from = Math.Max(oldest, Math.Min(Math.Min(_next, view.FinalizedNumber + 1), head));
         List<StakeEvent> events = [.. _recent.Where(one => one.Block.Number >= oldest && one.Block.Number < from)];
         for (ulong first = from; first <= head; first += BlocksPerRead)
         {

@@ -327,8 +327,8 @@ public sealed class RollupWatcher : IWatchSteps
         // of its memory for a reorganisation. Reading everything again would look like one back to the deployment.
         // The first piece after a restart is one block, which leaves all of it for a reorganisation across the stop.
         ulong highest = Position!.Value.Number + (_isResuming ? 1 : (ulong)Math.Max(1, _options.ReorgDepth * 3 / 4));
-        if (!(await tracker.PollAsync(Finalized?.Number ?? 0, highest, cancellationToken).ConfigureAwait(false))
-            .TryGet(out L1HeadChange? change, out L1Failure? failure))
+        if (!(await tracker.PollAsync(Finalized?.Number ?? 0, highest, _options.Time.GetUtcNow(), cancellationToken)
+            .ConfigureAwait(false)).TryGet(out L1HeadChange? change, out L1Failure? failure))
         {
             return failure;
         }
@@ -352,6 +352,9 @@ public sealed class RollupWatcher : IWatchSteps
         {
             _blocks.RemoveRange(keep, _blocks.Count - keep);
             steps.Add(new WatchStep.Reorged(Position!.Value, State));
+
+            // Only an endpoint's word has made it final, and the blocks that replace it are not.
+            Finalized = Finalized?.Number > Position.Value.Number ? null : Finalized;
         }
 
         failure = await AddAsync(tracker, head, steps, cancellationToken).ConfigureAwait(false);
@@ -501,6 +504,7 @@ public sealed class RollupWatcher : IWatchSteps
         _base = RollupState.Genesis(_options.GenesisHash);
         _baseBlock = null;
         Origin = null;
+        Finalized = null;
         _finalityAskedAt = null;
         _next = _options.DeploymentBlock;
     }

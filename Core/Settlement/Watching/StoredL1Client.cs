@@ -84,7 +84,7 @@ internal sealed class StoredL1Client(IL1Client l1, StoredWatcher watcher) : IL1C
     public Task<L1Result<L1Block?>> GetKeptBlockAsync(ulong number, CancellationToken cancellationToken = default) =>
         l1.GetKeptBlockAsync(number, cancellationToken);
 
-    public IReadOnlyList<EndpointStatus> Report(DateTimeOffset chainTime) => l1.Report(chainTime);
+    IReadOnlyList<EndpointStatus> IL1Client.Report(DateTimeOffset chainTime) => l1.Report(chainTime);
 
     public Task<L1Result<ulong>> GetChainIdAsync(CancellationToken cancellationToken = default) =>
         l1.GetChainIdAsync(cancellationToken);

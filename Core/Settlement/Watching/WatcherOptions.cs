@@ -29,6 +29,9 @@ public sealed record WatcherOptions
     /// <summary>Blocks with events between two stored snapshots of the contract's state, from 1.</summary>
     internal ulong SnapshotInterval { get; init; } = 256;
 
+    /// <summary>The clock by which L1's blocks are made.</summary>
+    internal TimeProvider Time { get; init; } = TimeProvider.System;
+
     /// <summary>Height of the block at which a watcher begins that has read nothing.</summary>
     internal ulong StartBlock => Math.Max(DeploymentBlock, FirstBlock ?? 0);
 

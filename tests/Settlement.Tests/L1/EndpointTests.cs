@@ -19,7 +19,7 @@ public sealed class EndpointTests(Anvil anvil) : IAsyncLifetime
     private L1Front _first = null!;
     private L1Front _second = null!;
     private FailoverJsonRpc _rpc = null!;
-    private L1Client _client = null!;
+    private IL1Client _client = null!;
 
     private static CancellationToken Cancel => TestContext.Current.CancellationToken;
 
