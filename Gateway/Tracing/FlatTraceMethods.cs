@@ -47,6 +47,11 @@ internal sealed class FlatTraceMethods(ChainReader chain, CallGate gate, RpcOpti
         return new(pruned);
     }
 
+    /// <summary>The error for a range from block 0 whose start is pruned. The genesis block itself stays.</summary>
+    private static RpcError? FindPrunedStart(ReplicaView view, ulong to) => to == 0
+        ? null
+        : PrunedErrors.OfBlock(view, 1) ?? (view.OldestState > 0 ? PrunedErrors.OfState(view, 0) : null);
+
     private ValueTask<RpcError?> OfTransactionAsync(RpcCall call, ReplayParts? parts) => WithTransactionAsync(
         call, (replay, block, index) => Trace(call, replay, block, index, parts));
 
@@ -98,7 +103,7 @@ internal sealed class FlatTraceMethods(ChainReader chain, CallGate gate, RpcOpti
             : replay.Run(
                 block,
                 only,
-                () => new ReplayTracer(parts, budget),
+                () => new ReplayTracer(parts with { HasCode = only is not null }, budget),
                 (tracer, subject) => tracer.Write(call.Result, subject));
         if (isArray)
         {
@@ -173,7 +178,7 @@ internal sealed class FlatTraceMethods(ChainReader chain, CallGate gate, RpcOpti
         }
 
         ReplicaView view = call.Chain.View;
-        BlockReference first = filter.From ?? BlockReference.Latest;
+        BlockReference first = filter.From ?? new BlockReference.ByNumber(0);
         if (ChainReader.NumberOf(view, first) is not { } from || from > view.Latest.Number)
         {
             return new(UnknownBlock.Of(view, first));
@@ -184,18 +189,22 @@ internal sealed class FlatTraceMethods(ChainReader chain, CallGate gate, RpcOpti
             return new(UnknownBlock.Of(view, filter.To));
         }
 
-        // reth starts at block 0, and refuses a range that is too long or pruned. Released clients get latest then.
-        if (filter.From is null && to < options.MaxTraceBlocks && view is { Oldest: 0, OldestState: 0 })
+        if (from > to)
         {
-            from = 0;
+            return new(RpcError.InvalidParams("invalid block range params: fromBlock is above toBlock"));
         }
 
-        return from > to ? new(RpcError.InvalidParams("invalid block range params: fromBlock is above toBlock"))
-            : to - from >= options.MaxTraceBlocks
-                ? new(RpcError.Limit($"query exceeds max block range {options.MaxTraceBlocks} (MaxTraceBlocks)"))
-            : gate.RunAsync(
-                execution => Filter(call, view, execution, filter, from, to),
-                call.Cancellation);
+        RpcError? refusal = to - from >= options.MaxTraceBlocks
+            ? RpcError.Limit($"query exceeds max block range {options.MaxTraceBlocks} (MaxTraceBlocks)")
+            : null;
+        if (filter.From is null && (FindPrunedStart(view, to) ?? refusal) is { } cause)
+        {
+            refusal = cause with { Message = $"{cause.Message}; give fromBlock, which is 0 by default" };
+        }
+
+        return refusal is not null
+            ? new(refusal)
+            : gate.RunAsync(execution => Filter(call, view, execution, filter, from, to), call.Cancellation);
     }
 
     private RpcError? Filter(

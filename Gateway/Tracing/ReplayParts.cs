@@ -12,6 +12,9 @@ internal sealed record ReplayParts(bool Trace, bool StateDiff, bool VmTrace)
     /// <summary>What an argument must be.</summary>
     public const string Rule = "an array of trace, stateDiff and vmTrace is expected";
 
+    /// <summary>Whether the instructions come with their code. As in reth, a block's replays have none.</summary>
+    public bool HasCode { get; init; } = true;
+
     /// <summary>Reads a list of trace types; null if it breaks the <see cref="Rule"/>.</summary>
     public static ReplayParts? Read(JsonElement types)
     {

@@ -11,7 +11,7 @@ namespace Cloud.Gateway.Tracing;
 internal sealed class ReplayTracer(ReplayParts parts, TraceBudget budget) : TraceRecorder
 {
     private readonly FlatCallTracer _calls = new(TraceRequest.Parity, budget);
-    private readonly VmTracer? _steps = parts.VmTrace ? new VmTracer(budget) : null;
+    private readonly VmTracer? _steps = parts.VmTrace ? new VmTracer(budget, parts.HasCode) : null;
 
     /// <inheritdoc/>
     public override bool WantsSteps => _steps is not null;

@@ -27,7 +27,14 @@ internal static class StateDiffJson
             writer.WritePropertyName("balance"u8);
             WriteDiff(writer, before?.Balance, after?.Balance, balance => writer.WriteQuantity(in balance));
             writer.WritePropertyName("code"u8);
-            WriteDiff(writer, before?.CodeHash, after?.CodeHash, hash => writer.WriteHex(subject.CodeOf(in hash).Span));
+
+            // For reth the code of a new contract has changed, also if it is empty.
+            WriteDiff(
+                writer,
+                before?.CodeHash,
+                after?.CodeHash,
+                hash => writer.WriteHex(subject.CodeOf(in hash).Span),
+                isChanged: created.Contains(address) && change.After is not null);
             writer.WritePropertyName("nonce"u8);
             WriteDiff(writer, before?.Nonce, after?.Nonce, nonce => writer.WriteQuantity(nonce));
             writer.WriteStartObject("storage"u8);
@@ -49,10 +56,11 @@ internal static class StateDiffJson
     }
 
     /// <summary>Null stands for an account that does not exist.</summary>
-    private static void WriteDiff<T>(Utf8JsonWriter writer, T? before, T? after, Action<T> write)
+    private static void WriteDiff<T>(
+        Utf8JsonWriter writer, T? before, T? after, Action<T> write, bool isChanged = false)
         where T : struct
     {
-        if (Nullable.Equals(before, after))
+        if (!isChanged && Nullable.Equals(before, after))
         {
             writer.WriteStringValue("="u8);
             return;

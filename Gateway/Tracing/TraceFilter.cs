@@ -1,4 +1,5 @@
 using System.Text.Json;
+using Cloud.Execution.Evm;
 using Cloud.Gateway.JsonRpc;
 using Cloud.Protocol.Primitives;
 
@@ -49,7 +50,7 @@ internal sealed class TraceFilter
     public bool Accept(CallNode call)
     {
         bool isFrom = _senders.Contains(call.From);
-        bool isTo = _receivers.Contains(call.To) && !(call.IsCreation && call.HasFailed);
+        bool isTo = _receivers.Contains(call.To) && !(call.IsCreation && call.Halt != HaltReason.None);
         bool matches = ((isFrom || _senders.Count == 0) && (isTo || _receivers.Count == 0))
             || (_isUnion && (isFrom || isTo));
         if (!matches || IsFull)

@@ -12,7 +12,8 @@ namespace Cloud.Gateway.Tracing;
 /// memory before an instruction, and <c>store</c> is always null.
 /// </remarks>
 /// <param name="budget">What may be recorded.</param>
-internal sealed class VmTracer(TraceBudget budget) : TraceRecorder
+/// <param name="hasCode">Whether each call shows its code.</param>
+internal sealed class VmTracer(TraceBudget budget, bool hasCode) : TraceRecorder
 {
     // About what an instruction and a word of the stack take in the answer.
     private const int StepBytes = 130;
@@ -92,11 +93,11 @@ internal sealed class VmTracer(TraceBudget budget) : TraceRecorder
     private static UInt256[] TopOf(ReadOnlySpan<UInt256> stack, int count) =>
         stack[Math.Max(0, stack.Length - count)..].ToArray();
 
-    private static void Write(Utf8JsonWriter writer, TraceSubject subject, Call call)
+    private void Write(Utf8JsonWriter writer, TraceSubject subject, Call call)
     {
         writer.WriteStartObject();
         bool exists = subject.Before.TryGetAccount(call.Code, out Account account);
-        writer.WriteHex("code"u8, exists ? subject.CodeOf(account.CodeHash).Span : default);
+        writer.WriteHex("code"u8, exists && hasCode ? subject.CodeOf(account.CodeHash).Span : default);
         writer.WriteStartArray("ops"u8);
 
         // Code that stops at once looks like no code.

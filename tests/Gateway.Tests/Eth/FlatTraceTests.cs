@@ -297,7 +297,7 @@ public sealed class FlatTraceTests
     }
 
     [Fact]
-    public async Task What_is_unknown_and_a_filter_without_a_start_are_as_in_reth_unless_that_would_fail_anew()
+    public async Task A_filter_without_a_start_begins_at_block_0_and_what_is_unknown_is_null_or_not_found()
     {
         await using TestChain chain = await TestChain.StartAsync(
             configure: builder => builder.Configuration["Gateway:Rpc:MaxTraceBlocks"] = "3");
@@ -311,8 +311,9 @@ public sealed class FlatTraceTests
         await chain.SendAsync(chain.Transfer(0, 2));
         await chain.SealAsync();
         Assert.Equal(2, (await chain.ResultAsync("trace_filter", new { toBlock = "0x2" })).GetArrayLength());
-        JsonElement only = Assert.Single((await chain.ResultAsync("trace_filter", new { })).EnumerateArray());
-        Assert.Equal(3, only.GetProperty("blockNumber").GetInt32());
+        Assert.Equal(
+            (-32005, "query exceeds max block range 3 (MaxTraceBlocks); give fromBlock, which is 0 by default", null),
+            await chain.ErrorAsync("trace_filter", new { }));
         string hash = $"0x{7:x64}";
         foreach (object[] request in (object[][])
         [
@@ -330,6 +331,51 @@ public sealed class FlatTraceTests
         Assert.Equal(missing, await chain.ErrorAsync("trace_filter", new { toBlock = "0x9" }));
         Assert.Equal(missing, await chain.ErrorAsync("trace_call", new { }, Calls, "0x9"));
         Assert.Equal(missing, await chain.ErrorAsync("trace_blockOpcodeGas", "0x9"));
+    }
+
+    [Fact]
+    public async Task A_replay_names_its_transaction_and_only_that_of_a_block_leaves_out_the_code()
+    {
+        await using TestChain chain = await TestChain.StartAsync();
+        Address called = await chain.DeployAsync("6001", 0, 0);
+        await chain.SealAsync();
+        string hash = $"{await chain.SendAsync(chain.Transfer(1, 0, called, 0, 50_000))}";
+        await chain.SealAsync();
+        Assert.Equal((hash, "0x6001"), Read(await chain.ResultAsync("trace_replayTransaction", hash, Instructions)));
+        Assert.Equal(
+            (hash, "0x"), Read((await chain.ResultAsync("trace_replayBlockTransactions", "0x2", Instructions))[0]));
+
+        static (string?, string?) Read(JsonElement replay) => (
+            replay.GetProperty("transactionHash").GetString(),
+            replay.GetProperty("vmTrace").GetProperty("code").GetString());
+    }
+
+    [Theory]
+    [InlineData("5f5ffd", 1)]
+    [InlineData("fe", 0)]
+    public async Task A_filter_finds_a_creation_by_its_address_if_it_reverts_but_not_if_it_halts(string code, int found)
+    {
+        await using TestChain chain = await TestChain.StartAsync();
+        await chain.SendAsync(chain.Transfer(0, 0, null, 0, 99_000, Convert.FromHexString(code), creates: true));
+        await chain.SealAsync();
+        string[] toAddress = [$"{Execution.Evm.VirtualMachine.ContractAddress(chain.User(0), 0)}"];
+        Assert.Equal(found, (await chain.ResultAsync("trace_filter", new { toAddress })).GetArrayLength());
+    }
+
+    /// <summary>The second contract destroys itself at once, and reth leaves it out.</summary>
+    [Theory]
+    [InlineData("00", "code", """{"*":{"from":"0x","to":"0x"}}""")]
+    [InlineData("33ff", "balance", """{"*":{"from":"0x7","to":"0x0"}}""")]
+    public async Task A_state_diff_shows_a_creation_at_an_address_with_ether(string code, string field, string diff)
+    {
+        await using TestChain chain = await TestChain.StartAsync();
+        Address created = Execution.Evm.VirtualMachine.ContractAddress(chain.User(0), 1);
+        await chain.SendAsync(chain.Transfer(0, 0, created, value: 7));
+        Hash256 hash =
+            await chain.SendAsync(chain.Transfer(0, 1, null, 0, 99_000, Convert.FromHexString(code), creates: true));
+        await chain.SealAsync();
+        JsonElement replayed = await chain.ResultAsync("trace_replayTransaction", $"{hash}", (string[])["stateDiff"]);
+        Assert.Equal(diff, replayed.GetProperty("stateDiff").GetProperty($"{created}").GetProperty(field).GetRawText());
     }
 
     [Fact]

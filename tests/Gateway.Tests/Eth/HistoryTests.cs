@@ -99,6 +99,9 @@ public sealed class HistoryTests
                 (request[0], Pruned), (request[0], (await chain.ErrorAsync((string)request[0], request[1..])).Code));
         }
 
+        (int code, string message, _) = await chain.ErrorAsync("trace_filter", new { });
+        Assert.Equal(Pruned, code);
+        Assert.EndsWith("give fromBlock, which is 0 by default", message, StringComparison.Ordinal);
         await chain.GetAsync($"/api/v1/transactions/{logged}/withdrawals", HttpStatusCode.Gone);
 
         JsonElement genesis = await chain.ResultAsync("eth_getBlockByNumber", "0x0", true);
