@@ -30,6 +30,12 @@ public sealed class Conditions : IEquatable<Conditions>
     /// <summary>Tells a new submission from a rebroadcast of one that has failed: when it was made, in ticks.</summary>
     public ulong Stamp { get; init; }
 
+    /// <summary>Whether anybody has also sent the transaction without conditions. It is plain once they end.</summary>
+    /// <remarks>
+    /// This is the last stamp, so it goes wherever conditions go: journal, peers and the next host. No copy is newer.
+    /// </remarks>
+    public bool HasPlainCopy => Stamp == ulong.MaxValue;
+
     /// <summary>The first block number.</summary>
     public ulong MinBlock { get; init; }
 
@@ -116,6 +122,20 @@ public sealed class Conditions : IEquatable<Conditions>
     internal bool IsCopyOf(Conditions? other) =>
         other is { Bundle.IsEmpty: false, Known.IsEmpty: true } && Known.IsEmpty
         && PaysCoinbase == other.PaysCoinbase && Bundle.SequenceEqual(other.Bundle);
+
+    /// <summary>The same conditions with <see cref="HasPlainCopy"/>.</summary>
+    internal Conditions WithPlainCopy() => new()
+    {
+        Stamp = ulong.MaxValue,
+        MinBlock = MinBlock,
+        MaxBlock = MaxBlock,
+        MinTimestamp = MinTimestamp,
+        MaxTimestamp = MaxTimestamp,
+        OtherRanges = OtherRanges,
+        PaysCoinbase = PaysCoinbase,
+        Known = Known,
+        Bundle = Bundle,
+    };
 
     /// <summary>Adds the ranges of a copy. The order in which copies come does not matter.</summary>
     /// <param name="copy">The same bundle.</param>

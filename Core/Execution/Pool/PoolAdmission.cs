@@ -1,3 +1,4 @@
+using Cloud.Execution.Inclusion;
 using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Transactions;
 
@@ -22,7 +23,11 @@ public abstract record PoolAdmission
         public bool IsCopy { get; init; }
     }
 
-    /// <summary>The pool does not take it; nothing has changed.</summary>
+    /// <summary>The pool does not take it. It may have noted a plain copy; nothing else has changed.</summary>
     /// <param name="Reason">Why.</param>
-    public sealed record Refused(PoolRefusal Reason) : PoolAdmission;
+    public sealed record Refused(PoolRefusal Reason) : PoolAdmission
+    {
+        /// <summary>For a plain copy of a transaction with conditions: that one, and its terms now.</summary>
+        public (Added Waiting, InclusionTerms Terms)? PlainCopyOf { get; init; }
+    }
 }

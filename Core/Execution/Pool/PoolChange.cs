@@ -1,4 +1,3 @@
-using Cloud.Execution.Inclusion;
 using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Transactions;
 
@@ -10,6 +9,6 @@ namespace Cloud.Execution.Pool;
 /// <param name="Status">Where it is now.</param>
 public readonly record struct PoolChange(Hash256 Hash, Address Sender, PoolStatus Status)
 {
-    /// <summary>If its conditions got it dropped: the copy without them that was turned away, if any.</summary>
-    public (Transaction Transaction, InclusionTerms Terms)? PlainCopy { get; init; }
+    /// <summary>The transaction, if it was dropped with conditions and was also sent without them.</summary>
+    public Transaction? PlainCopy { get; init; }
 }

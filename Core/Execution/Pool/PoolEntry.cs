@@ -39,12 +39,6 @@ internal sealed class PoolEntry(Transaction transaction, Address sender, in UInt
     /// <summary>Where its conditions come from.</summary>
     public TermsOrigin Origin { get; set; }
 
-    /// <summary>The terms with which anybody has sent it without its conditions; null if nobody has.</summary>
-    public InclusionTerms? PlainTerms { get; set; }
-
-    /// <summary>Whether a trusted peer has it without its conditions.</summary>
-    public bool IsPlainElsewhere { get; set; }
-
     /// <summary>Whose <see cref="FailureBudget"/> it uses: its sender's, or its sponsor's if it lacks funds.</summary>
     public Address Payer { get; set; } = sender;
 

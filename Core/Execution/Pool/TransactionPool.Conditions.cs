@@ -93,23 +93,15 @@ public sealed partial class TransactionPool
     }
 
     /// <summary>Takes a stranger's conditions off a waiting transaction, for a trusted peer's plain copy.</summary>
-    /// <remarks>
-    /// Other conditions stay, since nobody can tell who has copied whom: the sender may have sent either. But they get
-    /// no more time, so a plain transaction is held up for one <see cref="Conditions.Lifetime"/> at most.
-    /// </remarks>
+    /// <remarks>Other conditions stay, since nobody can tell who has copied whom.</remarks>
     /// <returns>Its new admission; null if nothing has changed.</returns>
     public PoolAdmission.Added? LiftConditions(in Hash256 hash, Hash256? anchor)
     {
         lock (_gate)
         {
-            if (_byHash.GetValueOrDefault(hash) is not { Conditions: not null, Flashblock: null } entry)
+            if (_byHash.GetValueOrDefault(hash)
+                is not { Conditions: not null, Flashblock: null, Origin: TermsOrigin.Stranger } entry)
             {
-                return null;
-            }
-
-            if (entry.Origin != TermsOrigin.Stranger)
-            {
-                entry.IsPlainElsewhere = true;
                 return null;
             }
 

@@ -86,12 +86,12 @@ public sealed partial class TransactionPool
 
     private void Remember(in Hash256 hash, in Address sender, PoolStatus status, PoolEntry? dropped = null)
     {
-        // A full pool evicts what has conditions first.
+        // Anybody can get conditions dropped, in many ways. Only the sender can replace a transaction.
         PoolChange change = new(hash, sender, status)
         {
-            PlainCopy = dropped is { Conditions: not null, PlainTerms: { } terms }
-                && status is PoolStatus.Dropped { Reason: DropReason.ConditionFailed or DropReason.Evicted }
-                    ? (dropped.Transaction, terms)
+            PlainCopy = dropped is { Conditions.HasPlainCopy: true }
+                && status is PoolStatus.Dropped { Reason: not DropReason.Replaced }
+                    ? dropped.Transaction
                     : null,
         };
         Tell(in change);

@@ -17,6 +17,7 @@ internal sealed class SubmittedTransaction(
     : TaskCompletionSource<SubmitOutcome>(TaskCreationOptions.RunContinuationsAsynchronously), ITurnInput
 {
     private PoolAdmission.Added? _added;
+    private (PoolAdmission.Added Waiting, InclusionTerms Terms)? _plainCopyOf;
     private SubmitOutcome? _outcome;
 
     /// <summary>Where its conditions come from.</summary>
@@ -39,12 +40,13 @@ internal sealed class SubmittedTransaction(
     internal void Follow(PoolAdmission admission)
     {
         _added = admission as PoolAdmission.Added;
-        if (admission is PoolAdmission.Refused { Reason: var reason })
+        if (admission is PoolAdmission.Refused { Reason: var reason } refused)
         {
+            _plainCopyOf = refused.PlainCopyOf;
             _outcome = new SubmitOutcome.Refused(reason);
 
             // Who hears that it is known relies on it, and the first one of it may still wait for the disk: a turn later it is there.
-            if (!isOwn || reason is not PoolRefusal.AlreadyKnown)
+            if (_plainCopyOf is null && (!isOwn || reason is not PoolRefusal.AlreadyKnown))
             {
                 Complete();
                 return;
@@ -59,7 +61,15 @@ internal sealed class SubmittedTransaction(
     }
 
     /// <inheritdoc/>
-    public void Handle(DateTimeOffset now) => _outcome ??= ingress.HandleSubmission(_added!, terms, isOwn, now);
+    public void Handle(DateTimeOffset now)
+    {
+        if (_plainCopyOf is var (waiting, held))
+        {
+            ingress.HandlePlainCopy(waiting, held, now);
+        }
+
+        _outcome ??= ingress.HandleSubmission(_added!, terms, isOwn, now);
+    }
 
     /// <inheritdoc/>
     public void Complete() => TrySetResult(_outcome!);

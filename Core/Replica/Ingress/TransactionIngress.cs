@@ -186,14 +186,14 @@ internal sealed class TransactionIngress(
         {
             turns.Tell(now =>
             {
-                foreach (PoolChange change in dropped)
+                // By nonce, because the mempool holds few transactions that wait for an earlier one.
+                foreach (PoolChange change in dropped.OrderBy(static change => change.PlainCopy?.Nonce))
                 {
                     // Anybody could send it plainly now, so its conditions lose nothing if the node does it.
-                    if (change.PlainCopy is var (transaction, terms)
-                        && (terms.Anchor is not { } anchor || view.Value.FindAnchor(in anchor) is not null)
-                        && pool.Add(transaction, terms) is PoolAdmission.Added added)
+                    // It gets no anchor: the copy's could be a stranger's, chosen to be too old by now.
+                    if (change.PlainCopy is { } transaction && pool.Add(transaction) is PoolAdmission.Added added)
                     {
-                        _ = HandleSubmission(added, terms, isOwn: true, now);
+                        _ = HandleSubmission(added, default, isOwn: true, now);
                     }
 
                     Drop(change.Hash, ((PoolStatus.Dropped)change.Status).Reason.Message, now);
@@ -209,7 +209,7 @@ internal sealed class TransactionIngress(
         Hash256 hash = added.Transaction.Hash;
 
         // The newest record counts, so it has the ranges of all copies of a bundle, whichever turn comes last.
-        if (terms.Conditions is not null && pool.TermsOf(in hash) is { Conditions: not null } joined)
+        if (terms.Conditions is not null && pool.TermsOf(in hash) is { } joined)
         {
             terms = joined;
         }
@@ -227,6 +227,16 @@ internal sealed class TransactionIngress(
         }
 
         return new SubmitOutcome.Accepted(hash, added.IsPending);
+    }
+
+    /// <summary>Journals, once, that a transaction with conditions has a plain copy. Called in turns only.</summary>
+    /// <remarks>It counts as this node's own, so the peers are told, whatever conditions they have for it.</remarks>
+    internal void HandlePlainCopy(PoolAdmission.Added waiting, InclusionTerms terms, DateTimeOffset now)
+    {
+        if (book.Find(waiting.Transaction.Hash).Conditions is not { HasPlainCopy: true })
+        {
+            _ = HandleSubmission(waiting, terms, isOwn: true, now);
+        }
     }
 
     /// <summary>Journals a transaction that the mempool evicted. Called in turns only.</summary>

@@ -1,6 +1,8 @@
 using Cloud.Execution.Inclusion;
+using Cloud.Execution.Pool;
 using Cloud.Protocol.Crypto;
 using Cloud.Protocol.Primitives;
+using Cloud.Protocol.Time;
 using Cloud.Replica.Node;
 using Cloud.Replica.Statuses;
 using Cloud.Simulation.Peering;
@@ -61,6 +63,43 @@ public sealed class BundleScenarios
             await pipeline.UntilSlot(2, TimeSpan.FromSeconds(3));
             Assert.All(pipeline.Replicas.Values, node => Assert.Equal(
                 [0, 1], members.Select(member => node.View.FindTransaction(member.Hash)?.Index ?? -1)));
+        },
+        isFollower ? Installations.Of(new PeerLayout { Installations = [0, 1], Members = 1 }) : new PipelineSetup());
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void A_plain_transaction_gets_past_a_bundle_that_is_renewed_everywhere(bool isFollower) => PipelineTest.Run(
+        async pipeline =>
+        {
+            await pipeline.UntilSlot(1, TimeSpan.FromSeconds(0.5));
+            Bytes raw = SimulatedPipeline.Transfer(pipeline.Genesis.Chain.ChainId, 0, 0);
+            Hash256 hash = Keccak256.Hash(raw.Span);
+            await WrapAsync(1);
+            await pipeline.UntilSlot(2, TimeSpan.FromSeconds(0.5));
+            Assert.Equal(
+                new SubmitOutcome.Refused(new PoolRefusal.AlreadyKnown()),
+                await pipeline.Replica(1).SubmitAsync(raw.Memory));
+
+            // The conditions' time, and two slots for the block.
+            ConsensusTimetable slots = pipeline.Replica(1).Timetable.Consensus;
+            ulong last = slots.BuildingSlotAt(slots.FrameStart(1) + Conditions.Lifetime)!.Value + 2;
+            for (ulong slot = 3; slot <= last; slot++)
+            {
+                await WrapAsync(slot);
+                await pipeline.UntilSlot(slot, TimeSpan.FromSeconds(0.5));
+            }
+
+            Assert.All(pipeline.Replicas.Values, node => Assert.NotNull(node.View.FindTransaction(hash)));
+
+            async Task WrapAsync(ulong copy)
+            {
+                Conditions far = new() { Stamp = copy, MinBlock = 1_000 + copy, Bundle = [new(hash, false)] };
+                foreach (ReplicaNode node in pipeline.Replicas.Values)
+                {
+                    await node.SubmitAsync([raw], far);
+                }
+            }
         },
         isFollower ? Installations.Of(new PeerLayout { Installations = [0, 1], Members = 1 }) : new PipelineSetup());
 }
