@@ -54,7 +54,7 @@ public sealed class L1HeadTracker
         PollAsync(0, ulong.MaxValue, DateTimeOffset.MaxValue, cancellationToken);
 
     /// <summary>Looks at the chain up to a height, so that a gap of any length can be closed piece by piece.</summary>
-    /// <param name="final">Height of a final block. An ancestor of it is the head of a node that is syncing.</param>
+    /// <param name="final">Height of a final block. Only a current head of another chain may be below it.</param>
     /// <param name="highest">The height.</param>
     /// <param name="now">The time by which L1's blocks are made.</param>
     /// <param name="cancellationToken">Ends the wait.</param>
@@ -64,7 +64,7 @@ public sealed class L1HeadTracker
         L1Result<L1Block?> latest = await _client.GetBlockAsync(BlockTag.Latest, cancellationToken).ConfigureAwait(false);
         if (latest is L1Result<L1Block?>.Ok { Value: { Number: var newest } top })
         {
-            if (newest < final && MayBeAncestor(top, now))
+            if (newest < final && (Math.Abs(AgeOf(top, now)) > ServerHead.MaxAge || MayBeAncestor(top, now)))
             {
                 return new L1Result<L1HeadChange>.Failed(
                     new L1Failure.Behind(_client.Endpoint, $"at block {newest}, below the final block {final}"));
@@ -128,6 +128,9 @@ public sealed class L1HeadTracker
         return new L1Result<L1HeadChange>.Ok(new L1HeadChange(removed, [.. added]));
     }
 
+    private static double AgeOf(L1Block block, DateTimeOffset now) =>
+        new ServerHead(block.Number, block.Timestamp).AgeAt(now);
+
     private bool IsKnown(L1Block block) => At(block.Number)?.Hash == block.Hash;
 
     /// <summary>Whether a lower block can be on the known chain. If not, that chain was not L1, final or not.</summary>
@@ -135,8 +138,7 @@ public sealed class L1HeadTracker
     private bool MayBeAncestor(L1Block block, DateTimeOffset now) => At(block.Number) is { } known
         ? known.Hash == block.Hash
         : _chain is not [var oldest, ..]
-            || (block.Timestamp <= oldest.Timestamp
-                && new ServerHead(oldest.Number, oldest.Timestamp).AgeAt(now) >= -ServerHead.MaxAge);
+            || (block.Timestamp <= oldest.Timestamp && AgeOf(oldest, now) >= -ServerHead.MaxAge);
 
     private L1Result<L1HeadChange>.Ok Replace(List<L1Block> added, bool isComplete)
     {

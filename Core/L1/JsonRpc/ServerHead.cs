@@ -41,13 +41,6 @@ internal readonly record struct ServerHead(ulong Number, ulong Timestamp)
     /// <summary>Seconds since its time; below zero for a block of the future.</summary>
     public double AgeAt(DateTimeOffset now) => (double)now.ToUnixTimeSeconds() - Timestamp;
 
-    /// <summary>Whether it is of the present, so that its server is neither stuck nor syncing.</summary>
-    public bool IsCurrentAt(DateTimeOffset now) => Math.Abs(AgeAt(now)) <= MaxAge;
-
-    /// <summary>Whether another head is as high, but for a block that may be on its way.</summary>
-    public bool IsLevelWith(ServerHead other) =>
-        Math.Max(Number, other.Number) - Math.Min(Number, other.Number) <= MaxLag;
-
     /// <summary>Whether it is behind the head that another server had shown before this one was asked for.</summary>
     /// <remarks>
     /// The clock alone decides nothing, since a development chain pauses and jumps. It only keeps a server that is in
@@ -55,7 +48,7 @@ internal readonly record struct ServerHead(ulong Number, ulong Timestamp)
     /// </remarks>
     public bool IsBehind(ServerHead other, DateTimeOffset now) =>
         other.Number > Number && other.Number - Number > MaxLag && other.Timestamp >= Timestamp
-        && !(IsCurrentAt(now) && other.AgeAt(now) < -MaxAge);
+        && !(Math.Abs(AgeAt(now)) <= MaxAge && other.AgeAt(now) < -MaxAge);
 
     private static Hash256? HashIn(JsonElement block, string name) =>
         block.TryGetProperty(name, out JsonElement value) && value.ValueKind == JsonValueKind.String

@@ -27,7 +27,7 @@ internal sealed class ServerRanking(
     private readonly long _start = time.GetTimestamp();
     private ulong? _chainId;
 
-    private ChainVote Vote => field ??= new ChainVote(servers, IsCurrent);
+    private ChainVote Vote => field ??= new ChainVote(servers, IsLive);
 
     /// <summary>Time since the start. It does not step when the machine's clock is set.</summary>
     private TimeSpan Now => time.GetElapsedTime(_start);
@@ -195,7 +195,11 @@ internal sealed class ServerRanking(
     private void NoteHead(Standing standing, ServerHead head, Asking asking)
     {
         DateTimeOffset clock = time.GetUtcNow();
-        standing.HeadSince = standing.Head?.Number == head.Number ? standing.HeadSince : Now;
+        if (standing.Head?.Number != head.Number)
+        {
+            (standing.HeadSince, standing.WasPunctual) = (Now, head.AgeAt(clock) <= ServerHead.MaxPause);
+        }
+
         (standing.Head, standing.HeardAt) = (head, Now);
         standing.StandsStill = (Now - standing.HeadSince).TotalSeconds > ServerHead.MaxPause;
         standing.Leaders =
@@ -236,17 +240,22 @@ internal sealed class ServerRanking(
             ? new L1Failure.Behind(server.Name, $"{first.Blocks} blocks behind {first.Server.Name}")
             : null;
 
-        bool Confirms(RpcServer other) => IsCurrent(other) && Vote.Agree(server, other)
-            && standing.Head?.IsLevelWith(_standings[other].Head!.Value) == true;
+        // In a pause each had the last block in time. Servers that lag together get theirs late.
+        bool Confirms(RpcServer other) => IsLive(other) && Vote.Agree(server, other) && standing.WasPunctual
+            && _standings[other] is { WasPunctual: true } its && its.Head?.Number == standing.Head?.Number;
     }
 
-    /// <summary>Whether a better server that keeps up with the clock is still below a block.</summary>
+    /// <summary>Whether a better server that is live is still below a block.</summary>
     /// <remarks>Finality takes L1 over ten minutes, so a spare server has made such a final block up.</remarks>
     private bool IsPremature(RpcServer server, ServerHead final) => Peers(server).Any(better =>
-        servers.IndexOf(better) < servers.IndexOf(server) && IsCurrent(better) && Vote.FindDefeat(better) is null
+        servers.IndexOf(better) < servers.IndexOf(server) && IsLive(better) && Vote.FindDefeat(better) is null
         && _standings[better].Head!.Value.Number < final.Number);
 
-    private bool IsCurrent(RpcServer server) => _standings[server].Head?.IsCurrentAt(time.GetUtcNow()) == true;
+    /// <summary>Whether a server counts against others: it answers, and is neither stuck nor syncing.</summary>
+    /// <remarks>The machine's clock may be slow, so a head that stands still is timed here too.</remarks>
+    private bool IsLive(RpcServer server) => _standings[server] is { Head: { } head } its
+        && (Now - its.HeardAt).TotalSeconds <= ServerHead.MaxPause
+        && Math.Max((Now - its.HeadSince).TotalSeconds, head.AgeAt(time.GetUtcNow())) <= ServerHead.MaxAge;
 
     /// <summary>The other servers of its chain id that have shown a head lately.</summary>
     private IEnumerable<RpcServer> Peers(RpcServer server) => servers.Where(other =>
@@ -305,6 +314,9 @@ internal sealed class ServerRanking(
         public TimeSpan HeardAt { get; set; }
 
         public bool StandsStill { get; set; }
+
+        /// <summary>Whether its head was new by the clock when it first showed it.</summary>
+        public bool WasPunctual { get; set; }
 
         /// <summary>The calls in a row that it has not answered, apart from those for its head.</summary>
         public (TimeSpan First, TimeSpan Last)? Unanswered { get; set; }

@@ -248,7 +248,8 @@ public static class PublicationLane
 
         private void NonceUsed(LaneItem item)
         {
-            ulong since = item.LostAt ?? view.Head.Number;
+            // The height may be of a longer chain that L1 has left.
+            ulong since = Math.Min(item.LostAt ?? ulong.MaxValue, view.Head.Number);
             if (view.Head.Number >= since + policy.LostBlocks)
             {
                 Report(new PublicationOutcome.NonceTaken(item.Job, item.Nonce));

@@ -1,7 +1,6 @@
 using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Transactions;
 using Cloud.Replica.Statuses;
-using Cloud.Settlement.Deployment;
 using Cloud.Settlement.JsonRpc;
 using Cloud.Settlement.L1;
 using Cloud.Silo.Hosting;

@@ -5,12 +5,13 @@ using Cloud.Settlement.L1;
 
 namespace Cloud.Settlement.Tests.L1;
 
-/// <summary>Two endpoints whose answers, and the time, are given.</summary>
+/// <summary>Endpoints whose answers, and the time, are given.</summary>
 public sealed class ServerRankingTests
 {
     private readonly Clock _time = new();
     private readonly RpcServer _first = new(new Node("first", "0x1"));
     private readonly RpcServer _spare = new(new Node("spare", "0x1"));
+    private readonly RpcServer _third = new(new Node("third", "0x1"));
 
     private static CancellationToken Cancel => TestContext.Current.CancellationToken;
 
@@ -74,6 +75,50 @@ public sealed class ServerRankingTests
         ranking.Suspend(_first, new L1Failure.Unreachable("first", "closed"));
         (_time.Seconds, _time.Step) = (31, -3_600);
         Assert.Contains(_first, ranking.Awake(except: null));
+    }
+
+    [Fact]
+    public async Task Two_endpoints_that_lag_together_lose_against_one_that_does_not()
+    {
+        ServerRanking ranking = await RankAsync(_first, _spare, _third);
+        ranking.NoteComparison(_first, _spare, 100, isSame: true);
+        for (ulong round = 0; round < 3; round++, _time.Seconds += 12)
+        {
+            Show(ranking, _third, 105 + round);
+            Show(ranking, _spare, 100 + round, age: 60);
+            Show(ranking, _first, 100 + round, age: 60);
+            Assert.Same(_third, ranking.Choose(true).Server);
+        }
+    }
+
+    [Fact]
+    public async Task An_endpoint_that_dies_on_a_dropped_block_excludes_the_other_for_half_a_minute_at_most()
+    {
+        ServerRanking ranking = await RankAsync(_first, _spare);
+        Show(ranking, _first, 100);
+        ranking.NoteComparison(_first, _spare, 100, isSame: false);
+        Show(ranking, _spare, 100);
+        Assert.Empty(ranking.StandIns(_first));
+
+        _time.Seconds += 31;
+        ranking.Suspend(_first, new L1Failure.Unreachable("first", "closed"));
+        Show(ranking, _spare, 102);
+
+        Assert.Same(_spare, ranking.Choose(true).Server);
+    }
+
+    [Fact]
+    public async Task With_a_slow_clock_an_endpoint_that_is_stuck_on_a_dropped_block_outvotes_nobody()
+    {
+        ServerRanking ranking = await RankAsync(_first, _spare);
+        Show(ranking, _spare, 100, age: -300);
+        ranking.NoteComparison(_first, _spare, 100, isSame: false);
+        for (ulong round = 0; round < 40; round++, _time.Seconds += 12)
+        {
+            Show(ranking, _spare, 100, age: _time.Seconds - 300);
+            Show(ranking, _first, 100 + round, age: -300);
+            Assert.Same(_first, ranking.Choose(true).Server);
+        }
     }
 
     private async Task<ServerRanking> RankAsync(params RpcServer[] servers)

@@ -280,7 +280,9 @@ public sealed class PublicationLaneTests
     public void A_publication_above_a_nonce_that_L1_has_given_back_is_sent_anew_with_that_nonce()
     {
         PublicationJob next = Job with { Checkpoint = Hash(99) };
-        LaneState state = Pending();
+
+        // On the longer chain that L1 has left, another transaction had the nonce.
+        LaneState state = Decide(Pending(), View(head: 900, nonce: 8)).State;
         for (ulong head = 101; head < 104; head++)
         {
             LaneDecision waits = Decide(state, View(head: head, nonce: 5, waiting: [next]) with { OwnsKey = true });

@@ -15,13 +15,16 @@ namespace Cloud.Settlement.Tests.Support;
 /// <summary>A provider before a node, on a free loopback port. It fails as a test says, and counts bytes.</summary>
 internal sealed class L1Front : IAsyncDisposable
 {
-    private readonly HttpClient _node;
+    private readonly HttpClient _node = new();
     private readonly WebApplication _server;
     private long _bytes;
 
-    private L1Front(Uri node, WebApplication server) => (_node, _server) = (new() { BaseAddress = node }, server);
+    private L1Front(Uri node, WebApplication server) => (Target, _server) = (node, server);
 
     public Uri Address => new(_server.Urls.First());
+
+    /// <summary>The node that gets the calls.</summary>
+    public Uri Target { get; set; }
 
     public string Name => Address.GetLeftPart(UriPartial.Authority);
 
@@ -111,7 +114,7 @@ internal sealed class L1Front : IAsyncDisposable
             (parameters.FirstOrDefault() as JsonObject)?.Remove("blobVersionedHashes");
         }
 
-        using HttpResponseMessage response = await _node.PostAsJsonAsync(_node.BaseAddress, call, token);
+        using HttpResponseMessage response = await _node.PostAsJsonAsync(Target, call, token);
         JsonNode reply = (await response.Content.ReadFromJsonAsync<JsonNode>(token))!;
         if (isHeader && reply["result"] is JsonObject block)
         {

@@ -140,6 +140,24 @@ public sealed class ForgedChainTests : IAsyncLifetime
         Assert.DoesNotContain("another block", FaultOf(2) ?? "", StringComparison.Ordinal);
     }
 
+    [Fact]
+    public async Task An_endpoint_that_has_stood_at_a_dropped_block_since_before_the_final_one_takes_nothing_back()
+    {
+        await MineAsync(_forged);
+        await _true.AskAsync("anvil_mine", [20, 12], Cancel);
+        _time.Shift += TimeSpan.FromSeconds(20 * 12);
+        await using L1Front balancer = await L1Front.StartAsync(_true.Address);
+        Connect(balancer.Address);
+        await FollowsAsync(_true);
+        Assert.True(_watcher.Finalized?.Number > 2);
+
+        balancer.Target = _forged.Address;
+        await _watcher.PollAsync(Cancel);
+
+        Assert.IsType<L1Failure.Behind>(_watcher.Problem);
+        Assert.Equal(await HeadOfAsync(_true), _watcher.Head);
+    }
+
     private static async Task<L1Block> HeadOfAsync(AnvilProcess chain) =>
         (await new L1Client(chain.Rpc).GetBlockAsync(BlockTag.Latest, Cancel)).Require()!;
 

@@ -8,6 +8,7 @@ using Cloud.Settlement.L1;
 using Cloud.Settlement.Tests.Support;
 using Cloud.Settlement.Watching;
 using Cloud.Testing.L1;
+using Microsoft.Extensions.Time.Testing;
 
 namespace Cloud.Settlement.Tests.Watching;
 
@@ -351,7 +352,8 @@ public sealed class RollupWatcherTests(Anvil anvil)
         await anvil.AskAsync("anvil_mine", 80);
         await using L1Front front = await L1Front.StartAsync(anvil.Address);
         using FailoverJsonRpc rpc = FailoverJsonRpc.Connect([front.Address], TimeProvider.System);
-        RollupWatcher watcher = new(new L1Client(rpc), options with { LogRange = 1_000 });
+        FakeTimeProvider time = new(DateTimeOffset.FromUnixTimeSeconds((long)(await anvil.HeadAsync()).Timestamp));
+        RollupWatcher watcher = new(new L1Client(rpc), options with { LogRange = 1_000, Time = time });
         await CatchUpAsync(watcher);
         L1Block head = watcher.Head!;
 
