@@ -1,4 +1,3 @@
-using Cloud.Execution.Inclusion;
 using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Transactions;
 
@@ -27,7 +26,7 @@ public abstract record PoolAdmission
     /// <param name="Reason">Why.</param>
     public sealed record Refused(PoolRefusal Reason) : PoolAdmission
     {
-        /// <summary>For a plain copy of a transaction with conditions: that one, and its terms now.</summary>
-        public (Added Waiting, InclusionTerms Terms)? PlainCopyOf { get; init; }
+        /// <summary>Whether it is a plain copy that has changed the terms of the one that waits.</summary>
+        internal bool HasAmended { get; init; }
     }
 }

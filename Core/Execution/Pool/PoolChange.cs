@@ -1,3 +1,4 @@
+using Cloud.Execution.Inclusion;
 using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Transactions;
 
@@ -9,6 +10,6 @@ namespace Cloud.Execution.Pool;
 /// <param name="Status">Where it is now.</param>
 public readonly record struct PoolChange(Hash256 Hash, Address Sender, PoolStatus Status)
 {
-    /// <summary>The transaction, if it was dropped with conditions and was also sent without them.</summary>
-    public Transaction? PlainCopy { get; init; }
+    /// <summary>The transaction and its new terms, if a plain copy has changed them. Its status is as before.</summary>
+    internal (Transaction Transaction, InclusionTerms Terms)? Amended { get; init; }
 }

@@ -17,9 +17,6 @@ public sealed partial class TransactionPool
 
     private static ulong GasOfCopy(PoolEntry entry) => GasPerCopy + (GasPerCopiedByte * (ulong)entry.Size);
 
-    private static PoolAdmission.Added AddedCopyOf(PoolEntry entry) =>
-        new(entry.Transaction, entry.Sender, entry.IsPending, null) { IsCopy = true };
-
     /// <summary>A candidate has failed in a block. It stays only for copies that ask for a later one.</summary>
     internal void FailIn(Candidate candidate, string reason, ulong number, ulong timestamp)
     {
@@ -115,26 +112,10 @@ public sealed partial class TransactionPool
         }
     }
 
-    /// <summary>Takes from a copy what is new: that it is plain, or further ranges of its bundle.</summary>
+    /// <summary>Adds the ranges of a copy to a transaction that waits with the same bundle.</summary>
     /// <param name="known">The transaction in the pool.</param>
     /// <param name="copy">The same transaction, with the terms that it comes with now.</param>
     /// <param name="isClients">Whether <see cref="CheckKnown"/> has passed it. A peer may only repeat itself.</param>
-    private PoolAdmission AdmitCopy(PoolEntry known, PoolEntry copy, bool isClients)
-    {
-        if (known.Conditions is not { } held || copy.Conditions is { HasPlainCopy: false })
-        {
-            return AddRanges(known, copy, isClients);
-        }
-
-        // Nobody can tell whether the sender has sent the conditions or the plain copy, so each gets its turn.
-        // Its place and its failed ranges stay as they are.
-        known.Conditions = held.HasPlainCopy ? held : held.WithPlainCopy();
-        PoolAdmission admission = AddRanges(known, copy, isClients);
-        return admission is PoolAdmission.Refused refused
-            ? refused with { PlainCopyOf = (AddedCopyOf(known), new InclusionTerms(known.Anchor, known.Conditions)) }
-            : admission;
-    }
-
     private PoolAdmission AddRanges(PoolEntry known, PoolEntry copy, bool isClients)
     {
         // No signature covers conditions, so a stranger must not widen those that came from somebody else.
@@ -175,7 +156,7 @@ public sealed partial class TransactionPool
             ChargeCopy(known);
         }
 
-        return AddedCopyOf(known);
+        return new PoolAdmission.Added(known.Transaction, known.Sender, known.IsPending, null) { IsCopy = true };
     }
 
     /// <summary>Finds an earlier sender of its bundle who answers for a transaction that lacks funds.</summary>

@@ -100,13 +100,14 @@ public sealed partial class TransactionPool
         lock (_gate)
         {
             if (_byHash.GetValueOrDefault(hash)
-                is not { Conditions: not null, Flashblock: null, Origin: TermsOrigin.Stranger } entry)
+                is not { Conditions: { } held, Flashblock: null, Origin: TermsOrigin.Stranger } entry)
             {
                 return null;
             }
 
+            // An earlier plain copy may have been the sender's, and this anchor a stranger's.
             SetConditions(entry, null);
-            (entry.Anchor, entry.Origin) = (anchor, TermsOrigin.Trusted);
+            (entry.Anchor, entry.Origin) = (held.HasPlainCopy ? null : anchor, TermsOrigin.Trusted);
             _conditional.Remove(entry);
             Refund(entry);
             return new PoolAdmission.Added(entry.Transaction, entry.Sender, entry.IsPending, null);
@@ -324,8 +325,6 @@ public sealed partial class TransactionPool
         Order is not null ? new PoolRefusal.ConditionsUnsupported()
         : Remembered(entry.Transaction.Hash) is PoolStatus.Dropped { Reason: DropReason.ConditionFailed failed }
             && failed.Conditions == conditions.Hash ? new PoolRefusal.ConditionFailed(failed.Detail)
-        : _remembered.GetValueOrDefault(entry.Transaction.Hash).HasPlainCopy
-            ? new PoolRefusal.ConditionFailed($"{entry.Transaction.Hash} was also sent as a plain transaction")
         : null;
 
     private FailureBudget BudgetOf(bool isRepeat) => isRepeat ? _repeats : _failures;
@@ -358,8 +357,13 @@ public sealed partial class TransactionPool
         }
     }
 
-    private void BreakBundle(PoolEntry dropped, Conditions conditions, DropReason reason)
+    private void BreakBundle(PoolEntry dropped, DropReason reason)
     {
+        if (dropped.Conditions is not { Bundle.Length: > 1 } conditions)
+        {
+            return;
+        }
+
         _brokenBundles.Enqueue((
             conditions,
             (reason as DropReason.ConditionFailed)?.Detail
@@ -386,10 +390,7 @@ public sealed partial class TransactionPool
         {
             if (FindWaiting(in hash, conditions) is { } entry)
             {
-                SenderChain chain = _chains[entry.Sender];
-                Unlink(chain, entry);
-                Drop(entry, new DropReason.ConditionFailed(detail, entry.Conditions!.Hash, !conditions.Bundle.IsEmpty));
-                Settle(chain);
+                End(entry, new DropReason.ConditionFailed(detail, entry.Conditions!.Hash, !conditions.Bundle.IsEmpty));
             }
         }
     }

@@ -37,6 +37,14 @@ public sealed partial class TransactionPool
         while (_waiting > most || _bytes > _options.MaxBytes || _queued > _options.MaxQueued)
         {
             SenderChain? worst = (_worst ??= RankAll()).Min;
+
+            // Conditions lower a chain's rank, and they may be a stranger's. So they go before any transaction does.
+            if (worst?.Entries.Find(one => one != entry && one.Conditions is { HasPlainCopy: true }) is { } wrapped)
+            {
+                TurnPlain(wrapped, DropReason.Evicted.Instance);
+                continue;
+            }
+
             PoolEntry? tail = worst?.Entries[^1];
             if (tail is null || ReferenceEquals(tail, entry))
             {

@@ -86,16 +86,8 @@ public sealed partial class TransactionPool
 
     private void Remember(in Hash256 hash, in Address sender, PoolStatus status, PoolEntry? dropped = null)
     {
-        // Anybody can get conditions dropped, in many ways. Only the sender can replace a transaction.
-        PoolChange change = new(hash, sender, status)
-        {
-            PlainCopy = dropped is { Conditions.HasPlainCopy: true }
-                && status is PoolStatus.Dropped { Reason: not DropReason.Replaced }
-                    ? dropped.Transaction
-                    : null,
-        };
-        Tell(in change);
-        Keep(in hash, new RememberedStatus(status, dropped?.Conditions is not null, change.PlainCopy is not null));
+        Tell(new PoolChange(hash, sender, status));
+        Keep(in hash, new RememberedStatus(status, dropped?.Conditions is not null));
     }
 
     private void Keep(in Hash256 hash, RememberedStatus status)
@@ -120,7 +112,8 @@ public sealed partial class TransactionPool
 
     private void Tell(in PoolChange change)
     {
-        if (_observers.Length > 0 && (_isAllObserved || change.Status is PoolStatus.Dropped))
+        if (_observers.Length > 0
+            && (_isAllObserved || change.Status is PoolStatus.Dropped || change.Amended is not null))
         {
             _outbox.Add(change);
         }
@@ -161,8 +154,7 @@ public sealed partial class TransactionPool
         }
     }
 
-    private readonly record struct RememberedStatus(
-        PoolStatus Status, bool HadConditions = false, bool HasPlainCopy = false, long Stamp = 0);
+    private readonly record struct RememberedStatus(PoolStatus Status, bool HadConditions = false, long Stamp = 0);
 
     private sealed class Observation(TransactionPool pool, Action<IReadOnlyList<PoolChange>> observer) : IDisposable
     {

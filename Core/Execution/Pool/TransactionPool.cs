@@ -189,6 +189,7 @@ public sealed partial class TransactionPool
     }
 
     /// <summary>Removes a waiting transaction; later ones of its sender become queued.</summary>
+    /// <remarks>One with conditions and a plain copy only loses the conditions.</remarks>
     /// <param name="hash">The transaction.</param>
     /// <returns>False where it does not wait in the pool.</returns>
     public bool Remove(in Hash256 hash)
@@ -200,10 +201,7 @@ public sealed partial class TransactionPool
                 return false;
             }
 
-            SenderChain chain = _chains[entry.Sender];
-            Unlink(chain, entry);
-            Drop(entry, new DropReason.Removed());
-            Settle(chain);
+            End(entry, new DropReason.Removed());
         }
 
         Publish();
@@ -263,7 +261,8 @@ public sealed partial class TransactionPool
                 (view, version) = (_view, _version);
                 if (_byHash.TryGetValue(transaction.Hash, out PoolEntry? known))
                 {
-                    return AdmitCopy(known, entry, isClients);
+                    admission = AdmitCopy(known, entry, isClients);
+                    break;
                 }
             }
 
@@ -685,10 +684,7 @@ public sealed partial class TransactionPool
     {
         Unregister(entry);
         Remember(entry.Transaction.Hash, entry.Sender, new PoolStatus.Dropped(reason), entry);
-        if (entry.Conditions is { Bundle.Length: > 1 } conditions)
-        {
-            BreakBundle(entry, conditions, reason);
-        }
+        BreakBundle(entry, reason);
     }
 
     /// <summary>Tells observers and builders what a chain's changes did to its entries; removes the chain where nothing is left of it.</summary>

@@ -88,7 +88,9 @@ internal sealed class PoolFollower(
         IEnumerable<Transaction> left = tree.Blocks.SelectMany(block => block.Transactions)
             .Where(transaction => transaction.Type != TransactionType.Deposit);
         List<(Hash256, string)> refused = [];
-        foreach (Transaction transaction in submitted.Concat(left))
+
+        // By nonce: a sender's first one can have the newest record, and the pool holds few that wait behind a gap.
+        foreach (Transaction transaction in submitted.Concat(left).OrderBy(static one => one.Nonce))
         {
             if (inChain.Contains(transaction.Hash) || statuses.Find(transaction.Hash) is not { Status: TransactionStatus.Pending or TransactionStatus.Stored or TransactionStatus.Preconfirmed })
             {

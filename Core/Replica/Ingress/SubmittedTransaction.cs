@@ -17,7 +17,6 @@ internal sealed class SubmittedTransaction(
     : TaskCompletionSource<SubmitOutcome>(TaskCreationOptions.RunContinuationsAsynchronously), ITurnInput
 {
     private PoolAdmission.Added? _added;
-    private (PoolAdmission.Added Waiting, InclusionTerms Terms)? _plainCopyOf;
     private SubmitOutcome? _outcome;
 
     /// <summary>Where its conditions come from.</summary>
@@ -28,7 +27,9 @@ internal sealed class SubmittedTransaction(
     {
         try
         {
-            Follow(pool.Add(transaction, terms, Origin));
+            Follow(Origin == TermsOrigin.Returning
+                ? pool.Add(transaction, terms, Origin)
+                : pool.AddFromClient(transaction, terms));
         }
         catch (Exception exception)
         {
@@ -42,11 +43,10 @@ internal sealed class SubmittedTransaction(
         _added = admission as PoolAdmission.Added;
         if (admission is PoolAdmission.Refused { Reason: var reason } refused)
         {
-            _plainCopyOf = refused.PlainCopyOf;
             _outcome = new SubmitOutcome.Refused(reason);
 
             // Who hears that it is known relies on it, and the first one of it may still wait for the disk: a turn later it is there.
-            if (_plainCopyOf is null && (!isOwn || reason is not PoolRefusal.AlreadyKnown))
+            if (!refused.HasAmended && (!isOwn || reason is not PoolRefusal.AlreadyKnown))
             {
                 Complete();
                 return;
@@ -61,15 +61,7 @@ internal sealed class SubmittedTransaction(
     }
 
     /// <inheritdoc/>
-    public void Handle(DateTimeOffset now)
-    {
-        if (_plainCopyOf is var (waiting, held))
-        {
-            ingress.HandlePlainCopy(waiting, held, now);
-        }
-
-        _outcome ??= ingress.HandleSubmission(_added!, terms, isOwn, now);
-    }
+    public void Handle(DateTimeOffset now) => _outcome ??= ingress.HandleSubmission(_added!, terms, isOwn, now);
 
     /// <inheritdoc/>
     public void Complete() => TrySetResult(_outcome!);

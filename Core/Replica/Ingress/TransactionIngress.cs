@@ -47,13 +47,10 @@ internal sealed class TransactionIngress(
         SubmittedTransaction submission = new(pool, turns, this, terms, isOwn) { Origin = origin };
         if (!isOwn)
         {
-            PoolAdmission admission = pool.Add(raw.Span, terms, origin);
-            if (origin == TermsOrigin.Trusted && terms.Conditions is null
-                && admission is PoolAdmission.Refused { Reason: PoolRefusal.AlreadyKnown } && pool.HasConditions)
-            {
-                admission = pool.LiftConditions(Keccak256.Hash(raw.Span), terms.Anchor) ?? admission;
-            }
-
+            PoolAdmission? lifted = origin == TermsOrigin.Trusted && terms.Conditions is null && pool.HasConditions
+                ? pool.LiftConditions(Keccak256.Hash(raw.Span), terms.Anchor)
+                : null;
+            PoolAdmission admission = lifted ?? pool.Add(raw.Span, terms, origin);
             submission.Follow(admission);
             if (!terms.IsEmpty
                 && admission is PoolAdmission.Refused { Reason: PoolRefusal.AlreadyKnown or PoolRefusal.NonceTooLow })
@@ -170,35 +167,21 @@ internal sealed class TransactionIngress(
         }
     }
 
-    /// <summary>Queues the mempool's evictions for a turn. Runs on whichever thread changed the mempool.</summary>
+    /// <summary>Queues the mempool's evictions and changes of terms for a turn. Runs on the changing thread.</summary>
     internal void OnPoolChanged(IReadOnlyList<PoolChange> changes)
     {
-        List<PoolChange>? dropped = null;
+        List<PoolChange>? journaled = null;
         foreach (PoolChange change in changes)
         {
-            if (change.Status is PoolStatus.Dropped)
+            if (change.Status is PoolStatus.Dropped || change.Amended is not null)
             {
-                (dropped ??= []).Add(change);
+                (journaled ??= []).Add(change);
             }
         }
 
-        if (dropped is not null)
+        if (journaled is not null)
         {
-            turns.Tell(now =>
-            {
-                // By nonce, because the mempool holds few transactions that wait for an earlier one.
-                foreach (PoolChange change in dropped.OrderBy(static change => change.PlainCopy?.Nonce))
-                {
-                    // Anybody could send it plainly now, so its conditions lose nothing if the node does it.
-                    // It gets no anchor: the copy's could be a stranger's, chosen to be too old by now.
-                    if (change.PlainCopy is { } transaction && pool.Add(transaction) is PoolAdmission.Added added)
-                    {
-                        _ = HandleSubmission(added, default, isOwn: true, now);
-                    }
-
-                    Drop(change.Hash, ((PoolStatus.Dropped)change.Status).Reason.Message, now);
-                }
-            });
+            turns.Tell(now => journaled.ForEach(change => HandleChange(change, now)));
         }
     }
 
@@ -208,8 +191,8 @@ internal sealed class TransactionIngress(
     {
         Hash256 hash = added.Transaction.Hash;
 
-        // The newest record counts, so it has the ranges of all copies of a bundle, whichever turn comes last.
-        if (terms.Conditions is not null && pool.TermsOf(in hash) is { } joined)
+        // The newest record counts, so it has what all copies have made of the terms, whichever turn comes last.
+        if (!terms.IsEmpty && pool.TermsOf(in hash) is { } joined)
         {
             terms = joined;
         }
@@ -227,16 +210,6 @@ internal sealed class TransactionIngress(
         }
 
         return new SubmitOutcome.Accepted(hash, added.IsPending);
-    }
-
-    /// <summary>Journals, once, that a transaction with conditions has a plain copy. Called in turns only.</summary>
-    /// <remarks>It counts as this node's own, so the peers are told, whatever conditions they have for it.</remarks>
-    internal void HandlePlainCopy(PoolAdmission.Added waiting, InclusionTerms terms, DateTimeOffset now)
-    {
-        if (book.Find(waiting.Transaction.Hash).Conditions is not { HasPlainCopy: true })
-        {
-            _ = HandleSubmission(waiting, terms, isOwn: true, now);
-        }
     }
 
     /// <summary>Journals a transaction that the mempool evicted. Called in turns only.</summary>
@@ -267,6 +240,20 @@ internal sealed class TransactionIngress(
         Drop(in hash, reason, now);
         return true;
     });
+
+    private void HandleChange(PoolChange change, DateTimeOffset now)
+    {
+        if (change.Amended is var (transaction, terms))
+        {
+            // It counts as this node's own, so the peers are told, whatever terms they have for it.
+            PoolAdmission.Added waiting = new(transaction, change.Sender, change.Status is PoolStatus.Pending, null);
+            _ = HandleSubmission(waiting, terms, isOwn: true, now);
+        }
+        else
+        {
+            Drop(change.Hash, ((PoolStatus.Dropped)change.Status).Reason.Message, now);
+        }
+    }
 
     /// <summary>The checks of a client's transaction that need no sender. Thread-safe.</summary>
     private bool TryScreen(

@@ -1,15 +1,21 @@
 using Cloud.Execution.Inclusion;
 using Cloud.Execution.Pool;
+using Cloud.Protocol.Messages;
+using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Transactions;
+using Cloud.Replica.Chain;
 using Cloud.Replica.Events;
 using Cloud.Replica.Node;
 using Cloud.Replica.Statuses;
+using Cloud.Settlement.L1Events;
 
 namespace Cloud.Replica.Tests.Node;
 
-/// <summary>Somebody's conditions reach a node before the sender's plain transaction does.</summary>
+/// <summary>Somebody's conditions or anchor reach a node before the sender's plain transaction does.</summary>
 public sealed class PlainCopyTests
 {
+    private static readonly SubmitOutcome Known = new SubmitOutcome.Refused(new PoolRefusal.AlreadyKnown());
+
     private readonly NodeRollup _rollup = new();
     private readonly ManualTime _time;
     private readonly Transaction _plain;
@@ -138,6 +144,150 @@ public sealed class PlainCopyTests
         Assert.All(sent, one => AssertPlain(node, one));
     });
 
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void A_clients_plain_copy_takes_an_anchor_off(bool isFromPeer) => VirtualRun.Run(_time, async () =>
+    {
+        TestNode node = await TestNode.OpenAsync(_rollup, _time);
+        Hash256 anchor = node.Node.View.Latest.Hash;
+        Assert.IsType<SubmitOutcome.Accepted>(await (isFromPeer
+            ? node.Node.TransactionArrivedAsync(_plain.Raw.Memory, anchor)
+            : node.Node.SubmitAsync(_plain.Raw.Memory, anchor)));
+        _ = node.Events();
+
+        Assert.Equal(Known, await node.Node.SubmitAsync(_plain.Raw.Memory));
+        Assert.Equal(Known, await node.Node.SubmitAsync(_plain.Raw.Memory));
+        await node.Node.SubmitAsync(_plain.Raw.Memory, anchor);
+        await node.Node.TransactionArrivedAsync(_plain.Raw.Memory, anchor);
+        AssertPlain(node, _plain);
+        Assert.True(
+            Assert.Single(node.Events().OfType<ReplicaEvent.TransactionAccepted>()) is { IsOwn: true, Anchor: null });
+        AssertPlain(await node.RestartAsync(), _plain);
+    });
+
+    [Fact]
+    public void No_other_copy_takes_an_anchor_off() => VirtualRun.Run(_time, async () =>
+    {
+        TestNode node = await TestNode.OpenAsync(_rollup, _time);
+        Hash256 anchor = node.Node.View.Latest.Hash;
+        await node.Node.SubmitAsync(_plain.Raw.Memory, anchor);
+        Assert.Equal(Known, await node.Node.SubmitAsync(_plain.Raw.Memory, anchor));
+        Assert.Equal(Known, await node.Node.SubmitAsync(_plain.Raw.Memory, node.Node.View.Latest.Header.StateRoot));
+        await node.Node.TransactionArrivedAsync(_plain.Raw.Memory, default, TermsOrigin.Trusted);
+        await node.Node.TransactionArrivedAsync(_plain.Raw.Memory, default, TermsOrigin.Stranger);
+        await node.Node.TakeOverAsync(_plain.Raw.Memory, default);
+        await node.Node.SubmitAsync([_plain.Raw], new Conditions());
+        Assert.Equal(anchor, node.Node.Pool.AnchorOf(_plain.Hash));
+        Assert.Equal(anchor, (await node.RestartAsync()).Node.Pool.AnchorOf(_plain.Hash));
+    });
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void A_peer_that_lifts_conditions_brings_no_anchor_after_a_plain_copy(bool hasPlainCopy) =>
+        VirtualRun.Run(_time, async () =>
+        {
+            TestNode node = await TestNode.OpenAsync(_rollup, _time);
+            Hash256 anchor = node.Node.View.Latest.Hash;
+            await node.Node.TransactionArrivedAsync(_plain.Raw.Memory, new(null, Wrap(_plain)), TermsOrigin.Stranger);
+            if (hasPlainCopy)
+            {
+                Assert.Equal(Known, await node.Node.SubmitAsync(_plain.Raw.Memory));
+            }
+
+            await node.Node.TransactionArrivedAsync(_plain.Raw.Memory, anchor);
+            node = await node.RestartAsync();
+            Assert.Equal(new InclusionTerms(hasPlainCopy ? null : anchor), node.Node.Pool.TermsOf(_plain.Hash));
+        });
+
+    [Fact]
+    public void Turning_plain_drops_nothing() => VirtualRun.Run(_time, async () =>
+    {
+        TestNode node = await TestNode.OpenAsync(_rollup, _time);
+        Transaction[] sent = Nonces(200);
+        await node.Node.SubmitAsync([sent[0].Raw, sent[1].Raw], Wrap(sent[0], sent[1]));
+        foreach (Transaction transaction in sent)
+        {
+            await node.Node.SubmitAsync(transaction.Raw.Memory);
+        }
+
+        List<PoolChange> changes = [];
+        using IDisposable observation = node.Node.Pool.ObserveDrops(changes.AddRange);
+        await Task.Delay(Conditions.Lifetime + TimeSpan.FromSeconds(10), _time);
+        Assert.All(sent, one => AssertPlain(node, one));
+        Assert.DoesNotContain(changes, static change => change.Status is PoolStatus.Dropped);
+        node = await node.RestartAsync();
+        Assert.All(sent, one => AssertPlain(node, one));
+    });
+
+    [Fact]
+    public void A_full_mempool_ranks_a_plain_copy_by_its_tip() => VirtualRun.Run(_time, async () =>
+    {
+        PoolOptions small = new() { MaxTransactions = 2, MaxQueued = 2, MaxPerSender = 2, MaxQueuedPerSender = 2 };
+        ReplicaOptions options = new() { Pool = small };
+        TestNode node = await TestNode.OpenAsync(_rollup, _time, options: options);
+        Transaction[] sent = Nonces(2);
+        await node.Node.SubmitAsync([_plain.Raw], Wrap(_plain));
+        await node.Node.SubmitAsync(_plain.Raw.Memory);
+        await node.SubmitAsync(sent[1]);
+        Assert.IsType<SubmitOutcome.Refused>(
+            await node.Node.SubmitAsync(_rollup.Send(_rollup.Accounts[1], 0, tip: 999).Raw.Memory));
+        Assert.All(sent, one => AssertPlain(node, one));
+    });
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void Later_nonces_survive_a_restart_after_a_copy_and_a_compaction(bool isPlain) =>
+        VirtualRun.Run(_time, async () =>
+        {
+            ReplicaOptions options = new() { Chain = new ChainOptions { SettleDepth = 2 }, CompactAfter = 64 };
+            TestNode node = await TestNode.OpenAsync(_rollup, _time, options: options);
+            Transaction[] sent = Nonces(101);
+            await node.Node.SubmitAsync([_plain.Raw], Wrap(_plain));
+            foreach (Transaction transaction in sent.Skip(1))
+            {
+                await node.SubmitAsync(transaction);
+            }
+
+            await (isPlain
+                ? node.Node.SubmitAsync(_plain.Raw.Memory)
+                : node.Node.SubmitAsync([_plain.Raw], Wrap(_plain)));
+            await CompactAsync(node);
+            node = await node.RestartAsync(options);
+            Assert.All(sent, one => Assert.IsType<PoolStatus.Pending>(node.Node.Pool.Status(one.Hash)));
+        });
+
+    [Fact]
+    public void Later_nonces_survive_a_restart_when_the_first_was_sent_last() => VirtualRun.Run(_time, async () =>
+    {
+        TestNode node = await TestNode.OpenAsync(_rollup, _time);
+        Transaction[] sent = Nonces(101);
+        await node.SubmitAsync(_plain);
+        foreach (Transaction transaction in sent.Skip(1))
+        {
+            await node.SubmitAsync(transaction);
+        }
+
+        // The first nonce comes last among the records that count.
+        Assert.True(node.Node.Pool.Remove(_plain.Hash));
+        await node.SubmitAsync(_rollup.Send(_rollup.Accounts[0], 0, value: 2));
+        node = await node.RestartAsync();
+        Assert.Equal(101UL, node.Node.Pool.NextNonce(_rollup.Accounts[0]));
+    });
+
+    [Fact]
+    public void A_clients_anchor_that_conditions_would_cost_is_refused() => VirtualRun.Run(_time, async () =>
+    {
+        TestNode node = await OpenWrappedAsync();
+        SubmitOutcome outcome = await node.Node.SubmitAsync(_plain.Raw.Memory, node.Node.View.Latest.Hash);
+        PoolRefusal refusal = Assert.IsType<SubmitOutcome.Refused>(outcome).Reason;
+        Assert.Contains("anchor", Assert.IsType<PoolRefusal.ConditionFailed>(refusal).Detail, StringComparison.Ordinal);
+        await Task.Delay(Conditions.Lifetime + TimeSpan.FromSeconds(10), _time);
+        Assert.IsType<TransactionStatus.Dropped>(node.StatusOf(_plain.Hash));
+    });
+
     private static void AssertPlain(TestNode node, Transaction transaction)
     {
         Assert.Equal(default(InclusionTerms), node.Node.Pool.TermsOf(transaction.Hash));
@@ -151,6 +301,34 @@ public sealed class PlainCopyTests
         MinBlock = 1_000 + _copies++,
         Bundle = [.. transactions.Select(static one => new BundleMember(one.Hash, MayRevert: false))],
     };
+
+    private Transaction[] Nonces(int count) =>
+        [.. Enumerable.Range(0, count).Select(nonce => _rollup.Send(_rollup.Accounts[0], (ulong)nonce))];
+
+    /// <summary>Settles empty slots, within the conditions' time, until the journal has been written anew.</summary>
+    private async Task CompactAsync(TestNode node)
+    {
+        (Hash256 parent, ulong l1) = (default, 100);
+        for (ulong slot = 1; slot <= 8; slot++)
+        {
+            for (uint index = 0; index < 4; index++)
+            {
+                ChunkProposal chunk = await node.BuildAsync(slot, index, isLast: index == 3);
+                await node.Node.CertificateArrivedAsync(_rollup.Certify(chunk.Header));
+            }
+
+            CheckpointHeader checkpoint = node.Checkpoint(slot, parent);
+            parent = checkpoint.Hash;
+            await node.Node.CheckpointArrivedAsync(NodeRollup.Valid(_rollup.Propose(checkpoint)));
+            double seconds = (_time.GetUtcNow() - NodeRollup.Start).TotalSeconds;
+            await node.Node.L1MovedAsync(NodeRollup.L1(
+                l1++, seconds, "", new RollupChange.CheckpointLanded(slot, checkpoint, AttestationVerdict.Valid)));
+            await node.Node.L1MovedAsync(NodeRollup.L1(l1++, seconds));
+            await node.Node.L1MovedAsync(NodeRollup.L1(l1++, seconds));
+        }
+
+        Assert.True(node.Journal.Read().First().Sequence > 0, "the journal was never written anew");
+    }
 
     private async Task<TestNode> OpenWrappedAsync()
     {
