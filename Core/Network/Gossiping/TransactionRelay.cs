@@ -109,8 +109,10 @@ internal sealed class TransactionRelay(PeerRouter router, ILocal<IImportingRepli
     }
 
     /// <summary>Terms are not signed. By changing them, anybody could make any number of messages.</summary>
+    /// <remarks>A plain copy passes an anchor, which may be a stranger's that the next node refuses.</remarks>
     private bool IsPooled(byte[] message) => AnchoredTransaction.Decode(message) is var (raw, terms)
-        && replica.Node.Pool.TermsOf(Keccak256.Hash(raw.Span)) == terms;
+        && replica.Node.Pool.TermsOf(Keccak256.Hash(raw.Span)) is { } pooled
+        && (pooled == terms || (terms.IsEmpty && pooled.Conditions is null));
 
     private List<byte[]> Unseen(byte[][] messages)
     {

@@ -102,4 +102,21 @@ public sealed class BundleScenarios
             }
         },
         isFollower ? Installations.Of(new PeerLayout { Installations = [0, 1], Members = 1 }) : new PipelineSetup());
+
+    [Fact]
+    public void A_plain_transaction_passes_a_follower_that_alone_has_it_with_an_anchor() => PipelineTest.Run(
+        async pipeline =>
+        {
+            await pipeline.UntilSlot(1, TimeSpan.FromSeconds(0.5));
+            Bytes raw = SimulatedPipeline.Transfer(pipeline.Genesis.Chain.ChainId, 0, 0);
+            ReplicaNode relay = pipeline.Replica(1);
+            Assert.IsType<SubmitOutcome.Accepted>(await relay.TransactionArrivedAsync(
+                raw.Memory, new InclusionTerms(relay.View.Latest.Hash), TermsOrigin.Stranger));
+
+            Assert.IsType<SubmitOutcome.Accepted>(await pipeline.Replica(2).SubmitAsync(raw.Memory));
+
+            await pipeline.UntilSlot(2, TimeSpan.FromSeconds(3));
+            Assert.NotNull(pipeline.Replica(0).View.FindTransaction(Keccak256.Hash(raw.Span)));
+        },
+        Installations.Of(new PeerLayout { Installations = [0, 1, 2], Members = 1, Links = [(1, 0), (2, 1)] }));
 }
