@@ -252,9 +252,12 @@ internal sealed class ServerRanking(
         && _standings[better].Head!.Value.Number < final.Number);
 
     /// <summary>Whether a server counts against others: it answers, and is neither stuck nor syncing.</summary>
-    /// <remarks>The machine's clock may be slow, so a head that stands still is timed here too.</remarks>
+    /// <remarks>
+    /// A good server is not heard during its longest rest and the surveys around it. The machine's clock may be slow,
+    /// so a head that stands still is timed here too.
+    /// </remarks>
     private bool IsLive(RpcServer server) => _standings[server] is { Head: { } head } its
-        && (Now - its.HeardAt).TotalSeconds <= ServerHead.MaxPause
+        && Now - its.HeardAt <= maxBackoff + (2 * ServerSurvey.Interval)
         && Math.Max((Now - its.HeadSince).TotalSeconds, head.AgeAt(time.GetUtcNow())) <= ServerHead.MaxAge;
 
     /// <summary>The other servers of its chain id that have shown a head lately.</summary>

@@ -18,7 +18,7 @@ internal sealed class ServerSurvey(
     ImmutableArray<RpcServer> servers, ServerRanking ranking, TimeSpan patience, TimeProvider time) : IDisposable
 {
     /// <summary>Half a slot of Ethereum.</summary>
-    private static readonly TimeSpan Interval = TimeSpan.FromSeconds(6);
+    public static readonly TimeSpan Interval = TimeSpan.FromSeconds(6);
 
     private readonly Dictionary<RpcServer, Task> _probes = servers.ToDictionary(one => one, _ => Task.CompletedTask);
     private readonly CancellationTokenSource _closed = new();

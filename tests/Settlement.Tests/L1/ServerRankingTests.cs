@@ -92,7 +92,7 @@ public sealed class ServerRankingTests
     }
 
     [Fact]
-    public async Task An_endpoint_that_dies_on_a_dropped_block_excludes_the_other_for_half_a_minute_at_most()
+    public async Task An_endpoint_that_dies_on_a_dropped_block_excludes_the_other_for_less_than_a_minute()
     {
         ServerRanking ranking = await RankAsync(_first, _spare);
         Show(ranking, _first, 100);
@@ -100,11 +100,29 @@ public sealed class ServerRankingTests
         Show(ranking, _spare, 100);
         Assert.Empty(ranking.StandIns(_first));
 
-        _time.Seconds += 31;
+        _time.Seconds += 43;
         ranking.Suspend(_first, new L1Failure.Unreachable("first", "closed"));
         Show(ranking, _spare, 102);
 
         Assert.Same(_spare, ranking.Choose(true).Server);
+    }
+
+    [Fact]
+    public async Task An_endpoint_that_was_slow_once_keeps_its_vote_until_it_is_asked_again()
+    {
+        ServerRanking ranking = await RankAsync(_first, _spare, _third);
+        Show(ranking, _spare, 100);
+        ranking.NoteComparison(_spare, _third, 100, isSame: true);
+        ranking.NoteComparison(_first, _spare, 100, isSame: false);
+        ranking.NoteComparison(_first, _third, 100, isSame: false);
+        _time.Seconds += 6;
+        ranking.Suspend(_spare, new L1Failure.TimedOut("spare", "eth_call", TimeSpan.FromSeconds(2)));
+
+        _time.Seconds += 35;
+        Show(ranking, _third, 103);
+        Show(ranking, _first, 103);
+
+        Assert.Same(_third, ranking.Choose(true).Server);
     }
 
     [Fact]
