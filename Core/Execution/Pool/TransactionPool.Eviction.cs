@@ -39,7 +39,7 @@ public sealed partial class TransactionPool
             SenderChain? worst = (_worst ??= RankAll()).Min;
 
             // Conditions lower a chain's rank, and they may be a stranger's. So they go before any transaction does.
-            if (worst?.Entries.Find(one => one != entry && one.Conditions is { HasPlainCopy: true }) is { } wrapped)
+            if (worst?.Entries.Find(one => one != entry && StaysAsPlain(one)) is { } wrapped)
             {
                 TurnPlain(wrapped, DropReason.Evicted.Instance);
                 continue;

@@ -37,10 +37,14 @@ public sealed partial class TransactionPool
         return amends && admission is PoolAdmission.Refused refused ? refused with { HasAmended = true } : admission;
     }
 
+    /// <summary>Whether it has a plain copy, and needs no bundle to fund it.</summary>
+    private bool StaysAsPlain(PoolEntry entry) => entry.Conditions is { HasPlainCopy: true }
+        && (entry.Payer == entry.Sender || _chains[entry.Sender].TotalCost(null) <= _chains[entry.Sender].Balance);
+
     /// <summary>Drops a waiting transaction, or only its conditions if it has a plain copy.</summary>
     private void End(PoolEntry entry, DropReason reason)
     {
-        if (entry.Conditions is { HasPlainCopy: true })
+        if (StaysAsPlain(entry))
         {
             TurnPlain(entry, reason);
             return;

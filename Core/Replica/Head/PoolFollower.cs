@@ -88,15 +88,13 @@ internal sealed class PoolFollower(
         IEnumerable<Transaction> left = tree.Blocks.SelectMany(block => block.Transactions)
             .Where(transaction => transaction.Type != TransactionType.Deposit);
         List<(Hash256, string)> refused = [];
-
-        // By nonce: a sender's first one can have the newest record, and the pool holds few that wait behind a gap.
-        foreach (Transaction transaction in submitted.Concat(left).OrderBy(static one => one.Nonce))
+        Transaction[] waiting =
+        [
+            .. submitted.Concat(left).Where(one => !inChain.Contains(one.Hash) && statuses.Find(one.Hash)?.Status
+                is TransactionStatus.Pending or TransactionStatus.Stored or TransactionStatus.Preconfirmed),
+        ];
+        foreach (Transaction transaction in InNonceOrder(waiting))
         {
-            if (inChain.Contains(transaction.Hash) || statuses.Find(transaction.Hash) is not { Status: TransactionStatus.Pending or TransactionStatus.Stored or TransactionStatus.Preconfirmed })
-            {
-                continue;
-            }
-
             InclusionTerms its = terms.Find(transaction.Hash);
             if (its.Anchor is { } named && lost.Contains(named))
             {
@@ -110,6 +108,18 @@ internal sealed class PoolFollower(
         }
 
         return refused;
+    }
+
+    /// <summary>Sorts each sender's transactions among that sender's places.</summary>
+    /// <remarks>The first nonce can have the newest record, and the pool holds few that wait behind a gap.</remarks>
+    private static IEnumerable<Transaction> InNonceOrder(Transaction[] transactions)
+    {
+        Dictionary<Address, Queue<Transaction>> sorted = transactions.GroupBy(SenderOf).ToDictionary(
+            static own => own.Key, static own => new Queue<Transaction>(own.OrderBy(static one => one.Nonce)));
+        return transactions.Select(one => sorted[SenderOf(one)].Dequeue());
+
+        // The pool refuses one without a sender.
+        static Address SenderOf(Transaction one) => one.TryGetSender(out Address sender) ? sender : default;
     }
 
     /// <summary>Journals the terms that came ahead of these transactions, in the flush of their status.</summary>

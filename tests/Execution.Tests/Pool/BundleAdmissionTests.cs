@@ -33,6 +33,18 @@ public sealed class BundleAdmissionTests
     }
 
     [Fact]
+    public void A_plain_copy_without_funds_ends_with_the_bundle_that_was_to_fund_it()
+    {
+        Transaction[] sent = [Alice.Send(0), Empty.Send(0)];
+        Assert.Null(RefusalOf(Pool.AddAll(sent, For(1, sent))[0]));
+        Assert.IsType<PoolRefusal.AlreadyKnown>(RefusalOf(Pool.Add(sent[1])));
+
+        Assert.True(Pool.Remove(sent[0].Hash));
+
+        Assert.IsType<PoolStatus.Dropped>(Pool.Status(sent[1].Hash));
+    }
+
+    [Fact]
     public void New_keys_bring_no_new_budget_because_their_sponsor_pays()
     {
         for (int i = 0; i < 30; i++)

@@ -278,6 +278,20 @@ public sealed class PlainCopyTests
     });
 
     [Fact]
+    public void Senders_with_equal_tips_keep_their_order_across_a_restart() => VirtualRun.Run(_time, async () =>
+    {
+        TestNode node = await TestNode.OpenAsync(_rollup, _time);
+        Transaction[] sent = [.. Nonces(2), _rollup.Send(_rollup.Accounts[1], 0)];
+        foreach (Transaction transaction in sent)
+        {
+            await node.SubmitAsync(transaction);
+        }
+
+        node = await node.RestartAsync();
+        Assert.Equal(sent.Select(static one => one.Hash), (await node.BuildAsync(1, 0)).Header.Transactions);
+    });
+
+    [Fact]
     public void A_clients_anchor_that_conditions_would_cost_is_refused() => VirtualRun.Run(_time, async () =>
     {
         TestNode node = await OpenWrappedAsync();
