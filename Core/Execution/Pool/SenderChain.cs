@@ -93,12 +93,15 @@ internal sealed class SenderChain(Address sender)
     }
 
     /// <summary>Most that the waiting transactions cost together, in wei; the largest number where that has more than 256 bits.</summary>
-    public UInt256 TotalCost(PoolEntry? except)
+    /// <param name="except">One that does not count.</param>
+    /// <param name="lastNonce">The highest nonce that counts.</param>
+    public UInt256 TotalCost(PoolEntry? except, ulong lastNonce = ulong.MaxValue)
     {
         UInt256 total = default;
         foreach (PoolEntry entry in Entries)
         {
-            if (!ReferenceEquals(entry, except) && UInt256.AddOverflows(total, entry.Cost, out total))
+            if (!ReferenceEquals(entry, except) && entry.Nonce <= lastNonce
+                && UInt256.AddOverflows(total, entry.Cost, out total))
             {
                 return UInt256.MaxValue;
             }

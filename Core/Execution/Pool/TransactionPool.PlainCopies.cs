@@ -39,7 +39,7 @@ public sealed partial class TransactionPool
 
     /// <summary>Whether it has a plain copy, and needs no bundle to fund it.</summary>
     private bool StaysAsPlain(PoolEntry entry) => entry.Conditions is { HasPlainCopy: true }
-        && (entry.Payer == entry.Sender || _chains[entry.Sender].TotalCost(null) <= _chains[entry.Sender].Balance);
+        && _chains[entry.Sender] is var chain && chain.TotalCost(null, entry.Nonce) <= chain.Balance;
 
     /// <summary>Drops a waiting transaction, or only its conditions if it has a plain copy.</summary>
     private void End(PoolEntry entry, DropReason reason)

@@ -90,8 +90,9 @@ internal sealed class PoolFollower(
         List<(Hash256, string)> refused = [];
         Transaction[] waiting =
         [
-            .. submitted.Concat(left).Where(one => !inChain.Contains(one.Hash) && statuses.Find(one.Hash)?.Status
-                is TransactionStatus.Pending or TransactionStatus.Stored or TransactionStatus.Preconfirmed),
+            .. submitted.Concat(left).DistinctBy(static one => one.Hash).Where(one => !inChain.Contains(one.Hash)
+                && statuses.Find(one.Hash)?.Status
+                    is TransactionStatus.Pending or TransactionStatus.Stored or TransactionStatus.Preconfirmed),
         ];
         foreach (Transaction transaction in InNonceOrder(waiting))
         {

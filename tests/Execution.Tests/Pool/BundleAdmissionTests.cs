@@ -33,10 +33,27 @@ public sealed class BundleAdmissionTests
     }
 
     [Fact]
-    public void A_plain_copy_without_funds_ends_with_the_bundle_that_was_to_fund_it()
+    public void A_plain_copy_with_funds_outlasts_a_bundle_that_was_to_fund_its_later_nonce()
+    {
+        Transaction[] sent = [Alice.Send(0), Alice.Send(1, value: ulong.MaxValue)];
+        InclusionTerms terms = new(null, For(1, sent));
+        Assert.All(sent, one => Assert.Null(RefusalOf(Pool.Add(one, terms, TermsOrigin.Returning))));
+        Assert.IsType<PoolRefusal.AlreadyKnown>(RefusalOf(Pool.Add(sent[0])));
+
+        Assert.True(Pool.Remove(sent[0].Hash));
+
+        Assert.Equal(default(InclusionTerms), Pool.TermsOf(sent[0].Hash));
+        Assert.IsType<PoolStatus.Dropped>(Pool.Status(sent[1].Hash));
+    }
+
+    [Theory]
+    [InlineData(TermsOrigin.Trusted)]
+    [InlineData(TermsOrigin.Returning)]
+    public void A_plain_copy_without_funds_ends_with_the_bundle_that_was_to_fund_it(TermsOrigin origin)
     {
         Transaction[] sent = [Alice.Send(0), Empty.Send(0)];
-        Assert.Null(RefusalOf(Pool.AddAll(sent, For(1, sent))[0]));
+        InclusionTerms terms = new(null, For(1, sent));
+        Assert.All(sent, one => Assert.Null(RefusalOf(Pool.Add(one, terms, origin))));
         Assert.IsType<PoolRefusal.AlreadyKnown>(RefusalOf(Pool.Add(sent[1])));
 
         Assert.True(Pool.Remove(sent[0].Hash));

@@ -282,10 +282,12 @@ public sealed class PlainCopyTests
     {
         TestNode node = await TestNode.OpenAsync(_rollup, _time);
         Transaction[] sent = [.. Nonces(2), _rollup.Send(_rollup.Accounts[1], 0)];
-        foreach (Transaction transaction in sent)
-        {
-            await node.SubmitAsync(transaction);
-        }
+        await node.Node.SubmitAsync(_plain.Raw.Memory, node.Node.View.Latest.Hash);
+        await node.SubmitAsync(sent[1]);
+        await node.SubmitAsync(sent[2]);
+
+        // The first one gets a second record.
+        await node.Node.SubmitAsync(_plain.Raw.Memory);
 
         node = await node.RestartAsync();
         Assert.Equal(sent.Select(static one => one.Hash), (await node.BuildAsync(1, 0)).Header.Transactions);
