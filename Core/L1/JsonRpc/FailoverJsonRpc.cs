@@ -105,7 +105,7 @@ public sealed class FailoverJsonRpc : IJsonRpc, IDisposable
 
         // Two keys of one provider have one name.
         RpcServer? first = _servers.Prepend(_last).FirstOrDefault(one => one?.Name == except);
-        foreach (RpcServer other in _ranking.StandIns(first))
+        foreach (RpcServer other in _ranking.SecondOpinions(first))
         {
             using CancellationTokenSource deadline = new(Patience, TimeProvider.System);
             using CancellationTokenSource both =

@@ -52,8 +52,11 @@ internal sealed class ServerRanking(
     }
 
     /// <summary>The servers that may help out with one call, best first. None is known to hang.</summary>
-    public RpcServer[] StandIns(RpcServer? except) =>
-        Awake(except, one => WhyOut(one) is null && _standings[one].Fault?.Failure is not L1Failure.TimedOut);
+    public RpcServer[] StandIns(RpcServer? except) => Awake(except, one => WhyOut(one) is null && !Hangs(one));
+
+    /// <summary>The same and those on another chain, since the server in use may have missed a fork of L1.</summary>
+    public RpcServer[] SecondOpinions(RpcServer? except) =>
+        Awake(except, one => WhyOut(one) is null or L1Failure.OnOtherChain && !Hangs(one));
 
     /// <summary>The servers that do not rest, best first.</summary>
     public RpcServer[] Awake(RpcServer? except) => Awake(except, static _ => true);
@@ -264,6 +267,8 @@ internal sealed class ServerRanking(
     private IEnumerable<RpcServer> Peers(RpcServer server) => servers.Where(other =>
         other != server && other.ChainId is { } id && id == server.ChainId
         && _standings[other] is { Head: not null } its && (Now - its.HeardAt).TotalSeconds <= ServerHead.MaxAge);
+
+    private bool Hangs(RpcServer server) => _standings[server].Fault?.Failure is L1Failure.TimedOut;
 
     /// <summary>Whether it has failed for long: with its head, or lately with every other call.</summary>
     private bool IsUseless(Standing standing) => Now - standing.Fault?.Since >= Lasting

@@ -131,8 +131,9 @@ public sealed class ForkTests : IDisposable
     [Fact]
     public async Task Expired_history_is_asked_of_the_next_endpoint_and_the_first_stays_first()
     {
-        await using LocalL1 pruned = await StartAsync(_folder, new L1Habits { HistoryBlocks = 2 });
-        await using LocalL1 archive = await StartAsync(_otherFolder, null);
+        DateTimeOffset begin = TimeProvider.System.GetUtcNow();
+        await using LocalL1 pruned = await StartAsync(_folder, new L1Habits { HistoryBlocks = 2 }, begin);
+        await using LocalL1 archive = await StartAsync(_otherFolder, null, begin);
         using FailoverJsonRpc rpc = Connect(pruned, archive);
         L1Client client = new(rpc);
 
@@ -161,12 +162,15 @@ public sealed class ForkTests : IDisposable
         Assert.Equal(last.Hash, (await again.Client.GetBlockAsync(last.Hash, Cancel)).Require()!.Hash);
     }
 
-    private static async Task<LocalL1> StartAsync(TemporaryFolder folder, L1Habits? habits)
+    /// <summary>Two that begin at the same time have the same blocks, up to a fork.</summary>
+    private static async Task<LocalL1> StartAsync(TemporaryFolder folder, L1Habits? habits, DateTimeOffset? at = null)
     {
-        LocalL1 l1 = await LocalL1.StartWithAsync(folder.Path, TimeProvider.System.GetUtcNow(), habits, Cancel);
-        for (int block = 0; block < 6; block++)
+        DateTimeOffset begin = at ?? TimeProvider.System.GetUtcNow();
+        LocalL1 l1 = await LocalL1.StartWithAsync(folder.Path, begin, habits, Cancel);
+        using HttpJsonRpc rpc = new(l1.Address, TimeSpan.FromMinutes(1), 1 << 20, TimeProvider.System);
+        for (int block = 1; block <= 6; block++)
         {
-            await l1.MineAsync(Cancel);
+            _ = (await rpc.CallAsync("evm_mine", [begin.ToUnixTimeSeconds() + block], Cancel)).Require();
         }
 
         return l1;
