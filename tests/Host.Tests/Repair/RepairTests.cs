@@ -19,6 +19,7 @@ namespace Cloud.Host.Tests.Repair;
 
 /// <summary>A whole node on damaged copies of one folder. <c>DAMAGE_SEEDS=0-199</c> adds random ones.</summary>
 [Trait("Category", "EndToEnd")]
+[Trait("Time", "Driven")]
 [Collection(nameof(StoppedChain))]
 public sealed class RepairTests(StoppedChain chain, ITestOutputHelper output)
 {

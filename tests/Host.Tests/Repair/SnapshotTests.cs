@@ -19,6 +19,7 @@ using Cloud.Testing.L1;
 namespace Cloud.Host.Tests.Repair;
 
 [Trait("Category", "EndToEnd")]
+[Trait("Time", "Driven")]
 [Collection(nameof(StoppedChain))]
 public sealed class SnapshotTests(StoppedChain chain) : IAsyncDisposable
 {

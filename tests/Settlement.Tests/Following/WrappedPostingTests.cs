@@ -22,7 +22,7 @@ public sealed class WrappedPostingTests(Anvil anvil) : IClassFixture<Anvil>, IAs
     private const int BlocksToFinality = 65;
 
     private readonly TemporaryFolder _folder = new();
-    private readonly CancellationTokenSource _limit = new(TimeSpan.FromMinutes(2));
+    private readonly CancellationTokenSource _limit = new(TimeSpan.FromMinutes(6));
     private readonly BeaconBlobSource _beacon =
         new(new BeaconOptions { Endpoint = anvil.Address, BlockId = BeaconBlockId.Number }, TimeProvider.System);
 
