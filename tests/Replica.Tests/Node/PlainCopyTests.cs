@@ -102,7 +102,7 @@ public sealed class PlainCopyTests
     });
 
     [Fact]
-    public void A_conditional_transaction_that_fails_after_a_restart_becomes_plain() => VirtualRun.Run(_time, async () =>
+    public void Conditions_that_fail_after_a_restart_leave_a_plain_transaction() => VirtualRun.Run(_time, async () =>
     {
         TestNode node = await TestNode.OpenAsync(_rollup, _time);
         await node.Node.SubmitAsync([_plain.Raw], new Conditions { PaysCoinbase = ulong.MaxValue });
