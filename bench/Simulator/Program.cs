@@ -9,10 +9,16 @@ Option<int> slots = new("--slots") { Description = "Slots with faults for each s
 Option<string> faults = new("--faults") { Description = "all, or none", DefaultValueFactory = _ => "all" };
 Option<string> outages = new("--outages")
 {
-    Description = "short, or long: every seed runs ahead, and L1 often fails for up to twice the bound",
+    Description = "short, or long: L1 often fails for up to twice the backlog's bound",
     DefaultValueFactory = _ => "short",
 };
 outages.AcceptOnlyFromAmong("short", "long");
+Option<int> version = new("--contract-version")
+{
+    Description = "Version of the rollup's contract",
+    DefaultValueFactory = _ => new PipelineSetup().ContractVersion,
+};
+version.AcceptOnlyFromAmong("1", "2", "3");
 Option<int> load = new("--transactions") { Description = "Transactions that users send in a slot", DefaultValueFactory = _ => 1 };
 Option<string> defect = new("--defect") { Description = "Defect to plant, to check that it is detected: none, sign-before-storing, quorum-one-short, reorg-loses-transactions, restore-signs-on, ignores-calls, ignores-forced-inclusion", DefaultValueFactory = _ => "none" };
 Option<IngestMode> ingest = new("--ingest") { Description = "Who accepts transactions: the proposer or every validator (default: leader)" };
@@ -26,7 +32,7 @@ Option<long> steps = new("--max-steps") { Description = "Step limit per seed", D
 Option<bool> log = new("--log") { Description = "Print the silos' logs of a failing seed" };
 Command command = ScriptCommand.Create("./sim.sh", "Simulates the slot pipeline: prints the first broken invariant with its seed.");
 foreach (Option option in (Option[])[
-    seeds, slots, faults, outages, load, ingest, builder, transport, defect, json, steps, log])
+    seeds, slots, faults, outages, version, load, ingest, builder, transport, defect, json, steps, log])
 {
     command.Add(option);
 }
@@ -36,6 +42,7 @@ command.SetAction(arguments => SeededRuns.Run(
     arguments.GetRequiredValue(slots),
     arguments.GetRequiredValue(faults),
     arguments.GetRequiredValue(outages) == "long",
+    arguments.GetRequiredValue(version),
     arguments.GetRequiredValue(load),
     arguments.GetValue(ingest),
     arguments.GetValue(builder),

@@ -20,6 +20,7 @@ internal static class SeededRuns
         int slots,
         string faults,
         bool hasLongOutages,
+        int contractVersion,
         int load,
         IngestMode ingest,
         bool hasBuilder,
@@ -58,7 +59,7 @@ internal static class SeededRuns
         PipelineSetup setup =
             PipelineSetup.ForSeeds().On(transport) with { Defect = planted, KeepsLog = log, MaxSteps = maxSteps };
         setup = ingest == IngestMode.Certified ? setup with { Batches = new BatchRules { Lifetime = setup.Slot * 3 } } : setup;
-        setup = setup with { HasBuilder = hasBuilder };
+        setup = setup with { HasBuilder = hasBuilder, ContractVersion = contractVersion };
         setup = faults == "all" ? setup.WithAllFaults() : setup;
         setup = hasLongOutages ? setup.WithLongOutages() : setup;
         Stopwatch watch = Stopwatch.StartNew();

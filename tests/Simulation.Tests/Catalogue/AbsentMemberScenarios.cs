@@ -13,7 +13,6 @@ public sealed class AbsentMemberScenarios
     private static readonly PipelineSetup Four = Installations.Of(new PeerLayout()) with
     {
         Slot = TimeSpan.FromSeconds(12),
-        InclusionWindow = 2,
         Grace = TimeSpan.FromSeconds(14),
         Backlog = new BacklogRules(20, 22),
     };

@@ -51,12 +51,6 @@ public sealed class AttestingScenarios
             }
 
             isProposed |= message.To == late && message is { Interface: nameof(ISiloFeed), Method: nameof(ISiloFeed.Proposed) };
-            if (!comesInTime && message is { Interface: nameof(IPublisherGrain), Method: nameof(IPublisherGrain.Queue) } && message.Argument(0) is CheckpointCertificate { Slot: 2 })
-            {
-                // Nor from L1.
-                return true;
-            }
-
             return isHeld && ((message.To == late && message.Stream is not null) || (message.From == late && isChunk));
         };
         DateTimeOffset deadline = pipeline.Timetable.AttestationDeadline(2);
@@ -67,7 +61,10 @@ public sealed class AttestingScenarios
         Assert.Empty(pipeline.Chunks(replica, 2));
         if (!comesInTime)
         {
+            // Nor from L1.
+            pipeline.Chain.IsCongested = true;
             await pipeline.Delay(deadline - pipeline.Now + TimeSpan.FromMilliseconds(100));
+            pipeline.Chain.IsCongested = false;
         }
 
         Assert.DoesNotContain(SignedOf(pipeline, 2), signed => waiting.Contains(signed.Validator));
@@ -174,7 +171,7 @@ public sealed class AttestingScenarios
 
             await pipeline.SettleAsync(slots: 12);
         },
-        new PipelineSetup { InclusionWindow = 2, Grace = TimeSpan.FromSeconds(12) });
+        new PipelineSetup { Grace = TimeSpan.FromSeconds(12) });
 
     [Theory]
     [InlineData("nothing", null, false)]
@@ -219,7 +216,8 @@ public sealed class AttestingScenarios
             else
             {
                 Assert.Equal(0, view.Signers);
-                Assert.DoesNotContain(pipeline.Signed, signed => signed.Duty.Slot == 3 && signed.Duty.Kind == MessageKind.CheckpointAttestation);
+                Assert.DoesNotContain(pipeline.Signed, static signed => !signed.Duty.Attestation.IsPrefix()
+                    && signed.Duty is { Slot: 3, Kind: MessageKind.CheckpointAttestation });
                 string[] refusals = [.. pipeline.Log.Where(line => line.Contains("The checkpoint of slot 3 is not attested", StringComparison.Ordinal))];
                 for (int silo = 0; silo < 3; silo++)
                 {
@@ -231,7 +229,7 @@ public sealed class AttestingScenarios
             Assert.Equal(isEvidence ? [(good.FeeRecipient, Offence.InvalidCheckpointProposal)] : [], faults.Select(one => (one.Offender, one.Offence)));
             await pipeline.SettleAsync(slots: 12);
         },
-        new PipelineSetup { InclusionWindow = 2, Grace = TimeSpan.FromSeconds(12) });
+        new PipelineSetup { Grace = TimeSpan.FromSeconds(12) });
 
     [Theory]
     [InlineData("too many chunks", "TooManyChunks")]
@@ -305,7 +303,7 @@ public sealed class AttestingScenarios
             Assert.NotNull(Landed(pipeline, 3));
             await pipeline.SettleAsync(slots: 12);
         },
-        new PipelineSetup { InclusionWindow = 2, Grace = TimeSpan.FromSeconds(12) });
+        new PipelineSetup { Grace = TimeSpan.FromSeconds(12) });
 
     private static CheckpointHeader? Landed(SimulatedPipeline pipeline, ulong slot) => pipeline.Landed().FirstOrDefault(landed => landed.Header.Slot == slot)?.Header;
 

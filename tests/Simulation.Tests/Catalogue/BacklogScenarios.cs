@@ -18,9 +18,7 @@ public sealed class BacklogScenarios
 {
     private static readonly PipelineSetup Short = new()
     {
-        InclusionWindow = 2,
         EpochSlots = 8,
-        HasVersion3 = static _ => true,
         Backlog = new BacklogRules(12, 14),
     };
 

@@ -99,7 +99,7 @@ public sealed class BuildingScenarios
             Assert.Single(await pipeline.Grains.Slasher().Faults(lazy));
         }
 
-        await pipeline.UntilSlot(4);
+        await pipeline.UntilSlot(5);
         Assert.Equal(Offence.InvalidChunkProposal, Assert.Single(await pipeline.Grains.Slasher().Faults(bad)).Offence);
         FaultView blamed = Assert.Single(await pipeline.Grains.Slasher().Faults(lazy));
         Assert.Equal(Offence.AttestedToInvalid, blamed.Offence);
@@ -266,7 +266,11 @@ public sealed class BuildingScenarios
     });
 
     [Fact]
-    public void Case_32_Without_a_quorum_in_time_nothing_is_posted_and_the_slot_is_given_up_by_name() => PipelineTest.Run(async pipeline =>
+    public void Case_32_Without_a_quorum_in_time_version_2_posts_nothing_and_gives_the_slot_up_by_name() =>
+        PipelineTest.Run(LoseAttestationsAsync, new PipelineSetup { ContractVersion = 2 });
+
+    /// <summary>Version 3 would post a prefix.</summary>
+    private static async Task LoseAttestationsAsync(SimulatedPipeline pipeline)
     {
         pipeline.Load(12);
         pipeline.Lose = static message => message is { Interface: nameof(ISlotGrain), Method: nameof(ISlotGrain.Attest) } && message.Target.GetIntegerKey() == 2;
@@ -280,7 +284,7 @@ public sealed class BuildingScenarios
 
         Assert.Empty(await pipeline.Grains.Slasher().Faults());
         await pipeline.SettleAsync(slots: 10);
-    });
+    }
 
     private static (ExecutedBlock Block, int Place)? Find(SimulatedPipeline pipeline, Hash256 transaction)
     {

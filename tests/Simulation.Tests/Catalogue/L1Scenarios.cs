@@ -5,7 +5,6 @@ using Cloud.Replica.Events;
 using Cloud.Settlement.L1Events;
 using Cloud.Settlement.Publishing;
 using Cloud.Simulation.Tests.Support;
-using Cloud.Simulation.Doubles;
 using Cloud.Simulation.Pipeline;
 
 namespace Cloud.Simulation.Tests.Catalogue;
@@ -44,7 +43,7 @@ public sealed class L1Scenarios
         }
 
         await pipeline.SettleAsync(slots: 10);
-    }, InTimeOnly);
+    }, Version1);
 
     [Fact]
     public void Case_17_An_invalid_checkpoint_replaced_by_an_invalid_one_goes_by_the_same_number_and_the_chain_goes_on() => PipelineTest.Run(async pipeline =>
@@ -67,7 +66,7 @@ public sealed class L1Scenarios
         ulong number = pipeline.Replica(0).View.Tips.Checkpointed.Number;
         await pipeline.Until(() => pipeline.Replica(0).View.Tips.Checkpointed.Number > number, TimeSpan.FromMinutes(1), "the chain goes on");
         await pipeline.SettleAsync(slots: 10);
-    }, InTimeOnly);
+    }, Version1);
 
     [Theory]
     [InlineData(AttestationVerdict.Insufficient)]
@@ -99,9 +98,9 @@ public sealed class L1Scenarios
 
         Assert.Equal(0, pipeline.L1.Reads);
         await pipeline.SettleAsync(slots: 10);
-    }, InTimeOnly);
+    }, Version1);
 
-    private static PipelineSetup InTimeOnly { get; } = new() { L1 = SimulatedL1Options.InTimeOnly };
+    private static PipelineSetup Version1 { get; } = new() { ContractVersion = 1 };
 
     private static Address Nobody { get; } = Address.Parse(new string('8', 40));
 

@@ -75,6 +75,12 @@ public sealed class LockScenarios
     {
         pipeline.Load(8);
         pipeline.Lose = static message => message is { Interface: nameof(IPublisherGrain), Method: nameof(IPublisherGrain.Queue) } && message.Argument(0) is CheckpointCertificate { Slot: 2 };
+
+        // Otherwise the others would post it in the second slot of its window.
+        await pipeline.UntilSlot(4);
+        pipeline.Chain.IsCongested = true;
+        await pipeline.Delay(pipeline.Timetable.InclusionEnd(2) - pipeline.Now);
+        pipeline.Chain.IsCongested = false;
         await pipeline.Until(() => pipeline.Landed().Any(landed => landed.Header.Slot == 3), TimeSpan.FromMinutes(2), "the slot after it on L1");
         L1Update.Block late = pipeline.L1.Blocks.Single(block => block.Changes.OfType<RollupChange.CheckpointLanded>().Any(landed => landed.Header.Slot == 2));
         Assert.True(late.Timestamp >= pipeline.Timetable.InclusionEnd(2), $"slot 2 lands at {late.Timestamp}");
@@ -107,8 +113,10 @@ public sealed class LockScenarios
         {
             pipeline.Load(10);
             Address alone = pipeline.ProposerOf(3);
-            pipeline.Lose = message => message is { Interface: nameof(IValidatorGrain), Method: nameof(IValidatorGrain.Attest) }
-                && message.Argument(0) is CheckpointToAttest { Proposal.Header.Slot: 3 } && !message.Target.ToString().EndsWith(alone.ToString(), StringComparison.Ordinal);
+            pipeline.Lose = message => IsPublicationOf(3, message)
+                || (message is { Interface: nameof(IValidatorGrain), Method: nameof(IValidatorGrain.Attest) }
+                    && message.Argument(0) is CheckpointToAttest { Proposal.Header.Slot: 3 }
+                    && !message.Target.ToString().EndsWith(alone.ToString(), StringComparison.Ordinal));
             await pipeline.UntilSlot(9);
             ulong[] landed = [.. pipeline.Landed().Select(checkpoint => checkpoint.Header.Slot)];
             Assert.DoesNotContain(3UL, landed);
@@ -204,7 +212,7 @@ public sealed class LockScenarios
             await pipeline.UntilSlot(pipeline.Landed().Max(landed => landed.Header.Slot) + 2);
             Assert.Empty(await pipeline.Grains.Slasher().Faults());
         },
-        new PipelineSetup { L1 = SimulatedL1Options.InTimeOnly });
+        new PipelineSetup { ContractVersion = 1 });
 
     [Fact]
     public void Members_refuse_what_passes_their_lock_by() => PipelineTest.Run(async pipeline =>
@@ -260,8 +268,7 @@ public sealed class LockScenarios
 
             // The close of the window is settled when slot 7 begins, which is in the window of slot 6.
             Assert.InRange(pipeline.Landed().First(landed => landed.Header.Slot > 3).Header.Slot, 6UL, 8UL);
-        },
-        new PipelineSetup { InclusionWindow = 2 });
+        });
 
     private static void AssertKept(SimulatedPipeline pipeline)
     {
@@ -271,6 +278,12 @@ public sealed class LockScenarios
         }
     }
 
-    private static Func<SimulatedMessage, bool> AttestationsOf(ulong slot) => message => message is { Interface: nameof(ISlotGrain), Method: nameof(ISlotGrain.Attest) }
-        && message.Argument(0) is ImmutableArray<CheckpointAttestation> and [var first, ..] && first.Slot == slot;
+    /// <summary>The attestations of a slot's checkpoint, and the prefix that would land in its place.</summary>
+    private static Func<SimulatedMessage, bool> AttestationsOf(ulong slot) => message => IsPublicationOf(slot, message)
+        || (message is { Interface: nameof(ISlotGrain), Method: nameof(ISlotGrain.Attest) }
+            && message.Argument(0) is ImmutableArray<CheckpointAttestation> and [var first, ..] && first.Slot == slot);
+
+    private static bool IsPublicationOf(ulong slot, SimulatedMessage message) =>
+        message is { Interface: nameof(IPublisherGrain), Method: nameof(IPublisherGrain.Queue) }
+        && message.Argument(0) is CheckpointCertificate certificate && certificate.Slot == slot;
 }

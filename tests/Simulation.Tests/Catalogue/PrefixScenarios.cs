@@ -21,12 +21,10 @@ public sealed class PrefixScenarios
 {
     private const ulong Slot = 2;
 
-    private static readonly PipelineSetup Version3 = new()
+    private static readonly PipelineSetup Setup = new()
     {
         Chunk = TimeSpan.FromSeconds(2),
         L1Slot = TimeSpan.FromSeconds(2),
-        InclusionWindow = 2,
-        HasVersion3 = static _ => true,
         Backlog = new(20, 22),
     };
 
@@ -63,7 +61,7 @@ public sealed class PrefixScenarios
             Assert.DoesNotContain(
                 Changes(pipeline), one => one.Broken is not null && promised.Contains(one.Transaction));
         },
-        Version3.On(transport));
+        Setup.On(transport));
 
     [Fact]
     public void On_contract_version_2_the_three_chunks_are_lost() => PipelineTest.Run(
@@ -73,7 +71,7 @@ public sealed class PrefixScenarios
             await pipeline.UntilSlot(Slot + 4);
             Assert.Equal(Slot - 1, pipeline.Landed().Last().Header.Slot);
         },
-        Version3 with { HasVersion3 = static _ => false });
+        Setup with { ContractVersion = 2 });
 
     [Fact]
     public void The_first_slot_after_one_without_a_checkpoint_has_prefixes_too() => PipelineTest.Run(
@@ -86,7 +84,7 @@ public sealed class PrefixScenarios
             Assert.Equal(pipeline.Landed().Last().Header.Hash, prefix?.Header.Parent);
             Assert.Equal(Slot - 1, pipeline.Landed().Last().Header.Slot);
         },
-        Version3);
+        Setup);
 
     [Fact]
     public void A_member_keeps_its_vote_in_a_skipped_slot_until_a_quorum_has_attested_a_later_chunk() =>
@@ -106,7 +104,7 @@ public sealed class PrefixScenarios
                 Assert.Contains(signed, static duty => duty is { Kind: MessageKind.ChunkAttestation, Slot: Slot + 1 });
                 Assert.DoesNotContain(signed, static duty => duty.Slot == Slot + 1 && duty.Attestation.IsPrefix());
             },
-            Version3);
+            Setup);
 
     [Fact]
     public void A_prefix_costs_no_write_and_is_signed_at_the_same_time_as_its_chunk()
@@ -117,9 +115,9 @@ public sealed class PrefixScenarios
         {
             int writes = 0;
             int counted = 0;
-            PipelineSetup setup = Version3.On(SimulatedTransport.Local) with
+            PipelineSetup setup = Setup.On(SimulatedTransport.Local) with
             {
-                HasVersion3 = _ => isVersion3,
+                ContractVersion = isVersion3 ? 3 : 2,
                 StorageOf = (_, inner) => new CountedStorage(
                     inner, state => writes += state is GrainStates.Ledger or GrainStates.Tally ? 1 : 0),
             };
@@ -168,7 +166,7 @@ public sealed class PrefixScenarios
             AssertReplaced(pipeline, prefix, by: Slot);
             Assert.DoesNotContain(Changes(pipeline), static change => change.Broken is not null);
         },
-        Version3);
+        Setup);
 
     [Theory]
     [InlineData(nameof(IValidatorGrain))]
@@ -187,7 +185,7 @@ public sealed class PrefixScenarios
             await pipeline.SettleAsync();
             AssertReplaced(pipeline, prefix, by: Slot);
         },
-        Version3);
+        Setup);
 
     [Fact]
     public void A_prefix_whose_blobs_lack_its_data_gives_way_to_the_lock_of_a_later_slot() => PipelineTest.Run(
@@ -200,7 +198,7 @@ public sealed class PrefixScenarios
             AssertReplaced(pipeline, prefix, by: Slot + 2);
             await pipeline.SettleAsync();
         },
-        Version3);
+        Setup);
 
     [Fact]
     public void A_slot_keeps_no_prefix_certificate_as_that_of_its_checkpoint() => PipelineTest.Run(
@@ -209,7 +207,7 @@ public sealed class PrefixScenarios
             CheckpointPublication prefix = await FindPrefixAsync(pipeline);
             Assert.Null(await pipeline.Grains.Slot(Slot).Keep(prefix.Certificate!));
         },
-        Version3);
+        Setup);
 
     private static bool IsPublication(SimulatedMessage message) =>
         message is { Interface: nameof(IPublisherGrain), Method: nameof(IPublisherGrain.Queue) }

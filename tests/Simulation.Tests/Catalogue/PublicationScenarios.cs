@@ -15,8 +15,6 @@ namespace Cloud.Simulation.Tests.Catalogue;
 [Trait("Category", "Simulation")]
 public sealed class PublicationScenarios
 {
-    private static readonly PipelineSetup Patient = new() { InclusionWindow = 2 };
-
     [Theory]
     [InlineData(1)]
     [InlineData(2)]
@@ -37,8 +35,7 @@ public sealed class PublicationScenarios
             pipeline.Lose = null;
             await LandsOnce(pipeline, 2);
         },
-        Patient,
-        seed);
+        seed: seed);
 
     [Fact]
     public void A_certificate_that_its_slots_grain_could_not_store_before_it_died_is_published_all_the_same()
@@ -64,7 +61,7 @@ public sealed class PublicationScenarios
                 pipeline.Lose = null;
                 await LandsOnce(pipeline, 2);
             },
-            Patient with { StorageOf = (services, inner) => new SlowlyFailingStorage(inner, GrainStates.Tally, () => isDown, TimeSpan.FromMilliseconds(100), services.GetRequiredService<TimeProvider>()) });
+            new PipelineSetup { StorageOf = (services, inner) => new SlowlyFailingStorage(inner, GrainStates.Tally, () => isDown, TimeSpan.FromMilliseconds(100), services.GetRequiredService<TimeProvider>()) });
     }
 
     [Theory]
@@ -86,8 +83,7 @@ public sealed class PublicationScenarios
             pipeline.Kill(home![^1] - '0');
             await LandsOnce(pipeline, 2);
         },
-        Patient,
-        seed);
+        seed: seed);
 
     [Theory]
     [InlineData(false)]
@@ -134,8 +130,7 @@ public sealed class PublicationScenarios
             await LandsOnce(pipeline, 2);
             await storage.ReadStateAsync(GrainStates.Publications, publisher, state);
             Assert.Empty(state.State!.Pending);
-        },
-        Patient);
+        });
 
     private static bool IsOfSlot(SimulatedMessage message, ulong slot) =>
         message is { Interface: nameof(IPublisherGrain), Method: nameof(IPublisherGrain.Queue) } && message.Argument(0) is CheckpointCertificate certificate && certificate.Slot == slot;

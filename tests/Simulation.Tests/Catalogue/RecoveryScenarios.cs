@@ -147,7 +147,7 @@ public sealed class RecoveryScenarios
 
             await pipeline.SettleAsync();
         },
-        new PipelineSetup { Profile = profile, L1 = SimulatedL1Options.InTimeOnly });
+        new PipelineSetup { Profile = profile, ContractVersion = 1 });
 
     [Theory]
     [InlineData(TimingProfile.Continuous)]
@@ -172,7 +172,7 @@ public sealed class RecoveryScenarios
 
             await pipeline.SettleAsync();
         },
-        new PipelineSetup { Profile = profile, InclusionWindow = 2 });
+        new PipelineSetup { Profile = profile });
 
     [Fact]
     public void Several_checkpoints_in_a_row_that_are_late_hold_the_chain_up_and_cost_no_promise() => PipelineTest.Run(
@@ -193,8 +193,7 @@ public sealed class RecoveryScenarios
             }
 
             await pipeline.SettleAsync();
-        },
-        new PipelineSetup { InclusionWindow = 2 });
+        });
 
     [Fact]
     public void After_a_checkpoint_that_never_lands_two_slots_are_lost_and_the_next_one_is_on_L1() => PipelineTest.Run(
@@ -217,16 +216,18 @@ public sealed class RecoveryScenarios
 
             await pipeline.SettleAsync();
         },
-        new PipelineSetup { InclusionWindow = 2, L1 = SimulatedL1Options.InTimeOnly });
+        new PipelineSetup { ContractVersion = 1 });
 
     [Fact]
     public void Case_12_A_withheld_checkpoint_proposal_costs_the_slot_and_the_next_checkpoint_lands() => PipelineTest.Run(async pipeline =>
     {
         pipeline.Load(12);
         pipeline.RefuseToSign = static (_, duty) => duty == Duty.CheckpointProposal(2);
-        await pipeline.UntilSlot(6);
+
+        // Slot 3 is lost with its parent, and slot 4 lands in its window.
+        await pipeline.Delay(pipeline.Timetable.AttestationDeadline(4) - pipeline.Now);
         Assert.DoesNotContain(pipeline.Landed(), checkpoint => checkpoint.Header.Slot == 2);
-        Assert.Contains(pipeline.Landed(), checkpoint => checkpoint.Header.Slot > 2);
+        Assert.Contains(pipeline.Landed(), checkpoint => checkpoint.Header.Slot == 4);
 
         // Every node gives its chunks up by the clock, before L1 shows that the slot is over.
         for (int silo = 0; silo < 3; silo++)
@@ -400,7 +401,7 @@ public sealed class RecoveryScenarios
 
             await pipeline.SettleAsync();
         },
-        new PipelineSetup { InclusionWindow = 2, Grace = TimeSpan.FromSeconds(12) });
+        new PipelineSetup { Grace = TimeSpan.FromSeconds(12) });
 
     [Fact]
     public void A_replica_that_was_away_for_some_chunks_gets_them_from_the_chunk_grains() => PipelineTest.Run(
@@ -417,7 +418,7 @@ public sealed class RecoveryScenarios
             Assert.Equal(pipeline.Chunks(0, 3).Select(chunk => chunk.Hash).Take(2), pipeline.Chunks(2, 3).Select(chunk => chunk.Hash).Take(2));
             await pipeline.SettleAsync();
         },
-        new PipelineSetup { InclusionWindow = 2, Grace = TimeSpan.FromSeconds(12) });
+        new PipelineSetup { Grace = TimeSpan.FromSeconds(12) });
 
     [Fact]
     public void A_replica_that_was_away_for_slots_gets_them_from_L1_and_then_follows_the_chunks() => PipelineTest.Run(
@@ -438,7 +439,7 @@ public sealed class RecoveryScenarios
             Assert.Equal(pipeline.Replica(0).View.Tips.Proposed, pipeline.Replica(2).View.Tips.Proposed);
             await pipeline.SettleAsync();
         },
-        new PipelineSetup { InclusionWindow = 2, Grace = TimeSpan.FromSeconds(12) });
+        new PipelineSetup { Grace = TimeSpan.FromSeconds(12) });
 
     [Fact]
     public void Case_43_Two_activations_of_every_validator_sign_each_duty_once() => PipelineTest.Run(async pipeline =>

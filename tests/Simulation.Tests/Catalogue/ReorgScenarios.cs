@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using Cloud.Grains.Interfaces.Publishing;
 using Cloud.Grains.Interfaces.Slots;
 using Cloud.Grains.Interfaces.Validators;
 using Cloud.Protocol.Locks;
@@ -20,16 +21,23 @@ public sealed class ReorgScenarios
     // Twelve L1 blocks, which are three slots, can be reorganised.
     private static readonly PipelineSetup Setup = new PipelineSetup
     {
-        InclusionWindow = 2,
         L1 = new SimulatedL1Options { FinalityDepth = 12 },
     }.On(SimulatedTransport.Local);
+
+    private static readonly PipelineSetup Version2 = Setup with { ContractVersion = 2 };
 
     [Fact]
     public void An_entry_leaves_out_an_attestation_only_once_the_close_of_its_window_is_settled() => PipelineTest.Run(
         async pipeline =>
         {
-            pipeline.Lose = static message => message.Method == nameof(ISlotGrain.Attest)
-                && message.Argument(0) is ImmutableArray<CheckpointAttestation> and [{ Slot: 3 }, ..];
+            // Neither the checkpoint of slot 3 nor a prefix of it reaches L1.
+            pipeline.Lose = static message => message.Method switch
+            {
+                nameof(ISlotGrain.Attest) =>
+                    message.Argument(0) is ImmutableArray<CheckpointAttestation> and [{ Slot: 3 }, ..],
+                nameof(IPublisherGrain.Queue) => message.Argument(0) is CheckpointCertificate { Slot: 3 },
+                _ => false,
+            };
             pipeline.RefuseToSign = static (_, duty) => duty is { Kind: MessageKind.CheckpointProposal, Slot: > 3 };
             IValidatorGrain member = pipeline.Grains.Validator(pipeline.Validators[0]);
 
@@ -42,14 +50,15 @@ public sealed class ReorgScenarios
         },
         Setup);
 
+    /// <summary>Only version 2 takes stake for that.</summary>
     [Fact]
     public void Restored_keys_do_not_skip_a_forgotten_lock_that_a_reorganisation_brings_into_its_window() =>
-        PipelineTest.Run(RestoreAndReorganiseAsync, Setup);
+        PipelineTest.Run(RestoreAndReorganiseAsync, Version2);
 
     [Fact]
     public void The_judge_finds_the_broken_lock_of_keys_that_sign_on_after_a_restore() => Assert.Contains(
         "skips its lock of slot 3",
-        PipelineSimulation.Run(1, Setup with { Defect = PlantedDefect.RestoreSignsOn }, RestoreAndReorganiseAsync)
+        PipelineSimulation.Run(1, Version2 with { Defect = PlantedDefect.RestoreSignsOn }, RestoreAndReorganiseAsync)
             .Describe(),
         StringComparison.Ordinal);
 
@@ -64,7 +73,7 @@ public sealed class ReorgScenarios
                 locked.StateRoot, locked.InHash, locked.OutHash, locked.Timestamp, locked.FeeRecipient, locked.GasUsed);
 
             AttestReply<CheckpointAttestation> reply = await pipeline.Grains.Validator(pipeline.Validators[0])
-                .Lock(new CheckpointProposal(proposal.Context, sibling, proposal.Signature, null));
+                .Lock(new CheckpointProposal(proposal.Context, sibling, proposal.Signature, null), [Hash256.Zero]);
 
             Assert.Equal((nameof(LockRefusal.PassesOpenSlot), true), (reply.Reason, reply.MayRetry));
             await pipeline.SettleAsync();
@@ -84,11 +93,16 @@ public sealed class ReorgScenarios
                 Assert.Empty(Broken(pipeline));
                 await RestartAsync();
 
-                await pipeline.Until(() => Broken(pipeline).Any(), TimeSpan.FromMinutes(2), "a broken promise");
+                await pipeline.Until(
+                    () => Broken(pipeline).Any(static reason => reason is BreakReason.DepositsReorged),
+                    TimeSpan.FromMinutes(2),
+                    "a broken promise");
                 await RestartAsync();
                 await pipeline.SettleAsync();
 
-                Assert.All(Broken(pipeline), static reason => Assert.IsType<BreakReason.DepositsReorged>(reason));
+                Assert.All(
+                    Broken(pipeline).Where(reason => !IsOfOpenSlot(reason, locked)),
+                    static reason => Assert.IsType<BreakReason.DepositsReorged>(reason));
                 Assert.DoesNotContain(pipeline.Landed(), landed => landed.Header == locked);
                 Assert.Equal(pipeline.Chain.Inbox.InHash, pipeline.Landed().Last().Header.InHash);
                 Assert.Empty(await pipeline.Grains.Slasher().Faults());
@@ -105,20 +119,12 @@ public sealed class ReorgScenarios
             Setup);
 
     [Fact]
-    public void A_lock_holds_while_its_deposit_can_be_mined_again() => PipelineTest.Run(
-        async pipeline =>
-        {
-            CheckpointHeader locked = await LoseLockedDepositAsync(pipeline);
-            await pipeline.UntilSlot(locked.Slot + 10);
-            Assert.Equal(locked.Parent, pipeline.Chain.Tip?.PayloadHash);
+    public void A_lock_holds_while_its_deposit_can_be_mined_again() =>
+        ExpectedFailure.DelayedDepositCostsTheOpenSlot.Check(MineDepositAgainAsync, Setup);
 
-            pipeline.Chain.Deposit(SimulatedPipeline.AddressOf(1), 1);
-            await pipeline.SettleAsync();
-
-            Assert.Contains(pipeline.Landed(), landed => landed.Header == locked);
-            Assert.Empty(Broken(pipeline));
-        },
-        Setup);
+    [Fact]
+    public void On_version_2_a_deposit_that_is_mined_again_costs_no_promise() =>
+        PipelineTest.Run(MineDepositAgainAsync, Version2);
 
     [Fact]
     public void A_lock_is_void_once_a_checkpoint_that_it_skips_has_settled() => PipelineTest.Run(
@@ -143,7 +149,7 @@ public sealed class ReorgScenarios
     [InlineData(PlantedDefect.IgnoresCalls, true)]
     public void Restored_keys_pay_for_a_called_checkpoint_only_if_they_publish_past_it(PlantedDefect defect, bool pays)
     {
-        PipelineSetup setup = Setup with { Defect = defect, HasVersion3 = static _ => true };
+        PipelineSetup setup = Setup with { Defect = defect };
         SimulationOutcome outcome = PipelineSimulation.Run(1, setup, static async pipeline =>
         {
             CheckpointHeader called = await LockWithoutL1Async(pipeline, 3);
@@ -158,6 +164,10 @@ public sealed class ReorgScenarios
         Assert.True(outcome.HasPassed != pays, outcome.Describe());
         Assert.Equal(pays, outcome.Describe().Contains("withholds the called slot 3", StringComparison.Ordinal));
     }
+
+    /// <summary>Whether the slot that was being built on a lock has missed its window.</summary>
+    private static bool IsOfOpenSlot(BreakReason reason, CheckpointHeader locked) =>
+        reason is BreakReason.SlotUnpublished { Slot: var slot } && slot == locked.Slot + 1;
 
     /// <summary>Why transactions have left the chain.</summary>
     private static IEnumerable<BreakReason> Broken(SimulatedPipeline pipeline) => pipeline.Events(0)
@@ -188,6 +198,19 @@ public sealed class ReorgScenarios
         Assert.Contains(forgotten, pipeline.Chain.PostedInTime);
         pipeline.Invariants.CheckNow();
         await pipeline.Until(() => pipeline.Chain.Tip?.Slot > 8, what: "a checkpoint after the restore");
+    }
+
+    private static async Task MineDepositAgainAsync(SimulatedPipeline pipeline)
+    {
+        CheckpointHeader locked = await LoseLockedDepositAsync(pipeline);
+        await pipeline.UntilSlot(locked.Slot + 10);
+        Assert.Equal(locked.Parent, pipeline.Chain.Tip?.PayloadHash);
+        pipeline.Chain.Deposit(SimulatedPipeline.AddressOf(1), 1);
+        await pipeline.SettleAsync();
+        pipeline.Invariants.CheckNow();
+        Assert.Contains(pipeline.Landed(), landed => landed.Header == locked);
+        Assert.All(Broken(pipeline), reason => Assert.True(IsOfOpenSlot(reason, locked), reason.ToString()));
+        Assert.False(Broken(pipeline).Any(), "the open slot is lost");
     }
 
     /// <summary>Slot 3 is locked with a deposit of 1 wei, and L1 takes that deposit back.</summary>

@@ -199,7 +199,13 @@ public sealed class TransportScenarios
             await pipeline.Until(() => pipeline.Landed().Any(landed => landed.Header.Slot > 2), what: "a later slot");
             Assert.Contains(pipeline.Landed(), landed => landed.Header.Slot == 2);
         },
-        Local with { Replica = Local.Replica with { CompactAfter = 64 } });
+        Local with
+        {
+            Replica = Local.Replica with { CompactAfter = 64 },
+
+            // So that slot 1 is stored only after the window of slot 2 has closed.
+            L1 = Local.L1 with { FinalityDepth = 12 },
+        });
 
     [Fact]
     public void A_crash_is_found_within_a_second_and_another_silo_finishes_the_slot() => PipelineTest.Run(

@@ -1,5 +1,4 @@
 using Cloud.Network.Node;
-using Cloud.Protocol.Locks;
 using Cloud.Protocol.Primitives;
 using Cloud.Replica.Events;
 using Cloud.Replica.Statuses;
@@ -13,11 +12,9 @@ namespace Cloud.Simulation.Tests.Support;
 /// <summary>Setups and observations for scenarios with several installations.</summary>
 internal static class Installations
 {
-    /// <summary>Short slots on contract version 3, without faults.</summary>
+    /// <summary>Short slots without faults.</summary>
     internal static PipelineSetup Of(PeerLayout layout) => PipelineSetup.ForSeeds().On(layout) with
     {
-        HasVersion3 = static _ => true,
-        Backlog = new BacklogRules(6, 8),
         EpochSlots = 32,
         MaxTime = TimeSpan.FromMinutes(10),
     };

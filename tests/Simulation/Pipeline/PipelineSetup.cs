@@ -51,8 +51,8 @@ public sealed record PipelineSetup
     /// <summary>Duration of an L1 slot.</summary>
     public TimeSpan L1Slot { get; init; } = TimeSpan.FromSeconds(3);
 
-    /// <summary>Slots in which a checkpoint may be posted.</summary>
-    public int InclusionWindow { get; init; } = 1;
+    /// <summary>Slots in which a checkpoint may be posted; by default as many as in a deployment.</summary>
+    public int InclusionWindow { get; init; } = 2;
 
     /// <summary>How long after its frame a slot's checkpoint may become known; null for two chunks.</summary>
     public TimeSpan? Grace { get; init; }
@@ -84,18 +84,18 @@ public sealed record PipelineSetup
     public SimulationFaults Faults { get; init; } = SimulationFaults.None;
 
     /// <summary>
-    /// Whether a seed's contract has version 3, with lock votes that name blobs and with calls. Otherwise it has
-    /// version 2, or version 1 if L1 takes nothing late.
+    /// The contract's version, by default the newest. Version 1 takes nothing late. Version 3 has prefixes, calls, a
+    /// backlog, and lock votes that name blobs.
     /// </summary>
-    public Func<ulong, bool> HasVersion3 { get; init; } = static _ => false;
+    public int ContractVersion { get; init; } = 3;
 
-    /// <summary>How far the seeds of version 3 run ahead of L1, which then forces inclusion; null for not.</summary>
-    public BacklogRules? Backlog { get; init; }
+    /// <summary>How far version 3 runs ahead of L1; by default as far as a development chain.</summary>
+    public BacklogRules Backlog { get; init; } = new(6, 8);
 
     /// <summary>Faults of the operators and of L1 that last for slots.</summary>
     public MishapRates Mishaps { get; init; } = MishapRates.None;
 
-    /// <summary>How L1 behaves; its seed is set by the run.</summary>
+    /// <summary>How L1 behaves. The run sets its seed and the rules of its contract.</summary>
     public SimulatedL1Options L1 { get; init; } = new();
 
     /// <summary>Most transactions of a slot; null for the default.</summary>
@@ -238,8 +238,6 @@ public sealed record PipelineSetup
 
         // A change of the set takes two epochs. Runs with long epochs end before that, and are spared the extra key.
         Mishaps = EpochSlots > 8 ? MishapRates.All with { Exit = 0, Join = 0 } : MishapRates.All,
-        HasVersion3 = static seed => seed % 2 == 1,
-        Backlog = new BacklogRules(6, 8),
         L1 = new SimulatedL1Options
         {
             MissedBlocks = 0.05,
@@ -251,11 +249,10 @@ public sealed record PipelineSetup
         },
     };
 
-    /// <summary>Frequent outages and fee spikes of up to twice the bound, on version 3, with deposits.</summary>
+    /// <summary>Frequent outages and fee spikes of up to twice the bound, with deposits.</summary>
     /// <returns>A copy, with the other faults as they were.</returns>
     public PipelineSetup WithLongOutages() => this with
     {
-        HasVersion3 = static _ => true,
         Backlog = new BacklogRules(12, 14),
         Mishaps = Mishaps with { FeeSpike = 0.03, L1Outage = 0.08, LongestSlots = 24, Deposits = 0.2 },
     };

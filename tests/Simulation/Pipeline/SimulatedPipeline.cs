@@ -87,7 +87,7 @@ public sealed partial class SimulatedPipeline
         Genesis = setup.SlotTransactions is { } most ? Genesis with { SlotLimits = Genesis.SlotLimits with { Transactions = (ulong)most } } : Genesis;
         Settings = new RollupSettings(Genesis.Context, Protocol.Time.Timetable.Create(timing, setup.Budgets).OrThrow(), Genesis.Committee, scheme: SimulatedSignatures.Instance, batches: setup.Batches)
         {
-            LocksNameBlobs = setup.HasVersion3(seed),
+            LocksNameBlobs = setup.ContractVersion >= 3,
         };
         Invariants = new PipelineInvariants(this);
         Registry = new SimulatedRegistry(Genesis.Committee, Validators, Genesis.Randao);
@@ -208,7 +208,10 @@ public sealed partial class SimulatedPipeline
     internal Address Depositor => AddressOf(Setup.Users);
 
     /// <summary>The bounds of the contract; null where the chain does not run ahead.</summary>
-    internal BacklogRules? Bounds => Setup.HasVersion3(Seed) ? Setup.Backlog : null;
+    internal BacklogRules? Bounds => Setup.ContractVersion >= 3 ? Setup.Backlog : null;
+
+    /// <summary>Until when the contract takes a locked checkpoint; null where it takes none late.</summary>
+    internal LateInclusion? Late => Setup.ContractVersion >= 2 ? Setup.L1.Late : null;
 
     internal SimulatedKeys Keys { get; }
 
@@ -560,7 +563,7 @@ public sealed partial class SimulatedPipeline
         _chain ??= new SimulatedL1(
             Timetable,
             Hash256.Zero,
-            Setup.L1 with { Seed = (int)(Seed & 0x7fffffff), ForcedAfter = Bounds?.ForcedAfter });
+            Setup.L1 with { Seed = (int)(Seed & 0x7fffffff), ForcedAfter = Bounds?.ForcedAfter, Late = Late });
         return _l1 ??= new SimulatedL1Adapter(_chain, Timetable, _context.Time, Invariants.OnPublished)
         {
             IgnoresCalls = Setup.Defect == PlantedDefect.IgnoresCalls,
@@ -588,7 +591,7 @@ public sealed partial class SimulatedPipeline
 
         ReplicaNode replica = await ReplicaNode.OpenAsync(
             Genesis,
-            Setup.Replica with { Budgets = Setup.Budgets, Chain = Setup.Replica.Chain with { Late = Setup.L1.Late } },
+            Setup.Replica with { Budgets = Setup.Budgets, Chain = Setup.Replica.Chain with { Late = Late } },
             new ReplicaServices
             {
                 Time = services.GetRequiredService<TimeProvider>(),
