@@ -1,7 +1,9 @@
 using System.Collections.Immutable;
+using Cloud.Execution.State;
 using Cloud.Grains.Interfaces.Publishing;
 using Cloud.Grains.Interfaces.Slots;
 using Cloud.Grains.Interfaces.Validators;
+using Cloud.Protocol.Deposits;
 using Cloud.Protocol.Locks;
 using Cloud.Protocol.Messages;
 using Cloud.Protocol.Primitives;
@@ -121,6 +123,44 @@ public sealed class ReorgScenarios
     [Fact]
     public void A_lock_holds_while_its_deposit_can_be_mined_again() =>
         ExpectedFailure.DelayedDepositCostsTheOpenSlot.Check(MineDepositAgainAsync, Setup);
+
+    [Fact]
+    public void The_chain_goes_on_when_a_locked_deposit_is_never_mined_again() =>
+        ExpectedFailure.MissingDepositHaltsTheChain.Check(
+            static async pipeline =>
+            {
+                await LoseLockedDepositAsync(pipeline);
+                await pipeline.SettleAsync();
+            },
+            Setup);
+
+    [Theory]
+    [InlineData(SimulatedTransport.Clustered)]
+    [InlineData(SimulatedTransport.Peers)]
+    public void A_deposit_that_is_displaced_under_a_checkpoint_on_L1_is_consumed_once_at_its_new_place(
+        SimulatedTransport transport) => PipelineTest.Run(
+        static async pipeline =>
+        {
+            Address to = pipeline.Depositor;
+            pipeline.Load(4);
+            await pipeline.UntilSlot(2);
+            pipeline.Chain.Deposit(to, 1);
+            await pipeline.Until(() => pipeline.Chain.Tip?.Slot == 3);
+            CheckpointHeader displaced = pipeline.Landed().Last().Header;
+            Assert.Equal(1UL, pipeline.Chain.Inbox.CountAt(displaced.InHash));
+
+            pipeline.L1.Displace(pipeline.Chain.DepositDepth, new InboxMessage(0, to, to, 2, 100_000, default));
+            await pipeline.SettleAsync();
+
+            Assert.DoesNotContain(pipeline.Landed(), landed => landed.Header == displaced);
+            Assert.Contains(Broken(pipeline), static reason => reason is BreakReason.DepositsReorged { Slot: 3 });
+            Assert.All(pipeline.Replicas.Values, replica =>
+            {
+                Assert.True(replica.View.Latest.State.TryGetAccount(in to, out Account account));
+                Assert.Equal((UInt256)3, account.Balance);
+            });
+        },
+        new PipelineSetup { L1 = Setup.L1 }.On(transport));
 
     [Fact]
     public void On_version_2_a_deposit_that_is_mined_again_costs_no_promise() =>

@@ -1,5 +1,6 @@
 using Cloud.Protocol.Batches;
 using Cloud.Simulation.Pipeline;
+using Cloud.Simulation.Tests.Support;
 
 namespace Cloud.Simulation.Tests.Seeds;
 
@@ -8,30 +9,52 @@ public sealed class SeededRunTests
 {
     private const int Slots = 8;
 
+    // The scenarios show that arguments survive their encoding, which need not be repeated in each seed.
+    private static readonly PipelineSetup Setup = new() { IsolatesArguments = false };
+
     [Theory]
     [InlineData(3, 1, 84)]
     [InlineData(2, 85, 96)]
     [InlineData(1, 97, 100)]
     public void No_invariant_breaks_in_a_hundred_seeds_with_all_faults(int version, ulong from, ulong through) =>
-        Assert.Empty(Failures(from, through, new PipelineSetup { ContractVersion = version }.WithAllFaults(), 1));
+        Assert.Empty(Failures(from, through, Setup.WithAllFaults() with { ContractVersion = version }, 1));
 
     [Fact]
     public void No_invariant_breaks_where_silos_take_over_what_the_signing_ledger_kept()
     {
-        PipelineSetup setup = new();
-        setup = setup with { Options = setup.Options with { ResendTransactionsAfter = TimeSpan.FromSeconds(3) } };
+        PipelineSetup setup =
+            Setup with { Options = Setup.Options with { ResendTransactionsAfter = TimeSpan.FromSeconds(3) } };
         Assert.Empty(Failures(1, 25, setup.WithAllFaults(), transactionsPerSlot: 1));
     }
 
     [Fact]
     public void No_invariant_breaks_with_certified_batches_and_all_faults() =>
-        Assert.Empty(Failures(1, 25, new PipelineSetup { Batches = new BatchRules() }.WithAllFaults(), transactionsPerSlot: 6));
+        Assert.Empty(Failures(1, 25, Setup.WithAllFaults() with { Batches = new BatchRules() }, 6));
 
     [Theory]
     [InlineData(SimulatedTransport.Local)]
     [InlineData(SimulatedTransport.Clustered)]
     public void No_invariant_breaks_on_a_transport_with_the_faults_that_fit_it(SimulatedTransport transport) =>
         Assert.Empty(Failures(1, 6, PipelineSetup.ForSeeds().On(transport).WithAllFaults(), 1, slots: 25));
+
+    [Fact]
+    public void No_invariant_breaks_in_seeds_that_choose_prunes_and_displaced_deposits()
+    {
+        PipelineSetup setup = PipelineSetup.ForSeeds().On(SimulatedTransport.Local).WithAllFaults();
+        HashSet<string> seen = [];
+        foreach (ulong seed in (ulong[])[4, 8, 12])
+        {
+            PipelineTest.Run(SoakAsync, setup, seed);
+        }
+
+        Assert.Superset(new HashSet<string> { "prunes", "rebuilds", "displacing reorganisations" }, seen);
+
+        async Task SoakAsync(SimulatedPipeline pipeline)
+        {
+            await PipelineSimulation.Soak(slots: 40, transactionsPerSlot: 1)(pipeline);
+            seen.UnionWith(pipeline.Mishaps.Count().Where(static one => one.Count > 0).Select(static one => one.Name));
+        }
+    }
 
     [Fact]
     public void No_invariant_breaks_between_installations_with_cuts_and_a_member_that_signs_anything() =>
@@ -81,7 +104,7 @@ public sealed class SeededRunTests
     /// <summary>Looks through seeds, a few at a time, for the first failure that has some words: a defect can also keep a run from its end before an invariant finds it.</summary>
     private static string FirstFailure(PlantedDefect defect, int transactionsPerSlot, string words = "")
     {
-        PipelineSetup setup = new PipelineSetup { Defect = defect }.WithAllFaults();
+        PipelineSetup setup = Setup.WithAllFaults() with { Defect = defect };
         for (ulong from = 1; from < 40; from += 4)
         {
             if (Failures(from, from + 3, setup, transactionsPerSlot, slots: 30).Find(failure => failure.Contains(words, StringComparison.Ordinal)) is { } failure)

@@ -12,6 +12,15 @@ internal sealed record ExpectedFailure(string Symptom, string Cause)
         "Lock protocol: nobody attests a checkpoint while L1 lacks a deposit below it, and a slot without a lock "
         + "is given up when its window ends.");
 
+    internal static ExpectedFailure MissingDepositHaltsTheChain { get; } = new(
+        "the backlog draining did not come to hold",
+        "Lock protocol: a lock holds while its deposit can be mined again, so the chain waits for the next deposit.");
+
+    internal static ExpectedFailure PrunedLocksMustLapse { get; } = new(
+        "a block after the prune did not come to hold",
+        "Lock protocol: a key skips a slot that it has voted to lock only once the end of that slot's window is "
+        + "settled, also if L1 has pruned the slot's parent.");
+
     /// <summary>Runs a scenario, and fails unless it ends with the symptom.</summary>
     internal void Check(Func<SimulatedPipeline, Task> scenario, PipelineSetup setup, ulong seed = 1)
     {

@@ -47,6 +47,7 @@ public sealed class SimulatedL1
     {
         _options = _options with { MissedBlocks = 0, Reorgs = 0, Lost = 0, Delayed = 0, Refused = 0 };
         (IsCongested, IsHalted) = (false, false);
+        ProversReturn = ProversReturn < _next ? ProversReturn : _next;
     }
 
     /// <summary>Whether fees are so high that publications stay in the pool.</summary>
@@ -55,8 +56,25 @@ public sealed class SimulatedL1
     /// <summary>Whether L1 makes no blocks.</summary>
     public bool IsHalted { get; set; }
 
+    /// <summary>Blocks before this time have no proof, also those of a reorganisation.</summary>
+    public DateTimeOffset ProversReturn { get; set; }
+
+    /// <summary>The checkpoints that are proven.</summary>
+    public IEnumerable<CheckpointHeader> Proven =>
+        State.Landed.Take((int)State.Proven).Select(static landed => landed.Header);
+
+    /// <summary>The first slot whose checkpoint the next block can still take or prove.</summary>
+    public ulong FirstOpen => FirstOpenIn(_timetable.SlotAt(_next) ?? 0);
+
+    /// <summary>How many blocks a reorganisation takes back to reach the oldest deposit that is not final.</summary>
+    public int DepositDepth =>
+        _blocks.Skip(1).SkipWhile(block => block.After.Inbox.Count == _blocks[0].After.Inbox.Count).Count();
+
     /// <summary>The slot of the newest checkpoint in a final block; null for none.</summary>
     public ulong? FinalSlot => _finalized > 0 && _blocks[0].After.Landed is [.., var last] ? last.Header.Slot : null;
+
+    /// <summary>The time of the newest final block; null for none.</summary>
+    public DateTimeOffset? FinalTime => _finalized > 0 ? _blocks[0].At : null;
 
     /// <summary>The messages from L1 to L2.</summary>
     public Inbox Inbox => State.Inbox;
@@ -66,7 +84,7 @@ public sealed class SimulatedL1
         State.Landed.Select(static landed => landed.Header).Where(header => !State.Late.Contains(header.Hash));
 
     /// <summary>The called checkpoint for which the next place is reserved; null for none.</summary>
-    public CheckpointHeader? Called => State.Call?.Header;
+    public CheckpointHeader? Called => State.Call?.Header is { } called && called.Slot >= FirstOpen ? called : null;
 
     /// <summary>How many calls the chain has.</summary>
     public int Calls => State.Calls;
@@ -123,6 +141,13 @@ public sealed class SimulatedL1
         }
     }
 
+    /// <summary>Whether the contract has a checkpoint under a number.</summary>
+    /// <param name="number">The number, from 1.</param>
+    /// <param name="header">The checkpoint.</param>
+    /// <returns>False once it is removed.</returns>
+    public bool Has(ulong number, CheckpointHeader header) =>
+        State.Landed.ElementAtOrDefault((int)number - 1)?.Header == header;
+
     /// <summary>Whether a lock belongs in the place of the tip.</summary>
     /// <param name="locked">The lock.</param>
     /// <returns>False for a lock on another parent.</returns>
@@ -144,6 +169,15 @@ public sealed class SimulatedL1
         }
 
         return isThere;
+    }
+
+    /// <summary>Has the unproven checkpoints removed in the next block, if their proof window is over.</summary>
+    public void Prune()
+    {
+        if (_blocks is [.., var head] && IsPruneDue(State, _timetable.SlotAt(head.At) ?? 0))
+        {
+            _pool.Add(new Pending(null, default) { IsPrune = true });
+        }
     }
 
     /// <summary>Calls for a locked checkpoint that has missed its window, as contract version 3 allows.</summary>
@@ -175,6 +209,19 @@ public sealed class SimulatedL1
         ArgumentOutOfRangeException.ThrowIfGreaterThanOrEqual(depth, _blocks.Count);
         ImmutableArray<L1Update>.Builder updates = ImmutableArray.CreateBuilder<L1Update>();
         _blocks[^depth..].ForEach(static block => block.Mined.RemoveAll(static sent => sent.Deposit is not null));
+        TakeBack(depth, isRewritten: true, updates);
+        return updates.ToImmutable();
+    }
+
+    /// <summary>Rewrites the newest blocks with a new deposit ahead of theirs, which are mined again.</summary>
+    /// <param name="depth">How many blocks; none of them is final.</param>
+    /// <param name="deposit">The new one, which gets its index when it is mined.</param>
+    /// <returns>What a follower sees, in order.</returns>
+    public ImmutableArray<L1Update> Displace(int depth, InboxMessage deposit)
+    {
+        ArgumentOutOfRangeException.ThrowIfGreaterThanOrEqual(depth, _blocks.Count);
+        ImmutableArray<L1Update>.Builder updates = ImmutableArray.CreateBuilder<L1Update>();
+        _pool.Insert(0, new Pending(null, default) { Deposit = deposit });
         TakeBack(depth, isRewritten: true, updates);
         return updates.ToImmutable();
     }
@@ -269,7 +316,8 @@ public sealed class SimulatedL1
             }
         }
 
-        if (_options.ProveEvery > 0 && ProvableThrough(contract) is var through && through >= contract.Proven + (ulong)_options.ProveEvery)
+        if (_options.ProveEvery > 0 && at >= ProversReturn && !IsPruneDue(contract, _timetable.SlotAt(at) ?? 0)
+            && ProvableThrough(contract) is var through && through >= contract.Proven + (ulong)_options.ProveEvery)
         {
             contract = contract with { Proven = through };
             changes.Add(new RollupChange.EpochProven(through));
@@ -303,6 +351,27 @@ public sealed class SimulatedL1
             return Execution.Done;
         }
 
+        // CheckpointChain.sol, _prunedTips. A publication or a call that reverts takes its prune along.
+        if (IsPruneDue(contract, slot))
+        {
+            int proven = (int)contract.Proven;
+            Contract pruned = contract with { Landed = contract.Landed.GetRange(0, proven) };
+            int first = changes.Count;
+            Execution after = pending.IsPrune ? Execution.Done : Execute(pending, at, ref pruned, changes);
+            if (after == Execution.Done)
+            {
+                contract = pruned;
+                changes.Insert(first, new RollupChange.ChainPruned((ulong)proven));
+            }
+
+            return after;
+        }
+
+        if (pending.IsPrune)
+        {
+            return Execution.Never;
+        }
+
         if (pending.Call is { } called)
         {
             return ExecuteCall(called, slot, ref contract);
@@ -332,7 +401,7 @@ public sealed class SimulatedL1
         }
 
         RollupChange.CheckpointLanded? tip = contract.Landed.IsEmpty ? null : contract.Landed[^1];
-        bool isOver = pending.IsLocked ? header.Slot < _options.Late!.FirstOpen(slot) : slot - header.Slot >= (ulong)_timetable.Timing.InclusionWindow;
+        bool isOver = pending.IsLocked ? header.Slot < FirstOpenIn(slot) : slot - header.Slot >= (ulong)_timetable.Timing.InclusionWindow;
         if (isOver || (tip is not null && header.Slot <= tip.Header.Slot))
         {
             return Execution.Never;
@@ -350,7 +419,8 @@ public sealed class SimulatedL1
         }
 
         // Rollup.sol, _endCall.
-        if (contract.Call is { } call && call.Header != header && call.Header.Parent == header.Parent)
+        if (contract.Call is { } call && call.Header != header && call.Header.Parent == header.Parent
+            && call.Header.Slot >= FirstOpenIn(slot))
         {
             if (pending.IsLocked || header.Slot <= call.LastSlot)
             {
@@ -378,6 +448,7 @@ public sealed class SimulatedL1
     private Execution ExecuteCall(CheckpointHeader called, ulong slot, ref Contract contract)
     {
         if (slot < called.Slot + (ulong)_timetable.Timing.InclusionWindow
+            || called.Slot < FirstOpenIn(slot + _options.CallWindow)
             || !Extends(contract, called)
             || contract.Call?.Header == called)
         {
@@ -406,6 +477,13 @@ public sealed class SimulatedL1
 
         return (parent?.Slot ?? 0) < next + forcedAfter || count - before >= 64 || gas > 8_000_000 ? null : count + 1;
     }
+
+    private ulong FirstOpenIn(ulong slot) => _options.Late?.FirstOpen(slot) ?? 0;
+
+    /// <summary>CheckpointChain.sol, _pruneDue.</summary>
+    private bool IsPruneDue(Contract contract, ulong slot) =>
+        (ulong)contract.Landed.Count > contract.Proven
+        && contract.Landed[(int)contract.Proven].Header.Slot < FirstOpenIn(slot);
 
     private bool Extends(Contract contract, CheckpointHeader header) =>
         header.Parent == (contract.Landed.IsEmpty ? _genesis : contract.Landed[^1].Header.Hash)
@@ -464,6 +542,8 @@ public sealed class SimulatedL1
         internal CheckpointHeader? Call { get; init; }
 
         internal bool NamesBlobs { get; init; }
+
+        internal bool IsPrune { get; init; }
     }
 
     private sealed record MinedBlock(

@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using System.Runtime.CompilerServices;
 using Cloud.Protocol.Crypto;
+using Cloud.Protocol.Deposits;
 using Cloud.Protocol.Locks;
 using Cloud.Protocol.Messages;
 using Cloud.Protocol.Primitives;
@@ -73,6 +74,9 @@ public sealed class SimulatedL1Adapter(SimulatedL1 l1, ConsensusTimetable timeta
         }
     }
 
+    /// <summary>The time of the newest prune on the chain; null for none.</summary>
+    public DateTimeOffset? PrunedAt { get; private set; }
+
     /// <summary>Completes with the next change of the chain.</summary>
     public Task Changed
     {
@@ -91,6 +95,11 @@ public sealed class SimulatedL1Adapter(SimulatedL1 l1, ConsensusTimetable timeta
     /// <summary>Puts other blocks at the times of the newest ones, see <see cref="SimulatedL1.Rewrite"/>.</summary>
     /// <param name="depth">How many blocks.</param>
     public void Rewrite(int depth) => Change(() => l1.Rewrite(depth));
+
+    /// <summary>Puts a deposit ahead of those in the newest blocks, see <see cref="SimulatedL1.Displace"/>.</summary>
+    /// <param name="depth">How many blocks.</param>
+    /// <param name="deposit">The new one.</param>
+    public void Displace(int depth, InboxMessage deposit) => Change(() => l1.Displace(depth, deposit));
 
     private void Change(Func<ImmutableArray<L1Update>> change)
     {
@@ -303,9 +312,10 @@ public sealed class SimulatedL1Adapter(SimulatedL1 l1, ConsensusTimetable timeta
 
         lock (_gate)
         {
+            // As the keeper does.
+            l1.Prune();
             if (l1.FirstBad is { } bad)
             {
-                // As the keeper does.
                 l1.Invalidate(bad);
                 return;
             }
@@ -398,11 +408,16 @@ public sealed class SimulatedL1Adapter(SimulatedL1 l1, ConsensusTimetable timeta
         lock (_gate)
         {
             Reads++;
-            return Task.FromResult<ImmutableArray<ChunkProposal>?>(_data.TryGetValue(header.Hash, out ImmutableArray<ChunkProposal> chunks) ? chunks : null);
+
+            // As in the product. Otherwise a rebuilt node would settle the pruned chain again.
+            return Task.FromResult<ImmutableArray<ChunkProposal>?>(
+                l1.Has(number, header) && _data.TryGetValue(header.Hash, out ImmutableArray<ChunkProposal> chunks)
+                    ? chunks
+                    : null);
         }
     }
 
-    /// <summary>Stands for <c>CallRule</c> in the product's packer and publisher. No run lasts until expiry.</summary>
+    /// <summary>Stands for <c>CallRule</c> in the product's packer and publisher.</summary>
     private bool SkipsCall(CheckpointHeader header)
     {
         lock (_gate)
@@ -431,9 +446,11 @@ public sealed class SimulatedL1Adapter(SimulatedL1 l1, ConsensusTimetable timeta
         {
             case L1Update.Block block:
                 _blocks.Add(block);
+                PrunedAt = Prunes(block) ? block.Timestamp : PrunedAt;
                 break;
             case L1Update.Reorged reorged:
                 _blocks.RemoveAll(block => block.Id.Number > reorged.Ancestor.Number);
+                PrunedAt = _blocks.FindLast(Prunes)?.Timestamp;
                 break;
             case L1Update.Finalized finalized:
                 _finalized = finalized.Id;
@@ -442,6 +459,9 @@ public sealed class SimulatedL1Adapter(SimulatedL1 l1, ConsensusTimetable timeta
                 break;
         }
     }
+
+    private static bool Prunes(L1Update.Block block) =>
+        block.Changes.Any(static change => change is RollupChange.ChainPruned);
 
     private bool HasLanded(CheckpointHeader header)
     {

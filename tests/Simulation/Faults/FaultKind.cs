@@ -62,4 +62,10 @@ public enum FaultKind
 
     /// <summary>A frame between installations takes longer.</summary>
     DelayFrame,
+
+    /// <summary>No proof reaches L1 for about as long as the proof window.</summary>
+    ProversAway,
+
+    /// <summary>A reorganisation gives a deposit's place in the inbox to another one.</summary>
+    DisplaceDeposit,
 }

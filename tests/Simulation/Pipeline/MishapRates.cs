@@ -16,6 +16,8 @@ public sealed record MishapRates
         L1Outage = 0.015,
         Call = 0.5,
         Deposits = 0.1,
+        ProversAway = 0.1,
+        DisplaceDeposit = 0.1,
     };
 
     /// <summary>One key, all keys, or all keys with every disk are restored.</summary>
@@ -38,6 +40,12 @@ public sealed record MishapRates
 
     /// <summary>Where the chain runs ahead: deposits are made on L1, at times more than a slot has room for.</summary>
     public double Deposits { get; init; }
+
+    /// <summary>Where a run outlasts the proof window: the provers are away for so long that L1 often prunes.</summary>
+    public double ProversAway { get; init; }
+
+    /// <summary>While a deposit is not final: a reorganisation puts another one in its place.</summary>
+    public double DisplaceDeposit { get; init; }
 
     /// <summary>The longest fee spike and the longest outage, in slots.</summary>
     public int LongestSlots { get; init; } = 12;

@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using Cloud.Protocol.Deposits;
 using Cloud.Protocol.Locks;
 using Cloud.Protocol.Primitives;
 using Cloud.Settlement.L1Events;
@@ -18,9 +19,12 @@ internal sealed class Mishaps(SimulatedPipeline pipeline)
     // A restored key sits out, and then waits until L1 has settled the windows of those slots.
     private const ulong RestoreSlots = 6;
 
+    // The slots with faults in a run of the default length.
+    private const int RunSlots = 50;
+
     private readonly Random _random = new(unchecked((int)SeededRandom.SeedOf(pipeline.Seed, "mishaps")));
     private (int Keys, int All, int Machines) _restores;
-    private (int Exits, int Joins, int Spikes, int Outages) _count;
+    private (int Exits, int Joins, int Spikes, int Outages, int Displaced) _count;
     private (LockCertificate Lock, CheckpointPublication Data)? _called;
     private int _stoppedSlots;
     private int _longBacklogSlots;
@@ -28,7 +32,7 @@ internal sealed class Mishaps(SimulatedPipeline pipeline)
     private ulong _spikeEnds;
     private ulong _outageEnds;
 
-    /// <summary>The slot until which the chain may wait because of a restore.</summary>
+    /// <summary>The slot until which the chain may wait because of a restore or a displaced deposit.</summary>
     internal ulong FeltUntil { get; private set; }
 
     private MishapRates Rates => pipeline.Setup.Mishaps;
@@ -51,6 +55,9 @@ internal sealed class Mishaps(SimulatedPipeline pipeline)
         ("slots with a backlog above 2", _longBacklogSlots),
         ("slots at the bound", _stoppedSlots),
         ("deposits", (long)pipeline.Chain.Inbox.Count),
+        ("displacing reorganisations", _count.Displaced),
+        ("prunes", Changes.Count(static change => change is RollupChange.ChainPruned)),
+        ("rebuilds", pipeline.Restores.Rebuilds),
         ("forged slots that censor", pipeline.Invariants.Censoring),
         ("calls", pipeline.Chain.Calls),
         ("prefixes on L1", Changes.Count(static change => change is RollupChange.CheckpointLanded { IsPrefix: true })),
@@ -69,6 +76,8 @@ internal sealed class Mishaps(SimulatedPipeline pipeline)
             DisturbL1();
             Call();
             Deposit();
+            Displace();
+            StopProvers();
             if (Occurs(FaultKind.Restore, Rates.Restore))
             {
                 await RestoreAsync();
@@ -137,7 +146,31 @@ internal sealed class Mishaps(SimulatedPipeline pipeline)
         }
     }
 
-    /// <summary>All deposits are alike, so a reorganisation delays them and never displaces one.</summary>
+    private void StopProvers()
+    {
+        int epoch = pipeline.Setup.EpochSlots;
+        if ((int?)pipeline.Late?.ProofWindow * epoch is < RunSlots and int slots
+            && pipeline.Now >= pipeline.Chain.ProversReturn && Occurs(FaultKind.ProversAway, Rates.ProversAway))
+        {
+            int away = slots + _random.Next(2 * epoch);
+            pipeline.Chain.ProversReturn = pipeline.Now + (pipeline.Setup.Slot * away);
+        }
+    }
+
+    private void Displace()
+    {
+        if (pipeline.Chain.DepositDepth is > 0 and int depth && !pipeline.Chain.IsHalted
+            && Occurs(FaultKind.DisplaceDeposit, Rates.DisplaceDeposit))
+        {
+            // No other deposit has this value.
+            UInt256 value = (ulong)++_count.Displaced + 1;
+            Address to = pipeline.Depositor;
+            pipeline.L1.Displace(depth, new InboxMessage(0, to, to, value, DepositGas, default));
+            FeltUntil = Math.Max(FeltUntil, _slot + RestoreSlots);
+        }
+    }
+
+    /// <summary>These deposits are alike, so only <see cref="Displace"/> changes the inbox at an index.</summary>
     private void Deposit()
     {
         if (pipeline.Replica(0).RunAhead is not { } ahead)

@@ -59,6 +59,9 @@ public sealed class PipelineInvariants
     /// <summary>How many forged checkpoints leave out a message that is due.</summary>
     internal int Censoring { get; set; }
 
+    /// <summary>The newest slot in which a key has voted to lock.</summary>
+    internal ulong NewestLockVote { get; private set; }
+
     /// <summary>Whether no lock may break. A forgotten checkpoint can land until L1 has a later one for good.</summary>
     private bool LocksHold => _pipeline.Late is not null && _forgottenThrough is null;
 
@@ -70,6 +73,7 @@ public sealed class PipelineInvariants
     internal void OnSigned(Address validator, Duty duty, Hash256 digest)
     {
         Signatures++;
+        NewestLockVote = Math.Max(NewestLockVote, duty.Attestation == AttestationKind.Locked ? duty.Slot : 0);
         _broken ??= Judge.Add(validator, duty, digest);
         if (duty.Attestation.IsPrefix() && !_pipeline.Settings.LocksNameBlobs)
         {
@@ -204,6 +208,14 @@ public sealed class PipelineInvariants
             }
         }
 
+        foreach ((int silo, ReplicaNode replica) in _pipeline.Replicas)
+        {
+            if (replica.View.Latest.Proposal?.Header is { } head && _pipeline.Chain.Inbox.CountAt(head.InHash) is null)
+            {
+                Break($"5: silo {silo} builds in slot {head.Slot} on a deposit that L1 does not have");
+            }
+        }
+
         CheckL1();
     }
 
@@ -325,14 +337,14 @@ public sealed class PipelineInvariants
     /// <summary>Rule 4: a status goes back only with a reason.</summary>
     private void Take(Watcher watcher, StatusChange change)
     {
-        if (change.Broken is { } reason && watcher.Locked.Remove(change.Transaction) && LocksHold
-            && !_locked.Values.Any(LacksDeposits))
+        if (change.Broken is { } reason && watcher.Locked.Remove(change.Transaction, out ulong slot) && LocksHold
+            && !IsRuledOut(_locked.Values.Where(held => held.Slot >= slot).MinBy(static held => held.Slot)))
         {
             Break($"8: in silo {watcher.Silo} transaction {change.Transaction} was locked, and is given up: {reason}");
         }
-        else if (change.Status is TransactionStatus.Locked)
+        else if (change.Status is TransactionStatus.Locked locked)
         {
-            watcher.Locked.Add(change.Transaction);
+            watcher.Locked[change.Transaction] = locked.Place.Slot;
         }
         else
         {
@@ -430,7 +442,7 @@ public sealed class PipelineInvariants
         foreach ((ulong slot, CheckpointHeader locked) in _locked)
         {
             CheckPostable(locked);
-            if (slot < newest && !landed.Contains(locked.Hash) && LocksHold && !LacksDeposits(locked))
+            if (slot < newest && !landed.Contains(locked.Hash) && LocksHold && !IsRuledOut(locked))
             {
                 Break($"8: the checkpoint of slot {slot} was locked, and L1 has gone on without it to slot {newest}");
             }
@@ -452,8 +464,11 @@ public sealed class PipelineInvariants
         }
     }
 
-    /// <summary>Whether L1 has taken back deposits of a checkpoint, which overrides its lock.</summary>
-    private bool LacksDeposits(CheckpointHeader locked) => _pipeline.Chain.Inbox.CountAt(locked.InHash) is null;
+    /// <summary>Whether L1 overrides a lock: it lacks its deposits, or a proof window up to it has ended.</summary>
+    private bool IsRuledOut(CheckpointHeader? locked) =>
+        locked is not null && !_pipeline.Chain.Proven.Contains(locked)
+        && (_pipeline.Chain.Inbox.CountAt(locked.InHash) is null || locked.Slot < _pipeline.Chain.FirstOpen
+            || IsRuledOut(_parents.GetValueOrDefault(locked.Parent)));
 
     private static void Lose(Watcher watcher, ReplicaEvent.Pruned pruned)
     {
@@ -482,7 +497,8 @@ public sealed class PipelineInvariants
         /// <summary>What the silo has told of each transaction, over its lives.</summary>
         public Dictionary<Hash256, int> Levels { get; } = former?.Levels ?? [];
 
-        public HashSet<Hash256> Locked { get; } = former?.Locked ?? [];
+        /// <summary>The slots of the transactions that it has shown as locked.</summary>
+        public Dictionary<Hash256, ulong> Locked { get; } = former?.Locked ?? [];
 
         public Dictionary<Hash256, ImmutableArray<Hash256>> Transactions { get; } = former?.Transactions ?? [];
     }

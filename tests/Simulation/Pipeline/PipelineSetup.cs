@@ -92,6 +92,9 @@ public sealed record PipelineSetup
     /// <summary>How far version 3 runs ahead of L1; by default as far as a development chain.</summary>
     public BacklogRules Backlog { get; init; } = new(6, 8);
 
+    /// <summary>Epochs after its own in which a checkpoint can be posted and proven, by seed.</summary>
+    public Func<ulong, ulong> ProofWindowOf { get; init; } = static _ => 30;
+
     /// <summary>Faults of the operators and of L1 that last for slots.</summary>
     public MishapRates Mishaps { get; init; } = MishapRates.None;
 
@@ -238,6 +241,9 @@ public sealed record PipelineSetup
 
         // A change of the set takes two epochs. Runs with long epochs end before that, and are spared the extra key.
         Mishaps = EpochSlots > 8 ? MishapRates.All with { Exit = 0, Join = 0 } : MishapRates.All,
+
+        // Only in some seeds: a lock that expires within the run would hide the halt that it causes.
+        ProofWindowOf = static seed => seed % 4 == 0 ? 2UL : 30,
         L1 = new SimulatedL1Options
         {
             MissedBlocks = 0.05,

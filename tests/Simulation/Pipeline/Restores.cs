@@ -1,23 +1,29 @@
 using Cloud.Grains.Signing;
 using Cloud.Grains.State;
+using Cloud.Protocol.Locks;
 using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Signing;
+using Cloud.Replica.Node;
+using Cloud.Silo.Repair;
 using Cloud.Simulation.Runtime;
 using Cloud.Simulation.Storage;
 
 namespace Cloud.Simulation.Pipeline;
 
-/// <summary>Backs up the keys' slashing-protection data, and restores it as <c>cloud restore</c> does.</summary>
+/// <summary>Restores the keys' slashing-protection data as <c>cloud restore</c> does, and rebuilds replicas.</summary>
 internal sealed class Restores(SimulatedPipeline pipeline)
 {
     // The first backup is from before the first signature.
     private readonly List<Dictionary<Address, byte[]?>> _backups = [[]];
+    private readonly List<(int Silo, Bytes Raw)> _accepted = [];
     private int _writes;
 
     /// <summary>What the last restore of all keys has left in the data folders; 0 before it.</summary>
     internal ulong SignFrom { get; private set; }
 
     internal int Backups => _backups.Count;
+
+    internal int Rebuilds { get; private set; }
 
     private ulong FirstUnsigned => pipeline.Setup.Defect == PlantedDefect.RestoreSignsOn
         ? 0
@@ -54,8 +60,64 @@ internal sealed class Restores(SimulatedPipeline pipeline)
     internal Task MoveAsync() => RestartAsync(() =>
     {
         pipeline.LoseMachines();
+        _accepted.Clear();
         _backups.RemoveRange(1, _backups.Count - 1);
     });
+
+    internal void OnAccepted(int silo, Bytes raw) => _accepted.Add((silo, raw));
+
+    /// <summary>Stands for <c>NodeRepair</c>, which works on files: a replica that L1 contradicts starts anew.</summary>
+    internal async Task RebuildOnContradictionAsync(int silo, ReplicaNode replica)
+    {
+        await replica.Contradicted;
+        _ = pipeline.Context.Start("repair", () => RebuildAsync(silo, replica));
+    }
+
+    private async Task RebuildAsync(int silo, ReplicaNode former)
+    {
+        if (pipeline.Replica(silo) != former)
+        {
+            return;
+        }
+
+        if (++Rebuilds > RepairLog.MaxPerHour * pipeline.Setup.Silos)
+        {
+            pipeline.Invariants.Break($"5: silo {silo} is rebuilt so often that the product would stop it");
+            return;
+        }
+
+        pipeline.Kill(silo);
+        pipeline.LoseReplica(silo);
+        await pipeline.Ask(StartAsync(silo));
+
+        // The product takes these from the old journal, once the replica has L1's chain.
+        await pipeline.Delay(pipeline.Setup.L1Slot);
+        foreach (LockCertificate held in former.View.Locks)
+        {
+            _ = pipeline.Replica(silo).LockArrivedAsync(held, null);
+        }
+
+        foreach ((_, Bytes raw) in _accepted.FindAll(accepted => accepted.Silo == silo))
+        {
+            while (!await IsAnsweredAsync(silo, raw))
+            {
+                await pipeline.Delay(pipeline.Setup.L1Slot);
+            }
+        }
+    }
+
+    private async Task<bool> IsAnsweredAsync(int silo, Bytes raw)
+    {
+        if (!pipeline.Context.Silos[silo].IsAlive)
+        {
+            return false;
+        }
+
+        // A silo that dies never answers.
+        Task<SubmitOutcome> answer = pipeline.Replica(silo).SubmitAsync(raw.Memory);
+        return await pipeline.ComesToHold(() => answer.IsCompletedSuccessfully, TimeSpan.FromSeconds(1))
+            && await answer is not SubmitOutcome.WaitsForL1;
+    }
 
     private async Task RestartAsync(Action restore)
     {

@@ -211,7 +211,8 @@ public sealed partial class SimulatedPipeline
     internal BacklogRules? Bounds => Setup.ContractVersion >= 3 ? Setup.Backlog : null;
 
     /// <summary>Until when the contract takes a locked checkpoint; null where it takes none late.</summary>
-    internal LateInclusion? Late => Setup.ContractVersion >= 2 ? Setup.L1.Late : null;
+    internal LateInclusion? Late =>
+        Setup.ContractVersion >= 2 ? new LateInclusion(Setup.EpochSlots, Setup.ProofWindowOf(Seed)) : null;
 
     internal SimulatedKeys Keys { get; }
 
@@ -339,7 +340,8 @@ public sealed partial class SimulatedPipeline
 
         ulong nonce = _nonces.GetValueOrDefault(user);
         int machine = _machine;
-        Task<SubmitOutcome> submission = replica.SubmitAsync(make(nonce).Memory, anchor);
+        Bytes raw = make(nonce);
+        Task<SubmitOutcome> submission = replica.SubmitAsync(raw.Memory, anchor);
 
         // A silo that dies does not answer any more.
         for (int i = 0; i < 100 && !submission.IsCompleted; i++)
@@ -355,6 +357,7 @@ public sealed partial class SimulatedPipeline
 
         _nonces[user] = nonce + 1;
         Invariants.OnAccepted(home, accepted.Hash);
+        Restores.OnAccepted(home, raw);
         return accepted.Hash;
     }
 
@@ -432,8 +435,14 @@ public sealed partial class SimulatedPipeline
     /// <param name="silo">Its number.</param>
     public void LoseDisk(int silo)
     {
-        _disks.Remove(silo);
         _blobs.Remove(silo);
+        LoseReplica(silo);
+    }
+
+    /// <summary>The same, but its blobs stay.</summary>
+    internal void LoseReplica(int silo)
+    {
+        _disks.Remove(silo);
         Invariants.Unwatch(silo);
     }
 
@@ -534,6 +543,7 @@ public sealed partial class SimulatedPipeline
 
         _isWatching = true;
         context.Invariant("pipeline", Invariants.Check);
+        context.Invariant("prune", new PruneWatch(this).Check);
         context.Observe(Invariants.OnSent);
         foreach (Address traitor in Validators.Skip((int)(Seed % (ulong)Setup.Validators)).Concat(Validators).Take(Setup.Traitors))
         {
@@ -604,6 +614,7 @@ public sealed partial class SimulatedPipeline
             });
         _replicas[silo] = replica;
         StartBuilder(silo, replica, services);
+        _ = Restores.RebuildOnContradictionAsync(silo, replica);
         if (_isWatching)
         {
             Invariants.Watch(silo);
