@@ -1,4 +1,5 @@
 using Cloud.Protocol.Locks;
+using Cloud.Protocol.Messages;
 using Cloud.Replica.Events;
 using Cloud.Simulation.Peering;
 using Cloud.Simulation.Pipeline;
@@ -51,6 +52,32 @@ public sealed class AbsentMemberScenarios
             await AssertKept(pipeline, 1);
         },
         Four);
+
+    [Fact]
+    public void A_proposer_names_the_same_blobs_as_those_who_have_closed_its_slot_with_the_same_chunks() =>
+        PipelineTest.Run(
+            static async pipeline =>
+            {
+                // The lock needs the proposer, which alone has its signature of the last chunk.
+                int proposer = pipeline.ProposerHome(1);
+                int[] others = [.. Enumerable.Range(0, 4).Except([proposer])];
+                await pipeline.UntilSlot(1, TimeSpan.FromSeconds(4.5));
+                pipeline.Kill(others[0]);
+                await pipeline.Submit(user: 0, proposer);
+                await pipeline.UntilSlot(1, TimeSpan.FromSeconds(5.5));
+                pipeline.Links.Separate(TimeSpan.FromSeconds(4), proposer);
+                await pipeline.UntilSlot(2, TimeSpan.FromSeconds(3.4));
+                ChunkProposal signed = pipeline.Chunks(proposer, 1)[^1].Proposal!;
+                ChunkProposal closed = pipeline.Chunks(others[1], 1)[^1].Proposal!;
+                Assert.Equal((signed.Header, default), (closed.Header, closed.Signature));
+
+                await pipeline.Until(
+                    () => pipeline.Events(others[1])
+                        .Any(static seen => seen is ReplicaEvent.CheckpointLocked { Certificate.Checkpoint.Slot: 1 }),
+                    pipeline.Setup.Slot * 2,
+                    "the lock");
+            },
+            Installations.Of(new PeerLayout()));
 
     [Fact]
     public void A_member_that_stays_cut_off_reports_the_lost_slot_once_nobody_can_lock_it() => PipelineTest.Run(

@@ -1,7 +1,6 @@
 using Cloud.Grains.Interfaces.Chunks;
 using Cloud.Grains.Interfaces.Faults;
 using Cloud.Grains.Interfaces.Feed;
-using Cloud.Grains.Interfaces.Publishing;
 using Cloud.Grains.Interfaces.Slots;
 using Cloud.Protocol.Attesting;
 using Cloud.Protocol.Checkpoints;
@@ -59,12 +58,12 @@ public sealed class AttestingScenarios
         Assert.True(isProposed);
         Assert.True(pipeline.Chunks(1 - Math.Min(replica, 1), 2).Count >= 2, pipeline.Describe());
         Assert.Empty(pipeline.Chunks(replica, 2));
+
+        // Nor from L1, whose chunks lack the proposer's signature that an attestation carries.
+        pipeline.Chain.IsCongested = true;
         if (!comesInTime)
         {
-            // Nor from L1.
-            pipeline.Chain.IsCongested = true;
             await pipeline.Delay(deadline - pipeline.Now + TimeSpan.FromMilliseconds(100));
-            pipeline.Chain.IsCongested = false;
         }
 
         Assert.DoesNotContain(SignedOf(pipeline, 2), signed => waiting.Contains(signed.Validator));

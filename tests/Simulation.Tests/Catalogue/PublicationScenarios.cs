@@ -61,7 +61,15 @@ public sealed class PublicationScenarios
                 pipeline.Lose = null;
                 await LandsOnce(pipeline, 2);
             },
-            new PipelineSetup { StorageOf = (services, inner) => new SlowlyFailingStorage(inner, GrainStates.Tally, () => isDown, TimeSpan.FromMilliseconds(100), services.GetRequiredService<TimeProvider>()) });
+            new PipelineSetup
+            {
+                StorageOf = (services, inner) => new SlowlyFailingStorage(
+                    inner,
+                    GrainStates.Tally,
+                    () => isDown,
+                    TimeSpan.FromMilliseconds(100),
+                    services.GetRequiredService<TimeProvider>()),
+            });
     }
 
     [Theory]

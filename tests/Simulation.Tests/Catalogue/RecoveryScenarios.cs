@@ -1,5 +1,6 @@
 using Cloud.Grains.Hosting;
 using Cloud.Grains.Interfaces.Chunks;
+using Cloud.Grains.Interfaces.Feed;
 using Cloud.Grains.Interfaces.Publishing;
 using Cloud.Grains.Interfaces.Validators;
 using Cloud.Grains.State;
@@ -281,6 +282,33 @@ public sealed class RecoveryScenarios
             Assert.Empty(await pipeline.Grains.Slasher().Faults());
         },
         new PipelineSetup { Options = new PipelineOptions { ResendTransactionsAfter = TimeSpan.FromSeconds(4) } });
+
+    [Fact]
+    public void A_transaction_behind_a_nonce_gap_that_only_a_restarted_silo_has_is_built_once_the_gap_is_filled() =>
+        ExpectedFailure.QueuedTransactionIsNeverResent.Check(
+            static async pipeline =>
+            {
+                await pipeline.UntilSlot(1);
+                pipeline.Lose = static message => message.Method == nameof(ISiloFeed.Take);
+                Bytes second = SimulatedPipeline.Transfer(pipeline.Genesis.Chain.ChainId, user: 0, nonce: 1);
+                Hash256 hash =
+                    Assert.IsType<SubmitOutcome.Accepted>(await pipeline.Replica(0).SubmitAsync(second.Memory)).Hash;
+                pipeline.Kill(0);
+                pipeline.Lose = null;
+
+                // Its validators have moved to the other silos by then, so it builds no slot itself.
+                await pipeline.UntilSlot(2);
+                await pipeline.Restart(0);
+                await pipeline.UntilSlot(3);
+                Assert.Equal(1, pipeline.Replica(0).Pool.Counts.Queued);
+                Assert.NotNull(await pipeline.Submit(user: 0, silo: 0));
+
+                await pipeline.Until(
+                    () => pipeline.Replica(1).View.FindTransaction(in hash) is not null,
+                    pipeline.Setup.Slot * 3,
+                    "the second transaction in a block");
+            },
+            new PipelineSetup());
 
     [Fact]
     public void What_only_a_restarted_silo_had_in_a_flashblock_goes_to_the_others_when_that_is_withdrawn() => PipelineTest.Run(async pipeline =>

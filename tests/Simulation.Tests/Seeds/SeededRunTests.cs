@@ -101,19 +101,13 @@ public sealed class SeededRunTests
     public void A_reorganisation_that_loses_transactions_is_found() =>
         Assert.Contains("is lost", FirstFailure(PlantedDefect.ReorgLosesTransactions, transactionsPerSlot: 3, "is lost"), StringComparison.Ordinal);
 
-    /// <summary>Looks through seeds, a few at a time, for the first failure that has some words: a defect can also keep a run from its end before an invariant finds it.</summary>
+    /// <summary>The first failure with some words. A defect can also end a run before an invariant finds it.</summary>
     private static string FirstFailure(PlantedDefect defect, int transactionsPerSlot, string words = "")
     {
         PipelineSetup setup = Setup.WithAllFaults() with { Defect = defect };
-        for (ulong from = 1; from < 40; from += 4)
-        {
-            if (Failures(from, from + 3, setup, transactionsPerSlot, slots: 30).Find(failure => failure.Contains(words, StringComparison.Ordinal)) is { } failure)
-            {
-                return failure;
-            }
-        }
-
-        return "";
+        return Enumerable.Range(1, 40)
+            .SelectMany(seed => Failures((ulong)seed, (ulong)seed, setup, transactionsPerSlot, slots: 30))
+            .FirstOrDefault(failure => failure.Contains(words, StringComparison.Ordinal), "");
     }
 
     private static List<string> Failures(ulong from, ulong through, PipelineSetup setup, int transactionsPerSlot, int slots = Slots)

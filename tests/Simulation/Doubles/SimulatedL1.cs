@@ -401,7 +401,9 @@ public sealed class SimulatedL1
         }
 
         RollupChange.CheckpointLanded? tip = contract.Landed.IsEmpty ? null : contract.Landed[^1];
-        bool isOver = pending.IsLocked ? header.Slot < FirstOpenIn(slot) : slot - header.Slot >= (ulong)_timetable.Timing.InclusionWindow;
+        bool isOver = pending.IsLocked
+            ? header.Slot < FirstOpenIn(slot)
+            : slot - header.Slot >= (ulong)_timetable.Timing.InclusionWindow;
         if (isOver || (tip is not null && header.Slot <= tip.Header.Slot))
         {
             return Execution.Never;

@@ -153,7 +153,7 @@ public sealed class SimulatedL1Adapter(SimulatedL1 l1, ConsensusTimetable timeta
     }
 
     /// <inheritdoc/>
-    /// <remarks>Certificate and chunks as they are stand for the blobs.</remarks>
+    /// <remarks>Certificate and chunks stand for the blobs. Like these, they lack the proposer's signatures.</remarks>
     public Task<PackingOutcome> PackAsync(CheckpointPublication publication, CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(publication);
@@ -168,7 +168,8 @@ public sealed class SimulatedL1Adapter(SimulatedL1 l1, ConsensusTimetable timeta
         }
 
         byte[] certificate = publication.Certificate?.Encode() ?? [];
-        byte[][] chunks = [.. publication.Chunks.Select(chunk => chunk.Encode())];
+        IEnumerable<byte[]> chunks = publication.Chunks
+            .Select(static chunk => new ChunkProposal(chunk.Context, chunk.Header, default, chunk.Bodies).Encode());
         using RlpWriter writer = RlpWriter.Rent();
         int list = writer.BeginList();
         writer.Write(certificate);
@@ -223,7 +224,7 @@ public sealed class SimulatedL1Adapter(SimulatedL1 l1, ConsensusTimetable timeta
         ImmutableArray<ChunkProposal>.Builder chunks = ImmutableArray.CreateBuilder<ChunkProposal>();
         while (!items.IsAtEnd && items.TryReadString(out ReadOnlySpan<byte> chunk))
         {
-            chunks.Add(((Decoded<ChunkProposal>.Ok)ChunkProposal.Decode(chunk)).Value);
+            chunks.Add(ChunkProposal.DecodeStored(chunk) ?? throw new InvalidDataException("A queued chunk is none."));
         }
 
         ulong slot = payload.Header.Slot;

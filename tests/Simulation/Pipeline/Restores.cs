@@ -66,7 +66,7 @@ internal sealed class Restores(SimulatedPipeline pipeline)
 
     internal void OnAccepted(int silo, Bytes raw) => _accepted.Add((silo, raw));
 
-    /// <summary>Stands for <c>NodeRepair</c>, which works on files: a replica that L1 contradicts starts anew.</summary>
+    /// <summary>Stands for <c>NodeRepair</c>, which needs files: a replica that L1 contradicts starts anew.</summary>
     internal async Task RebuildOnContradictionAsync(int silo, ReplicaNode replica)
     {
         await replica.Contradicted;
