@@ -83,9 +83,11 @@ public sealed class ReorgScenarios
         Setup);
 
     [Theory]
-    [InlineData(false)]
-    [InlineData(true)]
-    public void A_lock_is_void_once_another_deposit_has_settled_in_the_place_of_its_own(bool restarts) =>
+    [InlineData(false, 2)]
+    [InlineData(true, 2)]
+    [InlineData(false, 3)]
+    [InlineData(true, 3)]
+    public void A_lock_is_void_once_another_deposit_has_settled_in_the_place_of_its_own(bool restarts, int version) =>
         PipelineTest.Run(
             async pipeline =>
             {
@@ -103,7 +105,7 @@ public sealed class ReorgScenarios
                 await pipeline.SettleAsync();
 
                 Assert.All(
-                    Broken(pipeline).Where(reason => !IsOfOpenSlot(reason, locked)),
+                    Broken(pipeline).Where(reason => version < 3 || !IsOfOpenSlot(reason, locked)),
                     static reason => Assert.IsType<BreakReason.DepositsReorged>(reason));
                 Assert.DoesNotContain(pipeline.Landed(), landed => landed.Header == locked);
                 Assert.Equal(pipeline.Chain.Inbox.InHash, pipeline.Landed().Last().Header.InHash);
@@ -118,7 +120,7 @@ public sealed class ReorgScenarios
                     }
                 }
             },
-            Setup);
+            Setup with { ContractVersion = version });
 
     [Fact]
     public void A_lock_holds_while_its_deposit_can_be_mined_again() =>

@@ -9,8 +9,7 @@ public sealed class SeededRunTests
 {
     private const int Slots = 8;
 
-    // The scenarios show that arguments survive their encoding, which need not be repeated in each seed.
-    private static readonly PipelineSetup Setup = new() { IsolatesArguments = false };
+    private static readonly PipelineSetup Setup = new();
 
     [Theory]
     [InlineData(3, 1, 84)]
