@@ -86,7 +86,10 @@ internal sealed class TransactionGossip(
 
         foreach (Address sender in replica.Node.Pool.Senders())
         {
-            foreach (Transaction transaction in replica.Node.Pool.Content(in sender).Pending)
+            // A queued one goes out once its nonce gap is filled, and nothing notes it then.
+            (IReadOnlyList<Transaction> pending, IReadOnlyList<Transaction> queued) =
+                replica.Node.Pool.Content(in sender);
+            foreach (Transaction transaction in pending.Concat(queued))
             {
                 _sent.TryAdd(transaction.Hash, DateTimeOffset.MinValue);
             }

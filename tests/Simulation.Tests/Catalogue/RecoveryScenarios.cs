@@ -285,7 +285,7 @@ public sealed class RecoveryScenarios
 
     [Fact]
     public void A_transaction_behind_a_nonce_gap_that_only_a_restarted_silo_has_is_built_once_the_gap_is_filled() =>
-        ExpectedFailure.QueuedTransactionIsNeverResent.Check(
+        PipelineTest.Run(
             static async pipeline =>
             {
                 await pipeline.UntilSlot(1);

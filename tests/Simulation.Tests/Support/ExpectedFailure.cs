@@ -21,10 +21,6 @@ internal sealed record ExpectedFailure(string Symptom, string Cause)
         "Lock protocol: a key skips a slot that it has voted to lock only once the end of that slot's window is "
         + "settled, also if L1 has pruned the slot's parent.");
 
-    internal static ExpectedFailure QueuedTransactionIsNeverResent { get; } = new(
-        "the second transaction in a block did not come to hold",
-        "TransactionGossip.SendAllAgain notes a sender's pending transactions, and not those behind a nonce gap.");
-
     /// <summary>Runs a scenario, and fails unless it ends with the symptom.</summary>
     internal void Check(Func<SimulatedPipeline, Task> scenario, PipelineSetup setup, ulong seed = 1)
     {
