@@ -277,7 +277,9 @@ public static class GatewayExtensions
             .. new SubmitMethods(
                 chain, waiters, options, time, services.GetRequiredService<AdmissionGate>(),
                 services.GetRequiredService<Spans>()).All(),
-            .. new SubscriptionMethods(services.GetRequiredService<SubscriptionHub>(), options).All(),
+            .. new SubscriptionMethods(
+                services.GetRequiredService<SubscriptionHub>(), options,
+                services.GetRequiredService<PushOptions>().MaxQueuedMessages).All(),
         ];
         return new RpcMethodTable(methods.Select(standing.Guard), seals.EnterAsync);
     }

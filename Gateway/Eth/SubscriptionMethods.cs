@@ -8,7 +8,8 @@ namespace Cloud.Gateway.Eth;
 /// <summary>eth_subscribe and eth_unsubscribe.</summary>
 /// <param name="hub">The subscriptions.</param>
 /// <param name="options">Bounds.</param>
-internal sealed class SubscriptionMethods(SubscriptionHub hub, RpcOptions options)
+/// <param name="maxHeld">Most pushes of a subscription that wait for its response.</param>
+internal sealed class SubscriptionMethods(SubscriptionHub hub, RpcOptions options, int maxHeld)
 {
     private const int SubscribeCost = 10;
 
@@ -80,8 +81,10 @@ internal sealed class SubscriptionMethods(SubscriptionHub hub, RpcOptions option
             return new(RpcError.Limit($"too many subscriptions: at most {connection.Subscriptions.Limit} on one connection"));
         }
 
-        Subscriber subscriber = new(kind, id, connection, filter, isFull) { Transactions = hashes };
-        call.Session.AfterResponse.Add(() => connection.Subscriptions.Fill(id, hub.Add(subscriber)));
+        // It begins before the response, so that a client misses nothing that it causes once it has the id.
+        Subscriber subscriber = new(kind, id, connection, filter, isFull, maxHeld) { Transactions = hashes };
+        connection.Subscriptions.Fill(id, hub.Add(subscriber));
+        call.Session.AfterResponse.Add(subscriber.Release);
         call.Result.WriteStringValue(id);
         return default;
     }

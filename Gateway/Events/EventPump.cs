@@ -21,9 +21,9 @@ internal sealed partial class EventPump(ReplicaNode node, IEnumerable<INodeEvent
     /// <summary>Chooses the events that the sinks get.</summary>
     public Func<ReplicaEvent, bool> IsWanted { get; init; } = IsPushed;
 
-    /// <inheritdoc/>
+    /// <summary>Takes its place among the events now: the loop may begin after a client has subscribed.</summary>
     public IEnumerable<DutyLoop> Loops() =>
-        [new EventCursor(node, time, Handle, Skip) { IsWanted = IsWanted }.Loop(Name)];
+        [new EventCursor(node, time, Handle, Skip) { IsWanted = IsWanted, After = node.Events.Newest }.Loop(Name)];
 
     /// <summary>Of statuses only a drop concerns a sink: the others are the status book's.</summary>
     private static bool IsPushed(ReplicaEvent nodeEvent) => nodeEvent is not ReplicaEvent.StatusChanged { Change.Status: not TransactionStatus.Dropped };

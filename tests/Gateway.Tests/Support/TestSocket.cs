@@ -26,6 +26,22 @@ internal sealed class TestSocket : IAsyncDisposable
         return socket;
     }
 
+    /// <summary>The next whole message of a socket that the test reads itself.</summary>
+    public static async Task<string> ReceiveAsync(WebSocket socket)
+    {
+        using CancellationTokenSource patience = new(Patience);
+        using MemoryStream message = new();
+        byte[] buffer = new byte[1 << 16];
+        WebSocketReceiveResult result;
+        do
+        {
+            result = await socket.ReceiveAsync(buffer, patience.Token);
+            message.Write(buffer, 0, result.Count);
+        }
+        while (!result.EndOfMessage);
+        return Encoding.UTF8.GetString(message.ToArray());
+    }
+
     public async Task<JsonElement> CallAsync(string method, params object?[] parameters)
     {
         TaskCompletionSource<JsonElement> answer = new(TaskCreationOptions.RunContinuationsAsynchronously);

@@ -2,7 +2,6 @@ using System.Net;
 using System.Net.WebSockets;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
-using System.Text;
 using Cloud.Gateway.Tests.Support;
 using Microsoft.AspNetCore.Hosting;
 using Microsoft.AspNetCore.Server.Kestrel.Core;
@@ -32,22 +31,8 @@ public sealed class TlsTests
 
         // A frame in plain text would not be a record of TLS, and end the connection.
         await socket.SendAsync("""{"id":1,"method":"eth_subscribe","params":["newFlashblocks"]}"""u8.ToArray(), WebSocketMessageType.Text, true, Token);
-        Assert.Contains("\"result\":\"0x", await ReadAsync(socket), StringComparison.Ordinal);
+        Assert.Contains("\"result\":\"0x", await TestSocket.ReceiveAsync(socket), StringComparison.Ordinal);
         await chain.FlashblockAsync();
-        Assert.Contains("\"method\":\"eth_subscription\"", await ReadAsync(socket), StringComparison.Ordinal);
-    }
-
-    private static async Task<string> ReadAsync(ClientWebSocket socket)
-    {
-        byte[] buffer = new byte[1 << 16];
-        int length = 0;
-        WebSocketReceiveResult result;
-        do
-        {
-            result = await socket.ReceiveAsync(new ArraySegment<byte>(buffer, length, buffer.Length - length), Token);
-            length += result.Count;
-        }
-        while (!result.EndOfMessage);
-        return Encoding.UTF8.GetString(buffer, 0, length);
+        Assert.Contains("\"method\":\"eth_subscription\"", await TestSocket.ReceiveAsync(socket), StringComparison.Ordinal);
     }
 }
