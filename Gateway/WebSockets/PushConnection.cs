@@ -322,9 +322,16 @@ internal sealed class PushConnection : IPushConnection, IAsyncDisposable
     {
         lock (this)
         {
-            // A timer that fires late finds another message under way.
-            if (!_isWaiting || _time.GetElapsedTime(_waitingSince) < _options.SendTimeout)
+            if (!_isWaiting)
             {
+                return;
+            }
+
+            // A timer can fire a little early, or so late that another message is under way.
+            TimeSpan left = _options.SendTimeout - _time.GetElapsedTime(_waitingSince);
+            if (left > TimeSpan.Zero)
+            {
+                _deadline!.Change(left + TimeSpan.FromMilliseconds(1), Timeout.InfiniteTimeSpan);
                 return;
             }
         }

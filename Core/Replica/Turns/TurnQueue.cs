@@ -227,9 +227,10 @@ internal sealed class TurnQueue(IWorkRunner work, TimeProvider time, int maxInbo
 
     private bool TakeTurn()
     {
-        _turn.Clear();
         lock (_gate)
         {
+            // Under the lock, since Stop copies the turn from another thread.
+            _turn.Clear();
             while (!_isStopped && _turn.Count < MaxTurn && _inbox.TryDequeue(out ITurnInput? input))
             {
                 _turn.Add(input);
