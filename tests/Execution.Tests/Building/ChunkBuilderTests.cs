@@ -85,7 +85,7 @@ public sealed class ChunkBuilderTests
         Transaction transaction = Alice.Send(0);
         fixture.Add(transaction);
         Assert.Equal(FillOutcome.Idle, builder.Fill(TestContext.Current.CancellationToken));
-        fixture.Time.AdvanceTo(builder.FillUntil);
+        fixture.Time.SetUtcNow(builder.FillUntil);
         Assert.Equal(FillOutcome.TimeUp, builder.Fill(TestContext.Current.CancellationToken));
         builder.Close(FillOutcome.TimeUp);
 

@@ -7,6 +7,7 @@ using Cloud.Execution.Verification;
 using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Time;
 using Cloud.Protocol.Transactions;
+using Microsoft.Extensions.Time.Testing;
 
 namespace Cloud.Execution.Tests.Building;
 
@@ -21,10 +22,11 @@ internal sealed class ChunkFixture
     /// <summary>Nanoseconds that a unit of gas takes, where the clock follows gas.</summary>
     public const long NanosecondsPerGas = 10;
 
-    public ChunkFixture(MemoryLayer parent, ManualTime? time = null, TimeSpan? duration = null, PoolOptions? options = null)
+    public ChunkFixture(
+        MemoryLayer parent, FakeTimeProvider? time = null, TimeSpan? duration = null, PoolOptions? options = null)
     {
         Parent = parent;
-        Time = time ?? new ManualTime();
+        Time = time ?? new FakeTimeProvider();
         Start = Time.GetUtcNow();
         Context = new ChunkContext
         {
@@ -46,7 +48,7 @@ internal sealed class ChunkFixture
 
     public MemoryLayer Parent { get; }
 
-    public ManualTime Time { get; }
+    public FakeTimeProvider Time { get; }
 
     public DateTimeOffset Start { get; }
 
@@ -89,7 +91,7 @@ internal sealed class ChunkFixture
             FillOutcome outcome = builder.Fill(TestContext.Current.CancellationToken);
             if (outcome is FillOutcome.Idle or FillOutcome.ShareUsed && Time.GetUtcNow() < builder.FillUntil)
             {
-                Time.AdvanceTo(builder.FillUntil);
+                Time.SetUtcNow(builder.FillUntil);
                 continue;
             }
 

@@ -1,12 +1,12 @@
 using Cloud.Execution.Building;
-using Cloud.Execution.Tests.Pool;
+using Microsoft.Extensions.Time.Testing;
 
 namespace Cloud.Execution.Tests.Building;
 
 public sealed class FlashblockPaceTests
 {
     private static readonly TimeSpan Spacing = TimeSpan.FromMilliseconds(5);
-    private readonly ManualTime _time = new();
+    private readonly FakeTimeProvider _time = new();
 
     [Fact]
     public void Without_a_spacing_no_flashblock_closes_early() => Assert.Null(new FlashblockPace(TimeSpan.Zero, _time).Left);

@@ -1,9 +1,9 @@
-using Cloud.Execution.Tests.Pool;
+using Microsoft.Extensions.Time.Testing;
 
 namespace Cloud.Execution.Tests.Building;
 
 /// <summary>A clock for one waiter: whoever waits moves it to the end of the wait at once.</summary>
-internal sealed class LeapingTime : ManualTime
+internal sealed class LeapingTime : FakeTimeProvider
 {
     public override ITimer CreateTimer(TimerCallback callback, object? state, TimeSpan dueTime, TimeSpan period)
     {

@@ -26,7 +26,7 @@ public sealed class ResumptionTests
 
         // Another process: a pool that knows only what was never emitted, and a clock that went on.
         ChunkFixture second = Fixture();
-        second.Time.AdvanceTo(first.Time.GetUtcNow() + TimeSpan.FromMilliseconds(10));
+        second.Time.SetUtcNow(first.Time.GetUtcNow() + TimeSpan.FromMilliseconds(10));
         second.Add(Bob.Send(0, tip: 3));
         using ChunkBuilder builder = Resumed(second, journal);
         Assert.Equal(emittedCount, builder.NextIndex);
@@ -70,7 +70,7 @@ public sealed class ResumptionTests
     {
         ChunkFixture fixture = Fixture();
         List<EmittedFlashblock> journal = Run(fixture, 2);
-        fixture.Time.AdvanceTo(fixture.Start + TimeSpan.FromMilliseconds(1500));
+        fixture.Time.SetUtcNow(fixture.Start + TimeSpan.FromMilliseconds(1500));
         using ChunkBuilder builder = Resumed(fixture, journal);
         List<TimeSpan> closed = [];
         List<BuiltFlashblock> rest = fixture.Build(builder, _ => closed.Add(fixture.Time.GetUtcNow() - fixture.Start));
@@ -83,7 +83,7 @@ public sealed class ResumptionTests
     {
         ChunkFixture fixture = Fixture();
         List<EmittedFlashblock> journal = Run(fixture, 5);
-        fixture.Time.AdvanceTo(fixture.Start + TimeSpan.FromSeconds(3));
+        fixture.Time.SetUtcNow(fixture.Start + TimeSpan.FromSeconds(3));
         using ChunkBuilder builder = Resumed(fixture, journal);
         BuiltFlashblock last = Assert.Single(fixture.Build(builder));
         Assert.True(last.IsLast);
@@ -138,7 +138,7 @@ public sealed class ResumptionTests
             FillOutcome outcome = builder.Fill(TestContext.Current.CancellationToken);
             if (outcome == FillOutcome.Idle)
             {
-                fixture.Time.AdvanceTo(builder.FillUntil);
+                fixture.Time.SetUtcNow(builder.FillUntil);
                 continue;
             }
 

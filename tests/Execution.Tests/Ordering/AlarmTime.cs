@@ -1,9 +1,9 @@
-using Cloud.Execution.Tests.Pool;
+using Microsoft.Extensions.Time.Testing;
 
 namespace Cloud.Execution.Tests.Ordering;
 
 /// <summary>A manual clock whose newest timer fires when the test asks, if it is due.</summary>
-internal sealed class AlarmTime : ManualTime
+internal sealed class AlarmTime : FakeTimeProvider
 {
     private (TimerCallback Callback, DateTimeOffset Due) _alarm;
 

@@ -3,6 +3,7 @@ using Cloud.Execution.State;
 using Cloud.Protocol;
 using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Transactions;
+using Microsoft.Extensions.Time.Testing;
 
 namespace Cloud.Execution.Tests.Pool;
 
@@ -26,7 +27,7 @@ internal sealed class PoolFixture
 
     public MemoryState State { get; } = new();
 
-    public ManualTime Time { get; } = new();
+    public FakeTimeProvider Time { get; } = new();
 
     public SenderCache Senders { get; } = new();
 

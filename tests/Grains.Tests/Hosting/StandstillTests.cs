@@ -1,10 +1,11 @@
 using Cloud.Consensus.Cluster;
+using Microsoft.Extensions.Time.Testing;
 
 namespace Cloud.Grains.Tests.Hosting;
 
 public sealed class StandstillTests
 {
-    private readonly Clock _clock = new();
+    private readonly FakeTimeProvider _clock = new();
     private readonly Queue<Func<bool>> _answers = [];
 
     [Fact]
@@ -13,7 +14,7 @@ public sealed class StandstillTests
         Standstill standstill = Open();
         for (int beat = 0; beat < 50; beat++)
         {
-            _clock.Now += TimeSpan.FromMilliseconds(900);
+            _clock.Advance(TimeSpan.FromMilliseconds(900));
             Assert.True(await standstill.MayActAsync());
         }
     }
@@ -23,7 +24,7 @@ public sealed class StandstillTests
     {
         Standstill standstill = Open();
         _answers.Enqueue(static () => true);
-        _clock.Now += TimeSpan.FromSeconds(1);
+        _clock.Advance(TimeSpan.FromSeconds(1));
         Assert.True(await standstill.MayActAsync());
         Assert.Empty(_answers);
         Assert.True(await standstill.MayActAsync());
@@ -34,7 +35,7 @@ public sealed class StandstillTests
     {
         Standstill standstill = Open();
         _answers.Enqueue(static () => false);
-        _clock.Now += TimeSpan.FromSeconds(10);
+        _clock.Advance(TimeSpan.FromSeconds(10));
         for (int beat = 0; beat < 3; beat++)
         {
             Assert.False(await standstill.MayActAsync());
@@ -47,17 +48,10 @@ public sealed class StandstillTests
         Standstill standstill = Open();
         _answers.Enqueue(static () => throw new IOException("The database is away."));
         _answers.Enqueue(static () => true);
-        _clock.Now += TimeSpan.FromSeconds(10);
+        _clock.Advance(TimeSpan.FromSeconds(10));
         Assert.False(await standstill.MayActAsync());
         Assert.True(await standstill.MayActAsync());
     }
 
     private Standstill Open() => new(TimeSpan.FromSeconds(1), _clock, () => Task.FromResult(_answers.Dequeue()()));
-
-    private sealed class Clock : TimeProvider
-    {
-        public DateTimeOffset Now { get; set; } = new(2026, 12, 23, 0, 0, 0, TimeSpan.Zero);
-
-        public override DateTimeOffset GetUtcNow() => Now;
-    }
 }

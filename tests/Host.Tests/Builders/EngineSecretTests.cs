@@ -1,13 +1,14 @@
 using Cloud.Builder;
 using Cloud.Silo.Builders;
 using Cloud.Silo.Hosting;
+using Microsoft.Extensions.Time.Testing;
 
 namespace Cloud.Host.Tests.Builders;
 
 public sealed class EngineSecretTests
 {
     private static readonly byte[] Secret = [.. Enumerable.Range(1, 32).Select(static part => (byte)part)];
-    private static readonly EngineSecret Server = new(Secret, new FixedTime(0));
+    private static readonly EngineSecret Server = new(Secret, ClockAt(0));
 
     [Theory]
     [InlineData(-61, false)]
@@ -16,13 +17,13 @@ public sealed class EngineSecretTests
     [InlineData(61, false)]
     public async Task A_token_is_good_for_a_minute_each_way(int offset, bool isGood) => Assert.Equal(
         isGood ? null : "The JWT's iat is not within 60 s of this builder's clock.",
-        await Server.FindFaultAsync(new EngineSecret(Secret, new FixedTime(offset)).Authorization()));
+        await Server.FindFaultAsync(new EngineSecret(Secret, ClockAt(offset)).Authorization()));
 
     [Fact]
     public async Task A_token_of_another_secret_or_without_a_signature_is_refused()
     {
         string unsigned = $"Bearer eyJhbGciOiJub25lIn0.{Server.Authorization().Split('.')[1]}.";
-        string foreign = new EngineSecret(new byte[32], new FixedTime(0)).Authorization();
+        string foreign = new EngineSecret(new byte[32], ClockAt(0)).Authorization();
         foreach (string token in (string[])[unsigned, foreign, "Bearer x"])
         {
             Assert.Contains("not signed", await Server.FindFaultAsync(token), StringComparison.Ordinal);
@@ -32,11 +33,10 @@ public sealed class EngineSecretTests
     [Fact]
     public void A_file_without_a_secret_is_refused_at_the_start() => Assert.Contains(
         "64 hex digits",
-        Assert.Throws<RollupStartException>(() => NodeBuilder.LoadSecret(typeof(FixedTime).Assembly.Location)).What,
+        Assert.Throws<RollupStartException>(
+            () => NodeBuilder.LoadSecret(typeof(EngineSecretTests).Assembly.Location)).What,
         StringComparison.Ordinal);
 
-    private sealed class FixedTime(int seconds) : TimeProvider
-    {
-        public override DateTimeOffset GetUtcNow() => DateTimeOffset.FromUnixTimeSeconds(1_800_000_000 + seconds);
-    }
+    private static FakeTimeProvider ClockAt(int seconds) =>
+        new(DateTimeOffset.FromUnixTimeSeconds(1_800_000_000 + seconds));
 }

@@ -2,6 +2,7 @@ using Cloud.Silo;
 using Cloud.Silo.Clustering;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
+using Microsoft.Extensions.Time.Testing;
 
 namespace Cloud.Host.Tests.Clustering;
 
@@ -13,19 +14,11 @@ public sealed class ClusterStoreWatchTests
         FirstLine log = new();
 
         // Not a database, so that nobody is asked; each look at the clock is 600 ms later.
+        FakeTimeProvider time = new() { AutoAdvanceAmount = TimeSpan.FromMilliseconds(600) };
         using BackgroundService watch =
-            new ClusterStoreWatch(new SiloOptions { GrainStorage = GrainStorageKind.Azure }, new Clock(), log);
+            new ClusterStoreWatch(new SiloOptions { GrainStorage = GrainStorageKind.Azure }, time, log);
         await watch.StartAsync(TestContext.Current.CancellationToken);
         Assert.Contains("is slow: it took 600 ms", await log.Text.Task.WaitAsync(TimeSpan.FromMinutes(1), TestContext.Current.CancellationToken), StringComparison.Ordinal);
-    }
-
-    private sealed class Clock : TimeProvider
-    {
-        private long _stamp;
-
-        public override long TimestampFrequency => 1000;
-
-        public override long GetTimestamp() => Interlocked.Add(ref _stamp, 600);
     }
 
     private sealed class FirstLine : ILogger<ClusterStoreWatch>

@@ -1,6 +1,7 @@
 using Cloud.Silo.Hosting;
 using Cloud.Silo.Runtime;
 using Microsoft.Extensions.Configuration;
+using Microsoft.Extensions.Time.Testing;
 
 namespace Cloud.Host.Tests.Runtime;
 
@@ -9,7 +10,7 @@ public sealed class RuntimeTuningTests
     private const long MiB = 1 << 20;
 
     private readonly Heap _heap = new();
-    private readonly Clock _time = new();
+    private readonly FakeTimeProvider _time = new();
     private readonly GcSchedule _schedule;
 
     public RuntimeTuningTests() => _schedule = new GcSchedule(new RuntimeOptions(), _heap, _time);
@@ -82,22 +83,15 @@ public sealed class RuntimeTuningTests
         StringComparison.Ordinal);
 
     private RuntimeTuning? Start(string name, string value) => RuntimeTuning.Start(
-        new ConfigurationBuilder().AddInMemoryCollection([new($"Silo:Runtime:{name}", value)]).Build(), _heap, _time);
+        new ConfigurationBuilder().AddInMemoryCollection([new($"Silo:Runtime:{name}", value)]).Build(),
+        _heap,
+        TimeProvider.System);
 
     private void Tick(long allocatedMiB = 4, int seconds = 8)
     {
         _heap.AllocatedBytes += allocatedMiB * MiB;
-        _time.Seconds += seconds;
+        _time.Advance(TimeSpan.FromSeconds(seconds));
         _schedule.Tick();
-    }
-
-    private sealed class Clock : TimeProvider
-    {
-        public long Seconds { get; set; }
-
-        public override long TimestampFrequency => 1;
-
-        public override long GetTimestamp() => Seconds;
     }
 
     private sealed class Heap : IManagedHeap

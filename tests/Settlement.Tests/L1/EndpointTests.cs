@@ -15,7 +15,7 @@ public sealed class EndpointTests(Anvil anvil) : IAsyncLifetime
 
     private static readonly TimeSpan Limit = TimeSpan.FromSeconds(25);
 
-    private readonly ShiftedTime _time = new();
+    private readonly ShiftedTime _time = new(TimeSpan.Zero);
     private L1Front _first = null!;
     private L1Front _second = null!;
     private FailoverJsonRpc _rpc = null!;
@@ -185,17 +185,5 @@ public sealed class EndpointTests(Anvil anvil) : IAsyncLifetime
 
             Assert.True(Stopwatch.GetElapsedTime(start) < Limit, $"still with {_client.Endpoint}");
         }
-    }
-
-    private sealed class ShiftedTime : TimeProvider
-    {
-        public TimeSpan Shift { get; set; }
-
-        /// <summary>By how much the clock is set, without any time passing.</summary>
-        public TimeSpan Step { get; set; }
-
-        public override DateTimeOffset GetUtcNow() => base.GetUtcNow() + Shift + Step;
-
-        public override long GetTimestamp() => base.GetTimestamp() + (long)(Shift.TotalSeconds * TimestampFrequency);
     }
 }

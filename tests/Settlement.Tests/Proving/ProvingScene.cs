@@ -25,6 +25,7 @@ using Cloud.Settlement.Rollups;
 using Cloud.Settlement.Tests.Support;
 using Cloud.Settlement.Transactions;
 using Cloud.Settlement.Watching;
+using Microsoft.Extensions.Time.Testing;
 
 namespace Cloud.Settlement.Tests.Proving;
 
@@ -39,9 +40,11 @@ internal sealed class ProvingScene : IDisposable
     // Time for the proofs of a checkpoint's blobs on a busy machine.
     private const uint SlotDuration = 360;
 
+    private static readonly TimeSpan L1BlockTime = TimeSpan.FromSeconds(12);
+
     private readonly TemporaryFolder _folder = new();
     private readonly Dictionary<string, IDisposable[]> _running = [];
-    private readonly SteppedTime _time = new();
+    private readonly FakeTimeProvider _time = new();
     private readonly BlockHeader _block0;
     private readonly ulong _firstBlock;
 
@@ -193,7 +196,7 @@ internal sealed class ProvingScene : IDisposable
             Threshold = 0,
             Clock = RollupClock.Of(Rollup.Parameters),
         };
-        ProverAccount account = new(new ProofReader(L1.Client, Rollup.Address), sender, SteppedTime.Block, _time)
+        ProverAccount account = new(new ProofReader(L1.Client, Rollup.Address), sender, L1BlockTime, _time)
         {
             IsStandby = () => isStandby,
         };
@@ -202,7 +205,7 @@ internal sealed class ProvingScene : IDisposable
     }
 
     /// <summary>Lets the time pass for which a prover waits for another.</summary>
-    public void PassTurn() => _time.Advance(SteppedTime.Block * 3);
+    public void PassTurn() => _time.Advance(L1BlockTime * 3);
 
     /// <summary>Builds the next checkpoint. The first one can consume a message of the inbox.</summary>
     public CheckpointData Build(ulong slot, Inbox? inbox = null) => Chain.Build(
@@ -291,18 +294,5 @@ internal sealed class ProvingScene : IDisposable
         {
             Array.ForEach(parts, static part => part.Dispose());
         }
-    }
-
-    private sealed class SteppedTime : TimeProvider
-    {
-        private long _ticks;
-
-        public static TimeSpan Block { get; } = TimeSpan.FromSeconds(12);
-
-        public override long TimestampFrequency => TimeSpan.TicksPerSecond;
-
-        public override long GetTimestamp() => _ticks;
-
-        public void Advance(TimeSpan by) => _ticks += by.Ticks;
     }
 }

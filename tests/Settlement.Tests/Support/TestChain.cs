@@ -10,6 +10,7 @@ using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Time;
 using Cloud.Protocol.Transactions;
 using Cloud.Settlement.Blobs;
+using Microsoft.Extensions.Time.Testing;
 
 namespace Cloud.Settlement.Tests.Support;
 
@@ -143,7 +144,9 @@ internal sealed class TestChain : IDisposable, IBlockHashes
         ChunkContext context = Rules.ContextOf(Head, HeadHash, slot, index, producer, this) with { Deposits = deposits };
         WorldStateLayer parent = new(Layer, context.Number);
         DateTimeOffset start = DateTimeOffset.FromUnixTimeSeconds(1_000_000);
-        TransactionPool pool = new(new PoolOptions(), TestRollup.L2ChainId, new PoolHead(Head.Number, HeadHash, parent, context.BaseFeePerGas, context.GasLimit, context.Fork), _senders, new FixedTime(start));
+        FakeTimeProvider time = new(start);
+        PoolHead head = new(Head.Number, HeadHash, parent, context.BaseFeePerGas, context.GasLimit, context.Fork);
+        TransactionPool pool = new(new PoolOptions(), TestRollup.L2ChainId, head, _senders, time);
         for (int i = 0; i < transfers; i++, _sent++)
         {
             int from = (int)(_sent % Accounts);
@@ -162,7 +165,7 @@ internal sealed class TestChain : IDisposable, IBlockHashes
         }
 
         ChunkPlan plan = new() { Parent = parent, Context = context, Limits = Rules.LimitsAfter(default), Schedule = new FlashblockSchedule(start, start + TimeSpan.FromSeconds(2), TimeSpan.FromSeconds(2)) };
-        using ChunkBuilder builder = new(plan, pool, new FixedTime(start));
+        using ChunkBuilder builder = new(plan, pool, time);
         builder.Fill(CancellationToken.None);
         builder.Close(FillOutcome.ChunkFull);
         builder.Confirm();
@@ -175,10 +178,5 @@ internal sealed class TestChain : IDisposable, IBlockHashes
         return new ChunkData(
             new ChunkHeader(slot, producer, index, isLast, inHash, Head, [.. chunk.Block.Transactions.Select(transaction => transaction.Hash)]),
             [.. chunk.Block.Transactions.Select(transaction => transaction.Raw)]);
-    }
-
-    private sealed class FixedTime(DateTimeOffset now) : TimeProvider
-    {
-        public override DateTimeOffset GetUtcNow() => now;
     }
 }

@@ -1,4 +1,5 @@
 using Cloud.Settlement.Work;
+using Microsoft.Extensions.Time.Testing;
 
 namespace Cloud.Settlement.Tests.Work;
 
@@ -11,27 +12,13 @@ public sealed class PollTimesTests
     [InlineData(997, 1003)]
     public void The_next_look_is_at_the_next_step_however_long_the_last_one_took(int passedMs, int waitMs)
     {
-        Clock time = new() { Milliseconds = 77 };
+        FakeTimeProvider time = new(DateTimeOffset.UnixEpoch.AddMilliseconds(77));
         PollTimes polls = new(TimeSpan.FromSeconds(1), time);
-        time.Milliseconds += passedMs;
-        Assert.False(polls.NextAsync(TestContext.Current.CancellationToken).IsCompleted);
-        Assert.Equal(TimeSpan.FromMilliseconds(waitMs), time.Awaited);
-    }
-
-    private sealed class Clock : TimeProvider
-    {
-        public override long TimestampFrequency => 1000;
-
-        internal long Milliseconds { get; set; }
-
-        internal TimeSpan Awaited { get; private set; }
-
-        public override long GetTimestamp() => Milliseconds;
-
-        public override ITimer CreateTimer(TimerCallback callback, object? state, TimeSpan dueTime, TimeSpan period)
-        {
-            Awaited = dueTime;
-            return base.CreateTimer(callback, state, Timeout.InfiniteTimeSpan, period);
-        }
+        time.Advance(TimeSpan.FromMilliseconds(passedMs));
+        Task next = polls.NextAsync(TestContext.Current.CancellationToken);
+        time.Advance(TimeSpan.FromMilliseconds(waitMs) - TimeSpan.FromTicks(1));
+        Assert.False(next.IsCompleted);
+        time.Advance(TimeSpan.FromTicks(1));
+        Assert.True(next.IsCompletedSuccessfully);
     }
 }

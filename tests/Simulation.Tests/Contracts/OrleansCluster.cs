@@ -1,5 +1,6 @@
 using Cloud.Simulation.Tests.Contracts;
 using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Time.Testing;
 using Orleans.TestingHost;
 
 [assembly: AssemblyFixture(typeof(OrleansCluster))]
@@ -15,7 +16,7 @@ public class OrleansCluster : IAsyncDisposable
     public OrleansCluster() => _cluster = new Lazy<Task<InProcessTestCluster>>(DeployAsync);
 
     /// <summary>The clock of the grains, where the test moves it; null for the real one.</summary>
-    internal virtual ManualTime? Time => null;
+    internal virtual FakeTimeProvider? Time => null;
 
     /// <inheritdoc/>
     public async ValueTask DisposeAsync()
