@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using System.Text.Json;
+using Cloud.Harness;
 using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Transactions;
 using Cloud.Settlement.JsonRpc;
@@ -44,17 +45,12 @@ internal sealed class DrillChain(PreconfCloud cloud, CancellationToken cancellat
     /// <summary>Runs <c>cloud</c> with the key of the deployer, who is the owner.</summary>
     public async Task<JsonElement> CliAsync(string command)
     {
-        string[] arguments =
-        [
-            Path.Combine(AppContext.BaseDirectory, "cloud.dll"), .. command.Split(' '),
-            "--l1", cloud.L1!.Address.ToString(), "--data", cloud.DataFolder, "--json",
-        ];
-        ProcessStartInfo start = new("dotnet", arguments) { RedirectStandardOutput = true };
-        start.Environment["PRECONF_L1_KEY"] = TestAccount.Of(0).PrivateKey;
-        using Process process = Process.Start(start)!;
-        string output = await process.StandardOutput.ReadToEndAsync(cancellationToken);
-        await process.WaitForExitAsync(cancellationToken);
-        Check(process.ExitCode == 0, $"cloud {command}");
+        Launch launch = Launch.Cloud(
+            [.. command.Split(' '), "--l1", $"{cloud.L1!.Address}", "--data", cloud.DataFolder, "--json"]);
+        launch.Variables["PRECONF_L1_KEY"] = TestAccount.Of(0).PrivateKey;
+        (int code, string output, string errors) = await launch.RunAsync(cancellationToken);
+        await Console.Error.WriteAsync(errors);
+        Check(code == 0, $"cloud {command}");
         return JsonElement.Parse(output);
     }
 

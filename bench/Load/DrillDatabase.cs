@@ -1,4 +1,4 @@
-using Cloud.Host.Tests.Clustering;
+using Cloud.Harness;
 using Cloud.Silo;
 
 namespace Cloud.Load;

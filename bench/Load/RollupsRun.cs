@@ -2,6 +2,7 @@ using System.Diagnostics;
 using System.Globalization;
 using System.Net.Http.Json;
 using System.Text.Json.Nodes;
+using Cloud.Harness;
 using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Transactions;
 using Cloud.Replica.Genesis;
@@ -31,7 +32,7 @@ internal sealed class RollupsRun(RollupsOptions options) : IDisposable
     private readonly string _operatorKey = Convert.ToHexString(System.Security.Cryptography.RandomNumberGenerator.GetBytes(24));
     private readonly HttpClient _http = new() { Timeout = TimeSpan.FromSeconds(60) };
     private readonly List<double> _latencies = [];
-    private Process? _process;
+    private RunningProgram? _host;
     private int _sent;
     private int _failed;
 
@@ -56,13 +57,14 @@ internal sealed class RollupsRun(RollupsOptions options) : IDisposable
         using CancellationTokenSource sending = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
         Task users = Task.WhenAll(names.Select((name, number) => SendAsync(name, number, sending.Token)));
         await Task.Delay(options.Pause, cancellationToken);
-        _process!.Refresh();
-        TimeSpan used = _process.TotalProcessorTime;
+        Process host = _host!.Process;
+        host.Refresh();
+        TimeSpan used = host.TotalProcessorTime;
         begin = Stopwatch.GetTimestamp();
         await Task.Delay(options.Duration, cancellationToken);
-        _process.Refresh();
-        double processors = (_process.TotalProcessorTime - used) / Stopwatch.GetElapsedTime(begin);
-        Console.WriteLine($"processors used {processors:F2}, resident {_process.WorkingSet64 >> 20} MiB, {_process.Threads.Count} threads");
+        host.Refresh();
+        double processors = (host.TotalProcessorTime - used) / Stopwatch.GetElapsedTime(begin);
+        Console.WriteLine($"processors used {processors:F2}, resident {host.WorkingSet64 >> 20} MiB, {host.Threads.Count} threads");
         if (options.Tps > 0)
         {
             await LoadAsync(names[0], cancellationToken);
@@ -78,13 +80,7 @@ internal sealed class RollupsRun(RollupsOptions options) : IDisposable
 
     public void Dispose()
     {
-        if (_process is { } process)
-        {
-            process.Kill();
-            process.WaitForExit();
-            process.Dispose();
-        }
-
+        _host?.Dispose();
         _http.Dispose();
     }
 
@@ -148,23 +144,18 @@ internal sealed class RollupsRun(RollupsOptions options) : IDisposable
 
     private void Start(Uri l1)
     {
-        ProcessStartInfo start = new("/bin/sh");
-        foreach (string argument in (string[])["-c", "exec dotnet \"$@\" >>\"$LOG\" 2>&1", "sh", options.Program, "--rollups", Rollups, "--l1", l1.ToString(), "--listen", Address])
-        {
-            start.ArgumentList.Add(argument);
-        }
-
-        start.Environment["LOG"] = Path.Combine(_folder, "log");
+        string[] arguments = [options.Program, "--rollups", Rollups, "--l1", $"{l1}", "--listen", Address];
+        Launch launch = new("dotnet", arguments) { Log = Path.Combine(_folder, "log") };
 
         // The heap's limit in a container of that size. Told the size itself, the runtime would hold against it what all processes of this control group use.
-        start.Environment["DOTNET_GCHeapHardLimit"] = (((long)options.MemoryMiB << 20) * 3 / 4).ToString("x", CultureInfo.InvariantCulture);
-        start.Environment["Gateway__Keys__OperatorKey"] = _operatorKey;
+        launch.Variables["DOTNET_GCHeapHardLimit"] = (((long)options.MemoryMiB << 20) * 3 / 4).ToString("x", CultureInfo.InvariantCulture);
+        launch.Variables["Gateway__Keys__OperatorKey"] = _operatorKey;
         if (options.Logs)
         {
-            start.Environment["Logging__LogLevel__Cloud"] = "Information";
+            launch.Variables["Logging__LogLevel__Cloud"] = "Information";
         }
 
-        _process = Process.Start(start);
+        _host = launch.Start();
     }
 
     private async Task RunsAsync(string name, int number, CancellationToken cancellationToken)
@@ -173,7 +164,7 @@ internal sealed class RollupsRun(RollupsOptions options) : IDisposable
         string wanted = $"0x{FirstChainId + (ulong)number:x}";
         while (await AskAsync(name, "eth_chainId", [], cancellationToken) is not JsonValue answer || answer.ToString() != wanted)
         {
-            if (_process!.HasExited || Stopwatch.GetElapsedTime(begin) > Patience)
+            if (_host!.HasEnded || Stopwatch.GetElapsedTime(begin) > Patience)
             {
                 throw new InvalidOperationException($"The rollup {name} does not run; the log is in {_folder}.");
             }
@@ -221,9 +212,9 @@ internal sealed class RollupsRun(RollupsOptions options) : IDisposable
         LoadSender sender = Transfers.Of(Crowd, new RpcTarget(rpc, waits: true), FirstChainId, null);
         await sender.RunAsync(options.Tps, options.Busy, Transfers.Next, cancellationToken);
         Percentiles shown = Percentiles.Of(sender.Shown);
-        _process!.Refresh();
+        _host!.Process.Refresh();
         Console.WriteLine(
-            $"one of them at {options.Tps} a second: {sender.Accepted} accepted, {sender.Shown.Count} shown in time, {sender.Refusals.Values.Sum()} refused, a receipt after {shown.P50:F1} ms (p50), {shown.P99:F1} ms (p99); resident {_process.WorkingSet64 >> 20} MiB");
+            $"one of them at {options.Tps} a second: {sender.Accepted} accepted, {sender.Shown.Count} shown in time, {sender.Refusals.Values.Sum()} refused, a receipt after {shown.P50:F1} ms (p50), {shown.P99:F1} ms (p99); resident {_host.Process.WorkingSet64 >> 20} MiB");
     }
 
     /// <summary>Takes a rollup out and brings it back, as a customer who comes from another machine.</summary>

@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using System.Globalization;
+using Cloud.Harness;
 using Cloud.Protocol.Primitives;
 using Cloud.Replica.Genesis;
 using Cloud.Settlement.Deployment;
@@ -15,7 +16,7 @@ internal sealed class SiloProcesses(SiloRunOptions options, string folder, strin
 {
     private static readonly UInt256 Funds = UInt256.Parse("10000000000000000000000");
 
-    private readonly Process?[] _processes = new Process?[options.Silos + 3];
+    private readonly RunningProgram?[] _processes = new RunningProgram?[options.Silos + 3];
     private readonly HashSet<int> _earlier = options.Upgrades ? [.. Enumerable.Range(1, options.Silos)] : [];
 
     /// <summary>Number of a silo that joins later.</summary>
@@ -25,7 +26,7 @@ internal sealed class SiloProcesses(SiloRunOptions options, string folder, strin
     internal int NewGateway => options.Silos + 2;
 
     /// <summary>A process that runs.</summary>
-    internal Process this[int number] => _processes[number]!;
+    internal Process this[int number] => _processes[number]!.Process;
 
     /// <summary>Puts the rollup on an L1 that mines at once until then, and a block each second from then on.</summary>
     internal async Task<RollupDeployment> DeployAsync(LocalL1 chain, IEnumerable<TestAccount> users, CancellationToken cancellationToken)
@@ -68,47 +69,40 @@ internal sealed class SiloProcesses(SiloRunOptions options, string folder, strin
         }
 
         string program = _earlier.Contains(number) ? options.Program : options.NextProgram ?? options.Program;
-        ProcessStartInfo start = new("/bin/sh");
-        foreach (string argument in (string[])["-c", "exec dotnet \"$@\" >>\"$LOG\" 2>&1", "sh", program, "--data", own, "--l1", l1.ToString(), "--listen", $"http://127.0.0.1:{options.Port + number}"])
+        string address = $"http://127.0.0.1:{options.Port + number}";
+        Launch launch = new("dotnet", [program, "--data", own, "--l1", $"{l1}", "--listen", address])
         {
-            start.ArgumentList.Add(argument);
-        }
-
-        start.Environment["LOG"] = Path.Combine(folder, $"{number}.log");
+            Log = Path.Combine(folder, $"{number}.log"),
+        };
         if (options.Silos > 0)
         {
-            start.Environment["Silo__Role"] =
+            launch.Variables["Silo__Role"] =
                 IsGateway(number) ? "Gateway" : options.SilosServe ? "Both" : "Silo";
-            start.Environment["Silo__ClusterId"] = Path.GetFileName(folder);
-            start.Environment["Silo__ServiceId"] = Path.GetFileName(folder);
-            start.Environment["Silo__GrainStorage"] = options.IsAzure ? "Azure" : "PostgreSql";
-            start.Environment["Silo__StorageConnection"] = options.Database;
+            launch.Variables["Silo__ClusterId"] = Path.GetFileName(folder);
+            launch.Variables["Silo__ServiceId"] = Path.GetFileName(folder);
+            launch.Variables["Silo__GrainStorage"] = options.IsAzure ? "Azure" : "PostgreSql";
+            launch.Variables["Silo__StorageConnection"] = options.Database;
 
             // After each failover the drill's promoted standby commits alone, and --restore loses writes on purpose.
-            start.Environment["Silo__AcceptsLostWrites"] = $"{options.AcceptsLostWrites}";
-            start.Environment["Silo__AdvertisedAddress"] = "127.0.0.1";
-            start.Environment["Silo__SiloPort"] = $"{options.Port + 100 + number}";
-            start.Environment["Silo__ClientPort"] = $"{options.Port + 200 + number}";
+            launch.Variables["Silo__AcceptsLostWrites"] = $"{options.AcceptsLostWrites}";
+            launch.Variables["Silo__AdvertisedAddress"] = "127.0.0.1";
+            launch.Variables["Silo__SiloPort"] = $"{options.Port + 100 + number}";
+            launch.Variables["Silo__ClientPort"] = $"{options.Port + 200 + number}";
         }
 
         if (_earlier.Contains(number) && options.NextProgram is null)
         {
-            start.Environment["Silo__ClusterFormat"] = $"{new Silo.SiloOptions().ClusterFormat - 1}";
+            launch.Variables["Silo__ClusterFormat"] = $"{new Silo.SiloOptions().ClusterFormat - 1}";
         }
 
-        start.Environment["Gateway__Keys__OperatorKey"] = operatorKey;
-        start.Environment["Gateway__Status__MaxIncidents"] = "1000000";
+        launch.Variables["Gateway__Keys__OperatorKey"] = operatorKey;
+        launch.Variables["Gateway__Status__MaxIncidents"] = "1000000";
         if (options.Logs)
         {
-            start.Environment["Logging__LogLevel__Cloud"] = "Information";
+            launch.Variables["Logging__LogLevel__Cloud"] = "Information";
         }
 
-        foreach ((string name, string value) in options.Settings(number))
-        {
-            start.Environment[name] = value;
-        }
-
-        _processes[number] = Process.Start(start);
+        _processes[number] = launch.With(options.Settings(number)).Start();
     }
 
     /// <summary>True; an exception with what a process said last, where one has ended by itself.</summary>
@@ -116,7 +110,7 @@ internal sealed class SiloProcesses(SiloRunOptions options, string folder, strin
     {
         for (int number = 0; number < _processes.Length; number++)
         {
-            if (_processes[number] is { HasExited: true })
+            if (_processes[number] is { HasEnded: true })
             {
                 throw new InvalidOperationException($"Process {number} ended at its start: {string.Join(' ', File.ReadLines(Path.Combine(folder, $"{number}.log")).TakeLast(2).Select(line => line.Trim()))}");
             }
@@ -128,7 +122,7 @@ internal sealed class SiloProcesses(SiloRunOptions options, string folder, strin
     /// <summary>Lets a fault happen to a silo, and brings it back.</summary>
     internal async Task SufferAsync(SiloFault fault, int number, CancellationToken cancellationToken)
     {
-        Process process = _processes[number]!;
+        RunningProgram silo = _processes[number]!;
         switch (fault)
         {
             case SiloFault.Kill:
@@ -136,22 +130,22 @@ internal sealed class SiloProcesses(SiloRunOptions options, string folder, strin
                 await Task.Delay(options.Down, cancellationToken);
                 break;
             case SiloFault.Freeze:
-                Signal("STOP", process);
+                silo.Send(UnixSignal.Stop);
                 await Task.Delay(options.Frozen, cancellationToken);
-                Signal("CONT", process);
+                silo.Send(UnixSignal.Continue);
 
                 // Where the others have gone on without it, it sees that and ends by itself. Where nobody has missed it, it goes on.
-                await process.WaitForExitAsync(cancellationToken).WaitAsync(options.Frozen * 2, cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+                await silo.Process.WaitForExitAsync(cancellationToken).WaitAsync(options.Frozen * 2, cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
                 cancellationToken.ThrowIfCancellationRequested();
-                if (!process.HasExited)
+                if (!silo.HasEnded)
                 {
                     return;
                 }
 
                 break;
             default:
-                Signal("TERM", process);
-                await process.WaitForExitAsync(cancellationToken).WaitAsync(TimeSpan.FromMinutes(1), cancellationToken);
+                silo.Send(UnixSignal.Terminate);
+                await silo.Process.WaitForExitAsync(cancellationToken).WaitAsync(TimeSpan.FromMinutes(1), cancellationToken);
                 break;
         }
 
@@ -160,6 +154,7 @@ internal sealed class SiloProcesses(SiloRunOptions options, string folder, strin
             _earlier.Remove(number);
         }
 
+        Kill(number);
         Start(number);
     }
 
@@ -175,18 +170,7 @@ internal sealed class SiloProcesses(SiloRunOptions options, string folder, strin
 
     private void Kill(int number)
     {
-        if (_processes[number] is { } process)
-        {
-            process.Kill();
-            process.WaitForExit();
-            process.Dispose();
-            _processes[number] = null;
-        }
-    }
-
-    private static void Signal(string signal, Process process)
-    {
-        using Process kill = Process.Start("kill", [$"-{signal}", process.Id.ToString(CultureInfo.InvariantCulture)]);
-        kill.WaitForExit();
+        _processes[number]?.Dispose();
+        _processes[number] = null;
     }
 }

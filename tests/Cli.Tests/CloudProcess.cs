@@ -1,5 +1,5 @@
 using System.Text.Json;
-using Cloud.Host.Tests;
+using Cloud.Harness;
 
 namespace Cloud.Cli.Tests;
 
@@ -10,7 +10,7 @@ internal static class CloudProcess
     /// <param name="variables">The environment beside the test's own; null takes a variable away.</param>
     /// <param name="arguments">As a shell would give them.</param>
     internal static Task<(int Code, string Output, string Errors)> RunAsync(IReadOnlyDictionary<string, string?> variables, params string[] arguments) =>
-        Command.RunAsync(Environment.CurrentDirectory, variables, "dotnet", [Path.Combine(AppContext.BaseDirectory, "cloud.dll"), .. arguments]);
+        Command.RunAsync("", variables, "dotnet", [.. Launch.Cloud(arguments).Arguments]);
 
     /// <summary>Runs a command that must succeed, and reads its JSON.</summary>
     internal static async Task<JsonElement> JsonAsync(IReadOnlyDictionary<string, string?> variables, params string[] arguments)

@@ -1,4 +1,5 @@
-using Cloud.Host.Tests;
+using Cloud.Harness;
+
 
 namespace Cloud.Cli.Tests;
 

@@ -1,5 +1,5 @@
 using System.Security.Cryptography.X509Certificates;
-using Cloud.Host.Tests;
+using Cloud.Harness;
 using Cloud.Settlement.Deployment;
 using Cloud.Settlement.Keys;
 using Microsoft.AspNetCore.Server.Kestrel.Https;

@@ -1,5 +1,5 @@
 using System.Text.Json;
-using Cloud.Host.Tests;
+using Cloud.Harness;
 using Cloud.Protocol.Primitives;
 using Cloud.Settlement.Deployment;
 using Cloud.Settlement.Keys;

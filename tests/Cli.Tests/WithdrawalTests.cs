@@ -1,6 +1,6 @@
 using System.Text.Json;
 using System.Text.RegularExpressions;
-using Cloud.Host.Tests;
+using Cloud.Harness;
 using Cloud.Protocol.Primitives;
 using Cloud.Settlement.L1;
 using Cloud.Testing;

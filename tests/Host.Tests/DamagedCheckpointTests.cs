@@ -1,5 +1,6 @@
 using System.Net.Http.Json;
 using System.Text.Json;
+using Cloud.Harness;
 using Cloud.Host.Tests.Fleet;
 using Cloud.Protocol.Committees;
 using Cloud.Protocol.Crypto;

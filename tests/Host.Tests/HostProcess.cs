@@ -1,18 +1,14 @@
-using System.Diagnostics;
 using System.Net.Http.Json;
-using System.Runtime.InteropServices;
 using System.Text.Json;
+using Cloud.Harness;
 
 namespace Cloud.Host.Tests;
 
-/// <summary>The product's program as a process of its own, ended with the test.</summary>
-internal sealed partial class HostProcess : IDisposable
+/// <summary>The node as a process of its own, as a terminal starts it. It ends with the test.</summary>
+internal sealed class HostProcess : IDisposable
 {
-    private const int InterruptSignal = 2;
-    private const int TerminateSignal = 15;
     private static readonly TimeSpan Deadline = TimeSpan.FromMinutes(10);
-    private readonly Process _process;
-    private readonly Task<string> _errors;
+    private readonly RunningProgram _program;
 
     public HostProcess(string dataFolder, int port, params string[] arguments)
         : this(dataFolder, port, new Dictionary<string, string>(), arguments)
@@ -24,24 +20,12 @@ internal sealed partial class HostProcess : IDisposable
     /// <param name="port">The gateway's port.</param>
     /// <param name="variables">The environment beside the test's own.</param>
     /// <param name="arguments">More options.</param>
-    public HostProcess(string dataFolder, int port, IReadOnlyDictionary<string, string> variables, params string[] arguments)
+    public HostProcess(
+        string dataFolder, int port, IReadOnlyDictionary<string, string> variables, params string[] arguments)
     {
         Address = new Uri($"http://127.0.0.1:{port}");
-
-        // Whoever starts the tests in the background of a script has the interrupt ignored, and children inherit that. A session of its own gives it a process group.
-        ProcessStartInfo start = new("setsid") { RedirectStandardOutput = true, RedirectStandardError = true };
-        foreach (string argument in (string[])["env", "--default-signal=INT", "dotnet", Path.Combine(AppContext.BaseDirectory, "preconf-cloud.dll"), "--data", dataFolder, "--listen", $"http://127.0.0.1:{port}", .. arguments])
-        {
-            start.ArgumentList.Add(argument);
-        }
-
-        foreach ((string name, string value) in variables)
-        {
-            start.Environment[name] = value;
-        }
-
-        _process = Process.Start(start)!;
-        _errors = _process.StandardError.ReadToEndAsync();
+        Launch launch = Launch.Node(["--data", dataFolder, "--listen", Address.OriginalString, .. arguments]);
+        _program = (launch with { HasOwnSession = true }).With(variables).Start();
     }
 
     public Uri Address { get; }
@@ -54,36 +38,27 @@ internal sealed partial class HostProcess : IDisposable
     public async Task SaidAsync(string start)
     {
         using CancellationTokenSource deadline = new(Deadline);
-        while (await _process.StandardOutput.ReadLineAsync(deadline.Token) is { } line)
-        {
-            if (line.StartsWith(start, StringComparison.Ordinal))
-            {
-                return;
-            }
-        }
-
-        Assert.Fail($"The program ended before it said \"{start}\": {await _errors}");
+        await _program.SaidAsync(start, deadline.Token);
     }
 
     /// <summary>Sends the signal that Ctrl-C sends.</summary>
-    public void Interrupt() => Assert.Equal(0, Kill(_process.Id, InterruptSignal));
+    public void Interrupt() => Assert.True(_program.Send(UnixSignal.Interrupt));
 
     /// <summary>Asks it to end, as a service manager does.</summary>
     /// <param name="group">All processes of its group, as a job that is cancelled.</param>
-    public void Terminate(bool group = false) => Assert.Equal(0, Kill(group ? -_process.Id : _process.Id, TerminateSignal));
+    public void Terminate(bool group = false) =>
+        Assert.True(RunningProgram.Send(group ? -_program.Process.Id : _program.Process.Id, UnixSignal.Terminate));
 
     /// <summary>Ends it as a crash would.</summary>
-    public void KillNow()
-    {
-        _process.Kill();
-        _process.WaitForExit();
-    }
+    public void KillNow() => _program.Kill();
 
     /// <summary>Asks the gateway.</summary>
     public async Task<JsonElement> AskAsync(HttpClient client, string method, params object[] parameters)
     {
-        using HttpResponseMessage response = await client.PostAsJsonAsync(new Uri(Address, "rpc"), new { jsonrpc = "2.0", id = 1, method, @params = parameters }, TestContext.Current.CancellationToken);
-        using JsonDocument answer = JsonDocument.Parse(await response.Content.ReadAsStringAsync(TestContext.Current.CancellationToken));
+        CancellationToken token = TestContext.Current.CancellationToken;
+        using HttpResponseMessage response = await client.PostAsJsonAsync(
+            new Uri(Address, "rpc"), new { jsonrpc = "2.0", id = 1, method, @params = parameters }, token);
+        using JsonDocument answer = JsonDocument.Parse(await response.Content.ReadAsStringAsync(token));
         Assert.True(answer.RootElement.TryGetProperty("result", out JsonElement result), answer.RootElement.ToString());
         return result.Clone();
     }
@@ -93,29 +68,18 @@ internal sealed partial class HostProcess : IDisposable
     public async Task<(int ExitCode, string Errors)> EndedAsync(TimeSpan? limit = null)
     {
         using CancellationTokenSource deadline = new(limit ?? Deadline);
-        Task<string> rest = _process.StandardOutput.ReadToEndAsync(deadline.Token);
-        await _process.WaitForExitAsync(deadline.Token);
-        await rest;
-        return (_process.ExitCode, await _errors);
+        (int code, _, string errors) = await _program.EndAsync(deadline.Token);
+        return (code, errors);
     }
 
     public void Dispose()
     {
-        if (!_process.HasExited)
+        // Shown if the test fails.
+        if (_program.Errors is { Length: > 0 } errors)
         {
-            _process.Kill();
-            _process.WaitForExit();
+            TestContext.Current.TestOutputHelper?.WriteLine(errors);
         }
 
-        // Shown where the test fails: what the program warned of. A child of it may hold the pipe open.
-        if (_errors.Wait(TimeSpan.FromSeconds(1)) && _errors.Result.Length > 0)
-        {
-            TestContext.Current.TestOutputHelper?.WriteLine(_errors.Result);
-        }
-
-        _process.Dispose();
+        _program.Dispose();
     }
-
-    [LibraryImport("libc", EntryPoint = "kill")]
-    private static partial int Kill(int processId, int signal);
 }

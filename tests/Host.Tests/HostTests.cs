@@ -3,6 +3,7 @@ using System.Net;
 using System.Net.Sockets;
 using System.Text.Json;
 using Cloud.Gateway.Tests.Status;
+using Cloud.Harness;
 using Cloud.Silo;
 using Cloud.Testing.L1;
 
@@ -213,7 +214,6 @@ public sealed class HostTests : IDisposable
     [InlineData("dotnet", "the .NET SDK is missing", "install .NET SDK 10")]
     public async Task The_script_names_a_tool_that_is_missing_and_where_it_comes_from(string tool, string sentence, string remedy)
     {
-        Assert.SkipWhen(Tools.Root is null, "the repository is not here");
         string path = Path.Combine(_data, "path");
         Directory.CreateDirectory(path);
         foreach (string program in Environment.GetEnvironmentVariable("PATH")!.Split(':').Where(Directory.Exists).SelectMany(Directory.EnumerateFiles))
@@ -224,7 +224,7 @@ public sealed class HostTests : IDisposable
             }
         }
 
-        (int exitCode, string output, string errors) = await Command.RunAsync(Tools.Root!, new Dictionary<string, string?> { ["PATH"] = path }, "/bin/bash", "run.sh", "--data", Path.Combine(_data, "none"));
+        (int exitCode, string output, string errors) = await Command.RunAsync(Checkout.Root, new Dictionary<string, string?> { ["PATH"] = path }, "/bin/bash", "run.sh", "--data", Path.Combine(_data, "none"));
         Assert.Equal((1, ""), (exitCode, output));
         Assert.Contains(sentence, errors, StringComparison.Ordinal);
         Assert.Contains(remedy, errors, StringComparison.Ordinal);

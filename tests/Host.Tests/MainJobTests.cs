@@ -1,5 +1,6 @@
 using System.Text.Json;
 using Cloud.Gateway.Tests.Status;
+using Cloud.Harness;
 using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Transactions;
 using Cloud.Silo;
@@ -26,16 +27,16 @@ public sealed class MainJobTests : IDisposable
     [Fact]
     public async Task Trades_of_a_viem_client_climb_the_ladder_in_a_browser_survive_a_kill_in_the_middle_of_a_slot_and_are_proven_offline()
     {
-        string? root = Tools.Root;
+        string root = Checkout.Root;
         Assert.SkipWhen(
-            root is null || !Directory.Exists(Path.Combine(root, "tests/clients/node_modules/viem")) || !File.Exists(Path.Combine(root, "dashboard/dist/index.html")),
+            !Directory.Exists(Path.Combine(root, "tests/clients/node_modules/viem")) || !File.Exists(Path.Combine(root, "dashboard/dist/index.html")),
             "the foreign clients and the dashboard are not installed: run ./test.sh once");
         string swap;
         Dictionary<string, string> blocks = [];
         using (HostProcess host = new(Path.Combine(_data, "chain"), SiloPorts.FindFree()))
         {
             await host.StartedAsync();
-            string said = await Command.OutputAsync(Path.Combine(root!, "tests/clients"), ClientOf(host), "node", "trade.mjs");
+            string said = await Command.OutputAsync(Path.Combine(root, "tests/clients"), ClientOf(host), "node", "trade.mjs");
             using JsonDocument traded = JsonDocument.Parse(said.TrimEnd().Split('\n')[^1]);
             swap = traded.RootElement.GetProperty("swap").GetString()!;
             foreach (JsonElement hash in traded.RootElement.GetProperty("hashes").EnumerateArray())
@@ -47,7 +48,7 @@ public sealed class MainJobTests : IDisposable
             {
                 // The page is open before the rung is reached: it comes by the event stream, or the browser gives up.
                 await Command.OutputAsync(
-                    Path.Combine(root!, "dashboard"), Nothing, "node", "--import", "tsx", "tests/gateway/ladder.ts", host.Address.ToString(), swap, Path.Combine(root!, "artifacts/dashboard/main-job"));
+                    Path.Combine(root, "dashboard"), Nothing, "node", "--import", "tsx", "tests/gateway/ladder.ts", host.Address.ToString(), swap, Path.Combine(root, "artifacts/dashboard/main-job"));
             }
 
             await MiddleOfASlotAsync(host);
@@ -84,8 +85,8 @@ public sealed class MainJobTests : IDisposable
 
             using JsonDocument promises = JsonDocument.Parse(await _client.GetStringAsync(new Uri(host.Address, "/api/v1/broken-promises"), TestContext.Current.CancellationToken));
             Assert.Empty(promises.RootElement.GetProperty("items").EnumerateArray());
-            await ProvenOfflineAsync(host, root!, swap);
-            await ProvenOfflineAsync(host, root!, blocks.Keys.Last());
+            await ProvenOfflineAsync(host, root, swap);
+            await ProvenOfflineAsync(host, root, blocks.Keys.Last());
             host.Interrupt();
             Assert.Equal((0, ""), await host.EndedAsync());
         }

@@ -1,4 +1,5 @@
 using Cloud.Gateway.Tests.Status;
+using Cloud.Harness;
 
 namespace Cloud.Host.Tests;
 
@@ -36,7 +37,7 @@ public sealed class RunScriptTests : IDisposable
         (int code, _, string errors) = await Command.RunAsync(
             _folder,
             variables,
-            Path.Combine(Tools.Root!, "run.sh"),
+            Path.Combine(Checkout.Root, "run.sh"),
             ["--no-build", "--listen=http://127.0.0.1:0", .. arguments]);
 
         Assert.Equal(1, code);
@@ -54,7 +55,7 @@ public sealed class RunScriptTests : IDisposable
         foreach (string name in (string[])["run.sh", "scripts/common.sh", "artifacts"])
         {
             Directory.CreateDirectory(Path.GetDirectoryName(Path.Combine(checkout, name))!);
-            File.CreateSymbolicLink(Path.Combine(checkout, name), Path.Combine(Tools.Root!, name));
+            File.CreateSymbolicLink(Path.Combine(checkout, name), Path.Combine(Checkout.Root, name));
         }
 
         (int code, _, string errors) = await Command.RunAsync(

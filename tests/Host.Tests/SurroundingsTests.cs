@@ -1,5 +1,6 @@
 using System.Globalization;
 using Cloud.Gateway.Tests.Status;
+using Cloud.Harness;
 using Cloud.Silo;
 using Cloud.Testing.L1;
 
@@ -40,12 +41,12 @@ public sealed class SurroundingsTests : IDisposable
     [Trait("Category", "Long")]
     public async Task A_second_start_needs_no_network()
     {
-        string? root = Tools.Root;
+        string root = Checkout.Root;
         (int possible, _, _) = await Command.RunAsync(_data, new Dictionary<string, string?>(), "unshare", "-rn", "ip", "link", "set", "lo", "up");
-        Assert.SkipWhen(root is null || possible != 0, "this machine lets nobody have a network of his own (unshare -rn, ip)");
+        Assert.SkipWhen(possible != 0, "this machine lets nobody have a network of his own (unshare -rn, ip)");
         const string Script = "ip link set lo up && exec ./run.sh --no-build --data \"$1\" --listen \"http://127.0.0.1:$2\" --duration 1s --tps 5";
         (int exitCode, _, string errors) = await Command.RunAsync(
-            root!, new Dictionary<string, string?>(), "unshare", "-rn", "bash", "-c", Script, "bash", _data, SiloPorts.FindFree().ToString(CultureInfo.InvariantCulture));
+            root, new Dictionary<string, string?>(), "unshare", "-rn", "bash", "-c", Script, "bash", _data, SiloPorts.FindFree().ToString(CultureInfo.InvariantCulture));
         Assert.True(exitCode == 0, errors);
     }
 

@@ -1,6 +1,7 @@
 using System.Text.Json;
 using System.Text.RegularExpressions;
 using Cloud.Gateway.Tests.Status;
+using Cloud.Harness;
 using Cloud.Protocol.Inputs;
 using Cloud.Protocol.Time;
 using Cloud.Silo;
@@ -76,10 +77,10 @@ public sealed class TypedSettingTests
     [Fact]
     public void The_sample_of_the_api_guide_knows_every_status()
     {
-        string guide = File.ReadAllText(Path.Combine(Tools.Root!, "docs/build/first-transaction.md"));
+        string guide = File.ReadAllText(Path.Combine(Checkout.Root, "docs/build/first-transaction.md"));
         string sample = Regex.Match(guide, @"const order = \[[^`]*`[^`]*`[^`]*").Value;
         JsonElement states = JsonElement
-            .Parse(File.ReadAllText(Path.Combine(Tools.Root!, "Gateway/Status/status.openapi.json")))
+            .Parse(File.ReadAllText(Path.Combine(Checkout.Root, "Gateway/Status/status.openapi.json")))
             .GetProperty("components").GetProperty("schemas").GetProperty("TransactionState").GetProperty("enum");
         Assert.All(states.EnumerateArray(), state => Assert.Contains($"'{state}'", sample, StringComparison.Ordinal));
     }

@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using System.Text.RegularExpressions;
 using Cloud.Gateway.Tests.Status;
+using Cloud.Harness;
 
 namespace Cloud.Testing.Tests;
 
@@ -30,12 +31,12 @@ public sealed partial class GuideTests : IDisposable
     [Fact]
     public async Task Every_example_of_the_guides_works()
     {
-        string? root = Tools.Root;
-        Assert.SkipWhen(root is null || !Directory.Exists(Path.Combine(root, "tests/clients/node_modules/viem")), "the foreign clients are not installed: run ./test.sh once");
-        Assert.SkipWhen(!File.Exists(Path.Combine(root!, "artifacts/bin/Cli/release/cloud.dll")), "the command line is not built for this runtime");
+        string root = Checkout.Root;
+        Assert.SkipWhen(!Directory.Exists(Path.Combine(root, "tests/clients/node_modules/viem")), "the foreign clients are not installed: run ./test.sh once");
+        Assert.SkipWhen(!File.Exists(Path.Combine(root, "artifacts/bin/Cli/release/cloud.dll")), "the command line is not built for this runtime");
         _limit.CancelAfter(Limit);
-        Directory.CreateSymbolicLink(Path.Combine(_folder, "node_modules"), Path.Combine(root!, "tests/clients/node_modules"));
-        File.CreateSymbolicLink(Path.Combine(_folder, "cloud"), Path.Combine(root!, "cloud"));
+        Directory.CreateSymbolicLink(Path.Combine(_folder, "node_modules"), Path.Combine(root, "tests/clients/node_modules"));
+        File.CreateSymbolicLink(Path.Combine(_folder, "cloud"), Path.Combine(root, "cloud"));
         await using PreconfCloud cloud = await PreconfCloud.StartAsync(
             new PreconfCloudOptions { Plan = PreconfCloudOptions.Quick, Configure = builder => builder.Configuration["Gateway:Keys:OperatorKey"] = OperatorKey }, _limit.Token);
         Dictionary<string, string> variables = new()
@@ -49,12 +50,12 @@ public sealed partial class GuideTests : IDisposable
         int examples = 0;
         foreach (string guide in Guides)
         {
-            foreach (Match block in Examples().Matches(await File.ReadAllTextAsync(Path.Combine(root!, guide), _limit.Token)))
+            foreach (Match block in Examples().Matches(await File.ReadAllTextAsync(Path.Combine(root, guide), _limit.Token)))
             {
                 examples++;
                 if (block.Groups["language"].Value == "console")
                 {
-                    await RunInstallationAsync(cloud, variables, root!, block.Groups["text"].Value);
+                    await RunInstallationAsync(cloud, variables, root, block.Groups["text"].Value);
                     continue;
                 }
 
@@ -111,27 +112,8 @@ public sealed partial class GuideTests : IDisposable
 
     private async Task<(int Code, string Said)> RunAsync(IReadOnlyDictionary<string, string> variables, string program, string file)
     {
-        ProcessStartInfo start = new(program) { WorkingDirectory = _folder, RedirectStandardOutput = true, RedirectStandardError = true };
-        start.ArgumentList.Add(file);
-        foreach ((string name, string value) in variables)
-        {
-            start.Environment[name] = value;
-        }
-
-        using Process process = Process.Start(start)!;
-        try
-        {
-            Task<string> errors = process.StandardError.ReadToEndAsync(_limit.Token);
-            string said = await process.StandardOutput.ReadToEndAsync(_limit.Token);
-            await process.WaitForExitAsync(_limit.Token);
-            return (process.ExitCode, said + await errors);
-        }
-        finally
-        {
-            if (!process.HasExited)
-            {
-                process.Kill(entireProcessTree: true);
-            }
-        }
+        (int code, string output, string errors) =
+            await new Launch(program, [file]) { Folder = _folder }.With(variables).RunAsync(_limit.Token);
+        return (code, output + errors);
     }
 }

@@ -3,6 +3,7 @@ using System.Text.Json;
 using System.Text.Json.Nodes;
 using Cloud.Execution.State;
 using Cloud.Gateway.Tests.Status;
+using Cloud.Harness;
 using Cloud.Protocol.Batches;
 using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Proofs;
@@ -137,14 +138,14 @@ public sealed class StatusTests : IDisposable
     [Fact]
     public async Task The_dashboard_in_a_browser_shows_a_transactions_ladder_reach_checkpointed()
     {
-        string? root = Tools.Root;
-        Assert.SkipWhen(root is null || !Directory.Exists(Path.Combine(root, "dashboard/node_modules")) || !Directory.Exists(Path.Combine(root, "dashboard/dist")), "the dashboard is not built: run ./test.sh once");
+        string root = Checkout.Root;
+        Assert.SkipWhen(!Directory.Exists(Path.Combine(root, "dashboard/node_modules")) || !Directory.Exists(Path.Combine(root, "dashboard/dist")), "the dashboard is not built: run ./test.sh once");
         Assert.SkipWhen(!File.Exists("/usr/bin/chromium") && Environment.GetEnvironmentVariable("CHROMIUM") is null, "no Chromium is installed; name one in CHROMIUM");
         _limit.CancelAfter(Limit);
         await using PreconfCloud cloud = await PreconfCloud.StartAsync(
             new PreconfCloudOptions
             {
-                Configure = builder => builder.Configuration["Gateway:Status:DashboardFolder"] = Path.Combine(root!, "dashboard/dist"),
+                Configure = builder => builder.Configuration["Gateway:Status:DashboardFolder"] = Path.Combine(root, "dashboard/dist"),
             },
             _limit.Token);
         using HttpResponseMessage page = await _http.GetAsync(cloud.Address, _limit.Token);
@@ -152,7 +153,7 @@ public sealed class StatusTests : IDisposable
         Hash256 hash = await SendAsync(cloud, 0, 0);
         await UntilAsync(cloud, $"/api/v1/transactions/{hash}", _ => true);
         (int code, string said) = await RunAsync(
-            Path.Combine(root!, "dashboard"), ["--import", "tsx", "tests/gateway/ladder.ts", cloud.Address.ToString(), hash.ToString(), Path.Combine(root!, "artifacts/dashboard/gateway")]);
+            Path.Combine(root, "dashboard"), ["--import", "tsx", "tests/gateway/ladder.ts", cloud.Address.ToString(), hash.ToString(), Path.Combine(root, "artifacts/dashboard/gateway")]);
         Assert.True(code == 0, said);
     }
 
@@ -198,8 +199,8 @@ public sealed class StatusTests : IDisposable
 
     private async Task VerifyInTypeScriptAsync(byte[] proof, string? rung)
     {
-        string? root = Tools.Root;
-        if (root is null || !Directory.Exists(Path.Combine(root, "clients/verify/node_modules")))
+        string root = Checkout.Root;
+        if (!Directory.Exists(Path.Combine(root, "clients/verify/node_modules")))
         {
             return;
         }
@@ -219,17 +220,9 @@ public sealed class StatusTests : IDisposable
 
     private async Task<(int Code, string Said)> RunAsync(string folder, string[] arguments)
     {
-        ProcessStartInfo start = new("node") { WorkingDirectory = folder, RedirectStandardOutput = true, RedirectStandardError = true };
-        foreach (string argument in arguments)
-        {
-            start.ArgumentList.Add(argument);
-        }
-
-        using Process process = Process.Start(start)!;
-        Task<string> errors = process.StandardError.ReadToEndAsync(_limit.Token);
-        string said = await process.StandardOutput.ReadToEndAsync(_limit.Token);
-        await process.WaitForExitAsync(_limit.Token);
-        return (process.ExitCode, said + await errors);
+        (int code, string output, string errors) =
+            await new Launch("node", arguments) { Folder = folder }.RunAsync(_limit.Token);
+        return (code, output + errors);
     }
 
     private async Task<JsonElement> UntilAsync(PreconfCloud cloud, string path, Func<JsonElement, bool> shows)

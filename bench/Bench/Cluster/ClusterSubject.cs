@@ -1,5 +1,5 @@
 using Cloud.Cli.Clustering;
-using Cloud.Host.Tests.Clustering;
+using Cloud.Harness;
 using Cloud.Load;
 using Cloud.Protocol.Primitives;
 using Cloud.Settlement.JsonRpc;

@@ -4,6 +4,7 @@ using Cloud.Execution.Processing;
 using Cloud.Execution.State;
 using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Transactions;
+using Cloud.Testing.L1;
 
 namespace Cloud.Bench.Execution;
 
@@ -28,7 +29,7 @@ internal sealed class ExecutionSubject : ISubject
     public async Task RunAsync(BenchRun bench, CancellationToken cancellation)
     {
         await BuildingMeasurements.MeasureAsync(bench, cancellation);
-        await using Anvil? anvil = await Anvil.StartAsync(cancellation);
+        await using AnvilProcess? anvil = await AnvilCalls.StartAsync(cancellation);
         if (anvil is null)
         {
             Console.Error.WriteLine("anvil is not installed: no peer. Name it in ANVIL, or install the npm package @foundry-rs/anvil.");
@@ -62,7 +63,7 @@ internal sealed class ExecutionSubject : ISubject
         }
     }
 
-    private static async Task MeasureUniswapAsync(BenchRun bench, BlockExecution execution, Anvil? anvil, TimeSpan overhead, CancellationToken cancellation)
+    private static async Task MeasureUniswapAsync(BenchRun bench, BlockExecution execution, AnvilProcess? anvil, TimeSpan overhead, CancellationToken cancellation)
     {
         if (UniswapWorkload.TryLoad() is not { } uniswap)
         {
@@ -113,7 +114,7 @@ internal sealed class ExecutionSubject : ISubject
         return succeeded.Output.ToArray();
     }
 
-    private static async Task<TimeSpan> PeerAsync(Anvil anvil, Address to, byte[] input, TimeSpan overhead, CancellationToken cancellation)
+    private static async Task<TimeSpan> PeerAsync(AnvilProcess anvil, Address to, byte[] input, TimeSpan overhead, CancellationToken cancellation)
     {
         TimeSpan time = await Measure(() => anvil.CallContractAsync(Caller, to, input, cancellation), () => anvil.ProcessorTime);
         return time - overhead;

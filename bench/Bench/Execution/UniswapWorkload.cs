@@ -7,6 +7,7 @@ using Cloud.Execution.State;
 using Cloud.Protocol.Crypto;
 using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Transactions;
+using Cloud.Testing.L1;
 
 namespace Cloud.Bench.Execution;
 
@@ -93,7 +94,7 @@ internal sealed class UniswapWorkload
     }
 
     /// <summary>Deploys on anvil.</summary>
-    public async Task DeployAsync(Anvil anvil, CancellationToken cancellation)
+    public async Task DeployAsync(AnvilProcess anvil, CancellationToken cancellation)
     {
         foreach ((Address from, Address? to, byte[] data) in _setup)
         {

@@ -1,6 +1,6 @@
 using System.Diagnostics;
 using Cloud.Cli.Clustering;
-using Cloud.Host.Tests.Clustering;
+using Cloud.Harness;
 using Cloud.Load;
 using Cloud.Protocol.Batches;
 using Cloud.Protocol.Primitives;

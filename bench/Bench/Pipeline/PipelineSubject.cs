@@ -51,7 +51,7 @@ public sealed class PipelineSubject : ISubject
         Round measured = Sign(senders, WarmUpOfAccount, TransfersOfAccount);
         double ours;
         double landed;
-        await using (ProgramProcess program = await ProgramProcess.StartAsync(["--committee", $"{Committee}"], cancellation).ConfigureAwait(false))
+        await using (LocalChain program = await LocalChain.StartAsync(Committee, cancellation).ConfigureAwait(false))
         {
             await SendAsync(program.RpcUrl, funding, cancellation).ConfigureAwait(false);
             await SendAsync(program.RpcUrl, warmUp, cancellation).ConfigureAwait(false);

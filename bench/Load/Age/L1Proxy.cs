@@ -2,6 +2,7 @@ using System.Net;
 using System.Net.Http.Json;
 using System.Text.Json.Nodes;
 using Cloud.Gateway.Http;
+using Cloud.Harness;
 using Cloud.Settlement.L1;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Hosting;
@@ -15,11 +16,11 @@ internal sealed class L1Proxy : IAsyncDisposable
 {
     private readonly L1History _history;
     private readonly HttpClient _anvil;
-    private readonly WebApplication _server;
+    private readonly WebApplication _server = Loopback.CreateServer();
     private int _requests;
 
-    private L1Proxy(L1History history, Uri anvil, WebApplication server) =>
-        (_history, _anvil, _server) = (history, new HttpClient { BaseAddress = anvil }, server);
+    private L1Proxy(L1History history, Uri anvil) =>
+        (_history, _anvil) = (history, new HttpClient { BaseAddress = anvil });
 
     internal string Address => _server.Urls.First();
 
@@ -36,10 +37,7 @@ internal sealed class L1Proxy : IAsyncDisposable
 
     internal static async Task<L1Proxy> StartAsync(L1History history, Uri anvil, CancellationToken token)
     {
-        WebApplicationBuilder builder = WebHosts.CreateBuilder();
-        builder.Logging.ClearProviders();
-        builder.WebHost.ConfigureKestrel(static kestrel => kestrel.Listen(IPAddress.Loopback, 0));
-        L1Proxy proxy = new(history, anvil, builder.Build());
+        L1Proxy proxy = new(history, anvil);
         proxy._server.Run(proxy.HandleAsync);
         await proxy._server.StartAsync(token);
         return proxy;
@@ -57,10 +55,7 @@ internal sealed class L1Proxy : IAsyncDisposable
             // The Beacon API.
             UriBuilder target =
                 new(_anvil.BaseAddress!) { Path = context.Request.Path, Query = context.Request.QueryString.Value };
-            using HttpResponseMessage answer = await _anvil.GetAsync(target.Uri, token);
-            context.Response.StatusCode = (int)answer.StatusCode;
-            context.Response.ContentType = answer.Content.Headers.ContentType?.ToString();
-            await answer.Content.CopyToAsync(context.Response.Body, token);
+            await Loopback.ForwardAsync(context, _anvil, target.Uri);
             return;
         }
 

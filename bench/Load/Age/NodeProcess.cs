@@ -3,6 +3,7 @@ using System.Globalization;
 using System.Net.Http.Json;
 using System.Text.Json;
 using System.Text.Json.Nodes;
+using Cloud.Harness;
 using Cloud.Settlement.JsonRpc;
 using Cloud.Silo;
 using Cloud.Testing;
@@ -16,7 +17,7 @@ internal sealed class NodeProcess : IAsyncDisposable
     private static readonly TimeSpan Patience = TimeSpan.FromMinutes(10);
     private static readonly TimeSpan StopLimit = TimeSpan.FromSeconds(30);
 
-    private readonly Process _process;
+    private readonly RunningProgram _node;
     private readonly HttpClient _http;
     private readonly string _log;
 
@@ -26,15 +27,16 @@ internal sealed class NodeProcess : IAsyncDisposable
     /// <param name="snapshots">The store of snapshots; empty for none.</param>
     internal NodeProcess(string data, string l1, string blobs, string snapshots = "")
     {
-        Address = FreeAddress();
+        Address = Loopback.FreeAddress();
         _log = $"{data}.log";
         _http = new HttpClient { BaseAddress = new Uri(Address) };
         Rpc = new HttpJsonRpc(new Uri($"{Address}/rpc"), TimeSpan.FromMinutes(1), 64 << 20, TimeProvider.System);
-        ProcessStartInfo start = StartOf(
-            "preconf-cloud", _log, ["--data", data, "--l1", l1, "--blobs", blobs, "--listen", Address]);
-        start.Environment["PRECONF_L1_KEY"] = TestAccount.Of(0).PrivateKey;
-        start.Environment["Silo__Snapshots"] = snapshots;
-        _process = Process.Start(start)!;
+        Launch launch = Launch.Node("--data", data, "--l1", l1, "--blobs", blobs, "--listen", Address) with
+        {
+            Log = _log,
+            Variables = new() { ["PRECONF_L1_KEY"] = TestAccount.Of(0).PrivateKey, ["Silo__Snapshots"] = snapshots },
+        };
+        _node = launch.Start();
     }
 
     internal string Address { get; }
@@ -44,25 +46,11 @@ internal sealed class NodeProcess : IAsyncDisposable
     /// <summary>Shuts it down gracefully.</summary>
     public async ValueTask DisposeAsync()
     {
-        if (!_process.HasExited)
-        {
-            string id = _process.Id.ToString(CultureInfo.InvariantCulture);
-            using Process signal = Process.Start("/bin/sh", ["-c", "kill -TERM \"$1\"", "sh", id]);
-            await signal.WaitForExitAsync();
-            if (!_process.WaitForExit(StopLimit))
-            {
-                _process.Kill();
-                await _process.WaitForExitAsync();
-            }
-        }
-
-        _process.Dispose();
+        await _node.StopAsync(StopLimit);
+        _node.Dispose();
         _http.Dispose();
         Rpc.Dispose();
     }
-
-    /// <summary>The URL of a loopback port on which nobody listens now.</summary>
-    internal static string FreeAddress() => $"http://127.0.0.1:{SiloPorts.FindFree()}";
 
     /// <summary>Runs a command of <c>cloud</c> with the key of the made chain's user.</summary>
     internal static Task RunCloudAsync(string log, string[] words, CancellationToken token) =>
@@ -71,19 +59,11 @@ internal sealed class NodeProcess : IAsyncDisposable
     /// <summary>Runs a command of <c>cloud</c> with a key that pays on L1.</summary>
     internal static async Task RunCloudAsync(string log, TestAccount payer, string[] words, CancellationToken token)
     {
-        ProcessStartInfo start = StartOf("cloud", log, words);
-        start.Environment["PRECONF_L1_KEY"] = payer.PrivateKey;
-        using Process cloud = Process.Start(start)!;
-        try
-        {
-            await cloud.WaitForExitAsync(token).WaitAsync(Patience, TimeProvider.System, token);
-        }
-        finally
-        {
-            cloud.Kill();
-        }
-
-        if (cloud.ExitCode != 0)
+        using CancellationTokenSource limit = CancellationTokenSource.CreateLinkedTokenSource(token);
+        limit.CancelAfter(Patience);
+        Launch cloud = Launch.Cloud(words) with { Log = log };
+        cloud.Variables["PRECONF_L1_KEY"] = payer.PrivateKey;
+        if ((await cloud.RunAsync(limit.Token)).Code != 0)
         {
             throw new InvalidOperationException($"cloud {words[0]} failed; see {log}");
         }
@@ -116,7 +96,7 @@ internal sealed class NodeProcess : IAsyncDisposable
     {
         for (long begin = Stopwatch.GetTimestamp(); !await HoldsAsync(); await Task.Delay(Poll, token))
         {
-            if (_process.HasExited || Stopwatch.GetElapsedTime(begin) > Patience)
+            if (_node.HasEnded || Stopwatch.GetElapsedTime(begin) > Patience)
             {
                 throw new InvalidOperationException($"the node is not {state}; see {_log}");
             }
@@ -134,14 +114,5 @@ internal sealed class NodeProcess : IAsyncDisposable
                 return false;
             }
         }
-    }
-
-    /// <summary>How to start a program, by default this checkout's, with its output appended to a log.</summary>
-    internal static ProcessStartInfo StartOf(string program, string log, string[] arguments, string? folder = null)
-    {
-        string file = Path.Combine(folder ?? AppContext.BaseDirectory, $"{program}.dll");
-        ProcessStartInfo start = new("/bin/sh", ["-c", "exec dotnet \"$@\" >>\"$LOG\" 2>&1", "sh", file, .. arguments]);
-        start.Environment["LOG"] = log;
-        return start;
     }
 }

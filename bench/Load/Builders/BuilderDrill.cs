@@ -2,6 +2,7 @@ using System.Collections.Concurrent;
 using System.CommandLine;
 using System.Diagnostics;
 using Cloud.Execution.Ordering;
+using Cloud.Harness;
 using Cloud.Protocol.Transactions;
 using Cloud.Replica.Events;
 using Cloud.Testing;
@@ -154,7 +155,7 @@ internal sealed class BuilderDrill(PreconfCloud cloud, BuilderProcess process, S
             }
             else if (fault == BuilderFaultKind.Silent)
             {
-                process.Signal("CONT");
+                process.Signal(UnixSignal.Continue);
             }
 
             if (IsFound() && _chunks.Skip(chunks).Any(static by => by != BuiltBy.Local))
@@ -179,7 +180,7 @@ internal sealed class BuilderDrill(PreconfCloud cloud, BuilderProcess process, S
         await Task.Delay(Chunk * (0.2 + (0.75 * Random.Shared.NextDouble())), token);
         if (fault == BuilderFaultKind.Silent)
         {
-            process.Signal("STOP");
+            process.Signal(UnixSignal.Stop);
         }
         else
         {

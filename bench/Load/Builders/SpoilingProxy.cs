@@ -3,6 +3,7 @@ using System.Text.Json;
 using System.Text.Json.Nodes;
 using Cloud.Execution.Ordering;
 using Cloud.Gateway.Http;
+using Cloud.Harness;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Hosting;
 using Microsoft.AspNetCore.Http;
@@ -14,19 +15,16 @@ namespace Cloud.Load.Builders;
 internal sealed class SpoilingProxy : IAsyncDisposable
 {
     private readonly HttpClient _http = new();
-    private readonly WebApplication _server;
+    private readonly WebApplication _server = Loopback.CreateServer();
     private readonly Uri _builder;
     private object? _fault;
 
     internal SpoilingProxy(Uri builder)
     {
         _builder = builder;
-        WebApplicationBuilder host = WebHosts.CreateBuilder();
-        host.Logging.ClearProviders();
-        host.WebHost.UseUrls("http://127.0.0.1:0");
-        _server = host.Build();
-        _server.UseWebSockets();
-        _server.Run(context => context.WebSockets.IsWebSocketRequest ? StreamAsync(context) : CallAsync(context));
+        _server.Run(context => context.WebSockets.IsWebSocketRequest
+            ? StreamAsync(context)
+            : Loopback.ForwardAsync(context, _http, builder));
     }
 
     /// <summary>What an invalid frame gets in addition.</summary>
@@ -45,16 +43,6 @@ internal sealed class SpoilingProxy : IAsyncDisposable
     }
 
     internal void SpoilNext(BuilderFaultKind fault) => Volatile.Write(ref _fault, fault);
-
-    private async Task CallAsync(HttpContext context)
-    {
-        using HttpRequestMessage request = new(HttpMethod.Post, _builder);
-        request.Content = new StreamContent(context.Request.Body);
-        request.Headers.Add("Authorization", context.Request.Headers.Authorization.ToString());
-        using HttpResponseMessage answer = await _http.SendAsync(request, context.RequestAborted);
-        context.Response.StatusCode = (int)answer.StatusCode;
-        await answer.Content.CopyToAsync(context.Response.Body, context.RequestAborted);
-    }
 
     private async Task StreamAsync(HttpContext context)
     {

@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using Cloud.Harness;
 using Cloud.Load.Age;
 using Cloud.Testing;
 
@@ -18,23 +19,20 @@ internal sealed class CloudCommand(Run run, PublicL1 l1)
     /// <summary>Returns whether the command has succeeded.</summary>
     internal async Task<bool> TryAsync(TestAccount payer, params string[] words)
     {
-        ProcessStartInfo start = NodeProcess.StartOf("cloud", run.PathOf("cloud.log"), words, run.Programs);
-        start.Environment["PRECONF_L1_KEY"] = payer.PrivateKey;
-        start.Environment["PRECONF_L1"] = l1.Urls;
-        start.Environment["PRECONF_API_KEY"] = OperatorKey;
-        start.Environment["Silo__StorageConnection"] = Database;
-        using Process cloud = Process.Start(start)!;
-        try
+        Launch cloud = Launch.Product("cloud", words, run.Programs) with
         {
-            await cloud.WaitForExitAsync(run.Token);
-        }
-        finally
-        {
-            cloud.Kill();
-        }
-
-        run.Say($"cloud {string.Join(' ', words.TakeWhile(static word => word[0] != '-'))}: exit {cloud.ExitCode}");
-        return cloud.ExitCode == 0;
+            Log = run.PathOf("cloud.log"),
+            Variables = new()
+            {
+                ["PRECONF_L1_KEY"] = payer.PrivateKey,
+                ["PRECONF_L1"] = l1.Urls,
+                ["PRECONF_API_KEY"] = OperatorKey,
+                ["Silo__StorageConnection"] = Database,
+            },
+        };
+        (int code, _, _) = await cloud.RunAsync(run.Token);
+        run.Say($"cloud {string.Join(' ', words.TakeWhile(static word => word[0] != '-'))}: exit {code}");
+        return code == 0;
     }
 
     /// <summary>Repeats a command until it succeeds, since a fault may have met it. The seed's end ends it.</summary>

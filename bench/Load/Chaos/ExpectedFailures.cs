@@ -1,4 +1,5 @@
 using System.Globalization;
+using Cloud.Harness;
 
 namespace Cloud.Load.Chaos;
 

@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using System.Runtime.InteropServices;
 using System.Text;
+using Cloud.Harness;
 using Cloud.Load.Age;
 using Cloud.Load.Operators;
 
@@ -9,10 +10,6 @@ namespace Cloud.Load.Chaos;
 /// <summary>One process of the product with its disk, under a supervisor that restarts it as systemd would.</summary>
 internal sealed class Machine : IDisposable
 {
-    internal const int KillSignal = 9;
-    internal const int StopSignal = 19;
-
-    private const int ContinueSignal = 18;
     private const int OrdersLength = 128;
 
     private readonly Run _run;
@@ -63,20 +60,14 @@ internal sealed class Machine : IDisposable
 
     internal void Start()
     {
-        ProcessStartInfo start = NodeProcess.StartOf(Program, Node.Log, [.. Arguments], _run.Programs);
-        string clock = start.Environment["LD_PRELOAD"]!;
-        start.Environment["LD_PRELOAD"] = $"{clock}:{Path.Combine(Path.GetDirectoryName(clock)!, "disk-faults.so")}";
-        start.Environment["DISK_FAULTS"] = _orders;
-        start.Environment["Logging__LogLevel__Cloud"] = "Information";
-        foreach ((string name, string value) in Settings)
-        {
-            start.Environment[name] = value;
-        }
-
+        Launch launch = Launch.Product(Program, Arguments, _run.Programs).With(Settings);
+        string clock = Environment.GetEnvironmentVariable("LD_PRELOAD")!;
+        launch.Variables["LD_PRELOAD"] = $"{clock}:{Path.Combine(Path.GetDirectoryName(clock)!, "disk-faults.so")}";
+        launch.Variables["DISK_FAULTS"] = _orders;
         lock (_lock)
         {
             _isWanted = true;
-            Node.Start(start);
+            Node.Start(launch);
         }
     }
 
@@ -95,13 +86,13 @@ internal sealed class Machine : IDisposable
     {
         lock (_lock)
         {
-            if (!_isWanted || Node.Process is not { HasExited: true, ExitCode: var code })
+            if (!_isWanted || Node.Program?.Process is not { HasExited: true, ExitCode: var code })
             {
                 return;
             }
 
             _run.Say($"{this} has ended with code {code}, and is restarted");
-            if (code > 128 && code != 128 + KillSignal && !IsDamaged)
+            if (code > 128 && code != 128 + (int)UnixSignal.Kill && !IsDamaged)
             {
                 _run.Fail(Check.Crash, $"{this} has ended by signal {code - 128}");
             }
@@ -111,30 +102,26 @@ internal sealed class Machine : IDisposable
         }
     }
 
-    internal void Signal(int signal)
+    internal void Signal(UnixSignal signal)
     {
         lock (_lock)
         {
-            _ = Node.Process is { HasExited: false } process && SendSignal(process.Id, signal) == 0;
+            Node.Program?.Send(signal);
         }
     }
 
-    internal void Resume() => Signal(ContinueSignal);
+    internal void Resume() => Signal(UnixSignal.Continue);
 
     /// <summary>Has the process signal itself right after it has next made a matching file durable.</summary>
-    /// <param name="signal">The signal; 0 takes the order back.</param>
+    /// <param name="signal">The signal; none takes the order back.</param>
     /// <param name="pattern">A part of the file's path.</param>
-    internal void SignalAfterSync(int signal, string pattern)
+    internal void SignalAfterSync(UnixSignal signal, string pattern)
     {
         Order(2, [.. Encoding.UTF8.GetBytes(pattern), 0]);
         Order(1, [(byte)signal]);
     }
 
     internal void SetDiskFull(bool isFull) => Order(0, [isFull ? (byte)1 : (byte)0]);
-
-    [DllImport("libc", EntryPoint = "kill")]
-    [DefaultDllImportSearchPaths(DllImportSearchPath.SafeDirectories)]
-    private static extern int SendSignal(int process, int signal);
 
     /// <summary>The offsets are those of <c>struct orders</c> in tests/driven/disk.c.</summary>
     private void Order(int offset, byte[] bytes)

@@ -1,3 +1,4 @@
+using Cloud.Harness;
 using Cloud.Settlement.Deployment;
 using static System.FormattableString;
 
@@ -67,7 +68,7 @@ internal sealed class Mishaps(Run run, Site site, CloudCommand cloud) : IDisposa
     }
 
     /// <summary>Sends a signal at a chosen moment, or after a slot if the machine comes to none.</summary>
-    private async Task StrikeAsync(Machine victim, int signal, Random random)
+    private async Task StrikeAsync(Machine victim, UnixSignal signal, Random random)
     {
         string moment = Moments[random.Next(Moments.Length)];
         victim.SignalAfterSync(signal, moment);
@@ -77,7 +78,7 @@ internal sealed class Mishaps(Run run, Site site, CloudCommand cloud) : IDisposa
         }
 
         run.Say($"{victim} gets signal {signal}{(victim.IsArmed ? "" : $" after a durable write to {moment}")}");
-        victim.SignalAfterSync(0, "");
+        victim.SignalAfterSync(UnixSignal.None, "");
         victim.Signal(signal);
     }
 
@@ -86,7 +87,7 @@ internal sealed class Mishaps(Run run, Site site, CloudCommand cloud) : IDisposa
         for (int kills = 1 + random.Next(2); kills > 0; kills--)
         {
             Machine victim = VictimOf(random);
-            await StrikeAsync(victim, Machine.KillSignal, random);
+            await StrikeAsync(victim, UnixSignal.Kill, random);
             await LastAsync($"{victim} is down", random, isOn => (isOn ? (Action)victim.Kill : victim.Start)());
             await run.WaitAsync(random.NextDouble() * 2);
         }
@@ -95,7 +96,7 @@ internal sealed class Mishaps(Run run, Site site, CloudCommand cloud) : IDisposa
     private async Task PauseAsync(Random random)
     {
         Machine victim = VictimOf(random);
-        await StrikeAsync(victim, Machine.StopSignal, random);
+        await StrikeAsync(victim, UnixSignal.Stop, random);
         await LastAsync($"{victim} is paused", random, static _ => { });
         victim.Resume();
     }
@@ -115,7 +116,7 @@ internal sealed class Mishaps(Run run, Site site, CloudCommand cloud) : IDisposa
     private async Task DamageAsync(Random random)
     {
         Machine victim = VictimOf(random);
-        await StrikeAsync(victim, Machine.KillSignal, random);
+        await StrikeAsync(victim, UnixSignal.Kill, random);
         victim.Kill();
         FileInfo[] files =
         [
@@ -157,7 +158,7 @@ internal sealed class Mishaps(Run run, Site site, CloudCommand cloud) : IDisposa
 
         // A restore is most exacting once the chain has a proof to start from.
         await run.UntilAsync(12, async () => await victim.Node.ReadTipAsync("proven", run.Token) > 0);
-        await StrikeAsync(victim, Machine.KillSignal, random);
+        await StrikeAsync(victim, UnixSignal.Kill, random);
         victim.Kill();
         victim.Disk++;
         Directory.Delete(victim.Data, recursive: true);

@@ -1,6 +1,5 @@
 using System.Text.Json.Nodes;
-using Cloud.Host.Tests;
-using Cloud.Host.Tests.Clustering;
+using Cloud.Harness;
 using Cloud.Load.Age;
 using Cloud.Load.Operators;
 using Cloud.Protocol.Primitives;
@@ -142,7 +141,7 @@ internal sealed class Site(Run run, PublicL1 l1, CloudCommand cloud) : IAsyncDis
     /// <summary>Adds a follower whose only peer does not exist, and which has no snapshot.</summary>
     internal Machine AddStranger()
     {
-        Machine stranger = AddNode("stranger", "--follow", NodeProcess.FreeAddress());
+        Machine stranger = AddNode("stranger", "--follow", Loopback.FreeAddress());
         stranger.Settings.Clear();
         (Deployment with { IsAdopted = true }).Save(stranger.Data);
         return stranger;
@@ -281,7 +280,7 @@ internal sealed class Site(Run run, PublicL1 l1, CloudCommand cloud) : IAsyncDis
     {
         Machine builder = new(run, "builder") { Program = "cloud" };
         _all.Add(builder);
-        string secret = run.PathOf("jwt.hex"), engine = NodeProcess.FreeAddress();
+        string secret = run.PathOf("jwt.hex"), engine = Loopback.FreeAddress();
         File.WriteAllText(secret, new string('7', 64));
         builder.Arguments.AddRange(
         [

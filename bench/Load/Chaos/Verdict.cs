@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using System.Text.Json.Nodes;
+using Cloud.Harness;
 using Cloud.Protocol.Primitives;
 using Cloud.Replica.Chains;
 using Cloud.Settlement.Watching;
@@ -127,14 +128,9 @@ internal sealed class Verdict(Run run, PublicL1 l1, Site site, Users users, Prom
             "--import", "tsx", "replay.ts", Path.Combine(site.Origin, "genesis.json"), $"{node.Node.Api}rpc",
             $"{height}", $"{l1.Direct}", $"{site.Deployment.Portal}",
         ];
-        using Process replay = Process.Start(new ProcessStartInfo("node", arguments)
-        {
-            WorkingDirectory = Checkout.PathOf("tests/replay"),
-            RedirectStandardError = true,
-        })!;
-        string complaint = await replay.StandardError.ReadToEndAsync(run.Token);
-        await replay.WaitForExitAsync(run.Token);
-        if (replay.ExitCode != 0)
+        (int code, _, string complaint) =
+            await new Launch("node", arguments) { Folder = Checkout.PathOf("tests/replay") }.RunAsync(run.Token);
+        if (code != 0)
         {
             run.Fail(Check.Replay, complaint.Trim());
         }

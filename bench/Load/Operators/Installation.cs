@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using System.Net.Http.Json;
 using System.Text.Json.Nodes;
+using Cloud.Harness;
 using Cloud.Load.Age;
 using Cloud.Settlement.Deployment;
 
@@ -9,8 +10,7 @@ namespace Cloud.Load.Operators;
 /// <summary>One operator's <c>preconf-cloud</c>, with its own folder, keys and port.</summary>
 internal sealed class Installation : IDisposable
 {
-    private ProcessStartInfo? _start;
-    private Process? _process;
+    private Launch? _launch;
 
     /// <param name="root">The drill's folder.</param>
     /// <param name="name">Names its folder and its log.</param>
@@ -27,7 +27,7 @@ internal sealed class Installation : IDisposable
 
     internal string Log => $"{Folder}.log";
 
-    internal Uri Url { get; } = new(NodeProcess.FreeAddress());
+    internal Uri Url { get; } = new(Loopback.FreeAddress());
 
     /// <summary>Where the rollup's routes begin.</summary>
     internal Uri Api { get; }
@@ -35,7 +35,7 @@ internal sealed class Installation : IDisposable
     internal HttpClient Http { get; }
 
     /// <summary>Null before its start and after <see cref="Kill"/>.</summary>
-    internal Process? Process => _process;
+    internal RunningProgram? Program { get; private set; }
 
     /// <summary>Its keys, once a command has created them. The first validator is the one that serves.</summary>
     internal RollupKeys Keys => field ??= RollupKeys.LoadOrCreate(Path.Combine(Folder, RollupKeys.FileName), 0);
@@ -50,39 +50,32 @@ internal sealed class Installation : IDisposable
 
     internal void Start(Uri l1, string[] arguments, params (string Name, string Value)[] settings)
     {
-        _start = NodeProcess.StartOf(
-            "preconf-cloud", Log, ["--data", Folder, "--l1", $"{l1}", "--listen", Url.OriginalString, .. arguments]);
-        _start.Environment["Logging__LogLevel__Cloud"] = "Information";
-        foreach ((string name, string value) in settings)
-        {
-            _start.Environment[name] = value;
-        }
-
-        Restart();
+        Launch launch = Launch.Node(["--data", Folder, "--l1", $"{l1}", "--listen", Url.OriginalString, .. arguments]);
+        Start(launch.With(settings.Select(static setting => KeyValuePair.Create(setting.Name, setting.Value))));
     }
 
-    internal void Start(ProcessStartInfo start)
+    /// <summary>Starts a program that writes to its log.</summary>
+    internal void Start(Launch launch)
     {
-        _start = start;
+        _launch = launch with { Log = Log };
+        _launch.Variables.TryAdd("Logging__LogLevel__Cloud", "Information");
         Restart();
     }
 
-    internal void Restart() => _process = Process.Start(_start!);
+    internal void Restart() => Program = _launch!.Start();
 
     /// <summary>Ends it with SIGKILL.</summary>
     internal void Kill()
     {
-        using Process? process = _process;
-        _process = null;
-        process?.Kill();
-        process?.WaitForExit();
+        using RunningProgram? program = Program;
+        Program = null;
     }
 
     /// <summary>Whether a route answers with success.</summary>
     /// <exception cref="InvalidOperationException">The process has ended by itself.</exception>
     internal async Task<bool> ServesAsync(string route, CancellationToken token)
     {
-        if (_process is { HasExited: true })
+        if (Program is { HasEnded: true })
         {
             throw new InvalidOperationException($"{Name} has ended by itself; see {Log}");
         }

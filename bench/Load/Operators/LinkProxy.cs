@@ -3,6 +3,7 @@ using System.Net;
 using System.Net.WebSockets;
 using System.Threading.Channels;
 using Cloud.Gateway.Http;
+using Cloud.Harness;
 using Cloud.Network.Gossiping;
 using Cloud.Network.Links;
 using Cloud.Settlement.Joining;
@@ -21,17 +22,12 @@ internal sealed class LinkProxy : IAsyncDisposable
 
     private const int QueuedFrames = 4096;
 
-    private readonly WebApplication _server;
+    private readonly WebApplication _server = Loopback.CreateServer();
     private volatile Installation? _cutOff;
     private volatile Tap[] _taps = [];
 
     internal LinkProxy(IReadOnlyList<Installation> nodes)
     {
-        WebApplicationBuilder builder = WebHosts.CreateBuilder();
-        builder.Logging.ClearProviders();
-        builder.WebHost.ConfigureKestrel(static kestrel => kestrel.Listen(IPAddress.Loopback, 0));
-        _server = builder.Build();
-        _server.UseWebSockets();
         foreach (Installation from in nodes)
         {
             foreach (Installation to in nodes)
@@ -83,10 +79,7 @@ internal sealed class LinkProxy : IAsyncDisposable
             else
             {
                 Uri file = new($"peer/{context.Request.RouteValues["file"]}", UriKind.Relative);
-                using HttpResponseMessage answer = await to.Http.GetAsync(file, token);
-                context.Response.StatusCode = (int)answer.StatusCode;
-                context.Response.ContentType = answer.Content.Headers.ContentType?.ToString();
-                await answer.Content.CopyToAsync(context.Response.Body, token);
+                await Loopback.ForwardAsync(context, to.Http, file);
             }
         }
         catch (Exception exception) when (IsLoss(exception))

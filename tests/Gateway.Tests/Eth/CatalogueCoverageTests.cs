@@ -1,6 +1,7 @@
 using System.Globalization;
 using System.Text.RegularExpressions;
 using Cloud.Gateway.Tests.Status;
+using Cloud.Harness;
 
 namespace Cloud.Gateway.Tests.Eth;
 
@@ -13,8 +14,7 @@ public sealed partial class CatalogueCoverageTests
     [InlineData('T', 20)]
     public void Every_number_has_a_test_or_a_reason(char letter, int last)
     {
-        Assert.SkipWhen(Tools.Root is null, "the sources are not there");
-        string tests = Path.Combine(Tools.Root!, "tests");
+        string tests = Path.Combine(Checkout.Root, "tests");
         IEnumerable<string> files = ((string[])["Gateway.Tests", "Replica.Tests", "Protocol.Tests", "Execution.Tests"])
             .SelectMany(project => Directory.EnumerateFiles(Path.Combine(tests, project), "*.cs", SearchOption.AllDirectories))
             .Concat(Directory.EnumerateFiles(Path.Combine(tests, "clients"), "*.test.mjs"));

@@ -3,6 +3,7 @@ using System.Text;
 using System.Text.Json;
 using System.Text.RegularExpressions;
 using Cloud.Gateway.Tests.Status;
+using Cloud.Harness;
 using Microsoft.AspNetCore.Routing;
 
 namespace Cloud.Gateway.Tests.Keys;
@@ -13,8 +14,7 @@ internal static partial class AccessTable
     /// <summary>Reads the table under a heading.</summary>
     public static Dictionary<string, string[]> Read(string heading)
     {
-        Assert.SkipWhen(Tools.Root is null, "the tests run outside the repository");
-        string page = File.ReadAllText(Path.Combine(Tools.Root!, "docs", "reference", "routes.md"));
+        string page = File.ReadAllText(Path.Combine(Checkout.Root, "docs", "reference", "routes.md"));
         return (
             from line in page.Split($"\n## {heading}\n")[1].Split("\n## ")[0].Split('\n')
             where line.StartsWith("| `", StringComparison.Ordinal)

@@ -4,6 +4,7 @@ using System.Text;
 using System.Text.Json;
 using Cloud.Gateway.Keys;
 using Cloud.Gateway.Tests.Status;
+using Cloud.Harness;
 using Cloud.Tenants;
 using Microsoft.Extensions.DependencyInjection;
 
@@ -51,14 +52,11 @@ public sealed class KeyRightsTests : IDisposable
     [Fact]
     public async Task The_key_and_the_web_hook_in_files_of_93745d0_are_imported_once()
     {
-        string archive = Path.Combine(Tools.Root ?? "", "../shared/data/stored-93745d0/folder.tar.xz");
+        string archive = Path.Combine(Checkout.Root, "../shared/data/stored-93745d0/folder.tar.xz");
         Assert.SkipUnless(File.Exists(archive), "the stored data of 93745d0 is not beside the repository");
         string[] unpack = ["-xf", archive, "-C", _folder, "--strip-components=1", "--wildcards", "*/api-keys.json"];
-        using (var tar = System.Diagnostics.Process.Start(
-            "tar", [.. unpack, "*/webhooks.json", "*/audit.jsonl"]))
-        {
-            await tar.WaitForExitAsync(Token);
-        }
+        await Command.OutputAsync(
+            "", new Dictionary<string, string?>(), "tar", [.. unpack, "*/webhooks.json", "*/audit.jsonl"]);
 
         // Without AllowPrivateAddresses the hook is listed, and nothing is sent to its address.
         await using StatusChain chain = await StartAsync();

@@ -4,6 +4,7 @@ using System.Text.Json;
 using Cloud.Gateway.Flashblocks;
 using Cloud.Gateway.Relays;
 using Cloud.Gateway.Tests.Support;
+using Cloud.Harness;
 using Cloud.Protocol.Primitives;
 using Cloud.Replica.Node;
 using Microsoft.AspNetCore.Builder;
@@ -43,7 +44,7 @@ public sealed class FlashblockRelayTests
     [Fact]
     public async Task An_SSZ_library_gives_the_bytes_and_hashes_of_the_gateway_and_the_relay()
     {
-        string folder = Path.Combine(Tools.Root ?? "", "clients/verify");
+        string folder = Path.Combine(Checkout.Root, "clients/verify");
         Assert.SkipUnless(Directory.Exists(Path.Combine(folder, "node_modules")), "run ./test.sh once");
 
         // Flashblocks close early, so a frame merges several.

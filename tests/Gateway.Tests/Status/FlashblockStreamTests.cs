@@ -3,6 +3,7 @@ using System.Net.WebSockets;
 using System.Text;
 using System.Text.Json;
 using Cloud.Gateway.Flashblocks;
+using Cloud.Harness;
 using Cloud.Protocol.Flashblocks;
 using Cloud.Protocol.Primitives;
 using Microsoft.Extensions.DependencyInjection;
@@ -23,11 +24,11 @@ public sealed class FlashblockStreamTests
     [InlineData("--brotli --ssz")]
     public async Task An_independent_checker_recomputes_every_block_hash_and_sees_each_transaction_once_over_random_disconnects(string options)
     {
-        string? root = Tools.Root;
-        Assert.SkipWhen(root is null || !Directory.Exists(Path.Combine(root, "clients/verify/node_modules")), "clients/verify is not installed: run ./test.sh once");
+        string root = Checkout.Root;
+        Assert.SkipWhen(!Directory.Exists(Path.Combine(root, "clients/verify/node_modules")), "clients/verify is not installed: run ./test.sh once");
         int chunks = int.Parse(Environment.GetEnvironmentVariable(ChunksVariable) ?? "4", System.Globalization.CultureInfo.InvariantCulture);
         await using StatusChain chain = await StatusChain.StartAsync();
-        ProcessStartInfo start = new("node") { WorkingDirectory = Path.Combine(root!, "clients/verify"), RedirectStandardOutput = true, RedirectStandardError = true };
+        ProcessStartInfo start = new("node") { WorkingDirectory = Path.Combine(root, "clients/verify"), RedirectStandardOutput = true, RedirectStandardError = true };
         foreach (string argument in (string[])["--no-warnings", "--experimental-websocket", "--import", "tsx", "src/stream.ts", "--stream", $"ws://{chain.Address.Authority}/flashblocks", "--rpc", chain.Address.ToString(), "--chunks", $"{chunks}", "--disconnect", "0.15"])
         {
             start.ArgumentList.Add(argument);

@@ -3,6 +3,7 @@ using System.Net.Http.Headers;
 using System.Text;
 using System.Text.Json;
 using System.Text.RegularExpressions;
+using Cloud.Harness;
 using Cloud.Tenants;
 using Microsoft.Extensions.DependencyInjection;
 
@@ -190,14 +191,13 @@ public sealed class OperatorTests
     [Fact]
     public async Task The_metrics_have_every_instrument_of_this_product_that_dashboards_and_alerts_name()
     {
-        string? root = Tools.Root;
-        Assert.SkipWhen(root is null, "the tests run outside the repository");
+        string root = Checkout.Root;
         await using StatusChain chain = await StartAsync();
         await chain.SendAsync(chain.Transfer(0, 0));
         await StatusApiTests.ClimbAsync(chain);
         await StatusChain.UntilAsync(() => chain.Node.View.Tips.Finalized.Number > 0);
         string text = await chain.Http.GetStringAsync("/metrics", Token);
-        string[] files = [.. Directory.GetFiles(Path.Combine(root!, "infra/monitoring")).Where(file => file.EndsWith(".json", StringComparison.Ordinal) || file.EndsWith("alerts.yaml", StringComparison.Ordinal))];
+        string[] files = [.. Directory.GetFiles(Path.Combine(root, "infra/monitoring")).Where(file => file.EndsWith(".json", StringComparison.Ordinal) || file.EndsWith("alerts.yaml", StringComparison.Ordinal))];
         Assert.NotEmpty(files);
         foreach (string file in files)
         {

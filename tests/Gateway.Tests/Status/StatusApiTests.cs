@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using System.Net;
 using System.Text.Json;
+using Cloud.Harness;
 using Cloud.Protocol.Messages;
 using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Proofs;
@@ -317,23 +318,15 @@ public sealed class StatusApiTests
 
     private static async Task VerifyInTypeScriptAsync(byte[] proof, StatusChain chain, string rung)
     {
-        string? root = Tools.Root;
-        Assert.SkipWhen(root is null || !Directory.Exists(Path.Combine(root, "clients/verify/node_modules")), "clients/verify is not installed: run ./test.sh once");
+        string root = Checkout.Root;
+        Assert.SkipWhen(!Directory.Exists(Path.Combine(root, "clients/verify/node_modules")), "clients/verify is not installed: run ./test.sh once");
         string file = Path.GetTempFileName();
         try
         {
             await File.WriteAllBytesAsync(file, proof, Token);
-            ProcessStartInfo start = new("node") { WorkingDirectory = Path.Combine(root!, "clients/verify"), RedirectStandardOutput = true, RedirectStandardError = true };
-            foreach (string argument in (string[])["--import", "tsx", "src/cli.ts", file, "--chain", "901", "--committee", chain.Committee.Commitment().ToString(), "--slots-per-epoch", "32", "--json"])
-            {
-                start.ArgumentList.Add(argument);
-            }
-
-            using Process process = Process.Start(start)!;
-            string output = await process.StandardOutput.ReadToEndAsync(Token);
-            string errors = await process.StandardError.ReadToEndAsync(Token);
-            await process.WaitForExitAsync(Token);
-            Assert.True(process.ExitCode == 0, $"{rung}: {output} {errors}");
+            string output = await Command.NodeJsAsync(
+                "clients/verify", "--import", "tsx", "src/cli.ts", file, "--chain", "901",
+                "--committee", $"{chain.Committee.Commitment()}", "--slots-per-epoch", "32", "--json");
             using JsonDocument verdict = JsonDocument.Parse(output);
             Assert.Equal(rung, verdict.RootElement.GetProperty("proven").GetString());
         }

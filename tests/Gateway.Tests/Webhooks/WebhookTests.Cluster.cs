@@ -3,6 +3,7 @@ using System.Text.Json;
 using Cloud.Gateway.Status;
 using Cloud.Gateway.Tests.Status;
 using Cloud.Gateway.Tests.Support;
+using Cloud.Harness;
 using Cloud.Tenants;
 
 namespace Cloud.Gateway.Tests.Webhooks;
@@ -15,7 +16,7 @@ public sealed partial class WebhookTests
     [InlineData("whsec_0123456789abcdef0123456789abcdef0123456789abcdef0123456789abcdef")]
     public async Task The_library_of_Standard_Webhooks_accepts_a_request_and_refuses_a_changed_one(string secret)
     {
-        string folder = Path.Combine(Tools.Root ?? "", "tests/webhooks");
+        string folder = Path.Combine(Checkout.Root, "tests/webhooks");
         Assert.SkipUnless(Directory.Exists(Path.Combine(folder, "node_modules")), "run npm ci in tests/webhooks");
         await using Receiver receiver = await Receiver.StartAsync(_ => 200);
         EventLog log = NewLog();
@@ -25,13 +26,10 @@ public sealed partial class WebhookTests
 
         Message message = receiver.Messages.First();
         object request = new { body = Encoding.UTF8.GetString(message.Raw), headers = message.Headers };
-        string script = Path.Combine(folder, "verify.mjs");
-        using var node = System.Diagnostics.Process.Start(new System.Diagnostics.ProcessStartInfo("node", [script])
-        {
-            RedirectStandardOutput = true,
-            Environment = { ["SECRET"] = secret, ["REQUEST"] = JsonSerializer.Serialize(request) },
-        })!;
-        Assert.Equal("tip WebhookVerificationError\n", await node.StandardOutput.ReadToEndAsync(Token));
+        Dictionary<string, string?> variables =
+            new() { ["SECRET"] = secret, ["REQUEST"] = JsonSerializer.Serialize(request) };
+        string verdicts = await Command.OutputAsync(folder, variables, "node", "verify.mjs");
+        Assert.Equal("tip WebhookVerificationError\n", verdicts);
     }
 
     [Fact]

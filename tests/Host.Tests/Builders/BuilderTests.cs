@@ -5,6 +5,7 @@ using System.Net.Http.Json;
 using System.Text.Json.Nodes;
 using Cloud.Execution.Ordering;
 using Cloud.Gateway.Tests.Status;
+using Cloud.Harness;
 using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Transactions;
 using Cloud.Replica.Node;
@@ -21,8 +22,7 @@ public sealed class BuilderTests : IAsyncLifetime
 
     private readonly CancellationTokenSource _limit = new(TimeSpan.FromMinutes(3));
     private readonly string _folder = Directory.CreateTempSubdirectory("builder-").FullName;
-    private readonly ConcurrentQueue<string> _calls = new();
-    private readonly List<Process> _processes = [];
+    private readonly List<RunningProgram> _builders = [];
     private readonly int _port = SiloPorts.FindFree();
     private PreconfCloud _cloud = null!;
     private HttpClient _http = null!;
@@ -108,11 +108,13 @@ public sealed class BuilderTests : IAsyncLifetime
         Assert.SkipWhen(string.IsNullOrEmpty(checkout), "Set EXECUTION_APIS_DIR to ethereum/execution-apis.");
         StartBuilder(Secret, _cloud.ChainId);
         await UntilBuiltByAsync("builder");
-        Assert.Contains(_calls, call => call.Contains("engine_getPayloadV4", StringComparison.Ordinal));
+        string[] calls = _builders[0].Output.Split('\n')[..^1];
+        Assert.Contains(calls, call => call.Contains("engine_getPayloadV4", StringComparison.Ordinal));
         string file = Path.Combine(_folder, "calls");
-        await File.WriteAllLinesAsync(file, _calls, Token);
-        Process check = Start("node", "../../tests/clients/engine-schemas.mjs", checkout, file);
-        Assert.Equal("chunk gasLimit noTxPool transactions\n", await check.StandardOutput.ReadToEndAsync(Token));
+        await File.WriteAllLinesAsync(file, calls, Token);
+        Assert.Equal(
+            "chunk gasLimit noTxPool transactions\n",
+            await Command.NodeJsAsync("clients/verify", "../../tests/clients/engine-schemas.mjs", checkout, file));
     }
 
     [Fact]
@@ -121,14 +123,11 @@ public sealed class BuilderTests : IAsyncLifetime
     {
         ConcurrentQueue<BuilderFaultKind> faults = new();
         _cloud.Replica.Builder!.Refused += (fault, _) => faults.Enqueue(fault.Kind);
-        Start(
-            "dotnet",
-            [
-                Path.Combine(AppContext.BaseDirectory, "cloud.dll"), "builder", $"{_cloud.Address}",
-                "--l1", $"{_cloud.Host.L1Address}", "--secret", Secret, "--listen", Url,
-                "--gateway", "http://127.0.0.1:0", "--data", Path.Combine(_folder, "builder"),
-                "--policy", await CompileGuideAsync(),
-            ]).BeginOutputReadLine();
+        Launch builder = Launch.Cloud(
+            "builder", $"{_cloud.Address}", "--l1", $"{_cloud.Host.L1Address}", "--secret", Secret, "--listen", Url,
+            "--gateway", "http://127.0.0.1:0", "--data", Path.Combine(_folder, "builder"),
+            "--policy", await CompileGuideAsync());
+        _builders.Add(builder.Start());
         await UntilBuiltByAsync("builder");
         using HttpResponseMessage stranger = await _http.PostAsync(new Uri(Url), null, Token);
         Assert.Equal(HttpStatusCode.Unauthorized, stranger.StatusCode);
@@ -186,7 +185,7 @@ public sealed class BuilderTests : IAsyncLifetime
     /// <summary>Compiles the policy of docs/operate/builders.md into an assembly of its own.</summary>
     private async Task<string> CompileGuideAsync()
     {
-        string guide = await File.ReadAllTextAsync(Path.Combine(Tools.Root!, "docs", "operate", "builders.md"), Token);
+        string guide = await File.ReadAllTextAsync(Path.Combine(Checkout.Root, "docs", "operate", "builders.md"), Token);
         string folder = Directory.CreateDirectory(Path.Combine(_folder, "policy")).FullName;
         string code = guide.Split("```csharp")[1].Split("```")[0];
         await File.WriteAllTextAsync(Path.Combine(folder, "Policy.cs"), code, Token);
@@ -208,35 +207,17 @@ public sealed class BuilderTests : IAsyncLifetime
         return Path.Combine(folder, "out", "Policy.dll");
     }
 
-    private Process Start(string program, params string[] arguments)
-    {
-        _processes.Add(Process.Start(new ProcessStartInfo(program, arguments)
-        {
-            WorkingDirectory = Path.Combine(Tools.Root!, "clients", "verify"),
-            RedirectStandardOutput = true,
-        })!);
-        return _processes[^1];
-    }
-
     private void StartBuilder(string secret, ulong chain)
     {
         KillBuilders();
-        Process node = Start(
-            "node", "--import=tsx", "../../tests/clients/builder.ts", $"{_port}", secret, $"{chain}");
-        node.OutputDataReceived += (_, line) => _calls.Enqueue(line.Data ?? "");
-        node.BeginOutputReadLine();
+        string[] arguments = ["--import=tsx", "../../tests/clients/builder.ts", $"{_port}", secret, $"{chain}"];
+        _builders.Add(new Launch("node", arguments) { Folder = Checkout.PathOf("clients/verify") }.Start());
     }
 
     private void KillBuilders()
     {
-        foreach (Process process in _processes)
-        {
-            process.Kill(entireProcessTree: true);
-            process.WaitForExit();
-            process.Dispose();
-        }
-
-        _processes.Clear();
+        _builders.ForEach(static builder => builder.Dispose());
+        _builders.Clear();
     }
 
     private async Task<JsonNode> GetAsync(string path) => (await _http.GetFromJsonAsync<JsonNode>(path, Token))!;
@@ -288,7 +269,7 @@ public sealed class BuilderTests : IAsyncLifetime
         while (true)
         {
             (string chunk, string by) = await BuiltByAsync(await SubmitAsync(Transfer(0, _nonce++)));
-            Assert.DoesNotContain(_processes, process => process.HasExited);
+            Assert.All(_builders, static builder => Assert.False(builder.HasEnded, builder.Errors));
             if (by == wanted)
             {
                 return chunk;

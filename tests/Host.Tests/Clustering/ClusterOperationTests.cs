@@ -3,6 +3,7 @@ using System.Text.Json;
 using Cloud.Cli.Clustering;
 using Cloud.Gateway.Operators;
 using Cloud.Grains.Interfaces;
+using Cloud.Harness;
 using Cloud.Host.Tests.Fleet;
 using Cloud.Protocol.Primitives;
 using Cloud.Settlement.Deployment;

@@ -4,6 +4,7 @@ using Cloud.Grains.Interfaces;
 using Cloud.Grains.Signing;
 using Cloud.Grains.State;
 using Cloud.Grains.Tallies;
+using Cloud.Harness;
 using Cloud.Protocol.Primitives;
 using Cloud.Silo;
 using Cloud.Silo.Clustering;

@@ -1,4 +1,5 @@
 using Cloud.Cli.Clustering;
+using Cloud.Harness;
 using Cloud.Host.Tests.Fleet;
 using Cloud.Silo;
 using Cloud.Silo.Hosting;

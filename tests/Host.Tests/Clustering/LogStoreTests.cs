@@ -1,6 +1,7 @@
 using Azure.Storage.Blobs;
 using Cloud.Cli.Clustering;
 using Cloud.Consensus.Cluster;
+using Cloud.Harness;
 using Cloud.Silo.Clustering;
 using Cloud.Silo.Logs;
 using Cloud.Testing.BlobStores;

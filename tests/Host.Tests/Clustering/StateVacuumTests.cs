@@ -1,5 +1,6 @@
 using System.Security.Cryptography;
 using Cloud.Cli.Clustering;
+using Cloud.Harness;
 using Cloud.Silo.Clustering;
 using Microsoft.Extensions.Logging.Abstractions;
 using Npgsql;

@@ -2,6 +2,7 @@ using System.Data.Common;
 using System.Diagnostics;
 using System.Net;
 using Cloud.Cli.Clustering;
+using Cloud.Harness;
 using Cloud.Host.Tests.Fleet;
 using Cloud.Silo;
 using Cloud.Silo.Clustering;
@@ -83,9 +84,9 @@ public sealed class StoreHealthTests : IDisposable
     [Fact]
     public Task Tables_that_stand_still_are_named_until_they_answer_again() => OnAzureAsync(async (silo, _, tables) =>
     {
-        await SignalAsync(tables, "-STOP");
+        Assert.True(RunningProgram.Send(tables.ProcessId, UnixSignal.Stop));
         await UntilAsync(silo, "database does not answer");
-        await SignalAsync(tables, "-CONT");
+        Assert.True(RunningProgram.Send(tables.ProcessId, UnixSignal.Continue));
         await UntilAsync(silo, null);
     });
 
@@ -99,13 +100,6 @@ public sealed class StoreHealthTests : IDisposable
         await using RollupHost silo = await StartAsync(l1, "Azure", blobs.ConnectionWith(tables));
         await UntilAsync(silo, null);
         await test(silo, blobs, tables);
-    }
-
-    private async Task SignalAsync(AzuriteProcess service, string signal)
-    {
-        using Process kill = Process.Start("kill", [signal, $"{service.ProcessId}"]);
-        await kill.WaitForExitAsync(_token);
-        Assert.Equal(0, kill.ExitCode);
     }
 
     /// <summary>Waits until readiness fails with a cause; with null, until it says nothing of the database.</summary>

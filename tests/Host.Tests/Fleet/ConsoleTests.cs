@@ -1,4 +1,5 @@
 using Cloud.Gateway.Tests.Status;
+using Cloud.Harness;
 using Cloud.Host.Fleet;
 using Cloud.Testing.L1;
 
@@ -15,7 +16,7 @@ public sealed class ConsoleTests : IDisposable
     public async Task In_a_browser_a_host_creates_a_rollup_and_its_customer_manages_it()
     {
         CancellationToken token = TestContext.Current.CancellationToken;
-        string dashboard = Path.Combine(Tools.Root ?? "", "dashboard");
+        string dashboard = Path.Combine(Checkout.Root, "dashboard");
         Assert.SkipUnless(File.Exists(Path.Combine(dashboard, "dist", "console.html")), "the dashboard is not built");
         Assert.SkipUnless(
             File.Exists("/usr/bin/chromium") || Environment.GetEnvironmentVariable("CHROMIUM") is not null,

@@ -1,6 +1,7 @@
 using System.Net;
 using System.Text.Json;
 using Cloud.Gateway.Http;
+using Cloud.Harness;
 using Cloud.Host.Fleet;
 using Cloud.Replica.Genesis;
 using Microsoft.AspNetCore.Builder;

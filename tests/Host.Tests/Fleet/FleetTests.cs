@@ -4,6 +4,7 @@ using System.Net.Http.Json;
 using System.Text.Json;
 using System.Text.Json.Nodes;
 using Cloud.Cli.Clustering;
+using Cloud.Harness;
 using Cloud.Host.Fleet;
 using Cloud.Host.Tests.Clustering;
 using Cloud.Replica.Genesis;

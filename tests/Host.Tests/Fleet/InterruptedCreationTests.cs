@@ -1,5 +1,6 @@
 using System.Net;
 using System.Text.Json;
+using Cloud.Harness;
 using Cloud.Protocol.Primitives;
 using Cloud.Settlement.L1;
 using Cloud.Silo;

@@ -6,6 +6,7 @@ using Cloud.Gateway.Health;
 using Cloud.Gateway.Http;
 using Cloud.Gateway.Operators;
 using Cloud.Gateway.Tests.Status;
+using Cloud.Harness;
 using Cloud.Protocol.Inputs;
 using Cloud.Protocol.Primitives;
 using Cloud.Settlement.Alarms;
@@ -62,7 +63,7 @@ public sealed class NodeAlarmTests
         Assert.Contains("{alarm=\"no-committee\",status=\"unavailable\"} 1", metrics, StringComparison.Ordinal);
         Assert.Contains("preconf_tasks_failed_total{task=\"build\"} ", metrics, StringComparison.Ordinal);
         Assert.Contains("preconf_evm_exceptions_total{} 0", metrics, StringComparison.Ordinal);
-        string rules = await File.ReadAllTextAsync(Path.Combine(Tools.Root!, "infra/monitoring/alerts.yaml"), token);
+        string rules = await File.ReadAllTextAsync(Path.Combine(Checkout.Root, "infra/monitoring/alerts.yaml"), token);
         Assert.All(
             Regex.Matches(rules.Split("name: preconf-cloud-node")[1], @"\bpreconf_[a-z_]+"),
             name => Assert.Contains($"# TYPE {name.Value} ", metrics, StringComparison.Ordinal));

@@ -1,4 +1,5 @@
 using System.Text.Json;
+using Cloud.Harness;
 using Cloud.Protocol.Crypto;
 using Cloud.Protocol.Primitives;
 using Cloud.Settlement.Contracts;

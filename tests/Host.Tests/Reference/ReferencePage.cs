@@ -1,5 +1,6 @@
 using System.Text.RegularExpressions;
 using Cloud.Gateway.Tests.Status;
+using Cloud.Harness;
 
 namespace Cloud.Host.Tests.Reference;
 
@@ -11,7 +12,7 @@ internal sealed partial class ReferencePage(string name)
 {
     private const string Unexplained = "EXPLAIN THIS";
 
-    private readonly string _file = Path.Combine(Tools.Root!, "docs", "reference", name);
+    private readonly string _file = Path.Combine(Checkout.Root, "docs", "reference", name);
     private string? _text;
 
     private string Text => _text ??= File.ReadAllText(_file);

@@ -7,6 +7,7 @@ using System.Text.RegularExpressions;
 using Cloud.Cli;
 using Cloud.Cli.Commands;
 using Cloud.Gateway.Tests.Status;
+using Cloud.Harness;
 using Cloud.Settlement.Alarms;
 using Cloud.Silo.Hosting;
 using Spectre.Console;
@@ -59,7 +60,7 @@ public sealed partial class ReferenceTests
             string?[][] described =
             [
                 .. from document in documents
-                   let api = JsonElement.Parse(File.ReadAllText(Path.Combine(Tools.Root!, document)))
+                   let api = JsonElement.Parse(File.ReadAllText(Path.Combine(Checkout.Root, document)))
                    from path in api.GetProperty("paths").EnumerateObject()
                    from method in path.Value.EnumerateObject()
                    where method.Name != "parameters"
@@ -136,8 +137,8 @@ public sealed partial class ReferenceTests
         page.Check();
     }
 
-    private static IEnumerable<string> ProductFolders() => Directory.EnumerateDirectories(Tools.Root!)
-        .Concat(Directory.EnumerateDirectories(Path.Combine(Tools.Root!, "Core")))
+    private static IEnumerable<string> ProductFolders() => Directory.EnumerateDirectories(Checkout.Root)
+        .Concat(Directory.EnumerateDirectories(Path.Combine(Checkout.Root, "Core")))
         .Where(static folder => Directory.EnumerateFiles(folder, "*.csproj").Any());
 
     private static IEnumerable<string> Sections(System.CommandLine.Command command, string name)

@@ -1,5 +1,6 @@
 using System.Text.Json;
 using Cloud.Gateway.Tests.Status;
+using Cloud.Harness;
 using Cloud.Protocol.Primitives;
 using Cloud.Settlement.JsonRpc;
 using Cloud.Settlement.L1;
@@ -22,7 +23,7 @@ public sealed class Version3Tests : IDisposable
     [Fact]
     public async Task It_opens_with_its_blocks_and_posts_checkpoints_across_Amsterdam()
     {
-        string stored = Path.Combine(Tools.Root ?? "", "../shared/data/stored-93745d0");
+        string stored = Path.Combine(Checkout.Root, "../shared/data/stored-93745d0");
         Assert.SkipUnless(Directory.Exists(stored), $"{stored} is not there");
         await Command.OutputAsync(
             _folder, new Dictionary<string, string?>(), "tar", "xf", Path.Combine(stored, "folder.tar.xz"));

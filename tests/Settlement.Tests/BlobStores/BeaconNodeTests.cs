@@ -2,6 +2,7 @@ using System.Collections.Immutable;
 using System.Diagnostics;
 using System.Net;
 using System.Text.Json;
+using Cloud.Harness;
 using Cloud.Protocol.Primitives;
 using Cloud.Settlement.BlobStores;
 using Cloud.Settlement.L1;
@@ -165,20 +166,18 @@ public sealed class BeaconNodeTests : IAsyncLifetime
     [Fact]
     public async Task The_node_of_the_tests_is_understood_by_a_consensus_nodes_own_client()
     {
-        string clients = Path.Combine(RepositoryFolder.Root, "tests", "clients");
+        string clients = Path.Combine(Checkout.Root, "tests", "clients");
         Assert.SkipUnless(Directory.Exists(Path.Combine(clients, "node_modules", "@lodestar", "api")), "tests/clients is not installed: run npm ci there, or ./test.sh");
         L1Block block = await PostAsync(missed: 3);
         await using BeaconNode node = await BeaconNode.StartAsync(new BeaconNodeOptions { Execution = _anvil.Address }, Cancel);
         ulong genesis = (await _anvil.Client.GetBlockAsync(BlockTag.Of(0), Cancel)).Require()!.Timestamp;
-        ProcessStartInfo start = new("node", ["lodestar.mjs"]) { WorkingDirectory = clients, RedirectStandardOutput = true, RedirectStandardError = true };
-        start.Environment["BEACON"] = node.Address.ToString().TrimEnd('/');
-        start.Environment["SLOT"] = $"{(block.Timestamp - genesis) / Slot}";
-        start.Environment["HASHES"] = Hashes[0].ToString();
-        using Process process = Process.Start(start)!;
-        Task<string> errors = process.StandardError.ReadToEndAsync(Cancel);
-        string output = await process.StandardOutput.ReadToEndAsync(Cancel);
-        await process.WaitForExitAsync(Cancel);
-        Assert.True(process.ExitCode == 0, await errors);
+        Dictionary<string, string?> variables = new()
+        {
+            ["BEACON"] = node.Address.ToString().TrimEnd('/'),
+            ["SLOT"] = $"{(block.Timestamp - genesis) / Slot}",
+            ["HASHES"] = Hashes[0].ToString(),
+        };
+        string output = await Command.OutputAsync(clients, variables, "node", "lodestar.mjs");
         Assert.Equal($$"""{"genesisTime":{{genesis}},"secondsPerSlot":12,"slot":{{(block.Timestamp - genesis) / Slot}},"isSyncing":false,"blobs":[131072],"missed":404}""", output.Trim());
     }
 

@@ -1,13 +1,14 @@
 using System.Security.Cryptography;
 using System.Text.Json;
 using System.Text.RegularExpressions;
+using Cloud.Harness;
 using Cloud.Settlement.Tests.Support;
 
 namespace Cloud.Settlement.Tests.Contracts;
 
 public sealed partial class ArtifactTests
 {
-    private static readonly string Folder = Path.Combine(RepositoryFolder.Root, "contracts");
+    private static readonly string Folder = Path.Combine(Checkout.Root, "contracts");
 
     public static TheoryData<string> Contracts { get; } =
     [
@@ -62,7 +63,7 @@ public sealed partial class ArtifactTests
     {
         using JsonDocument artifact = JsonDocument.Parse(File.ReadAllText(Path.Combine(Folder, "artifacts", $"{contract}.json")));
         string tests = string.Concat(
-            Directory.GetFiles(Path.Combine(RepositoryFolder.Root, "tests", "Settlement.Tests", "Contracts"), "*.cs").Where(file => !file.EndsWith("ArtifactTests.cs", StringComparison.Ordinal)).Select(File.ReadAllText));
+            Directory.GetFiles(Path.Combine(Checkout.Root, "tests", "Settlement.Tests", "Contracts"), "*.cs").Where(file => !file.EndsWith("ArtifactTests.cs", StringComparison.Ordinal)).Select(File.ReadAllText));
         string ours = string.Concat(Directory.GetFiles(Path.Combine(Folder, "src"), "*.sol").Select(File.ReadAllText));
         string[] missing =
         [

@@ -1,4 +1,5 @@
 using System.Text.Json;
+using Cloud.Harness;
 using Cloud.Protocol.Primitives;
 using Cloud.Settlement.Contracts;
 using Cloud.Settlement.L1;
@@ -192,7 +193,7 @@ public sealed class ModuleTests(Anvil anvil)
 
     private static JsonElement Artifact(RollupPart part)
     {
-        string file = Path.Combine(RepositoryFolder.Root, "contracts", "artifacts", $"{part}.json");
+        string file = Path.Combine(Checkout.Root, "contracts", "artifacts", $"{part}.json");
         using JsonDocument artifact = JsonDocument.Parse(File.ReadAllText(file));
         return artifact.RootElement.Clone();
     }

@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using System.Text.Json;
+using Cloud.Harness;
 using Cloud.Settlement.Contracts;
 using Cloud.Settlement.Tests.Support;
 
@@ -30,22 +31,13 @@ public sealed class OpStackTests
     [Fact]
     public async Task Viem_s_withdrawal_actions_find_every_function_and_event_that_they_use()
     {
-        string folder = Path.Combine(RepositoryFolder.Root, "tests", "clients");
+        string folder = Path.Combine(Checkout.Root, "tests", "clients");
         if (!Directory.Exists(Path.Combine(folder, "node_modules", "viem")))
         {
             Assert.Skip("viem is not installed; run: npm ci (in tests/clients/)");
         }
 
-        ProcessStartInfo start = new("node") { WorkingDirectory = folder, RedirectStandardOutput = true, RedirectStandardError = true };
-        foreach (string argument in (string[])["--input-type=module", "--eval", Script])
-        {
-            start.ArgumentList.Add(argument);
-        }
-
-        using Process process = Process.Start(start)!;
-        Task<string> errors = process.StandardError.ReadToEndAsync(TestContext.Current.CancellationToken);
-        string text = await process.StandardOutput.ReadToEndAsync(TestContext.Current.CancellationToken);
-        Assert.True(text.Length > 0, await errors);
+        string text = await Command.NodeJsAsync(folder, "--input-type=module", "--eval", Script);
         using JsonDocument expected = JsonDocument.Parse(text);
         foreach ((string contract, ContractArtifact artifact) in ((string, ContractArtifact)[])[("Portal", ContractArtifact.Portal), ("Rollup", ContractArtifact.Rollup), ("MessagePasser", ContractArtifact.MessagePasser)])
         {

@@ -3,7 +3,7 @@ using Cloud.Execution.Pool;
 using Cloud.Execution.Processing;
 using Cloud.Execution.State;
 using Cloud.Execution.Verification;
-using Cloud.Host.Tests;
+using Cloud.Harness;
 using Cloud.Protocol.Blocks;
 using Cloud.Protocol.Committees;
 using Cloud.Protocol.Deposits;

@@ -2,6 +2,7 @@ using System.Collections.Immutable;
 using System.Diagnostics;
 using System.Globalization;
 using System.Text.Json;
+using Cloud.Harness;
 using Cloud.Protocol.Primitives;
 using Cloud.Settlement.L1;
 using Cloud.Settlement.Publishing;
@@ -13,7 +14,7 @@ internal static class AmsterdamReplay
 {
     private const ulong BlockGasLimit = 60_000_000;
 
-    private static readonly string Folder = Path.Combine(RepositoryFolder.Root, "tests", "amsterdam");
+    private static readonly string Folder = Path.Combine(Checkout.Root, "tests", "amsterdam");
 
     /// <summary>Why no replay can run; null where one can.</summary>
     public static string? Missing => Directory.Exists(Path.Combine(Folder, "node_modules"))

@@ -1,4 +1,5 @@
 using System.Text.Json;
+using Cloud.Harness;
 using Cloud.Protocol.Primitives;
 using Cloud.Settlement.Contracts;
 
@@ -11,7 +12,7 @@ internal static class ReleasedContracts
 
     public static JsonElement Artifact(string contract, int version)
     {
-        string file = Path.Combine(RepositoryFolder.Root, "contracts", "released", $"{contract}.{version}.json");
+        string file = Path.Combine(Checkout.Root, "contracts", "released", $"{contract}.{version}.json");
         using JsonDocument artifact = JsonDocument.Parse(File.ReadAllText(file));
         return artifact.RootElement.Clone();
     }

@@ -10,7 +10,7 @@ using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Server.Kestrel.Https;
 using Microsoft.Extensions.Logging;
 
-namespace Cloud.Host.Tests;
+namespace Cloud.Harness;
 
 /// <summary>Answers as Web3Signer does for keys of Ethereum accounts: by public key, and with the signature of a message's hash as text.</summary>
 internal sealed class SignerServer : IAsyncDisposable

@@ -1,9 +1,8 @@
-using System.Diagnostics;
 using System.Globalization;
 using Cloud.Silo;
 using Npgsql;
 
-namespace Cloud.Host.Tests.Clustering;
+namespace Cloud.Harness;
 
 /// <summary>A PostgreSQL server of this machine's installation, on a folder of its own and a free port of loopback, until it is disposed.</summary>
 internal sealed class PostgreSqlServer : IAsyncDisposable
@@ -134,23 +133,14 @@ internal sealed class PostgreSqlServer : IAsyncDisposable
         return ExecuteAsync(Environment.IsPrivilegedProcess ? ["runuser", "-u", "postgres", "--", .. command] : command);
     }
 
-    // The benchmarks use this file too, so it needs nothing of the tests.
+    /// <summary>PostgreSQL's programs have time limits of their own.</summary>
     private async Task<string> ExecuteAsync(string[] command)
     {
-        using Process process = Process.Start(new ProcessStartInfo(command[0], command[1..])
-        {
-            WorkingDirectory = _folder,
-            RedirectStandardOutput = true,
-            RedirectStandardError = true,
-
-            // The server runs as another user, who cannot read a driven clock.
-            Environment = { ["LD_PRELOAD"] = null },
-        })!;
-        string[] said =
-            await Task.WhenAll(process.StandardOutput.ReadToEndAsync(), process.StandardError.ReadToEndAsync());
-        await process.WaitForExitAsync();
-        return process.ExitCode == 0
-            ? said[0]
-            : throw new InvalidOperationException($"{string.Join(' ', command)}: {string.Join(' ', said)}");
+        // The server runs as another user, who cannot read a driven clock.
+        Launch launch = new(command[0], command[1..]) { Folder = _folder, Variables = { ["LD_PRELOAD"] = null } };
+        (int code, string output, string errors) = await launch.RunAsync(CancellationToken.None);
+        return code == 0
+            ? output
+            : throw new InvalidOperationException($"{string.Join(' ', command)}: {output} {errors}");
     }
 }

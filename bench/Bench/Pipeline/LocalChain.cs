@@ -1,0 +1,40 @@
+using Cloud.Harness;
+
+namespace Cloud.Bench.Pipeline;
+
+/// <summary>The node as <c>./run.sh</c> starts it, with its own garbage collector, L1 and temporary folder.</summary>
+internal sealed class LocalChain : IAsyncDisposable
+{
+    private readonly string _folder = Directory.CreateTempSubdirectory("preconf-bench-").FullName;
+    private readonly string _address = Loopback.FreeAddress();
+    private readonly RunningProgram _node;
+
+    private LocalChain(int committee) =>
+        _node = Launch.Node("--data", _folder, "--listen", _address, "--committee", $"{committee}").Start();
+
+    public Uri RpcUrl => new($"{_address}/rpc");
+
+    /// <summary>Starts it, and waits until it accepts transactions.</summary>
+    public static async Task<LocalChain> StartAsync(int committee, CancellationToken cancellation)
+    {
+        LocalChain chain = new(committee);
+        try
+        {
+            await chain._node.SaidAsync("gateway:", cancellation);
+            return chain;
+        }
+        catch
+        {
+            await chain.DisposeAsync();
+            throw;
+        }
+    }
+
+    /// <summary>Stops it gracefully, so that its L1 takes no CPU from what is measured next.</summary>
+    public async ValueTask DisposeAsync()
+    {
+        await _node.StopAsync(TimeSpan.FromMinutes(2));
+        _node.Dispose();
+        Directory.Delete(_folder, recursive: true);
+    }
+}

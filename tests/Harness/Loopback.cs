@@ -1,0 +1,43 @@
+using System.Net;
+using Cloud.Gateway.Http;
+using Cloud.Silo;
+using Microsoft.AspNetCore.Builder;
+using Microsoft.AspNetCore.Hosting;
+using Microsoft.AspNetCore.Http;
+using Microsoft.Extensions.Logging;
+
+namespace Cloud.Harness;
+
+/// <summary>Servers and proxies on this machine's loopback interface.</summary>
+internal static class Loopback
+{
+    /// <summary>The URL of a port on which nobody listens now.</summary>
+    internal static string FreeAddress() => $"http://127.0.0.1:{SiloPorts.FindFree()}";
+
+    /// <summary>A silent server for HTTP and WebSockets. It takes a free port when it is started.</summary>
+    internal static WebApplication CreateServer()
+    {
+        WebApplicationBuilder builder = WebHosts.CreateBuilder();
+        builder.Logging.ClearProviders();
+        builder.WebHost.ConfigureKestrel(static kestrel => kestrel.Listen(IPAddress.Loopback, 0));
+        WebApplication server = builder.Build();
+        server.UseWebSockets();
+        return server;
+    }
+
+    /// <summary>Answers a request with what another server answers to the same method, body and authorisation.</summary>
+    internal static async Task ForwardAsync(HttpContext context, HttpClient client, Uri target)
+    {
+        using HttpRequestMessage request = new(HttpMethod.Parse(context.Request.Method), target);
+        request.Content = request.Method == HttpMethod.Get ? null : new StreamContent(context.Request.Body);
+        if (context.Request.Headers.Authorization is [{ } authorisation])
+        {
+            request.Headers.Add("Authorization", authorisation);
+        }
+
+        using HttpResponseMessage answer = await client.SendAsync(request, context.RequestAborted);
+        context.Response.StatusCode = (int)answer.StatusCode;
+        context.Response.ContentType = answer.Content.Headers.ContentType?.ToString();
+        await answer.Content.CopyToAsync(context.Response.Body, context.RequestAborted);
+    }
+}
