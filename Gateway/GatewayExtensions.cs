@@ -195,6 +195,7 @@ public static class GatewayExtensions
         services.AddSingleton<CommitteeBook>();
         services.AddSingleton<EventLog>();
         services.AddSingleton<StatusBook>();
+        services.AddSingleton<IndexGate>();
         services.AddSingleton<NetworkDescription>();
         services.AddSingleton(provider => new StatusHealth(provider, provider.GetRequiredService<EventLog>(), provider.GetRequiredService<TimeProvider>()));
         services.AddSingleton(provider => new WithdrawalBook(provider.GetRequiredService<ReplicaNode>(), provider));

@@ -14,7 +14,9 @@ using Microsoft.Extensions.Primitives;
 namespace Cloud.Gateway.Status;
 
 /// <summary>The status API's events, by server-sent events and by WebSocket.</summary>
-internal sealed class EventEndpoints(StatusBook book, WebSocketDoor door, PushOptions push, PingSweep pings, GatewayMetrics metrics, TimeProvider time, PositionHeaders positions, DrainState drain)
+internal sealed class EventEndpoints(
+    StatusBook book, IndexGate index, WebSocketDoor door, PushOptions push, PingSweep pings, GatewayMetrics metrics,
+    TimeProvider time, PositionHeaders positions, DrainState drain)
 {
     private const string SseKind = "events-sse";
     private const string SocketKind = "events-ws";
@@ -159,6 +161,8 @@ internal sealed class EventEndpoints(StatusBook book, WebSocketDoor door, PushOp
             return null;
         }
 
+        // Otherwise a stream could begin with a status that is older than the present one, which it also sends.
+        await index.CatchUpAsync(context.RequestAborted).ConfigureAwait(false);
         EventStream? stream = book.Log.Open(filter, after);
         if (stream is null)
         {

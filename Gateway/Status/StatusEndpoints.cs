@@ -25,6 +25,7 @@ namespace Cloud.Gateway.Status;
 internal sealed class StatusEndpoints(
     ReplicaNode node,
     StatusBook book,
+    IndexGate index,
     SettlementBook settlement,
     StatusHealth health,
     NetworkDescription network,
@@ -122,6 +123,7 @@ internal sealed class StatusEndpoints(
                 return;
             }
 
+            await index.CatchUpAsync(context.RequestAborted).ConfigureAwait(false);
             object document;
             try
             {
@@ -209,7 +211,7 @@ internal sealed class StatusEndpoints(
             : Problems.NotFound($"Slot {slot} has no chunk {chunk}.");
     }
 
-    private object BlockAnswer(HttpContext context)
+    private async Task<object> BlockAnswer(HttpContext context)
     {
         string text = RouteText(context, "block");
         ReplicaView view = node.View;
@@ -226,6 +228,9 @@ internal sealed class StatusEndpoints(
             _ when Hash256.TryParse(text, null, out Hash256 hash) => view.FindBlock(in hash)?.Number ?? view.FindPrunedBlock(in hash) ?? ulong.MaxValue,
             _ => null,
         };
+
+        // The view may have a block that came after this request began, which must not be called pruned.
+        await index.CatchUpAsync(context.RequestAborted).ConfigureAwait(false);
         const string Tags = "pending, latest, attested, locked, safe, proven, finalized";
         return number is not { } wanted ? Problems.Invalid("block", $"A height, a hash, or one of {Tags} is expected.")
             : book.Chunk(wanted) is { } document ? document

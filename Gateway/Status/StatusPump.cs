@@ -21,6 +21,7 @@ internal sealed partial class StatusPump(
     private const ulong NewestReports = 16;
 
     private readonly IAttendanceSource? _attendance = services.GetService<IAttendanceSource>();
+    private readonly IndexGate _index = services.GetRequiredService<IndexGate>();
     private CancellationTokenRegistration _closing;
     private long _beats;
     private bool _hasRead;
@@ -60,6 +61,7 @@ internal sealed partial class StatusPump(
             book.SkipThrough(oldest);
         }
 
+        _index.Reach(oldest);
         return oldest;
     }
 
@@ -74,6 +76,8 @@ internal sealed partial class StatusPump(
             // One event that the book does not understand must not blind it for all others.
             LogDefect(nodeEvent.GetType().Name, exception);
         }
+
+        _index.Reach(nodeEvent.Sequence);
     }
 
     private async Task BeatAsync(CancellationToken stoppingToken)
