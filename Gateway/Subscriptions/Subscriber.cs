@@ -32,6 +32,9 @@ internal sealed class Subscriber(
     /// <summary>The transactions whose receipts it wants; null for all.</summary>
     public IReadOnlySet<Hash256>? Transactions { get; init; }
 
+    /// <summary>The sequence number of the last event that happened before it began.</summary>
+    public long Since { get; set; }
+
     /// <summary>Pushes a result.</summary>
     /// <param name="body">The result and <see cref="Tail"/>.</param>
     public void Push(ReadOnlyMemory<byte> body)

@@ -25,11 +25,16 @@ internal sealed class SubscriptionHub(ReplicaNode node, GatewayMetrics metrics) 
     private readonly Subscriber[][] _byKind = [.. Kinds.Select(_ => Array.Empty<Subscriber>())];
     private readonly FlashblockCadence _cadence = new(node.Options.Budgets.StreamInterval);
 
+    // The sequence number of the event that is being pushed. The pump sets it, and waits for each push.
+    private long _sequence;
+
     /// <summary>Begins a subscription.</summary>
     /// <param name="subscriber">Who.</param>
     /// <returns>Ends it when disposed.</returns>
     public IDisposable Add(Subscriber subscriber)
     {
+        // The pump may still have older events to push. The node shows a turn's view before it publishes its events.
+        subscriber.Since = Math.Max(node.View.Sequence, node.Events.Newest);
         lock (_gate)
         {
             ref Subscriber[] list = ref _byKind[(int)subscriber.Kind];
@@ -47,6 +52,7 @@ internal sealed class SubscriptionHub(ReplicaNode node, GatewayMetrics metrics) 
     /// <inheritdoc/>
     public void Handle(ReplicaEvent nodeEvent)
     {
+        _sequence = nodeEvent.Sequence;
         switch (nodeEvent)
         {
             case ReplicaEvent.TransactionAccepted accepted when Count(SubscriptionKind.PendingTransactions) > 0:
@@ -88,22 +94,23 @@ internal sealed class SubscriptionHub(ReplicaNode node, GatewayMetrics metrics) 
 
     private void Push(Subscriber[] subscribers, Action<Utf8JsonWriter> write, Func<Subscriber, bool> wants)
     {
-        foreach (Subscriber subscriber in subscribers)
+        if (Array.Exists(subscribers, Gets))
         {
-            if (wants(subscriber))
-            {
-                metrics.Pushed(Metric, FanOut.Give<Subscriber, (byte[] Body, Func<Subscriber, bool> Wants)>(subscribers, (ToJson(write, Subscriber.Tail), wants), static (one, message) =>
-                {
-                    bool isWanted = message.Wants(one);
-                    if (isWanted)
-                    {
-                        one.Push(message.Body);
-                    }
+            byte[] body = ToJson(write, Subscriber.Tail);
+            metrics.Pushed(Metric, FanOut.Give<Subscriber, byte[]>(subscribers, body, Give, static one => one.Touch()));
+        }
 
-                    return isWanted;
-                }, static one => one.Touch()));
-                return;
+        bool Gets(Subscriber subscriber) => subscriber.Since < _sequence && wants(subscriber);
+
+        bool Give(Subscriber subscriber, byte[] body)
+        {
+            bool gets = Gets(subscriber);
+            if (gets)
+            {
+                subscriber.Push(body);
             }
+
+            return gets;
         }
     }
 

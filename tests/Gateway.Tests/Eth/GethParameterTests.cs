@@ -199,9 +199,6 @@ public sealed class GethParameterTests
         string all = await socket.SubscribeAsync("transactionReceipts");
         string some = await socket.SubscribeAsync(
             "transactionReceipts", new { transactionHashes = new[] { $"{sent[1].Hash}", $"{sent[3].Hash}" } });
-
-        // A subscription begins after its response, and before the next request is read.
-        await socket.CallAsync("eth_chainId");
         foreach (Transaction[] block in (Transaction[][])[sent[..2], [sent[2]], [sent[3]]])
         {
             foreach (Transaction transaction in block)

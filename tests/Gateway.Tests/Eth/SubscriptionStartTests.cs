@@ -1,16 +1,19 @@
 using System.Net.WebSockets;
 using System.Text;
 using System.Text.Json.Nodes;
+using Cloud.Gateway.Subscriptions;
 using Cloud.Gateway.Tests.Support;
+using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Transactions;
+using Cloud.Replica.Events;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.Extensions.DependencyInjection;
 
 namespace Cloud.Gateway.Tests.Eth;
 
 /// <summary>
-/// A subscription begins when its request runs, and its first push follows the response. These tests keep the response
-/// back with a synchronous send in the same batch, which waits for a flashblock.
+/// A subscription begins when its request runs, and its first push follows the response. A synchronous send in the
+/// same batch keeps the response back until there is a flashblock.
 /// </summary>
 public sealed class SubscriptionStartTests
 {
@@ -50,6 +53,25 @@ public sealed class SubscriptionStartTests
 
         Assert.Empty(await TestSocket.ReceiveAsync(socket));
         Assert.Contains("send eth_subscribe by itself", socket.CloseStatusDescription, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task An_event_from_before_the_subscription_is_not_pushed_however_late_the_pump_is()
+    {
+        await using TestChain chain = await TestChain.StartAsync();
+        await chain.SealAsync();
+        await using TestSocket socket = await TestSocket.OpenAsync(chain.Address);
+        using EventSubscription events =
+            Assert.IsType<Subscribing.Subscribed>(chain.Node.Events.Subscribe()).Subscription;
+        await chain.SendAsync(chain.Transfer(0, 0));
+        ReplicaEvent earlier = await events.Reader.ReadAllAsync(Token)
+            .FirstAsync(static one => one is ReplicaEvent.TransactionAccepted, Token);
+        string id = await socket.SubscribeAsync("newPendingTransactions");
+
+        chain.Services.GetRequiredService<SubscriptionHub>().Handle(earlier);
+        Hash256 later = await chain.SendAsync(chain.Transfer(0, 1));
+
+        Assert.Equal($"{later}", (await socket.NextAsync(id)).GetString());
     }
 
     /// <summary>The gateway's clock stands, so the synchronous send never times out.</summary>
