@@ -27,6 +27,9 @@ internal class DutyRunner(TimeProvider time, Func<int, TimeSpan> backoff, DutyFa
     public static bool IsUsuallyTransient(Exception exception) =>
         exception is OperationCanceledException or TimeoutException;
 
+    /// <summary>Whether <see cref="BeginShutdown"/> was called.</summary>
+    public bool IsStopping => _isStopping;
+
     /// <summary>The process shuts down: from now on an exception is how a duty stops.</summary>
     public void BeginShutdown() => _isStopping = true;
 

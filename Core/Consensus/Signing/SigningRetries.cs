@@ -35,8 +35,9 @@ internal static class SigningRetries
 
         async Task<bool> TryAsync(int attempt)
         {
+            // The clock of a local L1 stops with its node, and the deadline would then never come.
             outcome = await sign();
-            return outcome is not LedgerOutcome.Failed || cancellationToken.IsCancellationRequested;
+            return outcome is not LedgerOutcome.Failed || duties.IsStopping || cancellationToken.IsCancellationRequested;
         }
     }
 }
