@@ -49,10 +49,13 @@ public sealed class LoadSender(ILoadTarget target, ulong chainId, IReadOnlyList<
         long total = duration is { } limit ? (long)Math.Round(limit.TotalSeconds * rate) : long.MaxValue;
         long begin = time.GetTimestamp();
         Interlocked.Exchange(ref _owed, 0);
-        for (long released = 0; !cancellationToken.IsCancellationRequested && (released < total || Interlocked.Read(ref _owed) > 0) && (duration is null || time.GetElapsedTime(begin) < duration + Arrears);)
+        TimeSpan lastRelease = default;
+        for (long released = 0; !cancellationToken.IsCancellationRequested && (released < total || IsInArrears());)
         {
-            for (long now = Math.Min(total, (long)(time.GetElapsedTime(begin).TotalSeconds * rate)); released < now; released++)
+            TimeSpan elapsed = time.GetElapsedTime(begin);
+            for (long now = Math.Min(total, (long)(elapsed.TotalSeconds * rate)); released < now; released++)
             {
+                lastRelease = elapsed;
                 Interlocked.Increment(ref _owed);
                 due[(int)(released % due.Length)].Release();
             }
@@ -63,6 +66,8 @@ public sealed class LoadSender(ILoadTarget target, ulong chainId, IReadOnlyList<
         await over.CancelAsync().ConfigureAwait(false);
         await Task.WhenAll(sending).ConfigureAwait(false);
         Array.ForEach(due, static turns => turns.Dispose());
+
+        bool IsInArrears() => Interlocked.Read(ref _owed) > 0 && time.GetElapsedTime(begin) < lastRelease + Arrears;
     }
 
     private async Task SendAsync(int place, SemaphoreSlim due, Func<LoadAccount, long, TransactionFields> next, CancellationToken over)

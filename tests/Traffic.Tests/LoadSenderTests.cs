@@ -2,6 +2,7 @@ using System.Collections.Concurrent;
 using Cloud.Gateway.Tests.Support;
 using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Transactions;
+using Microsoft.Extensions.Time.Testing;
 
 namespace Cloud.Traffic.Tests;
 
@@ -62,6 +63,25 @@ public sealed class LoadSenderTests
         held.SetResult();
         await run;
         Assert.Equal(_accounts.Length, sender.Accepted);
+    }
+
+    [Fact]
+    public async Task A_process_that_stalls_past_the_end_of_its_load_still_sends_all_of_it()
+    {
+        FakeTimeProvider time = new();
+        Target target = new();
+        LoadSender sender = new(target, 7, _accounts, null, time);
+        Task run = sender.RunAsync(Rate, TimeSpan.FromSeconds(1), Transfer, TestContext.Current.CancellationToken);
+
+        time.Advance(TimeSpan.FromMinutes(1));
+        while (!run.IsCompleted)
+        {
+            time.Advance(target.Count == Rate ? Tick : TimeSpan.Zero);
+            await Task.Yield();
+        }
+
+        await run;
+        Assert.Equal(Rate, sender.Accepted);
     }
 
     private static DateTimeOffset Begin { get; } = new ManualTime().GetUtcNow();
