@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using Cloud.Protocol.Primitives;
 using Cloud.Settlement.L1;
 using Cloud.Settlement.Watching;
@@ -40,12 +41,14 @@ public sealed class ProvingMonitor(ProofReader reader, Address? key)
             return;
         }
 
+        // First, so that a veto which comes between the reads shows in the proof before it raises the alarm.
+        ImmutableArray<StandingVeto> vetoes = await reader.ReadVetoesAsync(cancellationToken).ConfigureAwait(false);
         ulong proven = view.State.Proven.Number;
         _present = new ProvingStatus(
             view.Head.Number,
             await reader.ReadTermsAsync(cancellationToken).ConfigureAwait(false),
             proven == 0 ? null : await reader.FindProofAsync(proven, cancellationToken).ConfigureAwait(false),
-            await reader.ReadVetoesAsync(cancellationToken).ConfigureAwait(false),
+            vetoes,
             await reader.FindEndAsync(cancellationToken).ConfigureAwait(false));
         _readAt = view.Head;
     }
