@@ -23,6 +23,9 @@ internal sealed class PeerStart(
     // A restart waits no longer for peers that are down: its validator may be proposing.
     private static readonly TimeSpan RestartTimeout = TimeSpan.FromSeconds(3);
 
+    // A node that misses the clock of a peer's local L1 gets no link to it, so a peer that is up is asked again.
+    private const int AttemptsWhileUp = 10;
+
     /// <summary>The time of a peer's local L1; null for the real time.</summary>
     internal TimeProvider? Clock { get; private set; }
 
@@ -114,7 +117,7 @@ internal sealed class PeerStart(
             progress?.Invoke($"rollup {deployment.Genesis.Rollup}. {RollupAdopter.Caveat}");
         }
 
-        await MeetAsync(deployment, cancellationToken).ConfigureAwait(false);
+        await MeetAsync(deployment, isNew ? AttemptsWhileUp : 1, cancellationToken).ConfigureAwait(false);
         return deployment;
     }
 
@@ -129,14 +132,14 @@ internal sealed class PeerStart(
     }
 
     /// <summary>Waits for the first peer of this rollup. Without one the node starts, and keeps dialing.</summary>
-    private async Task MeetAsync(RollupDeployment deployment, CancellationToken cancellationToken)
+    private async Task MeetAsync(RollupDeployment deployment, int attempts, CancellationToken cancellationToken)
     {
         using CancellationTokenSource met = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
         int others = 0;
-        await foreach (Task<(PeerClient, PeerDescription?)> answer
-            in Task.WhenEach(peers.Select(peer => AskAsync(peer, met.Token))).ConfigureAwait(false))
+        await foreach (Task<(PeerClient, PeerDescription?, TimeSpan)> answer
+            in Task.WhenEach(peers.Select(peer => AskAsync(peer, attempts, met.Token))).ConfigureAwait(false))
         {
-            (PeerClient peer, PeerDescription? description) = await answer.ConfigureAwait(false);
+            (PeerClient peer, PeerDescription? description, _) = await answer.ConfigureAwait(false);
             if (description?.Runs(deployment) == true)
             {
                 await met.CancelAsync().ConfigureAwait(false);
@@ -144,7 +147,10 @@ internal sealed class PeerStart(
                 // Only where ETH is free does a peer decide what time it is. L1's newest block must still agree.
                 if (description.HasOwnClock && RollupPlan.IsDevelopmentChain(deployment.L1ChainId))
                 {
-                    Clock = await ReadClockAsync(peer, cancellationToken).ConfigureAwait(false);
+                    // A second request has an open connection, so that half its time is the way back.
+                    (_, description, TimeSpan ahead) =
+                        await AskAsync(peer, AttemptsWhileUp, cancellationToken).ConfigureAwait(false);
+                    Clock = description is null ? null : new OffsetClock(ahead);
                 }
 
                 return;
@@ -162,25 +168,28 @@ internal sealed class PeerStart(
         }
     }
 
-    private async Task<(PeerClient, PeerDescription?)> AskAsync(PeerClient peer, CancellationToken cancellationToken)
+    /// <returns>The peer, its description or null, and how far its clock is ahead of this machine's.</returns>
+    private async Task<(PeerClient, PeerDescription?, TimeSpan)> AskAsync(
+        PeerClient peer, int attempts, CancellationToken cancellationToken)
     {
-        try
+        for (int attempt = 1; ; attempt++)
         {
-            return (peer, await peer.DescribeAsync(RestartTimeout, cancellationToken).ConfigureAwait(false));
+            DateTimeOffset before = TimeProvider.System.GetUtcNow();
+            try
+            {
+                PeerDescription description =
+                    await peer.DescribeAsync(RestartTimeout, cancellationToken).ConfigureAwait(false);
+                DateTimeOffset middle = before + ((TimeProvider.System.GetUtcNow() - before) / 2);
+                return (peer, description, description.Now - middle);
+            }
+            catch (IOException failure)
+            {
+                if (attempt == attempts)
+                {
+                    progress?.Invoke($"{failure.Message} The node starts, and keeps dialing.");
+                    return (peer, null, default);
+                }
+            }
         }
-        catch (IOException failure)
-        {
-            progress?.Invoke($"{failure.Message} The node starts, and keeps dialing.");
-            return (peer, null);
-        }
-    }
-
-    /// <summary>A second request has an open connection, so that half its time is the way back.</summary>
-    private async Task<TimeProvider?> ReadClockAsync(PeerClient peer, CancellationToken cancellationToken)
-    {
-        DateTimeOffset before = TimeProvider.System.GetUtcNow();
-        (_, PeerDescription? description) = await AskAsync(peer, cancellationToken).ConfigureAwait(false);
-        DateTimeOffset middle = before + ((TimeProvider.System.GetUtcNow() - before) / 2);
-        return description is null ? null : new OffsetClock(description.Now - middle);
     }
 }
