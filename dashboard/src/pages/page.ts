@@ -32,6 +32,9 @@ export class Resource<T> {
   error: ApiError | null = null;
   #timer: ReturnType<typeof setTimeout> | undefined;
   #abort = new AbortController();
+  // Reads overlap, and their answers can overtake each other: these count those begun, and name the one shown.
+  #begun = 0;
+  #shown = 0;
 
   constructor(private readonly call: Call<T>, private readonly refresh: () => void) {
     void this.load();
@@ -39,14 +42,21 @@ export class Resource<T> {
 
   async load(): Promise<void> {
     const { signal } = this.#abort;
+    const own = ++this.#begun;
     try {
-      this.value = await read(this.call, signal);
-      this.error = null;
+      const value = await read(this.call, signal);
+      if (own > this.#shown) {
+        [this.value, this.error, this.#shown] = [value, null, own];
+      }
     } catch (error) {
-      if (signal.aborted) {
+      if (signal.aborted || own < this.#shown) {
         return;
       }
       this.error = error instanceof ApiError ? error : new ApiError(0, null, String(error));
+      if (this.error.status === 0) {
+        // The gateway has not answered, and no event may come that would have it read again.
+        this.stale(5000);
+      }
     }
     this.refresh();
   }
